@@ -379,12 +379,14 @@ const struct coa_command compute_commands[] = {
      "This is possible after the provider's claim or the deadline.",
      "settlement, microusd", compute_tool_refund, (const char *const[]){COMMANDS_RAIL_HELP, NULL},
      .offline = true},
-    {"compute send", "USD --to ADDRESS --reference TEXT --rail FILE",
+    {"compute send", "USD --to ADDRESS --reference TEXT --rail FILE [--unique]",
      "Pay an account on the rail for something other than a grant.\n"
      "The payee has seven days to claim. Repeating the command does not pay twice.",
      "settlement, microusd", compute_tool_send,
-     (const char *const[]){"--to: The payee's address", COMMANDS_REFERENCE_HELP, COMMANDS_RAIL_HELP,
-                           NULL},
+     (const char *const[]){
+         "--to: The payee's address", COMMANDS_REFERENCE_HELP, COMMANDS_RAIL_HELP,
+         "--unique: Share one payment with `market pay`, and refuse a repeat with another --to",
+         NULL},
      .offline = true},
     {"compute incoming", "--rail FILE [--from BLOCK]",
      "List recent payments to your account, claimed or not.",

@@ -212,7 +212,8 @@ int compute_tool_send(struct coa_tool *t)
         return status;
     rv = compute_tool_open_rail(&p, t);
     if (rv == 0)
-        rv = compute_transfer_send(&p, &transfer, &payee);
+        rv = coa_tool_has(t, "--unique") ? compute_transfer_send_unique(&p, &transfer, &payee)
+                                         : compute_transfer_send(&p, &transfer, &payee);
     if (rv == 0)
         paying_say(t, "awarded", &transfer.settlement, transfer.microusd);
     return compute_tool_close_rail(&p, t, rv);

@@ -96,6 +96,7 @@ int compute_transfer_send_unique(struct compute_payer *p, struct compute_transfe
         rv = compute_payer_find(p, &paid, &io->settlement);
     if (rv != 0 || mk_id_is_zero(&paid.grant) || evm_address_eq(&paid.payee, payee))
         return rv;
+    /* Python's wallet reads the payee and the settlement from this text. */
     return mk_fault(&p->fault, MK_EREFUSED,
                     "this was already paid to 0x%s (settlement %s); if that stays unclaimed for "
                     "seven days, `compute refund` returns it",

@@ -12,6 +12,7 @@ import json
 import logging
 import os
 import pathlib
+import re
 from typing import Any, AsyncIterator, Awaitable, Callable, Optional
 
 from ._door import Forbidden
@@ -32,6 +33,7 @@ _DAY_MS = 86_400_000
 _KEEP_MS = 31 * _DAY_MS  # of an unpaid invoice, an award without one, or an open lot
 _IS_AWARDED = 'EXISTS (SELECT 1 FROM awards WHERE awards.reference = entries.reference AND awards.amount >= entries.amount)'
 _ZERO = '00' * 32
+_PAID_ELSEWHERE = re.compile(r'already paid to (?P<to>0x[0-9a-f]{40}) \(settlement (?P<settlement>[0-9a-f]{64})\)')
 
 
 def dollars(microusd: int) -> str:
@@ -125,6 +127,18 @@ class Account:
 
     # --- expenses
 
+    async def send_for_lot(self, entry: Entry) -> dict[str, Any]:
+        """Adopts a payment that `market pay` has made, even to another address, since that money has left the account."""
+        try:
+            sent = await self.command('send', dollars(entry.amount), '--to', entry.details['to'], '--reference', entry.reference, '--unique')
+        except MosaikError as e:
+            if (earlier := _PAID_ELSEWHERE.search(str(e))) is None:
+                raise
+            sent = earlier.groupdict()
+            self.ledger.update(entry, details={**entry.details, 'to': sent['to']})
+        await self.settle(entry, sent['settlement'])  # a payer who says so is not benched if the payee stays away
+        return sent
+
     async def send(self, entry: Entry) -> None:
         """Gives an expense its settlement."""
         await self.book(entry)
@@ -132,10 +146,10 @@ class Account:
             return
         if entry.kind == 'rent':
             sent = await self.command('pay', dollars(entry.amount), '--wait', f'{entry.details["wait_s"]}s', '--once', entry.id)
+        elif 'lot' in entry.details:
+            sent = await self.send_for_lot(entry)
         else:
             sent = await self.command('send', dollars(entry.amount), '--to', entry.details['to'], '--reference', entry.reference)
-            if 'lot' in entry.details:  # a payer who says so is not benched if the payee stays away
-                await self.settle(entry, sent['settlement'])
         self.ledger.update(entry, settlement=sent['settlement'], due_ms=now_ms() + _PAUSE_MIN_MS)
 
     async def refund(self, entry: Entry) -> None:

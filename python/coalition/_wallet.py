@@ -107,7 +107,7 @@ class Wallet:
     @checked
     async def pay_lot(self, lot: str, *, to: str, peer: Optional[str] = None, market: str = 'market') -> str:
         """Waits until the lot with that id is cleared, and pays what the agent owes to the address `to`. peer: the payee,
-        if there are several. Refused: it owes nothing, or no longer."""
+        if there are several. Refused: it owes nothing, or no longer, or the account has paid another address."""
         async def plan() -> Entry:
             if due['state'] != 'open':
                 raise fail(REFUSED, f'lot: the market has this payment as {due["state"]}')
@@ -122,7 +122,10 @@ class Wallet:
         if len(dues) != 1:
             raise fail(REFUSED, 'lot: the agent owes ' + ('several peers; name one as `peer`' if dues else 'nothing for it'))
         due, name = dues[0], 'lot ' + dues[0]['reference']
-        return await self._pay(name, plan)
+        settlement = await self._pay(name, plan)
+        if (entry := self._account.ledger.find('payment', name)) is not None and entry.details['to'] != to.lower():
+            raise fail(REFUSED, f'to: this lot was already paid to {entry.details["to"]}; sync() takes that back if it stays unclaimed')
+        return settlement
 
     @checked
     async def collect_lot(self, lot: str, *, market: str = 'market') -> None:

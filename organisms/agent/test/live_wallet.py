@@ -283,7 +283,7 @@ async def secrecy(b):
 
 @case
 async def lots(b):
-    """a living agent claims and settles a lot, and pays for one; a settlement alone or a late payment earns nothing"""
+    """a living agent claims and settles a lot, and pays once, also with `market pay`; a settlement alone or a late payment earns nothing"""
     me, key = await agent(b, 'trader', life='share = 0\nwindow = "500ms"'), str(Path(b.folder, 'poster.key'))
     poster, seconds = ask('key', 'new', key)['peer'], 2
 
@@ -307,6 +307,7 @@ async def lots(b):
 
     living = asyncio.ensure_future(me.live(aio.Policy))
     unpaid, sold, misdirected = [await won(30_000, '--reverse', '--reserve', '1.00') for _ in range(3)]
+    by_command, elsewhere = await won(5_000), await won(3_000)
     bought, late = await won(7_000), await won(7_000, '--reverse', '--reserve', '1.00', role='hasty')
     await event(late, 'Cleared', 'hasty')
     await me.wallet.collect_lot(late, market='hasty')
@@ -331,9 +332,16 @@ async def lots(b):
     with raises(ValueError, 'to: '):
         await me.wallet.pay_lot(bought, to='0x12')
     settlement = await me.wallet.pay_lot(bought, to=b.stranger.address)
+    own = 'market', 'pay', b.up.file, 'market', '--key', str(me.home / 'peer.key'), '--rail', str(me.home / 'rail.toml'), '--to', b.stranger.address, '--lot'
+    assert (await asyncio.to_thread(ask, *own, bought))['settlement'] == settlement
     assert ask(*market('collect', '--lot', bought, '--rail', b.stranger.file))['microusd'] == 7_000 == b.rail.earned(b.stranger)
     assert (await event(bought, 'Settled'))['evidence'] == settlement == await me.wallet.pay_lot(bought, to=b.stranger.address)
     assert await balanced(b, me) == {'earned': 30_000, 'spent': 7_000, 'locked': 0} and not b.rail.payment(short).claimed
+    assert (await asyncio.to_thread(ask, *own, by_command))['settlement'] == await me.wallet.pay_lot(by_command, to=b.stranger.address)
+    await asyncio.to_thread(ask, *own, elsewhere)
+    with raises(Refused, f'already paid to {b.stranger.address.lower()}'):
+        await me.wallet.pay_lot(elsewhere, to=b.provider.address)
+    assert (await balanced(b, me))['locked'] == 8_000 and payments(b, me.party) == 3
     assert living.cancel()
     await asyncio.wait([living])
 
