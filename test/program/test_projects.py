@@ -100,8 +100,11 @@ def diagnosis(folder):
         assert [findings[check]['verdict'] for check in ('reachability', 'committees')] == ['ok', 'skipped'], findings
         must(*shlex.split(findings['files']['next'].split('`')[1]))
         assert facts('status', NODE)['nodes'][0]['components']
-        for words in ('committee', FILE), ('call', FILE, 'total', '{"name": "ann"}'):
-            refused(2, 'in place of `coalition`', *words)
+        for advice in 'in place of `coalition`', '`coalition handshake FILE':
+            refused(2, advice, 'get', FILE, 'ann')
+        for words in ('committee', FILE), ('status', FILE), ('call', FILE, 'total', '{"name": "ann"}'):
+            refused(2, 'add `--program', *words)
+            facts(*words, '--program', OWN)
             must(OWN, *words)
     node = node_naming(folder)
     for command, status in ('doctor', 1), ('status', 3):

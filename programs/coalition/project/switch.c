@@ -15,10 +15,15 @@
 
 /* Set for a process whose program was already chosen, so that it does not switch again. */
 #define CHOSEN "COALITION_PROGRAM_CHOSEN"
+#define ADVICE "; for an organism with its own program, "
+#define ADVICE_HANDSHAKE                                                      \
+    "; clients can instead name the directory that its operator writes with " \
+    "`coalition handshake FILE -o DIR --program PROGRAM`"
 
 static const char *const *arguments;
 static const char *option_value;
-static bool chosen, has_option;
+static const char *running = ""; /* the command's name */
+static bool chosen;
 static struct mk_arena arena; /* until the program ends */
 
 void project_note_arguments(char **argv)
@@ -34,20 +39,28 @@ void project_pin_children(void)
         exit(complain(STATUS_CHECK, "cannot set " CHOSEN ": %s", strerror(errno)));
 }
 
-const struct cli_option *project_option(const char *command)
+static bool switch_needs_code(const char *command)
 {
     static const char *const commands[] = {"backup",  "check organism", "compose",  "handshake",
                                            "host",    "node",           "organism", "replay",
                                            "restore", "services",       "up"};
-    static const struct cli_option option = {
-        "program", 0, "FILE", "The executable or Python script of an organism that is not built in",
-        .text = &option_value};
 
     for (size_t i = 0; i < MK_COUNT(commands); i++) {
         if (strcmp(command, commands[i]) == 0)
-            return &option;
+            return true;
     }
-    return NULL;
+    return false;
+}
+
+const struct cli_option *project_option(const char *command)
+{
+    static const struct cli_option option = {
+        "program", 0, "FILE", "The executable or Python script of an organism that is not built in",
+        .text = &option_value};
+    const bool is_client = strcmp(command, "call") == 0 || strcmp(command, "committee") == 0 ||
+                           strcmp(command, "status") == 0;
+
+    return is_client || switch_needs_code(command) ? &option : NULL;
 }
 
 bool project_lacks_code(const char *complaint)
@@ -58,9 +71,12 @@ bool project_lacks_code(const char *complaint)
 
 const char *project_advice(void)
 {
-    return has_option ? "; for an organism with its own program, run that or name it with --program"
-                      : "; for an organism with its own program, repeat the command with that in "
-                        "place of `coalition`, such as `./NAME` or `python3 NAME.py`";
+    if (switch_needs_code(running))
+        return ADVICE "run that or name it with --program";
+    if (project_option(running) != NULL)
+        return ADVICE "add `--program NAME.py` or `--program ./NAME`" ADVICE_HANDSHAKE;
+    return ADVICE "repeat the command with that in place of `coalition`, such as `./NAME` or "
+                  "`python3 NAME.py`" ADVICE_HANDSHAKE;
 }
 
 static bool switch_has_extension(const char *path, const char *extension)
@@ -140,7 +156,7 @@ static void switch_by_node_file(const char *config)
  * keep working while the project is broken. */
 static void switch_by_project(const char *command, const struct words *w)
 {
-    const bool needs_code = project_option(command) != NULL;
+    const bool needs_code = switch_needs_code(command);
     const char *program = NULL;
 
     for (unsigned i = 0; i < w->n && program == NULL; i++) {
@@ -160,7 +176,7 @@ static void switch_by_project(const char *command, const struct words *w)
 
 void project_switch(const char *command, const struct words *w)
 {
-    has_option = project_option(command) != NULL;
+    running = command;
     if (chosen)
         return;
     if (option_value != NULL)
