@@ -9,24 +9,50 @@ static const struct {
     [membership_motion_AddAdmin] = {"becomes an admin", "admin", "", ""},
     [membership_motion_RemoveAdmin] = {"stops being an admin", "admin", "", " --remove"}};
 
+/* NULL if no vote counts. The rules count a new host once the workspace has seated it, but the list
+ * says `seated` only when all committees have. A ballot shows that this has begun, and so does a
+ * motion to remove one of three hosts, for which the rules demand a fourth. */
+static const char *votes_tally(const struct membership_list *l, const struct membership_record *x,
+                               membership_motion_d motion, struct mk_arena *a)
+{
+    size_t ayes = 0, voters = 0, later = 0;
+    const char *now;
+
+    for (const struct membership_record *h = l->v; h < l->v + l->n; h++) {
+        const bool stays = h->host && h->peer.some && h->ended == membership_standing_Member;
+        const bool agrees = stays && membership_record_has_ballot(x, motion, &h->peer.v);
+
+        ayes += agrees;
+        voters += h->seated || agrees;
+        later += stays && (h->seated || h->approved);
+    }
+    if (ayes == 0)
+        return NULL;
+    if (motion == membership_motion_RemoveHost && x->seated && voters >= MK_TRUST_MEMBERS_MIN) {
+        voters = mk_max(voters, MK_TRUST_MEMBERS_MIN + 1);
+        later = mk_max(later, MK_TRUST_MEMBERS_MIN + 1);
+    }
+    now = mk_arena_printf(a, "has %zu, needs %zu of %zu hosts", ayes, voters / 2 + 1, voters);
+    if (later / 2 == voters / 2)
+        return now;
+    return mk_arena_printf(a, "%s, or %zu of %zu after the pending change of hosts", now,
+                           later / 2 + 1, later);
+}
+
 static void votes_put_motion(struct mk_buf *out, const struct membership_list *l,
                              const struct membership_record *x, membership_motion_d motion,
                              const char *folder)
 {
-    size_t ayes = 0, voters = 0;
     struct mk_arena a = {0};
+    const char *tally = votes_tally(l, x, motion, &a);
 
-    for (const struct membership_record *h = l->v; h < l->v + l->n; h++) {
-        voters += h->seated;
-        ayes += h->seated && membership_record_has_ballot(x, motion, &h->peer.v);
-    }
-    if (ayes > 0)
+    if (tally != NULL)
         mk_buf_printf(out,
-                      "A host proposes that %.*s %s (key %.16s; votes: has %zu, needs %zu). To "
+                      "A host proposes that %.*s %s (key %.16s; votes: %s). To "
                       "agree, a host's owner runs:\n  coalition society %s %s %s%.*s%s%s\n",
-                      SOCIETY_STR(x->name), motions[motion].outcome, MK_HEX(&x->peer.v), ayes,
-                      voters / 2 + 1, motions[motion].command, society_quote(&a, folder),
-                      motions[motion].before, SOCIETY_STR(x->name),
+                      SOCIETY_STR(x->name), motions[motion].outcome, MK_HEX(&x->peer.v), tally,
+                      motions[motion].command, society_quote(&a, folder), motions[motion].before,
+                      SOCIETY_STR(x->name),
                       x->host && motion != membership_motion_AddHost ? " --host" : "",
                       motions[motion].after);
     mk_arena_done(&a);
@@ -89,7 +115,9 @@ static void votes_print(struct coa_tool *t, const struct membership_list *l,
         coa_tool_print(t, "Decided: %.*s %s.%s", SOCIETY_STR(x->name), motions[motion].outcome,
                        motion == membership_motion_RemoveHost
                            ? "\nIf it still runs, stop it once `coalition society members` says "
-                             "`removed`, and copy its directory `archive` to another host."
+                             "`removed`, and copy its directory `archive` to another host.\n"
+                             "An idle agent may know only that host. Send its owner the command "
+                             "that `coalition society address DIR` prints."
                            : "");
     }
     mk_buf_done(&text);

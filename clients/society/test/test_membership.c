@@ -1,8 +1,9 @@
-/* test_membership.c - which files a member takes from others, and what mail may do to an
- * invitation. */
+/* test_membership.c - which files a member takes from others, what mail may do to an
+ * invitation, and how votes are shown. */
 #include "unit.h"
 
 #include "membership/charter.h"
+#include "society/hosts.h"
 #include "society/invitation.h"
 
 #include <mosaik/text.h>
@@ -126,12 +127,48 @@ static void test_invitation_in_the_mail(void **state)
         society_form_Line, .u.line = {{{1, 2, 3}}, .name = MK_STR("bob"), .contacts = {&host, 1}}});
 }
 
+static void check_tally(const struct membership_list *l, const char *expected)
+{
+    struct mk_buf text = {0};
+
+    society_put_motions(&text, l, "team", NULL);
+    if (strstr(mk_buf_text(&text), expected) == NULL)
+        fail_msg("%s", mk_buf_text(&text));
+    mk_buf_done(&text);
+}
+
+static void test_votes_while_a_fourth_host_takes_its_seat(void **state)
+{
+    struct membership_record v[4];
+    const struct membership_list list = {v, MK_COUNT(v)};
+    struct membership_ballot ballot = {{{1}}, membership_motion_RemoveHost};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(v); i++)
+        v[i] = (struct membership_record){.name = MK_STR("host"),
+                                          .host = true,
+                                          .peer = {true, {{(uint8_t)i}}},
+                                          .approved = true,
+                                          .seated = i < 3,
+                                          .ended = membership_standing_Member};
+    v[0].ballots = (struct membership_ballots){&ballot, 1};
+    check_tally(&list, "has 1, needs 3 of 4 hosts)");
+    ballot.motion = membership_motion_RemoveAdmin;
+    check_tally(&list, "has 1, needs 2 of 3 hosts, or 3 of 4 after");
+    v[3].approved = false;
+    check_tally(&list, "has 1, needs 2 of 3 hosts)");
+    v[3].approved = true;
+    ballot.host = v[3].peer.v;
+    check_tally(&list, "has 1, needs 3 of 4 hosts)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_its_own_files_and_founder),
         cmocka_unit_test(test_later_files_change_addresses_and_raise_the_trust),
         cmocka_unit_test(test_invitation_in_the_mail),
+        cmocka_unit_test(test_votes_while_a_fourth_host_takes_its_seat),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
