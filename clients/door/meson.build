@@ -1,7 +1,7 @@
 organisms_src += files('data/answer.c', 'data/arguments.c', 'data/catalog.c', 'data/folder.c', 'data/items.c',
   'data/legend.c', 'data/rules.c', 'data/schema.c', 'data/text.c')
 organisms_src += files('directory/autostart.c', 'directory/cursors.c', 'directory/deeds.c', 'directory/home.c', 'directory/hosting.c',
-  'directory/journal.c', 'directory/mandate.c', 'directory/proxy.c', 'directory/purse.c')
+  'directory/journal.c', 'directory/mandate.c', 'directory/proxy.c', 'directory/purse.c', 'directory/roots.c')
 organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/log.c', 'calls/member.c', 'calls/names.c',
   'calls/once.c', 'calls/rollback.c', 'calls/surfaces.c', 'calls/tickets.c')
 organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', 'tools/bid.c', 'tools/budget.c',

@@ -4,6 +4,8 @@
  * A line only adds contacts, so an old one does no harm. Its signature keeps strangers' machines
  * out of a member's files. */
 #include "credentials/credentials.h"
+#include "door/directory/proxy.h"
+#include "door/directory/roots.h"
 #include "internal.h"
 #include "place.h"
 #include "toml_out.h"
@@ -46,6 +48,8 @@ static int address_learn(struct moving *x, const struct membership_addresses *co
 
     if (rv == 0)
         rv = membership_charter_write(x->m.charter, x->m.loop, x->m.folder, &fault);
+    if (rv == 0)
+        rv = door_roots_remember(x->m.loop, x->m.folder, x->m.charter->coalition.peers, &fault);
     return coa_tool_fail(x->t, rv, &fault);
 }
 
@@ -103,9 +107,12 @@ static int address_follow(struct moving *x, const char *text)
 {
     struct coa_tool *t = x->t;
     struct society_address_line line;
+    struct mk_fault fault;
     uint32_t timeout_ms;
     int status = society_timeout(t, &timeout_ms);
 
+    if (status == 0)
+        status = coa_tool_fail(t, door_proxy_recall(t->loop, x->m.folder, &fault), &fault);
     if (status != 0)
         return status;
     if (!address_decode(&line, mk_str_trim(mk_str_of(text)), &t->arena))

@@ -2,6 +2,7 @@
 #include "credentials/credentials.h"
 #include "door/directory/proxy.h"
 #include "internal.h"
+#include "membership/advice.h"
 
 #define CATCH_UP_MS 2000u
 #define PAUSE_MS 20u
@@ -81,6 +82,27 @@ int society_list_stored(struct coa_tool *t, struct membership_list *ret, const s
     return coa_tool_fail(t, rv, &fault);
 }
 
+/* An agent whose gateway is stopped would otherwise depend on the hosts that it last knew. */
+static void change_learn_hosts(struct coa_tool *t, const struct membership *m,
+                               const struct membership_list *l, const struct mk_key *key,
+                               uint32_t timeout_ms)
+{
+    const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
+    const struct membership_request renew = {membership_request_Renew};
+    struct membership_call call = {0};
+    struct membership copy = {0};
+
+    if (society_is_host(t, m->folder) || society_unknown_host(m->charter, &hosts) == NULL ||
+        door_folder_check_user(m->folder, NULL) != 0)
+        return;
+    if (membership_call_wait(&call, m, key, &renew, timeout_ms) == 0 &&
+        membership_read(&copy, t->loop, m->folder, NULL) == 0 &&
+        copy.state.status.standing != membership_standing_Left)
+        membership_keep(&copy, &call, NULL);
+    membership_call_done(&call);
+    membership_done(&copy);
+}
+
 int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
                        uint32_t timeout_ms, struct mk_fault *reterr)
 {
@@ -100,8 +122,10 @@ int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const st
         mk_buf_put(&all, page.v, page.n * sizeof *page.v);
         q.u.list.from += MEMBERSHIP_PAGE;
     }
-    if (rv == 0)
+    if (rv == 0) {
         membership_list_set(ret, (const void *)all.p, all.n / sizeof *page.v);
+        change_learn_hosts(t, m, ret, &key, timeout_ms);
+    }
     membership_call_done(&call);
     mk_buf_done(&all);
     mk_key_done(&key);
@@ -124,6 +148,10 @@ int society_list(struct coa_tool *t, struct membership_list *ret, const struct m
                         change_can_do_without(t, m)))
         return 0;
     rv = society_list_fetch(t, ret, m, timeout_ms, &fault);
+    if (rv == MK_EUNREACHABLE && !society_is_host(t, m->folder))
+        return coa_tool_error(
+            t, rv, "%s; if the host has moved or was replaced, " MEMBERSHIP_ADVICE_FOLLOW("%s"),
+            fault.text, society_quote(&t->arena, m->folder));
     return ret->n > 0 && change_is_outage(rv) ? 0 : coa_tool_fail(t, rv, &fault);
 }
 

@@ -96,6 +96,20 @@ int society_learn_contacts(struct membership_charter **io, struct coa_contacts m
     return rv;
 }
 
+const struct membership_host *society_unknown_host(const struct membership_charter *c,
+                                                   const struct membership_hosts *hosts)
+{
+    for (size_t i = 0; i < hosts->n; i++) {
+        bool known = mk_peer_eq(&hosts->v[i].peer, &c->founder.peer);
+
+        for (size_t k = 0; k < c->coalition.peers.n; k++)
+            known |= mk_peer_eq(&hosts->v[i].peer, &c->coalition.peers.v[k].peer);
+        if (!known)
+            return &hosts->v[i];
+    }
+    return NULL;
+}
+
 struct membership_move society_move_of(const struct coa_node_file *f, const struct mk_peer *self,
                                        struct mk_arena *a)
 {

@@ -64,4 +64,8 @@ MK_STRUCT_DECLARE(society_address_line, SOCIETY_ADDRESS_LINE_TABLE)
 
 int society_address(struct coa_tool *t);
 
+/** The first of these hosts for which the files have no address; NULL if there is none. */
+const struct membership_host *society_unknown_host(const struct membership_charter *c,
+                                                   const struct membership_hosts *hosts);
+
 #endif

@@ -6,6 +6,7 @@
 #include "door/door.h"
 #include "door/directory/mandate.h"
 #include "door/directory/proxy.h"
+#include "door/directory/roots.h"
 #include "fork.h"
 #include "internal.h"
 #include "lookup.h"
@@ -313,13 +314,15 @@ static int join_explain(struct joining *j, int rv)
             (struct membership_status){membership_standing_Expired, j->invitation.expires_s};
         return join_refused(j);
     }
-    return coa_tool_error(j->t, rv,
-                          "the society's host at %s does not answer%s; is `coalition society run` "
-                          "running there, with that port open? Then repeat this command",
-                          j->form.tag == society_form_Line
-                              ? mk_arena_str(&j->t->arena, j->form.u.line.contacts.v->address).p
-                              : strchr(j->m.charter->founder.address.p, '@') + 1,
-                          why != NULL ? why : "");
+    return coa_tool_error(
+        j->t, rv, "the society's host at %s does not answer%s; %s Then repeat this command",
+        j->form.tag == society_form_Line
+            ? mk_arena_str(&j->t->arena, j->form.u.line.contacts.v->address).p
+            : strchr(j->m.charter->founder.address.p, '@') + 1,
+        why != NULL ? why : "",
+        strstr(j->call.fault.text, "certificate is refused") != NULL
+            ? "if a private authority issued it, set SSL_CERT_FILE to that one's certificate."
+            : "is `coalition society run` running there, with that port open?");
 }
 
 static int join_send(struct joining *j, const struct membership_request *r)
@@ -462,6 +465,10 @@ static int join_keep(struct joining *j, struct mk_fault *reterr)
 
     if (rv == 0 && !j->invitation.host)
         rv = door_proxy_remember(j->t->loop, j->m.folder, reterr);
+    if (rv == 0)
+        rv = door_roots_remember(j->t->loop, j->m.folder, j->m.charter->coalition.peers, reterr);
+    if (rv == 0 && j->inviter.folder != NULL)
+        rv = door_proxy_inherit(j->t->loop, j->m.folder, j->inviter.folder, reterr);
     if (rv == 0)
         rv = join_keep_lease(j, reterr);
     j->m.state.name = j->invitation.name;

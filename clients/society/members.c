@@ -1,5 +1,6 @@
 /* members.c - `society members` and `society remove`. */
 #include "internal.h"
+#include "membership/advice.h"
 #include "web/json.h"
 
 #include <string.h>
@@ -184,6 +185,10 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     if (r->v == NULL)
         coa_tool_print(t, "This folder knows the hosts as of its last renewal. The agents are in "
                           "the map `names`.");
+    if (r->v == NULL && availability.answering == 0)
+        coa_tool_print(
+            t, "If they have moved or were replaced since, " MEMBERSHIP_ADVICE_FOLLOW("%s") ".",
+            society_quote(&t->arena, m->folder));
     members_warn(t, rows);
     if (r->v == NULL && membership_notice(m, why) != NULL)
         coa_tool_note(t, "warning: %s", why);
@@ -203,8 +208,10 @@ int society_members(struct coa_tool *t)
         coa_tool_note(t, "warning: a member is left out: %s", skipped.text);
     if (status == 0 && !society_is_host(t, m.folder)) /* the stored hosts serve if this fails */
         society_list_fetch(t, &list, &m, FETCH_MS, &skipped);
-    if (status == 0)
+    if (status == 0) {
+        membership_read(&m, t->loop, m.folder, NULL); /* the fetch may have updated the files */
         members_list(t, &m, &list);
+    }
     membership_list_done(&list);
     membership_done(&m);
     return status;

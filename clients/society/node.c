@@ -1,4 +1,5 @@
 /* node.c - see society.h. */
+#include "door/directory/roots.h"
 #include "internal.h"
 #include "trouble.h"
 
@@ -94,7 +95,9 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     r->net = mk_node_network(o->node);
     r->every_ms = ASK_MS;
     r->asked = node_asked_cb;
-    rv = mk_network_renew(r->net, r->m.tickets, r->m.n_tickets, reterr);
+    rv = door_roots_recall(o->loop, o->folder, reterr);
+    if (rv == 0)
+        rv = mk_network_renew(r->net, r->m.tickets, r->m.n_tickets, reterr);
     if (rv == 0 && o->signer != NULL)
         rv = node_open_founder(s, reterr);
     else if (rv == 0)

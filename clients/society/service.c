@@ -1,5 +1,6 @@
 /* service.c - the commands `society …`, `agent join` and `agent leave`, and what they share. */
 #include "fork.h"
+#include "door/directory/roots.h"
 #include "internal.h"
 #include "start.h"
 
@@ -24,6 +25,8 @@ int society_read(struct coa_tool *t, struct membership *ret, const char *folder)
                               "; name the directory that `society new`, "
                               "`society host` or `agent join` made",
                               folder);
+    if (rv == 0 && door_roots_recall(t->loop, folder, &fault) != 0)
+        coa_tool_note(t, "warning: %s", fault.text);
     return coa_tool_fail(t, rv, &fault);
 }
 

@@ -1,6 +1,7 @@
 /* start.c - `society start` and `society stop`. */
 #include "start.h"
 #include "door/directory/autostart.h"
+#include "door/directory/roots.h"
 #include "internal.h"
 
 #include <internal/os.h>
@@ -145,15 +146,19 @@ static int start_check(struct starting *s)
 {
     struct coa_tool *t = s->t;
     struct membership m = {0};
+    struct mk_fault fault;
     int status = coa_tool_value(t, "--timeout", 0, &mk_u16_type, &s->timeout_s);
 
     if (status == 0)
         status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
     if (status == 0)
         s->society = m.charter->ids.coalition_id;
-    membership_done(&m);
     if (status == 0)
         status = start_check_host(s);
+    if (status == 0 && !coa_tool_has(t, "--resume") && !coa_tool_has(t, "--foreground") &&
+        door_roots_remember(t->loop, m.folder, m.charter->coalition.peers, &fault) != 0)
+        coa_tool_note(t, "warning: %s", fault.text);
+    membership_done(&m);
     if (status == 0)
         status = start_check_path(t, s->dir);
     return status != 0 ? status : start_check_path(t, society_program(t));

@@ -7,6 +7,7 @@
  * full. */
 #include "http/tls_client.h"
 
+#include <internal/roots.h>
 #include <limits.h>
 #include <mosaik/crypto.h>
 #include <openssl/err.h>
@@ -68,7 +69,8 @@ static int tls_verify_pinned(X509_STORE_CTX *store, void *arg)
     return verdict == 1;
 }
 
-/* The two contexts never change once they are made, so all loops of a process share them. */
+/* All loops of a process share the two contexts. Only roots are added later, which OpenSSL locks.
+ */
 static SSL_CTX *tls_by_roots, *tls_by_pins;
 
 static SSL_CTX *tls_context(int oldest_version)
@@ -124,11 +126,53 @@ static void tls_make_by_pins(void)
         SSL_CTX_set_cert_verify_callback(tls_by_pins, tls_verify_pinned, NULL);
 }
 
+static struct tls_roots_file {
+    struct tls_roots_file *next;
+    bool loaded;
+    char path[];
+} * tls_roots_files; /* until the process ends */
+static CRYPTO_RWLOCK *tls_roots_lock;
+
+static void tls_make_roots_lock(void)
+{
+    tls_roots_lock = CRYPTO_THREAD_lock_new();
+}
+
+static bool tls_lock_roots(void)
+{
+    static CRYPTO_ONCE once = CRYPTO_ONCE_STATIC_INIT;
+
+    CRYPTO_THREAD_run_once(&once, tls_make_roots_lock);
+    return tls_roots_lock != NULL && CRYPTO_THREAD_write_lock(tls_roots_lock) == 1;
+}
+
+void mk_https_add_roots(const char *path)
+{
+    struct tls_roots_file **at = &tls_roots_files;
+    const size_t size = strlen(path) + 1;
+
+    if (!tls_lock_roots())
+        return;
+    while (*at != NULL && strcmp((*at)->path, path) != 0)
+        at = &(*at)->next;
+    if (*at == NULL) {
+        *at = mk_alloc(sizeof **at + size);
+        memcpy((*at)->path, path, size);
+    }
+    CRYPTO_THREAD_unlock(tls_roots_lock);
+}
+
 void mk_tls_client_load_roots(void)
 {
     static CRYPTO_ONCE once = CRYPTO_ONCE_STATIC_INIT;
 
     CRYPTO_THREAD_run_once(&once, tls_make_by_roots);
+    if (tls_by_roots == NULL || !tls_lock_roots())
+        return;
+    for (struct tls_roots_file *f = tls_roots_files; f != NULL; f = f->next)
+        f->loaded = f->loaded || SSL_CTX_load_verify_file(tls_by_roots, f->path) == 1;
+    ERR_clear_error();
+    CRYPTO_THREAD_unlock(tls_roots_lock);
 }
 
 static SSL_CTX *tls_context_for(const struct mk_http_trust *trust)

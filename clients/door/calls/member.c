@@ -5,7 +5,8 @@
 #include "door/calls/member_list.h"
 #include "door/calls/tickets.h"
 #include "door/directory/autostart.h"
-#include "door/directory/proxy.h"
+#include "door/directory/roots.h"
+#include "membership/advice.h"
 #include "membership/membership.h"
 
 #include <internal/bond_hosts.h>
@@ -62,6 +63,8 @@ static void member_asked_cb(struct membership_renewer *r)
                      : r->call.status != 0 ? "the tickets could not be renewed; it tries again"
                                            : NULL);
     mk_arena_done(&a);
+    if (!r->reached) /* the owner may have stored a missing certificate meanwhile */
+        door_roots_recall(d->loop, d->home.path, NULL);
     membership_charter_introduce(r->m.charter, d->net, r->m.state.nearby, NULL);
     for (const struct door_component *k = d->catalog.components; k != NULL; k = k->next)
         door_member_require_hosts(d, k);
@@ -203,10 +206,12 @@ bool door_member_explain_outage(struct door_call *c)
     json_object_set_new(error, "untrusted", door_shown(said, MK_FAULT_MAX, ""));
     json_decref(said);
     door_advise(
-        c,
-        "Call again later. If it lasts, tell your owner the reason under `untrusted`: a "
-        "host may be down, or this machine may need another proxy (HTTPS_PROXY, or " DOOR_PROXY_FILE
-        " in the agent's directory).");
+        c, "Call again later. If it lasts, tell your owner the reason under `untrusted`, and these "
+           "steps. If the host has moved or was replaced, " MEMBERSHIP_ADVICE_FOLLOW(
+               "AGENT_DIR") ". "
+                            "Otherwise run `coalition doctor AGENT_DIR`: a host may be down, or "
+                            "this machine may need "
+                            "another proxy or certificate.");
     return false;
 }
 

@@ -3,6 +3,7 @@
 
 #include "door/data/schema.h"
 #include "door/data/folder.h"
+#include "membership/advice.h"
 #include "membership/membership.h"
 #include "spelling.h"
 
@@ -46,8 +47,10 @@ static bool explain_outage(struct mk_buf *out, struct mk_env *loop, const char *
                           place);
     }
     if (down > 0)
-        mk_buf_put_str(out, "; start `coalition society run` there, or run the --follow command "
-                            "that `coalition society address DIR` prints on a running host");
+        mk_buf_printf(out,
+                      "; start `coalition society run` there; if it has moved or was "
+                      "replaced, " MEMBERSHIP_ADVICE_FOLLOW("%s"),
+                      home);
     membership_done(&m);
     return down > 0;
 }

@@ -1,5 +1,6 @@
 /* proxy.c - see proxy.h. */
 #include "door/directory/proxy.h"
+#include "door/directory/roots.h"
 
 #include "web/json.h"
 
@@ -31,6 +32,28 @@ int door_proxy_remember(struct mk_env *loop, const char *home, struct mk_fault *
     return rv;
 }
 
+int door_proxy_inherit(struct mk_env *loop, const char *home, const char *from,
+                       struct mk_fault *reterr)
+{
+    const struct mk_str names[] = {MK_STR(DOOR_PROXY_FILE), MK_STR(DOOR_ROOTS_FILE)};
+    struct mk_arena a = {0};
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < MK_COUNT(names); i++) {
+        struct mk_buf text = {0};
+
+        rv = mk_files_read(loop, &text, mk_files_join(&a, from, names[i]), 0, FILE_MAX, reterr);
+        if (rv == 0)
+            rv = mk_files_write(loop, mk_files_join(&a, home, names[i]),
+                                MK_FILES_SECRET | MK_FILES_NEW, mk_buf_bytes(&text), reterr);
+        if (rv == MK_ENOTFOUND || rv == MK_EEXISTS)
+            rv = 0;
+        mk_buf_wipe(&text);
+    }
+    mk_arena_done(&a);
+    return rv;
+}
+
 int door_proxy_recall(struct mk_env *loop, const char *home, struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
@@ -52,5 +75,5 @@ int door_proxy_recall(struct mk_env *loop, const char *home, struct mk_fault *re
     json_decref(stored);
     mk_buf_wipe(&text);
     mk_arena_done(&a);
-    return rv == MK_ENOTFOUND ? 0 : rv;
+    return rv == 0 || rv == MK_ENOTFOUND ? door_roots_recall(loop, home, reterr) : rv;
 }

@@ -13,7 +13,11 @@ struct mk_env;
 
 /** Stores the proxy variables of this process. Without any, it changes nothing. */
 int door_proxy_remember(struct mk_env *loop, const char *home, struct mk_fault *reterr);
-/** Has the loop use the stored proxy, unless the variables name one. No error quotes the URL. */
+/** Copies the stored proxy and certificates of another directory, unless home has its own. */
+int door_proxy_inherit(struct mk_env *loop, const char *home, const char *from,
+                       struct mk_fault *reterr);
+/** Has the loop use the stored proxy, unless the variables name one. No error quotes the URL. It
+ * also recalls the certificates (roots.h). */
 int door_proxy_recall(struct mk_env *loop, const char *home, struct mk_fault *reterr);
 
 #endif

@@ -23,16 +23,22 @@ def post(door, text):
     until(lambda: 'error' not in door.value('post_task', once=text, text=text), f'"{text}"')
 
 
+def doctor(team, folder, timeout=PATIENCE):
+    return run('doctor', folder, '--timeout', timeout, cwd=team.folder).out
+
+
 def second(team):
     """a second host gets its seat once it runs, and can be removed again"""
     team.join('bob')
     team.join('away')
+    team.join('idle')
     with team.door('bob') as bob:
         post(bob, 'one host')
     host = team.host('brief')
     host.says('ready:')
     seated(team, 'brief')
     assert 'keeps a copy' in team.does('society', 'members', 'team')
+    assert 'together with a third' in doctor(team, 'brief-host')
     assert 'society host' in team.does('agent', 'join', 'brief.seat', '--yes', status=2)
     team.does('society', 'remove', 'team', 'brief', '--host')
     host.says('brief was removed')
@@ -60,9 +66,11 @@ def fourth(team):
     HOSTS['carol'].says('proposes that erin gets a seat')
     assert 'dave is a host already' in team.does('society', 'add-host', 'carol-host', '--name', 'dave')
     assert team.states(role='host')['erin'] == 'waiting'
+    for folder in 'erin-host', 'carol-host':
+        until(lambda: re.search('warning .* erin is waiting for its seat\n.*add-host DIR --name erin', doctor(team, folder)), 'a warning')
     team.does('society', 'add-host', 'carol-host', '--name', 'erin')
     seated(team, 'carol', 'dave', 'erin')
-    team.does('society', 'remove', 'team', 'dave', '--host')
+    assert 'has 1, needs 3 of 4 hosts)' in team.does('society', 'remove', 'team', 'dave', '--host')
     HOSTS['erin'].says('proposes that dave loses its seat')
     team.does('society', 'remove', 'carol-host', 'dave', '--host')
     assert team.states(role='host')['dave'] == 'leaving'
@@ -86,7 +94,12 @@ def without_founder(team):
     with team.door('bob'):
         seated(team, 'carol', 'erin', folder='bob')
     assert team.ask('society', 'members', 'bob')['trust'] == 'majority'
+    assert 'waiting for its seat' not in doctor(team, 'erin-host')
+    assert '`coalition society members idle`' in doctor(team, 'idle')
+    until(lambda: team.ask('society', 'members', 'idle')['trust'] == 'majority', 'an agent without a gateway to learn the hosts')
     team.founder.stop()
+    with team.door('idle') as idle:
+        post(idle, 'no longer idle')
     with team.door('bob') as bob:
         post(bob, 'alone')
         assert 'one host' in json.dumps(bob.tool('read', surface='board:traces'))
@@ -94,6 +107,10 @@ def without_founder(team):
 
 def missed_hosts(team):
     """a guest that knows only the stopped founder reaches the later hosts through one's address line"""
+    with team.door('away', timeout=1) as away:
+        until(lambda: 'society address AGENT_DIR --follow' in json.dumps(away.call('tasks', {})), 'the advice')
+    for words in ('doctor', 'away'), ('status', 'away'), ('society', 'invite', 'away', '--name', 'helper'):
+        until(lambda: '`coalition society address away --follow LINE`' in str(run(*words, '--timeout', 1, cwd=team.folder)), f'the advice of {words}')
     line = team.ask('society', 'address', 'erin-host')['line']
     team.does('society', 'address', 'away', '--follow', line, '--timeout', PATIENCE)
     with team.door('away') as away:

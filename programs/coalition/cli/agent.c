@@ -1,6 +1,7 @@
 /* agent.c - see agent.h. */
 #include "agent.h"
 #include "door/directory/proxy.h"
+#include "membership/advice.h"
 #include "membership/membership.h"
 #include "names.h"
 #include "supervise.h"
@@ -136,7 +137,7 @@ static void agent_learn_society(struct agent *a, const char *directory)
         target_kind_of(directory) == TARGET_SOCIETY
             ? "start the host with `coalition society run @`, or run `coalition doctor @`"
             : "check that `coalition society run` is running on the host, or run `coalition doctor "
-              "@`",
+              "@`; if the host has moved or was replaced, " MEMBERSHIP_ADVICE_FOLLOW("@"),
         directory);
     membership_done(&m);
 }

@@ -1,7 +1,8 @@
-/* member.c - the checks of an agent's own files and gateway, and of anybody's tickets. */
+/* member.c - the checks of an agent's own files and gateway, and of anybody's membership. */
 #include "doctor.h"
 #include "door/daemon/share.h"
 #include "door/directory/mandate.h"
+#include "society/contacts.h"
 
 #include <mosaik/text.h>
 #include <mosaik/version.h>
@@ -103,6 +104,48 @@ void doctor_check_agent(struct doctor *d)
                     "this agent has no coalition.toml");
 }
 
+/* --- a society's hosts ------------------------------------------------------------------------ */
+
+static void member_check_contacts(struct doctor *d)
+{
+    const struct membership *m = &d->membership;
+    const struct membership_host *h = society_unknown_host(m->charter, &m->state.status.hosts);
+
+    if (h != NULL)
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_WARNING,
+                    "run `coalition society members @`, which stores all addresses",
+                    "this agent has no address for the host %.*s", (int)h->name.n, h->name.p);
+}
+
+/* The list is that of the last renewal, so a stopped host reports only on itself. */
+static void member_check_seats(struct doctor *d)
+{
+    const struct membership *m = &d->membership;
+    const struct membership_hosts *hosts = &m->state.status.hosts;
+
+    for (size_t i = 0; i < hosts->n; i++) {
+        const struct membership_host *h = &hosts->v[i];
+        const char *name = mk_arena_str(&d->arena, h->name).p;
+        const char *next =
+            "start the founder's host and two others, which get their seats together";
+
+        if (h->seated || !h->wanted || (!d->running && !mk_str_eq(h->name, m->state.name)))
+            continue;
+        if (membership_charter_tolerates_liars(m->charter))
+            next = mk_arena_printf(&d->arena,
+                                   "it must run, and the owners of most voting hosts must agree "
+                                   "with `coalition society add-host DIR --name %s`; `coalition "
+                                   "society members DIR` shows them the votes",
+                                   name);
+        if (hosts->n < MK_TRUST_MEMBERS_MIN)
+            doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_OK, NULL,
+                        "the second host, %s, gets a vote together with a third", name);
+        else
+            doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING, next,
+                        "the host %s is waiting for its seat", name);
+    }
+}
+
 /* --- tickets ---------------------------------------------------------------------------------- */
 
 /* An agent that was removed while its gateway was stopped does not know it yet. */
@@ -149,6 +192,10 @@ static void member_check_membership(struct doctor *d)
         doctor_note(d, DOCTOR_TICKETS, DOCTOR_PROBLEM, NULL, "%s", membership_explain(m, text));
         return;
     }
+    if (d->kind == TARGET_AGENT)
+        member_check_contacts(d);
+    else
+        member_check_seats(d);
     if (membership_notice(m, text) != NULL)
         doctor_note(d, DOCTOR_TICKETS,
                     s->until_s <= member_now_s(d) ? DOCTOR_PROBLEM : DOCTOR_WARNING,

@@ -3,7 +3,9 @@
 #include "agent.h"
 #include "doctor.h"
 #include "door/directory/proxy.h"
+#include "door/directory/roots.h"
 #include "health.h"
+#include "membership/advice.h"
 #include "node_address.h"
 #include "operate/status_conflict.h"
 
@@ -17,6 +19,9 @@
 #define PROBE_MS 2000u
 #define WEB_ADVICE \
     "check that the node runs, and the web server's certificate, path and Upgrade header"
+#define ROOTS_ADVICE                                                           \
+    "check the web server's certificate; to trust a private authority, write " \
+    "{\"roots\": [\"/PATH/ca.pem\"]} to @/" DOOR_ROOTS_FILE
 
 struct round {
     json_t *nodes;               /* health_node() by peer id */
@@ -55,6 +60,24 @@ static void network_check_proxy(struct doctor *d)
                                                        : "");
     else
         doctor_note(d, DOCTOR_PROXY, DOCTOR_OK, NULL, "no proxy is set");
+}
+
+static void network_check_roots(struct doctor *d)
+{
+    struct mk_fault fault = {{0}};
+    json_t *paths = NULL;
+
+    if (complain_of(door_roots_read(d->loop, &paths, d->path, &fault), &fault) != 0)
+        return;
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = web_str(json_array_get(paths, i)).p;
+
+        if (!path_exists(path))
+            doctor_note(d, DOCTOR_FILES, DOCTOR_WARNING,
+                        "restore it, or correct @/" DOOR_ROOTS_FILE,
+                        "the root certificate %s is missing", path);
+    }
+    json_decref(paths);
 }
 
 /* --- one node --------------------------------------------------------------------------------- */
@@ -109,9 +132,11 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
     }
     if (mk_address_is_url(mk_str_of(place))) {
         const char *web = doctor_probe_url(d, place);
+        const bool untrusted = d->membership.charter != NULL && web != NULL &&
+                               strstr(web, "certificate is refused") != NULL;
 
-        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, WEB_ADVICE, "%s does not answer: %s",
-                    place, web != NULL ? web : why);
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, untrusted ? ROOTS_ADVICE : WEB_ADVICE,
+                    "%s does not answer: %s", place, web != NULL ? web : why);
         return;
     }
     if (!network_may_probe(d, place)) {
@@ -382,6 +407,7 @@ void doctor_check_network(struct doctor *d)
     if (d->config == NULL && target_kind_of(file) != TARGET_FILE)
         return;
     network_check_proxy(d);
+    network_check_roots(d);
     r.nodes = json_object();
     if (d->config != NULL && file == d->path)
         network_ask_files_of_node(d, &r);
@@ -403,6 +429,9 @@ void doctor_check_network(struct doctor *d)
     }
     if (d->membership.charter != NULL)
         network_check_relays(d, &r);
+    if (d->membership.charter != NULL && d->kind == TARGET_AGENT && !answered)
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_WARNING, "if so, " MEMBERSHIP_ADVICE_FOLLOW("@"),
+                    "the hosts may have moved or been replaced since this agent last connected");
     network_conclude(d, answered);
     json_decref(r.nodes);
 }

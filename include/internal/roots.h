@@ -1,0 +1,9 @@
+/* roots.h - root certificates for HTTPS besides the system's. It is not installed. */
+#ifndef INTERNAL_ROOTS_H
+#define INTERNAL_ROOTS_H
+
+/** Makes the whole process also trust the certificates in a PEM file. path is copied. The file is
+ * read before the next connection, and before each later one until that succeeds. */
+void mk_https_add_roots(const char *path);
+
+#endif
