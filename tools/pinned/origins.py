@@ -32,13 +32,13 @@ def only_file(folder: Path, pattern: str) -> Path:
     return found[0]
 
 
-def debian_mirror() -> str:
+def debian_mirror(suite: str) -> str:
     targets = run('apt-get', 'indextargets', '--no-release-info', '--format', '$(RELEASE) $(COMPONENT) $(REPO_URI)')
     # Other vendors name their suites after Debian's too, but have none for updates.
-    for suffix in '-updates', '':
+    for suffix in ['-security'] if suite.endswith('-security') else ['-updates', '']:
         if found := re.search(rf'(?m)^(?:bookworm|trixie|forky|sid|testing|\w*stable){suffix} main (\S+)', targets):
             return found[1]
-    raise Failure('apt has no Debian mirror')
+    raise Failure(f'apt has no Debian mirror for {suite}')
 
 
 @dataclass
@@ -53,7 +53,7 @@ class Apt(Origin):
             raise Failure('this system is not Debian')
         state = CACHE / 'apt' / self.suite
         (state / 'lists/partial').mkdir(parents=True, exist_ok=True)
-        (work / 'sources.list').write_text(f'deb-src [signed-by={KEYRING}] {debian_mirror()} {self.suite} main\n')
+        (work / 'sources.list').write_text(f'deb-src [signed-by={KEYRING}] {debian_mirror(self.suite)} {self.suite} main\n')
         (work / 'apt.conf').write_text('#clear APT::Update;\n')  # the system's hooks are for the system's lists
         options = [f'-c{work}/apt.conf', f'-oDir::Etc::sourcelist={work}/sources.list', '-oDir::Etc::sourceparts=-',
                    f'-oDir::State::lists={state}/lists', f'-oDir::Cache={state}']

@@ -42,7 +42,7 @@ SOURCES = {
     'expat': Source(
         '2.8.3', 'MIT', ['COPYING'], 'lib/expat.h', r'lib/.*\.[ch]',
         '20a47d74064af0c88ff2624edd43b2338b6283f1a13288cdf9a01f4f99c2de27',
-        [Apt('expat'), tag('libexpat/libexpat', 'R_2_8_3')]),
+        [Apt('expat', 'forky'), tag('libexpat/libexpat', 'R_2_8_3')]),
     'jansson': Source(
         '2.14', 'MIT', ['LICENSE'], 'src/jansson.h', r'src/.*\.(c|h|h\.in)',
         'bb72aa9352baf650fe3979851c73dba61bd3c4d27c7df91454675bae7f25d0f9',
@@ -65,12 +65,12 @@ SOURCES = {
         '81cac440efef59fdf755c45bddb9d7d0e413a72991640d931ef5ffa4b7698135',
         [Apt('ninja-build'), tag('ninja-build/ninja', 'v1.12.1')]),
     'openssl': Source(
-        '3.5.7', 'Apache-2.0', ['LICENSE.txt'], 'VERSION.dat',
+        '3.5.10', 'Apache-2.0', ['LICENSE.txt'], 'VERSION.dat',
         r'Configure|config|configdata\.pm\.in|(\w+/)*build\.info|'
         r'(Configurations|crypto|exporters|external|include|providers|ssl|tools|util)/.*',
-        'cc23dca2f53e39242ff7818ba0c59fea91ddde882a2a8aaf19d75ab086d2a9e1',
-        [Apt('openssl'),
-         Upstream('https://github.com/openssl/openssl/releases/download/openssl-3.5.7/openssl-3.5.7.tar.gz')]),
+        '99b79685970f50ad978755915ed43c9d27db21c07e6769919443952e835d86e5',
+        [Apt('openssl', 'trixie-security'), Apt('openssl'),
+         Upstream('https://github.com/openssl/openssl/releases/download/openssl-3.5.10/openssl-3.5.10.tar.gz')]),
     'raft': Source(
         '0.22.1', 'LGPL-3.0-only WITH LGPL-3.0-linking-exception', ['LICENSE'], 'include/raft.h.in', r'(src|include)/.*\.[ch]',
         'f5c019cbf42248fad54e020e630cbac8e5487a3edabcea6214d80034fea76959',
