@@ -25,7 +25,7 @@ def must(*args, **kw):
 @functools.cache
 def prefix():
     """Installs at the first call."""
-    must('meson', 'install', '-C', BUILD, '--no-rebuild', '--destdir', TREE.name)
+    must('meson', 'install', '-C', BUILD, '--no-rebuild', '--quiet', '--destdir', TREE.name)
     options = json.loads(must('meson', 'introspect', '--buildoptions', BUILD))
     named = next(o['value'] for o in options if o['name'] == 'prefix')
     return os.path.join(TREE.name, named.lstrip('/'))

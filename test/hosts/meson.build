@@ -4,12 +4,12 @@ foreach name, how : {'hosts': ['test_hosts.py', 'heavy', 600], 'kubernetes': ['t
                      'kubernetes_cluster': ['interop_kubernetes.py', 'interop', 1800]}
   test(name, python,
        args: [files(how[0]), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
-       depends: [wire, run_exe, mosaik_lib, organisms_lib, mosaik_ffi], env: hosts_env + ['MK_WIRE=' + wire.full_path()],
+       depends: installed_targets, env: hosts_env + ['MK_WIRE=' + wire.full_path()],
        protocol: 'tap', suite: ['live', how[1]], timeout: how[2])
 endforeach
 test('systemd', python,
      args: [apart, files('interop_systemd.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
-     depends: [wire, run_exe, mosaik_lib, organisms_lib, mosaik_ffi], env: hosts_env,
+     depends: installed_targets, env: hosts_env,
      protocol: 'tap', suite: ['live', 'interop'], timeout: 1800)
 test('host_configure', python, args: [files('test_configure.py'), coalition_exe], env: hosts_env,
      protocol: 'tap', suite: 'program', timeout: 300)

@@ -25,7 +25,8 @@ endforeach
 # For the tests of state machines outside the tree.
 twins_archive = static_library('coalition_twins', '../organisms/twins.c', dependencies: organisms_dep, install: true)
 install_headers('../organisms/twins.h', subdir: 'coalition/organisms')
-installed_targets = [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi, program_archives, twins_archive]
+# `meson install --no-rebuild` fails unless all of these are built.
+installed_targets = [coalition_exe, run_exe, wire, mosaik_lib, organisms_lib, mosaik_ffi, program_archives, twins_archive]
 test('install', python, args: [files('test_install.py'), coalition_exe, meson.project_build_root(),
      get_option('b_sanitize')] + cc.cmd_array(),
      depends: installed_targets, env: harness_env, protocol: 'tap',

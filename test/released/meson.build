@@ -2,11 +2,11 @@
 test('released', python,
      args: [apart, files('test_released.py'), coalition_exe, meson.project_build_root(),
             get_option('b_sanitize')] + cc.cmd_array(),
-     depends: [mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap', suite: 'program', timeout: 600)
+     depends: installed_targets, protocol: 'tap', suite: 'program', timeout: 600)
 # The releases' own checks. Each runs four committees at once and has a deadline, so it runs alone.
 test('released_checks', python,
      args: [files('test_checks.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
-     depends: [mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap', suite: ['program', 'heavy'],
+     depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'],
      is_parallel: false, timeout: 600)
 # They build each release from git, which takes minutes.
 foreach name : ['upgrade', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_members', 'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']

@@ -11,4 +11,4 @@ test('rust_organisms', python, env: rust_env, protocol: 'tap', suite: 'rust', ti
      args: [files('test_organisms.py'), coalition_exe, counter_exe], depends: mosaik_ffi)
 test('rust_tutorial', python, env: rust_env, protocol: 'tap', suite: 'rust', timeout: 900,
      args: [files('test_tutorial.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
-     depends: [coalition_exe, run_exe, wire, mosaik_lib, organisms_lib, mosaik_ffi])
+     depends: installed_targets)
