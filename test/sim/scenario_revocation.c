@@ -416,8 +416,8 @@ static void restart_all(struct scene *s)
 
 static void expect_only_bearer_out(struct scene *s)
 {
-    assert_true(world_run_until(s->w, all_linked, s, 60000));
-    assert_true(world_run_until(s->w, bearer_refused, s, 60000));
+    assert_true(world_run_until(s->w, all_linked, s, 20000));
+    assert_true(world_run_until(s->w, bearer_refused, s, 20000));
     assert_false(bearer_synced(s));
 }
 
