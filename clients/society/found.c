@@ -253,7 +253,6 @@ static int found_write(struct membership *m, const struct founding *f, struct mk
     mk_buf_put_str(&w.text, society_mandate);
     coa_disk_save(&w, 0, "mandate.toml");
     mk_buf_put_str(&w.text, "# Members renew their tickets after a third of this time.\n"
-                            "# With three or more hosts, tickets always last 7 days.\n"
                             "ticket_life = \"7d\"\n");
     coa_disk_save(&w, 0, SOCIETY_SETTINGS);
     coa_disk_save(&w, 0, "state/found-once");

@@ -1,9 +1,10 @@
 /* gate.c - whom a host admits. The link has proven the peer's key, so the member list suffices.
  *
- * While the founder decides alone, its tickets and revocations count as well. Afterwards they count
- * only for keys without a record, and only while the founder is an admin and so may admit anybody.
- */
+ * While the founder decides alone, an agent needs its ticket as well. Afterwards the founder's
+ * tickets and revocations count only while it is an admin, and so may admit and remove agents
+ * anyway. */
 #include "internal.h"
+#include "tickets.h"
 
 const struct membership_record *society_view_record(const struct society_node *s,
                                                     const struct mk_peer *peer)
@@ -33,14 +34,15 @@ static enum mk_admission_answer gate_deny(struct mk_fault *reterr, const char *w
 }
 
 enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_until_ms,
-                                          const struct mk_id *stable_id, const struct mk_peer *peer,
-                                          enum mk_scope scope, struct mk_fault *reterr)
+                                          const struct mk_id *stable_id,
+                                          const struct mk_bearer *bearer, enum mk_scope scope,
+                                          struct mk_fault *reterr)
 {
     const struct society_node *s = mk_container_of(x, struct society_node, view.admitter);
     const struct society_view *v = &s->view;
     const struct coa_organism_ref *role = gate_role(s, stable_id);
-    const struct membership_record *member = society_view_record(s, peer);
-    const struct membership_record *founder = membership_list_founder(&v->list);
+    const struct membership_record *member = society_view_record(s, &bearer->peer);
+    const bool founder_is_admin = membership_list_founder_is_admin(&v->list);
 
     /* Only the peers of a verified roster get this far. The list itself depends on them. */
     if (role != NULL && scope == MK_SCOPE_COMMITTEE)
@@ -49,7 +51,7 @@ enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_un
         mk_fault(reterr, MK_EREFUSED, "this host's member list is not current yet");
         return MK_ADMISSION_LATER;
     }
-    if (member == NULL && v->by_quorum && (founder == NULL || !founder->admin))
+    if (member == NULL && v->by_quorum && !founder_is_admin)
         return gate_deny(reterr, "this key is not a member of the society; ask for an invitation");
     if (member == NULL)
         return v->skipped.text[0] == '\0'
@@ -65,5 +67,7 @@ enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_un
         return MK_ADMISSION_BY_TICKET;
     if (scope == MK_SCOPE_WRITE && !member->host && mk_str_is(role->role, SOCIETY_NAMES))
         return gate_deny(reterr, "its scope does not include write");
-    return MK_ADMISSION_GRANTED;
+    return founder_is_admin && society_tickets_are_revoked(s, member, bearer, stable_id)
+               ? MK_ADMISSION_BY_TICKET
+               : MK_ADMISSION_GRANTED;
 }

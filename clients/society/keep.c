@@ -110,23 +110,20 @@ static int keep_retain(struct society_node *s, struct mk_fault *reterr)
 
 /* --- admins ----------------------------------------------------------------------------------- */
 
-static bool keep_is_admin(const struct society_node *s, const struct membership_record *x)
-{
-    const struct membership_record *inviter =
-        x->own ? membership_list_find(&s->view.list, &x->invited_by) : NULL;
-
-    return !x->host && membership_record_admits(x, society_now_s(s->o.loop)) &&
-           (x->admin || (inviter != NULL && inviter->admin));
-}
-
+/* The operator is listed from the second host on, so that it keeps its rights when a third comes.
+ */
 static struct board_admins keep_admins(const struct society_node *s, struct mk_arena *a)
 {
+    const struct membership_list *l = &s->view.list;
     struct mk_peer *peers = mk_arena_take(a, BOARD_ADMINS_MAX * sizeof *peers);
     size_t n = 0;
 
-    for (size_t i = 0; i < s->view.list.n && n < BOARD_ADMINS_MAX; i++)
-        if (keep_is_admin(s, &s->view.list.v[i]))
-            peers[n++] = s->view.list.v[i].peer.v;
+    if (membership_list_founder_is_admin(l) && membership_list_hosts(l, a).n > 1)
+        peers[n++] = s->renewer.m.charter->coalition.operator.v;
+    for (size_t i = 0; i < l->n && n < BOARD_ADMINS_MAX; i++)
+        if (!l->v[i].host && membership_list_acts_as_admin(l, &l->v[i], society_now_s(s->o.loop)) &&
+            !mk_peer_among(&l->v[i].peer.v, peers, n))
+            peers[n++] = l->v[i].peer.v;
     return (struct board_admins){peers, n};
 }
 

@@ -1,13 +1,6 @@
-/* registrar.c - a host's replies to members and newcomers (membership/ask.h).
- *
- * A member's tickets follow from its record and the time alone. So all hosts sign the same claims,
- * and a renewal changes no record. */
+/* registrar.c - a host's replies to members and newcomers (membership/ask.h). */
 #include "internal.h"
-
-#define RENEWALS_IN_A_LIFE 3u
-#define QUORUM_LIFE_MS                                                        \
-    (7 * COA_DAY_MS) /* the hosts must agree on it, and their gates ignore it \
-                      */
+#include "tickets.h"
 
 struct deciding {
     struct society_node *s;
@@ -17,6 +10,7 @@ struct deciding {
     struct mk_grant *grant;
     struct membership_reply reply;
     struct mk_arena *arena;
+    bool has_quorum_tickets;
 };
 
 /* --- tickets ---------------------------------------------------------------------------------- */
@@ -31,30 +25,23 @@ static void registrar_sign_shares(struct deciding *d)
         mk_ticket_sign(d->s->o.key, root, d->epoch, v[i].claims, &v[i].signature);
     }
     d->reply.shares = (struct membership_shares){v, d->grant->n_tickets};
-    d->grant->n_tickets = 0;
 }
 
+/* The founder's issuer signs and records the tickets that stay in the grant. */
 static void registrar_grant(struct deciding *d, const struct membership_record *x,
                             const struct membership_renew *has)
 {
-    const struct coa_organism_refs *roles = &d->s->renewer.m.charter->coalition.config.organisms;
-    const uint64_t life_s = (d->epoch > 1 ? QUORUM_LIFE_MS : d->s->settings.ticket_life) / 1000;
-    const uint64_t period_s = life_s / RENEWALS_IN_A_LIFE;
+    const bool issues = d->s->o.signer != NULL &&
+                        (d->epoch <= 1 || membership_list_founder_is_admin(&d->s->view.list));
     struct mk_grant *g = d->grant;
-    /* The hosts' clocks differ, so their periods must not turn at the moment of the join. */
-    const uint64_t phase_s = (x->joined_s + (d->epoch > 1 ? period_s / 2 : 0)) % period_s;
+    bool current;
 
-    g->iat = d->now_s - mk_sub_sat(d->now_s, phase_s) % period_s;
-    g->exp = mk_min(g->iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
-    /* Tickets that were revoked at a membership's end must not come again once it is extended. */
-    g->salt = mk_derive(&x->id, mk_bytes_str(mk_encode_in(d->arena, &mk_u64_type, &x->until_s)));
-    if (has->iat == g->iat && has->exp == g->exp && has->until_s == x->until_s)
-        return;
-    for (const struct coa_organism_ref *o = roles->v; o < roles->v + roles->n; o++)
-        g->tickets[g->n_tickets++] = (struct mk_grant_ticket){
-            o->stable_id, true, x->host || !mk_str_is(o->role, SOCIETY_NAMES)};
-    if (d->epoch > 1)
+    *g = society_tickets_grant(d->s, x, d->arena);
+    current = has->iat == g->iat && has->exp == g->exp && has->until_s == x->until_s;
+    if (!current && d->epoch > 1)
         registrar_sign_shares(d);
+    if (!issues || (current && !d->has_quorum_tickets))
+        g->n_tickets = 0;
 }
 
 static int registrar_renew(struct deciding *d, const struct membership_renew *has)
@@ -231,6 +218,8 @@ static int registrar_query(struct deciding *d, const struct membership_query *q,
         return registrar_submit(d, &q->u.submit, reterr);
     case membership_query_List:
         return registrar_list(d, q->u.list.from, reterr);
+    case membership_query_CheckRevocation:
+        return society_tickets_check_revocation(d->s, &q->u.revocation, reterr);
     case membership_query_Show:
         break;
     }
@@ -246,6 +235,7 @@ static int registrar_ask(struct deciding *d, const struct membership_ask *ask,
     int rv = 0;
 
     d->epoch = ask->epoch;
+    d->has_quorum_tickets = ask->has_quorum_tickets;
     d->reply.changes = registrar_changes(d);
     if (d->reply.changes.n == 0 && d->epoch <= 1 && d->s->view.by_quorum)
         return MK_EFULL;

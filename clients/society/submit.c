@@ -115,6 +115,28 @@ int society_view_submit(struct society_node *s, struct membership_status *ret_re
     return rv;
 }
 
+static uint32_t submit_ticket_life_s(const struct society_node *s)
+{
+    return (uint32_t)(s->settings.ticket_life / 1000);
+}
+
+int society_view_configure(struct society_node *s, struct mk_fault *reterr)
+{
+    const struct membership_record *founder = membership_list_founder(&s->view.list);
+    struct membership_submit x = {
+        .command.action = {membership_action_Configure, .u.configure = {submit_ticket_life_s(s)}}};
+    struct membership_status unused;
+    int rv;
+
+    if (s->o.signer == NULL || !s->view.from_log || s->view.holding || submit_is_busy(&s->view) ||
+        founder == NULL || !founder->admin || founder->ticket_life_s == submit_ticket_life_s(s))
+        return 0;
+    x.command.serial = founder->serial + 1;
+    membership_command_sign(&x.command, &s->renewer.m.charter->workspace, s->o.key);
+    rv = society_view_submit(s, &unused, &x, reterr);
+    return rv == MK_EFULL ? 0 : rv;
+}
+
 /* --- importing -------------------------------------------------------------------------------- */
 
 static int submit_import_batch(struct society_node *s, const struct mk_hosted *workspace,
@@ -133,8 +155,10 @@ static int submit_import_batch(struct society_node *s, const struct mk_hosted *w
                                            MK_ID_BYTES(&l->v[i].id), &known) != 0)
             batch[n++] = l->v[i];
     }
-    if (n < IMPORT_BATCH && founder != NULL)
-        batch[n++] = *founder;
+    if (n < IMPORT_BATCH && founder != NULL) {
+        batch[n] = *founder;
+        batch[n++].ticket_life_s = submit_ticket_life_s(s);
+    }
     c.u.import_members.records = (struct membership_records){batch, n};
     rv = submit_send(s, &(struct society_submission){0}, &c, reterr);
     mk_free(batch);
@@ -239,6 +263,8 @@ int society_view_revoke(struct society_node *s, struct mk_fault *reterr)
             mk_buf_put(&barred, &x->peer.v, sizeof x->peer.v);
         else if (!s->view.by_quorum && !x->host)
             submit_repeat_removal(s, &x->id);
+        else if (s->view.by_quorum && s->view.from_log) /* it rejoined through other hosts */
+            mk_issuer_signer_unbar(s->o.signer, &x->peer.v, NULL);
     }
     rv = mk_issuer_signer_bar(s->o.signer, (const void *)barred.p,
                               barred.n / sizeof(struct mk_peer), reterr);

@@ -198,7 +198,8 @@ static void view_recheck_cb(struct mk_timer *t)
 int society_view_tick(struct society_node *s, struct mk_fault *reterr)
 {
     static int (*const steps[])(struct society_node *, struct mk_fault *) = {
-        society_view_refresh, society_view_revoke, society_view_import, society_view_flush};
+        society_view_refresh, society_view_revoke, society_view_import, society_view_flush,
+        society_view_configure};
     struct society_view *v = &s->view;
     int rv = 0;
 

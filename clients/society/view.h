@@ -64,11 +64,14 @@ int society_view_submit(struct society_node *s, struct membership_status *ret_re
 int society_view_import(struct society_node *s, struct mk_fault *reterr);
 /** Sends the oldest command of pending/ to the hosts. */
 int society_view_flush(struct society_node *s, struct mk_fault *reterr);
+/** The founder's: copies its `ticket_life` into the log. */
+int society_view_configure(struct society_node *s, struct mk_fault *reterr);
 /** The founder's: keeps the revocation list, for verifiers that have no member list. */
 int society_view_revoke(struct society_node *s, struct mk_fault *reterr);
 
 enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_until_ms,
-                                          const struct mk_id *stable_id, const struct mk_peer *peer,
-                                          enum mk_scope scope, struct mk_fault *reterr);
+                                          const struct mk_id *stable_id,
+                                          const struct mk_bearer *bearer, enum mk_scope scope,
+                                          struct mk_fault *reterr);
 
 #endif

@@ -17,7 +17,7 @@ struct mk_admitter {
     struct mk_id root;
     /** It may lower *io_until_ms, and gives a reason for DENIED and LATER. */
     enum mk_admission_answer (*ask)(struct mk_admitter *x, uint64_t *io_until_ms,
-                                    const struct mk_id *stable_id, const struct mk_peer *peer,
+                                    const struct mk_id *stable_id, const struct mk_bearer *bearer,
                                     enum mk_scope scope, struct mk_fault *reterr);
 };
 /** x is borrowed until this is called with NULL. */

@@ -8,6 +8,8 @@ MK_STRUCT_DEFINE(membership_submit, "MemberSubmit", MEMBERSHIP_SUBMIT_TABLE)
 MK_STRUCT_DEFINE(membership_from, "MembersFrom", MEMBERSHIP_FROM_TABLE)
 MK_STRUCT_DEFINE(membership_which, "MemberWhich", MEMBERSHIP_WHICH_TABLE)
 MK_STRUCT_DEFINE(membership_basic, "MemberBasic", MEMBERSHIP_BASIC_TABLE)
+MK_SEQ_DEFINE(membership_jtis, mk_b16, MEMBERSHIP_JTIS_MAX, 0)
+MK_STRUCT_DEFINE(membership_revocation, "MemberRevocation", MEMBERSHIP_REVOCATION_TABLE)
 MK_ENUM_DEFINE(membership_query, "MemberQuery", MEMBERSHIP_QUERY_TABLE)
 MK_STRUCT_DEFINE(membership_ask, "MemberAsk", MEMBERSHIP_ASK_TABLE)
 MK_STRUCT_DEFINE(membership_share, "TicketShare", MEMBERSHIP_SHARE_TABLE)
@@ -34,6 +36,34 @@ bool membership_issuer_follow(struct membership_issuer *io, struct mk_id *io_pin
             *io_pin = MK_ZERO_ID;
     }
     return io->roster.epoch > before;
+}
+
+static bool ask_open_ticket(struct mk_signed_ticket *ret, struct mk_bytes bytes,
+                            const struct mk_id *root, struct mk_arena *a)
+{
+    const struct mk_ticket *t = mk_decode_in(a, &mk_ticket_type, bytes);
+
+    return t != NULL && mk_id_eq(&t->class, root) &&
+           mk_decode(ret, &mk_signed_ticket_type, t->data, a, NULL) == 0;
+}
+
+bool membership_founder_signed(const struct mk_bytes *tickets, const struct mk_bytes *like,
+                               size_t n, const struct mk_peer *founder, const struct mk_id *root)
+{
+    struct mk_arena a = {0};
+    bool valid = n > 0;
+
+    for (size_t i = 0; valid && i < n; i++) {
+        struct mk_signed_ticket x, y;
+
+        valid = ask_open_ticket(&x, tickets[i], root, &a) &&
+                ask_open_ticket(&y, like[i], root, &a) && x.epoch == 1 &&
+                mk_bytes_eq(x.claims, y.claims) && x.signatures.n == 1 &&
+                mk_peer_eq(&x.signatures.v->peer, founder) &&
+                mk_ticket_share_is_valid(x.signatures.v, root, 1, x.claims);
+    }
+    mk_arena_done(&a);
+    return valid;
 }
 
 enum part { PART_DECISION, PART_HOSTS, PART_FILES, PART_TICKETS };

@@ -23,19 +23,28 @@ MK_STRUCT_DECLARE(membership_from, MEMBERSHIP_FROM_TABLE)
 MK_STRUCT_DECLARE(membership_which, MEMBERSHIP_WHICH_TABLE)
 #define MEMBERSHIP_BASIC_TABLE(F, S) F(S, membership_request, request)
 MK_STRUCT_DECLARE(membership_basic, MEMBERSHIP_BASIC_TABLE)
+#define MEMBERSHIP_JTIS_MAX 256u
+MK_SEQ_DECLARE(membership_jtis, mk_b16)
+#define MEMBERSHIP_REVOCATION_TABLE(F, S) \
+    F(S, mk_opt_peer, bearer)             \
+    F(S, membership_jtis, jtis)
+MK_STRUCT_DECLARE(membership_revocation, MEMBERSHIP_REVOCATION_TABLE)
 
 /** Only Basic works with a founder of release 0.3.0. List is for members, and omits mandates. Show
- * gives one record and the files to whoever knows the id. */
+ * gives one record and the files to whoever knows the id. CheckRevocation changes nothing, and is
+ * refused if the hosts would ignore that revocation. */
 #define MEMBERSHIP_QUERY_TABLE(F, S)           \
     F(S, Basic, 0, membership_basic, basic)    \
     F(S, Submit, 1, membership_submit, submit) \
     F(S, List, 2, membership_from, list)       \
-    F(S, Show, 3, membership_which, show)
+    F(S, Show, 3, membership_which, show)      \
+    F(S, CheckRevocation, 4, membership_revocation, revocation)
 MK_ENUM_DECLARE(membership_query, MEMBERSHIP_QUERY_TABLE)
 
 #define MEMBERSHIP_ASK_TABLE(F, S)                                             \
     F(S, mk_u64, epoch) /* of the newest roster that the asker has verified */ \
-    F(S, membership_query, query)
+    F(S, membership_query, query)                                              \
+    F(S, mk_bool, has_quorum_tickets) /* and would exchange them for the founder's */
 MK_STRUCT_DECLARE(membership_ask, MEMBERSHIP_ASK_TABLE)
 
 /** A host's signature for a ticket of the asker's epoch. */
@@ -76,5 +85,9 @@ enum membership_agreement
 membership_tally(struct membership_reply *ret, struct mk_granted_tickets *ret_tickets,
                  const struct membership_issuer *issuer, const struct mk_id *root,
                  const struct membership_reply *const *replies, struct mk_arena *a);
+
+/** Are these n tickets of epoch 1, signed by the founder, with the claims of `like`? */
+bool membership_founder_signed(const struct mk_bytes *tickets, const struct mk_bytes *like,
+                               size_t n, const struct mk_peer *founder, const struct mk_id *root);
 
 #endif

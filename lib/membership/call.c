@@ -11,7 +11,8 @@
 #define HOSTS_MAX (4 * MK_ROSTER_MAX)
 #define AGAIN_MS 100u /* it doubles */
 #define AGAIN_MAX_MS 1000u
-#define GRACE_MS 300u /* for the hosts, files and tickets, once the rest is agreed */
+#define GRACE_MS 300u   /* for the hosts, files and tickets, once the rest is agreed */
+#define EXPIRING_S 600u /* before its tickets end, a member stops waiting for the founder */
 
 struct call_host {
     struct mk_application application;
@@ -38,6 +39,10 @@ struct membership_poll {
     uint32_t again_ms, timeout_ms;
     uint64_t deadline_ns, grace_ns;
     bool expects_quorum; /* so the founder must not win by answering first */
+    struct mk_peer founder;
+    struct mk_granted_tickets held; /* by a member that renews them; lent from the call */
+    bool has_quorum_tickets;
+    bool can_wait; /* the founder signed them, and they are not about to expire */
 };
 
 static void call_answered_cb(struct mk_application *x, int status, const struct mk_granted *granted,
@@ -91,7 +96,8 @@ static bool call_decides_alone(const struct call_host *h)
 static void call_ask(struct call_host *h)
 {
     struct membership_poll *p = h->poll;
-    struct membership_ask ask = {h->issuer.roster.epoch};
+    struct membership_ask ask = {h->issuer.roster.epoch,
+                                 .has_quorum_tickets = p->has_quorum_tickets};
     struct membership_request request = {membership_request_Ask};
     struct mk_buf inner = {0}, outer = {0};
     struct mk_arena a = {0};
@@ -150,6 +156,37 @@ static int call_explain(struct membership_poll *p)
                     roster->peers.n, replied, why[0] != '\0' ? "; " : "", why);
 }
 
+/* A read replica verifies only the founder's signature, so a member prefers it to the quorum's on
+ * the same claims. Returns false if the founder's reply is worth waiting for. */
+static bool call_choose_tickets(struct membership_poll *p, struct mk_granted_tickets *io)
+{
+    const struct mk_roster *roster = &p->call->issuer.roster;
+    const struct mk_granted_tickets agreed = io->n == 0 && p->has_quorum_tickets ? p->held : *io;
+    const struct call_host *h =
+        mk_roster_has(roster, &p->founder) ? call_host(p, &p->founder) : NULL;
+
+    if (h == NULL || roster->epoch == 1 || agreed.n == 0)
+        return true;
+    if (!h->replied && p->can_wait)
+        io->n = 0;
+    if (h->replied && h->granted.tickets.n == agreed.n &&
+        membership_founder_signed(h->granted.tickets.v, agreed.v, agreed.n, &p->founder, &p->root))
+        *io = h->granted.tickets;
+    return h->replied;
+}
+
+static void call_note_tickets(struct membership_poll *p, const struct membership *m)
+{
+    const uint64_t now_s = mk_wall_ms(m->loop) / 1000;
+
+    mk_datum_copy(&p->held, &mk_granted_tickets_type,
+                  &(struct mk_granted_tickets){m->tickets, m->n_tickets}, &p->call->arena);
+    p->has_quorum_tickets =
+        m->issuer.roster.epoch > 1 &&
+        !membership_founder_signed(m->tickets, m->tickets, m->n_tickets, &p->founder, &p->root);
+    p->can_wait = !p->has_quorum_tickets && m->iat <= now_s && now_s + EXPIRING_S < m->exp;
+}
+
 /* True: the call is over, and p is freed. */
 static bool call_count(struct membership_poll *p)
 {
@@ -168,6 +205,8 @@ static bool call_count(struct membership_poll *p)
     agreement =
         membership_tally(&reply, &granted.tickets, &c->issuer, &p->root, replies, &c->arena);
     if (agreement == MEMBERSHIP_COMPLETE && p->expects_quorum && call_decides_alone(p->hosts))
+        agreement = MEMBERSHIP_DECIDED;
+    if (agreement != MEMBERSHIP_UNDECIDED && !call_choose_tickets(p, &granted.tickets))
         agreement = MEMBERSHIP_DECIDED;
     p->grace_ns = agreement == MEMBERSHIP_DECIDED
                       ? mk_min(p->grace_ns, mk_now(p->loop) + GRACE_MS * MK_MS)
@@ -267,6 +306,9 @@ int membership_query_start(struct membership_call *c, const struct membership *m
     const struct membership_charter *charter = m->charter;
     const struct membership_issuer first = {
         {charter->workspace, 1, .peers = {&charter->founder.peer, 1}}};
+    const bool renews = q->tag == membership_query_Basic &&
+                        q->u.basic.request.tag == membership_request_Renew &&
+                        q->u.basic.request.u.renew.iat != 0;
     const bool follows = m->issuer.roster.epoch > 1;
     struct membership_poll *p;
     struct mk_buf query = {0};
@@ -290,7 +332,10 @@ int membership_query_start(struct membership_call *c, const struct membership *m
                                   .again_ms = AGAIN_MS,
                                   .timeout_ms = timeout_ms,
                                   .deadline_ns = UINT64_MAX,
-                                  .expects_quorum = membership_charter_tolerates_liars(charter)};
+                                  .expects_quorum = membership_charter_tolerates_liars(charter),
+                                  .founder = charter->founder.peer};
+    if (renews)
+        call_note_tickets(p, m);
     call_host(p, c->issuer.roster.peers.v);
     for (size_t i = 0; i < mk_min(charter->coalition.peers.n, MK_ROSTER_MAX); i++)
         call_host(p, &charter->coalition.peers.v[i].peer);

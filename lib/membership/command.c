@@ -10,6 +10,7 @@ MK_STRUCT_DEFINE(membership_end, "MemberEnd", MEMBERSHIP_END_TABLE)
 MK_STRUCT_DEFINE(membership_extend, "MemberExtend", MEMBERSHIP_EXTEND_TABLE)
 MK_STRUCT_DEFINE(membership_move, "MemberMove", MEMBERSHIP_MOVE_TABLE)
 MK_STRUCT_DEFINE(membership_vote, "MemberVote", MEMBERSHIP_VOTE_TABLE)
+MK_STRUCT_DEFINE(membership_configure, "MemberConfigure", MEMBERSHIP_CONFIGURE_TABLE)
 MK_ENUM_DEFINE(membership_action, "MemberAction", MEMBERSHIP_ACTION_TABLE)
 MK_STRUCT_DEFINE(membership_command, "MemberCommand", MEMBERSHIP_COMMAND_TABLE)
 

@@ -147,6 +147,24 @@ struct membership_hosts membership_list_hosts(const struct membership_list *l, s
     return (struct membership_hosts){v, n};
 }
 
+bool membership_list_founder_is_admin(const struct membership_list *l)
+{
+    const struct membership_record *founder = membership_list_founder(l);
+
+    return founder != NULL && founder->admin;
+}
+
+bool membership_list_acts_as_admin(const struct membership_list *l,
+                                   const struct membership_record *x, uint64_t now_s)
+{
+    const struct membership_record *inviter;
+
+    if (x == NULL || !membership_record_admits(x, now_s))
+        return false;
+    inviter = x->own && !x->host ? membership_list_find(l, &x->invited_by) : NULL;
+    return x->admin || (inviter != NULL && inviter->admin);
+}
+
 membership_standing_d membership_record_standing(const struct membership_record *x, uint64_t now_s)
 {
     const bool over = x->until_s != 0 && now_s >= x->until_s;

@@ -66,6 +66,7 @@ MK_SEQ_DECLARE(membership_ballots, membership_ballot)
     F(S, mk_u64, ended_s)                                                                       \
     F(S, mk_opt_id, ended_by) /* a record's id */                                               \
     F(S, membership_reason, reason)                                                             \
+    F(S, mk_u32, ticket_life_s) /* the founder's setting; 0: the default */                     \
     F(S, mk_id, origin) /* the admin who invited it or its sponsor; zero if it was imported */
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of the encoding */
 MK_STRUCT_DECLARE(membership_record, MEMBERSHIP_RECORD_TABLE)
@@ -104,6 +105,12 @@ struct membership_record *membership_list_named(const struct membership_list *l,
                                                 bool host);
 /** The hosts that have joined and are admitted. Lent from l and a. */
 struct membership_hosts membership_list_hosts(const struct membership_list *l, struct mk_arena *a);
+
+/** While it is, the operator's key and the founder's tickets and revocations count. */
+bool membership_list_founder_is_admin(const struct membership_list *l);
+/** Is x a present admin, or an admin's own agent? x may be NULL. */
+bool membership_list_acts_as_admin(const struct membership_list *l,
+                                   const struct membership_record *x, uint64_t now_s);
 
 /** Member also stands for an invitation that may still be used. */
 membership_standing_d membership_record_standing(const struct membership_record *x, uint64_t now_s);

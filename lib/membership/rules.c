@@ -620,6 +620,10 @@ static int rules_dispatch(struct draft *d, const struct membership_command *c)
     rules_edit(d, d->author)->serial = c->serial;
     if (x->tag == membership_action_Extend)
         return rules_extend(d, &x->u.extend);
+    if (x->tag == membership_action_Configure) {
+        d->author->ticket_life_s = x->u.configure.ticket_life_s;
+        return d->author->founder ? 0 : REFUSE(d, "only the founder sets the life of tickets");
+    }
     return x->tag == membership_action_Move ? rules_move(d, &x->u.move) : rules_vote(d, &x->u.vote);
 }
 

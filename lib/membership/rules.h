@@ -66,20 +66,25 @@ MK_STRUCT_DECLARE(membership_move, MEMBERSHIP_MOVE_TABLE)
     F(S, membership_motion, motion)
 MK_STRUCT_DECLARE(membership_vote, MEMBERSHIP_VOTE_TABLE)
 
+/** By the founder, so that all hosts derive the same tickets. */
+#define MEMBERSHIP_CONFIGURE_TABLE(F, S) F(S, mk_u32, ticket_life_s)
+MK_STRUCT_DECLARE(membership_configure, MEMBERSHIP_CONFIGURE_TABLE)
+
 #define MEMBERSHIP_ACTION_TABLE(F, S)          \
     F(S, Invite, 0, membership_invite, invite) \
     F(S, Accept, 1, membership_accept, accept) \
     F(S, End, 2, membership_end, end)          \
     F(S, Extend, 3, membership_extend, extend) \
     F(S, Move, 4, membership_move, move)       \
-    F(S, Vote, 5, membership_vote, vote)
+    F(S, Vote, 5, membership_vote, vote)       \
+    F(S, Configure, 6, membership_configure, configure)
 MK_ENUM_DECLARE(membership_action, MEMBERSHIP_ACTION_TABLE)
 
 /** In a job's Accept, `serial` is the number of uses that its invitation had left. */
-#define MEMBERSHIP_COMMAND_TABLE(F, S)                                                      \
-    F(S, mk_peer, author)                                                                   \
-    F(S, mk_u64, serial) /* for Extend, Move and Vote: above that of the author's record */ \
-    F(S, membership_action, action)                                                         \
+#define MEMBERSHIP_COMMAND_TABLE(F, S)                                           \
+    F(S, mk_peer, author)                                                        \
+    F(S, mk_u64, serial) /* from Extend on: above that of the author's record */ \
+    F(S, membership_action, action)                                              \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(membership_command, MEMBERSHIP_COMMAND_TABLE)
 

@@ -22,7 +22,8 @@ MK_STRUCT_DECLARE(society_endorsement, SOCIETY_ENDORSEMENT_TABLE)
 /** An empty table of them, for the machine's state. */
 struct coa_table society_endorsements(void);
 bool society_sent_by_member(const struct mk_apply *a);
-/** Where the members act for the operator, its key counts only until they take majority trust. */
+/** Where the members act for the operator, its key has all its rights only until they take majority
+ * trust. */
 bool society_sent_by_operator(const struct mk_apply *a, bool members_act);
 /** Records the endorsement of the sender, which is a member. Returns whether there are enough. */
 bool society_endorse(struct coa_table *t, const struct mk_apply *a, struct mk_bytes command);

@@ -230,7 +230,7 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
     return 0;
 }
 
-/* The first admin other than this peer. */
+/* The first admin other than this peer and the operator, which is not an agent. */
 static struct mk_opt_peer edits_successor(const struct mk_apply *a, const struct mk_peer *peer)
 {
     struct mk_id cursor = MK_ZERO_ID;
@@ -238,7 +238,8 @@ static struct mk_opt_peer edits_successor(const struct mk_apply *a, const struct
     struct mk_peer admin;
 
     while (mk_map_next(mk_apply_surfaces(a), BOARD_ADMINS, &cursor, &key, &value))
-        if (mk_decode(&admin, &mk_peer_type, key, NULL, NULL) == 0 && !mk_peer_eq(&admin, peer))
+        if (mk_decode(&admin, &mk_peer_type, key, NULL, NULL) == 0 && !mk_peer_eq(&admin, peer) &&
+            !mk_apply_is_operator(a, &admin))
             return (struct mk_opt_peer){true, admin};
     return (struct mk_opt_peer){0};
 }

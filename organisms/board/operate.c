@@ -23,7 +23,13 @@ static bool operate_members_act(const struct board_machine *b)
 
 bool board_sent_by_operator(const struct board_machine *b, const struct mk_apply *a)
 {
-    return society_sent_by_operator(a, operate_members_act(b));
+    const struct mk_peer *sender = mk_apply_sender(a);
+    struct mk_bytes value;
+
+    /* Under majority trust, the members decide whether the operator is still an admin. */
+    return society_sent_by_operator(a, operate_members_act(b)) ||
+           (mk_apply_is_operator(a, sender) &&
+            mk_map_get(mk_apply_surfaces(a), BOARD_ADMINS, MK_ID_BYTES(sender), &value) == 0);
 }
 
 static uint32_t operate_evict(struct board_machine *b, struct mk_apply *a,
@@ -94,7 +100,10 @@ static struct mk_id operate_subject(struct board_machine *b, struct mk_apply *a,
 int board_operate(struct board_machine *b, struct mk_apply *a, const struct board_command *c,
                   struct mk_bytes command)
 {
-    const bool by_operator = board_sent_by_operator(b, a);
+    /* As a mere admin, the operator must not appoint itself or remove unarchived tasks. */
+    const bool by_operator = c->tag == board_command_Evict
+                                 ? board_sent_by_operator(b, a)
+                                 : society_sent_by_operator(a, operate_members_act(b));
     const bool members_may =
         operate_members_act(b) || (board_has_details(b) && c->tag == board_command_Retain);
     struct mk_id subject;

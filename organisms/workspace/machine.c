@@ -43,18 +43,26 @@ static int machine_operate(struct workspace_machine *w, struct mk_apply *a,
                            const struct workspace_command *c, struct mk_bytes command)
 {
     const bool revised = w->base.machine.revision >= WORKSPACE_MEMBERS_SINCE;
-    const bool by_operator = society_sent_by_operator(a, revised && w->retention.retains);
     const bool members_may =
         revised && (w->retention.retains || c->tag == workspace_command_Retain);
+    /* A society's hosts endorse EndHolds by themselves, but never Evict. */
+    const bool needs_admin = c->tag == workspace_command_Evict ||
+                             (c->tag == workspace_command_EndHolds && !society_sent_by_member(a));
+    struct mk_fault why = {{0}};
+    const bool decides =
+        society_sent_by_operator(a, revised && w->retention.retains) ||
+        (revised && needs_admin && workspace_admin_may_evict(a, &c->u.evict.key, &why));
 
-    if (!by_operator && !(members_may && society_sent_by_member(a)))
+    if (why.text[0] != '\0')
+        return mk_refuse(a, "%s", why.text);
+    if (!decides && !(members_may && society_sent_by_member(a)))
         return mk_refuse(a, "operator: only %s %s",
                          mk_apply_is_operator(a, mk_apply_sender(a)) ? "a quorum of the hosts"
                                                                      : "the workspace's operator",
                          c->tag == workspace_command_Retain   ? "lifts its time limit"
                          : c->tag == workspace_command_Forget ? "removes another's artifact"
                                                               : "evicts");
-    if (!by_operator && !society_endorse(&w->endorsements, a, command))
+    if (!decides && !society_endorse(&w->endorsements, a, command))
         return 0;
     society_endorsements_spend(&w->endorsements, a, command);
     if (c->tag == workspace_command_Retain)

@@ -9,6 +9,40 @@ static void members_put(struct mk_apply *a, struct membership_record x)
     mk_apply_set(a, WORKSPACE_MEMBERS, &x.id, &x);
 }
 
+static int members_check_eviction(const struct mk_apply *a, const struct membership_list *l,
+                                  const struct mk_peer *key, struct mk_fault *reterr)
+{
+    const uint64_t now_s = mk_apply_time_ms(a) / 1000;
+    const struct mk_peer *heir = membership_list_heir(l, key);
+    const struct membership_record *owner = membership_list_of(l, heir != NULL ? heir : key);
+
+    if (mk_apply_is_operator(a, mk_apply_sender(a)) && membership_list_founder_is_admin(l))
+        return 0;
+    if (!membership_list_acts_as_admin(l, membership_list_of(l, mk_apply_sender(a)), now_s))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "operator: only an admin evicts; pass the peer.key of an admin's agent as "
+                        "--key, which `coalition agent join HOST_DIR --name NAME` creates");
+    if (owner != NULL && membership_record_admits(owner, now_s))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "operator: that key belongs to a member; first run `coalition society "
+                        "remove DIR %.*s%s`",
+                        (int)owner->name.n, owner->name.p, owner->host ? " --host" : "");
+    return 0;
+}
+
+bool workspace_admin_may_evict(const struct mk_apply *a, const struct mk_peer *key,
+                               struct mk_fault *reterr)
+{
+    struct membership_list list = {0};
+    bool may;
+
+    membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, mk_apply_roster(a));
+    may = membership_list_founder(&list) != NULL &&
+          members_check_eviction(a, &list, key, reterr) == 0;
+    membership_list_done(&list);
+    return may;
+}
+
 static int members_import(struct mk_apply *a, struct membership_list *l,
                           struct membership_records records)
 {

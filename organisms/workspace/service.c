@@ -31,7 +31,8 @@ static int service_evict(struct coa_tool *t)
     return status != 0 ? status : coa_tool_execute(t, bond, &workspace_command_type, &evict, NULL);
 }
 
-static const char *const evict_help[] = {"--key: The operator's key", NULL};
+static const char *const evict_help[] = {
+    "--key: The operator's key, or in a society that of an admin's agent", NULL};
 static const struct coa_command commands[] = {
     {"workspace evict", "ORGANISM PEER --key FILE",
      "Release a key's file reservations, and remove its artifacts.", NULL, service_evict,

@@ -80,6 +80,10 @@ void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
 int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
                     struct mk_buf *answer, struct mk_fault *reterr);
 
+/** Does the member list let the sender evict that key? If not, reterr says why, unless there is no
+ * list. */
+bool workspace_admin_may_evict(const struct mk_apply *a, const struct mk_peer *key,
+                               struct mk_fault *reterr);
 int workspace_import_members(struct mk_apply *a, const struct membership_records *records);
 int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
                              const struct workspace_change *c);

@@ -130,7 +130,7 @@ static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *
     struct mk_admitter *x = mk_issuers_admitter(c->gate->issuers, root);
     uint64_t listed_ms = UINT64_MAX, ticket_ms = UINT64_MAX;
     const enum mk_admission_answer answer =
-        x != NULL ? x->ask(x, &listed_ms, &c->gate->stable_id, &c->bearer->peer, c->scope, reterr)
+        x != NULL ? x->ask(x, &listed_ms, &c->gate->stable_id, c->bearer, c->scope, reterr)
                   : MK_ADMISSION_BY_TICKET;
     int rv = answer == MK_ADMISSION_GRANTED ? 0 : MK_EREFUSED;
 

@@ -71,8 +71,10 @@ static int ticket_signatures(const struct mk_signed_ticket *t, struct mk_issuers
     int rv;
 
     if (roster == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "issuer unknown: no roster of %s for epoch %llu",
-                        MK_HEX(root), (unsigned long long)t->epoch);
+        return mk_fault(
+            reterr, MK_EREFUSED, "issuer unknown: no roster of %s for epoch %llu%s", MK_HEX(root),
+            (unsigned long long)t->epoch,
+            t->epoch > 1 ? "; in a society, ask a host instead of a replica: omit --through" : "");
     MK_ASSERT(roster->epoch == t->epoch);
     mk_quorum_message(&message, MK_TICKET_TAG, root, t->epoch, t->claims);
     rv = mk_quorum_check(roster, issuers->trust != NULL ? issuers->trust(issuers, root) : NULL,

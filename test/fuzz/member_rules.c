@@ -13,7 +13,7 @@ member_rules_action(const uint8_t *p, const struct membership_list *l, const str
 {
     const struct mk_b32 secret = {{(uint8_t)(p[2] % 8)}};
     const struct mk_id id = l->v[p[2] % l->n].id;
-    struct membership_action x = {p[1] % (membership_action_Vote + 1)};
+    struct membership_action x = {p[1] % (membership_action_Configure + 1)};
 
     if (x.tag == membership_action_Invite) {
         x.u.invite = (struct membership_invite){.name = {&"abcA"[p[3] % 4], 1},
@@ -34,6 +34,8 @@ member_rules_action(const uint8_t *p, const struct membership_list *l, const str
         x.u.extend = (struct membership_extend){id, p[3], p[3] % 3};
     } else if (x.tag == membership_action_Vote) {
         x.u.vote = (struct membership_vote){id, p[3] % 4};
+    } else if (x.tag == membership_action_Configure) {
+        x.u.configure.ticket_life_s = p[3];
     } else {
         x.u.move = (struct membership_move){{&"a\""[p[3] % 2], 1}};
     }

@@ -133,7 +133,7 @@ def founders_keys(team):
     team.does('agent', 'join', 'new.invite', '--yes', '--timeout', PATIENCE)
     ticket = team.folder / 'new/tickets/memory.ticket'
     jti = re.search(rb'"jti":"(\w+)"', ticket.read_bytes())[1].decode()
-    team.does('tickets', 'revoke', 'team/coalition.toml', '--key', 'team/node.key', '--jti', jti, '-t', PATIENCE)
+    team.does('tickets', 'revoke', 'team/coalition.toml', '--key', 'team/node.key', '--jti', jti, '-t', PATIENCE, status=1)
     assert (ran := write('new', ticket)).status == 0, ran
     assert 'write' in team.does('put', 'bob/coalition.toml', '--component', 'names', '--map', 'names', 'bob', stranger,
                                 '--key', 'new/peer.key', '-t', PATIENCE, status=1)

@@ -66,7 +66,7 @@ def replace(team, old, new):
 
 
 def three(team):
-    """with three hosts one may fail, and the operator's key destroys nothing"""
+    """with three hosts one may fail"""
     team.join('bob', '--days', 0)
     team.does('agent', 'join', 'team', '--name', 'founders-own', *WAIT)
     HOSTS.update({name: team.host(name) for name in ('carol', 'dave')})
@@ -75,10 +75,6 @@ def three(team):
     with team.door('bob') as bob:
         team.first = act(bob, 'post_task', text='The first task')['task']
         until(lambda: team.ask('society', 'members', 'bob')['trust'] == 'majority', "bob's new files")
-    key = '--key', 'team/operator.key', *WAIT
-    peer = next(m['peer'] for m in team.ask('society', 'members', 'team')['members'] if m['name'] == 'bob')
-    assert 'quorum' in team.does('workspace', 'evict', 'team/workspace.organism.toml', peer, *key, status=1)
-    assert 'author' in team.does('board', 'cancel', 'team/coalition.toml', 'board', '--task', team.first, *key, status=1)
 
 
 def founder_dies(team):
@@ -113,11 +109,13 @@ def archive(team):
 
 def founder_replaced(team):
     """the dead founder is replaced, and its keys can do nothing"""
-    assert board_admins(team) == 1
+    assert board_admins(team) == 2  # the founder's own agent and the operator
     replace(team, 'founder', 'erin')
     until(lambda: board_admins(team) == 0, "the end of the founder's own agent as an admin")
     for key in 'team/operator.key', 'team/node.key':
         assert 'ended' in team.does('board', 'list', 'erin-host/coalition.toml', 'board', '--key', key, *WAIT, status=1)
+        assert 'ended' in team.does('workspace', 'evict', 'erin-host/coalition.toml', '1' * 64, '--key', key, *WAIT, status=1)
+        assert 'no longer an admin' in team.does('tickets', 'revoke', 'team/coalition.toml', '--jti', '1' * 32, '--key', key, *WAIT, status=1)
     ran = run('committee', 'erin-host/coalition.toml', '--component', 'board', '--check', '--key', 'team/operator.key', cwd=team.folder)
     assert 'only the operator or a member' in ran.out + ran.err, ran
 

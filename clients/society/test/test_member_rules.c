@@ -591,6 +591,34 @@ static void test_one_host_decides_no_part_of_an_answer(void **state)
         &issuer, &root, &(struct membership_changes){&unsigned_change, 1}, &arena));
 }
 
+static struct mk_bytes ticket_of(unsigned named, unsigned signer, uint64_t epoch, const char *text)
+{
+    const struct mk_bytes claims = mk_str_bytes(mk_str_of(text));
+    struct mk_peer_signature share = {keys[named].peer};
+    struct mk_buf ticket = {0};
+
+    mk_ticket_sign(&keys[signer], &context.workspace, epoch, claims, &share.signature);
+    ALLOWED(mk_ticket_build(&ticket, &context.workspace, epoch, claims, &share, 1, NULL));
+    return mk_arena_keep_bytes(&arena, &ticket);
+}
+
+static void test_the_founder_chooses_the_life_of_tickets_but_not_their_claims(void **state)
+{
+    const struct mk_bytes agreed = ticket_of(1, 1, 2, "{}");
+    const struct mk_bytes offered[] = {ticket_of(0, 0, 1, "{}"), ticket_of(0, 0, 1, "[]"),
+                                       ticket_of(0, 1, 1, "{}"), ticket_of(1, 1, 1, "{}"),
+                                       ticket_of(0, 0, 2, "{}"), MK_BYTES("?", 1)};
+
+    (void)state;
+    REFUSED(send_as(1, ACTION(Configure, configure, 60)));
+    ALLOWED(send_as(0, ACTION(Configure, configure, 60)));
+    assert_int_equal(of(0).ticket_life_s, 60);
+    for (size_t i = 0; i < MK_COUNT(offered); i++)
+        assert_int_equal(
+            membership_founder_signed(&offered[i], &agreed, 1, &keys[0].peer, &context.workspace),
+            i == 0);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -613,6 +641,7 @@ int main(void)
         CASE(test_one_of_three_hosts_cannot_choose_the_time),
         CASE(test_an_import_changes_no_host),
         CASE(test_one_host_decides_no_part_of_an_answer),
+        CASE(test_the_founder_chooses_the_life_of_tickets_but_not_their_claims),
     };
 
     for (uint8_t i = 0; i < KEYS; i++)

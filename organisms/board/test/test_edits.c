@@ -5,6 +5,7 @@
 #include "board/listing.h"
 #include "board/state.h"
 #include "board_workload.h"
+#include "state/admissions.h"
 #include "state/state_int.h"
 #include "state/writes.h"
 
@@ -161,8 +162,8 @@ static void test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work(voi
     expect("author", bob, Conclude, conclude, own, CAUSE(Redo));
 }
 
-/* Applies a member's signed command to the first replica, under majority trust. */
-static void host_sends(unsigned host, struct board_command c)
+/* Applies a signed command to the first replica, under majority trust. */
+static bool is_accepted(const struct mk_key *sender, struct board_command c)
 {
     const struct mk_write_command one = {.session = ++t->number,
                                          .number = 1,
@@ -171,14 +172,23 @@ static void host_sends(unsigned host, struct board_command c)
                                              mk_encode_in(&t->arena, &board_command_type, &c)};
     struct mk_logged entry = {mk_logged_Write, .u.write = {{&one, 1}}};
     struct mk_applied applied;
+    struct mk_outcome outcome;
     struct mk_buf bytes = {0};
 
     t->plain->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
-    mk_write_sign(&entry.u.write, &t->members[host], &t->roster.deployment);
+    mk_write_sign(&entry.u.write, sender, &t->roster.deployment);
     mk_buf_put_u8(&bytes, 0);
     mk_encode(&bytes, &mk_logged_type, &entry);
     mk_state_apply(t->plain, ++t->index, mk_arena_keep_bytes(&t->arena, &bytes), &applied);
     assert_false(applied.refused || applied.commands->refused);
+    assert_int_equal(
+        mk_decode(&outcome, &mk_outcome_type, applied.commands->outcome, &t->arena, NULL), 0);
+    return outcome.status == 0;
+}
+
+static void host_sends(unsigned host, struct board_command c)
+{
+    assert_true(is_accepted(&t->members[host], c));
 }
 
 static void hosts_send(unsigned n, struct board_command c)
@@ -199,6 +209,36 @@ static void test_a_late_endorsement_appoints_nobody_again(void **state)
     assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ADMINS), 0);
     host_sends(1, appoint);
     assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ADMINS), 1);
+}
+
+static void hosts_admit(const struct mk_peer *writer)
+{
+    const unsigned first = mk_peer_cmp(&t->members[0].peer, &t->members[1].peer) > 0;
+    struct mk_admit_share shares[2];
+    struct mk_applied applied = {0};
+
+    for (unsigned i = 0; i < 2; i++)
+        shares[i] =
+            mk_admit_sign(&t->members[i ^ first], &t->roster.deployment, writer, t->now_ms + 1000);
+    mk_apply_admit(t->plain, &(struct mk_admit){*writer, {shares, 2}}, &applied);
+    assert_false(applied.refused);
+}
+
+static void test_the_operator_evicts_only_while_the_hosts_appoint_it(void **state)
+{
+    const struct board_command evict = {board_command_Evict, .u.evict = {bob->peer}};
+    const struct board_command appoint = {board_command_Appoint,
+                                          .u.appoint = {{&t->operator_.peer, 1}}};
+
+    (void)state;
+    hosts_send(2, (struct board_command){board_command_Retain});
+    hosts_send(2, appoint);
+    hosts_admit(&t->operator_.peer);
+    assert_true(is_accepted(&t->operator_, evict));
+    assert_false(is_accepted(&t->operator_, appoint));
+    assert_false(is_accepted(&t->operator_, (struct board_command){board_command_Forget}));
+    hosts_send(2, (struct board_command){board_command_Appoint});
+    assert_false(is_accepted(&t->operator_, evict));
 }
 
 static void test_a_late_endorsement_ends_no_later_claim(void **state)
@@ -420,6 +460,7 @@ int main(void)
         CASE(test_a_worker_may_only_add_blockers_which_costs_no_attempt),
         CASE(test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work),
         CASE(test_a_late_endorsement_appoints_nobody_again),
+        CASE(test_the_operator_evicts_only_while_the_hosts_appoint_it),
         CASE(test_a_late_endorsement_ends_no_later_claim),
         CASE(test_a_new_key_takes_over_all_tasks_of_the_old_one),
         CASE(test_cycles_are_refused_with_their_path),

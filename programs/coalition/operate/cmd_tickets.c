@@ -7,7 +7,9 @@
  * issuer's coalition file it also says whether the ticket holds. */
 #include "issuer.h"
 #include "confirm.h"
+#include "door/directory/proxy.h"
 #include "issuer_remote.h"
+#include "membership/membership.h"
 #include "target.h"
 
 #include <internal/os.h>
@@ -320,22 +322,66 @@ static bool tickets_by_operator(const struct input *in, const struct issuer *i)
     return is;
 }
 
+/* Would a society's hosts obey this revocation? MK_EREFUSED: no. Another error: they decide by
+ * quorum, and none answered. It is 0 for any other issuer. */
+static int tickets_ask_hosts(const struct input *in, const struct issuer *i,
+                             struct mk_fault *reterr)
+{
+    const struct membership_query q = {
+        membership_query_CheckRevocation,
+        .u.revocation = {in->bearer, {in->revoke.jti, in->revoke.n_jti}}};
+    struct mk_arena a = {0};
+    struct membership m = {.folder = mk_files_beside(&a, in->file, MK_STR("."))};
+    struct membership_call call = {0};
+    struct mk_env *loop = NULL;
+    int rv = mk_loop_open(&loop, NULL, reterr);
+
+    _Static_assert(REVOKE_MAX <= MEMBERSHIP_JTIS_MAX, "the query has room for every --jti");
+    m.loop = loop;
+    if (rv == 0 && membership_read(&m, loop, m.folder, NULL) != 0) /* a copy of the public files */
+        membership_charter_read(&m.charter, loop, m.folder, NULL);
+    if (m.charter != NULL && mk_id_eq(&m.charter->ids.tickets_root, &i->ids.tickets_root)) {
+        door_proxy_recall(loop, m.folder, NULL);
+        rv = membership_query_wait(&call, &m, NULL, &q, in->revoke.timeout_ms / 2);
+        *reterr = call.fault;
+        /* A sole signer may be stopped, run release 0.3.0, or not belong to a society. */
+        if (call.issuer.roster.epoch <= 1 && (rv != MK_EREFUSED || m.state.name.n == 0))
+            rv = 0;
+    }
+    membership_call_done(&call);
+    membership_done(&m);
+    mk_loop_free(loop);
+    mk_arena_done(&a);
+    return rv;
+}
+
 static int tickets_revoke(const struct input *in, const struct issuer *i)
 {
     const struct revoke *r = &in->revoke;
+    const bool remote = !r->offline && !r->replace && r->list == NULL && tickets_by_operator(in, i);
+    struct mk_fault fault = {{0}};
     struct mk_arena a = {0};
+    int rv, status;
 
-    if (path_exists(mk_files_beside(&a, in->file, MK_STR("membership.json"))))
+    if (!remote && in->bearer.some)
+        return complain(STATUS_USAGE, "--sub needs the running signers' records: give the "
+                                      "operator's key alone, or name each --jti");
+    rv = r->offline ? 0 : tickets_ask_hosts(in, i, &fault);
+    if (rv == MK_EREFUSED)
+        return complain(STATUS_CHECK, "nothing was revoked: %s", fault.text);
+    if (path_exists(mk_files_beside(&a, in->file, MK_STR(MEMBERSHIP_STATE))))
         fputs("warning: a society's members get new tickets regularly; to end a membership, use "
               "`coalition society remove`\n",
               stderr);
     mk_arena_done(&a);
-    if (!r->offline && !r->replace && r->list == NULL && tickets_by_operator(in, i))
-        return remote_revoke(r, &in->reach, in->bearer.some ? &in->bearer.v : NULL);
-    if (in->bearer.some)
-        return complain(STATUS_USAGE, "--sub needs the running signers' records: give the "
-                                      "operator's key alone, or name each --jti");
-    return revoke_run(r);
+    status = remote ? remote_revoke(r, &in->reach, in->bearer.some ? &in->bearer.v : NULL)
+                    : revoke_run(r);
+    if (status != 0 || rv == 0)
+        return status;
+    return complain(STATUS_TIMEOUT,
+                    "the list is stored, but its effect is not confirmed: %s; repeat this command "
+                    "when a majority of the hosts runs",
+                    fault.text);
 }
 
 static int tickets_run(const struct input *in)

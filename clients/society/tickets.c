@@ -1,0 +1,121 @@
+/* tickets.c - see tickets.h. */
+#include "tickets.h"
+
+#include "internal.h"
+
+#include <string.h>
+
+#define RENEWALS_IN_A_LIFE 3u
+#define DAY_S (COA_DAY_MS / 1000)
+#define DEFAULT_LIFE_S (7 * DAY_S)
+#define CLOCKS_APART_S 600u
+
+static uint64_t tickets_life_s(const struct society_node *s)
+{
+    const struct membership_record *founder = membership_list_founder(&s->view.list);
+    uint64_t life_s = founder != NULL && founder->admin ? founder->ticket_life_s : 0;
+
+    if (s->o.signer != NULL && !s->view.by_quorum)
+        life_s = s->settings.ticket_life / 1000;
+    return life_s >= RENEWALS_IN_A_LIFE && life_s <= MK_TICKET_DAYS_MAX * DAY_S ? life_s
+                                                                                : DEFAULT_LIFE_S;
+}
+
+struct mk_grant society_tickets_grant(const struct society_node *s,
+                                      const struct membership_record *x, struct mk_arena *a)
+{
+    const struct coa_organism_refs *roles = &s->renewer.m.charter->coalition.config.organisms;
+    const uint64_t life_s = tickets_life_s(s), period_s = life_s / RENEWALS_IN_A_LIFE;
+    uint64_t now_s = society_now_s(s->o.loop);
+    struct mk_grant g = {0};
+
+    /* A period begins with the join, also for a host whose clock is behind. */
+    if (s->view.by_quorum && x->joined_s <= now_s + CLOCKS_APART_S)
+        now_s = mk_max(now_s, x->joined_s);
+    g.iat = now_s - mk_sub_sat(now_s, x->joined_s % period_s) % period_s;
+    g.exp = mk_min(g.iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
+    /* Tickets that were revoked at a membership's end must not come again once it is extended. */
+    g.salt = mk_derive(&x->id, mk_bytes_str(mk_encode_in(a, &mk_u64_type, &x->until_s)));
+    for (const struct coa_organism_ref *o = roles->v; o < roles->v + roles->n; o++)
+        g.tickets[g.n_tickets++] = (struct mk_grant_ticket){
+            o->stable_id, true, x->host || !mk_str_is(o->role, SOCIETY_NAMES)};
+    return g;
+}
+
+/* Returns how many there are. */
+static size_t tickets_current(const struct society_node *s, struct mk_claims ret[MK_TICKETS_MAX],
+                              const struct membership_record *x, const struct mk_peer *bearer)
+{
+    struct mk_arena a = {0};
+    const struct mk_grant g = society_tickets_grant(s, x, &a);
+    size_t n = 0;
+
+    for (size_t i = 0; i < g.n_tickets; i++)
+        n += mk_claims_parse(&ret[n], mk_grant_claims(&g, i, &s->view.admitter.root, bearer, &a),
+                             NULL) == 0;
+    mk_arena_done(&a);
+    return n;
+}
+
+static bool tickets_are_irrevocable(const struct membership_record *x)
+{
+    return (x->host || x->admin) && membership_record_admits(x, 0);
+}
+
+bool society_tickets_are_revoked(const struct society_node *s, const struct membership_record *x,
+                                 const struct mk_bearer *bearer, const struct mk_id *stable_id)
+{
+    struct mk_issuers *issuers = mk_issuer_book_issuers(mk_network_issuers(s->renewer.net));
+    struct mk_claims claims[2 * MK_TICKETS_MAX];
+    size_t n;
+
+    /* The operator's key has the founder's record, but is not a host. */
+    if (tickets_are_irrevocable(x) && mk_peer_eq(&x->peer.v, &bearer->peer))
+        return false;
+    n = tickets_current(s, claims, x, &bearer->peer);
+    for (size_t i = 0; i < mk_min(bearer->n_tickets, MK_TICKETS_MAX); i++)
+        n += mk_ticket_claims(&claims[n], bearer->tickets[i]);
+    for (size_t i = 0; i < n; i++) {
+        if (mk_id_eq(&claims[i].aud, stable_id) &&
+            issuers->revoked(issuers, &s->view.admitter.root, claims[i].jti, mk_wall_ms(s->o.loop)))
+            return true;
+    }
+    return false;
+}
+
+static bool tickets_are_named(const struct society_node *s, const struct membership_record *x,
+                              const struct membership_revocation *r)
+{
+    struct mk_claims claims[MK_TICKETS_MAX];
+    const size_t n = tickets_current(s, claims, x, &x->peer.v);
+
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; k < r->jtis.n; k++) {
+            if (memcmp(claims[i].jti, r->jtis.v[k].b, sizeof claims[i].jti) == 0)
+                return true;
+        }
+    }
+    return r->bearer.some && mk_peer_eq(&r->bearer.v, &x->peer.v);
+}
+
+/* Anybody may ask, so the refusals name no member. */
+int society_tickets_check_revocation(const struct society_node *s,
+                                     const struct membership_revocation *r, struct mk_fault *reterr)
+{
+    const struct membership_list *l = &s->view.list;
+
+    if (s->view.by_quorum && !membership_list_founder_is_admin(l))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "the founder is no longer an admin, so the hosts ignore its revocations; "
+                        "an admin ends a membership with `coalition society remove DIR NAME`");
+    for (const struct membership_record *x = l->v; x < l->v + l->n; x++) {
+        if ((x->host || s->view.by_quorum) && tickets_are_irrevocable(x) &&
+            tickets_are_named(s, x, r))
+            return mk_fault(reterr, MK_EREFUSED, "%s needs no ticket; the hosts remove it with %s",
+                            x->host ? "a host" : "an admin",
+                            x->host ? "`coalition society remove DIR NAME --host`"
+                                    : "`coalition society admin DIR NAME --remove`, and then "
+                                      "`coalition society remove DIR NAME`");
+    }
+    return 0;
+}
