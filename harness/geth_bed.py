@@ -94,6 +94,7 @@ class Geth(Chain):
             '--networkid', str(self.chain_id), '--nodiscover', '--maxpeers', '0', '--nat', 'none', '--port', '0', '--ipcdisable',
             '--syncmode', 'full', '--cache', '64', '--datadir.minfreedisk', '0', '--verbosity', '1', '--miner.gasprice', '1',
             '--miner.gaslimit', str(GAS_LIMIT), '--rpc.txfeecap', '0', '--http', '--http.addr', '127.0.0.1',
+            '--txpool.nolocals',  # or geth resubmits, on a timer, the transactions that rewind() dropped
             '--http.port', str(self.port), '--http.api', 'eth,web3,txpool,debug,testing', '--authrpc.addr', '127.0.0.1',
             '--authrpc.port', str(self.port + 1), '--authrpc.jwtsecret', folder / 'jwt'], env=env, stdin=subprocess.DEVNULL)
         return self.process
