@@ -18,6 +18,8 @@ PATIENT = f'--timeout {Debian.patience // 2}'
 BUYER = f'{MARKET} --workload job.toml --key buyer.key {PATIENT}'
 MILLICORES, RAM_MIB = 250, 64
 CGROUPS = Path('/sys/fs/cgroup')
+# Under emulation on a busy machine, ssh's default key exchange takes longer than the sandbox allows for a login.
+FAST_SSH = '#!/bin/sh\nexec /usr/bin/ssh -o KexAlgorithms=curve25519-sha256 "$@"'
 
 
 def block(heading: str, language: str) -> str:
@@ -104,6 +106,7 @@ def restarts(guest: Debian) -> None:
 def provides(guest: Debian) -> None:
     """a provider in the manual's unit runs a granted workload, in a scope of its own"""
     guest.add_modules()
+    guest.run(f"echo '{FAST_SSH}' >/usr/local/bin/ssh; chmod 755 /usr/local/bin/ssh")
     image = guest.run(block('A first image', 'sh')).strip()
     guest.run(f'''sed -e '/^image/s/".*"/"{image}"/; /^min_cpu/s/=.*/= {MILLICORES}/; /^min_ram/s/=.*/= {RAM_MIB}/' \\
                       /usr/share/coalition/organisms/compute/example.workload.toml >job.toml
