@@ -61,7 +61,7 @@ def for_engine(value, key=''):
         return {re.sub('_(.)', lambda m: m[1].upper(), k): for_engine(v, k) for k, v in value.items()}
     if isinstance(value, list):
         return [for_engine(v) for v in value]
-    return hex(int(value)) if key in NUMBERS else value
+    return hex(int(value)) if key in NUMBERS else value.lower()  # Lodestar writes addresses with a checksum
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
