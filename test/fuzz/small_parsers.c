@@ -8,6 +8,7 @@
 #include "organism/script.h"
 #include "place.h"
 #include "relay/ssz.h"
+#include "society/contacts.h"
 #include "web/json.h"
 #include "web/retry.h"
 
@@ -82,6 +83,21 @@ static bool small_place(struct mk_str text, struct mk_arena *a)
         FUZZ_CHECK(*c > ' ' && *c <= '~' && *c != '"' && *c != '\\');
     FUZZ_CHECK(coa_place_parse(&again, p.at, p.listen, a, NULL) == 0);
     FUZZ_CHECK(strcmp(again.at, p.at) == 0 && strcmp(again.listen, p.listen) == 0);
+    return true;
+}
+
+/* A node file in which `society address` sets a key. Its tables must stay as they are. */
+static bool small_node_edit(struct mk_str text, struct mk_arena *a)
+{
+    const char *file = mk_arena_str(a, text).p, *tables = strstr(file, "\n[");
+    struct mk_buf line = {0};
+    struct mk_str once;
+
+    mk_buf_put_str(&line, "listen = 1\n");
+    once = society_edit(mk_str_of(file), "listen", &line, a);
+    FUZZ_CHECK(tables == NULL || strstr(once.p, tables) != NULL);
+    mk_buf_put_str(&line, "listen = 1\n");
+    FUZZ_CHECK(mk_str_eq(once, society_edit(once, "listen", &line, a)));
     return true;
 }
 
@@ -180,6 +196,7 @@ static const struct {
     {small_firmware_section, VALID("....\x25\0\0" IMAGE_LZMA_SECTION "\x18\0\1\0"
                                    "]\0\0\0\1\0\0\1\0\0\0\0\0")},
     {small_samples, VALID("# a\r\nbob {\"Add\":{\"name\":\"a\",\"n\":1}}\nwait 2h\n\"Sum\"\n")},
+    {small_node_edit, VALID("# a\r\nlisten = 2\n\npeers = []\n[table]\nlisten = 3")},
 };
 
 bool fuzz_small_parsers(const uint8_t *p, size_t n)
