@@ -112,7 +112,8 @@ static int address_follow(struct moving *x, const char *text)
     int status = society_timeout(t, &timeout_ms);
 
     if (status == 0)
-        status = coa_tool_fail(t, door_proxy_recall(t->loop, x->m.folder, &fault), &fault);
+        status =
+            coa_tool_fail(t, door_proxy_and_roots_recall(t->loop, x->m.folder, &fault), &fault);
     if (status != 0)
         return status;
     if (!address_decode(&line, mk_str_trim(mk_str_of(text)), &t->arena))

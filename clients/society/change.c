@@ -114,7 +114,7 @@ int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const st
     int rv = change_read_key(t, &key, m, reterr);
 
     if (rv == 0)
-        rv = door_proxy_recall(t->loop, m->folder, reterr);
+        rv = door_proxy_and_roots_recall(t->loop, m->folder, reterr);
     while (rv == 0 && page.n == MEMBERSHIP_PAGE && q.u.list.from < MEMBERSHIP_RECORDS_MAX) {
         rv = membership_query_wait(&call, m, &key, &q, timeout_ms);
         *reterr = call.fault;

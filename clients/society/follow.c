@@ -103,7 +103,7 @@ static int follow_ask(struct following *f, uint32_t timeout_ms)
     const struct membership_request renew = {membership_request_Renew};
     struct mk_key key = {0};
     struct mk_fault fault;
-    int rv = door_proxy_recall(t->loop, f->dir, &fault);
+    int rv = door_proxy_and_roots_recall(t->loop, f->dir, &fault);
 
     if (rv == 0)
         rv = credentials_key_read(t->loop, &key, follow_path(f, f->dir, "peer.key"), &fault);

@@ -13,6 +13,7 @@
 #include "prompt.h"
 
 #include <internal/output.h>
+#include <internal/roots.h>
 #include <mosaik/gitignore.h>
 
 #include <stdio.h>
@@ -183,7 +184,8 @@ static int join_read_own(struct joining *j)
     if (status == 0)
         status = society_open(j->t, &j->inviter, j->path);
     if (status == 0)
-        status = coa_tool_fail(j->t, door_proxy_recall(j->t->loop, j->path, &fault), &fault);
+        status =
+            coa_tool_fail(j->t, door_proxy_and_roots_recall(j->t->loop, j->path, &fault), &fault);
     if (status != 0)
         return status;
     j->m.state.nearby = j->inviter.state.nearby;
@@ -320,7 +322,7 @@ static int join_explain(struct joining *j, int rv)
             ? mk_arena_str(&j->t->arena, j->form.u.line.contacts.v->address).p
             : strchr(j->m.charter->founder.address.p, '@') + 1,
         why != NULL ? why : "",
-        strstr(j->call.fault.text, "certificate is refused") != NULL
+        strstr(j->call.fault.text, MK_CERTIFICATE_REFUSED) != NULL
             ? "if a private authority issued it, set SSL_CERT_FILE to that one's certificate."
             : "is `coalition society run` running there, with that port open?");
 }
@@ -655,7 +657,7 @@ int society_leave(struct coa_tool *t)
     }
     if (status != 0)
         return join_done(&j, status);
-    if (door_proxy_recall(t->loop, j.path, NULL) != 0 || join_resign(&j) != 0)
+    if (door_proxy_and_roots_recall(t->loop, j.path, NULL) != 0 || join_resign(&j) != 0)
         coa_tool_note(t, "warning: the society's host was not told, so it still lists this agent; "
                          "repeat the command later to tell it");
     coa_tool_print(t,

@@ -75,7 +75,7 @@ int door_add(struct door *d, const char *with, struct mk_fault *reterr)
 static int door_connect(struct door *d, const struct door_options *o, struct mk_fault *reterr)
 {
     struct mk_network_options net = {.key = &d->key};
-    int rv = o->home != NULL ? door_proxy_recall(d->loop, o->home, reterr) : 0;
+    int rv = o->home != NULL ? door_proxy_and_roots_recall(d->loop, o->home, reterr) : 0;
 
     for (const char *const *path = o->tickets; rv == 0 && path != NULL && *path != NULL; path++)
         rv = door_tickets_name(d, *path, reterr);

@@ -54,7 +54,7 @@ int door_proxy_inherit(struct mk_env *loop, const char *home, const char *from,
     return rv;
 }
 
-int door_proxy_recall(struct mk_env *loop, const char *home, struct mk_fault *reterr)
+int door_proxy_and_roots_recall(struct mk_env *loop, const char *home, struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
     struct mk_arena a = {0};

@@ -18,6 +18,6 @@ int door_proxy_inherit(struct mk_env *loop, const char *home, const char *from,
                        struct mk_fault *reterr);
 /** Has the loop use the stored proxy, unless the variables name one. No error quotes the URL. It
  * also recalls the certificates (roots.h). */
-int door_proxy_recall(struct mk_env *loop, const char *home, struct mk_fault *reterr);
+int door_proxy_and_roots_recall(struct mk_env *loop, const char *home, struct mk_fault *reterr);
 
 #endif

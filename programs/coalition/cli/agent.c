@@ -130,7 +130,7 @@ static void agent_learn_society(struct agent *a, const char *directory)
 
     if (membership_read(&m, a->loop, directory, NULL) != 0)
         return;
-    door_proxy_recall(a->loop, directory, NULL);
+    door_proxy_and_roots_recall(a->loop, directory, NULL);
     if (m.state.nearby.n > 0)
         mk_network_hint(a->net, m.state.nearby, NULL);
     a->society_advice = target_fill(

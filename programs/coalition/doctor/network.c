@@ -10,6 +10,7 @@
 #include "operate/status_conflict.h"
 
 #include <internal/reach.h>
+#include <internal/roots.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/reach.h>
 #include <mosaik/version.h>
@@ -49,7 +50,7 @@ static void network_check_proxy(struct doctor *d)
         mk_loop_default_proxy(d->loop, source, url, no_proxy);
     } else if (stored) {
         source = doctor_path(d, DOOR_PROXY_FILE);
-        rv = door_proxy_recall(d->loop, d->path, &fault);
+        rv = door_proxy_and_roots_recall(d->loop, d->path, &fault);
     }
     if (rv != 0)
         doctor_note(d, DOCTOR_PROXY, DOCTOR_PROBLEM, "correct that setting, or remove it",
@@ -133,7 +134,7 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
     if (mk_address_is_url(mk_str_of(place))) {
         const char *web = doctor_probe_url(d, place);
         const bool untrusted = d->membership.charter != NULL && web != NULL &&
-                               strstr(web, "certificate is refused") != NULL;
+                               strstr(web, MK_CERTIFICATE_REFUSED) != NULL;
 
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, untrusted ? ROOTS_ADVICE : WEB_ADVICE,
                     "%s does not answer: %s", place, web != NULL ? web : why);

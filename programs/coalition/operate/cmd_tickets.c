@@ -341,7 +341,7 @@ static int tickets_ask_hosts(const struct input *in, const struct issuer *i,
     if (rv == 0 && membership_read(&m, loop, m.folder, NULL) != 0) /* a copy of the public files */
         membership_charter_read(&m.charter, loop, m.folder, NULL);
     if (m.charter != NULL && mk_id_eq(&m.charter->ids.tickets_root, &i->ids.tickets_root)) {
-        door_proxy_recall(loop, m.folder, NULL);
+        door_proxy_and_roots_recall(loop, m.folder, NULL);
         rv = membership_query_wait(&call, &m, NULL, &q, in->revoke.timeout_ms / 2);
         *reterr = call.fault;
         /* A sole signer may be stopped, run release 0.3.0, or not belong to a society. */
