@@ -147,7 +147,10 @@ practice-market:
 # STAGES="quick heavy rust sanitized" is what CI runs: docs/development/testing.md.
 test:
 	@tools/setup test
-	@tools/npm try
+	@# Downloading npm takes minutes, so the build runs meanwhile; run-tests reports its failure.
+	@# A pipe lets Ctrl-C reach both. Configuring comes first, because it may use apt too.
+	@if command -v npm >/dev/null; then tools/npm try; else \
+		tools/build build build.ninja && tools/build build -j $(JOBS) >&2 | tools/npm try; fi
 	@tools/run-tests $(STAGES)
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
