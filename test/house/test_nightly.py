@@ -145,7 +145,7 @@ def ctrl_c(p: Project) -> None:
 def failure(p: Project) -> None:
     """a piece that failed runs again and is still named; a torn line of the record does no harm"""
     p.set('b.fails', 1)
-    p.expect(p.nightly('plain'), 1, ['a', 'b', 'c'], '2 passed, 1 failed', 'b broke', 'NOT WELL')
+    p.expect(p.nightly('plain'), 1, ['a', 'b', 'c'], '2 passed, 1 failed', 'b broke', 'plain     FAILED')
     with next(p.root.glob('build/nightly/*')).open('a') as record:
         record.write('\n{"piece": "b", "sec')
     p.expect(p.nightly('plain'), 0, ['b'], '3 passed, 0 failed', 'b failed once')

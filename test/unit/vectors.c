@@ -21,7 +21,7 @@ void vectors_need(const char *path)
 
     if (stat(vectors_path(full, path), &st) == 0)
         return;
-    print_message("skipped: no %s\n", full);
+    print_message("# skipped: no %s\n", full);
     skip();
 }
 

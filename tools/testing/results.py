@@ -37,7 +37,7 @@ def as_minutes(seconds: float) -> str:
 
 
 def stage_line(stage: str, counts: Counts, seconds: float, finished: bool = True) -> str:
-    verdict = 'NOT WELL' if counts.failed else 'stopped' if not finished else 'well' if counts.passed else 'no tests'
+    verdict = 'FAILED' if counts.failed else 'stopped' if not finished else 'ok' if counts.passed else 'no tests'
     return f'  {stage:<10}{verdict:<9} {counts.line()}, {counts.skipped} skipped, {as_minutes(seconds)}'
 
 
@@ -112,7 +112,7 @@ def summarise(tests: list[Test]) -> Counts:
         if c.failed:
             show_failure(test)
         elif c.skipped:
-            why = [x for x in (test.get('stdout') or '').splitlines() if 'skip' in x.lower()]
+            why = [x for x in (test.get('stdout') or '').splitlines() if re.search(r'#\s*skip|(^|: )skipped', x, re.I)]
             say(f'skipped in {name_of(test)}: {why[0].strip() if why else "no reason given"}')
     return total
 
