@@ -147,7 +147,7 @@ practice-market:
 # STAGES="quick heavy rust sanitized" is what CI runs: docs/development/testing.md.
 test:
 	@tools/setup test
-	@# Downloading npm takes minutes, so the build runs meanwhile; run-tests reports its failure.
+	@# Installing npm takes minutes, so the build runs meanwhile; run-tests reports its failure.
 	@# A pipe lets Ctrl-C reach both. Configuring comes first, because it may use apt too.
 	@if command -v npm >/dev/null; then tools/npm try; else \
 		tools/build build build.ninja && tools/build build -j $(JOBS) >&2 | tools/npm try; fi
