@@ -1,5 +1,9 @@
 # Each folder adds its programs; `meson test` runs them all (tools/run-tests).
 subdir('house')
+if cmocka_dep.version().version_compare('<1.1.6')
+  cmocka_skip = static_library('cmocka_skip', 'unit/cmocka_skip.c', dependencies: cmocka_dep)
+  cmocka_dep = declare_dependency(dependencies: cmocka_dep, link_with: cmocka_skip, link_args: '-Wl,-u,print_message')
+endif
 # Runs a test in a network of its own, so that tests may choose ports side by side. It puts harness/ on
 # PYTHONPATH; a test that runs without it takes harness_env.
 harness = root / 'harness'
