@@ -161,7 +161,8 @@ def crash(bed):
             head = door.newest(surface)['ref']
             door.kill()
         text = journal.read_text()
-        journal.write_text(text[:text.rindex('"outcome"')])  # as if the kill had come within this write
+        # As if the kill had come within this write. The record of an ended claim may follow it.
+        journal.write_text(text[:text.index('"outcome"', text.rindex(f'"tool":"{tool}"'))])
         with Door(bed.file, '--home', home) as door:
             assert door.tool(tool, once='w', **arguments) == first and door.newest(surface)['ref'] == head
         return first['ref']
