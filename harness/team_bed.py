@@ -1,6 +1,7 @@
 """A society of `coalition society new` on loopback: its hosts, and agents that have joined it."""
 import contextlib
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -56,11 +57,18 @@ class Team:
 
     def __init__(self, folder: pathlib.Path, ticket_life: str = '7d', board: str = '') -> None:
         self.folder, self.stack = folder, contextlib.ExitStack()
+        self.stack.callback(self.stop_gateways)
         self.fingerprint = self.ask('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')['fingerprint']
         (folder / 'team/tickets.toml').write_text(f'ticket_life = "{ticket_life}"\n')
         with (folder / 'team/board.organism.toml').open('a') as content:
             content.write(board)
         self.founder = self.stack.enter_context(Host(folder / 'team'))
+
+    def stop_gateways(self) -> None:
+        """A gateway outlives the command that started it, and would write into a folder that is being deleted."""
+        for directory, _, files in os.walk(self.folder):
+            if 'door.sock' in files:
+                run('agent', 'stop', directory)
 
     def does(self, *words: object, status: int = 0) -> str:
         ran = run(*words, cwd=self.folder)
