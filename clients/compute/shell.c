@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#define SHELL_SSH_FAILED 255
 #define SHELL_JOIN_MS 30000u
 #define SHELL_PROGRESS_MS 30000u
 
@@ -87,9 +88,17 @@ static int shell_log_in(struct shell *s)
     const char *argv[] = {
         "ssh", "-F", "config", "--", "grant", coa_tool_word(s->tool, "--command", 0), NULL};
     struct coa_tool_file files[COMPUTE_LOGIN_FILES];
+    int status;
 
     compute_login_files(files, s->login, &s->tool->arena);
-    return coa_tool_spawn(s->tool, argv, files, MK_COUNT(files));
+    status = coa_tool_spawn(s->tool, argv, files, MK_COUNT(files));
+    /* At our log level, ssh prints nothing when the server drops a login. */
+    if (status == SHELL_SSH_FAILED)
+        coa_tool_note(s->tool,
+                      "ssh ended with status %d; if the connection was lost, log in again with "
+                      "--grant %s and the same --key",
+                      status, MK_HEX(&s->grant));
+    return status;
 }
 
 int compute_tool_ask_from(struct coa_tool *t, struct compute_ask *ret)

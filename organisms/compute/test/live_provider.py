@@ -99,6 +99,13 @@ def logs_in(b):
     assert f'started {b.grant}:' in Path('events').read_text()
 
 
+def dropped_login(b):
+    """when ssh fails without a message, the command says how to log in again"""
+    p = b.shell('exit 255')
+    assert (p.returncode, p.stdout) == (255, '') and f'--grant {b.grant}' in p.stderr, p
+    assert b.shell('exit 1').stderr == ''
+
+
 def terminal(b):
     """an interactive shell has a terminal of the sandbox"""
     ours, theirs = pty.openpty()
@@ -182,4 +189,4 @@ def main(*cases):
 
 
 if __name__ == '__main__':
-    sys.exit(main(logs_in, terminal, network, meters, images, ends))
+    sys.exit(main(logs_in, dropped_login, terminal, network, meters, images, ends))
