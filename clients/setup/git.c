@@ -108,7 +108,7 @@ static void git_plan_checks(struct setup_plan *p, struct setup_file *f)
         git_insert_line(f, 0, line);
 }
 
-static bool git_is_shell_script(const char *text)
+bool setup_is_shell_script(const char *text)
 {
     static const char *const shells[] = {"sh", "bash", "dash", "ksh", "zsh"};
     const char *end = strchr(text, '\n');
@@ -136,7 +136,7 @@ static void git_add_call(struct setup_plan *p, struct setup_file *f, const char 
             setup_fail(p, MK_EINVALID, "%s is disabled; make it executable with chmod +x", f->path);
         return;
     }
-    if (enabled && git_is_shell_script(text)) {
+    if (enabled && setup_is_shell_script(text)) {
         git_insert_line(f, strcspn(text, "\n") + 1, CALL);
         return;
     }

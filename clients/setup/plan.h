@@ -48,6 +48,8 @@ int setup_finish(struct setup_plan *p);
 /** Plans the settings of a coding agent (clients.c), or the pre-commit hook (git.c). */
 void setup_plan_client(struct setup_plan *p, const char *name);
 void setup_plan_git(struct setup_plan *p);
+/** Whether the text begins with a whole `#!` line that names a POSIX shell. */
+bool setup_is_shell_script(const char *text);
 /** The root of the git worktree, or else the working directory; lent from t. */
 const char *setup_project_root(struct coa_tool *t);
 

@@ -95,3 +95,22 @@ bool board_words_equal(struct mk_str x, struct mk_str y)
     return mk_str_eq(x, y) ||
            (x.n == y.n && board_word_init(&w, x) && words_match_at(&w, (const uint8_t *)y.p));
 }
+
+unsigned board_words_split(struct board_word *ret, unsigned max, struct mk_str query)
+{
+    bool quoted = false;
+    unsigned n = 0;
+
+    for (size_t start = 0, i = 0; i <= query.n; i++) {
+        const bool quote = i < query.n && query.p[i] == '"';
+
+        if (i < query.n && !quote && (quoted || (uint8_t)query.p[i] > ' '))
+            continue;
+        if (i > start &&
+            (n == max || !board_word_init(&ret[n++], (struct mk_str){query.p + start, i - start})))
+            return 0;
+        quoted ^= quote;
+        start = i + 1;
+    }
+    return n;
+}

@@ -15,6 +15,9 @@ struct board_word {
 };
 /** False: the text is empty, too long or not UTF-8. */
 bool board_word_init(struct board_word *ret, struct mk_str text);
+/** Splits a query at white space, except between quotation marks. Returns the number of words, or
+ * 0 if there are more than `max` or one is invalid. */
+unsigned board_words_split(struct board_word *ret, unsigned max, struct mk_str query);
 /** Does it occur anywhere in these bytes, also inside a longer word? */
 bool board_word_occurs(const struct board_word *w, struct mk_bytes text);
 /** Are two short texts equal but for case? */

@@ -6,6 +6,7 @@
 #include <internal/os.h>
 #include <mosaik/gitignore.h>
 
+#include "uv/uv_gitignore.h"
 #include "uv/uv_secrets.h"
 
 #include <dirent.h>
@@ -77,8 +78,7 @@ static bool gitignore_locate(struct location *l, const char *directory)
     return !l->ignored && (l->top != NULL || l->list != NULL);
 }
 
-/** A rule has no way to spell a line break, so `?` stands for one. */
-static const char *gitignore_escape(struct mk_arena *a, const char *path)
+const char *mk_gitignore_escape(struct mk_arena *a, const char *path)
 {
     char *escaped = mk_arena_take(a, 2 * strlen(path) + 1), *to = escaped;
 
@@ -91,8 +91,7 @@ static const char *gitignore_escape(struct mk_arena *a, const char *path)
     return escaped;
 }
 
-/** Splits rules into lines. Only anchored rules count, which is the form that we write. */
-static bool gitignore_covers(char *rules, const char *rule, const char *path)
+bool mk_gitignore_covers(char *rules, const char *rule, const char *path)
 {
     for (const char *line; (line = strsep(&rules, "\n")) != NULL;) {
         if (strcmp(line, rule) == 0 ||
@@ -108,14 +107,14 @@ static bool gitignore_append(struct location *l, const char *directory, const ch
 {
     struct mk_arena *a = &l->arena;
     const char *below = l->directory + strlen(base);
-    const char *rule = mk_arena_printf(a, "%s/%s", gitignore_escape(a, below), glob);
+    const char *rule = mk_arena_printf(a, "%s/%s", mk_gitignore_escape(a, below), glob);
     char *rules = gitignore_read(a, directory, name);
     const bool ends_line = rules[0] == '\0' || rules[strlen(rules) - 1] == '\n';
     const char *line = mk_arena_printf(a, "%s%s\n", ends_line ? "" : "\n", rule);
     bool written;
     int fd;
 
-    if (gitignore_covers(rules, rule, mk_arena_printf(a, "%s/%s", below, glob)))
+    if (mk_gitignore_covers(rules, rule, mk_arena_printf(a, "%s/%s", below, glob)))
         return true;
     fd = open(mk_arena_printf(a, "%s/%s", directory, name),
               O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
@@ -198,7 +197,7 @@ bool mk_gitignore_path(const char *path)
     struct mk_arena a = {0};
     /* gitignore_create() comes back here, and its files cover themselves. */
     const bool done = strcmp(name, ".gitignore") == 0 ||
-                      mk_gitignore_matching(dirname(directory), gitignore_escape(&a, name));
+                      mk_gitignore_matching(dirname(directory), mk_gitignore_escape(&a, name));
 
     mk_arena_done(&a);
     mk_free(directory);

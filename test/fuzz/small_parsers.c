@@ -8,7 +8,9 @@
 #include "organism/script.h"
 #include "place.h"
 #include "relay/ssz.h"
+#include "setup/plan.h"
 #include "society/contacts.h"
+#include "uv/uv_gitignore.h"
 #include "web/json.h"
 #include "web/retry.h"
 
@@ -117,6 +119,46 @@ static bool small_search(struct mk_str text, struct mk_arena *a)
     return occurs;
 }
 
+/* A task whose text is the query must be found by it. */
+static bool small_query(struct mk_str text, struct mk_arena *a)
+{
+    struct board_word words[4];
+    const unsigned n = board_words_split(words, MK_COUNT(words), text);
+
+    (void)a;
+    for (unsigned i = 0; i < n; i++)
+        FUZZ_CHECK(board_word_occurs(&words[i], mk_str_bytes(text)));
+    return n > 0;
+}
+
+/* `agent setup git` inserts a line after the first, so that one must end and must name the shell.
+ */
+static bool small_git_hook(struct mk_str text, struct mk_arena *a)
+{
+    const char *script = mk_arena_str(a, text).p;
+
+    if (!setup_is_shell_script(script))
+        return false;
+    FUZZ_CHECK(strchr(script, '\n') != NULL &&
+               small_contains(mk_str_cut(&text, '\n'), MK_STR("sh")));
+    return true;
+}
+
+/* A secret's path, a zero byte, and the present rules. Its rule is one line that matches it, and
+ * no longer name. */
+static bool small_gitignore(struct mk_str text, struct mk_arena *a)
+{
+    const char *path = mk_arena_printf(a, "/%s", mk_arena_str(a, mk_str_cut(&text, '\0')).p);
+    const char *rule = mk_gitignore_escape(a, path), *no_rule = "\n";
+    char *appended = mk_arena_printf(a, "%s\n%s\n", mk_arena_str(a, text).p, rule);
+
+    FUZZ_CHECK(strpbrk(rule, "\r\n") == NULL);
+    FUZZ_CHECK(mk_gitignore_covers(appended, no_rule, path));
+    FUZZ_CHECK(!mk_gitignore_covers(mk_arena_printf(a, "%s", rule), no_rule,
+                                    mk_arena_printf(a, "%sx", path)));
+    return true;
+}
+
 static bool small_task_name(struct mk_str text, struct mk_arena *a)
 {
     struct mk_id id;
@@ -197,6 +239,9 @@ static const struct {
                                    "]\0\0\0\1\0\0\1\0\0\0\0\0")},
     {small_samples, VALID("# a\r\nbob {\"Add\":{\"name\":\"a\",\"n\":1}}\nwait 2h\n\"Sum\"\n")},
     {small_node_edit, VALID("# a\r\nlisten = 2\n\npeers = []\n[table]\nlisten = 3")},
+    {small_query, VALID("größe\t\"two words\" x")},
+    {small_git_hook, VALID("#!/usr/bin/env bash -e\nexit 0\n")},
+    {small_gitignore, VALID("keys/a [b]*\n.key\0# mine\r\n/keys/*.pem\n!/x")},
 };
 
 bool fuzz_small_parsers(const uint8_t *p, size_t n)

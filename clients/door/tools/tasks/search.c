@@ -30,27 +30,6 @@ struct search {
     struct mk_buf hits;
 };
 
-/* Words are separated by white space, except between quotation marks. */
-static bool search_parse(struct search *s, struct mk_str query)
-{
-    bool quoted = false;
-
-    for (size_t start = 0, i = 0; i <= query.n; i++) {
-        const bool quote = i < query.n && query.p[i] == '"';
-
-        if (i < query.n && !quote && (quoted || (uint8_t)query.p[i] > ' '))
-            continue;
-        if (i > start &&
-            (s->n == WORDS_MAX ||
-             !board_word_init(&s->words[s->n++], (struct mk_str){query.p + start, i - start})))
-            return false;
-        quoted ^= quote;
-        start = i + 1;
-    }
-    s->all = (1u << s->n) - 1;
-    return s->n > 0;
-}
-
 /* Which of these words occur in the text? */
 static unsigned search_in(const struct search *s, unsigned words, struct mk_bytes text)
 {
@@ -174,7 +153,9 @@ bool door_board_search(struct door_board *v, struct board_page *ret, const struc
 
     if (!door_board_need_details(v, "query"))
         return false;
-    if (!search_parse(&s, f->query))
+    s.n = board_words_split(s.words, WORDS_MAX, f->query);
+    s.all = (1u << s.n) - 1;
+    if (s.n == 0)
         return door_fail(v->call, "argument", "query: 1 to %u words, each of at most %u bytes",
                          WORDS_MAX, BOARD_WORD_MAX);
     if (f->after.n > 0 && mk_str_u64(&from, f->after, UINT32_MAX) != 0)
