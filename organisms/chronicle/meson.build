@@ -8,6 +8,7 @@ organisms_tests += {'chronicle': files('test/test_chronicle.c'),
                     'chronicle_history': files('test/test_history.c'),
                     'chronicle_batches': files('test/test_batches.c'),
                     'chronicle_nonces': files('test/test_nonces.c'),
+                    'chronicle_publication': files('test/test_publication.c'),
                     'chronicle_forgeries': files('test/test_forgeries.c')}
 organisms_live += {'chronicle': files('test/live_chronicle.py')}
 organisms_live += {'changes': files('test/live_changes.py')}

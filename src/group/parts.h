@@ -187,6 +187,7 @@ struct mk_pending_part {
     uint64_t old_ns;
     uint64_t n_answered;
     bool reroute;
+    bool has_proposed; /* a command, since this process started */
 };
 
 /** What a leader proposes. */

@@ -212,7 +212,7 @@ static void committee_read_settings(struct sim_committee *c)
                    &fault);
 }
 
-struct sim_committee *sim_committee_open(struct world *w, const struct sim_committee_options *o)
+struct sim_committee *sim_committee_boot(struct world *w, const struct sim_committee_options *o)
 {
     static const struct world_program member = {committee_boot_member, committee_end_member};
     static const struct world_program client = {committee_boot_client, committee_end_client};
@@ -228,6 +228,13 @@ struct sim_committee *sim_committee_open(struct world *w, const struct sim_commi
     committee_complete_file(c);
     for (unsigned i = 0; i <= c->members; i++)
         world_boot(w, c->first + i, i < c->members ? &member : &client, c);
+    return c;
+}
+
+struct sim_committee *sim_committee_open(struct world *w, const struct sim_committee_options *o)
+{
+    struct sim_committee *c = sim_committee_boot(w, o);
+
     sim_committee_recover(c);
     c->founded = true;
     return c;

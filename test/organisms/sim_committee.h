@@ -69,6 +69,8 @@ struct mk_key sim_committee_operator(void);
 
 /** Boots and founds it, and waits until the client is bound. Free it after world_free(). */
 struct sim_committee *sim_committee_open(struct world *w, const struct sim_committee_options *o);
+/** The same without waiting, for tests of the founding. Its members must not be wiped later. */
+struct sim_committee *sim_committee_boot(struct world *w, const struct sim_committee_options *o);
 void sim_committee_free(struct sim_committee *c);
 
 /** The host of member i, with its `machine` and `driver` (node/node.h); NULL while it is down. */

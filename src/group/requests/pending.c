@@ -211,12 +211,13 @@ void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
 /* --- finding its way ------------------------------------------------------------------------- */
 
 /* The node before which p goes. What the first leader's driver sends at once begins the history,
- * such as a Chronicle's first entry, although clients may have waited longer for the Founding. */
+ * such as a Chronicle's first entry, although clients may have waited longer for the Founding.
+ * A member that is alone may have applied the Founding before its driver learns that it leads. */
 static struct mk_list *pending_place(struct mk_group *g, const struct mk_pending *p)
 {
     const struct mk_peer *self = mk_net_self(g->net);
 
-    if (mk_state_founding(g->st) == NULL && mk_peer_eq(&p->sender, self)) {
+    if (!g->pending.has_proposed && mk_peer_eq(&p->sender, self)) {
         mk_list_each_of (struct mk_pending, other, &g->pending.queue, queue) {
             if (!mk_peer_eq(&other->sender, self))
                 return &other->queue;
@@ -529,6 +530,7 @@ unsigned mk_pending_take(struct mk_group *g, struct mk_blob **ret, unsigned room
         struct mk_pending *p = mk_container_of(at, struct mk_pending, queue);
 
         p->where = MK_PENDING_PROPOSED;
+        g->pending.has_proposed = true;
         ret[n++] = mk_blob_ref(p->entry);
     }
     return n;
