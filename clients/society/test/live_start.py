@@ -218,7 +218,8 @@ def main():
     if subprocess.run([*UNSHARE, 'true'], capture_output=True).returncode != 0:
         skip_all(cases, Missing('needs user namespaces'))
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, own_cgroup() as cgroup:
-        env = {name: value for name, value in os.environ.items() if not name.startswith(('XDG_', 'DBUS_'))}
+        # systemd runs the machine's generators, and GnuPG's hangs when ASan is preloaded.
+        env = {name: value for name, value in os.environ.items() if not name.startswith(('XDG_', 'DBUS_', 'LD_PRELOAD'))}
         env.update(START_TEST=folder, HOME=f'{folder}/home', XDG_RUNTIME_DIR='/run/own', **{'OWN_CGROUP': cgroup} if cgroup else {})
         enter = ['sh', '-c', 'echo 0 >"$OWN_CGROUP/cgroup.procs" || unset OWN_CGROUP; exec "$@"', '-'] if cgroup else []
         sys.exit(subprocess.run([*enter, *UNSHARE, sys.executable, *sys.argv], env=env).returncode)
