@@ -21,8 +21,9 @@ static uint64_t tickets_life_s(const struct society_node *s)
                                                                                 : DEFAULT_LIFE_S;
 }
 
-struct mk_grant society_tickets_grant(const struct society_node *s,
-                                      const struct membership_record *x, struct mk_arena *a)
+static struct mk_grant tickets_grant(const struct society_node *s,
+                                     const struct membership_record *x, unsigned renewals_ago,
+                                     struct mk_arena *a)
 {
     const struct coa_organism_refs *roles = &s->renewer.m.charter->coalition.config.organisms;
     const uint64_t life_s = tickets_life_s(s), period_s = life_s / RENEWALS_IN_A_LIFE;
@@ -32,6 +33,7 @@ struct mk_grant society_tickets_grant(const struct society_node *s,
     /* A period begins with the join, also for a host whose clock is behind. */
     if (s->view.by_quorum && x->joined_s <= now_s + CLOCKS_APART_S)
         now_s = mk_max(now_s, x->joined_s);
+    now_s = mk_sub_sat(now_s, renewals_ago * period_s);
     g.iat = now_s - mk_sub_sat(now_s, x->joined_s % period_s) % period_s;
     g.exp = mk_min(g.iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
     /* Tickets that were revoked at a membership's end must not come again once it is extended. */
@@ -42,12 +44,19 @@ struct mk_grant society_tickets_grant(const struct society_node *s,
     return g;
 }
 
-/* Returns how many there are. */
-static size_t tickets_current(const struct society_node *s, struct mk_claims ret[MK_TICKETS_MAX],
-                              const struct membership_record *x, const struct mk_peer *bearer)
+struct mk_grant society_tickets_grant(const struct society_node *s,
+                                      const struct membership_record *x, struct mk_arena *a)
+{
+    return tickets_grant(s, x, 0, a);
+}
+
+/* The tickets of so many renewals ago; 0 gives the current ones. Returns how many there are. */
+static size_t tickets_of_period(const struct society_node *s, struct mk_claims ret[MK_TICKETS_MAX],
+                                const struct membership_record *x, const struct mk_peer *bearer,
+                                unsigned ago)
 {
     struct mk_arena a = {0};
-    const struct mk_grant g = society_tickets_grant(s, x, &a);
+    const struct mk_grant g = tickets_grant(s, x, ago, &a);
     size_t n = 0;
 
     for (size_t i = 0; i < g.n_tickets; i++)
@@ -72,7 +81,7 @@ bool society_tickets_are_revoked(const struct society_node *s, const struct memb
     /* The operator's key has the founder's record, but is not a host. */
     if (tickets_are_irrevocable(x) && mk_peer_eq(&x->peer.v, &bearer->peer))
         return false;
-    n = tickets_current(s, claims, x, &bearer->peer);
+    n = tickets_of_period(s, claims, x, &bearer->peer, 0);
     for (size_t i = 0; i < mk_min(bearer->n_tickets, MK_TICKETS_MAX); i++)
         n += mk_ticket_claims(&claims[n], bearer->tickets[i]);
     for (size_t i = 0; i < n; i++) {
@@ -86,9 +95,12 @@ bool society_tickets_are_revoked(const struct society_node *s, const struct memb
 static bool tickets_are_named(const struct society_node *s, const struct membership_record *x,
                               const struct membership_revocation *r)
 {
-    struct mk_claims claims[MK_TICKETS_MAX];
-    const size_t n = tickets_current(s, claims, x, &x->peer.v);
+    struct mk_claims claims[RENEWALS_IN_A_LIFE * MK_TICKETS_MAX];
+    size_t n = 0;
 
+    /* Tickets stay valid after their renewal, and the member may not have fetched the new ones. */
+    for (unsigned ago = 0; ago < RENEWALS_IN_A_LIFE; ago++)
+        n += tickets_of_period(s, claims + n, x, &x->peer.v, ago);
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; k < r->jtis.n; k++) {
             if (memcmp(claims[i].jti, r->jtis.v[k].b, sizeof claims[i].jti) == 0)

@@ -124,7 +124,7 @@ def eviction(team):
 
 def next_tickets(team):
     """a revoked ticket stays refused, and the member's next one works"""
-    old = ticket(team, 'ivy')
+    old, team.older_host_ticket = ticket(team, 'ivy'), ticket(team, 'carol-host')
     set_clock(os.environ['CLOCK_SHIFT'], (LIFE_HOURS // 3 + 1) * HOUR)
     assert 'revoked' in (ran := read(team, 'ivy')).err, ran
     renew(team, 'ivy', lambda held: held != old)
@@ -133,7 +133,9 @@ def next_tickets(team):
 
 def hosts_stay(team):
     """revoking a host's tickets fails, and names the command that removes it"""
-    for which in ('--sub', team.peers['carol']), ('--jti', ticket(team, 'carol-host')['claims']['jti']):
+    until(lambda: ticket(team, 'carol-host')['claims'] != team.older_host_ticket['claims'], "the host's renewal")
+    unexpired = [('--jti', held['claims']['jti']) for held in (ticket(team, 'carol-host'), team.older_host_ticket)]
+    for which in ('--sub', team.peers['carol']), *unexpired:
         assert 'society remove DIR NAME --host' in team.does('tickets', 'revoke', FILE, *which, *OPERATOR, status=1)
 
 
