@@ -1,6 +1,8 @@
 /* follower.c - see follower.h. */
 #include "follower.h"
 
+#include <internal/evidence.h>
+
 static void follower_evidence(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
 {
     struct coa_follower *f = mk_evidence_feed_owner(feed);
@@ -48,7 +50,10 @@ void coa_follower_start(struct coa_follower *f, struct mk_bond *b,
 
     if (!coa_follower_idle(f))
         return;
-    mk_evidence_feed_open(b, &f->feed, surface, after, after_commit, &cbs, f);
+    if (f->ops->resumes_maps)
+        mk_evidence_feed_resume(b, &f->feed, surface, after, after_commit, &cbs, f);
+    else
+        mk_evidence_feed_open(b, &f->feed, surface, after, after_commit, &cbs, f);
     if (f->feed != NULL) /* it can end while it opens */
         mk_evidence_feed_limit(f->feed, f->ops->payload_max);
 }

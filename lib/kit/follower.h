@@ -24,6 +24,7 @@ struct coa_follower_ops {
     /** The pause is over, so coa_follower_start() works again. */
     void (*ready)(struct coa_follower *f);
     uint64_t pause_ns;
+    bool resumes_maps;  /* see mk_evidence_feed_resume() */
     size_t payload_max; /* as for mk_evidence_feed_limit() */
 };
 

@@ -1,7 +1,7 @@
 /* cards.c - which keys the member `fabric` calls attested, and until when (span.h).
  *
- * The frame follows the fabric's stream and not its map, because evidence of a map begins at its
- * present state and would miss the cards that exist. */
+ * The frame follows the fabric's stream and not its map, because evidence of a map may begin at its
+ * present state and would then miss the cards that exist. */
 #include "span/state.h"
 
 MK_STRUCT_DEFINE(span_attested, "Attested", SPAN_ATTESTED_TABLE)

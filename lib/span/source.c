@@ -125,7 +125,7 @@ static void source_ended(struct coa_follower *follower, int status, const char *
 }
 
 static const struct coa_follower_ops source_ops = {
-    .evidence = source_evidence, .ended = source_ended, .pause_ns = PAUSE_NS};
+    .evidence = source_evidence, .ended = source_ended, .pause_ns = PAUSE_NS, .resumes_maps = true};
 
 static void source_open_feeds(struct span_source *src)
 {

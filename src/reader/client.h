@@ -116,7 +116,7 @@ struct mk_follow_options {
     struct mk_id surface;
     enum mk_surface_kind kind;
     struct mk_id schema;   /* digest of the surface's types */
-    enum mk_from_tag from; /* mk_from_Snapshot for maps; Oldest, Newest or After for streams */
+    enum mk_from_tag from; /* maps: Snapshot or After; streams: Oldest, Newest or After */
     struct mk_from_after after;
 };
 int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,

@@ -8,6 +8,9 @@
  * A follower of one key passes through LOOKUP instead of SNAPSHOT (follow_partial.c). One that gets
  * its commits from another follower is SUBSCRIBED (follow_share.c).
  *
+ * A map that is opened with mk_from_After is followed as a stream of its changes, without a copy of
+ * its entries. That fails with MK_ENOTFOUND when the member no longer retains the next change.
+ *
  * No member is trusted. What it sends goes into a chain (chain.h); when a certificate of the roster
  * covers it and it adds up, it is shown; when it does not, the member is dropped by name and the
  * next one continues at the last verified commit. The certificate that counts is the newest of the
@@ -269,7 +272,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
                    struct mk_client_report *report)
 {
     struct mk_follow *f;
-    bool map = mk_surface_keyed(o->kind);
+    bool map = mk_surface_keyed(o->kind) && o->from != mk_from_After;
 
     if (map != (o->from == mk_from_Snapshot) || o->from == mk_from_Lookups)
         return MK_EINVALID;
@@ -283,7 +286,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     mk_list_init(&f->shared);
     mk_list_init(&f->subscribers);
     mk_component_copy(&f->component, c, &f->arena);
-    mk_chain_init(&f->chain, o->kind, &o->schema);
+    mk_chain_init(&f->chain, map ? o->kind : MK_SURFACE_STREAM, &o->schema);
     if (map)
         f->chain.copies = mk_copies_join(e, &c->deployment, &o->surface);
     if (o->from == mk_from_After) {

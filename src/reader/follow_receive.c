@@ -20,6 +20,10 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         f->state = FOLLOW_SNAPSHOT;
         return;
     }
+    if (mk_surface_keyed(f->o.kind) && !w->follows) {
+        mk_follow_fail(f, MK_ENOTFOUND, &(struct mk_fault){"the changes are no longer retained"});
+        return;
+    }
     f->state = FOLLOW_FOLLOWS;
     if (c->have && w->next == c->index + 1 && mk_id_eq(&w->before, &c->commit)) {
         mk_chain_continue(c);

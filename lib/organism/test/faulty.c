@@ -14,7 +14,7 @@ COA_STRUCT(named, "Named", NAMED)
 
 enum { COUNTS, NAMES };
 static const struct mk_surface_spec surfaces[] = {
-    {MK_SURFACE_MAP, "counts", &mk_text_type, &mk_u64_type},
+    {MK_SURFACE_MAP, "counts", &mk_text_type, &mk_u64_type, .retain_commits = 8},
     {MK_SURFACE_STREAM, "names", NULL, &mk_text_type}};
 
 static bool fixed; /* this process stands for a build without the bugs */
@@ -86,6 +86,7 @@ static int faulty_note_entry(struct coa_context *c, const void *count)
 {
     if (mk_str_is(*(const struct mk_str *)c->source_key, "tea"))
         coa_set(c, COUNTS, &MK_STR("entry"), count);
+    faulty_add(c, MK_STR("entries"), 1);
     return 0;
 }
 

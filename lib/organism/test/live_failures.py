@@ -103,8 +103,17 @@ def crash(folder):
         agree(up)
 
 
+def count_during_outage(up, times):
+    watchers = [name for name in up.members if name.startswith('watcher')]
+    for name in watchers:
+        up.signal(name, signal.SIGSTOP)
+    counts = [answer(up, 'count', 'tea') for _ in range(times)]
+    up.kill(watchers)
+    return counts[-1]
+
+
 def composite(folder):
-    """a composite observes a stream and a map, takes commands, and runs its timer and its driver"""
+    """a composite observes a stream and a map across outages, takes commands, and runs its timer and its driver"""
     source = organism(folder, 'faulty', 'faulty')
     stable_id = facts('organism', source)['stable_id']
     operator = facts('key', 'new', os.path.join(folder, 'operator.key'))['peer']
@@ -112,8 +121,13 @@ def composite(folder):
         f'name = "driven"\nmembers = [{{ stable_id = "{stable_id}", operator = "{operator}", role = "the_counter" }}]\n'
         f'[[span.organism]]\nrole = "faulty"\nstable_id = "{stable_id}"'))
     with coalition_of(folder, [source, watcher]) as up:
-        until(lambda: answer(up, 'count', 'tea') and answer(up, 'get', 'entry', 'watcher'), 'the map to be followed')
-        up.kill([name for name in up.members if name.startswith('watcher')])
+        for times in 1, 3:
+            count = count_during_outage(up, times)
+            until(lambda: answer(up, 'get', 'entry', 'watcher') == count, "the map's retained changes")
+        assert answer(up, 'get', 'entries', 'watcher') == count
+        count = count_during_outage(up, 20)  # the map retains 8
+        until(lambda: answer(up, 'count', 'tea') and answer(up, 'get', 'entry', 'watcher') > count, 'later changes')
+        until(lambda: all(d and d['lost'] >= 20 for d in up.drivers('watcher')), 'the report of the lost ones')
         count = answer(up, 'count', 'tea')
         until(lambda: answer(up, 'get', 'tea', 'watcher') == count, 'each item to be observed once')
         assert answer(up, 'count', 'tea', 'watcher') == count + 1

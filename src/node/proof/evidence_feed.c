@@ -6,7 +6,7 @@
  * reach loses its beginning, which is reported as a gap. */
 #include "node/evidence.h"
 
-#include <mosaik/evidence.h>
+#include <internal/evidence.h>
 
 #include <string.h>
 
@@ -31,11 +31,13 @@ struct mk_evidence_feed {
     struct mk_evidence_feed_cbs cbs;
     void *owner;
     struct mk_follow *follow;
-    struct gathered *v; /* of this burst, oldest first */
+    enum mk_from_tag from; /* where it began */
+    struct gathered *v;    /* of this burst, oldest first */
     struct mk_chain_link *links;
     size_t n;
     uint64_t lost_first, lost_last; /* commits that no evidence reaches */
     unsigned depth;
+    bool resumes_map; /* from `after`, not from its present state */
     bool closed;
 };
 
@@ -235,9 +237,16 @@ static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
     feed_leave(g);
 }
 
+static void feed_follow(struct mk_evidence_feed *g, struct mk_follow_options from);
+
 static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk_fault *fault)
 {
-    feed_end(mk_follow_owner(fo), status, fault);
+    struct mk_evidence_feed *g = mk_follow_owner(fo);
+
+    if (status == MK_ENOTFOUND && g->from == mk_from_After && g->resumes_map)
+        feed_follow(g, (struct mk_follow_options){.from = mk_from_Snapshot});
+    else
+        feed_end(g, status, fault);
 }
 
 static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
@@ -246,21 +255,29 @@ static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
                                                 .gap = feed_follow_gap,
                                                 .failed = feed_follow_failed};
 
-static void feed_part_rebind(struct mk_bond_part *p)
+static void feed_follow(struct mk_evidence_feed *g, struct mk_follow_options from)
 {
-    struct mk_evidence_feed *g = mk_container_of(p, struct mk_evidence_feed, part);
-    const struct mk_surface_spec *spec = g->surface->spec;
-    bool keyed = mk_surface_keyed(spec->kind), first = g->follow == NULL && g->after > 0;
-    struct mk_follow_options o = {.from = keyed   ? mk_from_Snapshot
-                                          : first ? mk_from_After
-                                                  : mk_from_Oldest,
-                                  .after = {g->after, g->after_commit}};
     int rv;
 
     feed_forget(g);
-    rv = mk_bond_follow(g->bond, &g->follow, spec, o, &follow_cbs, g);
+    g->from = from.from;
+    rv = mk_bond_follow(g->bond, &g->follow, g->surface->spec, from, &follow_cbs, g);
     if (rv != 0)
         feed_end(g, rv, NULL);
+}
+
+static void feed_part_rebind(struct mk_bond_part *p)
+{
+    struct mk_evidence_feed *g = mk_container_of(p, struct mk_evidence_feed, part);
+    struct mk_follow_options o = {.from = mk_from_After};
+
+    if (mk_surface_keyed(g->surface->spec->kind) && !g->resumes_map)
+        o.from = mk_from_Snapshot;
+    else if (g->follow == NULL && g->after > 0)
+        o.after = (struct mk_from_after){g->after, g->after_commit};
+    else if (!g->resumes_map) /* members refuse Oldest for a map, so it begins after commit 0 */
+        o.from = mk_from_Oldest;
+    feed_follow(g, o);
 }
 
 static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
@@ -271,10 +288,10 @@ static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fa
     feed_end(g, status, fault);
 }
 
-int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
-                          const struct mk_evidence_surface *surface, uint64_t after,
-                          const struct mk_id *after_commit, const struct mk_evidence_feed_cbs *cbs,
-                          void *owner)
+static int feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
+                     const struct mk_evidence_surface *surface, uint64_t after,
+                     const struct mk_id *after_commit, const struct mk_evidence_feed_cbs *cbs,
+                     void *owner, bool resumes_map)
 {
     struct mk_evidence_feed *g = mk_alloc(sizeof *g);
 
@@ -287,6 +304,7 @@ int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
         g->after_commit = *after_commit;
     g->cbs = *cbs;
     g->owner = owner;
+    g->resumes_map = resumes_map;
     g->v = mk_alloc(ROOM * sizeof *g->v);
     g->links = mk_alloc(ROOM * sizeof *g->links);
     mk_list_add_tail(&b->parts, &g->part.node);
@@ -294,6 +312,23 @@ int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
     if (b->bound)
         feed_part_rebind(&g->part);
     return 0;
+}
+
+int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
+                          const struct mk_evidence_surface *surface, uint64_t after,
+                          const struct mk_id *after_commit, const struct mk_evidence_feed_cbs *cbs,
+                          void *owner)
+{
+    return feed_open(b, ret, surface, after, after_commit, cbs, owner, /* resumes_map= */ false);
+}
+
+int mk_evidence_feed_resume(struct mk_bond *b, struct mk_evidence_feed **ret,
+                            const struct mk_evidence_surface *surface, uint64_t after,
+                            const struct mk_id *after_commit,
+                            const struct mk_evidence_feed_cbs *cbs, void *owner)
+{
+    return feed_open(b, ret, surface, after, after_commit, cbs, owner,
+                     mk_surface_keyed(surface->spec->kind));
 }
 
 void mk_evidence_feed_close(struct mk_evidence_feed *g)
