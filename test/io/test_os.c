@@ -180,16 +180,20 @@ static void tied_children_die_with_their_parent(void **state)
     close(ends[0]);
 }
 
-static bool exit_with_comparison(struct mk_os_filter *f, const char *p, size_t n)
+static bool line_matches;
+
+/* It must not exit: TSan's _exit() flushes stdout, which would call it again. */
+static bool compare_line(struct mk_os_filter *f, const char *p, size_t n)
 {
     (void)f;
-    _exit(n == 4 && memcmp(p, "1bc\n", n) == 0 ? 0 : 1);
+    line_matches = n == 4 && memcmp(p, "1bc\n", n) == 0;
+    return true;
 }
 
 /* In a child, because a filter cannot be removed. */
 static void a_filter_gets_all_output_in_order(void **state)
 {
-    static struct mk_os_filter filter = {STDOUT_FILENO, exit_with_comparison};
+    static struct mk_os_filter filter = {STDOUT_FILENO, compare_line};
     pid_t child = fork();
 
     (void)state;
@@ -198,7 +202,7 @@ static void a_filter_gets_all_output_in_order(void **state)
         mk_os_printf("%d", 1);
         putchar('b');
         puts("c");
-        _exit(2);
+        _exit(line_matches ? 0 : 1);
     }
     assert_int_equal(mk_os_wait(child), 0);
 }
