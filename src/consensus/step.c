@@ -151,7 +151,7 @@ static void step_send_message(struct mk_consensus *c, const struct raft_message 
         m->term = rm->append_entries_result.term;
         m->rejected = rm->append_entries_result.rejected;
         m->index = rm->append_entries_result.last_log_index;
-        /* libraft leaves the hint unset when it refuses an old term */
+        /* A rejection tells the leader where our log ends. */
         if (m->rejected != 0 || m->index > mk_log_last(&c->log))
             m->index = mk_log_last(&c->log);
         break;

@@ -419,6 +419,24 @@ static void forgets_a_ready_snapshot_that_the_log_overtook_test(void **state)
     mk_consensus_free(c);
 }
 
+/* 13: a rejection of index 0 reads as a success, and its receiver may lead the new term by then. */
+static void acknowledges_nothing_to_an_old_term_test(void **state)
+{
+    struct mk_consensus *c = young_member(0);
+    struct mk_message answer = {0};
+
+    (void)state;
+    for (uint64_t prev = 0; prev < 2; prev++) {
+        assert_int_equal(append(c, 3, 1, 1, 0, NULL, 0), 0); /* leaves an index on the stack */
+        assert_int_equal(append(c, 2, prev, prev, 0, NULL, 0), 0);
+        assert_true(take(c, &answer, MK_MSG_APPEND_RESULT, 2));
+        assert_int_equal(answer.term, 3);
+        assert_int_equal(answer.rejected, prev);
+        assert_int_equal(answer.index, prev);
+    }
+    mk_consensus_free(c);
+}
+
 /* --- each twice ----------------------------------------------------------------------- */
 
 static bool ends_badly(bool (*scenario)(unsigned uncured), unsigned cure)
@@ -472,6 +490,7 @@ int main(void)
         cmocka_unit_test(goes_on_after_a_late_rejection_test),
         cmocka_unit_test(votes_before_it_knows_of_its_promotion_test),
         cmocka_unit_test(forgets_a_ready_snapshot_that_the_log_overtook_test),
+        cmocka_unit_test(acknowledges_nothing_to_an_old_term_test),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
