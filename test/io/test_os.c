@@ -185,8 +185,10 @@ static bool line_matches;
 /* It must not exit: TSan's _exit() flushes stdout, which would call it again. */
 static bool compare_line(struct mk_os_filter *f, const char *p, size_t n)
 {
+    static unsigned writes;
+
     (void)f;
-    line_matches = n == 4 && memcmp(p, "1bc\n", n) == 0;
+    line_matches = ++writes == 1 && n == 4 && memcmp(p, "1bc\n", n) == 0;
     return true;
 }
 
