@@ -190,6 +190,8 @@ uint64_t mk_core_last_term(const struct mk_consensus *c);
 
 /* messages to be sent */
 struct mk_message *mk_core_message(struct mk_consensus *c, enum mk_message_kind kind, uint64_t to);
+/** Rejects the entries after this index, or the snapshot that ends at it. Returns 0. */
+int mk_core_refuse(struct mk_consensus *c, uint64_t to, uint64_t index);
 /** Forgets AppendEntries not yet sent whose entries the log holds no more. */
 void mk_core_prune_messages(struct mk_consensus *c);
 

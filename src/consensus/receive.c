@@ -173,18 +173,6 @@ static int receive_feed_pieces(struct mk_consensus *c, struct piece p)
     return 0;
 }
 
-/* Fault 13. A rejection of index 0 reads as a success, and the sender may lead our term when the
- * answer arrives. So that answer must name no entry as stored. */
-static int receive_refuse_old_term(struct mk_consensus *c, const struct mk_message *m)
-{
-    struct mk_message *answer = mk_core_message(c, MK_MSG_APPEND_RESULT, m->peer);
-
-    MK_ASSERT(m->term < answer->term);
-    answer->rejected = m->index;
-    answer->index = m->index > 0 ? mk_log_last(&c->log) : 0;
-    return 0;
-}
-
 static int receive_append(struct mk_consensus *c, const struct mk_message *m)
 {
     struct piece p = {m->peer, m->term, m->index, m->index_term, m->commit, m->entries, m->n};
@@ -193,7 +181,7 @@ static int receive_append(struct mk_consensus *c, const struct mk_message *m)
     if (m->term == c->term && c->role == MK_ROLE_LEADER)
         return MK_EPROTOCOL; /* two leaders in one term */
     if (m->term < c->term)
-        return receive_refuse_old_term(c, m);
+        return mk_core_refuse(c, m->peer, m->index);
     c->diverged = receive_contradiction(c, &p);
     if (c->diverged != 0)
         return MK_EPROTOCOL;

@@ -115,18 +115,6 @@ static int snapshot_install_fetched(struct mk_consensus *c)
     return snapshot_feed_install(c, c->fetch_from, c->fetch_term, &s);
 }
 
-/* libraft answers an installation of an old term with `rejected` unset; ours says it. A leader
- * whose snapshot is refused stops waiting for it to be installed, and offers its newest. */
-static int snapshot_refuse(struct mk_consensus *c, uint64_t to, const struct mk_snapshot_meta *s)
-{
-    struct mk_message *m = mk_core_message(c, MK_MSG_APPEND_RESULT, to);
-
-    m->term = c->term;
-    m->rejected = s->index;
-    m->index = mk_log_last(&c->log);
-    return 0;
-}
-
 int mk_core_offered(struct mk_consensus *c, const struct mk_message *m)
 {
     const struct mk_snapshot_meta *s = m->snapshot;
@@ -136,8 +124,8 @@ int mk_core_offered(struct mk_consensus *c, const struct mk_message *m)
     /* Fault 5: an install during an install leaks both its parts. */
     if (c->installing && mk_core_cured(c, MK_CURE_INSTALL))
         return 0;
-    if (m->term < c->term)
-        return snapshot_refuse(c, m->peer, s);
+    if (m->term < c->term) /* libraft would answer with `rejected` unset */
+        return mk_core_refuse(c, m->peer, s->index);
     if (snapshot_contradicts(c, s)) {
         c->diverged = s->index;
         return MK_EPROTOCOL;
@@ -194,7 +182,8 @@ int mk_consensus_ask_again(struct mk_consensus *c, uint64_t now_ms)
     if (rv != 0 || c->fetch != FETCH_NONE || c->installing || c->fetch_meta.index == 0 ||
         c->role != MK_ROLE_FOLLOWER || mk_consensus_leader(c) == 0)
         return rv;
-    return snapshot_refuse(c, mk_consensus_leader(c), &c->fetch_meta);
+    /* A leader whose snapshot is refused stops waiting for it, and offers its newest. */
+    return mk_core_refuse(c, mk_consensus_leader(c), c->fetch_meta.index);
 }
 
 int mk_consensus_installed(struct mk_consensus *c, uint64_t index, uint64_t now_ms)

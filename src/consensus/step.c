@@ -95,6 +95,17 @@ struct mk_message *mk_core_message(struct mk_consensus *c, enum mk_message_kind 
     return m;
 }
 
+/* Fault 13. A rejection of index 0 reads as a success, and the sender may lead our term when the
+ * answer arrives. So that answer must name no entry as stored. */
+int mk_core_refuse(struct mk_consensus *c, uint64_t to, uint64_t index)
+{
+    struct mk_message *answer = mk_core_message(c, MK_MSG_APPEND_RESULT, to);
+
+    answer->rejected = index;
+    answer->index = index > 0 ? mk_log_last(&c->log) : 0;
+    return 0;
+}
+
 void mk_core_prune_messages(struct mk_consensus *c)
 {
     unsigned k = 0;
