@@ -36,12 +36,14 @@ static void maker_cancelled(struct evm_txmgr *m, int status, const struct mk_fau
                         0);
         k->bot->standing.least = mk_max(k->bot->standing.least, least);
         evm_txmgr_acknowledge(m);
-        mk_host_log(k->bot->base.host, "cancelled its quotes in block %" PRIu64, m->receipt.block);
+        mk_host_log(k->bot->base.host, "cancelled %s quotes in block %" PRIu64,
+                    least >= k->bot->standing.revoked ? "its" : "only earlier", m->receipt.block);
     } else {
         searcher_trouble(k->bot, "cancel: %s", fault->text);
         k->cancel_again_ms = searcher_now_ms(k->bot) + k->bot->base.clock.slot_ms / 2;
     }
     k->cancelling = 0;
+    lattice_wake(&k->bot->base); /* remaining quotes must not wait for the next slot */
 }
 
 static void maker_note(struct evm_txmgr *m, const char *text)

@@ -13,6 +13,7 @@ from market_bed import SlotLost, main, retried
 from tap import PATIENCE, free_port, until
 
 INVENTORY = 100 * ETHER, 400_000 * 10**6
+QUOTE_SLOTS = 3
 
 
 def newest_ask(m, bot):
@@ -91,16 +92,51 @@ def price_moves(m):
     bot.says('loss: limit reached')
 
 
-def stale_oracle(m):
-    """without a fresh price it cancels its quotes and makes none; then it goes on"""
-    bot = m.desk.sibling().start()
-    bot.counts('bid')
+def quote_then_lose_price(m, bot):
+    m.set_price(4000)
+    bot.start().counts('bid')
     bot.skip()
     m.price.unlink()
     bot.says('is stale')
-    bot.says('cancelled its quotes')
+
+
+def cancelled_quote(m, bot):
+    """Waits until the bot reports a cancellation, checks the report, and returns the last quote."""
+    block = hex(int(bot.says(r'cancelled its quotes in block (\d+)')[1]))
     quote = bot.show()['quote']
-    assert m.chain.call(bot.contract, 'least()')[0] > quote['nonce'] and refusal(m, filling(m, quote, 1)) == 'over'
+    least = int(m.chain.rpc('eth_call', {'to': bot.contract, 'data': m.chain.calldata('least()')}, block), 16)
+    assert least > quote['nonce'], (least, quote, bot.said())
+    assert refusal(m, filling(m, quote, 1), block) == 'over'
+    return quote
+
+
+def stopped_while_cancelling(m):
+    """after a restart, it does not report an earlier cancellation as that of its new quotes"""
+    bot = m.desk.sibling()
+
+    def is_pending():
+        mined, sent = (m.chain.rpc('eth_getTransactionCount', bot.address, block) for block in ('latest', 'pending'))
+        return mined != sent
+
+    def stop_in_time():
+        quote_then_lose_price(m, bot)
+        until(lambda: is_pending() or 'cancelled its quotes' in bot.said()[bot.read:], 'the cancellation')
+        bot.stop()
+        if not is_pending():
+            raise SlotLost('the cancellation was mined before the bot stopped')
+    retried(stop_in_time)
+    # A bot that still had valid quotes would collect the old receipt as soon as it starts.
+    expired = m.slot() + QUOTE_SLOTS
+    until(lambda: not is_pending() and m.slot() > expired, 'its quotes to expire')
+    quote_then_lose_price(m, bot)
+    cancelled_quote(m, bot)
+
+
+def stale_oracle(m):
+    """without a fresh price it cancels its quotes and makes none; then it goes on"""
+    bot = m.desk.sibling()
+    quote_then_lose_price(m, bot)
+    quote = cancelled_quote(m, bot)
     bot.counts('no_view')
     assert bot.show()['quote'] == quote
     m.set_price(4000)
@@ -206,4 +242,4 @@ def gateway(m):
         retried(attempt)
 
 
-main([fills, price_moves, stale_oracle, wrong_decimals, gateway])
+main([fills, price_moves, stopped_while_cancelling, stale_oracle, wrong_decimals, gateway])
