@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 
 from live_bed import PROGRAM, ROOT
+from service_bed import PYTHON_ENV
 from tap import PATIENCE, note, play, skip_all, until
 
 import mosaik
@@ -68,7 +69,7 @@ class Bed(Lab):
 def main(bed, cases, lacks=lambda: None):
     """lacks: says what else is missing."""
     missing = None
-    if 'LD_PRELOAD' in os.environ:
+    if 'LD_PRELOAD' in PYTHON_ENV:
         missing = 'an image has no sanitizer for its Python'
     if missing is None and (sys.version_info < (3, 11) or not leave_the_network()):
         missing = 'it needs Python 3.11, root and namespaces'
