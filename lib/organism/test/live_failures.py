@@ -112,15 +112,19 @@ def count_during_outage(up, times):
     return counts[-1]
 
 
-def composite(folder):
-    """a composite observes a stream and a map across outages, takes commands, and runs its timer and its driver"""
+def start_with_watcher(folder):
     source = organism(folder, 'faulty', 'faulty')
     stable_id = facts('organism', source)['stable_id']
     operator = facts('key', 'new', os.path.join(folder, 'operator.key'))['peer']
     watcher = organism(folder, 'watcher', 'watcher', (
         f'name = "driven"\nmembers = [{{ stable_id = "{stable_id}", operator = "{operator}", role = "the_counter" }}]\n'
         f'[[span.organism]]\nrole = "faulty"\nstable_id = "{stable_id}"'))
-    with coalition_of(folder, [source, watcher]) as up:
+    return coalition_of(folder, [source, watcher])
+
+
+def composite(folder):
+    """a composite observes a stream and a map across outages, takes commands, and runs its timer and its driver"""
+    with start_with_watcher(folder) as up:
         for times in 1, 3:
             count = count_during_outage(up, times)
             until(lambda: answer(up, 'get', 'entry', 'watcher') == count, "the map's retained changes")
@@ -137,4 +141,18 @@ def composite(folder):
         until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
 
 
-main(failures, failures_with_trust, lost_disk_after_fix, crash, composite)
+def long_outage(folder):
+    """after a long outage a composite observes a stream's last 1,024 commits, and reports the others as lost"""
+    with start_with_watcher(folder) as up:
+        answer(up, 'count', 'first')
+        until(lambda: answer(up, 'get', 'first', 'watcher'), 'the stream to be followed')
+        count = count_during_outage(up, 1100)
+        until(lambda: answer(up, 'get', 'tea', 'watcher') >= 1024, 'the backlog')
+        answer(up, 'count', 'last')
+        until(lambda: answer(up, 'get', 'last', 'watcher'), 'a later item')
+        lost = count - answer(up, 'get', 'tea', 'watcher')
+        # The map, which retains 8 commits, loses the whole outage.
+        until(lambda: all(d and d['lost'] == count + lost for d in up.drivers('watcher')), 'the report of the lost ones')
+
+
+main(failures, failures_with_trust, lost_disk_after_fix, crash, composite, *[long_outage] if os.environ.get('TEST_LONG') == '1' else [])
