@@ -77,6 +77,7 @@ static int composite_cite(struct organism *o, struct mk_type *io_role, struct mk
                                 s->role);
         if (role == n_roles)
             names[n_roles++] = (struct mk_field){.name = s->role, .tag = role};
+        o->span.role_names[role] = s->role;
         o->span.cited[role][n_cited[role]++].spec = spec;
     }
     io_role->fields = names;

@@ -125,6 +125,11 @@ bool span_seat_waited_for(const struct span *s, const struct span_seat *seat)
     return member_is_voice(seat) && !span_seat_retired(seat) && !member_silent(s, seat);
 }
 
+const char *span_role_label(const struct span *s, unsigned role)
+{
+    return s->rules.role_names[role] != NULL ? s->rules.role_names[role] : span_role_name(role);
+}
+
 const char *span_seat_state(const struct span *s, const struct span_seat *seat)
 {
     if (seat->activity.bars != 0)
@@ -229,7 +234,7 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
     if ((s->frame.enrol != span_enrolment_Open || e->role != SPAN_VOICE) &&
         !span_sent_by_operator(a))
         return mk_refuse(a, "enrol: only this organism's operator adds a %s; use its key",
-                         span_role_name(e->role));
+                         span_role_label(s, e->role));
     return member_check_voices(s, a, e->role, &e->record.operator);
 }
 
@@ -244,7 +249,7 @@ static int member_check_known(const struct span *s, struct mk_apply *a, const st
         return mk_refuse(a, "operator: this member is enrolled under another operator's key");
     if (seat->member.role != e->role)
         return mk_refuse(a, "role: this member is enrolled as %s",
-                         span_role_name(seat->member.role));
+                         span_role_label(s, seat->member.role));
     if (member_check_bars(a, bars, member_bars_of_sender(a, seat)) != 0)
         return MK_EREFUSED;
     if (bars == 0 || s->frame.enrol == span_enrolment_Fixed)

@@ -33,11 +33,10 @@ static void report_member(const struct span_driver *d, const struct span_source 
     if (src->bond != NULL)
         mk_bond_status(src->bond, &bond);
     trouble = bond.state != MK_BOND_READY ? bond.text : src->trouble.text;
-    mk_buf_printf(
-        json,
-        "{\"member\":\"%s\",\"role\":\"%s\",\"state\":\"%s\",\"lag_commits\":%llu,\"lag_ms\":%llu",
-        lag.member, span_role_name(seat->member.role), span_seat_state(d->span, seat), lag.commits,
-        lag.ms);
+    mk_buf_printf(json, "{\"member\":\"%s\",\"role\":", lag.member);
+    mk_print_json_str(json, mk_str_of(span_role_label(d->span, seat->member.role)));
+    mk_buf_printf(json, ",\"state\":\"%s\",\"lag_commits\":%llu,\"lag_ms\":%llu",
+                  span_seat_state(d->span, seat), lag.commits, lag.ms);
     if (trouble[0] != '\0') {
         mk_buf_put_str(json, ",\"trouble\":");
         mk_print_json_str(json, mk_str_of(trouble));

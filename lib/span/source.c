@@ -184,7 +184,8 @@ static void source_bind(struct span_source *src)
 {
     const struct span_seat *seat = source_seat(src);
     const struct mk_deployment *d = &seat->record;
-    struct mk_reference r = {.label = mk_str_of(span_role_name(seat->member.role)),
+    const char *role = span_role_label(src->driver->span, seat->member.role);
+    struct mk_reference r = {.label = mk_str_of(role),
                              .stable_id = seat->member.stable_id,
                              .operator_ = {.some = true},
                              .has_version0 = d->version > 0,

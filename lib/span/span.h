@@ -224,6 +224,8 @@ struct span_rules {
     /** `command` also gets unwrapped commands: those that begin with a number above MK_COMMAND_MAX,
      * as no pc(Evidenced) does. */
     bool unwrapped;
+    /** For its status and messages. NULL: span_role_name(). */
+    const char *role_names[SPAN_ROLES];
 };
 
 /** The revision of the frame's rules that is in force (machine.h). */

@@ -149,6 +149,8 @@ bool span_seat_retired(const struct span_seat *seat);
 bool span_seat_waited_for(const struct span *s, const struct span_seat *seat);
 /** "heard", "silent", "retired", "dismissed" or "forked". */
 const char *span_seat_state(const struct span *s, const struct span_seat *seat);
+/** The name that this organism gives the role. */
+const char *span_role_label(const struct span *s, unsigned role);
 void span_seat_done(struct span_seat *seat);
 void span_seats_clear(struct span *s);
 int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol *e);

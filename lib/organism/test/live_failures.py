@@ -132,6 +132,7 @@ def composite(folder):
         count = count_during_outage(up, 20)  # the map retains 8
         until(lambda: answer(up, 'count', 'tea') and answer(up, 'get', 'entry', 'watcher') > count, 'later changes')
         until(lambda: all(d and d['lost'] >= 20 for d in up.drivers('watcher')), 'the report of the lost ones')
+        assert {d['members'][0]['role'] for d in up.drivers('watcher') if d} == {'the_counter'}
         count = answer(up, 'count', 'tea')
         until(lambda: answer(up, 'get', 'tea', 'watcher') == count, 'each item to be observed once')
         assert answer(up, 'count', 'tea', 'watcher') == count + 1
