@@ -31,7 +31,7 @@ struct settled {
 
 struct checks {
     struct mk_arena mem;
-    uint64_t sessions, committed, led_term;
+    uint64_t committed, led_term;
     uint64_t generation;    /* of Raft: the newest that a member has begun */
     int leaders[TERMS_MAX]; /* by term: 1 + the member that led it */
     struct mk_buf hashes;   /* struct mk_id by applied index */
@@ -50,7 +50,7 @@ void *checks_memory(struct cluster *c, size_t n)
 
 uint64_t checks_session(struct cluster *c)
 {
-    return 1000 + ++c->checks->sessions;
+    return 1000 + ++c->sessions;
 }
 
 /* --- one leader a term -------------------------------------------------------------------- */

@@ -101,6 +101,7 @@ struct cluster {
         unsigned i;
     } boots[CLUSTER_MEMBERS_MAX + CLUSTER_CLIENTS_MAX];
     struct checks *checks;
+    uint64_t sessions; /* not in checks: members remember them when a test resets those */
     uint64_t blank[CLUSTER_MEMBERS_MAX]; /* see blank_at, for the next boot */
     bool may_fail;                       /* a member may stop: its disk was made to fail */
     const char *excuse;                  /* ... and may say this, besides full and failing */
