@@ -611,6 +611,8 @@ uint64_t mk_placement_deadline(const struct mk_group *g);
 /** The timer of a member that does not lead has ended: may it stand? False: it waits in line, and
  * gets a turn when it may. */
 bool mk_candidacy_may(struct mk_group *g);
+/** Whether we are linked to a majority of the voters, counting ourselves. */
+bool mk_candidacy_can_win(struct mk_group *g);
 /** When its timer is to be looked at, ms; UINT64_MAX: it has none. */
 uint64_t mk_candidacy_deadline(const struct mk_group *g);
 /** After consensus had its say: a place that is needed no more is given to the next. */

@@ -331,6 +331,26 @@ static void test_signatures_recover_from_one_loss_only(void **state)
     }
 }
 
+/* The survivor remembers the Raft ids of the lost disks until their members link with it again. */
+static void test_a_survivor_does_not_count_members_without_a_link(void **state)
+{
+    (void)state;
+    for (unsigned unlinked = 1; unlinked <= 2; unlinked++) {
+        struct cluster *c = trusted_four(944 + unlinked);
+        struct order order;
+
+        for (unsigned i = 2; i < 2 + unlinked; i++)
+            world_isolate(c->w, i);
+        lose_two(c, 0);
+        world_run(c->w, 30000);
+        sign_order(c, &order);
+        assert_int_equal(give_order(c, 0, &order, 3), MK_ENOMAJORITY);
+        world_heal(c->w);
+        recover_by_owners(c, &order);
+        cluster_free(c);
+    }
+}
+
 static void test_damaged_data_stays_without_a_quorum_or_a_survivor(void **state)
 {
     struct cluster *c = trusted_four(944);
@@ -357,6 +377,7 @@ int main(void)
         cmocka_unit_test(test_a_snapshot_does_not_overwrite_a_commit),
         cmocka_unit_test(test_a_copied_key_is_named_and_kept_out),
         cmocka_unit_test(test_signatures_recover_from_one_loss_only),
+        cmocka_unit_test(test_a_survivor_does_not_count_members_without_a_link),
         cmocka_unit_test(test_damaged_data_stays_without_a_quorum_or_a_survivor),
     };
 

@@ -199,8 +199,10 @@ int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
         return mk_fault(reterr, MK_ENOMAJORITY,
                         "recovery: this member has not heard of the committee yet");
     rv = recover_check(g, r, signatures, reterr);
+    /* Only linked voters show that Raft has its majority. The id that we remember of an unlinked
+     * member may be that of the disk which it has lost. */
     if (rv == 0 && mk_peer_eq(&r->survivor, mk_net_self(g->net)) &&
-        (!mk_group_has_log(g, &term) || recover_needed(g)))
+        (!mk_group_has_log(g, &term) || !mk_candidacy_can_win(g)))
         rv = mk_group_recover(g, reterr);
     if (rv == 0 && g->found.sign_wait) {
         mk_found_joined(g);

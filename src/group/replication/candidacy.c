@@ -35,8 +35,7 @@ static struct mk_hub *candidacy_office(const struct mk_group *g)
                                    : g->hub.joined; /* one a process, also for private ones */
 }
 
-/* Does a majority of those who vote hear us? */
-static bool candidacy_can_win(struct mk_group *g)
+bool mk_candidacy_can_win(struct mk_group *g)
 {
     const struct mk_configuration *conf = mk_consensus_configuration(g->drive.raft);
     unsigned n = 0;
@@ -127,7 +126,7 @@ bool mk_candidacy_may(struct mk_group *g)
 {
     struct mk_hub *h = candidacy_office(g);
 
-    if (g->drive.role == MK_ROLE_LEADER || !candidacy_can_win(g)) {
+    if (g->drive.role == MK_ROLE_LEADER || !mk_candidacy_can_win(g)) {
         mk_candidacy_close(g);
         return true;
     }
