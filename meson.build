@@ -11,6 +11,8 @@ add_project_arguments(cc.get_supported_arguments(
   '-D_GNU_SOURCE', '-Wshadow', '-Wvla', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wswitch-enum', '-Wpointer-arith', '-Wundef', '-Wno-missing-field-initializers',
   '-fno-strict-aliasing', '-fvisibility=hidden',
+  # Lets the linker drop what coalition-run, which runs as root, never calls.
+  '-ffunction-sections',
   # Replicas on different processors must round alike.
   '-ffp-contract=off'), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', '-Wno-missing-field-initializers', language: 'cpp')

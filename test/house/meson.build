@@ -25,7 +25,7 @@ test('test_nightly', python, args: [files('test_nightly.py')], protocol: 'tap', 
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 if host_machine.cpu_family() in ['x86_64', 'aarch64']
   plain = get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not get_option('fuzz')
-  most = plain and get_option('optimization') in ['1', '2', 's'] ? ['1250000'] : []
+  most = plain and get_option('optimization') in ['1', '2', 's'] ? ['1200000'] : []
   test('runner_links', python, args: [files('test_runner.py'), run_exe, coalition_exe] + most, protocol: 'tap',
        suite: 'house')
 endif
