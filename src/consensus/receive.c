@@ -215,6 +215,7 @@ int mk_consensus_force(struct mk_consensus *c, uint64_t now_ms)
     if (rv != 0 || c->installing)
         return rv != 0 ? rv : MK_EFULL;
     mk_core_wake(c, /* tell_leader= */ false);
+    c->failed_terms = 0; /* they lacked voters, so their back-off must not delay this election */
     mk_configuration_encode(&alone, &b);
     e.blob = mk_blob_new(b.p, b.n);
     rv = receive_feed_piece(c, &p);

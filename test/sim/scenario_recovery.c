@@ -188,6 +188,38 @@ static void test_a_survivor_brings_the_committee_back(void **state)
     }
 }
 
+static bool has_candidate(void *arg)
+{
+    struct cluster *c = arg;
+
+    return cluster_group(c, 0)->drive.role == MK_ROLE_CANDIDATE;
+}
+
+/* A leader that shuts down hands over. Its successor then holds one election after another. */
+static void test_failed_elections_do_not_delay_a_recovery(void **state)
+{
+    struct cluster *c = committee(&(struct cluster_options){.seed = 939});
+    struct mk_group_status s;
+
+    (void)state;
+    if (cluster_leader(c) == 0) {
+        assert_int_equal(mk_group_transfer(cluster_group(c, 0), &c->peers[1]), 0);
+        world_run(c->w, 1000);
+    }
+    assert_int_equal(mk_group_transfer(cluster_group(c, (unsigned)cluster_leader(c)), &c->peers[0]),
+                     0);
+    assert_true(world_run_until(c->w, has_candidate, c, 1000));
+    rewrite_history(c);
+    wipe(c, 1);
+    wipe(c, 2);
+    world_run(c->w, 60000);
+    cluster_status(c, 0, &s);
+    assert_true(s.timeout_ms > MK_CONSENSUS_TIMEOUT_MAX_MS / 2);
+    assert_int_equal(mk_group_recover(cluster_group(c, 0), NULL), 0);
+    assert_true(cluster_until_settled(c, 2000));
+    cluster_free(c);
+}
+
 /* The restored members go on until they have dropped the entries that differ. Their map stays
  * shorter than the real one, or outgrows it. */
 static void test_a_snapshot_does_not_overwrite_a_commit(void **state)
@@ -374,6 +406,7 @@ int main(void)
         cmocka_unit_test(test_older_copies_do_not_overwrite_a_commit),
         cmocka_unit_test(test_no_recovery_while_a_majority_may_exist),
         cmocka_unit_test(test_a_survivor_brings_the_committee_back),
+        cmocka_unit_test(test_failed_elections_do_not_delay_a_recovery),
         cmocka_unit_test(test_a_snapshot_does_not_overwrite_a_commit),
         cmocka_unit_test(test_a_copied_key_is_named_and_kept_out),
         cmocka_unit_test(test_signatures_recover_from_one_loss_only),
