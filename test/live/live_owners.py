@@ -8,7 +8,7 @@ import shutil
 import sys
 
 sys.dont_write_bytecode = True
-from live_bed import Up, answered, ask, checked, run
+from live_bed import Up, answered, ask, checked, nodes, run
 from owners_bed import WAIT, Owners, play_on_owners, refused
 from tap import until
 
@@ -120,6 +120,8 @@ def recovered(o):
             shutil.rmtree(o.folder / host)
         o.start('ce')
         until(lambda: 'nothing was changed' in run(*recover).err, 'a plan')
+        # A leader's log would still grow, and the owners could then sign for different survivors.
+        assert all(c['state'] != 'leading' for node in nodes(o) for c in node['components'])
     recover = ('committee', o.file, '--recover', *WAIT)
     o.put('last', 'certified')
     o.healthy()
@@ -131,7 +133,8 @@ def recovered(o):
     o.shows('last', 'certified')
     o.put('last', 'recovered')
     lose()
-    refused('another message', *words, '--accept-loss')
+    for text in 'another message', 'signatures again':
+        refused(text, *words, '--accept-loss')
     checked(*o.signed('abe', *recover), '--accept-loss')
     o.shows('last', 'recovered')
 

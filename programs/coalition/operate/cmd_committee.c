@@ -599,6 +599,18 @@ static int committee_reach(const struct input *in, struct agent *a, const struct
     return 0;
 }
 
+static int committee_await_step_down(const struct input *in, struct agent *a,
+                                     const struct component *c, struct view *v, uint64_t deadline)
+{
+    int status = 0;
+
+    while (status == 0 && recover_is_premature(&v->health) && left_until(deadline) > v->look_ms) {
+        agent_pause(a, AGAIN_MS);
+        status = committee_reach(in, a, c, v, deadline);
+    }
+    return status;
+}
+
 static int committee_run(struct input *in, struct agent *a, struct component c, uint64_t deadline)
 {
     struct view v = {.look_ms = LOOK_MS};
@@ -628,6 +640,8 @@ static int committee_run(struct input *in, struct agent *a, struct component c, 
     v.survey = mk_survey_new(a->net);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);
+    if (status == 0 && in->recover && !in->accept_loss)
+        status = committee_await_step_down(in, a, &c, &v, deadline);
     if (status == 0 && in->to != NULL)
         status = committee_find_member(&in->leader, &v, in->to);
     for (unsigned i = 0; status == 0 && i < in->n_remove; i++)

@@ -40,6 +40,18 @@ static bool recover_is_needed(const struct recovering *r)
            survivors < number_of(json_object_get(h->best->component, "trust"), "quorum");
 }
 
+bool recover_is_premature(const struct health *h)
+{
+    bool has_leader = false;
+
+    for (unsigned i = 0; i < h->n; i++) {
+        if (h->members[i].component == NULL)
+            return false; /* recover_choose() reports that at once */
+        has_leader |= h->verdict.members[i].leads;
+    }
+    return has_leader && h->verdict.with_log <= h->n / 2;
+}
+
 /* The survivor with the newest log. Where Raft still has its majority, logs grow and any will do:
  * the first, so that all owners sign the same. */
 static int recover_choose(const struct recovering *r, const struct health_member **ret)
@@ -117,6 +129,11 @@ static int recover_ask(const struct recovering *r, const struct mk_recovery *sig
                  ? mk_node_recover_by(r->agent->net, m->address, signed_, &r->signing->by, ms,
                                       &fault)
                  : mk_node_recover(r->asker, m->address, &r->reference->deployment, ms, &fault);
+        if (rv == MK_ESIGNATURE)
+            return complain(status_of(rv),
+                            "%s; if the survivor or a member's disk has changed, collect the "
+                            "signatures again",
+                            fault.text);
         if (rv != MK_ENOMAJORITY || left_until(r->deadline) <= 1)
             return complain_of(rv, &fault);
     }

@@ -17,6 +17,10 @@ struct recovering {
     uint64_t deadline;
 };
 
+/** Whether a member still leads although the majority is lost. Its log grows until it steps down,
+ * so owners who sign before that may choose different survivors. */
+bool recover_is_premature(const struct health *h);
+
 /** Chooses the survivor, and prints the plan or what the owners sign; with accept_loss it carries
  * the plan out. *ret_plan is given. A status, after a complaint. */
 int recover_run(const struct recovering *r, json_t **ret_plan);
