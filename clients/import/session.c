@@ -99,8 +99,7 @@ static int session_confirm(struct coa_tool *t, const char *question)
         return coa_tool_error(
             t, MK_EREFUSED,
             "an import needs the owner's consent: run it in a terminal, or add --yes");
-    coa_tool_note(t, "%s [y/N]", question);
-    agreed = coa_prompt_read_yes(terminal);
+    agreed = coa_prompt_ask(terminal, question);
     if (terminal != stdin)
         fclose(terminal);
     return agreed ? 0 : coa_tool_error(t, MK_EREFUSED, "nothing was imported");

@@ -210,9 +210,7 @@ static void plan_confirm(struct setup_plan *p)
         setup_fail(p, MK_EINVALID, "nothing was changed; to apply this, repeat it with --yes");
         return;
     }
-    fputs("Apply these changes? [y/N] ", stderr);
-    fflush(stderr);
-    if (!coa_prompt_read_yes(stdin))
+    if (!coa_prompt_ask(stdin, "Apply these changes?"))
         setup_fail(p, MK_EREFUSED, "nothing was changed");
 }
 

@@ -406,9 +406,7 @@ int society_ask_user(struct coa_tool *t, const char *source, const char *decline
     if (t->json || !isatty(STDIN_FILENO) || strcmp(source, "-") == 0)
         return coa_tool_error(t, MK_EINVALID,
                               "nothing was done; to accept, repeat the command with --yes");
-    fputs("Accept? [y/N] ", stderr);
-    fflush(stderr);
-    if (coa_prompt_read_yes(stdin))
+    if (coa_prompt_ask(stdin, "Accept?"))
         return 0;
     return coa_tool_error(t, MK_EREFUSED, "%s", declined);
 }

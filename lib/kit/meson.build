@@ -4,3 +4,4 @@ organisms_headers += ['example.h', 'table.h']
 organisms_tests += {'trouble': files('test/test_trouble.c'), 'toml_out': files('test/test_toml_out.c')}
 organisms_tests += {'fetched_config': files('test/test_fetched_config.c'), 'calls': files('test/test_calls.c')}
 organisms_src += files('known_services.c', 'place.c', 'prompt.c')
+organisms_tests += {'prompt': files('test/test_prompt.c')}

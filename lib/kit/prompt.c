@@ -1,11 +1,37 @@
 /* prompt.c - see prompt.h. */
 #include "prompt.h"
 
-bool coa_prompt_read_yes(FILE *terminal)
-{
-    const int first = getc(terminal);
+#include <strings.h>
 
-    for (int c = first; c != '\n' && c != EOF;)
-        c = getc(terminal);
-    return first == 'y' || first == 'Y';
+static bool prompt_is_blank(int c)
+{
+    return c == ' ' || c == '\t' || c == '\r';
+}
+
+/* It reads to the end of the line however long that is, so that no rest answers a later question.
+ */
+static bool prompt_read_yes(FILE *answers)
+{
+    char word[sizeof "yes"] = {0};
+    bool ended = false, other = false;
+    size_t n = 0;
+
+    for (int c = getc(answers); c != '\n' && c != EOF; c = getc(answers)) {
+        if (prompt_is_blank(c))
+            ended = n > 0;
+        else if (ended || c == '\0' || n == sizeof word - 1)
+            other = true;
+        else
+            word[n++] = (char)c;
+    }
+    return !other && !ferror(answers) &&
+           (strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0);
+}
+
+bool coa_prompt_ask(FILE *answers, const char *question)
+{
+    (void)fflush(stdout); /* what the question is about comes first */
+    (void)fprintf(stderr, "%s [y/N] ", question);
+    (void)fflush(stderr);
+    return prompt_read_yes(answers);
 }

@@ -1,11 +1,12 @@
-/* prompt.h - a person's answer to a question that ends with [y/N]. */
+/* prompt.h - the one function that asks a person a yes-or-no question. */
 #ifndef KIT_PROMPT_H
 #define KIT_PROMPT_H
 
 #include <stdbool.h>
 #include <stdio.h>
 
-/** Reads a whole line. True if it begins with y or Y. */
-bool coa_prompt_read_yes(FILE *terminal);
+/** Prints the question and the choices on standard error, and reads one whole line of `answers`.
+ * True only for y or yes, in any case and with any blanks around it. */
+bool coa_prompt_ask(FILE *answers, const char *question);
 
 #endif

@@ -12,8 +12,6 @@
 #define OPTION_YES(variable) {"yes", 0, NULL, CONFIRM_HELP, .given = (variable)}
 /* clang-format on */
 
-/** Reads a line of standard input. True only for y or yes, in any case. */
-bool confirm_read_yes(void);
 /** States a consequence, and asks whether to continue. 0, or a status after a complaint. */
 int confirm(bool yes, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** Does this command of a service ask, and therefore take --yes? */

@@ -191,6 +191,14 @@ def tidy_notes():
                   'src/a.c:1: TO' 'DO', 'docs/x.md:1:', '2 offences')
 
 
+def tidy_questions():
+    asks = 'fputs("Sure? [y/N] ", stderr);\n'
+    return expect('tidy', {'clients/a/a.c': asks, 'programs/b.c': 'fgets(line, sizeof line, stdin);\n',
+                           'python/c.py': "input('Sure? (yes/no) ')\n", 'lib/kit/prompt.c': asks,
+                           'clients/a/test/t.py': asks, 'docs/x.md': asks},
+                  'clients/a/a.c:1: [y/N]:', 'programs/b.c:1: fgets', 'python/c.py:1: (yes/no):', '3 offences')
+
+
 def tidy_lets_pass():
     return expect('tidy', {
         'src/a.c': '/* atoi(x) */\nputs_count("atoi(x)");\nx = y->time(z_time);\n'
@@ -413,7 +421,7 @@ def native_packages_need_no_node():
 CASES = [layers_portable, layers_output, layers_upward,
          layers_privilege, layers_seam, layers_private_door, layers_public_upward,
          layers_unknown_folder, layers_missing_file, layers_cycle, layers_internals, layers_of_the_tree,
-         layers_good, tidy_words, tidy_notes,
+         layers_good, tidy_words, tidy_notes, tidy_questions,
          tidy_lets_pass, tidy_wants_a_reason, counting, stages_share_the_tests, lint_finds_mistakes,
          headers_compile_as_cplusplus,
          conformance_names_tests, conformance_answers_promises,

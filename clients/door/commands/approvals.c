@@ -118,8 +118,7 @@ int door_command_approve(struct coa_tool *t)
             !web_is(item, "state", "waiting"))
             continue;
         approvals_print(t, item);
-        coa_tool_note(t, "Run this action once? [y/N]");
-        if (!coa_prompt_read_yes(stdin))
+        if (!coa_prompt_ask(stdin, "Run this action once?"))
             status = coa_tool_error(t, MK_EREFUSED, "not approved; the request is still waiting");
     }
     json_decref(list);

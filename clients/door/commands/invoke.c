@@ -321,12 +321,9 @@ static int invoke_parse(struct invocation *v, const char *const *words)
 /* --- the call --------------------------------------------------------------------------------- */
 
 /* Only a person at a terminal can allow an act; no option does. */
-static bool invoke_confirm(struct coa_tool *t, const char *question)
+static bool invoke_confirm(const char *question)
 {
-    if (!isatty(STDIN_FILENO))
-        return false;
-    coa_tool_note(t, "%s [y/N]", question);
-    return coa_prompt_read_yes(stdin);
+    return isatty(STDIN_FILENO) && coa_prompt_ask(stdin, question);
 }
 
 static void invoke_print_tasks(struct coa_tool *t, const json_t *page)
@@ -393,7 +390,7 @@ static int invoke_call(const struct invocation *v)
     json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
     status = invoke_ask(&link, t, hello, call);
     answer = json_object_get(link.reply, "answer");
-    if (web_has(answer, "question") && invoke_confirm(t, web_get_text(answer, "question"))) {
+    if (web_has(answer, "question") && invoke_confirm(web_get_text(answer, "question"))) {
         json_object_set_new(call, "confirmed", json_true());
         status = invoke_ask(&link, t, hello, call);
     }

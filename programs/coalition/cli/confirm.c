@@ -1,12 +1,12 @@
 /* confirm.c - see confirm.h. */
 #include "confirm.h"
 #include "program.h"
+#include "prompt.h"
 
 #include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 /* {NAME} stands for the values of that argument. */
@@ -41,14 +41,6 @@ static bool confirm_is_interactive(void)
            (foreground <= 0 || foreground == getpid());
 }
 
-bool confirm_read_yes(void)
-{
-    char line[256];
-
-    return fgets(line, sizeof line, stdin) != NULL &&
-           (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0);
-}
-
 int confirm(bool yes, const char *fmt, ...)
 {
     va_list ap;
@@ -59,9 +51,7 @@ int confirm(bool yes, const char *fmt, ...)
     va_start(ap, fmt);
     vfprintf(stderr, fmt, ap);
     va_end(ap);
-    fputs("\nContinue? [y/N] ", stderr);
-    fflush(stderr);
-    if (confirm_read_yes())
+    if (coa_prompt_ask(stdin, "\nContinue?"))
         return 0;
     return complain(STATUS_CHECK, "nothing was changed; answer y or add --yes to go ahead");
 }

@@ -5,7 +5,7 @@
  * a restart of the node, and may itself be run again at any time. */
 #include "removal.h"
 #include "health.h"
-#include "confirm.h"
+#include "prompt.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -149,9 +149,8 @@ static bool removal_is_agreed(const struct asking *a)
         return strcasecmp(a->r->order, MK_HEX(&a->progress.order)) == 0;
     if (a->r->yes)
         return true;
-    fprintf(stderr, "Compare the order with the other owners. Once you confirm, your member signs "
-                    "nothing more until the change is done.\nConfirm? [y/N] ");
-    return confirm_read_yes();
+    return coa_prompt_ask(stdin, "Compare the order with the other owners. Once you confirm, your "
+                                 "member signs nothing more until the change is done.\nConfirm?");
 }
 
 /* A script that read no answer keeps the request up, so that the order stays the same for --order.
