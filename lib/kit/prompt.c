@@ -1,6 +1,8 @@
 /* prompt.c - see prompt.h. */
 #include "prompt.h"
 
+#include <internal/output.h>
+
 #include <strings.h>
 
 static bool prompt_is_blank(int c)
