@@ -1,4 +1,4 @@
-/* apply.h - what a state machine can ask of its own member. Neither request is replicated. */
+/* apply.h - what a state machine can ask of its own member. No request is replicated. */
 #ifndef INTERNAL_APPLY_H
 #define INTERNAL_APPLY_H
 
@@ -9,5 +9,7 @@
 void mk_apply_halt(struct mk_apply *a, const char *why);
 /** Asks for a snapshot that keeps no entries, so that nobody applies those so far again. */
 void mk_apply_compact(struct mk_apply *a);
+/** Names the rule that runs now, for the message if its result differs. name is copied. */
+void mk_apply_name_rule(struct mk_apply *a, const char *name);
 
 #endif

@@ -53,6 +53,8 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         coa_refuse(&r->context, "halted: this member has stopped");
         return;
     }
+    if (a != NULL && rule != NULL)
+        mk_apply_name_rule(a, name);
     if (rule != NULL && rule(&r->context, input) != 0)
         coa_fail(&r->context, "it returned an error without coa_refuse()");
     if (h != NULL && h->answer != NULL && r->answer.n == 0)

@@ -12,39 +12,42 @@
 
 enum mk_planted {
     MK_PLANTED_NONE,
-    MK_PLANTED_DOUBLE_VOTE,       /* a vote is forgotten with the process */
-    MK_PLANTED_WRONG_QUORUM,      /* a vote that was refused counts */
-    MK_PLANTED_EARLY_ACK,         /* entries are acknowledged before they are durable */
-    MK_PLANTED_LOST_TRUNCATION,   /* entries that replace others are not written */
-    MK_PLANTED_STALE_READ,        /* a leader does not ask whether it still is one */
-    MK_PLANTED_REORDERED_APPLY,   /* member 0 applies two entries the other way round, at times */
-    MK_PLANTED_LOST_SESSIONS,     /* a snapshot forgets what was answered */
-    MK_PLANTED_TIME_BACK,         /* machine time is what the last member said */
-    MK_PLANTED_FORGED_HEAD,       /* members sign a state that they do not have, at times */
-    MK_PLANTED_SIGNED_TWICE,      /* member 0 signs two heads for one index, at times */
-    MK_PLANTED_UNBOUNDED_QUEUE,   /* commands on their way have no limit */
-    MK_PLANTED_LONG_LEASE,        /* a lease lasts longer than the promises that it rests on */
-    MK_PLANTED_TRANSFERRED_LEASE, /* a leader keeps its lease when it hands over */
-    MK_PLANTED_BROKEN_PROMISE,    /* a vote is given although it was promised away */
-    MK_PLANTED_QUIET_BEHIND,      /* a group falls quiet in any term, whoever holds what */
-    MK_PLANTED_UNCHECKED_CHUNK,   /* a snapshot's chunk is not compared with its checksum */
-    MK_PLANTED_UNSEALED_HEADS,    /* heads and roster changes are signed without a sealed point */
-    MK_PLANTED_FORGOTTEN_SEAL,    /* after a restart, entries below the last seal are replaced */
-    MK_PLANTED_UNSEALED_SNAPSHOT, /* a snapshot is installed on the leader's word */
-    MK_PLANTED_ENDED_SNAPSHOT,    /* any sealed snapshot of the epoch that ended is installed */
-    MK_PLANTED_UNHASHED_VERSIONS, /* the sealed state hash lacks keys' versions and histories */
-    MK_PLANTED_OTHER_FOUNDING,    /* a snapshot or a log may bring another Founding */
-    MK_PLANTED_UNSIGNED_SEAT,     /* a Seat needs no signature of its peer */
-    MK_PLANTED_EAGER_REJOIN,      /* a member that lost its data signs at once */
-    MK_PLANTED_LEADER_ERASES,     /* a leader's word stops a member, or erases its log */
-    MK_PLANTED_LOW_ORDER,         /* a removal may end the log below a member's sealed point */
-    MK_PLANTED_FORGOTTEN_ROUND,   /* a restart forgets a confirmation, and the pause */
-    MK_PLANTED_MIXED_GENERATIONS, /* after a removal, Raft is spoken with those who missed it */
-    MK_PLANTED_UNSIGNED_WRITE,    /* a command counts without its writer's signature */
-    MK_PLANTED_ENDLESS_WRITE,     /* a signed command counts after its end */
-    MK_PLANTED_EARLY_EVICTION,    /* a session is forgotten before its latest end */
-    MK_PLANTED_UNADMITTED_WRITE,  /* a writer needs no admission in the log */
-    MK_PLANTED_UNPROVEN_ANSWER,   /* a client believes an answer without its receipt */
+    MK_PLANTED_DOUBLE_VOTE,        /* a vote is forgotten with the process */
+    MK_PLANTED_WRONG_QUORUM,       /* a vote that was refused counts */
+    MK_PLANTED_EARLY_ACK,          /* entries are acknowledged before they are durable */
+    MK_PLANTED_LOST_TRUNCATION,    /* entries that replace others are not written */
+    MK_PLANTED_STALE_READ,         /* a leader does not ask whether it still is one */
+    MK_PLANTED_REORDERED_APPLY,    /* member 0 applies two entries the other way round, at times */
+    MK_PLANTED_LOST_SESSIONS,      /* a snapshot forgets what was answered */
+    MK_PLANTED_TIME_BACK,          /* machine time is what the last member said */
+    MK_PLANTED_FORGED_HEAD,        /* members sign a state that they do not have, at times */
+    MK_PLANTED_SIGNED_TWICE,       /* member 0 signs two heads for one index, at times */
+    MK_PLANTED_UNBOUNDED_QUEUE,    /* commands on their way have no limit */
+    MK_PLANTED_LONG_LEASE,         /* a lease lasts longer than the promises that it rests on */
+    MK_PLANTED_TRANSFERRED_LEASE,  /* a leader keeps its lease when it hands over */
+    MK_PLANTED_BROKEN_PROMISE,     /* a vote is given although it was promised away */
+    MK_PLANTED_QUIET_BEHIND,       /* a group falls quiet in any term, whoever holds what */
+    MK_PLANTED_UNCHECKED_CHUNK,    /* a snapshot's chunk is not compared with its checksum */
+    MK_PLANTED_UNSEALED_HEADS,     /* heads and roster changes are signed without a sealed point */
+    MK_PLANTED_FORGOTTEN_SEAL,     /* after a restart, entries below the last seal are replaced */
+    MK_PLANTED_UNSEALED_SNAPSHOT,  /* a snapshot is installed on the leader's word */
+    MK_PLANTED_ENDED_SNAPSHOT,     /* any sealed snapshot of the epoch that ended is installed */
+    MK_PLANTED_UNHASHED_VERSIONS,  /* the sealed state hash lacks keys' versions and histories */
+    MK_PLANTED_OTHER_FOUNDING,     /* a snapshot or a log may bring another Founding */
+    MK_PLANTED_UNSIGNED_SEAT,      /* a Seat needs no signature of its peer */
+    MK_PLANTED_EAGER_REJOIN,       /* a member that lost its data signs at once */
+    MK_PLANTED_LEADER_ERASES,      /* a leader's word stops a member, or erases its log */
+    MK_PLANTED_LOW_ORDER,          /* a removal may end the log below a member's sealed point */
+    MK_PLANTED_FORGOTTEN_ROUND,    /* a restart forgets a confirmation, and the pause */
+    MK_PLANTED_MIXED_GENERATIONS,  /* after a removal, Raft is spoken with those who missed it */
+    MK_PLANTED_UNSIGNED_WRITE,     /* a command counts without its writer's signature */
+    MK_PLANTED_ENDLESS_WRITE,      /* a signed command counts after its end */
+    MK_PLANTED_EARLY_EVICTION,     /* a session is forgotten before its latest end */
+    MK_PLANTED_UNADMITTED_WRITE,   /* a writer needs no admission in the log */
+    MK_PLANTED_UNPROVEN_ANSWER,    /* a client believes an answer without its receipt */
+    MK_PLANTED_UNCHECKED_REPLAY,   /* a replay is not compared with the recorded results */
+    MK_PLANTED_UNSYNCED_RESULT,    /* a result is signed before its record is durable */
+    MK_PLANTED_UNCOMPARED_RESULTS, /* a result is signed before a quorum has reported it */
 };
 
 #ifdef MK_PLANTED_BUGS

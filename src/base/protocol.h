@@ -21,7 +21,8 @@
  *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps
  *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress;
  *      credit grows, and snapshots have a conversation of their own; Handover
- *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md) */
+ *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
+ *   6  members compare their results before they sign them */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -29,7 +30,7 @@
 #include <stdint.h>
 
 #define MK_PROTOCOL_OLDEST 1u
-#define MK_PROTOCOL_NEWEST 5u
+#define MK_PROTOCOL_NEWEST 6u
 #define MK_PROTOCOL_CHECK 2u
 #define MK_PROTOCOL_SESSIONS 2u
 #define MK_PROTOCOL_TRANSACTIONS 3u
@@ -42,6 +43,7 @@
 #define MK_PROTOCOL_BULK 4u
 #define MK_PROTOCOL_RELAY 4u /* and call backs */
 #define MK_PROTOCOL_LIVENESS 5u
+#define MK_PROTOCOL_RESULTS 6u
 
 struct mk_protocols {
     uint16_t oldest, newest;

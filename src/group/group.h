@@ -13,6 +13,7 @@
 #define GROUP_GROUP_H
 
 #include "net/path.h"
+#include "group/member/code.h"
 #include "group/transport/wire.h"
 #include "state/sessions.h"
 #include "store/store.h"
@@ -65,6 +66,7 @@ struct mk_group_options {
     /** No driver reacts to changes here. So among many busy groups, a follower for which no
      * command, read or certificate waits may apply commits up to 20 ms late. */
     bool gathers;
+    struct mk_code code; /* that the machine runs; may be empty */
 };
 
 /** Opens a member on its store (its records are already recovered). The net must be open; protocols
@@ -122,6 +124,17 @@ struct mk_group_status {
 void mk_group_status(const struct mk_group *g, struct mk_group_status *ret);
 /** The same, but for why, links and certificates: costs nothing, changes nothing. */
 void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret);
+/** A member whose results differ from this one's. Lent until the loop is entered again. */
+struct mk_group_difference {
+    struct mk_peer peer;
+    uint64_t index;    /* of the first mark at which that was seen */
+    const char *place; /* "entry 7 (rule add)" */
+    const struct mk_code *code;
+};
+/** The i-th of the roster; false: there are no more. */
+bool mk_group_difference(const struct mk_group *g, unsigned i, struct mk_group_difference *ret);
+/** One that was found since the last call; false: none. */
+bool mk_group_difference_news(struct mk_group *g, struct mk_group_difference *ret);
 /** Snapshots since the start; bytes of chunks. */
 struct mk_group_snap_stats {
     uint64_t taken, installed;

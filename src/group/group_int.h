@@ -107,7 +107,8 @@ struct mk_member {
     uint64_t ask_seat_ns; /* when it may be asked for that again */
     struct mk_signature seat_signature;
 
-    struct mk_disk_report report; /* reports.c: its last one */
+    struct mk_member_results results; /* results.c */
+    struct mk_disk_report report;     /* reports.c: its last one */
     uint64_t report_ns;
     struct mk_tracked_write *tracked; /* censorship.c: a write that it finds overdue, or NULL */
     struct mk_peer complains_of;
@@ -534,7 +535,8 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
 void mk_rollback_erase(struct mk_group *g); /* from the store: the log is dropped */
 void mk_rollback_close(struct mk_group *g);
 /* snap_take.c */
-void mk_snap_turn(struct mk_group *g); /* takes one when it is time */
+void mk_snap_turn(struct mk_group *g);    /* takes one when it is time */
+void mk_snap_release(struct mk_group *g); /* starts from a written one, if it may */
 bool mk_snap_is_due(const struct mk_group *g);
 bool mk_snap_is_busy(const struct mk_group *g); /* one is being taken, fetched or installed */
 /** The present state is to be a snapshot: returns how many entries stay below it. */
@@ -641,6 +643,8 @@ bool mk_life_move(struct mk_group *g, enum mk_group_state to);
 void mk_life_halt(struct mk_group *g, const char *why);
 /** As mk_group_fail(), also of a member that has failed, and no removal brings it back. */
 void mk_life_give_up(struct mk_group *g, int err, const char *what);
+/** The same, with this text alone. */
+void mk_life_stop(struct mk_group *g, const char *why);
 bool mk_life_has_given_up(const struct mk_group *g);
 /** Closes the member and opens it from its store, but for its watches and its removal. With a
  * reason, it stays halted. Not from inside its turn. */

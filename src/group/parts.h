@@ -8,6 +8,7 @@
 #include "group/group.h"
 #include "group/transport/hub.h"
 #include "group/readers/serve.h"
+#include "state/requests.h"
 #include "state/table.h"
 
 #define MK_MEMBERS_MAX (2 * MK_ROSTER_MAX + 1) /* slots: a roster, the one before, ourselves */
@@ -15,7 +16,7 @@
 /** The member's state. */
 struct mk_life_part {
     enum mk_group_state state;
-    char failure[160]; /* why, once it is MK_GROUP_FAILED */
+    char failure[240]; /* why, once it is MK_GROUP_FAILED */
     bool given_up;     /* no removal can bring it back */
 };
 
@@ -293,6 +294,58 @@ struct mk_heads_part {
     uint64_t certified_ms;
 };
 
+#define MK_PLACE_TEXT 104u
+
+/** The entries up to `index` in which a rule has run, counted from this member's start. */
+struct mk_activity {
+    uint64_t index, n_entries;
+    uint64_t entry;              /* the last of them */
+    char rule[MK_RULE_NAME_MAX]; /* the last that ran in it; may be empty */
+};
+
+/** Comparing results with the other members. */
+struct mk_results_part {
+    struct mk_buf points, tips;
+    struct mk_activity now;
+    uint64_t n_agreed; /* of now.n_entries */
+    /* Indexes of marks. */
+    uint64_t reported; /* to the others */
+    uint64_t heard;    /* another member has a quorum for our result */
+    uint64_t agreed, stored, durable;
+    uint64_t lsn; /* of the last record */
+    struct mk_store_wait wait;
+    uint64_t change_epoch, change_index; /* the record that a roster change waits for */
+};
+
+/** What one other member has reported. */
+struct mk_member_results {
+    struct mk_code code;
+    struct mk_buf early;      /* reports on entries that are not applied here yet */
+    struct mk_activity equal; /* where it last had our result */
+    uint64_t differs_at;      /* 0: nowhere */
+    char place[MK_PLACE_TEXT];
+    bool told; /* by mk_group_difference_news() */
+};
+
+/** A result that a replay must give. index 0: there is none. */
+struct mk_expected {
+    uint64_t index;
+    struct mk_id result;
+    bool with_receipts;
+    struct mk_code code; /* that gave it */
+};
+
+/** The results on this member's disk. */
+struct mk_recorded_part {
+    struct mk_expected own, outvoted;
+    struct mk_buf trail;
+    uint64_t until;           /* the highest index among them at the start */
+    struct mk_activity equal; /* the last at which the replay gave a recorded result */
+    bool stops;
+    char place[MK_PLACE_TEXT]; /* of the difference for which it stops */
+    struct mk_store_wait wait;
+};
+
 /** Seals, where a minority may lie. */
 struct mk_seals_part {
     struct mk_open_point **v; /* by index */
@@ -309,7 +362,7 @@ struct mk_seals_part {
     struct mk_store_wait wait;
 };
 
-/** Heads that wait for a sealed point. */
+/** Heads that may not be signed yet. */
 struct mk_withheld_part {
     struct mk_buf heads;
 };
@@ -459,6 +512,7 @@ struct mk_group {
     struct mk_id deployment, stable_id, machine_id;
     struct mk_founding plan; /* raft_ids empty */
     const struct mk_key *key;
+    struct mk_code code;
     struct mk_acl_composition acl;
     struct mk_gate gate;
     const struct mk_wallet *wallet; /* what we show; own_wallet, or the network's */
@@ -508,6 +562,8 @@ struct mk_group {
     struct mk_proving_part proving;
     struct mk_query_part query;
     struct mk_heads_part heads;
+    struct mk_results_part results;
+    struct mk_recorded_part recorded;
     struct mk_conflicts *conflicts; /* NULL: it has met none */
     struct mk_seals_part seals;
     struct mk_withheld_part withheld;

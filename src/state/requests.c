@@ -16,6 +16,20 @@ void mk_apply_compact(struct mk_apply *a)
     a->s->wants_compaction = true;
 }
 
+void mk_apply_name_rule(struct mk_apply *a, const char *name)
+{
+    size_t n = 0;
+
+    for (; name[n] != '\0' && n + 1 < sizeof a->s->rule; n++)
+        a->s->rule[n] = (char)(name[n] > ' ' && name[n] <= '~' ? name[n] : '?');
+    a->s->rule[n] = '\0';
+}
+
+const char *mk_state_rule(const struct mk_state *s)
+{
+    return s->rule;
+}
+
 bool mk_state_halted(const struct mk_state *s)
 {
     return s->halted;

@@ -8,5 +8,7 @@
 bool mk_state_halted(const struct mk_state *s);
 /** Has it asked for compaction since the last call? */
 bool mk_state_take_compaction(struct mk_state *s);
+/** The rule that ran last in the last entry; empty: none was named. MK_RULE_NAME_MAX bytes. */
+const char *mk_state_rule(const struct mk_state *s);
 
 #endif

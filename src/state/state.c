@@ -369,6 +369,7 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
 
     MK_ASSERT(index > s->index);
     s->index = index;
+    s->rule[0] = '\0';
     memset(ret, 0, sizeof *ret);
     if (entry.n < 1 ||
         mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) != 0 ||

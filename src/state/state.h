@@ -29,6 +29,7 @@
 struct mk_state;
 
 #define MK_HEAD_RENEW_MS 5000u /* machine time after which an unchanged head is signed again */
+#define MK_RULE_NAME_MAX 32u   /* bytes that are kept of a rule's name, with the terminator */
 #define MK_COMMITS_MAX 1024u   /* commits of one command that its outcome names */
 /* Besides its surfaces', a change has heads for the receipts, the log and the trust. */
 #define MK_TRUST_SURFACES_MAX (MK_HEADS_MAX - 3)

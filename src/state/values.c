@@ -1,6 +1,7 @@
 /* values.c - what a machine reads, writes, hashes and verifies as values (mosaik/values.h). */
 #include "state/state_int.h"
 
+#include <internal/apply.h>
 #include <mosaik/values.h>
 
 void *mk_decode_in(struct mk_arena *arena, const struct mk_type *t, struct mk_bytes in)
@@ -17,13 +18,22 @@ struct mk_arena *mk_apply_arena(struct mk_apply *a)
     return &a->arena;
 }
 
+static void values_name_variant(struct mk_apply *a, const struct mk_type *t, const void *value)
+{
+    for (size_t i = 0; t->kind == MK_KIND_ENUM && i < t->n_fields; i++)
+        if (t->fields[i].tag == *(const uint32_t *)value)
+            mk_apply_name_rule(a, t->fields[i].name);
+}
+
 const void *mk_apply_command(struct mk_apply *a, const struct mk_type *t, struct mk_bytes command)
 {
     void *value = mk_arena_take(&a->arena, t->size);
     struct mk_fault fault;
 
-    if (mk_decode(value, t, command, &a->arena, &fault) == 0)
+    if (mk_decode(value, t, command, &a->arena, &fault) == 0) {
+        values_name_variant(a, t, value);
         return value;
+    }
     /* The text is replicated state, so its length must stay that of released machines. */
     mk_refuse(a, "command: %.120s", fault.text);
     return NULL;

@@ -116,12 +116,12 @@ def rolled(up, load):
         until(lambda: is_whole(up), 'all to be linked and to vote')
         assert number == MEMBERS or set(levels(up)) <= {1, None}, (number, levels(up))
         load.more(5)
-    until(lambda: levels(up) == [5] * MEMBERS, 'the committee to go on at protocol 5')
+    until(lambda: levels(up) == [6] * MEMBERS, 'the committee to go on at protocol 6')
     load.more(5)
     note(f'{load.count} updates, {load.retried} were retried, {len(load.failed)} failed; rolled in '
          f'{time.monotonic() - began:.1f} s')
     assert not load.failed, load.failed[0]
-    until(lambda: protocols(up) == [(1, 5)] * MEMBERS, 'all to answer')
+    until(lambda: protocols(up) == [(1, 6)] * MEMBERS, 'all to answer')
 
 
 def checked(up, load):
@@ -160,7 +160,7 @@ def refused(up, load, program, words):
 
 def back(up, load):
     """a member of the build before is refused by name once the committee has gone on"""
-    refused(up, load, BEFORE, 'the group works at protocol 5; node')
+    refused(up, load, BEFORE, 'the group works at protocol 6; node')
 
 
 def foreign(up, load):

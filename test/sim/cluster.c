@@ -55,6 +55,7 @@ static int open_group(struct process *p, struct mk_fault *f)
         .found = !c->o.unfounded,
         .join = p->i >= c->roster.peers.n,
         .snapshot_entries = c->o.snapshot_entries,
+        .election_ms = c->o.election_ms,
         .quiet_ms = c->o.quiet_ms,
         .lease_ms = c->o.lease_ms,
         .applied = c->o.applied != NULL ? c->o.applied : checks_applied,
@@ -63,6 +64,7 @@ static int open_group(struct process *p, struct mk_fault *f)
         .own_issuer = c->o.own_issuer,
         .issuers = c->o.issuers,
         .tickets = tickets,
+        .code = c->code,
     };
 
     if (c->o.tickets != NULL)

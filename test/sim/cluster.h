@@ -44,7 +44,8 @@ struct cluster_options {
     bool tls;           /* real TLS on the simulated streams */
     bool loyal_clients; /* they ask the member that answered last, instead of each in turn */
     uint64_t snapshot_entries;
-    uint32_t quiet_ms; /* 0: the default */
+    unsigned election_ms; /* 0: the default */
+    uint32_t quiet_ms;    /* 0: the default */
     unsigned old; /* bits: members of the build before, that knows protocol 1 (c->old goes on) */
     unsigned lease_ms; /* reads under a lease; 0: none. Three of four gets ask for one. */
     unsigned uncured;
@@ -112,6 +113,7 @@ struct cluster {
     uint64_t snatched;
     unsigned snatches;     /* each has a key of its own: histories of one key stay short */
     unsigned old, foreign; /* bits: at their next boot of an older build, with another machine */
+    struct mk_code code;   /* that the next member to boot says it runs */
     unsigned rogues;       /* bit i: another program runs on member i's node */
     unsigned aside;        /* bits: at its next boot puts its log away as damaged */
     unsigned wiped;        /* bits: lost the disk in this swarm */

@@ -4,6 +4,9 @@ sim_lib = static_library('sim', sim_src, include_directories: [inc, include_dire
 seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: mosaik_dep)
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
+# What a program needs that links liars/signatures.c.
+cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message',
+                    '-Wl,--wrap=mk_key_tables_count']
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
                   'admission': ['issuer_bed.c'], 'member_tickets': ['issuer_bed.c']}
@@ -27,6 +30,11 @@ test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+scenario_results = executable('scenario_results', 'scenario_results.c', 'edited.c', 'liars/signatures.c',
+  include_directories: inc, dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)
+test('scenario_results', scenario_results, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_results_2000', scenario_results, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'EDITED_SEEDS=2000'],
+     suite: ['sim', 'nightly'], timeout: 3600)
 # Its crowd.c stands in for src/net. Fewer peers where each step costs ten times as much.
 crowd_peers = get_option('b_sanitize') == 'none' ? [] : ['CROWD_PEERS=1000']
 test('scenario_crowd',

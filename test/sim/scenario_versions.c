@@ -168,7 +168,7 @@ static void go_back(uint64_t seed, uint64_t snapshots)
         cluster_status(c, who, &s);
     says = cluster_group(c, who) != NULL ? s.why : cluster_process(c, who)->failed;
     print_message("# it says: %s\n", says);
-    assert_non_null(strstr(says, "the group works at protocol 5;"));
+    assert_non_null(strstr(says, "the group works at protocol 6;"));
     assert_non_null(strstr(says, "knows protocols up to 1"));
     assert_int_equal(cluster_set(c, "b", "2", 5000), 0); /* the others go on */
     c->old = 0;
@@ -204,7 +204,7 @@ static bool both_say(void *arg)
 static void test_a_stranger_to_the_level_is_refused_by_name(void **state)
 {
     struct cluster *c = ready(605, 0, 0);
-    struct word w = {c, 2, "the group works at protocol 5; node"};
+    struct word w = {c, 2, "the group works at protocol 6; node"};
 
     (void)state;
     assert_true(world_run_until(c->w, all_at_newest, c, 5000));

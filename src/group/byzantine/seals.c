@@ -14,6 +14,7 @@
  * Failure modes: without a quorum points pile up to a limit, and the leader proposes no commands.
  * A seal on another log is not counted. */
 #include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
 #include "base/planted.h"
@@ -64,7 +65,8 @@ static bool seals_is_special(const struct mk_open_point *p)
 
 static bool seals_is_silent(const struct mk_group *g)
 {
-    return g->seals.paused || (g->found.sign_wait && !MK_PLANTED(EAGER_REJOIN));
+    return g->seals.paused || mk_recorded_pending(g) ||
+           (g->found.sign_wait && !MK_PLANTED(EAGER_REJOIN));
 }
 
 /* --- what is stored --------------------------------------------------------------------------- */
@@ -399,13 +401,20 @@ void mk_seals_erase(struct mk_group *g)
 
 /* --- our own seals ---------------------------------------------------------------------------- */
 
+/* A state hash is a result, so it waits like a head. No results are agreed during a change. */
+static bool seals_awaits_results(const struct mk_group *g, const struct mk_log_point *p)
+{
+    return seals_has_state(p) && p->index < mk_state_change_index(g->st) &&
+           !mk_results_agreed(g, p->index);
+}
+
 /* A member that catches up seals only the newest points: the others have long passed the rest. */
 static void seals_store_own(struct mk_group *g)
 {
     for (unsigned i = g->seals.n; i > 0; i--) {
         struct mk_open_point *p = g->seals.v[i - 1];
 
-        if (p->own != OWN_DUE)
+        if (p->own != OWN_DUE || seals_awaits_results(g, &p->got.point))
             continue;
         if (!mk_roster_has(&p->roster, mk_net_self(g->net)) ||
             (g->seals.n - i >= EARLY_MAX && !seals_is_special(p)) ||

@@ -47,13 +47,6 @@ void mk_sightings_turn(struct mk_group *g);
 /** The applied state was replaced: what drivers have seen counts no more. */
 void mk_sightings_void(struct mk_group *g);
 
-/* --- withheld.c ----------------------------------------------------------------------------- */
-
-/** A head of the entry that was applied last waits for a sealed point. */
-void mk_withheld_add(struct mk_group *g, unsigned surface, const struct mk_head *h);
-void mk_withheld_turn(struct mk_group *g);
-void mk_withheld_clear(struct mk_group *g);
-
 /* --- rejoin.c ------------------------------------------------------------------------------- */
 
 void mk_rejoin_turn(struct mk_group *g);

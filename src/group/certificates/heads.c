@@ -1,14 +1,14 @@
 /* Heads, signatures, certificates (spec/committees.md, "Heads and certificates").
  *
- *   marked entry applied --> head of each surface due --> (next turn) signed, sent to all
+ *   marked entry applied --> head of each surface due --> withheld (results.h) --> signed, sent
  *   signatures of others, kept unverified --> enough for a majority of one of our own
  *   heads? --> verify as many as are needed --> certificate
  *
  * A signature costs 18 us to make and 49 us to verify, so: one per batch and surface, off the
  * latency path; verified only when somebody waits for a certificate (a reader, a client's step two,
  * the status) and only up to the majority. After a restart old marks are passed over: of the
- * entries that were in the log already only the newest head is signed. What we sign follows from
- * the committed log, so signing it twice is harmless.
+ * entries that were in the log already only the newest head is signed. The replay has then given
+ * the recorded results, so signing it twice is harmless.
  *
  * Of each member the newest few signatures per surface are kept: bounded, whatever it sends. Only
  * heads that we computed ourselves become certificates here.
@@ -19,6 +19,7 @@
 #include "base/planted.h"
 #include "collections/signatures.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/byzantine/seals.h"
 #include "group/readers/serve.h"
@@ -143,7 +144,8 @@ static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned 
         }
     }
     if (k->head.index == 0 || k->head.index > s->index || k->head.epoch != g->reseat.roster.epoch ||
-        mk_surface_commit_at(s, k->head.index, &c) != 0 || mk_id_eq(&c.hash, &k->head.commit))
+        mk_surface_commit_at(s, k->head.index, &c) != 0 || mk_id_eq(&c.hash, &k->head.commit) ||
+        mk_results_may_differ(g->members.v[member]))
         return;
     heads_conflict(g, surface, member, k,
                    &(struct mk_head){g->deployment, g->reseat.roster.epoch, s->id, c.index, c.hash,
@@ -465,10 +467,8 @@ void mk_heads_settle(struct mk_group *g)
         if (MK_PLANTED(FORGED_HEAD) && h.index % 8 == 0)
             h.state.b[0] ^= 1;
         mk_serve_marked(g->serve, i);
-        if (mk_state_tolerates_liars(g->st))
+        if (mk_state_tolerates_liars(g->st) || !g->found.sign_wait || !mk_trusted_doubts(g))
             mk_withheld_add(g, i, &h);
-        else if (!g->found.sign_wait || !mk_trusted_doubts(g))
-            heads_add_own(g, i, &h, old);
     }
     if (!old)
         g->heads.highest_signed = mk_state_index(g->st);
@@ -524,6 +524,7 @@ void mk_heads_greet(struct mk_group *g, struct mk_member *m)
 void mk_heads_replaced(struct mk_group *g)
 {
     g->heads.marked = 0;
+    mk_results_replaced(g);
     mk_heads_epoch(g);
     mk_heads_start_after(g, mk_state_index(g->st));
 }

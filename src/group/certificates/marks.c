@@ -29,6 +29,12 @@
 #define AGAIN_NS (20 * MK_MS) /* a mark that was refused is tried again */
 #define INTEREST_NS MK_S      /* nobody waits any more, for that long: the others are told */
 
+/* A snapshot waits for the next mark (snap_take.c), so frequent ones need frequent marks. */
+static uint64_t marks_every(const struct mk_group *g)
+{
+    return mk_min(MARK_EVERY, g->options.snapshot_entries / 8 + 1);
+}
+
 static bool marks_all_would_say(const struct mk_group *g)
 {
     for (unsigned i = 0; i < g->members.n; i++) {
@@ -80,7 +86,7 @@ static void marks_pace(struct mk_group *g)
  * ends with it instead. */
 static bool marks_next_would_split(const struct mk_group *g, unsigned weight)
 {
-    return weight <= MARK_EVERY && g->marks.unmarked + weight > MARK_EVERY;
+    return weight <= marks_every(g) && g->marks.unmarked + weight > marks_every(g);
 }
 
 void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
@@ -94,7 +100,7 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
 
         weight += one;
         g->marks.unmarked += one;
-        if (g->marks.unmarked >= MARK_EVERY)
+        if (g->marks.unmarked >= marks_every(g))
             batch[i]->p[0] |= MK_ENTRY_MARK;
         if ((batch[i]->p[0] & MK_ENTRY_MARK) != 0)
             g->marks.unmarked = 0;
@@ -137,7 +143,7 @@ void mk_marks_leads(struct mk_group *g)
 
     g->marks.unmarked = 0;
     g->marks.queued = false;
-    for (; e != NULL && g->marks.unmarked < MARK_EVERY - 1;
+    for (; e != NULL && g->marks.unmarked < marks_every(g) - 1;
          e = mk_consensus_entry(g->drive.raft, --i)) {
         if (e->type != MK_ENTRY_COMMAND)
             continue;

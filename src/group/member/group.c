@@ -1,5 +1,6 @@
 /* group.c - opening and closing a member, and connecting it to net, store, witness and readers. */
 #include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
@@ -98,6 +99,7 @@ static void group_copy_options(struct mk_group *g, const struct mk_group_options
     g->machine_id = mk_machine_signature(o->machine->ops);
     group_copy_plan(g, o);
     g->key = o->key;
+    g->code = o->code;
     mk_datum_copy(&g->acl, &mk_acl_composition_type, o->acl, &g->mem);
     g->gate = (struct mk_gate){&g->acl,
                                o->stable_id,
@@ -297,6 +299,7 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
                         "this node's peer is not on the roster; check `key`, or start a new member "
                         "with --join");
     if (g->found.known) {
+        mk_results_open(g);
         rv = group_check_first_roster(g, reterr);
         if (rv == 0)
             rv = group_judge_written(g, reterr);
@@ -384,6 +387,7 @@ static void group_close_parts(struct mk_group *g)
     mk_drive_close(g);
     mk_conflicts_close(g);
     mk_heads_close(g);
+    mk_results_close(g);
     mk_seals_close(g);
     mk_rejoin_close(g);
     mk_trace_close(g);

@@ -12,6 +12,7 @@
  * A check: every member takes the hash of its whole state at one entry of the log, on demand, since
  * it costs as much as a snapshot without the surfaces; operators compare what the members say
  * (`coalition committee --check`). */
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 
 #include <stdio.h>
@@ -55,7 +56,8 @@ static bool level_due(const struct mk_group *g)
 {
     uint16_t level = mk_state_level(g->st);
 
-    if (!mk_group_leads(g))
+    /* Either entry would keep the earlier program from taking over again. */
+    if (!mk_group_leads(g) || mk_results_in_doubt(g))
         return false;
     return (level < mk_net_protocols(g->net).newest && level_behind(g, level + 1) == NULL) ||
            (level >= MK_PROTOCOL_REVISIONS && mk_revise_due(g));

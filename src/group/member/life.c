@@ -74,6 +74,12 @@ void mk_life_halt(struct mk_group *g, const char *why)
     mk_group_changed(g);
 }
 
+void mk_life_stop(struct mk_group *g, const char *why)
+{
+    mk_life_halt(g, why);
+    g->life.given_up = true;
+}
+
 bool mk_group_leads(const struct mk_group *g)
 {
     return g->drive.raft != NULL && g->drive.role == MK_ROLE_LEADER &&

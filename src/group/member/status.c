@@ -1,4 +1,5 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/member/replaying.h"
 #include "group/roster/prepare.h"
@@ -204,6 +205,8 @@ static void status_why_not(const struct mk_group *g, char out[256])
         snprintf(out, 256,
                  "no quorum seals the log, so writes wait: start the members that are down, or "
                  "remove the one that is at fault");
+    else
+        (void)mk_results_block(g, out);
 }
 
 /* What stands still may stand still for that. */

@@ -6,6 +6,7 @@
  * what consensus says, what was committed, certificates, reads, and then watchers are notified. So
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
@@ -113,7 +114,10 @@ static void turn_run_founded(struct mk_group *g)
     if (commands_wait && mk_state_founding(g->st) != NULL)
         mk_group_wake(g);
     mk_removal_turn(g);
+    mk_results_turn(g);
+    mk_snap_release(g);
     mk_seals_turn(g);
+    mk_results_record(g);
     mk_rejoin_turn(g);
     mk_withheld_turn(g);
     mk_snap_check_turn(g);

@@ -2,6 +2,7 @@
  * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, and a member
  * that is not believed. */
 #include "group/member/clocks.h"
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/leader/leader_checks.h"
 #include "group/byzantine/seals.h"
@@ -159,6 +160,8 @@ bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
     unsigned linked;
     const struct mk_peer *slowest = warning_slowest(g, &linked);
 
+    if (mk_results_block(g, ret))
+        return true;
     if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) || g->drive.leader == 0)
         return false;
     if (mk_group_leads(g) && linked < quorum)

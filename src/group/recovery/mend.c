@@ -26,6 +26,7 @@
  *
  * Other groups of the process are not concerned. */
 #include "base/planted.h"
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/recovery/mend.h"
 #include "group/removal/removal.h"
@@ -49,6 +50,7 @@ void mk_mend_begin(struct mk_group *g, const char *why)
     mk_group_damaged(g, why);
     mk_life_move(g, MK_GROUP_DAMAGED);
     mk_seals_forget(g);
+    mk_results_close(g);
     g->mend.ask_ns = 0;
     do
         mk_entropy(g->env, &g->mend.next_id, sizeof g->mend.next_id);

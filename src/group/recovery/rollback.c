@@ -11,24 +11,26 @@
  *
  * A snapshot has no entries to compare, but its surfaces must continue the last commits that were
  * applied here. Those are stored too, since a member that restarts applies nothing until it follows
- * a leader. The check is blind where a snapshot's retained history does not reach back that far.
+ * a leader, and so are those that it has signed (recorded.c). The check is blind where a snapshot's
+ * retained history does not reach back that far.
  *
  * Where a minority may lie, the leader may be the liar. Its messages are dropped all the same, but
  * the member only warns, since it is needed to remove that leader. And a sealed snapshot may
  * replace what was applied, though not the heads that were signed at a sealed point. */
 #include "base/planted.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/byzantine/seals.h"
 
 #include <stdio.h>
 
 /* u64le: the stored log is committed at least up to here. The tips follow, unless an earlier build
- * wrote it. */
+ * wrote it. A build that records its results (recorded.c) adds one byte after them. */
 #define FACT_COMMITTED "committed"
+#define TIP_BYTES (8u + sizeof(struct mk_id))
 
-/* Tips: the applied index, then index and hash of each surface's last commit. */
-static void rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
+void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
 {
     const struct mk_surfaces *s = mk_state_surfaces(g->st);
 
@@ -68,6 +70,22 @@ uint64_t mk_rollback_open(struct mk_group *g)
     return g->rollback.stored;
 }
 
+struct mk_bytes mk_rollback_released_tips(const struct mk_group *g)
+{
+    struct mk_bytes v = {0}, tips;
+    struct mk_reader r;
+    uint64_t committed, applied;
+
+    (void)mk_store_get(g->disk, &v, FACT_COMMITTED);
+    r = (struct mk_reader){v.p, v.n, false};
+    committed = mk_read_u64le(&r);
+    tips = MK_BYTES(r.p, r.n);
+    applied = mk_read_u64le(&r);
+    return !r.failed && r.n % TIP_BYTES == 0 && applied != 0 && applied <= committed
+               ? tips
+               : MK_BYTES(NULL, 0);
+}
+
 uint64_t mk_group_store_commit(struct mk_group *g)
 {
     struct mk_buf b = {0};
@@ -81,7 +99,8 @@ uint64_t mk_group_store_commit(struct mk_group *g)
         g->rollback.stored = index;
         g->rollback.stored_ns = mk_now(g->env);
         mk_buf_put_u64le(&b, index);
-        rollback_put_tips(g, &b);
+        mk_rollback_put_tips(g, &b);
+        mk_buf_put_u8(&b, 1);
         mk_testimony_store(g);
         mk_store_put(g->disk, &g->rollback.lsn, FACT_COMMITTED, mk_buf_bytes(&b));
         mk_buf_done(&b);
@@ -141,25 +160,24 @@ void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
     g->rollback.ignored = entry;
 }
 
-static bool rollback_lacks_signed(struct mk_group *g, uint64_t from, const struct mk_surfaces *s)
+static uint64_t rollback_lost_signed(const struct mk_group *g, const struct mk_surfaces *s,
+                                     uint64_t at)
 {
-    for (unsigned i = 0; i < s->n; i++) {
-        const struct mk_surface_heads *known = &g->heads.surfaces[i];
-        const struct mk_head *h = &known->own[(known->n_own - 1) % MK_SIGNATURES_KEPT];
-        struct mk_id theirs;
+    const struct mk_bytes tips = mk_recorded_tips(g);
 
-        if (known->n_own == 0 || !mk_trust_tolerates_liars(mk_state_trust(g->st), h->epoch))
-            continue;
-        if (h->index > s->v[i].index || (mk_surface_hash_at(&s->v[i], h->index, &theirs) == 0 &&
-                                         !mk_id_eq(&theirs, &h->commit))) {
-            mk_conflicts_suspect(g);
-            mk_warning_doubt(g, mk_member_of_raft(g, from),
-                             "sent a sealed snapshot that lacks a commit which was signed here: "
-                             "the committee has forked; see the runbook");
-            return true;
-        }
-    }
-    return false;
+    return rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, s, at);
+}
+
+static bool rollback_lacks_signed(struct mk_group *g, uint64_t from, const struct mk_surfaces *s,
+                                  uint64_t at)
+{
+    if (rollback_lost_signed(g, s, at) == 0)
+        return false;
+    mk_conflicts_suspect(g);
+    mk_warning_doubt(g, mk_member_of_raft(g, from),
+                     "sent a sealed snapshot that lacks a commit which was signed here: "
+                     "the committee has forked; see the runbook");
+    return true;
 }
 
 bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t index,
@@ -170,8 +188,8 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
     uint64_t entry;
 
     if (rollback_goes_on(g))
-        return rollback_lacks_signed(g, from, s);
-    rollback_put_tips(g, &tips);
+        return rollback_lacks_signed(g, from, s, index);
+    mk_rollback_put_tips(g, &tips);
     entry = rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, s, index);
     mk_buf_done(&tips);
     if (entry == 0 && mk_store_get(g->disk, &fact, FACT_COMMITTED) == 0) {
@@ -180,6 +198,8 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
         mk_read_u64le(&stored);
         entry = rollback_lost_tip(stored, s, index);
     }
+    if (entry == 0)
+        entry = rollback_lost_signed(g, s, index);
     rollback_refuse(g, mk_member_of_raft(g, from), entry);
     return g->rollback.entry != 0;
 }

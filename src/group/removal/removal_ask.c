@@ -218,6 +218,8 @@ static int ask_check(const struct mk_group *g, const struct mk_removal_request *
         return mk_fault(reterr, MK_EREFUSED,
                         "only a committee with trust = \"majority\" changes its roster without a "
                         "leader; use the ordinary change");
+    if (g->recorded.stops && mk_life_has_given_up(g))
+        return mk_fault(reterr, MK_EREFUSED, "%s", g->life.failure);
     if (g->life.state == MK_GROUP_DAMAGED || mk_life_has_given_up(g))
         return mk_fault(reterr, MK_EREFUSED,
                         "this member's disk is damaged, so it counts as down: a quorum of the "

@@ -9,6 +9,7 @@
  * Nothing on disk changes meanwhile, so the others can fetch from this member, and after a crash it
  * begins again. */
 #include "group/removal/removal_int.h"
+#include "group/certificates/results.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 
@@ -156,7 +157,8 @@ static void log_apply_own(struct mk_removal *r)
         const struct mk_entry *e = log_entry(r, mk_state_index(r->g->st) + 1);
 
         if (e == NULL ||
-            !log_apply(r->g->st, e->type == MK_ENTRY_COMMAND, MK_BYTES(e->blob->p, e->blob->n))) {
+            !log_apply(r->g->st, e->type == MK_ENTRY_COMMAND, MK_BYTES(e->blob->p, e->blob->n)) ||
+            !mk_recorded_verify(r->g, &(struct mk_activity){mk_state_index(r->g->st)})) {
             log_give_up(r);
             return;
         }
@@ -222,7 +224,8 @@ static void log_take_entries(struct mk_party *p, const struct mk_log_slice *slic
     bool good = slice->items.n > 0 && slice->from == mk_state_index(r->g->st) + 1;
 
     for (size_t i = 0; good && i < slice->items.n; i++) {
-        good = log_apply(r->g->st, slice->items.v[i].command, slice->items.v[i].bytes);
+        good = log_apply(r->g->st, slice->items.v[i].command, slice->items.v[i].bytes) &&
+               !mk_recorded_contradicts(r->g);
         if (good && log_arrives(r))
             return;
     }

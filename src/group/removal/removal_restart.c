@@ -14,6 +14,7 @@
 #include "group/removal/removal_int.h"
 #include "collections/certificate.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
 #include "group/roster/prepare.h"
 #include "state/image.h"
 
@@ -75,6 +76,7 @@ static void restart_store(struct mk_removal *r, uint64_t generation,
     mk_testimony_crosses(g, MK_CROSSING_ORDER, &end);
     mk_seals_erase(g);
     mk_rollback_erase(g);
+    mk_recorded_erase(g);
     mk_rejoin_ordered(g, generation);
     mk_reseat_reset(g, mk_removal_roster(r));
     if (rv == 0 && info != NULL)

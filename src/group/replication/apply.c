@@ -12,6 +12,7 @@
  * together. */
 #include "base/planted.h"
 #include "collections/versions.h"
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/leader/leader_checks.h"
 #include "group/roster/handover.h"
@@ -58,6 +59,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     mk_intake_applied(g, index);
     if (e->type != MK_ENTRY_COMMAND) {
         mk_state_skip(g->st, index);
+        mk_results_applied(g, e, NULL);
         if (e->type == MK_ENTRY_CHANGE) {
             mk_members_roster(g); /* a peer that left has no id in the configuration any more */
             mk_reseat_say(g);
@@ -69,6 +71,9 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         apply_stop(g, a.beyond);
         return;
     }
+    mk_results_applied(g, e, &a);
+    if (g->recorded.stops && g->life.state == MK_GROUP_FAILED)
+        return;
     if (mk_state_take_compaction(g->st)) {
         mk_snap_vacate(g);
         mk_snap_again(g);
@@ -191,7 +196,8 @@ void mk_apply_turn(struct mk_group *g)
             g->options.applied(g->options.applied_arg, index);
         g->apply.yielded = index < g->drive.commit && apply_must_yield(g, index - from);
     }
-    if (index == from || mk_state_halted(g->st)) /* that state must reach no query or snapshot */
+    /* A state that stopped the member must reach no query or snapshot. */
+    if (index == from || mk_state_halted(g->st) || g->recorded.stops)
         return;
     g->apply.moved_ns = mk_now(g->env);
     mk_snap_spent(g, mk_clock(g->env) - began);

@@ -4,9 +4,10 @@
  *   heads as that entry left them, and sends the signature to all
  *   leader: majorities of both --> the Changed entry --> every member can give it to readers
  *
- * The bytes that are signed follow from the committed log, so signing again after a restart
- * is harmless. Certificates of the new epoch wait for the Changed entry: before it, no
- * reader could verify them. */
+ * The bytes that are signed follow from the committed log and the recorded results, so signing
+ * again after a restart is harmless. Certificates of the new epoch wait for the Changed entry:
+ * before it, no reader could verify them. */
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
 #include "group/removal/removal.h"
@@ -144,7 +145,7 @@ void mk_epoch_turn(struct mk_group *g)
     if (draft == NULL)
         return;
     if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)) &&
-        mk_rejoin_may_vouch(g, draft))
+        mk_results_may_sign_change(g) && mk_rejoin_may_vouch(g, draft))
         epoch_vouch(g, draft);
     if (mk_group_leads(g))
         epoch_assemble(g, draft);

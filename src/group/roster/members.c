@@ -1,6 +1,7 @@
 /* members.c - a slot for each peer of the roster, of a roster that is coming or going, and of the
  * Raft configuration. A slot keeps its address until the group closes. Conversations are in
  * peers.c. */
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
 #include "group/removal/removal.h"
@@ -140,6 +141,7 @@ static void members_slot_free(struct mk_member *m)
              (unsigned long long)g->reseat.roster.epoch);
     mk_member_drop(m, MK_CLOSE_REFUSED, m->detail);
     mk_heads_slot_free(g, m->i);
+    mk_results_forget(m);
     mk_snap_give_stop(m);
     m->used = m->remembered = m->refused = m->founded = m->reported = false;
     m->turned_away = m->shown = false;

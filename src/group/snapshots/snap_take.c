@@ -22,6 +22,7 @@
  * Where a minority may lie, snap_check.c says when the state is frozen and written.
  *
  * A disk that has no room for a snapshot stops this member: its log would grow for ever. */
+#include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/byzantine/seals.h"
 #include "state/image.h"
@@ -53,7 +54,10 @@ struct mk_snapping {
     /* work's own while it works */
     struct mk_buf slice; /* from a chunk's beginning on */
     bool more;
-    struct mk_buf hashes; /* of the slice's chunks */
+    struct mk_buf hashes;     /* of the slice's chunks */
+    uint64_t n_entries;       /* in which rules had run when it was frozen (results.c) */
+    struct mk_snap_info info; /* once the file is whole */
+    bool held;                /* it is, and waits for a quorum for its results */
     struct mk_store_wait wait;
     bool waiting;
 };
@@ -115,32 +119,51 @@ static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info
     return rv;
 }
 
-static void take_written(void *arg, int status, const struct mk_snap_info *info)
+/* The entries are the only way back from wrong code, so they stay until a quorum has the results
+ * that the snapshot holds. Seals show that already. */
+void mk_snap_release(struct mk_group *g)
 {
-    struct mk_snapping *s = arg;
-    struct mk_group *g = s->g;
+    struct mk_snapping *s = g->snap_take.running;
     uint64_t lsn = 0;
+    int rv;
 
-    s->writer = NULL;
-    if (g != NULL && status != 0)
-        mk_group_fail(g, status, "a snapshot could not be written");
+    if (s == NULL || !s->held || (s->sealed.point.index == 0 && s->n_entries > g->results.n_agreed))
+        return;
+    s->held = false;
     /* A snapshot that was installed meanwhile is newer; one that was taken again for its file alone
      * is the same. */
-    if (g == NULL || status != 0 || mk_consensus_installing(g->drive.raft) ||
+    if (mk_consensus_installing(g->drive.raft) ||
         mk_consensus_snapshot(g->drive.raft) + (s->trailing != 0) > s->meta.index) {
         take_end(s);
         return;
     }
-    status = take_reference(s, info, &lsn);
-    if (status != 0) {
-        mk_group_fail(g, status, "a snapshot could not be referenced");
+    rv = take_reference(s, &s->info, &lsn);
+    if (rv != 0) {
+        mk_group_fail(g, rv, "a snapshot could not be referenced");
         take_end(s);
         return;
     }
-    g->snap_take.bytes = info->size;
+    g->snap_take.bytes = s->info.size;
     s->waiting = true;
     s->wait.cb = take_referenced;
     mk_store_wait(g->store, &s->wait, lsn);
+}
+
+static void take_written(void *arg, int status, const struct mk_snap_info *info)
+{
+    struct mk_snapping *s = arg;
+    struct mk_group *g = s->g;
+
+    s->writer = NULL;
+    if (g != NULL && status != 0)
+        mk_group_fail(g, status, "a snapshot could not be written");
+    if (g == NULL || status != 0) {
+        take_end(s);
+        return;
+    }
+    s->info = *info;
+    s->held = true;
+    mk_snap_release(g);
 }
 
 /* --- slices ------------------------------------------------------------------------------- */
@@ -374,7 +397,8 @@ void mk_snap_turn(struct mk_group *g)
     uint64_t index = mk_state_index(g->st);
     struct mk_snapshot_meta meta;
 
-    if (mk_state_tolerates_liars(g->st) || mk_snap_is_busy(g) || !mk_snap_is_due(g))
+    if (mk_state_tolerates_liars(g->st) || mk_snap_is_busy(g) || !mk_snap_is_due(g) ||
+        mk_results_in_doubt(g))
         return;
     if (g->snap_take.behind && mk_consensus_snapshot(g->drive.raft) == index)
         mk_snap_unpin(g, /* can_take= */ true);
@@ -398,6 +422,7 @@ void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, u
     if (sealed != NULL)
         s->sealed = *sealed;
     s->trailing = trailing;
+    s->n_entries = g->results.now.n_entries;
     s->g = g;
     g->snap_take.running = s;
     s->work = (struct mk_work){.run = take_slice_run, .done = take_slice_done};

@@ -3,6 +3,7 @@
 
 #include "group/byzantine/seals.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
 #include "group/leader/leader_checks.h"
 #include "group/requests/ask.h"
 #include "group/signed.h"
@@ -76,6 +77,12 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Signatures:
         mk_heads_received(g, m, &msg->u.signatures);
+        break;
+    case mk_member_message_Result:
+        mk_results_received(m, &msg->u.result);
+        break;
+    case mk_member_message_Code:
+        mk_results_code_received(m, &msg->u.code);
         break;
     case mk_member_message_SnapOffer:
         break; /* the handle of a snapshot travels in its raft message */

@@ -12,6 +12,7 @@
  * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
  * commands are routed again. */
 #include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
 #include "group/leader/leader_checks.h"
 #include "group/transport/beat.h"
 #include "group/transport/dispatch.h"
@@ -125,6 +126,7 @@ static void peers_member_up(struct mk_member *m)
     mk_drive_link(g, m, true);
     mk_revise_greet(g, m);
     mk_conflicts_greet(m);
+    mk_results_greet(m);
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);

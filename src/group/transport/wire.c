@@ -27,6 +27,8 @@ MK_STRUCT_DEFINE(mk_forward_write, "ForwardWrite", MK_FORWARD_WRITE_TABLE)
 MK_STRUCT_DEFINE(mk_admit_judge, "Judge", MK_ADMIT_JUDGE_TABLE)
 MK_STRUCT_DEFINE(mk_admit_judged, "Judged", MK_ADMIT_JUDGED_TABLE)
 MK_STRUCT_DEFINE(mk_testimony, "Testimony", MK_TESTIMONY_TABLE)
+MK_STRUCT_DEFINE(mk_result_report, "ResultReport", MK_RESULT_REPORT_TABLE)
+MK_STRUCT_DEFINE(mk_wire_code, "Code", MK_WIRE_CODE_TABLE)
 MK_ENUM_DEFINE(mk_member_message, "MemberMessage", MK_MEMBER_MESSAGE_TABLE)
 
 MK_STRUCT_DEFINE(mk_roster_known, "RosterKnown", MK_ROSTER_KNOWN_TABLE)

@@ -146,6 +146,22 @@ MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
     F(S, mk_u64, snapshot_bytes)
 MK_STRUCT_DECLARE(mk_disk_report, MK_DISK_REPORT_TABLE)
 
+/* From protocol 6 on: the sender's result after the marked entry at index (results.c). `log` tells
+ * whether both have the same entries. AGREED: a quorum has that result. DIFFERS: it answers a
+ * report of another one. */
+enum mk_result_kind { MK_RESULT_OWN, MK_RESULT_AGREED, MK_RESULT_DIFFERS };
+#define MK_RESULT_REPORT_TABLE(F, S) \
+    F(S, mk_u64, index)              \
+    F(S, mk_id, log)                 \
+    F(S, mk_id, result)              \
+    F(S, mk_u8, kind)
+MK_STRUCT_DECLARE(mk_result_report, MK_RESULT_REPORT_TABLE)
+/* Likewise, after the hello: the program that the sender runs (code.h). */
+#define MK_WIRE_CODE_TABLE(F, S) \
+    F(S, mk_text, hash)          \
+    F(S, mk_text, runtime)
+MK_STRUCT_DECLARE(mk_wire_code, MK_WIRE_CODE_TABLE)
+
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now. */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
@@ -184,7 +200,9 @@ MK_STRUCT_DECLARE(mk_disk_report, MK_DISK_REPORT_TABLE)
     F(S, SignWait, 32, mk_bool, sign_wait)                \
     F(S, DiskReport, 33, mk_disk_report, disk_report)     \
     F(S, Overdue, 34, mk_wire_raft, overdue)              \
-    F(S, Complaint, 35, mk_peer, complaint)
+    F(S, Complaint, 35, mk_peer, complaint)               \
+    F(S, Result, 36, mk_result_report, result)            \
+    F(S, Code, 37, mk_wire_code, code)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -5,6 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
+#include "node/code.h"
 #include "group/roster/handover.h"
 #include "group/roster/standby.h"
 #include "group/certificates/conflicts.h"
@@ -303,8 +304,23 @@ static void host_log_conflicts(struct mk_host *h)
     }
 }
 
+static void host_log_differences(struct mk_host *h)
+{
+    char ours[MK_CODE_TEXT], theirs[MK_CODE_TEXT];
+    struct mk_group_difference d;
+
+    while (mk_group_difference_news(h->group, &d)) {
+        const struct mk_code code = mk_process_code();
+
+        mk_node_log(h->of, h, "results", /* warning= */ true,
+                    "results differ at %s: member %.16s runs %s; this member runs %s", d.place,
+                    MK_HEX(&d.peer), mk_code_text(theirs, d.code), mk_code_text(ours, &code));
+    }
+}
+
 static void host_log_changes(struct mk_host *h, const struct mk_group_status *s)
 {
+    host_log_differences(h);
     host_log_conflicts(h);
     host_log_damage(h, s);
     host_log_roles(h, s);
@@ -487,6 +503,7 @@ static int host_open_group(struct mk_host *h, const struct mk_component_options 
         .cited = h->of->history != NULL ? mk_page_note_citations : NULL,
         .cited_arg = h,
         .gathers = o->driver == NULL,
+        .code = mk_process_code(),
         .lease_ms = o->read_leases ? READ_LEASE_MS : 0};
 
     return mk_group_open(h->of->env, net->net, h->of->store, &h->group, &g, reterr);

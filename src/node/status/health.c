@@ -262,6 +262,21 @@ static void health_check_writes(struct mk_health *h, const struct health_member 
         health_check_clock(h, members, &members[i]);
 }
 
+/* Where that blocks writes, the reason has said so. */
+static void health_check_results(struct mk_health *h, const struct health_member *members)
+{
+    for (unsigned i = 0; i < h->n && !h->writes_blocked; i++) {
+        const json_t *other =
+            json_array_get(json_object_get(members[i].component, "results_differ"), 0);
+
+        if (other != NULL) {
+            health_say(h, "the results of %.16s and %.16s differ", members[i].address.p,
+                       health_text(other, "peer"));
+            return;
+        }
+    }
+}
+
 static void health_judge(struct mk_health *h, const struct health_member *members,
                          const struct mk_reference *r)
 {
@@ -290,6 +305,7 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     for (unsigned i = 0; i < h->n; i++)
         health_judge_member(h, &members[i], best);
     health_check_writes(h, members, r);
+    health_check_results(h, members);
     if (h->why[0] == '\0' && h->n > 2)
         health_judge_links(h, members);
     if (!health_leads(best) && h->n - h->lost <= h->n / 2)

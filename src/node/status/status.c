@@ -5,6 +5,7 @@
 #include "group/member/clocks.h"
 #include "group/certificates/conflicts.h"
 #include "node/caps.h"
+#include "node/code.h"
 #include "node/node.h"
 #include "node/status.h"
 #include "state/retirement.h"
@@ -164,6 +165,25 @@ static json_t *status_conflicts_of(const struct mk_host *h)
     return all;
 }
 
+static json_t *status_code_of(const struct mk_code *code)
+{
+    return json_pack("{s:s, s:s}", "hash", code->hash, "runtime", code->runtime);
+}
+
+static void status_put_differences(json_t *o, const struct mk_host *h)
+{
+    json_t *all = json_array();
+    struct mk_group_difference d;
+
+    for (unsigned i = 0; mk_group_difference(h->group, i, &d); i++)
+        json_array_append_new(all, json_pack("{s:o, s:I, s:s, s:o}", "peer", json_id(&d.peer),
+                                             "index", (json_int_t)d.index, "at", d.place, "code",
+                                             status_code_of(d.code)));
+    if (json_array_size(all) > 0)
+        json_object_set(o, "results_differ", all);
+    json_decref(all);
+}
+
 /** The hash of the state at the last entry at which all members took it. */
 static json_t *status_check_of(const struct mk_host *h)
 {
@@ -308,6 +328,7 @@ static json_t *status_component_of(const struct mk_host *h)
         json_object_set_new(o, "unpinned", json_string(unpinned));
     if (mk_group_conflicts(h->group) > 0)
         json_object_set_new(o, "conflicts", status_conflicts_of(h));
+    status_put_differences(o, h);
     json_object_set_new(o, "bonds", status_bonds_of(h, &st));
     roster = mk_roster_id(mk_group_roster(h->group));
     json_object_set_new(o, "roster", status_roster_of(mk_group_roster(h->group)));
@@ -359,9 +380,11 @@ static json_t *status_replica_of(const struct mk_mirror *m)
 void mk_node_status(struct mk_node *n, struct mk_buf *json)
 {
     json_t *o = mk_network_json(n->network), *components = json_array(), *replicas = json_array();
+    const struct mk_code code = mk_process_code();
     char build[MK_BUILD_ID_TEXT];
 
     json_object_set_new(o, "build", json_string(mk_build_id(build)));
+    json_object_set_new(o, "code", status_code_of(&code));
     mk_json_u64(o, "oldest_protocol", mk_net_protocols(n->network->net).oldest);
     mk_json_u64(o, "newest_protocol", mk_net_protocols(n->network->net).newest);
     json_object_set_new(o, "damaged",

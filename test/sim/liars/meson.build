@@ -1,8 +1,7 @@
 swarm_liars = executable('swarm_liars',
   'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'life.c', 'signatures.c', 'swarm.c', 'writers.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
-  link_args: ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message',
-              '-Wl,--wrap=mk_key_tables_count'])
+  link_args: cheap_signatures)
 foreach mode : ['four', 'seven', 'three', 'honest']
   test('liars_' + mode, swarm_liars, args: [mode], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
   test('liars_' + mode + '_full', swarm_liars, args: [mode, '--full'], protocol: 'tap',

@@ -1,8 +1,12 @@
-/* withheld.c - heads that wait for a sealed point (spec/trust.md, "Seals").
+/* withheld.c - heads that may not be signed yet (spec/trust.md, "Seals").
  *
- * A head is computed at its mark, as ever, but heads.c gets it only when the log is sealed up to
- * that mark and the seals are durable. Where too many wait, the older half keeps only the last head
- * of each surface, which certifies the commits of those before it. */
+ * A head is computed at its mark, but heads.c gets it only when the results up to that mark are
+ * agreed and recorded. Where a minority may lie, the log must also be sealed up to there, with the
+ * seals durable. Where too many wait, the older half keeps only the last head of each surface,
+ * which certifies the commits of those before it. */
+#include "group/certificates/results.h"
+
+#include "base/planted.h"
 #include "group/byzantine/seals.h"
 
 #define WITHHELD_MAX 4096u
@@ -43,19 +47,28 @@ void mk_withheld_add(struct mk_group *g, unsigned surface, const struct mk_head 
     mk_buf_put(&g->withheld.heads, &w, sizeof w);
 }
 
+static bool withheld_is_covered(const struct mk_group *g, uint64_t index)
+{
+    if (!mk_state_tolerates_liars(g->st))
+        return mk_results_cover(g, index);
+    return mk_seals_cover(g, index) && (mk_results_cover(g, index) || MK_PLANTED(UNSEALED_HEADS));
+}
+
 void mk_withheld_turn(struct mk_group *g)
 {
     const struct withheld *v;
     size_t n, i = 0;
 
-    if (!mk_state_tolerates_liars(g->st) || mk_state_draft(g->st) != NULL)
+    if (mk_state_draft(g->st) != NULL)
         return;
-    if (mk_seals_cover(g, mk_state_index(g->st)))
+    if (withheld_is_covered(g, mk_state_index(g->st)))
         mk_heads_settle(g);
     v = withheld_all(g, &n);
-    for (; i < n && mk_seals_cover(g, v[i].index); i++)
+    for (; i < n && withheld_is_covered(g, v[i].index); i++)
         mk_heads_release(g, v[i].surface, &v[i].head, v[i].index);
-    if (i > 0)
+    if (i == n && n > MK_SURFACES_MAX) /* a replay's room is not needed again */
+        mk_withheld_clear(g);
+    else if (i > 0)
         mk_buf_drop_front(&g->withheld.heads, i * sizeof *v);
 }
 
