@@ -32,7 +32,7 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')
 coalition_src += files('node/node_keys.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
-coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c')
+coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',
   'up/up_dir.c', 'up/up_lattices.c', 'up/up_lay_out.c', 'up/up_members.c', 'up/up_nodes.c',
   'up/up_operators.c', 'up/up_parts.c', 'up/up_seats.c', 'up/up_tickets.c')

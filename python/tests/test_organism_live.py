@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import platform
 import re
 import select
 import shutil
@@ -98,12 +99,24 @@ class Mistakes(Project):
         with self.printing_up(*words) as expect:
             self.run_command(STOCK, 'call', 'run', 'vote', '{"option": "tea"}', status=1)
             expect('warning: the rule Vote failed: ZeroDivisionError')
-        with self.printing_up(*words) as expect:
-            expect('If you changed a rule')
         self.script('poll', LISTINGS['poll'].replace('u64', 'u32'))
         said = self.run_command(STOCK, 'up', *words, status=3)
         self.assertIn('its types or commands have changed', said)
         self.assertIn('cannot open the data in run', said)
+
+    def test_up_refuses_an_edit_that_would_change_a_certified_result(self):
+        words = 'poll.toml', '--dir', 'run', '--program', 'poll.py'
+        with self.printing_up(*words):
+            self.run_command(STOCK, 'call', 'run', 'vote', '{"option": "tea"}')
+        self.script('poll', LISTINGS['poll'].replace(' + 1', ' + 2'))
+        said = self.run_command(STOCK, 'up', *words, status=3)
+        self.assertRegex(said, r'entry \d+ \(rule Vote\) gives another result than this member has signed: '
+                               r'start the program that ran before \(code [0-9a-f]{16}, Python 3\.')
+        self.assertIn('use another --dir', said)
+        self.assertNotIn('Ctrl-C stops it', said)
+        self.script('poll', LISTINGS['poll'])
+        with self.printing_up(*words):
+            self.assertEqual(self.run_command(STOCK, 'get', 'run', '--map', 'votes', 'tea'), '1\n')
 
     def test_up_explains_missing_addresses(self):
         peer = peer_of(new_key())
@@ -224,6 +237,37 @@ class Members(Project):
         self.wait_for_entry(ben, 'votes', 'tea', None)
         self.assertEqual(up.stop(), 0)
         self.run_command('./poll.py', 'replay', up.dir)
+
+    def test_members_with_other_code_are_named_and_can_be_corrected(self):
+        def restart(*members):
+            up.kill([f'poll-{n}' for n in members])
+            self.run_command(STOCK, 'committee', up.dir, '--wait', '--timeout', str(int(PATIENCE)))
+
+        def report():
+            ran = subprocess.run([STOCK, 'status', up.dir, '--json'], capture_output=True, text=True)
+            return ran.returncode == 1 and json.loads(ran.stdout)['spanned'][0].get('results_differ')
+
+        Path('poll.toml').write_text('trust = "majority"\n' + POLL_TOML)
+        up = self.up('poll.py', 'poll.toml')
+        self.script('poll', LISTINGS['poll'].replace(' + 1', ' + 2'))
+        restart(3, 4)
+        vote = STOCK, 'call', up.dir, 'vote', '{"option": "tea"}', '--timeout', '2'
+        until(lambda: subprocess.run(vote, capture_output=True).returncode != 0 and report(), 'status to report the split')
+        members = report()['members']
+        self.assertEqual(len({m['code']['hash'] for m in members}), 2)
+        self.assertEqual({m['code']['runtime'] for m in members}, {f'Python {platform.python_version()}'})
+        for command in 'status', 'doctor':
+            said = self.run_command(STOCK, command, up.dir, status=1)
+            self.assertRegex(said, r"results differ at entry \d+ \(rule Vote\)")
+            self.assertNotRegex(said, 'start the others|two histories')
+            for m in members:
+                self.assertIn(m['code']['hash'], said)
+        self.assertFalse([log for _, log in up.logs() if 'conflict' in log])
+
+        self.script('poll', LISTINGS['poll'])
+        restart(3, 4)
+        self.assertGreater(self.bind(up).call('vote', option='tea'), 1)
+        self.run_command(STOCK, 'status', up.dir)
 
     def test_a_composite_observes_what_a_driver_reports(self):
         def stable_id(name):

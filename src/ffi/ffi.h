@@ -621,6 +621,9 @@ struct coa_service;
 /** coa_main() of <coalition/main.h>. */
 MKF int mkf_main(int argc, char **argv, const struct coa_service *const *services,
                  const char *const *command);
+/** Before mkf_main(): what `status` shows as this node's code. runtime names the language and its
+ * version, and program is the source or the executable, which is hashed. Both are copied. */
+MKF void mkf_set_code(const char *runtime, const uint8_t *program, size_t n);
 
 /* --- conversions ------------------------------------------------------------------------------ */
 

@@ -8,6 +8,7 @@
 #include "membership/advice.h"
 #include "node_address.h"
 #include "operate/status_conflict.h"
+#include "operate/status_results.h"
 
 #include <internal/reach.h>
 #include <internal/roots.h>
@@ -276,12 +277,28 @@ static void network_check_component(struct doctor *d, const json_t *component)
     }
 }
 
+/* Takes results, which may be NULL. true: it is not. */
+static bool network_check_results(struct doctor *d, const char *name, json_t *results)
+{
+    struct mk_buf text = {0};
+
+    if (results == NULL)
+        return false;
+    status_results_text(&text, results, "; ");
+    doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM, STATUS_RESULTS_ADVICE, "%s: %.*s", name,
+                (int)text.n, (const char *)text.p);
+    mk_buf_done(&text);
+    json_decref(results);
+    return true;
+}
+
 static void network_check_committee(struct doctor *d, const struct health *h,
                                     const struct mk_reference *r)
 {
     const struct mk_health *v = &h->verdict;
     const char *name = mk_arena_str(&d->arena, r->label).p;
     json_t *conflict = status_conflict_of(h, &r->trust);
+    const bool differ = network_check_results(d, name, status_results_of(h));
 
     if (conflict != NULL)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
@@ -290,7 +307,7 @@ static void network_check_committee(struct doctor *d, const struct health *h,
     if (v->retired)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING, "ask its operator for the present file",
                     "%s is retired", name);
-    else if (h->n > 0 && v->why[0] != '\0')
+    else if (h->n > 0 && v->why[0] != '\0' && !differ)
         doctor_note(d, DOCTOR_COMMITTEES,
                     v->majority && !v->edited && !v->writes_blocked ? DOCTOR_WARNING
                                                                     : DOCTOR_PROBLEM,
@@ -370,6 +387,8 @@ static void network_ask_own_node(struct doctor *d, struct round *r)
     node = health_node(&answer);
     json_array_foreach(json_object_get(node, "components"), i, component)
     {
+        network_check_results(d, text_at(component, "component"),
+                              status_results_at(node, component));
         network_check_component(d, component);
     }
     json_object_setn_new(r->nodes, answer.address.p, MK_ID_HEX - 1, node);

@@ -5,6 +5,7 @@
 #include "project.h"
 #include "status_conflict.h"
 #include "status_print.h"
+#include "status_results.h"
 #include "target.h"
 
 #include <mosaik/node.h>
@@ -215,6 +216,7 @@ static json_t *status_spanned_one(const struct component *c, const struct health
         json_object_set(o, "trust", json_object_get(h->best->component, "trust"));
     json_object_set_new(o, "why", status_reason_of(h, &s));
     json_object_set_new(o, "conflict", status_conflict_of(h, &c->reference.trust));
+    json_object_set_new(o, "results_differ", status_results_of(h));
     if (h->verdict.retired)
         json_object_set_new(o, "retired", json_true());
     else if (s.caps != NULL)
@@ -352,6 +354,31 @@ static bool status_conflicts(const struct input *in, const json_t *spanned, cons
     return found;
 }
 
+/** Likewise for members whose results differ. */
+static bool status_results_differ(const struct input *in, const json_t *spanned,
+                                  const json_t *nodes)
+{
+    const json_t *node = json_array_get(nodes, 0);
+    const json_t *all = spanned != NULL ? spanned : json_object_get(node, "components");
+    bool found = false;
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+        json_t *results = spanned != NULL ? json_incref(json_object_get(c, "results_differ"))
+                                          : status_results_at(node, c);
+        struct mk_buf text = {0};
+
+        found = found || results != NULL;
+        if (results != NULL && !in->json) {
+            status_results_text(&text, results, "\n  member ");
+            printf("in %s %.*s\n", text_at(c, "component"), (int)text.n, (const char *)text.p);
+        }
+        mk_buf_done(&text);
+        json_decref(results);
+    }
+    return found;
+}
+
 /** Nodes answered: can clients use every committee that the file names? */
 static int status_verdict(const struct input *in, const json_t *spanned)
 {
@@ -396,6 +423,10 @@ int cmd_status(int argc, char **argv)
         rv = in.json ? STATUS_CHECK
                      : complain(STATUS_CHECK, "two histories were signed; fetch the evidence with "
                                               "`coalition conflicts`, and see the runbook");
+    else if (rv == 0 && status_results_differ(&in, spanned, nodes))
+        rv = in.json
+                 ? STATUS_CHECK
+                 : complain(STATUS_CHECK, "the members' results differ; " STATUS_RESULTS_ADVICE);
     else if (rv == 0)
         rv = status_verdict(&in, spanned);
     json_decref(nodes);

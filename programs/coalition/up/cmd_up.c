@@ -20,6 +20,7 @@
 #define START_MS_A_PART 2000u /* all nodes start at once, and share this machine's processors */
 #define SLICE_MS 200u
 #define ASK_AGAIN_MS 10u
+#define UP_CANNOT_OPEN "this program cannot open the data in %s"
 
 static volatile sig_atomic_t stopping;
 
@@ -69,7 +70,7 @@ static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *ret
         rv = mk_bond_wait(bond, SLICE_MS, &slice);
         up_tend(u);
         if (up_data_is_incompatible(u))
-            return mk_fault(reterr, MK_ENOTSUP, "this program cannot open the data in %s", u->dir);
+            return mk_fault(reterr, MK_ENOTSUP, UP_CANNOT_OPEN, u->dir);
     } while (rv == MK_EUNREACHABLE && left_until(deadline) > 1 && !stopping);
     if (stopping || rv == 0)
         return 0;
@@ -192,12 +193,36 @@ static void up_wait_newest_rules(struct up *u, struct agent *a, const struct mk_
     mk_survey_free(survey);
 }
 
+/** An author's rules may have been edited since the last run, which only the replay shows. */
+static int up_wait_replayed(struct up *u, struct agent *a, const struct mk_reference *r,
+                            uint64_t deadline)
+{
+    struct mk_survey *survey = mk_survey_new(a->net);
+    bool replayed = false;
+
+    mk_survey_add(survey, r);
+    while (!replayed && !stopping && !up_data_is_incompatible(u) && left_until(deadline) > 1) {
+        struct health h;
+
+        mk_survey_ask(survey, SLICE_MS);
+        health_read(&h, survey, 0, r, /* any_deployment= */ true);
+        replayed = h.best != NULL && h.verdict.members[h.verdict.best].leads &&
+                   number_of(h.best->component, "applied") == number_of(h.best->component, "last");
+        health_done(&h);
+        agent_pause(a, ASK_AGAIN_MS);
+        up_tend(u);
+    }
+    mk_survey_free(survey);
+    return up_data_is_incompatible(u) ? complain(STATUS_TIMEOUT, UP_CANNOT_OPEN, u->dir) : 0;
+}
+
 /** Waits until the committee of each part answers: by a bond that is ready. */
 static int up_wait_ready(struct up *u, struct agent *a)
 {
     const uint64_t deadline = deadline_in(up_patience_ms(u));
+    int rv = 0;
 
-    for (unsigned i = 0; i < u->n_parts && !stopping; i++) {
+    for (unsigned i = 0; i < u->n_parts && !stopping && rv == 0; i++) {
         struct component c;
         struct mk_bond *bond;
         struct mk_fault fault = {{0}};
@@ -214,8 +239,10 @@ static int up_wait_ready(struct up *u, struct agent *a)
             up_wait_newest_rules(u, a, &c.reference, organism_of(u->parts[i].service) != NULL,
                                  deadline);
         mk_bond_close(bond);
+        if (!u->fresh && organism_of(u->parts[i].service) != NULL)
+            rv = up_wait_replayed(u, a, &c.reference, deadline);
     }
-    return 0;
+    return rv;
 }
 
 static int up_run(struct up *u)

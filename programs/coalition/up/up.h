@@ -153,7 +153,7 @@ void up_renew_tickets(struct up *u);
 int up_start_members(struct up *u);
 /** Has each member's folder what it starts with? */
 int up_check_members(struct up *u);
-/** Has every member refused its data, because another program wrote it? */
+/** Do the members refuse their data, because another program wrote it or gave other results? */
 bool up_data_is_incompatible(const struct up *u);
 /** When the whole fails: a line for each member that ended, with its reason. */
 void up_complain_ends(struct up *u);

@@ -1,6 +1,5 @@
 /* up_advice.c - what `coalition up` prints once all runs: commands that can be pasted. */
 #include "up.h"
-#include "organism/definition.h"
 #include "toml_out.h"
 
 #include <coalition/bind.h>
@@ -144,7 +143,7 @@ static void advice_absent_lattices(const struct up *u, struct mk_buf *out)
                             "another --dir.\n");
 }
 
-/** Two mistakes that leave a committee running, but with wrong results. */
+/** A mistake that leaves a committee running, but with wrong results. */
 static void advice_cautions(const struct up *u, struct mk_buf *out)
 {
     const bool has_peers = u->in.n_peers > 0 || (u->file.alone == NULL && u->file.peers.n > 0);
@@ -155,13 +154,6 @@ static void advice_cautions(const struct up *u, struct mk_buf *out)
                 out,
                 "\n%s names an organism that does not run here, and has no address for it.\n"
                 "Give its handshake with --peers, and use another --dir.\n",
-                p->name);
-        if (!u->fresh && organism_of(p->service) != NULL)
-            mk_buf_printf(
-                out,
-                "\n%s has replayed its log with the current code. If you changed a rule without a "
-                "new\n"
-                "revision, past results may have changed too; another --dir starts empty.\n",
                 p->name);
     }
 }

@@ -3,6 +3,7 @@
 #include "self.h"
 #include "project.h"
 
+#include <internal/code.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -93,8 +94,18 @@ static bool member_is_incompatible(const struct child *c)
     return strstr(c->reason, "the log was written by machine") != NULL;
 }
 
+static bool member_has_edited_rule(const struct child *c)
+{
+    return strstr(c->reason, MK_PHRASE_SIGNED_OTHER) != NULL;
+}
+
 bool up_data_is_incompatible(const struct up *u)
 {
+    /* Only members that have a leader replay, so the last ones would never say so. */
+    for (unsigned i = 0; i < u->children.n; i++) {
+        if (member_has_edited_rule(&u->children.v[i]))
+            return true;
+    }
     for (unsigned i = 0; i < u->children.n; i++) {
         if (!member_is_incompatible(&u->children.v[i]))
             return false;
@@ -112,6 +123,10 @@ static const char *member_remedy(struct up *u, const struct child *c)
     if (member_is_incompatible(c))
         return "its types or commands have changed: use another --dir to start empty, or undo the "
                "change and make it in a new revision (docs/reference/organisms.md#revisions)";
+    if (member_has_edited_rule(c))
+        return "an edited rule would change past results: use another --dir to start empty, or "
+               "undo the edit and make it in a new revision "
+               "(docs/reference/organisms.md#revisions)";
     if (statvfs(u->dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < SPACE_MIN)
         return "the disk is full: make room, or use another --dir";
     return "it keeps failing for this reason; the others continue while they are a majority";
@@ -120,7 +135,9 @@ static const char *member_remedy(struct up *u, const struct child *c)
 static void member_report_end(void *arg, struct child *c)
 {
     struct up *u = arg;
-    const char *helps = c->same >= AGAIN || member_is_incompatible(c) ? member_remedy(u, c) : "";
+    const char *helps = c->same >= AGAIN || member_is_incompatible(c) || member_has_edited_rule(c)
+                            ? member_remedy(u, c)
+                            : "";
     uint64_t again_ms = child_pause_ms(c);
     json_t *e = up_event("ended");
 

@@ -10,6 +10,7 @@ import sys
 from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, Optional
 
 from .._datum import _a
+from . import _code
 from ._definition import Definition, Form
 from ._driver import Driver
 from ._native import COMMAND, NEVER, SOURCE, native
@@ -164,5 +165,7 @@ class Organism(metaclass=_Frozen):
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
         if isinstance(sys.stdout, io.TextIOWrapper):
             sys.stdout.reconfigure(line_buffering=True)  # the library may exit without returning
+        source = _code.source((cls, *others))
+        native.set_code(_code.runtime().encode(), source, len(source))
         sys.setswitchinterval(_SWITCH_INTERVAL_S)
         sys.exit(native.main(len(sys.argv), argv, handles, command))

@@ -38,6 +38,7 @@ DRIVER_CALLBACK = ctypes.CFUNCTYPE(c_int, _A, _A, _A, _N, _A, _N, _A)
 
 _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'main': (c_int, [c_int, POINTER(_S), POINTER(_A), POINTER(_S)]),
+    'set_code': (None, [_S, _S, _N]),
     'organism_new': (_A, [_S, _S, c_uint16, _A, _A, _A]),
     'organism_free': (None, [_A]),
     'organism_content': (None, [_A, _S, _S, c_uint]),

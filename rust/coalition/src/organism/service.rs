@@ -136,10 +136,22 @@ impl<C: Value> Service<C> {
         let argv = words.chain([Ok(ptr::null_mut())]).collect::<Result<Vec<_>>>()?.leak();
         let (argc, services) = (argv.len() as c_int - 1, vec![service, ptr::null()].leak());
         mem::forget(self);
+        set_code();
         // SAFETY: this is the only call. Both lists end with NULL, and nothing is ever freed.
         let status =
             unsafe { sys::mkf_main(argc, argv.as_mut_ptr(), services.as_ptr(), ptr::null()) };
         Ok(ExitCode::from(status as u8))
+    }
+}
+
+/// The rules are in this executable, so the library's build id does not identify them.
+fn set_code() {
+    if !env::args_os().any(|word| word == "node") {
+        return;
+    }
+    if let Ok(program) = env::current_exe().and_then(std::fs::read) {
+        // SAFETY: the text is terminated, and both arguments are copied.
+        unsafe { sys::mkf_set_code(c"Rust".as_ptr(), program.as_ptr(), program.len()) };
     }
 }
 

@@ -46,6 +46,7 @@ pub fn lossy(text: &str) -> CString {
 #[rustfmt::skip]
 unsafe extern "C" {
     pub fn mkf_main(argc: c_int, argv: *mut *mut c_char, services: *const *const Service, command: *const Text) -> c_int;
+    pub fn mkf_set_code(runtime: Text, program: *const u8, n: usize);
 
     pub fn mkf_organism_new(name: Text, about: Text, revision: u16, rule: OnRule, driver: OnDriver, arg: Arg) -> *mut Organism;
     pub fn mkf_organism_free(o: *mut Organism);
