@@ -2,6 +2,7 @@
 #include "verifier/verifier.h"
 
 #include <coalition/tool.h>
+#include <internal/bond_hosts.h>
 
 static int commands_write_trust(struct coa_tool *t, const struct verifier_trust *trust)
 {
@@ -18,6 +19,36 @@ static int commands_write_trust(struct coa_tool *t, const struct verifier_trust 
     return status;
 }
 
+/* A later roster is not the default: it changes the fingerprint, and refuses all earlier proofs. */
+static int commands_choose_rosters(struct coa_tool *t, struct door_catalog *catalog,
+                                   struct mk_fault *reterr)
+{
+    const bool newest = coa_tool_has(t, "--newest");
+    const char *changed = NULL;
+
+    for (struct door_component *k = catalog->components; k != NULL; k = k->next) {
+        struct mk_reference later = k->reference;
+        const int rv = mk_reference_advance(t->loop, &later, &t->arena);
+
+        if (newest && rv != 0)
+            return mk_fault(reterr, MK_EREFUSED,
+                            "the present roster of %s has not been verified yet; run `coalition "
+                            "status` on this file first",
+                            k->name);
+        if (newest)
+            k->reference = later;
+        else if (rv != 0 || later.roster.epoch > k->reference.roster.epoch)
+            changed = k->name;
+    }
+    if (changed != NULL && !t->json)
+        coa_tool_note(
+            t,
+            "warning: the roster of %s has changed, and this trust also accepts its first "
+            "members; to accept only proofs from now on, add --newest",
+            changed);
+    return 0;
+}
+
 static int commands_export(struct coa_tool *t)
 {
     const char *file = coa_tool_word(t, "FILE", 0);
@@ -28,6 +59,8 @@ static int commands_export(struct coa_tool *t)
 
     for (unsigned i = 0; rv == 0 && i < coa_tool_count(t, "--with"); i++)
         rv = door_catalog_add(&catalog, NULL, coa_tool_word(t, "--with", i), &fault);
+    if (rv == 0)
+        rv = commands_choose_rosters(t, &catalog, &fault);
     if (rv == 0) {
         trust = verifier_trust_of(&catalog, &t->arena);
         rv = mk_validate(&verifier_trust_type, &trust, &fault);
@@ -67,10 +100,12 @@ static int commands_check(struct coa_tool *t)
 
 static const char *const export_help[] = {
     "-o: Where to write the trust file (default: only print the fingerprint)",
-    "--with: Include an agent or organism that the coalition does not list", NULL};
+    "--with: Include an agent or organism that the coalition does not list",
+    "--newest: Start from the newest rosters that you have verified; earlier proofs then fail",
+    NULL};
 
 static const struct coa_command commands[] = {
-    {"trust export", "FILE [-o TRUST] [--with FILE...]",
+    {"trust export", "FILE [-o TRUST] [--with FILE...] [--newest]",
      "Write the public keys that verify proofs; print their fingerprint.", "fingerprint",
      commands_export, export_help, true},
     {"trust check", "PROOF TRUST FINGERPRINT", "Check a proof offline against a trust fingerprint.",

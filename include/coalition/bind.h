@@ -12,8 +12,9 @@ extern "C" {
 
 /** Reads the path that a user gave for binding: a coalition file; an organism file, as a coalition
  * of that one member under its own name; a lattice file, as a coalition of its six organisms; or a
- * directory of `coalition up`, as its local.toml. Fails as the loader and
- * coa_coalition_file_parse() do. End with coa_coalition_file_done(). */
+ * directory of `coalition up`, as its local.toml. For a society's files it also reads the
+ * roster.json beside them, if there is one, so that references name the hosts last verified. Fails
+ * as the loader and coa_coalition_file_parse() do. End with coa_coalition_file_done(). */
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr);
 /** If f is an organism file that states neither a committee nor an operator, replaces it with the

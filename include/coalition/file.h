@@ -48,6 +48,7 @@ struct coa_notes {
     struct mk_trust trust;                    /* `trust`, `quorum` and `trust_since` */
     bool config_optional;                     /* config may be absent; `up` runs it if it is not */
     struct mk_str unreadable;                 /* why config could not be read; p NULL: no error */
+    struct mk_peers hosts;                    /* a society's later hosts (coa_file_open()) */
 };
 
 /** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the

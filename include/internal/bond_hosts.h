@@ -1,12 +1,38 @@
-/* bond_hosts.h - ties a bond to a society's later hosts (docs/spec/membership.md). Not installed.
- */
+/* bond_hosts.h - readers and the rosters that succeed a file's (docs/spec/committees.md, "Rosters
+ * in time"). Not installed. */
 #ifndef INTERNAL_BOND_HOSTS_H
 #define INTERNAL_BOND_HOSTS_H
 
 #include <mosaik/network.h>
 
-/** From now on the bond uses only a chain of rosters that these hosts have signed. If nothing is
- * open on it yet, it also forgets any other. `hosts` may be another deployment's roster; copied. */
-void mk_bond_require_hosts(struct mk_bond *b, const struct mk_roster *hosts);
+struct coa_coalition_file;
+struct coa_loader;
+struct coa_organism_file;
+
+#define COA_HOSTS_FILE "roster.json"
+
+/** If io, which was read from path, is a society or one of its organisms, this sets `hosts` in its
+ * organisms' notes from the roster.json beside it. A damaged one only adds a warning. */
+void coa_hosts_load(struct coa_coalition_file *io, const char *path, struct coa_loader *loader);
+/** The hosts that must have confirmed the chain of a society's organism, given the newest verified
+ * roster of its workspace. None while the founder may sign alone. Lent from workspace. */
+struct mk_peers coa_later_hosts(const struct coa_organism_file *f,
+                                const struct mk_roster *workspace);
+
+/** Replaces the reference's `hosts` (copied) in each open bond to that deployment. A bond forgets
+ * what they have not confirmed, and its copies of surfaces start again. */
+void mk_network_require_hosts(struct mk_network *n, const struct mk_id *deployment,
+                              struct mk_peers hosts);
+
+/** What to do if its later roster may be why nobody serves the bond, followed by "; "; or empty. */
+struct mk_fault mk_bond_advice(const struct mk_bond *b);
+
+/** Moves a reference's roster and trust to the newest ones that are stored for this user, and drops
+ * its operator if they change. Lent from a. MK_ESTALE: its `hosts` have not confirmed those. */
+int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_arena *a);
+/** Compares a proof that mk_proof_check() has accepted with the roster changes that are stored for
+ * this user. MK_ESIGNATURE: they show that its signers were no longer the committee. */
+int mk_proof_check_stored(struct mk_env *e, struct mk_bytes proof,
+                          const struct mk_reference *anchor, struct mk_fault *reterr);
 
 #endif

@@ -137,6 +137,9 @@ struct mk_reference {
                                            * VerifyPeerTdx says; NULL: not known */
     /** As the file has it. No Deployment lowers it, and none replaces a version 0 under it. */
     struct mk_trust trust;
+    /** Keys that are known to have succeeded the first roster, such as a society's present hosts;
+     * or none. The bond then uses only a chain of rosters that half of them have signed. */
+    struct mk_peers hosts;
 };
 
 /* --- bonds ---------------------------------------------------------------------------------- */
@@ -157,8 +160,10 @@ struct mk_bond_status {
     char text[400];        /* what it waits for, or why it failed: which member said what */
     struct mk_trust trust; /* from the reference, a Deployment or the chain of rosters */
 };
-/** Copies r. MK_EINVALID: it names neither a config nor an operator, roster.deployment differs from
- * its deployment (with has_version0), or an address of `through` is malformed. */
+/** Copies r. The bond starts from the newest roster that was verified before. That is stored in the
+ * loop's directory or, if it has none, in ~/.local/state/coalition/rosters.
+ * MK_EINVALID: r names neither a config nor an operator, roster.deployment differs from its
+ * deployment (with has_version0), or an address of `through` is malformed. */
 int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_reference *r,
                  struct mk_fault *reterr);
 /** Calls in flight get MK_ECANCELED. Objects opened on the bond end with MK_ECANCELED and must

@@ -38,7 +38,8 @@ struct membership_poll {
     struct mk_timer timer;
     uint32_t again_ms, timeout_ms;
     uint64_t deadline_ns, grace_ns;
-    bool expects_quorum; /* so the founder must not win by answering first */
+    bool expects_quorum;        /* so the founder must not win by answering first */
+    struct mk_opt_peer awaited; /* until it has answered */
     struct mk_peer founder;
     struct mk_granted_tickets held; /* by a member that renews them; lent from the call */
     bool has_quorum_tickets;
@@ -156,8 +157,8 @@ static int call_explain(struct membership_poll *p)
                     roster->peers.n, replied, why[0] != '\0' ? "; " : "", why);
 }
 
-/* A read replica verifies only the founder's signature, so a member prefers it to the quorum's on
- * the same claims. Returns false if the founder's reply is worth waiting for. */
+/* A verifier without the member list checks only the founder's signature, so a member prefers it to
+ * the quorum's on the same claims. Returns false if the founder's reply is worth waiting for. */
 static bool call_choose_tickets(struct membership_poll *p, struct mk_granted_tickets *io)
 {
     const struct mk_roster *roster = &p->call->issuer.roster;
@@ -197,6 +198,8 @@ static bool call_count(struct membership_poll *p)
     struct membership_reply reply = {0};
     struct mk_granted granted = {0};
 
+    if (p->awaited.some && !late)
+        return false;
     for (size_t i = 0; mk_id_is_zero(&p->pin) && i < c->issuer.roster.peers.n; i++) {
         const struct call_host *h = call_host(p, &c->issuer.roster.peers.v[i]);
 
@@ -255,6 +258,7 @@ static void call_learn(struct call_host *h)
     if (!mk_id_is_zero(&p->pin))
         return; /* the timer asks for the rest */
     p->call->issuer = h->issuer;
+    p->awaited.some = false; /* a quorum must answer now */
     call_begin_epoch(p);
 }
 
@@ -263,8 +267,10 @@ static void call_answered_cb(struct mk_application *x, int status, const struct 
 {
     struct call_host *h = mk_container_of(x, struct call_host, application);
 
+    if (mk_peer_eq(&h->peer, &h->poll->awaited.v))
+        h->poll->awaited.some = false;
     if (status != 0) {
-        if (call_decides_alone(h))
+        if (call_decides_alone(h) && !h->poll->awaited.some)
             call_founder_refused(h, status, fault);
         return;
     }
@@ -333,6 +339,7 @@ int membership_query_start(struct membership_call *c, const struct membership *m
                                   .timeout_ms = timeout_ms,
                                   .deadline_ns = UINT64_MAX,
                                   .expects_quorum = membership_charter_tolerates_liars(charter),
+                                  .awaited = m->awaited,
                                   .founder = charter->founder.peer};
     if (renews)
         call_note_tickets(p, m);

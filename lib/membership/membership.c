@@ -1,6 +1,7 @@
 /* membership.c - see membership.h. */
 #include "membership/membership.h"
 
+#include <internal/bond_hosts.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -109,6 +110,16 @@ int membership_write_state(const struct membership *m, struct mk_fault *reterr)
     return rv;
 }
 
+void membership_require_hosts(const struct membership *m, struct mk_network *n)
+{
+    for (size_t i = 0; i < m->charter->n_organisms; i++) {
+        const struct mk_peers hosts = coa_later_hosts(&m->charter->organisms[i], &m->issuer.roster);
+
+        if (hosts.n > 0)
+            mk_network_require_hosts(n, &m->charter->deployments[i], hosts);
+    }
+}
+
 const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX])
 {
     const struct membership_status *s = &m->state.status;
@@ -167,12 +178,22 @@ static int membership_keep_files(const struct membership *m, const struct member
 int membership_keep_roster(struct membership *m, const struct membership_call *c,
                            struct mk_fault *reterr)
 {
+    struct membership_issuer stored;
+    const char *path;
+
     if (c->issuer.roster.epoch <= mk_max(1, m->issuer.roster.epoch))
         return 0;
+    path = mk_files_join(&m->arena, m->folder, MK_STR(MEMBERSHIP_ROSTER));
+    /* Another command may have stored a later one during the call. */
+    if (membership_json_read(m->loop, &stored, &membership_issuer_type, path, &m->arena, NULL) ==
+            0 &&
+        mk_id_eq(&stored.roster.deployment, &c->issuer.roster.deployment) &&
+        stored.roster.epoch >= c->issuer.roster.epoch) {
+        m->issuer = stored;
+        return 0;
+    }
     mk_datum_copy(&m->issuer, &membership_issuer_type, &c->issuer, &m->arena);
-    return membership_json_write(m->loop,
-                                 mk_files_join(&m->arena, m->folder, MK_STR(MEMBERSHIP_ROSTER)),
-                                 &membership_issuer_type, &m->issuer, reterr);
+    return membership_json_write(m->loop, path, &membership_issuer_type, &m->issuer, reterr);
 }
 
 /* The hosts may not agree on their own list just now. */

@@ -37,6 +37,7 @@ struct membership {
     struct membership_state state;
     struct membership_issuer issuer; /* all zero while the founder answers alone */
     struct mk_id pin; /* for a newcomer: the id of a roster that the hosts must prove; or zero */
+    struct mk_opt_peer awaited;    /* a host that must be heard: it may know of later ones */
     struct membership_lease lease; /* all zero unless it is a job */
     struct mk_bytes tickets[MK_TICKETS_MAX];
     size_t n_tickets;
@@ -52,6 +53,9 @@ void membership_done(struct membership *m);
 const char *membership_ticket_path(const struct membership *m, size_t i, struct mk_arena *a);
 /** Writes m->state. A standing other than Member also deletes the tickets. */
 int membership_write_state(const struct membership *m, struct mk_fault *reterr);
+/** Gives the network's open bonds to the society the hosts that m knows. coa_file_open() gives a
+ * bond those that were known when it read the files. Cheap if nothing has changed. */
+void membership_require_hosts(const struct membership *m, struct mk_network *n);
 /** Why it is no member, and what to do. It has no words of others. Returns out. */
 const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX]);
 /** In the last week of a membership: when it ends, and what to do. Returns out, or else NULL. */

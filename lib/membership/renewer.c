@@ -19,6 +19,7 @@ static void renewer_end(struct membership_renewer *r)
 {
     r->answered_ms = r->begun_ms;
     r->reached = r->call.status == 0;
+    membership_require_hosts(&r->m, r->net);
     r->asked(r);
 }
 
@@ -76,19 +77,22 @@ static void renewer_extend(struct membership_renewer *r, uint64_t now_ms)
     membership_query_start(&r->extension, m, r->net, &q, ASK_MS);
 }
 
-/* `society address --follow` adds contacts beside a gateway that reaches no host. */
-static void renewer_notice_contacts(struct membership_renewer *r)
+/* `society address --follow` adds contacts, and perhaps later hosts, beside a gateway that reaches
+ * no host or only a former one. */
+static void renewer_notice_edits(struct membership_renewer *r)
 {
-    struct membership_charter *edited = NULL;
+    struct membership edited = {0};
     struct mk_arena a = {0};
     const char *path = mk_files_join(&a, r->m.folder, MK_STR(MEMBERSHIP_COALITION));
     struct mk_bytes text;
 
     if (coa_disk_read(r->m.loop, &text, path, COA_FILE_MAX, &a, NULL) == 0 &&
         !mk_str_eq(mk_bytes_str(text), r->m.charter->files.v->text) &&
-        membership_charter_read(&edited, r->m.loop, r->m.folder, NULL) == 0)
-        membership_charter_introduce(edited, r->net, r->m.state.nearby, NULL);
-    membership_charter_free(edited);
+        membership_read(&edited, r->m.loop, r->m.folder, NULL) == 0) {
+        membership_charter_introduce(edited.charter, r->net, r->m.state.nearby, NULL);
+        membership_require_hosts(&edited, r->net);
+    }
+    membership_done(&edited);
     mk_arena_done(&a);
 }
 
@@ -98,7 +102,7 @@ void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
     struct membership_request request = {membership_request_Renew};
 
     renewer_extend(r, now_ms);
-    renewer_notice_contacts(r);
+    renewer_notice_edits(r);
     /* A clock that was put back makes the difference wrap, so it asks. */
     if (r->call.pending || (r->begun_ms >= since_ms && now_ms - r->begun_ms < renewer_pause_ms(r)))
         return;

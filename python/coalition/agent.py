@@ -196,7 +196,7 @@ class Agent:
     """One identity on the network, with a loop of its own; belongs to the thread that made it.
 
     key: the secret key (new_key(), read_key()), or None for a fresh one that is forgotten at the end.
-    dir: where memory of what was certified is kept, None: nowhere. listen: "host:port" where
+    dir: where memory of what was certified is kept; None: only rosters are kept, per user. listen: "host:port" where
     others may dial. hints: "<peer>@host:port". tickets: shown wherever it binds. tags: words that
     others see in its entry. components: it may run members of committees (key, listen and dir are then needed).
     proxy: "http://..." or "socks5://..." instead of HTTPS_PROXY and ALL_PROXY, or "none".

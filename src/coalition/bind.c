@@ -95,6 +95,7 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
         r.deployment = ids.organism_id;
         r.deployed_content = ids.content_hash;
         r.acl = &own->config.acl;
+        r.hosts = notes.hosts;
         coa_roster_of(committee, &ids.organism_id, &r.roster, arena);
     }
     bind_put_addresses(&r, committee, arena);

@@ -7,6 +7,7 @@
 #include <coalition/bind.h>
 #include <coalition/members.h>
 #include <coalition/report.h>
+#include <internal/bond_hosts.h>
 #include <internal/calls.h>
 
 #include <stdio.h>
@@ -115,6 +116,8 @@ int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_l
     }
     if (rv == 0)
         rv = open_bytes(ret, path, mk_buf_bytes(&bytes), loader, reterr);
+    if (rv == 0)
+        coa_hosts_load(ret, path, loader);
     mk_buf_done(&bytes);
     mk_buf_done(&inside);
     return rv;

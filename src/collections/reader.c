@@ -45,6 +45,8 @@ struct mk_reader_memory {
     bool heeds_trust; /* mk_reader_raise_trust() */
     struct mk_reader_hosts hosts;
     uint64_t confirmed; /* the first epoch that those hosts signed; 0: none */
+    bool live;
+    uint64_t retractions;
 };
 
 static struct mk_certificate reader_certificate_copy(const struct mk_certificate *c)
@@ -131,6 +133,15 @@ static void reader_confirm(struct mk_reader_memory *m, const struct mk_roster_ch
         m->confirmed = change->roster.epoch;
 }
 
+struct mk_reader_hosts mk_reader_hosts_of(struct mk_peers peers)
+{
+    struct mk_reader_hosts hosts = {.n = mk_min(peers.n, MK_ROSTER_MAX)};
+
+    for (size_t i = 0; i < hosts.n; i++)
+        hosts.v[i] = peers.v[i];
+    return hosts;
+}
+
 void mk_reader_require_hosts(struct mk_reader_memory *m, const struct mk_reader_hosts *hosts)
 {
     m->hosts = *hosts;
@@ -149,10 +160,15 @@ bool mk_reader_is_confirmed(const struct mk_reader_memory *m)
     return m->hosts.n == 0 || m->confirmed != 0;
 }
 
-void mk_reader_drop_unconfirmed(struct mk_reader_memory *m)
+void mk_reader_drop_unconfirmed(struct mk_reader_memory *m, const struct mk_trust *trust)
 {
-    if (!mk_reader_is_confirmed(m) && !m->conflict)
-        reader_truncate(m, 1);
+    if (mk_reader_is_confirmed(m) || m->conflict)
+        return;
+    m->retractions += m->n_newest > 0;
+    if (m->n_epochs > 1) /* the chain may have raised it */
+        m->trust = *trust;
+    reader_truncate(m, 1);
+    mk_signal_raise(&m->learned, NULL);
 }
 
 /* Answers to queries have no certificate, so a former host is not even asked. */
@@ -164,11 +180,27 @@ bool mk_reader_may_read_from(const struct mk_reader_memory *m, const struct mk_p
            !mk_roster_has(mk_reader_roster(m, m->confirmed), peer);
 }
 
-/* A false chain would never be confirmed, but it would keep the true one out. */
-bool mk_reader_may_learn_from(const struct mk_reader_memory *m, const struct mk_peer *peer)
+void mk_reader_set_live(struct mk_reader_memory *m)
 {
-    return mk_reader_is_confirmed(m) || (mk_peer_among(peer, m->hosts.v, m->hosts.n) &&
-                                         !mk_roster_has(&m->epochs[0]->roster, peer));
+    m->live = true;
+}
+
+uint64_t mk_reader_retractions(const struct mk_reader_memory *m)
+{
+    return m->retractions;
+}
+
+bool mk_reader_has_ended(const struct mk_reader_memory *m, const struct mk_head *head)
+{
+    return m->live && head->epoch < mk_reader_epoch(m);
+}
+
+bool mk_reader_has_present_head(const struct mk_reader_memory *m)
+{
+    for (size_t i = 0; i < m->n_newest; i++)
+        if (m->newest[i].head.epoch == mk_reader_epoch(m))
+            return true;
+    return false;
 }
 
 /* --- the chain of epochs ------------------------------------------------------------ */
@@ -199,6 +231,45 @@ const struct mk_roster_change *mk_reader_change(const struct mk_reader_memory *m
     struct epoch *e = reader_epoch_at(m, epoch);
 
     return e == NULL || e->bytes.n == 0 ? NULL : &e->change;
+}
+
+/* An epoch that is over vouches for no more than the heads it ended with. */
+static int reader_check_ended(const struct mk_reader_memory *m, const struct mk_head *h,
+                              struct mk_fault *reterr)
+{
+    const struct epoch *next = reader_epoch_at(m, h->epoch + 1);
+    const struct mk_head *last = NULL;
+
+    if (next == NULL)
+        return 0;
+    for (size_t i = 0; i < next->ended.n; i++)
+        if (mk_id_eq(&next->ended.v[i].surface, &h->surface))
+            last = &next->ended.v[i];
+    if (last == NULL || h->index > last->index)
+        return mk_fault(reterr, MK_ESIGNATURE,
+                        "certificate: of the old epoch %llu, for index %llu beyond its last, %llu",
+                        (unsigned long long)h->epoch, (unsigned long long)h->index,
+                        (unsigned long long)(last == NULL ? 0 : last->index));
+    if (mk_heads_conflict(h, last))
+        return mk_fault(reterr, MK_ESIGNATURE,
+                        "certificate: it contradicts the head that epoch %llu ended with",
+                        (unsigned long long)h->epoch);
+    return 0;
+}
+
+/* Former members may have signed on after their epoch. Their heads would keep the true ones out. */
+static void reader_retract(struct mk_reader_memory *m)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < m->n_newest; i++) {
+        if (reader_check_ended(m, &m->newest[i].head, NULL) == 0)
+            m->newest[kept++] = m->newest[i];
+        else
+            reader_certificate_done(&m->newest[i]);
+    }
+    m->retractions += kept < m->n_newest;
+    m->n_newest = kept;
 }
 
 static int reader_learn_known(const struct mk_roster *known, const struct mk_roster *told,
@@ -245,6 +316,8 @@ int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *c
     e->ended = own.heads;
     e->change = own;
     reader_confirm(m, &own);
+    if (m->live)
+        reader_retract(m);
     mk_signal_raise(&m->learned, NULL);
     return 0;
 }
@@ -276,30 +349,6 @@ const struct mk_trust *mk_reader_trust(const struct mk_reader_memory *m)
 void mk_reader_watch(struct mk_reader_memory *m, struct mk_watch *w)
 {
     mk_watch_start(&m->learned, w);
-}
-
-/* An epoch that is over vouches for no more than the heads it ended with. */
-static int reader_check_ended(const struct mk_reader_memory *m, const struct mk_head *h,
-                              struct mk_fault *reterr)
-{
-    const struct epoch *next = reader_epoch_at(m, h->epoch + 1);
-    const struct mk_head *last = NULL;
-
-    if (next == NULL)
-        return 0;
-    for (size_t i = 0; i < next->ended.n; i++)
-        if (mk_id_eq(&next->ended.v[i].surface, &h->surface))
-            last = &next->ended.v[i];
-    if (last == NULL || h->index > last->index)
-        return mk_fault(reterr, MK_ESIGNATURE,
-                        "certificate: of the old epoch %llu, for index %llu beyond its last, %llu",
-                        (unsigned long long)h->epoch, (unsigned long long)h->index,
-                        (unsigned long long)(last == NULL ? 0 : last->index));
-    if (mk_heads_conflict(h, last))
-        return mk_fault(reterr, MK_ESIGNATURE,
-                        "certificate: it contradicts the head that epoch %llu ended with",
-                        (unsigned long long)h->epoch);
-    return 0;
 }
 
 /* --- certificates ---------------------------------------------------------------------- */
@@ -373,8 +422,8 @@ static bool reader_is_lower(const struct mk_head *c, const struct mk_head *known
     return c->index == known->index && c->time_ms < known->time_ms;
 }
 
-static int reader_check_known_epoch(const struct mk_reader_memory *m,
-                                    const struct mk_certificate *c, struct mk_fault *reterr)
+int mk_reader_check(const struct mk_reader_memory *m, const struct mk_certificate *c,
+                    struct mk_fault *reterr)
 {
     const struct mk_roster *roster = mk_reader_roster(m, c->head.epoch);
     int rv;
@@ -402,7 +451,7 @@ int mk_reader_accept(struct mk_reader_memory *m, const struct mk_certificate *c,
         return reader_conflict_fault(m, reterr);
     if (!mk_reader_is_confirmed(m) || c->head.epoch < m->confirmed)
         return mk_fault(reterr, MK_ENOTFOUND, "certificate: it is not from the present hosts");
-    rv = reader_check_known_epoch(m, c, reterr);
+    rv = mk_reader_check(m, c, reterr);
     if (rv != 0)
         return rv;
     at = reader_place_of(m, &c->head.surface, &there);
@@ -417,7 +466,9 @@ int mk_reader_accept(struct mk_reader_memory *m, const struct mk_certificate *c,
         reader_set_conflict(m, known, c);
         return reader_conflict_fault(m, reterr);
     }
-    if (reader_is_lower(&c->head, &known->head))
+    /* Former members can sign any time, so theirs does not hold back a later epoch. */
+    if (reader_is_lower(&c->head, &known->head) &&
+        !(m->live && c->head.epoch > known->head.epoch && c->head.index == known->head.index))
         return mk_fault(reterr, MK_ESTALE, "certificate: of index %llu, %llu is known",
                         (unsigned long long)c->head.index, (unsigned long long)known->head.index);
     reader_certificate_done(known);
@@ -576,9 +627,9 @@ static int reader_decode_conflict(struct mk_reader_memory *m, struct mk_reader *
     reader_take_item(r, &mk_certificate_type, &a, arena, &rv);
     reader_take_item(r, &mk_certificate_type, &b, arena, &rv);
     if (rv == 0)
-        rv = reader_check_known_epoch(m, &a, NULL);
+        rv = mk_reader_check(m, &a, NULL);
     if (rv == 0)
-        rv = reader_check_known_epoch(m, &b, NULL);
+        rv = mk_reader_check(m, &b, NULL);
     if (rv == 0 &&
         (!mk_id_eq(&a.head.surface, &b.head.surface) || !reader_excludes(&a.head, &b.head)))
         rv = MK_EMALFORMED;

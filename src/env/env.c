@@ -34,6 +34,11 @@ struct mk_list *mk_env_sources(struct mk_env *e)
     return &e->sources;
 }
 
+const char *mk_env_user_state(const struct mk_env *e)
+{
+    return e->user_state;
+}
+
 struct mk_list *mk_env_copies(struct mk_env *e)
 {
     return &e->copies;

@@ -109,6 +109,7 @@ struct mk_env {
     bool dead;                      /* see mk_env_is_dead() */
     bool has_node;                  /* see mk_env_node_begin() */
     struct mk_proxy_setting *proxy; /* NULL: none; see proxy.h */
+    char *user_state;               /* see shared.h */
     struct {
         bool on;
         uint8_t key[32], fingerprint[16];

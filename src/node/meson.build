@@ -2,7 +2,7 @@ mosaik_src += files('client/bond.c', 'client/bond_status.c',
   'client/call.c', 'client/clock.c', 'client/collection.c', 'client/consistency.c', 'client/exec.c',
   'client/feed.c', 'client/lease.c', 'client/map.c', 'client/memory.c', 'client/network.c', 'client/peers.c',
   'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c', 'client/revocations.c',
-  'client/standing.c', 'client/stream.c', 'client/succession.c', 'client/transaction.c')
+  'client/rosters.c', 'client/standing.c', 'client/stream.c', 'client/succession.c', 'client/transaction.c')
 mosaik_src += files('host/certified.c', 'host/collections_machine.c', 'host/countdown.c', 'host/driver.c',
   'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c', 'host/mirror.c',
   'host/node.c', 'host/notes.c', 'host/operate.c', 'host/relaying.c', 'host/replay.c', 'host/trace.c')

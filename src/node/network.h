@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/signal.h"
+#include "collections/hosts.h"
 #include "discovery/discovery.h"
 #include "env/env.h"
 #include "node/clock.h"
@@ -64,6 +65,7 @@ struct mk_bond_part {
     /** The bond closes or failed: end, and let go of the bond. */
     void (*end)(struct mk_bond_part *p, int status, const struct mk_fault *fault);
     struct mk_list node;
+    bool is_copy; /* it can start again at any time, and does when its data may be false */
 };
 
 /** Whether members run the bond's deployment (probe.c). */
@@ -109,6 +111,12 @@ struct mk_bond {
     struct mk_peer members[MK_ROSTER_MAX]; /* of the newest roster */
     size_t n_members;
     uint64_t epoch; /* of the newest roster that was looked at; 0: none */
+
+    struct mk_reader_hosts hosts; /* the reference's, or later ones */
+    uint64_t retractions;         /* of the memory, when the parts were last told */
+    uint64_t stored_epoch;        /* up to which the user's store has the chain (rosters.c) */
+    uint64_t recalled_ns;         /* when that store was last read */
+    bool recalled;                /* it had a later roster */
 
     struct mk_estimate time; /* of its committee */
     uint64_t records_due_ns; /* mk_bond_wait() expects Deployments until then; 0: not yet */
@@ -171,6 +179,9 @@ void mk_bond_remember(struct mk_bond *b, bool now);
 void mk_bond_follow_roster(struct mk_bond *b);
 /** The memory of a deployment from disk, or NULL. */
 struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *deployment);
+/** The user's store of roster changes (rosters.c). Both do nothing on a loop with a directory. */
+void mk_bond_recall_rosters(struct mk_bond *b);
+void mk_bond_store_rosters(struct mk_bond *b);
 /** The highest Deployment version ever used for a stable id, durably. */
 struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,

@@ -142,12 +142,18 @@ static void chooser_judge_host(const struct mk_chooser *c, const struct mk_peer 
     mk_gate_judge(&gate, ret, &bearer, MK_SCOPE_HOST, mk_wall_ms(c->env));
 }
 
+/* A replica serves only certified data, and the chain that confirms it. */
+static bool chooser_is_confirmed(const struct mk_chooser *c, const struct mk_peer *peer)
+{
+    return c->through != NULL || mk_reader_may_read_from(c->memory, peer);
+}
+
 /* May this member serve us now? Notes why not. */
 static bool chooser_may_serve(struct mk_chooser *c, struct mk_choice *choice)
 {
     struct mk_verdict v;
 
-    if (!mk_reader_may_read_from(c->memory, &choice->peer)) {
+    if (!chooser_is_confirmed(c, &choice->peer)) {
         choice->retry_ns = mk_now(c->env) + RETRY_MIN_MS * MK_MS;
         snprintf(choice->detail, sizeof choice->detail, "the present hosts have not confirmed it");
         return false;
@@ -165,8 +171,13 @@ static bool chooser_may_serve(struct mk_chooser *c, struct mk_choice *choice)
 
 bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char detail[MK_REASON_MAX])
 {
+    const struct mk_peers *peers = chooser_newest_peers(c);
     struct mk_verdict v;
 
+    if (!mk_peer_among(peer, peers->v, peers->n) || !chooser_is_confirmed(c, peer)) {
+        snprintf(detail, MK_REASON_MAX, "it is not known to be a present member");
+        return false;
+    }
     chooser_judge_host(c, peer, &v);
     if (!v.admitted)
         snprintf(detail, MK_REASON_MAX, "%s", v.reason);
@@ -321,6 +332,12 @@ static bool chooser_is_shut_out(struct mk_chooser *c, const struct mk_peers *pee
     return true;
 }
 
+struct mk_fault mk_chooser_advice(const struct mk_chooser *c)
+{
+    return c->report != NULL && c->report->advice != NULL ? c->report->advice(c->report)
+                                                          : (struct mk_fault){{0}};
+}
+
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);
@@ -330,6 +347,8 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
               : chooser_count(c, peers, chooser_has_no_such) == peers->n ? MK_ENOTFOUND
                                                                          : MK_EUNREACHABLE;
 
+    if (err == MK_EUNREACHABLE)
+        mk_buf_put_str(&text, mk_chooser_advice(c).text);
     if (peers->n - refused < peers->n / 2 + 1)
         mk_buf_printf(&text, "no majority: %zu members refused; ", refused);
     for (size_t i = 0; i < peers->n; i++) {

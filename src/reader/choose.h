@@ -46,8 +46,8 @@ void mk_chooser_through(struct mk_chooser *c, struct mk_peers *replicas);
 void mk_chooser_done(struct mk_chooser *c);
 /** Members that refused are retried at once; those that lied are not. */
 void mk_chooser_forgive(struct mk_chooser *c);
-/** Does the member that we use still show us what the ACL wants of it (VerifyPeerTdx)? If not,
- * detail says why. */
+/** Is the member that we use still one, and does it show us what the ACL wants of it
+ * (VerifyPeerTdx)? If not, detail says why. */
 bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char detail[MK_REASON_MAX]);
 /** The link of a member to be used now; NULL: none. */
 struct mk_link *mk_chooser_pick(struct mk_chooser *c);
@@ -69,6 +69,8 @@ void mk_chooser_served(struct mk_chooser *c, const struct mk_peer *peer);
  * Returns MK_EREFUSED when all refused, or a majority and no other can be reached; MK_ENOTFOUND
  * when none has the surface; MK_EUNREACHABLE else. */
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret);
+/** The report's advice, or an empty text. */
+struct mk_fault mk_chooser_advice(const struct mk_chooser *c);
 /** Every member of the roster lied, refused us, or has no such surface; or a majority refused us,
  * and the others cannot be reached: no use in waiting. */
 bool mk_chooser_hopeless(struct mk_chooser *c);

@@ -41,6 +41,8 @@ struct mk_component {
 struct mk_client_report {
     void (*said)(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
                  const char *text);
+    /** A text, possibly empty, to put before the reason for a failure; may be NULL. */
+    struct mk_fault (*advice)(struct mk_client_report *r);
 };
 
 /* --- execute and query -------------------------------------------------------------------- */

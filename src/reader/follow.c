@@ -23,6 +23,7 @@
 #include "state/retirement.h"
 
 #include "base/assert.h"
+#include "collections/hosts.h"
 
 #include <stdio.h>
 
@@ -206,7 +207,8 @@ bool mk_follow_verify(struct mk_follow *f)
     bool fresh, new;
     int rv;
 
-    if (mk_reader_newest(f->memory, &f->o.surface, &c) != 0)
+    if (mk_reader_newest(f->memory, &f->o.surface, &c) != 0 ||
+        mk_reader_has_ended(f->memory, &c->head))
         return false;
     if (!f->has_certificate && !mk_ack_allows(&f->first, f->env, &c->head))
         return false;

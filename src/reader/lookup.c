@@ -12,6 +12,7 @@
 #include "state/retirement.h"
 
 #include "base/assert.h"
+#include "collections/hosts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -123,10 +124,11 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     if (!mk_ack_allows(&g->ack, l->client->env, &newest->head))
         return mk_fault(reterr, MK_ESTALE, "the member is at index %llu, %llu was acknowledged",
                         (unsigned long long)c->head.index, (unsigned long long)g->ack.index);
-    if (g->max_age_ms == 0)
+    if (g->max_age_ms == 0 && !mk_reader_has_ended(l->client->memory, &newest->head))
         return 0;
     if (newest->head.epoch != mk_reader_epoch(l->client->memory))
-        return mk_fault(reterr, MK_ESTALE, "the head is of epoch %llu, which is over",
+        return mk_fault(reterr, MK_ESTALE, "%sthe head is of epoch %llu, which is over",
+                        mk_chooser_advice(&l->chooser).text,
                         (unsigned long long)newest->head.epoch);
     return mk_reader_fresh(newest, mk_wall_ms(l->client->env), g->max_age_ms, reterr);
 }

@@ -448,6 +448,22 @@ static void env_process_settle(void)
     signal(SIGXFSZ, SIG_IGN);
 }
 
+/* Under sudo HOME may be another user's, who could not use the folders that root made there. */
+static char *env_find_user_state(void)
+{
+    const char *home = getenv("HOME"); /* tidy: ok, the state is per user */
+    struct mk_buf path = {0};
+    struct stat st;
+    char *found;
+
+    if (home == NULL || home[0] != '/' || stat(home, &st) != 0 || st.st_uid != geteuid())
+        return NULL;
+    mk_buf_printf(&path, "%s/.local/state/coalition", home);
+    found = mk_strdup(mk_buf_text(&path));
+    mk_buf_done(&path);
+    return found;
+}
+
 int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
 {
     struct mk_uv_env *e;
@@ -483,6 +499,7 @@ int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
     e->read_buf = mk_realloc(NULL, MK_UV_READ_CHUNK); /* not zeroed: only what is read is touched */
     mk_uv_reserve_fill(e);
     mk_uv_dial_inherit_proxy(&e->base);
+    e->base.user_state = dir == NULL ? env_find_user_state() : NULL;
     *ret = &e->base;
     return 0;
 
@@ -588,5 +605,6 @@ void mk_loop_free(struct mk_env *base)
     pthread_mutex_destroy(&e->done_lock);
     env_close_dir(e);
     mk_free(e->read_buf);
+    mk_free(e->base.user_state);
     mk_free(e);
 }

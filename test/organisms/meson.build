@@ -38,6 +38,7 @@ foreach name, sources : organisms_tests
 endforeach
 
 organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}
+organisms_live += {'former_roster': files('../live/live_former_roster.py')}
 organisms_live += {'modules': files('live_modules.py')}
 organisms_heavy += {'services_trust': files('live_trust.py')}
 organisms_heavy += {'clock': files('live_clock.py')}

@@ -9,8 +9,6 @@
 #include "membership/advice.h"
 #include "membership/membership.h"
 
-#include <internal/bond_hosts.h>
-
 #include <string.h>
 
 #define ASK_MS 60000u
@@ -36,21 +34,6 @@ struct door_member {
     struct door *door;
 };
 
-/* The committees take majority trust one by one, and until then the founder rightly signs alone. */
-void door_member_require_hosts(const struct door *d, const struct door_component *k)
-{
-    const struct membership *m = door_membership(d);
-
-    if (m == NULL || k->bond == NULL || m->issuer.roster.epoch <= 1)
-        return;
-    for (size_t i = 0; i < m->charter->n_organisms; i++) {
-        if (mk_id_eq(&m->charter->deployments[i], &k->reference.deployment) &&
-            (m->charter->organisms[i].notes.trust.rule != MK_TRUST_ALL ||
-             !mk_roster_has(&m->issuer.roster, &m->charter->founder.peer)))
-            mk_bond_require_hosts(k->bond, &m->issuer.roster);
-    }
-}
-
 static void member_asked_cb(struct membership_renewer *r)
 {
     struct door *d = mk_container_of(r, struct door_member, renewer)->door;
@@ -66,8 +49,6 @@ static void member_asked_cb(struct membership_renewer *r)
     if (!r->reached) /* the owner may have stored a missing certificate meanwhile */
         door_roots_recall(d->loop, d->home.path, NULL);
     membership_charter_introduce(r->m.charter, d->net, r->m.state.nearby, NULL);
-    for (const struct door_component *k = d->catalog.components; k != NULL; k = k->next)
-        door_member_require_hosts(d, k);
     door_tickets_renew(d, NULL);
     door_wake(d);
 }

@@ -9,7 +9,6 @@
 
 struct door;
 struct door_call;
-struct door_component;
 struct door_tool;
 struct membership;
 
@@ -18,9 +17,6 @@ void door_member_close(struct door *d);
 /** Its files and hosts, as the issuer last gave them; lent for the step. NULL: it has joined no
  * society. */
 const struct membership *door_membership(const struct door *d);
-/** Ties k's bond, if it is to one of the society's committees, to the hosts that the agent knows.
- */
-void door_member_require_hosts(const struct door *d, const struct door_component *k);
 /** The chore that renews. */
 extern const struct door_tool door_member_chore;
 

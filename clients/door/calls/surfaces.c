@@ -2,6 +2,7 @@
 #include "door/calls/surfaces.h"
 #include "door/calls/member.h"
 #include "door/calls/rollback.h"
+#include "membership/membership.h"
 
 #include <mosaik/clock.h>
 #include <mosaik/consistency.h>
@@ -34,7 +35,8 @@ static bool surfaces_bind(struct door *d, struct door_component *k)
     if (mk_bond_open(k->hosted != NULL ? d->home.reader : d->net, &k->bond, &k->reference, NULL) !=
         0)
         return false;
-    door_member_require_hosts(d, k);
+    if (door_membership(d) != NULL) /* the hosts may have changed since the files were read */
+        membership_require_hosts(door_membership(d), d->net);
     k->door = d;
     k->watch.changed = surfaces_bond_changed;
     mk_bond_watch(k->bond, &k->watch);

@@ -4,6 +4,7 @@
 #include "collection.h"
 
 #include <coalition/bind.h>
+#include <internal/bond_hosts.h>
 #include <mosaik/proof.h>
 #include <mosaik/text.h>
 
@@ -116,6 +117,23 @@ static json_t *proof_item(const struct mk_proven *p, bool json)
                      json_id(&p->deployment));
 }
 
+/* Former members can still sign for their epoch, and only the change that ended it shows that. */
+static int proof_check_epoch(const struct mk_proven *p, struct mk_bytes proof,
+                             const struct coa_coalition_file *trusted, struct mk_arena *arena,
+                             struct mk_fault *reterr)
+{
+    struct mk_env *loop = NULL;
+    struct coa_component c;
+    int rv = coa_file_component(&c, trusted, MK_HEX(&p->stable_id), arena, reterr);
+
+    if (rv == 0)
+        rv = mk_loop_open(&loop, NULL, reterr);
+    if (rv == 0)
+        rv = mk_proof_check_stored(loop, proof, &c.reference, reterr);
+    mk_loop_free(loop);
+    return rv;
+}
+
 static int proof_judge(const struct proof_input *in, const struct coa_coalition_file *trusted,
                        struct mk_arena *arena)
 {
@@ -134,6 +152,8 @@ static int proof_judge(const struct proof_input *in, const struct coa_coalition_
                         in->trust, fault.text);
     if (rv == MK_ENOTFOUND)
         return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
+    if (rv == 0)
+        rv = proof_check_epoch(&proven, bytes, trusted, arena, &fault);
     if (rv == 0)
         rv = proof_is_wanted(in, &proven, arena, &fault);
     if (rv == MK_EINVALID)

@@ -8,6 +8,7 @@
 
 #include <coalition/service.h>
 #include <internal/calls.h>
+#include <internal/bond_hosts.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
@@ -290,7 +291,8 @@ int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk
     if (status_of(rv) == STATUS_TIMEOUT)
         return complain(
             STATUS_TIMEOUT,
-            "no majority confirmed the newest version in time; --stale reads what one member has");
+            "%sno majority confirmed the newest version in time; --stale reads what one member has",
+            mk_bond_advice(*ret).text);
     if (rv != 0 && mk_bond_tolerates_liars(*ret))
         return entry_complain(c, rv, &fault);
     if (rv == 0) {

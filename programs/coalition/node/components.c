@@ -13,6 +13,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/bond_hosts.h>
 #include <internal/libc.h>
 #include <internal/calls.h>
 #include <mosaik/describe.h>
@@ -61,10 +62,12 @@ static int components_load_beside(struct adding *a, struct mk_str path,
                                   struct coa_coalition_ids *ret_ids, struct mk_fault *fault)
 {
     struct coa_coalition_file *f = mk_arena_take(a->arena, sizeof *f);
-    int rv = load_coalition(f, mk_files_beside(a->arena, a->config, path));
+    const char *file = mk_files_beside(a->arena, a->config, path);
+    int rv = load_coalition(f, file);
 
     if (rv != 0)
         return MK_EMALFORMED;
+    coa_hosts_load(f, file, disk_loader());
     coa_coalition_derive(&f->config, ret_ids, NULL);
     if (a->use.net != NULL)
         rv = coa_know_issuers(f, ret_ids, mk_network_issuers(a->use.net), fault);

@@ -4,6 +4,10 @@
 #include "known_services.h"
 
 #include <coalition/bind.h>
+#include <internal/bond_hosts.h>
+#include <internal/libc.h>
+
+#include <string.h>
 
 /** Notes each file that is read through it. */
 struct recorder {
@@ -14,8 +18,9 @@ struct recorder {
 static int backup_record(struct coa_loader *l, const char *path, struct mk_buf *ret,
                          struct mk_fault *reterr)
 {
-    json_object_set_new_nocheck(mk_container_of(l, struct recorder, base.loader)->named, path,
-                                json_true());
+    if (path_exists(path) || strcmp(mk_file_name(path), COA_HOSTS_FILE) != 0) /* it is optional */
+        json_object_set_new_nocheck(mk_container_of(l, struct recorder, base.loader)->named, path,
+                                    json_true());
     return read_file(path, ret, reterr);
 }
 

@@ -93,6 +93,12 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
         snprintf(detail, MK_REASON_MAX, "%s", g->life.failure);
         return MK_CLOSE_NOT_READY;
     }
+    /* Queries and uncertified answers name no epoch, so the client could not tell by itself. */
+    if (h->epoch > mk_reseat_epoch(g)) {
+        snprintf(detail, MK_REASON_MAX, "this member knows only epoch %llu",
+                 (unsigned long long)mk_reseat_epoch(g));
+        return MK_CLOSE_NOT_READY;
+    }
     x = mk_alloc(sizeof *x);
     x->g = g;
     x->conv = x->out.conv = c;

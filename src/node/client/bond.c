@@ -17,6 +17,7 @@
 #include "node/network.h"
 #include "node/request.h"
 
+#include <internal/bond_hosts.h>
 #include <mosaik/distance.h>
 #include <mosaik/deployment.h>
 
@@ -42,6 +43,11 @@ static void bond_report_said(struct mk_client_report *r, const struct mk_peer *p
     mk_succession_doubt(b);
     if (close == MK_CLOSE_OTHER_DEPLOYMENT && !b->probe.elsewhere && !b->probe.asking)
         mk_timer_start(b->network->env, &b->probe.again, mk_now(b->network->env));
+}
+
+static struct mk_fault bond_report_advice(struct mk_client_report *r)
+{
+    return mk_bond_advice(mk_container_of(r, struct mk_bond, report));
 }
 
 static void bond_tell_watches(struct mk_task *t)
@@ -135,7 +141,8 @@ void mk_bond_follow_roster(struct mk_bond *b)
     const struct mk_roster *r = mk_bond_newest_roster(b);
 
     bond_follow_trust(b);
-    if (b->epoch == r->epoch)
+    if (b->epoch == r->epoch && b->n_members == r->peers.n &&
+        memcmp(b->members, r->peers.v, r->peers.n * sizeof *b->members) == 0)
         return;
     b->epoch = r->epoch;
     for (size_t i = 0; i < r->peers.n; i++)
@@ -248,8 +255,6 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
                        const struct mk_roster *roster, const struct mk_trust *trust)
 {
     const bool handed_over = d != NULL && !mk_peer_eq(&b->operator_, &b->reference.operator_.v);
-    const struct mk_reader_hosts hosts =
-        b->bound ? *mk_reader_required_hosts(b->memory) : (struct mk_reader_hosts){.n = 0};
     struct mk_network *n = b->network;
 
     bond_leave(b);
@@ -268,12 +273,19 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
     mk_datum_copy(&b->component.roster, &mk_roster_type, roster, &b->deployed);
     b->memory = mk_bond_recall(n->env, &b->component.deployment);
     if (b->memory == NULL ||
-        !bond_memory_holds(b, &b->component.roster, trust, bond_is_anchored(b) || handed_over)) {
+        !bond_memory_holds(b, &b->component.roster, trust,
+                           bond_is_anchored(b) || handed_over || b->hosts.n > 0)) {
         mk_reader_memory_free(b->memory);
         b->memory = mk_reader_memory_new(&b->component.roster);
         mk_reader_raise_trust(b->memory, trust);
     }
-    mk_reader_require_hosts(b->memory, &hosts);
+    b->stored_epoch = 0;
+    b->recalled = false;
+    mk_reader_set_live(b->memory);
+    mk_bond_recall_rosters(b);
+    mk_reader_require_hosts(b->memory, &b->hosts);
+    mk_reader_drop_unconfirmed(b->memory, trust);
+    b->retractions = mk_reader_retractions(b->memory);
     bond_want_members(b, d);
     bond_want_through(b);
     mk_bond_follow_roster(b);
@@ -452,6 +464,8 @@ void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
         mk_datum_copy(acl, &mk_acl_composition_type, r->acl, arena);
         ret->acl = acl;
     }
+    if (r->hosts.n > 0)
+        ret->hosts.v = mk_arena_copy(arena, r->hosts.v, r->hosts.n * sizeof *r->hosts.v);
     if (r->has_version0)
         mk_datum_copy(&ret->roster, &mk_roster_type, &r->roster, arena);
 }
@@ -480,7 +494,8 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     b = mk_alloc(sizeof *b);
     b->network = n;
     b->state = MK_BOND_RESOLVING;
-    b->report.said = bond_report_said;
+    b->report = (struct mk_client_report){bond_report_said, bond_report_advice};
+    b->hosts = mk_reader_hosts_of(r->hosts);
     b->tell.cb = bond_tell_watches;
     mk_bond_probe_init(b);
     mk_list_init(&b->parts);

@@ -3,6 +3,7 @@
 #include "node/network.h"
 #include "node/request.h"
 
+#include <internal/bond_hosts.h>
 #include <mosaik/distance.h>
 
 #include <stdio.h>
@@ -53,12 +54,14 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
         return;
     }
     if (b->said[0][0] != '\0') {
-        snprintf(out, cap, "%s", b->said[0]);
+        struct mk_fault both;
+
+        mk_fault(&both, 0, "%s%s", mk_bond_advice(b).text, b->said[0]);
+        snprintf(out, cap, "%s", both.text);
         return;
     }
-    out[0] = '\0';
-    used = 0;
-    if (bond_only_others_run(b))
+    used = (size_t)snprintf(out, cap, "%s", mk_bond_advice(b).text);
+    if (used == 0 && bond_only_others_run(b))
         used = (size_t)snprintf(out, cap,
                                 "other peers answer, but do not run this deployment (%.16s): its "
                                 "members are down, or the file differs from theirs",
@@ -73,8 +76,8 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
         why = mk_close_explain(close, detail);
         if (bond_repeats_proxy(out, detail))
             mk_fault(&why, 0, "likewise");
-        used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s", used > 0 ? "; " : "",
-                                 MK_HEX(p), why.text);
+        used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s",
+                                 used > 0 && out[used - 1] != ' ' ? "; " : "", MK_HEX(p), why.text);
     }
 }
 

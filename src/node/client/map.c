@@ -6,6 +6,7 @@
 #include "node/client/interrupt.h"
 #include "node/map.h"
 
+#include <internal/bond_hosts.h>
 #include <mosaik/consistency.h>
 #include <mosaik/watch.h>
 
@@ -209,7 +210,8 @@ int mk_map_open(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_
     struct mk_map *m = mk_alloc(sizeof *m);
 
     MK_ASSERT(mk_surface_keyed(spec->kind));
-    m->part = (struct mk_bond_part){.rebind = map_part_rebind, .end = map_part_end};
+    m->part =
+        (struct mk_bond_part){.rebind = map_part_rebind, .end = map_part_end, .is_copy = true};
     m->bond = b;
     m->env = b->network->env;
     m->spec = spec;
@@ -388,8 +390,9 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
     if (mk_map_synced(m))
         return MK_ESTALE; /* reterr says the age */
     mk_bond_status(m->bond, &st);
-    return mk_fault(reterr, MK_ETIMEDOUT, "no certified snapshot of %s within %u ms: %s",
+    return mk_fault(reterr, MK_ETIMEDOUT, "no certified snapshot of %s within %u ms: %s%s",
                     m->spec->name, timeout_ms,
+                    st.text[0] != '\0' ? "" : mk_bond_advice(m->bond).text,
                     st.text[0] != '\0'            ? st.text
                     : m->bond->said[0][0] != '\0' ? m->bond->said[0]
                                                   : "members are linked, but none served one");

@@ -6,16 +6,16 @@
  *     operators/<id>            of a stable id and its pinned operator: the present one
  *     trusts/<stable id>        a deployment, and the u8 rule that no later one may go below
  *
- * Kept in the loop's directory; an integrator without one starts afresh each time, and can then
- * only know what the members it reaches show it. A file is replaced durably, which blocks for one
- * sync, so a busy reader writes four times a second at most: after a crash it may be up to a
- * quarter of a second behind what it showed. */
+ * Kept in the loop's directory; a reader without one keeps only the rosters (rosters.c). A file is
+ * replaced durably, which blocks for one sync, so a busy reader writes four times a second at most:
+ * after a crash it may be up to a quarter of a second behind what it showed. */
 #include "node/network.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define MEMORY_EVERY_NS (250 * MK_MS)
+#define RECALL_EVERY_NS MK_S
 #define MEMORY_FILE_MAX (4u << 20)
 
 static void memory_path_of(char out[96], const char *dir, const struct mk_id *id)
@@ -44,6 +44,11 @@ void mk_bond_remember(struct mk_bond *b, bool now)
     char path[96];
 
     if (b->memory != NULL) {
+        /* Another program of this user may have met later members. */
+        if (!now && mk_now(e) - b->recalled_ns >= RECALL_EVERY_NS &&
+            mk_reader_is_confirmed(b->memory))
+            mk_bond_recall_rosters(b);
+        mk_bond_store_rosters(b);
         mk_bond_follow_roster(b);
         mk_bond_time_note(b, mk_reader_newest_ms(b->memory));
     }

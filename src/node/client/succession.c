@@ -6,12 +6,17 @@
  * It need not trust them: majorities of the old and the new roster signed each change.
  *
  * Three scouts go round three sets of peers, so that dead or false entries in discovery cannot
- * keep the bond from the peers that it is linked to already. */
+ * keep the bond from the peers that it is linked to already.
+ *
+ * While later hosts have yet to confirm the chain (collections/hosts.h), each scout collects its
+ * peer's changes apart. A false chain would never be confirmed, but would keep the true one out. */
 #include "collections/hosts.h"
 #include "group/transport/wire.h"
 #include "node/network.h"
 
 #include <internal/bond_hosts.h>
+
+#include <string.h>
 
 #define PAUSE_MIN_MS 100u /* between rounds; it doubles */
 #define PAUSE_MAX_MS 2000u
@@ -31,7 +36,8 @@ struct scout {
     struct mk_bond *bond;
     struct mk_peer peer; /* the present one, or the last */
     struct mk_conv *conv;
-    uint64_t until_ns; /* 0: idle */
+    uint64_t until_ns;              /* 0: idle */
+    struct mk_reader_memory *trial; /* the peer's chain until it is confirmed; else NULL */
 };
 
 struct mk_succession {
@@ -44,6 +50,11 @@ struct mk_succession {
     struct mk_task moved;
 };
 
+static bool succession_same_hosts(const struct mk_reader_hosts *a, const struct mk_reader_hosts *b)
+{
+    return a->n == b->n && memcmp(a->v, b->v, a->n * sizeof *a->v) == 0;
+}
+
 /* --- asking one peer ------------------------------------------------------------------------ */
 
 static void succession_scout_end(struct scout *s)
@@ -52,8 +63,35 @@ static void succession_scout_end(struct scout *s)
         mk_conv_close(s->conv, MK_CLOSE_NONE, NULL);
     if (s->until_ns != 0)
         mk_discovery_unwant(s->bond->network->discovery, &s->peer);
+    mk_reader_memory_free(s->trial);
+    s->trial = NULL;
     s->conv = NULL;
     s->until_ns = 0;
+}
+
+static void succession_scout_begin_trial(struct scout *s)
+{
+    const struct mk_bond *b = s->bond;
+
+    s->trial = mk_reader_memory_new(&b->component.roster);
+    mk_reader_raise_trust(s->trial, &b->reference.trust);
+    mk_reader_require_hosts(s->trial, mk_reader_required_hosts(b->memory));
+}
+
+static int succession_scout_learn(struct scout *s, const struct mk_roster_change *change,
+                                  struct mk_fault *reterr)
+{
+    struct mk_bond *b = s->bond;
+    int rv = mk_reader_learn(s->trial != NULL ? s->trial : b->memory, change, reterr);
+
+    if (rv != 0 || s->trial == NULL || !mk_reader_is_confirmed(s->trial))
+        return rv;
+    mk_reader_drop_unconfirmed(b->memory, &b->reference.trust); /* a replica's, perhaps */
+    for (uint64_t e = b->component.roster.epoch + 1; rv == 0 && e <= mk_reader_epoch(s->trial); e++)
+        rv = mk_reader_learn(b->memory, mk_reader_change(s->trial, e), reterr);
+    mk_reader_memory_free(s->trial);
+    s->trial = NULL;
+    return rv;
 }
 
 static void succession_scout_message(struct mk_conv *c, struct mk_bytes m)
@@ -64,7 +102,7 @@ static void succession_scout_message(struct mk_conv *c, struct mk_bytes m)
     struct mk_fault fault = {{0}};
 
     if (mk_decode(&change, &mk_roster_change_type, m, &arena, &fault) != 0 ||
-        mk_reader_learn(s->bond->memory, &change, &fault) != 0) {
+        succession_scout_learn(s, &change, &fault) != 0) {
         mk_bond_note(s->bond, &s->peer, MK_CLOSE_NONE, fault.text);
         succession_scout_end(s);
     }
@@ -90,6 +128,10 @@ static void succession_scout_ask(struct scout *s)
 
     if (s->until_ns == 0 || s->conv != NULL || link == NULL)
         return;
+    if (!mk_reader_is_confirmed(s->bond->memory)) {
+        succession_scout_begin_trial(s);
+        r = &s->bond->component.roster;
+    }
     if (mk_conv_open_datum(link, &s->conv, "rosters", &mk_roster_known_type,
                            &(struct mk_roster_known){r->deployment, r->epoch, mk_roster_id(r)},
                            &cbs, s) != 0)
@@ -114,8 +156,7 @@ static void succession_scout_consider(void *arg, const struct mk_peer *peer,
 
     (void)addresses;
     (void)n_addresses;
-    if ((mk_net_link(c->scout->bond->network->net, peer) != NULL) != c->linked ||
-        !mk_reader_may_learn_from(c->scout->bond->memory, peer))
+    if ((mk_net_link(c->scout->bond->network->net, peer) != NULL) != c->linked)
         return;
     if (c->found && (wraps != c->wraps ? wraps : mk_peer_cmp(peer, &c->peer) > 0))
         return;
@@ -203,30 +244,79 @@ void mk_succession_doubt(struct mk_bond *b)
     mk_succession_advance(b);
 }
 
-void mk_bond_require_hosts(struct mk_bond *b, const struct mk_roster *hosts)
-{
-    struct mk_reader_hosts copy = {.n = mk_min(hosts->peers.n, MK_ROSTER_MAX)};
+/* --- acting on what was learned --------------------------------------------------------------- */
 
-    if (!b->bound)
+/* Parts that are no copies hold certificates, whose rosters they look up later. */
+static void succession_end_dependent_parts(struct mk_bond *b)
+{
+    struct mk_fault why;
+
+    mk_fault(&why, MK_ECONFLICT,
+             "%.*s: its later hosts have not confirmed what was read; try again",
+             (int)b->reference.label.n, b->reference.label.p);
+    mk_list_each_of (struct mk_bond_part, part, &b->parts, node) {
+        if (part->is_copy)
+            continue;
+        mk_list_del(&part->node);
+        part->end(part, MK_ECONFLICT, &why);
+    }
+}
+
+static void succession_apply_hosts(struct mk_bond *b)
+{
+    const uint64_t epoch = mk_reader_epoch(b->memory);
+
+    if (succession_same_hosts(&b->hosts, mk_reader_required_hosts(b->memory)))
         return;
-    for (size_t i = 0; i < copy.n; i++)
-        copy.v[i] = hosts->peers.v[i];
-    mk_reader_require_hosts(b->memory, &copy);
-    if (b->stored_ns == 0 && mk_list_empty(&b->parts))
-        mk_reader_drop_unconfirmed(b->memory);
-    mk_bond_follow_roster(b);
-    mk_bond_advance(b);
+    for (unsigned i = 0; i < SCOUT_SETS; i++)
+        succession_scout_end(&b->succession->scouts[i]);
+    mk_reader_require_hosts(b->memory, &b->hosts);
+    mk_reader_drop_unconfirmed(b->memory, &b->reference.trust);
+    b->stored_epoch = 0;
+    if (mk_reader_epoch(b->memory) < epoch)
+        succession_end_dependent_parts(b);
+}
+
+static void succession_restart_copies(struct mk_bond *b)
+{
+    if (b->retractions == mk_reader_retractions(b->memory))
+        return;
+    b->retractions = mk_reader_retractions(b->memory);
+    mk_list_each_of (struct mk_bond_part, part, &b->parts, node) {
+        if (part->is_copy)
+            part->rebind(part);
+    }
+}
+
+/* What is open on a bond may have lent data to the caller, so it changes only in a task. */
+void mk_network_require_hosts(struct mk_network *n, const struct mk_id *deployment,
+                              struct mk_peers hosts)
+{
+    const struct mk_reader_hosts next = mk_reader_hosts_of(hosts);
+
+    mk_list_each_of (struct mk_bond, b, &n->bonds, node) {
+        if (!b->bound || !mk_id_eq(&b->component.deployment, deployment) ||
+            succession_same_hosts(&b->hosts, &next))
+            continue;
+        b->hosts = next;
+        if (mk_list_empty(&b->parts))
+            succession_apply_hosts(b);
+        mk_later(n->env, &b->succession->moved);
+    }
 }
 
 static void succession_moved(struct mk_task *t)
 {
     struct mk_succession *x = mk_container_of(t, struct mk_succession, moved);
+    struct mk_bond *b = x->bond;
 
     x->pause_ms = PAUSE_MIN_MS;
     mk_timer_stop(&x->round);
-    mk_bond_probe_end(x->bond); /* it was about the former members */
-    mk_bond_remember(x->bond, /* now= */ true);
-    mk_bond_advance(x->bond);
+    mk_bond_probe_end(b); /* it was about the former members */
+    succession_apply_hosts(b);
+    mk_bond_remember(b, /* now= */ true);
+    succession_restart_copies(b);
+    mk_bond_advance(b);
 }
 
 static void succession_learned(struct mk_watch *w, const struct mk_bytes *item)

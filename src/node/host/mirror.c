@@ -108,7 +108,7 @@ int mk_mirror_open(struct mk_node *n, const struct mk_component_options *o, stru
         mk_free(m); /* the machine is still the caller's */
         return rv;
     }
-    m->part = (struct mk_bond_part){.rebind = mirror_rebind, .end = mirror_end};
+    m->part = (struct mk_bond_part){.rebind = mirror_rebind, .end = mirror_end, .is_copy = true};
     mk_list_add_tail(&m->bond->parts, &m->part.node);
     mk_list_add_tail(&n->mirrors, &m->node);
     if (m->bond->bound)

@@ -97,6 +97,18 @@ static bool survey_move(struct mk_survey *s, struct survey_committee *c, const s
     return true;
 }
 
+/* The file's members are former ones. The epoch stays, so that the chain can still move it. */
+static void survey_ask_hosts(struct mk_survey *s, struct survey_committee *c)
+{
+    const struct mk_reader_hosts *hosts = &c->bond->hosts;
+
+    if (c->epoch > 1)
+        return;
+    c->n_members = hosts->n;
+    for (size_t i = 0; i < hosts->n; i++)
+        c->members[i] = survey_node(s, &hosts->v[i], NULL);
+}
+
 /* What a member says of this committee's component; NULL: nothing. */
 static const json_t *survey_component(const struct survey_committee *c, struct survey_node *node)
 {
@@ -248,6 +260,8 @@ static bool survey_poll(struct mk_survey *s, struct survey_committee *c)
 
     if (c->bond != NULL)
         survey_move(s, c, mk_bond_newest_roster(c->bond));
+    if (c->bond != NULL && !mk_reader_is_confirmed(c->bond->memory))
+        survey_ask_hosts(s, c);
     do {
         moved = false;
         for (size_t i = 0; i < c->n_members && !moved; i++)

@@ -1,0 +1,196 @@
+/* rosters.c - the verified roster changes of readers that have no directory, such as commands.
+ *
+ *     ~/.local/state/coalition/rosters/<first roster>/<roster>     the change that ends that roster
+ *
+ * Both names are roster ids. A reader follows the files from its own first roster and verifies each
+ * change as if a peer had sent it, so the store needs no trust, and a damaged file only ends the
+ * chain early. Files are added and never removed, so concurrent readers need no lock. */
+#include "collections/hosts.h"
+#include "env/shared.h"
+#include "node/network.h"
+
+#include <internal/bond_hosts.h>
+#include <mosaik/files.h>
+#include <mosaik/proof.h>
+#include <mosaik/text.h>
+
+#include <inttypes.h>
+
+#define CHANGE_MAX (1u << 20) /* bytes */
+
+/* NULL: this loop has no such store. */
+static const char *rosters_folder(struct mk_env *e, const struct mk_roster *first,
+                                  struct mk_arena *a)
+{
+    const struct mk_id id = mk_roster_id(first);
+    const char *state = mk_env_user_state(e);
+
+    return state != NULL ? mk_arena_printf(a, "%s/rosters/%.16s", state, MK_HEX(&id)) : NULL;
+}
+
+static const char *rosters_path(const char *folder, const struct mk_roster *ended,
+                                struct mk_arena *a)
+{
+    const struct mk_id id = mk_roster_id(ended);
+
+    return mk_arena_printf(a, "%s/%s", folder, MK_HEX(&id));
+}
+
+/* The change is not verified yet. */
+static bool rosters_read(struct mk_env *e, struct mk_roster_change *ret, const char *path,
+                         struct mk_arena *a)
+{
+    struct mk_buf bytes = {0};
+    const int rv = mk_files_read(e, &bytes, path, 0, CHANGE_MAX, NULL);
+    const struct mk_bytes kept = mk_str_bytes(mk_arena_keep(a, &bytes));
+
+    return rv == 0 && mk_decode(ret, &mk_roster_change_type, kept, a, NULL) == 0;
+}
+
+/* Returns whether m has learned anything. */
+static bool rosters_follow(struct mk_env *e, struct mk_reader_memory *m, const char *folder)
+{
+    const uint64_t before = mk_reader_epoch(m);
+
+    for (uint64_t epoch = before; folder != NULL && mk_reader_epoch(m) == epoch; epoch++) {
+        struct mk_roster_change change;
+        struct mk_arena a = {0};
+
+        if (rosters_read(e, &change, rosters_path(folder, mk_reader_roster(m, epoch), &a), &a))
+            mk_reader_learn(m, &change, NULL);
+        mk_arena_done(&a);
+    }
+    return mk_reader_epoch(m) > before;
+}
+
+void mk_bond_recall_rosters(struct mk_bond *b)
+{
+    struct mk_env *e = b->network->env;
+    struct mk_arena a = {0};
+
+    b->recalled_ns = mk_now(e);
+    b->recalled |= rosters_follow(e, b->memory, rosters_folder(e, &b->component.roster, &a));
+    mk_arena_done(&a);
+}
+
+/* Returns whether the stored chain continues as the bond's does. Former members can sign a second
+ * chain, so a valid change gives way only to one that the later hosts have confirmed. */
+static bool rosters_store(struct mk_bond *b, const char *folder, uint64_t epoch, struct mk_arena *a)
+{
+    const struct mk_roster_change *ours = mk_reader_change(b->memory, epoch);
+    const struct mk_roster *ended = mk_reader_roster(b->memory, epoch - 1);
+    const char *path = rosters_path(folder, ended, a);
+    struct mk_trust trust = *mk_reader_trust(b->memory);
+    struct mk_roster_change stored;
+
+    if (rosters_read(b->network->env, &stored, path, a) &&
+        mk_trust_check_change(&trust, &stored, ended, NULL) == 0) {
+        const struct mk_id x = mk_roster_id(&stored.roster), y = mk_roster_id(&ours->roster);
+
+        if (mk_id_eq(&x, &y) || b->hosts.n == 0)
+            return mk_id_eq(&x, &y);
+    }
+    return mk_files_write(b->network->env, path, 0, mk_encode_in(a, &mk_roster_change_type, ours),
+                          NULL) == 0;
+}
+
+void mk_bond_store_rosters(struct mk_bond *b)
+{
+    const uint64_t newest = mk_reader_epoch(b->memory);
+    uint64_t epoch = mk_max(b->stored_epoch, b->component.roster.epoch);
+    struct mk_arena a = {0};
+    const char *folder;
+
+    if (epoch >= newest || !mk_reader_is_confirmed(b->memory))
+        return;
+    folder = rosters_folder(b->network->env, &b->component.roster, &a);
+    while (folder != NULL && epoch < newest && rosters_store(b, folder, epoch + 1, &a))
+        epoch++;
+    b->stored_epoch = newest; /* also after a failure: the store may be read-only */
+    mk_arena_done(&a);
+}
+
+static bool rosters_first_is_linked(const struct mk_bond *b)
+{
+    for (size_t i = 0; i < b->component.roster.peers.n; i++) {
+        if (mk_net_link(b->network->net, &b->component.roster.peers.v[i]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+struct mk_fault mk_bond_advice(const struct mk_bond *b)
+{
+    struct mk_fault advice = {{0}};
+    struct mk_arena a = {0};
+
+    if (!b->bound || mk_reader_has_present_head(b->memory) || !rosters_first_is_linked(b))
+        return advice;
+    if (!mk_reader_is_confirmed(b->memory))
+        mk_fault(&advice, 0,
+                 "the society's later hosts have not confirmed the host that answers (if they are "
+                 "lost, fork the society); ");
+    if (b->hosts.n > 0 || !b->recalled)
+        return advice;
+    mk_fault(&advice, 0,
+             "epoch %" PRIu64 " is known from earlier (if the committee was since restored or "
+             "founded anew, delete %s); ",
+             mk_reader_epoch(b->memory), rosters_folder(b->network->env, &b->component.roster, &a));
+    mk_arena_done(&a);
+    return advice;
+}
+
+int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_arena *a)
+{
+    const struct mk_reader_hosts hosts = mk_reader_hosts_of(io->hosts);
+    struct mk_reader_memory *m;
+    bool moved, confirmed;
+
+    if (!io->has_version0)
+        return 0;
+    m = mk_reader_memory_new(&io->roster);
+    mk_reader_raise_trust(m, &io->trust);
+    mk_reader_require_hosts(m, &hosts);
+    moved = rosters_follow(e, m, rosters_folder(e, &io->roster, a));
+    confirmed = mk_reader_is_confirmed(m);
+    if (moved && confirmed) {
+        mk_datum_copy(&io->roster, &mk_roster_type, mk_reader_roster(m, mk_reader_epoch(m)), a);
+        io->trust = *mk_reader_trust(m);
+        io->operator_ = (struct mk_opt_peer){0};
+    }
+    mk_reader_memory_free(m);
+    return confirmed ? 0 : MK_ESTALE;
+}
+
+int mk_proof_check_stored(struct mk_env *e, struct mk_bytes proof,
+                          const struct mk_reference *anchor, struct mk_fault *reterr)
+{
+    const struct mk_roster *first = NULL;
+    struct mk_reader_memory *m = NULL;
+    const char *folder = NULL;
+    struct mk_arena a = {0};
+    struct mk_fault why;
+    struct mk_proof p;
+    int rv = mk_proof_decode(&p, proof, &a, reterr);
+
+    if (rv == 0 && anchor->has_version0 &&
+        mk_id_eq(&anchor->deployment, &p.certificate.head.deployment))
+        first = &anchor->roster;
+    else if (rv == 0 && p.record.some)
+        first = &p.record.v.roster;
+    if (first != NULL) {
+        folder = rosters_folder(e, first, &a);
+        m = mk_reader_memory_new(first);
+    }
+    if (m != NULL && rosters_follow(e, m, folder)) {
+        for (size_t i = 0; i < p.chain.n; i++)
+            mk_reader_learn(m, &p.chain.v[i], NULL);
+        if (mk_reader_check(m, &p.certificate, &why) != 0)
+            rv = mk_fault(reterr, MK_ESIGNATURE,
+                          "it contradicts the roster changes that are stored in %s; %s", folder,
+                          why.text);
+    }
+    mk_reader_memory_free(m);
+    mk_arena_done(&a);
+    return rv;
+}

@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""A committee's first member runs again from an early copy of its disk, cut off from the later members.
+
+  live_former_roster.py PROGRAM
+"""
+import os
+import shutil
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from door_bed import Door
+from owners_bed import WAIT, play_on_owners
+from program import run
+from tap import PATIENCE, until
+
+import coalition
+
+BRIEFLY = '--timeout', 1
+
+
+def become(o, user):
+    """Commands and agents that start from now on are this user's. Returns its store of rosters."""
+    (o.folder / user).mkdir(exist_ok=True)
+    os.environ['HOME'] = str(o.folder / user)
+    return o.folder / user / '.local/state/coalition/rosters'
+
+
+def changes(store):
+    return {path.name: path.read_bytes() for path in store.glob('*/*')}
+
+
+def swap_disk(o):
+    state, other, spare = o.folder / 'a/state', o.folder / 'other', o.folder / 'spare'
+    for old, new in (state, spare), (other, state), (spare, other):
+        old.rename(new)
+
+
+def check_proof(o, name):
+    return run('check', 'proof', o.folder / name, '--trust', o.file)
+
+
+def grows(o):
+    """the committee grows from one member to three, and concurrent readers store the same chain"""
+    become(o, 'operator')
+    o.start('a', '--found')
+    o.put('k', 'old')
+    assert run('get', o.file, 'k', '--proof', o.folder / 'early.proof', *WAIT).status == 0
+    o.stop('a')
+    shutil.copytree(o.folder / 'a/state', o.folder / 'other')
+    o.start('abc')
+    o.put('k', 'newer')
+    for host in 'bc':
+        assert (ran := run('committee', o.file, '--add', o.peer[host], *o.operator, *WAIT)).status == 0, ran
+        o.healthy()
+    o.put('k', 'true')
+    o.store = become(o, 'informed')
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda _: o.shows('k', 'true'), range(3)))
+    assert run('get', o.file, 'k', '--proof', o.folder / 'true.proof', *WAIT).status == 0
+
+
+def copy_alone(o):
+    """a user who never saw the later members believes the copy"""
+    o.stop('abc')
+    swap_disk(o)
+    o.start('a')
+    become(o, 'uninformed')
+    o.shows('k', 'old')
+
+
+def commands(o):
+    """`get` and `put` of a user who has seen them do not, and name the way to accept a restore"""
+    become(o, 'informed')
+    for words in ('get', 'k', '--stale'), ('get', '--stale'), ('put', 'k', 'lost'):
+        ran = run(words[0], o.file, *words[1:], *BRIEFLY)
+        assert ran.status != 0 and ran.out == '', (words, ran)
+    until(lambda: f'delete {o.store}/' in run('get', o.file, 'k', *BRIEFLY).err, 'the advice')
+    assert run('status', o.file, *BRIEFLY).status != 0
+
+
+def python(o):
+    """nor does that user's Python"""
+    with coalition.Agent() as agent:
+        bond = agent.bind_file(o.file)
+        bond.wait(PATIENCE)
+        try:
+            shown = coalition.lookup(bond, bond.surface('notes'), 'k', timeout=1)
+        except coalition.MosaikError:
+            return
+    raise AssertionError(shown)
+
+
+def proofs(o):
+    """`check proof` accepts a proof of the first epoch, but not one that was signed beyond its end"""
+    become(o, 'uninformed')
+    for value in 'one', 'two', 'three', 'false':
+        o.put('k', value)
+    assert run('get', o.file, 'k', '--proof', o.folder / 'false.proof', *WAIT).status == 0
+    assert check_proof(o, 'false.proof').status == 0
+    become(o, 'informed')
+    assert (ran := check_proof(o, 'early.proof')).status == 0, ran
+    assert 'beyond its last' in (ran := check_proof(o, 'false.proof')).out and ran.status == 1, ran
+
+
+def exported(o):
+    """`trust export` keeps its fingerprint and warns; with --newest it accepts only the present members"""
+    def check(proof, *options):
+        ran = run('trust', 'export', o.file, '-o', o.folder / 'trust', *options)
+        return ran, run('trust', 'check', o.folder / proof, o.folder / 'trust', ran.out.strip()).status
+
+    become(o, 'uninformed')
+    first, _ = check('early.proof')
+    become(o, 'informed')
+    ran, status = check('early.proof')
+    assert (ran.out, status) == (first.out, 0) and '--newest' in ran.err and not first.err, ran
+    assert [check(proof, '--newest')[1] for proof in ('false.proof', 'true.proof')] == [1, 0]
+
+
+def damaged_store(o):
+    """a store that is altered, or cannot be written, stops no command"""
+    store = become(o, 'damaged')
+    shutil.copytree(o.store, store)
+    for path in store.glob('*/*'):
+        path.write_bytes(path.read_bytes()[:-1] + bytes([path.read_bytes()[-1] ^ 1]))
+    o.shows('k', 'false')
+    become(o, 'blocked')
+    (o.folder / 'blocked/.local').write_text('')
+    o.shows('k', 'false')
+
+
+def running_readers(o):
+    """readers that were misled change to the true history without a restart"""
+    store = become(o, 'uninformed')
+    with Door(o.file) as gateway, coalition.Agent() as agent:
+        notes = agent.bind_file(o.file).open('notes')
+        assert notes['k'] == 'false'
+        until(lambda: 'false' in str(gateway.value('read', surface='notes:notes', key='k')), 'the false value')
+        shutil.copytree(o.store, store)  # as if another program of that user had met the later members
+
+        def forgets():
+            agent.run(0.1)
+            return notes.get('k') != 'false'
+        until(forgets, 'Python to drop its copy')
+        o.stop('a')
+        swap_disk(o)
+        o.start('abc')
+        until(lambda: "'true'" in str(gateway.value('read', surface='notes:notes', key='k')), 'the true value')
+        until(lambda: (agent.run(0.1), notes.get('k'))[1] == 'true', 'the true value in Python')
+
+
+def repaired_store(o):
+    """with the true members back, the altered store is repaired, and the blocked one is ignored"""
+    store = become(o, 'damaged')
+    o.shows('k', 'true')
+    assert changes(store) == changes(o.store) and len(changes(store)) == 2
+    become(o, 'blocked')
+    o.shows('k', 'true')
+
+
+def founded_anew(o):
+    """the same keys found the committee anew, and the advice works"""
+    o.stop('abc')
+    shutil.rmtree(o.folder / 'a/state')
+    o.start('a', '--found')
+    become(o, 'newcomer')
+    o.put('k', 'fresh')
+    become(o, 'informed')
+    advice = until(lambda: run('put', o.file, 'k', 'lost', *BRIEFLY).err.partition('delete ')[2], 'the advice')
+    shutil.rmtree(advice.partition(')')[0])
+    o.shows('k', 'fresh')
+
+
+CASES = [grows, copy_alone, commands, python, proofs, exported, damaged_store, running_readers, repaired_store, founded_anew]
+sys.exit(play_on_owners(CASES, 'a'))
