@@ -17,6 +17,7 @@
 
 #define LINE_PREFIX "coalition-address:"
 #define LINE_TAG "society.address"
+#define RENEW_MS 3000u /* the host may be down, and the line is useful anyway */
 #define PAUSE_MS 100u
 
 MK_STRUCT_DEFINE(society_address_line, "SocietyAddressLine", SOCIETY_ADDRESS_LINE_TABLE)
@@ -99,6 +100,8 @@ static bool address_is_later_host(struct moving *x, const struct society_address
     membership_query_wait(&call, &x->m, NULL, &(struct membership_query){membership_query_Show},
                           timeout_ms);
     is_host = mk_roster_has(&call.issuer.roster, &line->host);
+    if (is_host)
+        membership_keep_roster(&x->m, &call, NULL);
     membership_call_done(&call);
     return is_host;
 }
@@ -122,6 +125,7 @@ static int address_follow(struct moving *x, const char *text)
     if (mk_verify_value(&society_address_line_type, &line, LINE_TAG,
                         &x->m.charter->ids.coalition_id, &line.host) != 0)
         return coa_tool_error(t, MK_EREFUSED, "the line was altered, or is for another society");
+    x->m.awaited = (struct mk_opt_peer){true, line.host};
     if (!address_knows_host(&x->m, &line.host) && !address_is_later_host(x, &line, timeout_ms))
         return coa_tool_error(
             t, MK_EREFUSED,
@@ -129,6 +133,8 @@ static int address_follow(struct moving *x, const char *text)
             "line, or an admin for a new invitation",
             x->m.folder);
     status = address_learn(x, &line.contacts);
+    if (status == 0)
+        society_renew(t, &x->m, (uint32_t)mk_min(timeout_ms, RENEW_MS));
     if (status == 0 && t->json)
         web_print(t, json_pack("{s:s}", "peer", MK_HEX(&line.host)));
     else if (status == 0)
@@ -298,6 +304,21 @@ static int address_run(struct moving *x)
     if (status == 0 && changes)
         status = address_change(x);
     return status == 0 ? address_show(x) : status;
+}
+
+const char *society_address_text(struct coa_tool *t, const char *folder)
+{
+    struct moving x = {t};
+    struct membership_move move = {0};
+    const char *line;
+
+    if (membership_read(&x.m, t->loop, folder, NULL) == 0 && address_read(&x, NULL) == 0)
+        move = society_move_of(&x.file, &x.key.peer, &t->arena);
+    line = move.address.n > 0 ? address_sign(&x, &move) : NULL;
+    coa_node_file_done(&x.file);
+    mk_key_done(&x.key);
+    membership_done(&x.m);
+    return line;
 }
 
 int society_address(struct coa_tool *t)

@@ -82,25 +82,35 @@ int society_list_stored(struct coa_tool *t, struct membership_list *ret, const s
     return coa_tool_fail(t, rv, &fault);
 }
 
-/* An agent whose gateway is stopped would otherwise depend on the hosts that it last knew. */
-static void change_learn_hosts(struct coa_tool *t, const struct membership *m,
-                               const struct membership_list *l, const struct mk_key *key,
-                               uint32_t timeout_ms)
+void society_renew(struct coa_tool *t, const struct membership *m, uint32_t timeout_ms)
 {
-    const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
     const struct membership_request renew = {membership_request_Renew};
     struct membership_call call = {0};
     struct membership copy = {0};
+    struct mk_key key = {0};
 
-    if (society_is_host(t, m->folder) || society_unknown_host(m->charter, &hosts) == NULL ||
-        door_folder_check_user(m->folder, NULL) != 0)
+    if (society_is_host(t, m->folder) || door_folder_check_user(m->folder, NULL) != 0 ||
+        m->state.status.standing == membership_standing_Left ||
+        change_read_key(t, &key, m, NULL) != 0)
         return;
-    if (membership_call_wait(&call, m, key, &renew, timeout_ms) == 0 &&
-        membership_read(&copy, t->loop, m->folder, NULL) == 0 &&
+    membership_call_wait(&call, m, &key, &renew, timeout_ms);
+    if (membership_read(&copy, t->loop, m->folder, NULL) == 0 &&
         copy.state.status.standing != membership_standing_Left)
-        membership_keep(&copy, &call, NULL);
+        (call.status == 0 ? membership_keep : membership_keep_roster)(&copy, &call, NULL);
     membership_call_done(&call);
     membership_done(&copy);
+    mk_key_done(&key);
+}
+
+/* An agent whose gateway is stopped would otherwise depend on the hosts that it last knew. */
+static bool change_is_behind(struct coa_tool *t, const struct membership *m,
+                             const struct membership_list *l, const struct mk_roster *newest)
+{
+    const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
+
+    return society_unknown_host(m->charter, &hosts) != NULL ||
+           (newest->epoch > 1 && (newest->epoch > m->issuer.roster.epoch ||
+                                  !membership_charter_tolerates_liars(m->charter)));
 }
 
 int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
@@ -124,7 +134,8 @@ int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const st
     }
     if (rv == 0) {
         membership_list_set(ret, (const void *)all.p, all.n / sizeof *page.v);
-        change_learn_hosts(t, m, ret, &key, timeout_ms);
+        if (change_is_behind(t, m, ret, &call.issuer.roster))
+            society_renew(t, m, timeout_ms);
     }
     membership_call_done(&call);
     mk_buf_done(&all);

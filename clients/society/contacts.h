@@ -63,6 +63,8 @@ void society_announcer_done(struct society_announcer *x);
 MK_STRUCT_DECLARE(society_address_line, SOCIETY_ADDRESS_LINE_TABLE)
 
 int society_address(struct coa_tool *t);
+/** The line that it prints for a host's directory; lent from t. NULL if that has no address. */
+const char *society_address_text(struct coa_tool *t, const char *folder);
 
 /** The first of these hosts for which the files have no address; NULL if there is none. */
 const struct membership_host *society_unknown_host(const struct membership_charter *c,

@@ -10,6 +10,7 @@
 #include "hosts.h"
 #include "invitation.h"
 #include "keep.h"
+#include "renewals.h"
 #include "society.h"
 #include "view.h"
 
@@ -136,6 +137,7 @@ struct society_node {
 
     struct society_view view;
     struct society_announcer announcer;
+    struct society_renewals renewals;
     struct mk_registrar registrar;
     struct mk_issuer_signer *applications; /* takes them where the node is no signer */
 

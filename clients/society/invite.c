@@ -404,6 +404,8 @@ static int invite_command(struct coa_tool *t, bool host)
         status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
     if (status == 0)
         status = invite_run(t, &x, &m);
+    if (status == 0 && host)
+        society_renewals_print(t, &m);
     mk_wipe(&x.secret, sizeof x.secret);
     membership_done(&m);
     return status;

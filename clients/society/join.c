@@ -210,6 +210,28 @@ int society_check_expected(struct coa_tool *t, const struct membership_charter *
     return 0;
 }
 
+static int join_choose_key(struct joining *j)
+{
+    struct coa_tool *t = j->t;
+    const char *kept = j->invitation.host ? NULL : coa_tool_word(t, "--keep-key", 0);
+    const char *path = j->has_key ? join_file(j, join_key_name(j)) : kept;
+    struct mk_key named = {0};
+    struct mk_fault fault;
+    int rv = 0;
+
+    if (path != NULL)
+        rv = credentials_key_read(t->loop, &j->key, path, &fault);
+    else
+        credentials_key_draw(t->loop, &j->key);
+    if (rv == 0 && kept != NULL)
+        rv = credentials_key_read(t->loop, &named, kept, &fault);
+    if (rv == 0 && kept != NULL && !mk_peer_eq(&named.peer, &j->key.peer))
+        rv = mk_fault(&fault, MK_EEXISTS, "%s has another key; name a new directory with -o",
+                      j->m.folder);
+    mk_key_done(&named);
+    return coa_tool_fail(t, rv, &fault);
+}
+
 /* The folder may be new, one of `agent new`, or one of this society. */
 static int join_check_folder(struct joining *j)
 {
@@ -242,12 +264,7 @@ static int join_check_folder(struct joining *j)
         return coa_tool_error(t, MK_EEXISTS,
                               "%s is in use for something else; name a new directory with -o",
                               j->m.folder);
-    if (!j->has_key) {
-        credentials_key_draw(t->loop, &j->key);
-        return 0;
-    }
-    return coa_tool_fail(
-        t, credentials_key_read(t->loop, &j->key, join_file(j, join_key_name(j)), &fault), &fault);
+    return join_choose_key(j);
 }
 
 /* --- asking ----------------------------------------------------------------------------------- */

@@ -211,6 +211,7 @@ int society_members(struct coa_tool *t)
     if (status == 0) {
         membership_read(&m, t->loop, m.folder, NULL); /* the fetch may have updated the files */
         members_list(t, &m, &list);
+        society_renewals_print(t, &m);
     }
     membership_list_done(&list);
     membership_done(&m);

@@ -25,5 +25,6 @@ organisms_long += {'society_membership': files('test/long_membership.py')}
 organisms_heavy += {'society_restore': files('test/live_restore.py')}
 organisms_live += {'secrets_and_git': files('test/live_git.py')}
 organisms_heavy += {'society_retention': files('test/live_retention.py')}
-organisms_src += files('change.c', 'gate.c', 'submit.c', 'tickets.c', 'view.c')
+organisms_src += files('change.c', 'gate.c', 'renewals.c', 'replica.c', 'submit.c', 'tickets.c', 'view.c')
 organisms_heavy += {'society_operator': files('test/live_operator.py')}
+organisms_heavy += {'society_readers': files('test/live_readers.py')}

@@ -57,6 +57,7 @@ static void node_timer_cb(struct mk_timer *t)
     s->renewer.writes_files = s->o.signer != NULL || s->view.by_quorum;
     membership_renewer_poll(&s->renewer, 0);
     society_announce(s);
+    society_renewals_save(s);
     s->due = true;
     mk_timer_start(s->o.loop, t, mk_now(s->o.loop) + MK_S);
 }
@@ -92,6 +93,7 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     s->o = *o;
     s->registrar.decide = society_registrar_decide;
     society_keep_open(s);
+    society_renewals_open(&s->renewals, &r->m);
     r->net = mk_node_network(o->node);
     r->every_ms = ASK_MS;
     r->asked = node_asked_cb;
@@ -175,6 +177,8 @@ void society_node_close(struct society_node *s)
         return;
     mk_timer_stop(&s->timer);
     society_announcer_done(&s->announcer);
+    society_renewals_save(s);
+    mk_buf_done(&s->renewals.peers);
     membership_renewer_done(&s->renewer);
     society_view_close(s);
     if (s->applications != NULL)

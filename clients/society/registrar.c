@@ -61,6 +61,7 @@ static int registrar_renew(struct deciding *d, const struct membership_renew *ha
         return MK_EFULL; /* society_view_revoke() is about to repeat its removal */
     registrar_grant(d, x, has);
     society_evict_forget(s, &x->peer.v);
+    society_renewals_note(s, &x->peer.v, d->epoch);
     answer->status.hosts = membership_list_hosts(&s->view.list, d->arena);
     if (!mk_id_eq(&has->files, &c->digest))
         answer->files = c->files;

@@ -149,6 +149,7 @@ static const char *const join_help[] = {
      "new` keeps its key and mandate"),
     "--name: Your own agent's name, if you give a directory instead of an invitation",
     "--new-key: With a directory, replace the key of the member --name",
+    "--keep-key: Join with this key, such as a read replica's, instead of a new one",
     "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
     HELP_ACCEPT,
     NULL};
@@ -217,8 +218,8 @@ static const struct coa_command commands[] = {
      "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
      true},
     {"agent join",
-     "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--entry NAME] [--yes] [--expect HEX] "
-     "[--timeout S]",
+     "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--keep-key FILE] [--entry NAME] [--yes] "
+     "[--expect HEX] [--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
     {"agent follow", "HOME FORK [--yes] [--expect HEX] [--timeout S]",

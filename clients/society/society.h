@@ -31,6 +31,13 @@ void society_node_work(struct society_node *s, struct mk_buf *news);
 /** Close it after the signer, and before the node. */
 void society_node_close(struct society_node *s);
 
+/** A node that is no host and serves read replicas of a society's organisms. o->folder has the
+ * society's files; *ret is NULL if it has none. Close it before the node; NULL is fine. */
+struct society_replica;
+int society_replica_open(struct society_replica **ret, const struct society_node_options *o,
+                         struct mk_fault *reterr);
+void society_replica_close(struct society_replica *r);
+
 /** A word as a shell takes it; lent from a. */
 const char *society_quote(struct mk_arena *a, const char *word);
 /** The absolute path of this program. If that is in a cache such as npx's, it makes a lasting copy

@@ -49,6 +49,7 @@ struct running {
     uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
+    struct society_replica *replica;
     struct society_node *society; /* NULL: the folder is no society's */
     const char *found_mark;       /* see host_found_mark(); NULL: there is none */
     bool stop;
@@ -394,6 +395,8 @@ static void node_close_all(struct running *r)
         mk_issuer_signer_close(r->signers[--r->n_signers]);
     society_node_close(r->society);
     r->society = NULL;
+    society_replica_close(r->replica);
+    r->replica = NULL;
     mk_node_close(r->node);
     if (r->loop != NULL)
         mk_loop_turn(r->loop, 0); /* what closing left for the end of a turn */
@@ -404,21 +407,39 @@ static void node_close_all(struct running *r)
     r->loop = NULL;
 }
 
+static const char *node_folder_of(struct running *r, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash != NULL ? mk_arena_printf(&r->arena, "%.*s", (int)(slash - path), path) : ".";
+}
+
+static bool node_has_beside(struct running *r, const char *name)
+{
+    return path_exists(mk_files_beside(&r->arena, r->config, mk_str_of(name)));
+}
+
 static int node_open_society(struct running *r, struct mk_fault *fault)
 {
-    const char *slash = strrchr(r->config, '/');
-    const struct society_node_options o = {
-        .loop = r->loop,
-        .node = r->node,
-        .key = &r->key,
-        .signer = r->n_signers > 0 ? r->signers[0] : NULL,
-        .folder = slash != NULL
-                      ? mk_arena_printf(&r->arena, "%.*s", (int)(slash - r->config), r->config)
-                      : ".",
-        .listen = r->file.listen.p,
-        .log = node_log_line,
-        .log_arg = r};
+    const bool is_host = node_has_beside(r, "node.key") && node_has_beside(r, "membership.json");
+    struct society_node_options o = {.loop = r->loop,
+                                     .node = r->node,
+                                     .key = &r->key,
+                                     .signer = r->n_signers > 0 ? r->signers[0] : NULL,
+                                     .listen = r->file.listen.p,
+                                     .log = node_log_line,
+                                     .log_arg = r};
 
+    for (size_t i = 0; !is_host && i < r->file.n_components; i++) {
+        const struct coa_node_component *c = &r->file.components[i];
+        int rv;
+
+        o.folder = node_folder_of(r, mk_files_beside(&r->arena, r->config, c->file));
+        rv = c->replica ? society_replica_open(&r->replica, &o, fault) : 0;
+        if (rv != 0 || r->replica != NULL)
+            return rv;
+    }
+    o.folder = node_folder_of(r, r->config);
     return society_node_open(&r->society, &o, fault);
 }
 
