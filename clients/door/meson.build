@@ -28,6 +28,7 @@ organisms_tests += {'door_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c',
   'commands/trial_record.c')
+organisms_src += files('directory/served.c', 'calls/scope.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
 organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
 organisms_heavy += {'door_news': files('test/live_news.py')}

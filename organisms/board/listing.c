@@ -435,7 +435,8 @@ bool board_filter_passes(const struct board_copy *c, const struct board_filter *
     return (f->parent == NULL || (detail.parent.some && mk_id_eq(&detail.parent.v, f->parent))) &&
            (f->assignee == NULL ||
             (detail.assignee.some && mk_peer_eq(&detail.assignee.v, f->assignee))) &&
-           (!labelled || board_label_matches(&detail.worker, mk_str_of(f->label)));
+           (!labelled || board_label_matches(&detail.worker, mk_str_of(f->label)) ||
+            (f->shares_label != NULL && f->shares_label(f->shares_arg, detail.worker.v)));
 }
 
 /* Does `tallies` count the done tasks that it lets through? */

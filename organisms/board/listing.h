@@ -108,6 +108,9 @@ struct board_filter {
     const struct mk_peer *assignee;
     const char *label;   /* of `worker` */
     struct mk_str query; /* for door_board_list(); the functions here ignore it */
+    /* Do claims under this other label count as the worker's too? NULL: none does. */
+    bool (*shares_label)(const void *arg, struct mk_str label);
+    const void *shares_arg;
 };
 /** Does the filter let the task through, but for its stages? */
 bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,

@@ -14,6 +14,7 @@ struct mkf_door {
     struct mk_list calls;
     struct mk_buf answers;
     char worker[DOOR_WORKER_BYTES];
+    bool worker_named;
 };
 
 struct call {
@@ -42,6 +43,7 @@ int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, con
 
 int mkf_door_set_worker(struct mkf_door *d, const char *name, const char *folder, char *err)
 {
+    d->worker_named = name != NULL;
     return door_worker_resolve(d->door, d->worker, name, folder, mkf_fault(err));
 }
 
@@ -97,6 +99,7 @@ void mkf_door_call(struct mkf_door *d, uint64_t id, const char *tool, const char
                       .owner = d,
                       .id = id};
     memcpy(c->request.worker, d->worker, sizeof d->worker);
+    c->request.worker_named = d->worker_named;
     mk_list_add_tail(&d->calls, &c->node);
     door_call(d->door, &c->request, tool, parsed);
     json_decref(parsed);

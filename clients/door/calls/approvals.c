@@ -173,6 +173,7 @@ static void approvals_run(struct door *d, json_t *record)
     (void)snprintf(run->request.worker, sizeof run->request.worker, "%s",
                    web_get_text(record, "worker"));
     memcpy(c->worker, run->request.worker, sizeof c->worker);
+    c->worker_named = web_has(record, "worker_named");
     c->request = &run->request;
     c->arguments = json_deep_copy(json_object_get(record, "arguments"));
     c->as_0_2 = json_is_true(json_object_get(record, "as_0_2"));
@@ -291,6 +292,8 @@ static const char *approvals_add(struct door_call *c, json_t *records)
                                   door_worker(c), "asked_ms", (json_int_t)mk_wall_ms(c->door->loop),
                                   "microusd", (json_int_t)c->microusd, "as_0_2", c->as_0_2,
                                   "from_shell", c->request->from_shell));
+    if (c->worker_named)
+        json_object_set_new(json_object_get(records, id), "worker_named", json_true());
     if (approvals_save(c->door))
         return id;
     json_object_del(records, id);

@@ -2,6 +2,7 @@
 #include "door/calls/call.h"
 #include "door/calls/acts.h"
 #include "door/calls/member.h"
+#include "door/calls/scope.h"
 #include "door/directory/home.h"
 
 #include <mosaik/consistency.h>
@@ -401,6 +402,15 @@ static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk
     return checked;
 }
 
+static void call_set_worker(struct door_call *c, const struct door_request *r)
+{
+    c->worker_named = r->worker_named;
+    if (door_scope_rules(c) != DOOR_WORKERS_0_3)
+        memcpy(c->worker, r->worker, sizeof c->worker);
+    if (c->tool != NULL && c->tool->acquires && (!r->from_shell || r->worker_named))
+        door_worker_note_client(c->door, c->worker);
+}
+
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments)
 {
     struct door_call *c = door_call_new(d, call_tool_for(d, r, tool));
@@ -408,7 +418,7 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
 
     c->request = r;
     c->raw = r->raw;
-    memcpy(c->worker, r->worker, sizeof c->worker);
+    call_set_worker(c, r);
     c->as_0_2 = d->compatibility == DOOR_AS_0_2 ||
                 (d->compatibility == DOOR_AS_0_2_INFERRED && !r->from_shell);
     r->call = c;

@@ -32,6 +32,7 @@ struct door_tool {
     bool (*refresh)(struct door_call *c, json_t *io_answer);
     /* Of a tool that acts: do these arguments ask for no action? May be NULL. */
     bool (*only_reads)(const json_t *arguments);
+    bool acquires; /* it gets a claim or a reservation for the calling worker */
 };
 
 struct door_call {
@@ -43,6 +44,7 @@ struct door_call {
     struct door_state *states; /* of door_call_state() */
     struct mk_arena arena;     /* emptied after each step */
     char worker[DOOR_WORKER_BYTES];
+    bool worker_named;
     unsigned news; /* added to the answer, but not to the recorded outcome */
     bool is_duty, raw;
     bool as_0_2; /* it behaves as in 0.2.0 where the releases disagree */

@@ -4,6 +4,7 @@
  * Over HTTP each token, or each subject of a JWT, has words of its own. A model still cannot know
  * which words it used in an earlier conversation, so a repeat says that it is one. */
 #include "door/calls/acts.h"
+#include "door/calls/scope.h"
 
 #include <mosaik/crypto.h>
 
@@ -96,15 +97,70 @@ static void once_narrow(struct door_call *c, struct mk_id name)
     json_object_set_new(c->arguments, "caller", web_json_hex(MK_BYTES(name.b, CALLER_BYTES)));
 }
 
+static void once_narrow_to_worker(struct door_call *c, const char *worker)
+{
+    const struct mk_bytes label = mk_str_bytes(mk_str_of(worker));
+
+    if (label.n > 0)
+        once_narrow(c, mk_tagged("door-worker", &label, 1));
+}
+
+/* Has this call been made in its present scope? One that is under way may have no record yet. */
+static bool once_was_made(const struct door_call *c)
+{
+    const json_t *record = once_record(c);
+
+    if (record != NULL && web_get_number(record, "at") + DOOR_DAY_MS > mk_wall_ms(c->door->loop))
+        return door_once_is_same(record, c->arguments);
+    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
+        if (other != c && other->tool == c->tool && other->result == NULL &&
+            json_equal(other->arguments, c->arguments))
+            return true;
+    }
+    return false;
+}
+
+/* Moves the call into that worker's scope if it repeats a call made there. */
+static bool once_join(struct door_call *c, json_t *unscoped, const char *worker)
+{
+    json_t *own = c->arguments;
+    bool repeats;
+
+    c->arguments = json_copy(unscoped);
+    once_narrow_to_worker(c, worker);
+    repeats = once_was_made(c) && door_scope_may_repeat(c, worker);
+    json_decref(repeats ? own : c->arguments);
+    if (!repeats)
+        c->arguments = own;
+    return repeats;
+}
+
+/* A job may be retried in a new checkout. */
+static void once_find_first_attempt(struct door_call *c, json_t *unscoped)
+{
+    const char *worker;
+    json_t *entry;
+
+    if (once_join(c, unscoped, ""))
+        return;
+    json_object_foreach(c->door->workers.worktrees, worker, entry)
+    {
+        if (once_join(c, unscoped, worker))
+            return;
+    }
+}
+
 /* A record that names no worker is from before an upgrade, and any worker may have made it. */
 static void once_scope_by_worker(struct door_call *c)
 {
-    const struct mk_bytes label = mk_str_bytes(mk_str_of(door_worker(c)));
     const json_t *record = once_record(c);
+    json_t *unscoped = json_copy(c->arguments);
 
-    if (label.n > 0 && (record == NULL ||
-                        (web_has(record, "worker") && !web_is(record, "worker", door_worker(c)))))
-        once_narrow(c, mk_tagged("door-worker", &label, 1));
+    if (record == NULL || (web_has(record, "worker") && !web_is(record, "worker", door_worker(c))))
+        once_narrow_to_worker(c, door_worker(c));
+    if (door_scope_rules(c) == DOOR_WORKERS_MIXED && !c->word_given && once_record(c) == NULL)
+        once_find_first_attempt(c, unscoped);
+    json_decref(unscoped);
 }
 
 void door_once_scope(struct door_call *c)

@@ -32,6 +32,7 @@ struct door_request {
     bool from_shell;                /* `agent do`, which ends with its call */
     const int *pid;                 /* of the process that makes a raw call; NULL: this one */
     char worker[DOOR_WORKER_BYTES]; /* the label of the agent's worker that calls; may be empty */
+    bool worker_named;              /* the user chose that label */
     struct door_call *call;         /* private; NULL while none is in flight */
 };
 /** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */

@@ -6,6 +6,7 @@
 #include "door/daemon/upkeep.h"
 #include "door/directory/home.h"
 #include "door/directory/proxy.h"
+#include "door/directory/served.h"
 #include "door/tools/news.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
@@ -207,6 +208,10 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         rv = credentials_key_read(d->loop, &d->key, o->key, reterr);
     else if (rv == 0)
         credentials_key_draw(d->loop, &d->key);
+    if (rv == 0 && !o->offline && o->home != NULL) {
+        door_served_open(d);
+        door_workers_open(d);
+    }
     if (rv == 0 && !o->offline)
         rv = door_connect(d, o, reterr);
     if (rv == 0 && !o->offline && o->home != NULL)
@@ -267,6 +272,7 @@ void door_close(struct door *d)
     door_deeds_done(&d->home.deeds);
     json_decref(d->home.purse);
     json_decref(d->home.history);
+    json_decref(d->home.served);
     json_decref(d->schema);
     json_decref(d->counts);
     door_catalog_done(&d->catalog);

@@ -56,6 +56,8 @@ static void sessions_status(struct door_session *s, json_t *unused)
     static const char *const owners[] = {[DOOR_OWNER_PROGRAM] = "program",
                                          [DOOR_OWNER_USER] = "user",
                                          [DOOR_OWNER_CLIENTS] = "clients"};
+    static const char *const rules[] = {
+        [DOOR_WORKERS_MIXED] = "mixed", [DOOR_WORKERS_0_3] = "0.3", [DOOR_WORKERS_0_4] = "0.4"};
     struct door *d = s->share->door;
     json_t *troubles = json_array(), *why;
     const char *path;
@@ -68,12 +70,13 @@ static void sessions_status(struct door_session *s, json_t *unused)
     }
     door_channel_send(
         &s->channel, "status",
-        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o,s:s}", "running", true, "pid",
+        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o,s:s,s:s}", "running", true, "pid",
                   (int)getpid(), "kept_by", owners[s->share->owner], "release", MK_RELEASE, "up_s",
                   (json_int_t)((mk_now(d->loop) - d->opened_ns) / MK_S), "file",
                   json_string(d->file), "fingerprint", MK_HEX(&d->catalog.fingerprint), "clients",
                   door_share_clients(s->share), "duties", door_share_duties(s->share), "troubles",
-                  troubles, "compatibility", d->compatibility == DOOR_AS_0_3 ? "0.3" : "0.2"));
+                  troubles, "compatibility", d->compatibility == DOOR_AS_0_3 ? "0.3" : "0.2",
+                  "worker_rules", rules[d->workers.rules]));
 }
 
 static void sessions_end_door(struct door_session *s, bool may, const char *farewell,
@@ -127,6 +130,7 @@ static void sessions_hello(struct door_session *s, json_t *hello)
         sessions_refuse(s, rv, fault.text);
     if (rv != 0)
         return;
+    s->client.worker_named = json_is_string(json_object_get(hello, "worker"));
     s->kind = mk_arena_printf(&s->tool.arena, "%.16s", web_get_text(hello, "kind"));
     if (sessions_is_worker(s))
         door_worker_note(s->share->door, s->client.worker, 1);
@@ -219,8 +223,11 @@ static void sessions_call(struct door_session *s, json_t *asked)
         door_worker_note(s->share->door, s->client.worker, 0);
     c->request.from_shell = !c->request.raw;
     c->request.unattended = json_is_true(json_object_get(asked, "unattended"));
-    if (json_is_true(json_object_get(asked, "by_owner")))
+    c->request.worker_named = s->client.worker_named;
+    if (json_is_true(json_object_get(asked, "by_owner"))) {
         memcpy(c->request.worker, DOOR_OWNER_WORKER, sizeof DOOR_OWNER_WORKER);
+        c->request.worker_named = true;
+    }
     mk_list_add_tail(&s->calls, &c->node);
     door_call(s->share->door, &c->request, web_get_text(asked, "tool"),
               json_object_get(asked, "arguments"));
@@ -283,7 +290,7 @@ static void sessions_listen(struct door_session *s, json_t *words)
     s->printed = json_array();
     if (door_http_open(&s->http, s->share->door, &s->tool, &s->timeout_ms) != 0)
         return;
-    door_http_set_worker(s->http, s->client.worker);
+    door_http_set_worker(s->http, s->client.worker, s->client.worker_named);
     door_channel_send(
         &s->channel, "listening",
         json_pack("{s:O,s:i}", "lines", s->printed, "port", (int)door_http_port(s->http)));
@@ -352,6 +359,8 @@ void door_session_close(struct door_session *s)
         s->share->used_ns = mk_now(s->share->door->loop);
     if (sessions_is_worker(s))
         door_worker_note(s->share->door, s->client.worker, -1);
+    if (sessions_is_worker(s) && !s->client.worker_named)
+        door_worker_cursors_moved(s->share->door, s->client.worker);
     door_http_close(s->http);
     door_rpc_drop_all(&s->client);
     sessions_cancel(s, NULL);

@@ -7,6 +7,7 @@
 #include "door/calls/tickets.h"
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
+#include "door/directory/served.h"
 
 #include <mosaik/files.h>
 
@@ -72,7 +73,7 @@ static void upkeep_list_tools(struct door *d)
     read = door_mandate(d, &fault);
     door_log_trouble(d, d->home.mandate_path, read == NULL ? fault.text : NULL);
     if (read != NULL)
-        d->compatibility = door_mandate_compatibility(read, d->member != NULL);
+        door_served_apply(d, read);
     json_decref(read);
     tools = door_offered(d);
     if (!json_equal(tools, u->tools) || d->compatibility != before) {
@@ -101,6 +102,7 @@ void door_upkeep_look(struct door *d)
     for (size_t i = 0; i < json_array_size(others); i++)
         upkeep_add(d, json_string_value(json_array_get(others, i)), &arena);
     upkeep_list_tools(d);
+    door_served_save(d);
     upkeep_forget_gone(d);
     json_decref(others);
     mk_arena_done(&arena);

@@ -12,6 +12,7 @@
 #define FOLDER "cursors"
 #define RECENT MK_STR(FOLDER "/recent.json")
 #define OLDER MK_STR(FOLDER "/older.json")
+#define FURTHEST MK_STR(FOLDER "/furthest.json")
 #define DAY_MS 86400000u
 #define SUFFIX ".checkpoints"
 
@@ -110,6 +111,40 @@ int door_cursors_save(struct mk_env *loop, const char *home, const char *worker,
     rv = door_state_save(loop, cursors_path(&arena, home, worker), cursors, reterr);
     mk_arena_done(&arena);
     return rv;
+}
+
+/* Saves `cursors` (taken) at `path` if the file at `from` is ahead of them. */
+static void cursors_merge(struct mk_env *loop, const char *path, json_t *cursors, const char *from,
+                          struct mk_arena *a)
+{
+    json_t *before = json_copy(cursors), *other = door_state_load(loop, from);
+
+    cursors_advance_to(cursors, other, a);
+    if (!json_equal(cursors, before))
+        door_state_save(loop, path, cursors, NULL);
+    json_decref(before);
+    json_decref(other);
+    json_decref(cursors);
+}
+
+void door_cursors_publish(struct mk_env *loop, const char *home, const char *worker)
+{
+    struct mk_arena a = {0};
+    const char *path = mk_files_join(&a, home, FURTHEST);
+
+    cursors_merge(loop, path, door_state_load(loop, path), cursors_path(&a, home, worker), &a);
+    mk_arena_done(&a);
+}
+
+void door_cursors_catch_up(struct mk_env *loop, const char *home, const char *worker,
+                           const char *other)
+{
+    struct mk_arena a = {0};
+
+    cursors_merge(loop, cursors_path(&a, home, worker), door_cursors_load(loop, home, worker),
+                  other != NULL ? cursors_path(&a, home, other) : mk_files_join(&a, home, FURTHEST),
+                  &a);
+    mk_arena_done(&a);
 }
 
 static int cursors_invalidate_file(struct mk_env *loop, const char *path, struct mk_fault *reterr)

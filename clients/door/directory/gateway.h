@@ -46,6 +46,8 @@ struct door_home {
     struct door_deeds deeds; /* the acts that count against the mandate */
     json_t *purse;
     uint64_t spoke_ms; /* the date of its last act on a stream of its own; or 0 */
+    json_t *served;    /* served.json (served.h) */
+    bool served_unsaved;
 };
 
 /** What was last read from the files that may change while the gateway runs. */

@@ -252,7 +252,7 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
     return mandate;
 }
 
-enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool in_society)
+enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool since_0_3)
 {
     static const char *const tools_0_2[] = {
         "say", "forecast", "label", "post_task", "take_task", "finish_task", "bid", "ask", "renew"};
@@ -263,7 +263,7 @@ enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool i
         return web_is(mandate, "compatibility", "0.2") ? DOOR_AS_0_2 : DOOR_AS_0_3;
     for (size_t i = 0; i < MK_COUNT(tools_0_2); i++)
         named += web_has(may, tools_0_2[i]);
-    return !in_society && named == json_object_size(may) ? DOOR_AS_0_2_INFERRED : DOOR_AS_0_3;
+    return !since_0_3 && named == json_object_size(may) ? DOOR_AS_0_2_INFERRED : DOOR_AS_0_3;
 }
 
 static struct rate mandate_rate_of(const json_t *mandate, const char *tool)

@@ -22,7 +22,8 @@ enum door_compatibility {
     DOOR_AS_0_2_INFERRED, /* its clients may be of either release, so what 0.3.0 added stays */
     DOOR_AS_0_2,          /* the mandate asks for it */
 };
-enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool in_society);
+/** since_0_3: the agent is known to have programs of 0.3.0 or later. */
+enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool since_0_3);
 
 struct door_verdict {
     const char *refused;   /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */

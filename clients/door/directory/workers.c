@@ -2,7 +2,9 @@
 #include "door/directory/workers.h"
 
 #include "board/board.h"
+#include "door/directory/cursors.h"
 #include "door/directory/gateway.h"
+#include "door/directory/state.h"
 
 #include <internal/os.h>
 
@@ -20,6 +22,24 @@
     (7 * (uint64_t)COA_DAY_MS) /* by then nothing is left of a deleted worktree's work */
 
 _Static_assert(DOOR_WORKER_BYTES == BOARD_LABEL_MAX + 1, "the board stores the labels");
+
+/* A file that cannot be read or written stops no work: labels then follow the present names. */
+static void workers_save(struct door *d)
+{
+    struct mk_arena arena = {0};
+
+    door_state_save(d->loop, mk_files_join(&arena, d->home.path, FILE_NAME), d->workers.worktrees,
+                    NULL);
+    mk_arena_done(&arena);
+}
+
+void door_workers_open(struct door *d)
+{
+    struct mk_arena arena = {0};
+
+    d->workers.worktrees = door_state_load(d->loop, mk_files_join(&arena, d->home.path, FILE_NAME));
+    mk_arena_done(&arena);
+}
 
 void door_workers_done(struct door_workers *w)
 {
@@ -76,6 +96,64 @@ static json_t *workers_birth(const char *path)
     char text[MK_OS_BIRTH_TEXT];
 
     return mk_os_birth(text, path) != NULL ? json_string(text) : NULL;
+}
+
+/* --- places ----------------------------------------------------------------------------------- */
+
+enum door_place door_worker_place(const struct door *d, const char *label)
+{
+    const json_t *entry = json_object_get(d->workers.worktrees, label);
+    enum door_place place = web_has(entry, "script") ? DOOR_PLACE_SCRIPT : DOOR_PLACE_CLONE;
+    struct mk_arena a = {0};
+    struct mk_bytes git;
+
+    if (entry == NULL || web_unhex(&git, web_get_str(entry, "git"), &a) != 0)
+        place = DOOR_PLACE_NONE;
+    else if (web_has(entry, "linked"))
+        place = DOOR_PLACE_LINKED;
+    else if (door_path_exists(mk_arena_printf(&a, "%.*s/worktrees", (int)git.n, git.p)))
+        place = DOOR_PLACE_MAIN;
+    mk_arena_done(&a);
+    return place;
+}
+
+void door_worker_note_client(struct door *d, const char *label)
+{
+    if (json_object_del(json_object_get(d->workers.worktrees, label), "script") == 0)
+        workers_save(d);
+}
+
+/* --- news ------------------------------------------------------------------------------------- */
+
+/* Two connected MCP clients are two agents, so neither skips what the other has read. */
+static void workers_catch_up(struct door *d, const char *label)
+{
+    const char *other;
+    json_t *entry;
+
+    if (d->workers.rules != DOOR_WORKERS_MIXED || !door_place_is_clone(door_worker_place(d, label)))
+        return;
+    door_cursors_catch_up(d->loop, d->home.path, label, NULL);
+    json_object_foreach(d->workers.presence, other, entry)
+    {
+        if (door_worker_is_connected(d, other) && !door_worker_is_connected(d, label) &&
+            web_has(d->workers.worktrees, other))
+            door_cursors_catch_up(d->loop, d->home.path, label, other);
+    }
+}
+
+json_t *door_worker_load_cursors(struct door *d, const char *label)
+{
+    if (!door_cursors_exist(d->loop, d->home.path, label))
+        workers_catch_up(d, label);
+    return door_cursors_load(d->loop, d->home.path, label);
+}
+
+void door_worker_cursors_moved(struct door *d, const char *label)
+{
+    if (d->workers.rules == DOOR_WORKERS_MIXED && web_has(d->workers.worktrees, label) &&
+        !door_worker_is_connected(d, label))
+        door_cursors_publish(d->loop, d->home.path, label);
 }
 
 /* --- labels ----------------------------------------------------------------------------------- */
@@ -144,32 +222,31 @@ static void workers_new_label(const json_t *all, char ret[DOOR_WORKER_BYTES], co
         label = mk_arena_printf(a, "%s-%u", stem, i);
 }
 
-/* A file that cannot be read or written stops no work: labels then follow the present names. */
 static void workers_label(struct door *d, char ret[DOOR_WORKER_BYTES], struct worktree w,
                           struct mk_arena *a)
 {
-    const char *path = mk_files_join(a, d->home.path, FILE_NAME);
-    json_t *entry = json_pack("{s:o,s:o*}", "git", web_json_hex(MK_BYTES(w.git, strlen(w.git))),
-                              "birth", workers_birth(w.git));
+    const bool linked = door_path_exists(mk_arena_printf(a, "%s/commondir", w.git));
+    json_t *entry =
+        json_pack("{s:o,s:o*,s:o*}", "git", web_json_hex(MK_BYTES(w.git, strlen(w.git))), "birth",
+                  workers_birth(w.git), "linked", linked ? json_true() : NULL);
     json_t *all = d->workers.worktrees;
-    struct mk_buf text = {0};
+    const bool same = workers_recall(all, ret, entry, "birth");
+    const bool known = same || workers_recall(all, ret, entry, "git");
+    const bool is_new = !known || (!same && web_has(entry, "birth"));
 
-    if (all == NULL) {
-        all = d->workers.worktrees = json_object();
-        if (mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, NULL) == 0)
-            json_object_update_new(all, web_parse(mk_buf_bytes(&text), NULL));
-    }
-    if (!workers_recall(all, ret, entry, "birth") && !workers_recall(all, ret, entry, "git")) {
+    if (!known) {
         workers_prune(all, mk_wall_ms(d->loop), a);
         workers_new_label(all, ret, w.name, a);
     }
+    if (is_new || web_has(json_object_get(all, ret), "script"))
+        json_object_set_new(entry, "script", json_true());
     if (!json_equal(json_object_get(all, ret), entry)) {
         json_object_set(all, ret, entry);
-        mk_buf_clear(&text);
-        web_dump(&text, all, 0);
-        mk_files_write(d->loop, path, 0, mk_buf_bytes(&text), NULL);
+        workers_save(d);
     }
-    mk_buf_done(&text);
+    /* A new clone may have the path, and so the label and the positions, of a deleted one. */
+    if (is_new && door_cursors_exist(d->loop, d->home.path, ret))
+        workers_catch_up(d, ret);
     json_decref(entry);
 }
 
@@ -211,6 +288,11 @@ void door_worker_note(struct door *d, const char *label, int connections)
             json_object_del(all, other);
         break;
     }
+}
+
+bool door_worker_is_connected(const struct door *d, const char *label)
+{
+    return web_get_number(json_object_get(d->workers.presence, label), "connections") > 0;
 }
 
 uint64_t door_worker_absence_ms(const struct door *d, const char *label)

@@ -13,13 +13,37 @@
 
 struct door;
 
+/** How callers are treated that name no worker (docs/reference/compatibility.md). */
+enum door_worker_rules {
+    DOOR_WORKERS_MIXED, /* each worktree is a worker, with the exceptions of calls/scope.h */
+    DOOR_WORKERS_0_3,   /* they are all one, whose claims and reservations last as long as asked */
+    DOOR_WORKERS_0_4,   /* each worktree is treated like a named worker */
+};
+
+/** The checkout after which a worker is named. */
+enum door_place {
+    DOOR_PLACE_NONE,
+    DOOR_PLACE_LINKED, /* a linked worktree */
+    DOOR_PLACE_MAIN,   /* the main checkout of a repository that has some */
+    DOOR_PLACE_CLONE,  /* a repository without any */
+    DOOR_PLACE_SCRIPT, /* the same, where only `agent do` has claimed or reserved anything */
+};
+
+static inline bool door_place_is_clone(enum door_place place)
+{
+    return place == DOOR_PLACE_CLONE || place == DOOR_PLACE_SCRIPT;
+}
+
 /** All zero at first. */
 struct door_workers {
+    enum door_worker_rules rules;
     json_t *worktrees;         /* workers.json */
     json_t *presence;          /* by label: {connections, seen_ms} */
     json_t *reservations;      /* the index of tools/reservations.c */
     size_t reservations_limit; /* the size at which that is rebuilt */
 };
+/** Reads workers.json. */
+void door_workers_open(struct door *d);
 void door_workers_done(struct door_workers *w);
 
 /** Copies a label that a user chose. MK_EINVALID. */
@@ -29,9 +53,20 @@ int door_worker_named(char ret[DOOR_WORKER_BYTES], struct mk_str name, struct mk
 int door_worker_resolve(struct door *d, char ret[DOOR_WORKER_BYTES], const char *name,
                         const char *folder, struct mk_fault *reterr);
 
+enum door_place door_worker_place(const struct door *d, const char *label);
+/** A caller that is no script claims or reserves something under this label. */
+void door_worker_note_client(struct door *d, const char *label);
+
+/** The positions of a checkout's worker in the news (cursors.h); given. A new clone starts behind
+ * what the other checkouts have read. */
+json_t *door_worker_load_cursors(struct door *d, const char *label);
+/** Call it when they have moved, and when a client of the worker has left. */
+void door_worker_cursors_moved(struct door *d, const char *label);
+
 /** A client of the worker has connected (1), left (-1), or made a call (0). */
 void door_worker_note(struct door *d, const char *label, int connections);
-/** How long ago that last happened: 0 while it is connected, UINT64_MAX if not since the start. */
+bool door_worker_is_connected(const struct door *d, const char *label);
+/** How long ago it was last noted: 0 while it is connected, UINT64_MAX if not since the start. */
 uint64_t door_worker_absence_ms(const struct door *d, const char *label);
 
 #endif

@@ -33,6 +33,7 @@ struct server {
     struct mk_http_server http;
     struct door *door;
     const char *url, *auth_server, *worker;
+    bool worker_named;
     struct mk_id token;       /* its hash */
     struct door_oauth *oauth; /* instead of the token */
     struct mk_list visits, downloads;
@@ -397,7 +398,9 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
                               .url = s->url,
                               .timeout_ms = s->timeout_ms,
                               .shared_load = s->load,
-                              .cancels = http_cancels};
+                              .cancels = http_cancels,
+                              .worker_named =
+                                  s->worker_named || door_query_value(m, "worker").n > 0};
     struct mk_fault fault;
     unsigned refusal = http_admit(s, &who, m, &fault);
 
@@ -569,9 +572,10 @@ int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
     return 0;
 }
 
-void door_http_set_worker(struct door_http *h, const char *label)
+void door_http_set_worker(struct door_http *h, const char *label, bool named)
 {
     h->server.worker = label;
+    h->server.worker_named = named;
 }
 
 uint16_t door_http_port(const struct door_http *h)

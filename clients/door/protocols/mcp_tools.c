@@ -205,6 +205,7 @@ static void tools_start(struct door_exchange *x, enum consent consent)
                                        .timeout_ms = x->client->timeout_ms,
                                        .trace = strlen(trace) == TRACEPARENT_BYTES ? trace : NULL};
     memcpy(x->request.worker, x->client->worker, sizeof x->request.worker);
+    x->request.worker_named = x->client->worker_named;
     if (!x->client->read_only)
         door_worker_note(x->client->door, x->client->worker, 0);
     door_call(x->client->door, &x->request, tools_name(x), json_object_get(x->params, "arguments"));

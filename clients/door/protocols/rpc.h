@@ -55,6 +55,7 @@ struct door_client {
     void (*cancels)(struct door_client *client, const json_t *id);
     const uint32_t *timeout_ms; /* NULL: the door's */
     char worker[DOOR_WORKER_BYTES];
+    bool worker_named;
 };
 
 /** A request, from its arrival to its response. */
@@ -160,7 +161,7 @@ struct door_http;
 int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
                    const uint32_t *timeout_ms);
 /** The label (borrowed) of requests that name no worker. */
-void door_http_set_worker(struct door_http *h, const char *label);
+void door_http_set_worker(struct door_http *h, const char *label, bool named);
 uint16_t door_http_port(const struct door_http *h);
 /** NULL is fine. */
 void door_http_close(struct door_http *h);

@@ -3,6 +3,7 @@
  * A hold states its end, so it needs no renewal and outlives the door. The record keeps that end,
  * which makes a resumed call the same command. */
 #include "door/calls/names.h"
+#include "door/calls/scope.h"
 #include "door/tools/table.h"
 #include "door/tools/reservations.h"
 #include "door/tools/tasks/claims.h"
@@ -17,6 +18,7 @@
 struct hold_state {
     uint64_t again_ms; /* the age of the call at which it may send again */
     bool partial;      /* its last Release could not name all */
+    bool untimed;      /* the caller left out `minutes` */
 };
 DOOR_CALL_STATE(hold_state, NULL)
 
@@ -151,7 +153,7 @@ static bool hold_names_have(struct workspace_names names, struct mk_str name)
 }
 
 /* The names to release without ending what another worker has. Programs without workers reserve in
- * one place and release in another, so with an empty label on either side the exact name counts. */
+ * one place and release in another, so for them the exact name counts. */
 static struct workspace_names hold_releasable(struct door_call *c, const struct door_surface *s,
                                               struct workspace_names names)
 {
@@ -161,12 +163,10 @@ static struct workspace_names hold_releasable(struct door_call *c, const struct 
     size_t n = 0;
 
     for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
-        const bool unlabelled = door_worker(c)[0] == '\0' || web_is(h.record, "worker", "");
-
         if (!mk_peer_eq(&h.hold.holder, &c->door->key.peer) ||
             (!all && !hold_names_have(names, h.name)))
             continue;
-        if (!h.is_own && (all || !unlabelled))
+        if (!h.is_own && (all || !door_scope_may_end(c, web_get_str(h.record, "worker"))))
             spares = true;
         else if (n++ < WORKSPACE_NAMES_MAX)
             own[n - 1] = h.name;
@@ -188,8 +188,17 @@ static void hold_release(struct door_call *c, struct door_surface *s, struct wor
         hold_conclude(c, s, names, /* takes= */ false);
 }
 
-/* A program's reservation may guard other work that runs beside its task, so it outlasts that. */
-static json_t *hold_note(const struct door_call *c, struct workspace_take take)
+/* A program's reservation may guard other work that runs beside its task, so it outlasts that. So
+ * may one for a stated time, such as for the merge after the task. */
+static bool hold_ends_with_task(struct door_call *c)
+{
+    const enum door_worker_rules rules = door_scope_rules(c);
+
+    return !c->raw && door_worker_has_claim(c) &&
+           (rules == DOOR_WORKERS_0_4 || (rules == DOOR_WORKERS_MIXED && hold_state(c)->untimed));
+}
+
+static json_t *hold_note(struct door_call *c, struct workspace_take take)
 {
     json_t *names = json_array();
 
@@ -197,7 +206,7 @@ static json_t *hold_note(const struct door_call *c, struct workspace_take take)
         json_array_append_new(names, json_stringn(take.names.v[i].p, take.names.v[i].n));
     return json_pack("{s:I,s:o,s:s,s:o*}", "until_ms", (json_int_t)take.until_ms, "names", names,
                      "worker", door_worker(c), "for_task",
-                     !c->raw && door_worker_has_claim(c) ? json_true() : NULL);
+                     hold_ends_with_task(c) ? json_true() : NULL);
 }
 
 static void hold_take(struct door_call *c, struct door_surface *s, struct workspace_names names,
@@ -280,4 +289,13 @@ static bool hold_refresh(struct door_call *c, json_t *io)
     return !coming || door_patience_ended(c);
 }
 
-const struct door_tool door_hold = {"hold", hold_step, hold_target, .refresh = hold_refresh};
+static void hold_prepare(struct door_call *c, const json_t *given)
+{
+    const json_t *minutes = json_object_get(given, "minutes");
+
+    hold_state(c)->untimed = !json_is_number(minutes) && web_str(minutes).n == 0;
+}
+
+const struct door_tool door_hold = {
+    "hold",          hold_step, hold_target, .prepare = hold_prepare, .refresh = hold_refresh,
+    .acquires = true};

@@ -121,6 +121,7 @@ bool door_news_add(struct door_call *c)
     if (counter == NULL) {
         counter = door_call_new(c->door, &news_counter);
         memcpy(counter->worker, c->worker, sizeof c->worker);
+        counter->worker_named = c->worker_named;
     }
     counter->limit_ms = counter->elapsed_ms + COUNTER_IDLE_MS;
     /* `check answer` of every release refuses a page that has anything beside what is proven. */

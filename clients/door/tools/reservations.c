@@ -2,6 +2,7 @@
 #include "door/tools/reservations.h"
 
 #include "door/calls/names.h"
+#include "door/calls/scope.h"
 #include "door/tools/table.h"
 
 #include <inttypes.h>
@@ -80,7 +81,7 @@ bool door_reservation_is_own(const struct door_call *c, struct mk_str name,
 {
     const json_t *record = door_reservation_record(c->door, name, hold);
 
-    return record != NULL ? web_is(record, "worker", door_worker(c))
+    return record != NULL ? door_scope_includes(c, web_get_str(record, "worker"))
                           : mk_peer_eq(&hold->holder, &c->door->key.peer);
 }
 

@@ -28,6 +28,12 @@ struct source {
 
 /* --- the cursor ------------------------------------------------------------------------------- */
 
+static json_t *wait_load(const struct door_call *c)
+{
+    return c->worker_named ? door_cursors_load(c->door->loop, c->door->home.path, door_worker(c))
+                           : door_worker_load_cursors(c->door, door_worker(c));
+}
+
 static bool wait_place(struct door_call *c, struct source *sources, const json_t *stored)
 {
     struct mk_str after = web_get_str(c->arguments, "after");
@@ -78,6 +84,8 @@ static bool wait_store(struct door_call *c, const struct source *sources, json_t
         door_cursors_save(c->door->loop, c->door->home.path, door_worker(c), stored, &fault) != 0)
         return door_fail(c, "refused", "%s", fault.text);
     door_approvals_delivered(c->door, rows);
+    if (moved && !c->worker_named)
+        door_worker_cursors_moved(c->door, door_worker(c));
     if (moved)
         door_news_delivered(c, rows);
     return true;
@@ -196,7 +204,7 @@ static void wait_step(struct door_call *c)
             return;
         s->status = door_peek(d, s->surface, &coming);
     }
-    stored = door_cursors_load(d->loop, d->home.path, door_worker(c));
+    stored = wait_load(c);
     if (wait_place(c, sources, stored))
         wait_answer(c, sources, stored, coming);
     json_decref(stored);
@@ -231,7 +239,7 @@ static bool wait_peek_board(struct door_call *c, struct source *s, json_t *rows,
 bool door_news_peek(struct door_call *c, json_t *io_rows, struct door_news_position *io,
                     bool with_ready)
 {
-    json_t *stored = door_cursors_load(c->door->loop, c->door->home.path, door_worker(c));
+    json_t *stored = wait_load(c);
     bool coming = false;
 
     for (unsigned i = 0; i < DOOR_NEWS_SOURCES; i++) {

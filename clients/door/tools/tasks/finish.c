@@ -1,4 +1,5 @@
 /* finish.c - the tool `finish_task`. */
+#include "door/calls/scope.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/action.h"
 #include "door/tools/tasks/claims.h"
@@ -18,6 +19,15 @@ static bool tasks_explains(const struct door_call *c, const struct board_submit 
            (s->result.n > BOARD_REASON_MAX || s->attachments.n > 0);
 }
 
+/* The board lets the empty label end the claim of any worker. */
+static struct mk_str finish_label(const struct door_board *v, const struct mk_id *task)
+{
+    const struct board_detail detail = board_copy_detail(&v->copy, task);
+
+    return board_label_may_finish(&detail.worker, door_task_label(v)) ? door_task_label(v)
+                                                                      : MK_STR("");
+}
+
 /* Revision 0 knows no failure and no reasons, so there both are a plain giving back. */
 static struct board_command tasks_ending(const struct door_board *v, const struct board_submit *s)
 {
@@ -34,7 +44,7 @@ static struct board_command tasks_ending(const struct door_board *v, const struc
             board_command_Conclude,
             .u.conclude = {
                 s->task,
-                door_task_label(v),
+                finish_label(v, &s->task),
                 door_tasks_nonce(v),
                 s->fence,
                 {!tasks_hands_in(arguments), {failed ? board_cause_Failed : board_cause_GivenBack}},
@@ -57,7 +67,7 @@ static bool finish_is_allowed(const struct door_board *v, const struct board_car
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
 
     return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer) &&
-           board_label_may_finish(&detail.worker, door_task_label(v));
+           (!detail.worker.some || door_scope_may_end(v->call, detail.worker.v));
 }
 
 static void finish_warn_if_outdated(const struct door_board *v, const struct mk_id *task)

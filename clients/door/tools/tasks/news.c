@@ -2,6 +2,7 @@
  *
  * A change of state is told once, as the task is now. Each edit and each note is told by itself.
  * Nobody is told of their own action. */
+#include "door/calls/scope.h"
 #include "door/tools/tasks/tasks.h"
 
 #include <internal/libc.h>
@@ -21,7 +22,6 @@ struct event {
 struct news {
     struct door_board *view;
     const struct mk_peer *me;
-    struct mk_str label;
     uint64_t after, newest; /* of all changes up to the view's seq */
     bool later;             /* there is news beyond that */
     bool behind;            /* a copy has yet to catch up */
@@ -41,7 +41,7 @@ static bool news_is_me(const struct news *n, const struct mk_opt_peer *peer)
 /* Among the workers of the author's key. A task that was posted without a label belongs to all. */
 static bool news_is_poster(const struct news *n, const struct board_detail *detail)
 {
-    return detail->author.n == 0 || mk_str_eq(detail->author, n->label);
+    return detail->author.n == 0 || door_scope_includes(n->view->call, detail->author);
 }
 
 /* Was the card's `last` this worker's doing? The card names only the key. */
@@ -51,14 +51,14 @@ static bool news_ended_by_me(struct news *n, const struct board_card *card,
     if (!card->last.some || !mk_peer_eq(&card->last.v.by, n->me))
         return false;
     if (door_task_was_returned(card))
-        return board_label_matches(&detail->former, n->label);
+        return door_task_label_is_own(n->view, &detail->former);
     /* A verdict of its owner, or of another worker of its key, is news to the one that held it. */
     for (uint32_t i = news_is_me(n, &card->former) ? detail->records : 0; i > 0; i--) {
         const struct board_record *r = door_task_record(n->view, &card->id, i - 1);
 
         n->behind |= r == NULL;
         if (r == NULL || r->kind.tag == board_kind_Outcome)
-            return r == NULL || r->at_ms == 0 || mk_str_eq(r->worker, n->label);
+            return r == NULL || r->at_ms == 0 || door_scope_includes(n->view->call, r->worker);
     }
     return true;
 }
@@ -69,9 +69,9 @@ static const char *news_of_state(struct news *n, const struct board_card *card,
 {
     const bool author = mk_peer_eq(&card->author, n->me);
     const bool worker =
-        news_is_me(n, &card->worker) && board_label_matches(&detail->worker, n->label);
+        news_is_me(n, &card->worker) && door_task_label_is_own(n->view, &detail->worker);
     const bool was_mine =
-        news_is_me(n, &card->former) && board_label_matches(&detail->former, n->label);
+        news_is_me(n, &card->former) && door_task_label_is_own(n->view, &detail->former);
     const bool ended_by_me = news_ended_by_me(n, card, detail);
     const bool lost = ended_by_me && news_last_is(card, board_cause_Lapsed);
     const bool redo = was_mine && news_last_is(card, board_cause_Redo);
@@ -117,7 +117,8 @@ static const char *news_of_record(const struct news *n, const struct board_recor
 {
     const struct board_edit *edit = &r->kind.u.edited;
 
-    if (r->source.some || (mk_peer_eq(&r->by, n->me) && mk_str_eq(r->worker, n->label)))
+    if (r->source.some ||
+        (mk_peer_eq(&r->by, n->me) && door_scope_includes(n->view->call, r->worker)))
         return NULL;
     if (r->kind.tag != board_kind_Edited)
         return r->kind.tag == board_kind_Note ? "note" : NULL;
@@ -130,7 +131,7 @@ static void news_gather_records(struct news *n, const struct board_card *card,
                                 const struct board_detail *detail)
 {
     const bool holds =
-        news_is_me(n, &card->worker) && board_label_matches(&detail->worker, n->label);
+        news_is_me(n, &card->worker) && door_task_label_is_own(n->view, &detail->worker);
     const bool named = news_is_me(n, &detail->assignee) || news_is_me(n, &detail->reviewer);
     const bool author = mk_peer_eq(&card->author, n->me);
     /* The holder was shown all that came before its claim. */
@@ -162,7 +163,7 @@ static bool news_has_lost(struct news *n, const struct board_card *card,
         if (r == NULL || r->seq <= n->after)
             break;
         if (r->kind.tag > board_kind_Edited && mk_peer_eq(&r->by, n->me) &&
-            mk_str_eq(r->worker, n->label))
+            door_scope_includes(n->view->call, r->worker))
             return r->kind.tag == board_kind_Outcome &&
                    r->kind.u.outcome.cause.tag == board_cause_Lapsed;
     }
@@ -283,7 +284,7 @@ static void news_tell(struct news *n, json_t *rows, size_t limit)
 
 bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, size_t limit)
 {
-    struct news n = {v, &v->call->door->key.peer, door_task_label(v), *io_seq, *io_seq};
+    struct news n = {v, &v->call->door->key.peer, *io_seq, *io_seq};
     const struct board_card *done = NULL;
     int rv;
 

@@ -1,5 +1,6 @@
 /* show.c - how tasks are shown: rows, and the tool `tasks` (tasks.h). */
 #include "door/calls/names.h"
+#include "door/calls/scope.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/pages.h"
 #include "door/tools/workspace.h"
@@ -73,6 +74,11 @@ struct mk_str door_task_label(const struct door_board *v)
     return mk_str_of(door_worker(v->call));
 }
 
+bool door_task_label_is_own(const struct door_board *v, const struct board_opt_label *claim)
+{
+    return !claim->some || door_scope_includes(v->call, claim->v);
+}
+
 bool door_task_is_mine(const struct door_board *v, const struct board_card *card)
 {
     struct board_detail detail;
@@ -80,7 +86,16 @@ bool door_task_is_mine(const struct door_board *v, const struct board_card *card
     if (!board_is_worker(card, &v->call->door->key.peer))
         return false;
     detail = board_copy_detail(&v->copy, &card->id);
-    return board_label_matches(&detail.worker, door_task_label(v));
+    return door_task_label_is_own(v, &detail.worker);
+}
+
+struct mk_str door_task_label_for(const struct door_board *v, const struct board_card *card)
+{
+    const struct board_opt_label claim = board_copy_detail(&v->copy, &card->id).worker;
+
+    return claim.some && card->stage.tag == board_stage_Held && door_task_is_mine(v, card)
+               ? claim.v
+               : door_task_label(v);
 }
 
 /* The names of those of `after` whose bits are set; NULL if there is none. */
@@ -228,6 +243,11 @@ json_t *door_tasks_held(const struct door_board *v)
     return rows;
 }
 
+static bool show_shares_label(const void *call, struct mk_str label)
+{
+    return door_scope_includes(call, label);
+}
+
 /* --- one task --------------------------------------------------------------------------------- */
 
 static json_t *show_attachments(struct board_attachments attachments)
@@ -357,7 +377,9 @@ static bool show_read_filter(struct door_board *v, struct board_filter *ret)
                                  .parent = parent->some ? &parent->v : NULL,
                                  .assignee = assignee->some ? &assignee->v : NULL,
                                  .label = door_worker(c),
-                                 .query = query};
+                                 .query = query,
+                                 .shares_label = show_shares_label,
+                                 .shares_arg = c};
     board_filter_by_word(
         ret, state.n > 0 ? state : mk_str_of(query.n > 0 || parent->some ? "all" : "open"),
         &c->door->key.peer);

@@ -1,5 +1,6 @@
 /* take.c - the tool `take_task`, and renewing its claim. */
 #include "door/calls/names.h"
+#include "door/calls/scope.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/action.h"
 #include "door/tools/tasks/claims.h"
@@ -39,6 +40,14 @@ static uint64_t tasks_claim_ms(const struct door_call *c)
 static bool tasks_is_tied(const struct door_call *c)
 {
     return c->as_0_2 && !c->request->from_shell;
+}
+
+/* Is the claim extended while its worker is there? A caller that is no worker relies on its claim
+ * to run out if it hangs. */
+static bool tasks_is_kept(const struct door_call *c)
+{
+    return tasks_claim_ms(c) == DEFAULT_CLAIM_MS &&
+           (door_worker(c)[0] != '\0' || door_scope_rules(c) == DOOR_WORKERS_0_4);
 }
 
 /* Does taking one's own task ask for more time? In 0.2.0 it is refused, so that only one of an
@@ -200,9 +209,7 @@ static void tasks_plan_renewals(const struct door_board *v, const struct board_c
         web_set_number(c->record, "due", due);
         web_set_number(c->record, "fence", card->fence);
     } else if (!c->as_0_2) {
-        door_claim_watch(v, card,
-                         v->has_details && tasks_claim_ms(c) == DEFAULT_CLAIM_MS ? DEFAULT_CLAIM_MS
-                                                                                 : 0);
+        door_claim_watch(v, card, v->has_details && tasks_is_kept(c) ? DEFAULT_CLAIM_MS : 0);
     }
 }
 
@@ -253,9 +260,9 @@ static void tasks_claim(struct door_board *v, const struct board_card *card)
     else if (leased)
         command = (struct board_command){board_command_Claim, .u.claim = {card->id}};
     else if (v->has_details)
-        command =
-            (struct board_command){board_command_Start, .u.start = {card->id, door_task_label(v),
-                                                                    tasks_claim_ms(v->call)}};
+        command = (struct board_command){
+            board_command_Start,
+            .u.start = {card->id, door_task_label_for(v, card), tasks_claim_ms(v->call)}};
     door_tasks_send(v, &card->id, &command, card);
 }
 
@@ -367,5 +374,6 @@ static void tasks_duty(struct door_call *c)
     (door_claim_is_watched(c->record) ? door_claim_duty : tasks_hold)(c);
 }
 
-const struct door_tool door_take_task = {"take_task", tasks_take, door_board_traces, tasks_duty,
-                                         .refresh = door_tasks_refresh};
+const struct door_tool door_take_task = {
+    "take_task",     tasks_take, door_board_traces, tasks_duty, .refresh = door_tasks_refresh,
+    .acquires = true};

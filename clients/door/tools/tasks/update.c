@@ -57,7 +57,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
 {
     struct door_call *c = v->call;
 
-    *ret = (struct board_update){card->id, door_task_label(v), door_tasks_nonce(v),
+    *ret = (struct board_update){card->id, door_task_label_for(v, card), door_tasks_nonce(v),
                                  (uint32_t)web_get_number(c->arguments, "if_version")};
     if (!door_tasks_bytes(c, &ret->text, "text", BOARD_TEXT_MAX) ||
         !door_tasks_bytes(c, &ret->note, "note", BOARD_TEXT_MAX) ||

@@ -1,0 +1,20 @@
+/* scope.h - what a call shares with its agent's other workers (docs/reference/compatibility.md).
+ *
+ * A program of 0.3.0 knows no workers, and may run each step in another directory. These rules let
+ * it continue its work where that is unlikely to be another worker's. None of them applies to a
+ * worker that the user has named. */
+#ifndef DOOR_CALLS_SCOPE_H
+#define DOOR_CALLS_SCOPE_H
+
+#include "door/calls/call.h"
+
+/** The rules that apply to the call's worker. */
+enum door_worker_rules door_scope_rules(const struct door_call *c);
+/** Are the claims and reservations of the worker with this label the call's own? */
+bool door_scope_includes(const struct door_call *c, struct mk_str label);
+/** May the call also finish that worker's task, or release its reservation, by naming it? */
+bool door_scope_may_end(const struct door_call *c, struct mk_str label);
+/** Is the call a retry if that worker has made it with the same idempotency key and arguments? */
+bool door_scope_may_repeat(const struct door_call *c, const char *label);
+
+#endif
