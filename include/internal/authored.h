@@ -1,12 +1,12 @@
 /* authored.h - a map whose entries have authors, earlier versions and a quota for each author. It
- * is revision 2 of a society's `memory` (docs/spec/notes.md). */
+ * is revisions 2 and 3 of a society's `memory` (docs/spec/notes.md). */
 #ifndef INTERNAL_AUTHORED_H
 #define INTERNAL_AUTHORED_H
 
 #include <mosaik/machine.h>
 
 #define MK_AUTHORED_OVERHEAD 256u      /* bytes that a version costs besides its key and value */
-#define MK_AUTHORED_QUOTA (4u << 20)   /* of an author's current entries; twice that with history */
+#define MK_AUTHORED_QUOTA (4u << 20)   /* of current entries, which every author may have */
 #define MK_AUTHORED_TOTAL (128u << 20) /* of all versions that have an author */
 #define MK_AUTHORED_KEEP_MS (UINT64_C(90) * 24 * 60 * 60 * 1000)
 #define MK_AUTHORED_PAGE 8000u /* bytes of values in one answer */
@@ -41,7 +41,7 @@ MK_STRUCT_DECLARE(mk_authored_query, MK_AUTHORED_QUERY_TABLE)
     F(S, mk_u64, offset)
 MK_STRUCT_DECLARE(mk_authored_page, MK_AUTHORED_PAGE_TABLE)
 
-/** Gives that revision to a new mk_collections_machine_new() whose only surface is a map. */
+/** Gives those revisions to a new mk_collections_machine_new() whose only surface is a map. */
 void mk_collections_keep_authors(struct mk_machine *m);
 
 #endif

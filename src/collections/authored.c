@@ -179,6 +179,25 @@ static void authored_measure(void *arg, struct mk_bytes key, struct mk_bytes was
         e->added += authored_cost(key, is.n);
 }
 
+static int authored_admit_writer(const struct effect *e, struct mk_fault *reterr)
+{
+    const uint64_t own = authored_number(&e->of->current_bytes, BYTES_OF(*e->writer));
+    const struct mk_cap cap = mk_authored_cap(e->of);
+
+    if (own + e->added <= MK_AUTHORED_QUOTA + e->own_ended)
+        return 0;
+    if (!e->of->shares_total)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "full: your notes would be over your quota of %u MiB; delete some of them",
+                        MK_AUTHORED_QUOTA >> 20);
+    if (e->added <= e->own_ended || mk_cap_has_share(&cap, own, e->added - e->own_ended))
+        return 0;
+    return mk_fault(
+        reterr, MK_EREFUSED,
+        "full: your notes have their share of the society's %u MiB; delete some of them",
+        MK_AUTHORED_TOTAL >> 20);
+}
+
 int mk_authored_admit(const struct mk_authored *t, const struct mk_trie *before,
                       struct mk_stage *st, const struct mk_peer *writer)
 {
@@ -188,11 +207,8 @@ int mk_authored_admit(const struct mk_authored *t, const struct mk_trie *before,
     if (st->cleared != NULL && e.ends_others)
         return mk_stage_refuse(st,
                                "clear would delete the entries of others; delete entries by key");
-    if (authored_number(&t->current_bytes, BYTES_OF(*writer)) + e.added >
-        MK_AUTHORED_QUOTA + e.own_ended)
-        return mk_fault(st->fault, MK_EREFUSED,
-                        "full: your notes would be over your quota of %u MiB; delete some of them",
-                        MK_AUTHORED_QUOTA >> 20);
+    if (authored_admit_writer(&e, st->fault) != 0)
+        return MK_EREFUSED;
     if (t->bytes + e.added > MK_AUTHORED_TOTAL + e.own_ended)
         return mk_fault(st->fault, MK_EREFUSED,
                         "full: all notes and their versions would be over %u MiB; %s",
@@ -245,15 +261,28 @@ static void authored_change(void *arg, struct mk_bytes key, struct mk_bytes was,
                                                           .author = c->writer});
 }
 
-/* Others can fill the total, so that never removes a version which others ended. */
+/* Others can fill the total, so that alone never removes a version which others ended. */
+static bool authored_must_go(const struct mk_authored *t, const struct mk_authored_version *v)
+{
+    const uint64_t all = authored_number(&t->all_bytes, BYTES_OF(v->author.v));
+    const uint64_t current = authored_number(&t->current_bytes, BYTES_OF(v->author.v));
+    const bool over =
+        all > MK_AUTHORED_QUOTA + mk_max(MK_AUTHORED_QUOTA, t->shares_total ? current : 0);
+    const bool crowded = t->bytes > MK_AUTHORED_TOTAL / 2;
+
+    if (authored_is(&v->ended_by, &v->author.v))
+        return over || crowded;
+    /* Somebody may have deleted more than the quota by mistake. */
+    return over && (crowded || !t->shares_total);
+}
+
 static void authored_make_room(struct mk_authored *t, const struct mk_peer *writer)
 {
     const size_t first = mk_order_rank(&t->evictable, BYTES_OF(*writer));
     struct mk_authored_version *v;
 
     while ((v = authored_at(&t->evictable, first)) != NULL && authored_is(&v->author, writer) &&
-           (authored_number(&t->all_bytes, BYTES_OF(*writer)) > UINT64_C(2) * MK_AUTHORED_QUOTA ||
-            (t->bytes > MK_AUTHORED_TOTAL / 2 && authored_is(&v->ended_by, writer))))
+           authored_must_go(t, v))
         authored_remove(t, v);
 }
 

@@ -20,6 +20,7 @@ struct mk_authored {
     struct mk_order evictable; /* the same by author, first those that the author ended */
     struct mk_order current_bytes, all_bytes; /* by author */
     uint64_t bytes, last_id, time_ms;
+    bool shares_total; /* revision 3: an author may exceed the quota while there is room */
 };
 
 void mk_authored_done(struct mk_authored *t);

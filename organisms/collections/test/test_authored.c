@@ -10,6 +10,8 @@
 #include <mosaik/transaction.h>
 #include <mosaik/values.h>
 
+#include <string.h>
+
 #define FILE_OF(name)                                                          \
     "schema_version = 1\nkind = \"organism\"\nname = \"" name "\"\n"           \
     "acl = [{ require = \"issuer\", root = \"11111111111111111111111111111111" \
@@ -133,6 +135,41 @@ static void test_a_lease_destroys_nothing(void **state)
     }
 }
 
+static int test_write_large(struct twins *t, const char *key, size_t bytes)
+{
+    const struct mk_str text = {memset(mk_arena_take(&arena, bytes + 1), 'x', bytes), bytes};
+    struct mk_txn *txn = mk_txn_new();
+    struct mk_buf command = {0};
+
+    mk_txn_put(txn, MK_TXN_THEN, &spec, test_text(key), mk_encode_in(&arena, &mk_text_type, &text),
+               0);
+    assert_int_equal(mk_txn_command_put(&command, txn, NULL), 0);
+    mk_txn_free(txn);
+    return twins_execute(t, &t->members[0], test_keep(&command));
+}
+
+static void test_the_quota_ends_with_revision_3(void **state)
+{
+    struct twins *t = twins_open_unrevised(&collections_service, FILE_OF("team.memory"));
+    const struct mk_str machine = mk_str_of(mk_state_machine(t->plain)->ops->name);
+    const size_t bytes = MK_VALUE_MAX - 16,
+                 fitting = MK_AUTHORED_QUOTA / (MK_VALUE_MAX + MK_AUTHORED_OVERHEAD);
+
+    (void)state;
+    while (mk_state_level(t->plain) < MK_PROTOCOL_REVISIONS)
+        twins_apply(
+            t, &(struct mk_logged){mk_logged_Level, .u.level = {mk_state_level(t->plain) + 1}});
+    for (uint16_t revision = 1; revision <= 2; revision++)
+        twins_apply(t, &(struct mk_logged){mk_logged_Revise, .u.revise = {machine, revision}});
+    for (size_t i = 0; i < fitting; i++)
+        assert_int_equal(test_write_large(t, (char[]){(char)('0' + i), '\0'}, bytes), 0);
+    assert_int_equal(test_write_large(t, "more", bytes), MK_EREFUSED);
+    twins_revise(t);
+    assert_int_equal(test_write_large(t, "more", bytes), 0);
+    assert_int_equal(test_write_large(t, "again", bytes), 0);
+    assert_true(twins_close(t));
+}
+
 /* --- the quotas, without a machine, whose twin would copy megabytes after each write ---------- */
 
 struct store {
@@ -214,6 +251,42 @@ static void test_many_keys_meet_the_total(void **state)
     mk_trie_done(&s.surface.map);
 }
 
+static void test_the_largest_writer_is_refused_first(void **state)
+{
+    struct store s = {.versions.shares_total = true, .surface.spec = &spec};
+    uint16_t key = 0;
+
+    (void)state;
+    while (test_put(&s, 0, key, MK_VALUE_MAX))
+        key++;
+    assert_in_range(s.versions.bytes, MK_AUTHORED_TOTAL / 100 * 79, MK_AUTHORED_TOTAL / 100 * 81);
+    while (test_put(&s, 1, key, MK_VALUE_MAX))
+        key++;
+    assert_true(test_put(&s, 2, key, MK_VALUE_MAX));
+    assert_true(test_put(&s, 0, 0, MK_VALUE_MAX) && test_put(&s, 0, 0, 0));
+    assert_true(s.versions.bytes <= MK_AUTHORED_TOTAL);
+    mk_authored_done(&s.versions);
+    mk_trie_done(&s.surface.map);
+}
+
+static void test_a_large_writer_keeps_its_history(void **state)
+{
+    struct store s = {.versions.shares_total = true, .surface.spec = &spec};
+    const uint16_t n = 3 * MK_AUTHORED_QUOTA / MK_VALUE_MAX;
+
+    (void)state;
+    for (uint16_t key = 0; key < n; key++)
+        assert_true(test_put(&s, 0, key, MK_VALUE_MAX));
+    assert_true(test_put(&s, 0, 0, MK_VALUE_MAX));
+    assert_int_equal(mk_order_count(&s.versions.by_end), 1);
+    for (uint16_t key = 0; key < n; key++)
+        assert_true(test_put(&s, 1, key, 0));
+    assert_true(test_put(&s, 0, 0, 8));
+    assert_int_equal(mk_order_count(&s.versions.by_end), n);
+    mk_authored_done(&s.versions);
+    mk_trie_done(&s.surface.map);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +295,9 @@ int main(void)
         cmocka_unit_test(test_a_lease_destroys_nothing),
         cmocka_unit_test(test_nobody_displaces_anothers_versions),
         cmocka_unit_test(test_many_keys_meet_the_total),
+        cmocka_unit_test(test_the_quota_ends_with_revision_3),
+        cmocka_unit_test(test_the_largest_writer_is_refused_first),
+        cmocka_unit_test(test_a_large_writer_keeps_its_history),
     };
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
 

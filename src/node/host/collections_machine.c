@@ -6,7 +6,7 @@
  * malformed write, has no state beside its surfaces, and leaves versions out of snapshots.
  *
  * Revision 1 gives each key a share of the leases, and of the bytes of the keys under them.
- * Only a society's notes have revision 2 (internal/authored.h). */
+ * Only a society's notes have revisions 2 and 3 (internal/authored.h). */
 #include "base/protocol.h"
 #include "collections/authored.h"
 #include "collections/shape.h"
@@ -17,6 +17,7 @@
 #include <inttypes.h>
 
 #define AUTHORS_REVISION 2u
+#define SHARED_TOTAL_REVISION 3u
 
 struct collections {
     struct mk_machine machine;
@@ -164,6 +165,7 @@ static int collections_admit_author(struct mk_stage_rule *r, struct mk_stage *st
 
 static void collections_revised(struct mk_machine *m, struct mk_apply *a)
 {
+    collections_of(m)->authored.shares_total = m->revision >= SHARED_TOTAL_REVISION;
     if (m->revision == AUTHORS_REVISION)
         collections_record(m, a, &(struct mk_trie){0}, NULL);
 }
@@ -186,7 +188,7 @@ void mk_collections_keep_authors(struct mk_machine *m)
     struct mk_machine_ops *ops = &collections_of(m)->ops;
 
     MK_ASSERT(ops->n_surfaces == 1 && ops->surfaces[0].kind == MK_SURFACE_MAP);
-    ops->revision = AUTHORS_REVISION;
+    ops->revision = SHARED_TOTAL_REVISION;
     ops->revised = collections_revised;
     ops->query = collections_query;
 }
@@ -403,6 +405,7 @@ static int collections_restore(struct mk_machine *m, struct mk_bytes snapshot,
     struct mk_reader in = {snapshot.p, snapshot.n};
 
     mk_authored_done(&c->authored);
+    c->authored.shares_total = m->revision >= SHARED_TOTAL_REVISION;
     if (collections_has_authors(m) && !mk_authored_restore(&c->authored, &in))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad versions of notes");
     return mk_leases_restore(&c->leases, m->ops->n_surfaces, MK_BYTES(in.p, in.n), reterr);
