@@ -8,6 +8,9 @@
 #define FEES_FILE_MAX 65536u
 #define FEES_REPLACE_MIN_MS 100u
 #define FEES_TIP_FACTOR 3u /* beyond this many usual tips, the tip is not what holds it back */
+#define FEES_GAS_PRICE_GWEI 100u
+#define FEES_FEE_GWEI 50000000u
+#define FEES_UNSET (UINT64_MAX - 1)
 
 MK_STRUCT_DEFINE(evm_settings, "AccountSettings", EVM_SETTINGS_TABLE)
 
@@ -29,7 +32,7 @@ int evm_settings_load(struct mk_env *e, struct evm_settings *ret, const char *ac
                       struct mk_arena *a, struct mk_fault *reterr)
 {
     static const struct evm_settings defaults = {
-        .max_gas_price_gwei = 100, .max_fee_gwei = 50000000, .replace_after_ms = 36000};
+        .max_gas_price_gwei = FEES_UNSET, .max_fee_gwei = FEES_UNSET, .replace_after_ms = 36000};
     static const struct coa_form form = {&evm_settings_type, &defaults,
                                          .check = fees_check_settings};
     const char *path = account_file != NULL ? mk_arena_printf(a, "%s.toml", account_file) : NULL;
@@ -45,6 +48,38 @@ int evm_settings_load(struct mk_env *e, struct evm_settings *ret, const char *ac
     *ret = rv == 0 ? found : defaults;
     mk_buf_done(&text);
     return rv;
+}
+
+bool evm_coin_is_ether(uint64_t chain_id)
+{
+    /* clang-format off */
+    static const uint64_t ids[] = {
+        1, 5, 17000, 560048, 11155111, /* Ethereum, Goerli, Holesky, Hoodi, Sepolia */
+        1337, 31337,                   /* development nodes */
+        10, 11155420, 8453, 84532,     /* OP Mainnet and Base, with their test networks */
+        42161, 42170, 421614,          /* Arbitrum One, Nova and Sepolia */
+        130, 324, 480, 1101,           /* Unichain, ZKsync Era, World Chain, Polygon zkEVM */
+        57073, 59144, 81457,           /* Ink, Linea, Blast */
+        167000, 534352, 7777777,       /* Taiko, Scroll, Zora */
+    };
+    /* clang-format on */
+
+    for (size_t i = 0; i < MK_COUNT(ids); i++) {
+        if (ids[i] == chain_id)
+            return true;
+    }
+    return false;
+}
+
+void evm_settings_complete(struct evm_settings *io, uint64_t chain_id)
+{
+    const bool limited = evm_coin_is_ether(chain_id) || io->max_gas_price_gwei != FEES_UNSET ||
+                         io->max_fee_gwei != FEES_UNSET;
+
+    if (io->max_gas_price_gwei == FEES_UNSET)
+        io->max_gas_price_gwei = limited ? FEES_GAS_PRICE_GWEI : UINT64_MAX;
+    if (io->max_fee_gwei == FEES_UNSET)
+        io->max_fee_gwei = limited ? FEES_FEE_GWEI : UINT64_MAX;
 }
 
 static evm_wei fees_min(evm_wei a, evm_wei b)

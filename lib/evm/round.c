@@ -255,5 +255,6 @@ int evm_round_start(struct txmgr *x)
         x->settings.max_gas_price_gwei = x->settings.max_fee_gwei = UINT64_MAX;
     if (!x->identified)
         return evm_txmgr_ask(x, "eth_chainId", NULL, round_got_chain);
+    evm_settings_complete(&x->settings, x->call.chain_id);
     return evm_txmgr_ask(x, "eth_getBlockByNumber", json_pack("[sb]", "latest", 0), round_got_head);
 }

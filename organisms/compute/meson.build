@@ -5,6 +5,7 @@ organisms_src += files('award.c', 'bill.c', 'os/lock.c', 'payer.c', 'purchase.c'
 organisms_headers += ['compute/access.h', 'compute/admission.h', 'compute/card.h', 'compute/client.h',
                       'compute/compute.h', 'compute/guest.h', 'compute/provider.h', 'compute/remote.h']
 organisms_tests += {'compute': files('test/auction.c', 'test/bed.c', 'test/rules.c', 'test/scenes.c'),
+                    'compute_rail_file': files('test/rail_file.c'),
                     'compute_revision': files('test/bed.c', 'test/revision.c'),
                     'compute_attestation': files('test/attestation.c', 'test/bed.c', '../../test/unit/forge.c')}
 organisms_live += {'compute': files('test/live_compute.py'),

@@ -1,5 +1,6 @@
 /* rail.c - rail files, and the contract's calls and answers (rail.h). */
 #include "compute/rail.h"
+#include "evm/fees.h"
 #include "compute/access.h"
 
 #include <mosaik/url.h>
@@ -13,6 +14,7 @@
 #define RAIL_FILE_MAX 65536u
 #define RAIL_PATIENCE_MS 120000u
 #define RAIL_CLAIM_FEE_GWEI 500000u
+#define RAIL_UNSET (UINT64_MAX - 1)
 #define RAIL_MICRO 1000000u
 
 #define RAIL_FINALITY_TABLE(F, S) \
@@ -54,12 +56,20 @@ static int rail_check_file(const void *value, struct mk_fault *reterr)
     return 0;
 }
 
+/* The default is an amount of ether. For another coin of unknown price it may be far too low. */
+static uint64_t rail_claim_fee_gwei(const struct compute_rail_file *f)
+{
+    if (f->claim_fee_gwei != RAIL_UNSET)
+        return f->claim_fee_gwei;
+    return evm_coin_is_ether(f->chain_id) || f->coin_price != 0 ? RAIL_CLAIM_FEE_GWEI : UINT64_MAX;
+}
+
 int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *path,
                       struct mk_arena *a, struct mk_fault *reterr)
 {
     static const char *const blocks[] = {"latest", "safe", "finalized"};
     static const struct compute_rail_file defaults = {.patience_ms = RAIL_PATIENCE_MS,
-                                                      .claim_fee_gwei = RAIL_CLAIM_FEE_GWEI};
+                                                      .claim_fee_gwei = RAIL_UNSET};
     static const struct coa_form form = {&compute_rail_file_type, &defaults,
                                          "url chain_id contract account", .check = rail_check_file};
     struct compute_rail_file f;
@@ -74,7 +84,7 @@ int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *pa
                                      .finality = blocks[f.finality],
                                      .patience_ms = f.patience_ms,
                                      .account_file = mk_files_beside(a, path, f.account),
-                                     .claim_fee_gwei = f.claim_fee_gwei,
+                                     .claim_fee_gwei = rail_claim_fee_gwei(&f),
                                      .coin_price = f.coin_price};
         evm_address_parse(&ret->contract, f.contract, NULL);
         rv = evm_account_load(e, &ret->account, ret->account_file, reterr);

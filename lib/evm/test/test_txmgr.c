@@ -30,7 +30,7 @@ static struct {
     struct mk_http_server server;
     uint64_t head, finalized, ids, dice, calls, crash_at, sends;
     int status;
-    bool faulty, hides_receipts, stale_receipts, over;
+    bool cheap_coin, faulty, hides_receipts, stale_receipts, over;
     struct mk_fault fault;
 } bed;
 
@@ -157,6 +157,11 @@ static const char *node_accept(const json_t *hex)
     return fault_one_in(6) ? "internal error" : NULL;
 }
 
+static uint64_t chain_id(void)
+{
+    return bed.cheap_coin ? 137 : 5;
+}
+
 static json_t *node_result(struct mk_str method, const json_t *params, const char **ret_error)
 {
     const uint64_t head = mk_sub_sat(bed.head, fault_one_in(4) ? roll(4) : 0);
@@ -164,7 +169,7 @@ static json_t *node_result(struct mk_str method, const json_t *params, const cha
     uint64_t number;
 
     if (mk_str_is(method, "eth_chainId"))
-        return evm_json_quantity(5);
+        return evm_json_quantity(chain_id());
     if (mk_str_is(method, "eth_gasPrice"))
         return evm_json_quantity(bed.base + GWEI(1));
     if (mk_str_is(method, "eth_getTransactionReceipt"))
@@ -271,8 +276,8 @@ static void pass_blocks(unsigned n)
 
 static struct evm_request payment(evm_wei value)
 {
-    return (struct evm_request){{"http://n1", &account, 5, &payee, value, .timeout_ms = 300000},
-                                "/a"};
+    return (struct evm_request){
+        {"http://n1", &account, chain_id(), &payee, value, .timeout_ms = 300000}, "/a"};
 }
 
 static bool sender_stops(void *arg)
@@ -360,6 +365,19 @@ static void test_nothing_is_sent_above_a_limit(void **state)
     write_file("/a.toml", "\xef\xbb\xbfmax_gas_price_gwei = 250\r\n");
     assert_int_equal(pay(payment(1)), 0);
     assert_true(bed.highest == GWEI(250));
+}
+
+static void test_another_coin_has_only_the_limits_that_are_set(void **state)
+{
+    (void)state;
+    bed.cheap_coin = true;
+    bed.base = GWEI(5000);
+    assert_int_equal(pay(payment(1)), 0);
+    write_file("/a.toml", "max_gas_price_gwei = 100\n");
+    assert_int_equal(pay(payment(2)), MK_ELIMIT);
+    write_file("/a.toml", "max_gas_price_gwei = 20000\n");
+    assert_int_equal(pay(payment(2)), MK_ELIMIT);
+    assert_non_null(strstr(bed.fault.text, "max_fee_gwei in /a.toml"));
 }
 
 static void test_a_stuck_transaction_is_raised_within_bounds(void **state)
@@ -463,6 +481,7 @@ int main(void)
         CASE(test_a_crash_at_any_call_pays_once),
         cmocka_unit_test(test_seeded_faults_neither_lose_nor_repeat_a_payment),
         CASE(test_nothing_is_sent_above_a_limit),
+        CASE(test_another_coin_has_only_the_limits_that_are_set),
         CASE(test_a_stuck_transaction_is_raised_within_bounds),
         CASE(test_requests_of_one_name_share_a_nonce),
         CASE(test_a_missing_receipt_is_not_a_lost_nonce),
