@@ -32,6 +32,7 @@ organisms_src += files('directory/served.c', 'calls/scope.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
 organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
 organisms_heavy += {'door_news': files('test/live_news.py')}
+organisms_heavy += {'door_checkouts': files('test/live_checkouts.py')}
 organisms_heavy += {'door_workers': files('test/live_workers.py')}
 organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',

@@ -109,7 +109,7 @@ def work_in_flight(s):
     must(s.programs['old'], 'agent', 'stop', 'old')
     s.programs['old'] = PROGRAM
     you = s.do('old', 'overview')['you']
-    assert you['worker_label'] and (you['tasks'][0]['task'], you['holds'][0]['name']) == (task, 'a.c')
+    assert 'worker_label' not in you and (you['tasks'][0]['task'], you['holds'][0]['name']) == (task, 'a.c')
     assert s.do('old', 'post_task', 'In flight', '--once', 'key')['task'] == task
     assert [row['untrusted'] for row in s.do('old', 'wait')['items']] == ['Unread']
     assert s.do('old', 'finish_task', task, '--result', 'Done')['state'] == 'done'

@@ -6,8 +6,6 @@
 
 #include <mosaik/files.h>
 
-#include <string.h>
-
 #define FILE_NAME "served.json"
 #define JOURNAL_BYTES_MAX ((size_t)1 << 30)
 /* The mandate has said "0.3" since 0.4.0 served the directory, where that did not affect workers.
@@ -58,6 +56,18 @@ static void served_read_cursors(struct door *d, json_t *io)
     json_decref(cursors);
 }
 
+static bool served_is_ignored_by_git(struct door *d)
+{
+    struct mk_bytes rules = {0};
+
+    door_read_file(d, &rules, door_home_file(d, ".gitignore"), NULL);
+    for (struct mk_str rest = mk_bytes_str(rules); rest.n > 0;) {
+        if (mk_str_is(mk_str_cut(&rest, '\n'), "*"))
+            return true;
+    }
+    return false;
+}
+
 static json_t *served_examine(struct door *d)
 {
     json_t *record = json_object(), *mandate = door_mandate(d, NULL);
@@ -66,9 +76,9 @@ static json_t *served_examine(struct door *d)
     served_read_cursors(d, record);
     if (served_has_file(d, "workers.json") || served_has_file(d, "approvals.json"))
         served_add(record, "0.4");
-    /* Both releases write this log, but only 0.4.0 gives a new directory a .gitignore. */
+    /* Both releases write this log, but only 0.4.0 hides a new directory from git. */
     if (served_has_file(d, "door.log") && !web_has(record, "0.3") && !web_has(record, "0.4"))
-        served_add(record, served_has_file(d, ".gitignore") ? "0.4" : "0.3");
+        served_add(record, served_is_ignored_by_git(d) ? "0.4" : "0.3");
     if (web_has(record, "0.4") && web_is(mandate, "compatibility", "0.3"))
         served_add(record, OLD_SETTING);
     json_decref(mandate);

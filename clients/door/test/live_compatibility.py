@@ -64,6 +64,32 @@ def choice(up):
         assert change(home, INFERRED + 'compatibility = "0.4"')['compatibility'] == '0.3'
 
 
+def earlier_releases(up):
+    """a directory keeps the rules of the release that served it, also once this one has left its own files"""
+    def record(**keys):
+        return json.dumps({'at': 1, 'tool': 'say', 'once': 'k', 'outcome': {'worker': 'bob'}, **keys}) + '\n'
+
+    by_0_3, by_0_4 = record(caller=''), record(caller='', worker='')
+    for files, mandate, expected in (({}, INFERRED, ('0.2', 'mixed')),
+                                     ({'acts.jsonl': record()}, INFERRED, ('0.2', '0.3')),
+                                     ({'door.log': ''}, INFERRED, ('0.3', '0.3')),
+                                     ({'acts.jsonl': by_0_3}, INFERRED, ('0.3', '0.3')),
+                                     ({'door.log': '', '.gitignore': '*'}, INFERRED, ('0.2', '0.4')),
+                                     ({'door.log': '', 'acts.jsonl': by_0_3 + by_0_4}, INFERRED, ('0.2', 'mixed')),
+                                     ({'acts.jsonl': by_0_4}, AS_0_3, ('0.3', '0.4'))):
+        Path(home := home_with(up, mandate), '.gitignore').unlink()
+        for name, text in files.items():
+            Path(home, name).write_text(text)
+        for _ in 'first start', 'second':
+            with Door(up.file, '--home', home) as door:
+                door.tool('post_task', text='Leaves a record')
+                status = ask('agent', 'status', home)
+            assert (status['compatibility'], status['worker_rules']) == expected, (files, status)
+    with Door(up.file, '--home', home) as door:
+        door.tools()
+        assert [change(home, mandate)['worker_rules'] for mandate in (INFERRED, AS_0_3)] == ['0.4', '0.3']
+
+
 def answers(up):
     """0.2 keeps ids and pointers, and an empty result finishes a task; 0.3 shows names and refs, and gives it back"""
     with Door(up.file, '--home', home := home_with(up, INFERRED)) as door:
@@ -184,4 +210,4 @@ def tokens(up):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     with coalition_of(folder, [organism(folder, 'board', 'board', 'lease = "5s"')]) as running:
-        sys.exit(1 if play([choice, answers, tool_list, holder, one_worker, dead_workers, deadline, tokens], running) else 0)
+        sys.exit(1 if play([choice, earlier_releases, answers, tool_list, holder, one_worker, dead_workers, deadline, tokens], running) else 0)

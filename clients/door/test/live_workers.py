@@ -186,6 +186,8 @@ def time_passes(team):
     with client(team, 'bob', 'one', '--worker', 'gone') as gone:
         abandoned = gone.tool('take_task', task=post(team))['task']
         gone.tool('take_task', task=lost, minutes=1)
+    unnamed, shared = (team.stack.enter_context(client(team, 'bob', '.', *options)).tool('take_task', task=post(team))['task']
+                       for options in ((), ('--worker', '')))
     programs = [team.stack.enter_context(Child(sys.executable, '-c', TAKER, team.folder / 'bob', post(team), env=PYTHON_ENV))
                 for _ in range(2)]
     running, crashed = (program.line().strip() for program in programs)
@@ -199,6 +201,7 @@ def time_passes(team):
         set_clock(os.environ['CLOCK_SHIFT'], awake=shift_s)
     do(team, '.', 'overview', '--worker', 'shell')
     until(lambda: left(called) == 10 and min(left(kept), left(running)) > max(left(abandoned), left(crashed)), 'extensions')
+    until(lambda: left(shared) > left(unnamed), 'an extension only for the client that asked for a worker')
     programs[0].kill()
     hears(team.one, 'hold_lost', name='brief.c')
     assert 'hold_lost' not in str(team.two.tool('wait', wait_s=0))
