@@ -8,7 +8,7 @@ from live_bed import PROGRAM, ROOT
 from tap import Missing
 from versions_bed import put, restart
 
-TARGET = 'programs/coalition/coalition'
+TARGET, LIBRARY = 'programs/coalition/coalition', 'src/ffi/libmosaik_ffi.so'
 
 
 def must(*command, **options):
@@ -43,12 +43,20 @@ def built(release):
     return str(tree / 'build' / TARGET)
 
 
+def library(release):
+    """The library of its Python package, which is in the folder `python` of the same tree."""
+    build = Path(built(release)).parents[2]
+    if not (build / LIBRARY).exists():
+        must('ninja', '-C', build, LIBRARY)
+    return build / LIBRARY
+
+
 def wheel(release):
     """Made by the release's own packaging, for this machine."""
     date_of(release)
     tree = Path(built(release)).parents[3]
     if not any(tree.glob('dist/*.whl')):
-        must('ninja', '-C', 'build', 'src/ffi/libmosaik_ffi.so', cwd=tree)
+        library(release)
         must('tools/package', '--wheel-of', 'build', 'dist', cwd=tree)
     return next(tree.glob('dist/*.whl'))
 

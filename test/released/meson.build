@@ -9,7 +9,8 @@ test('released_checks', python,
      depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'],
      is_parallel: false, timeout: 600)
 # They build each release from git, which takes minutes.
-foreach name : ['upgrade', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_members', 'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']
+foreach name : ['upgrade', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_hosts', 'upgrade_members', 'upgrade_roster',
+                'upgrade_tasks', 'upgrade_trust']
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
@@ -17,12 +18,14 @@ if python_loads_library
   test('released_upgrade_retention', python, args: [apart, files('test_upgrade_retention.py'), coalition_exe, clock_shift],
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
-  test('released_upgrade_board', python, args: [apart, files('test_upgrade_board.py'), coalition_exe],
-       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
-       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+  foreach name : ['upgrade_board', 'upgrade_python']
+    test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
+         env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
+         protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+  endforeach
 endif
 # 0.2.0 has fixed timeouts and no relays, so the newest release does not cover it.
-foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b'}
+foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b695db': '12b695db'}
   test('released_upgrade_' + name, python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire, commit],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
@@ -36,7 +39,7 @@ if get_option('b_sanitize') == 'none' # a sanitizer must be the first preloaded 
 endif
 # The nightly stage `released`. It builds no release.
 if python_loads_library
-  foreach commit : ['ecab3b9', '22289b03', 'f1e0b37b']
+  foreach commit : ['ecab3b9', '22289b03', 'f1e0b37b', '12b695db']
     test('released_tests_' + commit, python, args: [apart, files('test_old_tests.py'), coalition_exe, commit],
          env: python_env + ['MK_VECTORS=' + root / '../shared/vectors'], depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
   endforeach

@@ -6,6 +6,7 @@ from .results import Test
 
 CORES = len(os.sched_getaffinity(0))
 TESTS_PER_CORE = 3  # tests of real processes wait most of the time
+RELEASES = 'ecab3b9', '22289b03', 'f1e0b37b', '12b695db'
 
 # What `make test` samples and what `make nightly` plays, unless the environment says otherwise.
 SAMPLE = {'SIM_SEEDS': '24', 'SWEEP_STRIDE': '7', 'FUZZ_ROUNDS': '50'}
@@ -74,7 +75,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('liars', tests=('liars_four_full', 'liars_seven_full', 'liars_three_full', 'liars_honest_full')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
-    Stage('released', tests=('released_tests_ecab3b9', 'released_tests_22289b03', 'released_tests_f1e0b37b')),
+    Stage('released', tests=tuple(f'released_tests_{commit}' for commit in RELEASES)),
     Stage('team', tests=('team_year',), defaults={'TEAM_SEEDS': '10'}),
     Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
     Stage('writes', tests=('live_ledger',), defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
