@@ -1,4 +1,5 @@
 """The programs of released builds, made from git into build-deps/released once, and a step from one to another."""
+import fcntl
 import os
 import shutil
 import subprocess
@@ -32,23 +33,33 @@ def export(release, tree):
     must('tar', '-xC', tree, input=must('git', '-C', ROOT, 'archive', commit_of(release)))
 
 
+def build(release, tree):
+    shutil.rmtree(tree, ignore_errors=True)
+    tree.mkdir()
+    export(release, tree)
+    if Path(ROOT, 'build-deps/src').exists():  # the pinned sources that this checkout has fetched, named by their hashes
+        (tree / 'build-deps').mkdir(exist_ok=True)
+        (tree / 'build-deps/src').symlink_to(Path(ROOT, 'build-deps/src'))
+    must('meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false', '-Dwerror=false', cwd=tree)
+    must('ninja', '-C', 'build', f'-j{os.cpu_count()}', TARGET, cwd=tree)
+
+
 def built(release):
     tree = Path(ROOT, 'build-deps/released', commit_of(release))
-    if not (tree / 'build' / TARGET).exists():
-        shutil.rmtree(tree, ignore_errors=True)
-        tree.mkdir(parents=True)
-        export(release, tree)
-        must('meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false', '-Dwerror=false', cwd=tree)
-        must('ninja', '-C', 'build', f'-j{os.cpu_count()}', TARGET, cwd=tree)
+    tree.parent.mkdir(parents=True, exist_ok=True)
+    with tree.with_suffix('.lock').open('w') as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # several tests may need it at once
+        if not (tree / 'build' / TARGET).exists():
+            build(release, tree)
     return str(tree / 'build' / TARGET)
 
 
 def library(release):
     """The library of its Python package, which is in the folder `python` of the same tree."""
-    build = Path(built(release)).parents[2]
-    if not (build / LIBRARY).exists():
-        must('ninja', '-C', build, LIBRARY)
-    return build / LIBRARY
+    folder = Path(built(release)).parents[2]
+    if not (folder / LIBRARY).exists():
+        must('ninja', '-C', folder, LIBRARY)
+    return folder / LIBRARY
 
 
 def wheel(release):

@@ -1,3 +1,4 @@
+releases = ['ecab3b9', '22289b03', 'f1e0b37b', '12b695db']
 # Data and programs of released builds (README.md), against an installation of this one.
 test('released', python,
      args: [apart, files('test_released.py'), coalition_exe, meson.project_build_root(),
@@ -37,9 +38,19 @@ if get_option('b_sanitize') == 'none' # a sanitizer must be the first preloaded 
   test('team_year', python, args: [apart, files('../team/test_team_year.py'), coalition_exe, clock_shift],
        depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 1800)
 endif
-# The nightly stage `released`. It builds no release.
+if get_option('b_sanitize') == 'none'
+  # The seeds of CI cover every kind of setup. It starts first, since it has to build the release.
+  test('released_differential', python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, '12b695db', '--seeds=1-4'],
+       protocol: 'tap', suite: ['live', 'heavy'], priority: 2, timeout: 1500)
+  foreach commit : releases
+    test('released_differential_' + commit, python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, commit],
+         protocol: 'tap', suite: 'alone', timeout: 3600)
+  endforeach
+  test('released_differential_finds', python, args: [apart, files('test_differential_finds.py'), coalition_exe, clock_shift],
+       protocol: 'tap', suite: 'alone', timeout: 3600)
+endif
 if python_loads_library
-  foreach commit : ['ecab3b9', '22289b03', 'f1e0b37b', '12b695db']
+  foreach commit : releases
     test('released_tests_' + commit, python, args: [apart, files('test_old_tests.py'), coalition_exe, commit],
          env: python_env + ['MK_VECTORS=' + root / '../shared/vectors'], depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
   endforeach

@@ -76,6 +76,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
     Stage('released', tests=tuple(f'released_tests_{commit}' for commit in RELEASES)),
+    Stage('differential', tests=tuple(f'released_differential_{name}' for name in (*RELEASES, 'finds'))),
     Stage('team', tests=('team_year',), defaults={'TEAM_SEEDS': '10'}),
     Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
     Stage('writes', tests=('live_ledger',), defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
@@ -84,10 +85,10 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'team', 'soak',
-           'writes', 'package', 'fuzz', 'repeat')
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'differential',
+           'team', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
-VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S', 'LEDGER_WRITES',
-             'LIARS_FROM', 'LIARS_SEEDS', 'LIVE_SEED', 'MK_RELEASED', 'MK_VECTORS', 'SIM_FROM', 'SOAK_KILL_S',
+VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'DIFFERENTIAL_SEEDS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S',
+             'LEDGER_WRITES', 'LIARS_FROM', 'LIARS_SEEDS', 'LIVE_SEED', 'MK_RELEASED', 'MK_VECTORS', 'SIM_FROM', 'SOAK_KILL_S',
              'SOAK_MINUTES', 'SOAK_RATE', 'SWARM_DAYS', 'TEST_LONG', 'YEAR_CAP', 'YEAR_LONG')

@@ -1,0 +1,188 @@
+"""The differences from a release that are no break, each with its reason. Any other difference fails.
+
+Programs of two releases can make the same calls and expect opposite results. An agent directory that a release has served must
+keep that release's results, so such an entry applies only to a new directory. It also names the `compatibility` of the mandate that
+brings the old result back. The sequence is then played again with that setting, and must not differ.
+"""
+from collections.abc import Callable
+from typing import NamedTuple
+
+from .compare import ABSENT
+from .steps import OUTSIDE, WORKTREES
+from .worlds import Board
+
+
+class Correction(NamedTuple):
+    name: str
+    releases: tuple  # the versions whose result differs
+    applies: Callable  # to a History and a Difference
+    reason: str
+    setting: str | None = None
+    changes_state: bool = True  # the programs now hold different things, so the sequence ends
+
+
+def error_of(result):
+    answer = result.get('answer')
+    return answer.get('error', {}).get('code') if isinstance(answer, dict) else None
+
+
+def checkout(caller):
+    return caller.place.split('/')[0]
+
+
+class History:
+    """The turns of a sequence, of which the last one differs."""
+
+    def __init__(self, sequence):
+        *self.earlier, last = sequence.turns
+        self.world, self.step, self.old, self.new = sequence.world, last.step, last.old, last.new
+        self.caller = last.step.caller
+        self.before = self.earlier[-1].old['effects'] if self.earlier else {}
+
+    def calls(self, agent, *tools):
+        """The agent's earlier calls that succeeded and named no worker."""
+        return [turn for turn in self.earlier if turn.step.kind == 'tool' and turn.step.name in (tools or [turn.step.name]) and
+                turn.step.caller.agent == agent and turn.step.caller.worker is None and not error_of(turn.old)]
+
+    def is_unnamed_call(self, *tools):
+        return self.step.kind == 'tool' and self.step.name in (tools or [self.step.name]) and self.caller.worker is None
+
+    def elsewhere(self, *tools):
+        """Such calls of the present agent from another checkout."""
+        return [turn for turn in self.calls(self.caller.agent, *tools) if checkout(turn.step.caller) != checkout(self.caller)]
+
+    def task_ended(self, agent):
+        """Whether the agent has just lost a task that it held, in any way."""
+        return any(row['state'] == 'held' and row['worker'] == agent and self.old['effects']['tasks'][task] != row
+                   for task, row in self.before.get('tasks', {}).items())
+
+    def default_claim(self, task, held_in, ready_in):
+        """Who took this task for 10 minutes, if these have passed and the claim has run out in only one of the two results."""
+        held, ready = (result['effects'].get('tasks', {}).get(task, {}) for result in (held_in, ready_in))
+        taken = [turn.step for turn in self.calls(held.get('worker'), 'take_task') if turn.old['answer'].get('task') == task]
+        has_passed = any(step.name == 'work' for step in (self.step, *(turn.step for turn in self.earlier)))
+        if has_passed and (held.get('state'), ready.get('state')) == ('held', 'ready') and taken and taken[-1].arguments.get('minutes', 10) == 10:
+            return taken[-1].caller
+        return None
+
+
+def subject(difference, kind):
+    """The name of the task or reservation, if the difference is in its effects."""
+    prefix = f'effects.{kind}.'
+    return difference.path.startswith(prefix) and difference.path.removeprefix(prefix)
+
+
+def task_of(difference):
+    return (subject(difference, 'tasks') or '').split('.')[0]
+
+
+# --- 0.4.0 applied its rules for workers to programs that had asked for none
+
+def reservation_outlasts_task(h, d):
+    name = subject(d, 'holds')
+    if not name or d.old != ABSENT:
+        return False
+    asked = [turn.step.arguments for turn in h.calls(d.new, 'hold') if name in turn.step.arguments['names']]
+    return h.task_ended(d.new) and bool(asked) and asked[-1].get('minutes', 0) > 0
+
+
+def retry_is_repeat(h, d):
+    if not h.is_unnamed_call() or 'once' not in h.step.arguments or h.old['answer'].get('repeated'):
+        return False
+    return h.new['answer'].get('repeated') and any(turn.step.arguments == h.step.arguments for turn in h.elsewhere(h.step.name))
+
+
+def news_is_not_repeated(h, d):
+    def news(result):
+        return [(row['news'], row.get('task') or row.get('name') or row['untrusted']) for row in result['answer']['items']]
+
+    if not h.is_unnamed_call('wait') or d.path != 'answer.items' or h.caller.place in (OUTSIDE, *WORKTREES):
+        return False
+    read_until = max((h.earlier.index(turn) for turn in h.elsewhere('wait')), default=None)
+    return read_until is not None and all(item in news(h.old) for item in news(h.new))
+
+
+def hung_claim_ends(h, d):
+    claim = h.default_claim(task_of(d), h.old, h.new)
+    return claim is not None and claim.place == OUTSIDE
+
+
+def work_continues_elsewhere(h, d):
+    return (h.is_unnamed_call('take_task', 'finish_task', 'hold', 'update_task') and error_of(h.old) == 'stale' and
+            error_of(h.new) != 'stale' and bool(h.elsewhere('hold') if h.step.name == 'hold' else h.elsewhere('take_task')))
+
+
+def own_work_is_listed(h, d):
+    lists = {'hold': 'answer.holds', 'overview': 'answer.you.', 'tasks': 'answer.'}
+    return (h.is_unnamed_call(*lists) and d.path.startswith(lists[h.step.name]) and h.step.arguments.get('state', 'mine') == 'mine' and
+            h.caller.via == 'do' and bool(h.elsewhere('take_task', 'hold')))
+
+
+def own_reservation_is_released(h, d):
+    return (h.is_unnamed_call('hold') and h.step.arguments.get('minutes') == 0 and d.new == ABSENT and
+            any(subject(d, 'holds') in turn.step.arguments['names'] for turn in h.elsewhere('hold')))
+
+
+# --- what 0.4.0 changed on purpose, and its own programs rely on
+
+def is_worker(caller):
+    """Not a script: a worktree, or an MCP client in a checkout."""
+    return caller.place in WORKTREES or caller.via == 'mcp' and caller.place != OUTSIDE
+
+
+def workers_are_separate(h, d):
+    if not h.is_unnamed_call('take_task', 'finish_task', 'hold', 'wait', 'overview', 'tasks') and not (h.is_unnamed_call() and h.old['answer'].get('repeated')):
+        return False
+    tools = ('wait',) if h.step.name == 'wait' else (h.step.name,) if h.old['answer'].get('repeated') else ('take_task', 'hold')
+    return any(is_worker(h.caller) or is_worker(turn.step.caller) for turn in h.elsewhere(*tools))
+
+
+def checkout_has_own_news(h, d):
+    """Only a clone's first look skips what the others have read."""
+    if not h.is_unnamed_call('wait') or d.path != 'answer.items' or not h.elsewhere('wait'):
+        return False
+    return OUTSIDE in (h.caller.place, *(turn.step.caller.place for turn in h.elsewhere('wait'))) or any(
+        checkout(turn.step.caller) == checkout(h.caller) for turn in h.calls(h.caller.agent))
+
+
+def untimed_reservation_ends(h, d):
+    asked = [turn.step.arguments for turn in h.calls(d.old, 'hold') if subject(d, 'holds') in turn.step.arguments['names']]
+    return d.new == ABSENT and bool(asked) and 'minutes' not in asked[-1] and h.task_ended(d.old)
+
+
+def claim_in_git_is_extended(h, d):
+    claim = h.default_claim(task_of(d), h.new, h.old)
+    return claim is not None and claim.place != OUTSIDE
+
+
+def time_limit_is_lifted(h, d):
+    return d.path.endswith(('.hours_left', '.minutes_left')) and isinstance(d.new, int) and d.new > 99 * 365 * 24
+
+
+def board_follows_0_2(h, d):
+    return h.world is Board and any(step.caller and step.caller.via == 'mcp' for step in (h.step, *(turn.step for turn in h.earlier)))
+
+
+CORRECTIONS = [
+    Correction('time limit', ((0, 3),), time_limit_is_lifted,
+               'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.', changes_state=False),
+    Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files, keys and news.", '0.3'),
+    Correction('own news', ((0, 3),), checkout_has_own_news, "A checkout missed the news that another one had read.", '0.3', False),
+    Correction('untimed reservation', ((0, 3),), untimed_reservation_ends, 'Files stayed reserved after their task.', '0.3'),
+    Correction('extended claim', ((0, 3),), claim_in_git_is_extended, 'An agent lost its task while it worked in a checkout.', '0.3'),
+    Correction('mandate of 0.2.0', ((0, 3),), board_follows_0_2, 'An MCP program with a mandate of 0.2.0 got other answers than from 0.2.0.', '0.3'),
+    Correction('reservation', ((0, 4),), reservation_outlasts_task,
+               'A reservation for a stated time ended with the task, so another member got the file before the merge.', '0.4'),
+    Correction('retry', ((0, 4),), retry_is_repeat, 'A retry from another checkout acted twice.', '0.4'),
+    Correction('news', ((0, 4),), news_is_not_repeated, 'Each new clone got the news that the agent had already read.', '0.4', False),
+    Correction('hung claim', ((0, 4),), hung_claim_ends, 'Outside git, a client that hung kept its task for eight hours.', '0.4'),
+    Correction('next step', ((0, 4),), work_continues_elsewhere, "A job could not continue its own work in another clone.", '0.4'),
+    Correction('own work', ((0, 4),), own_work_is_listed, 'A job did not see its own claims and reservations in another clone.', '0.4', False),
+    Correction('release', ((0, 4),), own_reservation_is_released, 'A job could not release its own reservation in another clone.', '0.4'),
+]
+
+
+def correction_of(sequence, difference):
+    history, is_new_directory = History(sequence), not sequence.upgrades and not sequence.setting
+    return next((correction for correction in CORRECTIONS if sequence.version in correction.releases and
+                 (is_new_directory or not correction.setting) and correction.applies(history, difference)), None)
