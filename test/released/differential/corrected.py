@@ -131,10 +131,20 @@ def is_worker(caller):
 
 
 def workers_are_separate(h, d):
-    if not h.is_unnamed_call('take_task', 'finish_task', 'hold', 'wait', 'overview', 'tasks') and not (h.is_unnamed_call() and h.old['answer'].get('repeated')):
+    if not h.is_unnamed_call('take_task', 'finish_task', 'hold', 'wait', 'overview', 'tasks'):
         return False
-    tools = ('wait',) if h.step.name == 'wait' else (h.step.name,) if h.old['answer'].get('repeated') else ('take_task', 'hold')
-    return any(is_worker(h.caller) or is_worker(turn.step.caller) for turn in h.elsewhere(*tools))
+    others = h.elsewhere('wait') if h.step.name == 'wait' else h.elsewhere('take_task', 'hold')
+    return any(is_worker(h.caller) or is_worker(turn.step.caller) for turn in others)
+
+
+def key_is_separate(h, d):
+    """Another checkout has used the key for other arguments, or is a worktree whose MCP client chooses its own keys."""
+    if not h.is_unnamed_call() or 'once' not in h.step.arguments:
+        return False
+    first = next((turn.step for turn in h.earlier if turn.step.kind == 'tool' and turn.step.name == h.step.name and
+                  turn.step.caller.agent == h.caller.agent and turn.step.arguments.get('once') == h.step.arguments['once']), None)
+    return first is not None and checkout(first.caller) != checkout(h.caller) and (
+        first.arguments != h.step.arguments or first.caller.via == 'mcp' and first.caller.place in WORKTREES)
 
 
 def checkout_has_own_news(h, d):
@@ -166,7 +176,8 @@ def board_follows_0_2(h, d):
 CORRECTIONS = [
     Correction('time limit', ((0, 3),), time_limit_is_lifted,
                'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.', changes_state=False),
-    Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files, keys and news.", '0.3'),
+    Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files and news.", '0.3'),
+    Correction('own keys', ((0, 3),), key_is_separate, 'Agents in several checkouts could not use the same idempotency key.', '0.3'),
     Correction('own news', ((0, 3),), checkout_has_own_news, "A checkout missed the news that another one had read.", '0.3', False),
     Correction('untimed reservation', ((0, 3),), untimed_reservation_ends, 'Files stayed reserved after their task.', '0.3'),
     Correction('extended claim', ((0, 3),), claim_in_git_is_extended, 'An agent lost its task while it worked in a checkout.', '0.3'),

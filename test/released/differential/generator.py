@@ -26,7 +26,7 @@ def events(m, world):
         yield event('hang_up', 0.5 * ('mcp' in m.transports), agent)
     if world is Society:
         yield event('restart_gateway', 0.3, agent)
-        yield event('work', 0.6 * bool(m.tasks(state='held') and not m.steps('work')), WORK_MINUTES)
+        yield event('work', 1 * bool(m.tasks(state='held') and not m.steps('work')), WORK_MINUTES)
 
 
 def first_steps(m, world):
@@ -39,4 +39,4 @@ def next_step(m, world):
     m.next_caller()
     its_tools, its_commands = VOCABULARY[world]
     options = [*tools.choices(m, its_tools), *commands.choices(m, its_commands), *events(m, world)]
-    return m.rng.choices([make for _, _, make in options], [weight for _, weight, _ in options])[0]()
+    return m.rng.choices([make for _, _, make in options], [weight * m.emphasis[name] for name, weight, _ in options])[0]()

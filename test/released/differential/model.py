@@ -1,5 +1,6 @@
 """What the generator knows: the older program's results so far, and who calls from where."""
 import itertools
+from collections import defaultdict
 
 from .steps import CLONES, NEW_CLONE, OUTSIDE, WORKTREES, Caller
 from .worlds import AGENTS
@@ -9,9 +10,10 @@ ASTRAY = 0.1  # how often an argument ignores the model, so that refusals are co
 
 class Model:
     def __init__(self, rng, version, schemas):
-        """Each sequence uses only some directories and transports, which makes the rare combinations likelier."""
+        """Each sequence has its own few directories, transports and favourite operations, which makes rare combinations likelier."""
         self.rng, self.version, self.schemas = rng, version, schemas
         self.turns, self.numbers, self.caller = [], itertools.count(1), None
+        self.emphasis = defaultdict(lambda: self.pick(0.2, 1, 1, 4))
         groups = rng.sample([(OUTSIDE,), (OUTSIDE,), CLONES, (NEW_CLONE,), WORKTREES], rng.choice((1, 1, 2, 3)))
         self.places = [place for group in groups for place in group]
         self.transports = rng.choice((['do'], ['mcp'], ['do', 'mcp'])) if version >= (0, 3) else ['mcp']

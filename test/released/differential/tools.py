@@ -59,7 +59,7 @@ TOOLS = {
         'surface': (1, constant('memory:notes', 'memory:notes', 'workspace:holds', 'workspace:mail', 'memory:missing')),
         'key': (0.2, constant(*KEYS)), 'prefix': (0.2, constant('plan')), 'limit': (0.2, constant(20, 50)), 'history': (0.15, constant(True))}),
     'verify': Tool(lambda m: 0.3 * bool(m.shown('message')), {'ref': (1, lambda m: m.one_of('message', None))}),
-    'say': Tool(lambda m: 1.5, {
+    'say': Tool(lambda m: 2, {
         'text': (1, text), 'to': (0.6, constant(*AGENTS, *AGENTS, 'nobody')), 'kind': (0.15, kind), 'private': (0.15, constant(True)),
         'attachments': (0.3, attachments), 'cites': (0.2, messages)}),
     'wait': Tool(unread, {'wait_s': (1, no_wait), 'after': (0.05, constant('0.0.0'))}),

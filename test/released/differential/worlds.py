@@ -1,5 +1,6 @@
 """The four things that a release can serve: how each is set up, and which effects are compared."""
 import json
+import time
 from collections import Counter
 
 from tap import PATIENCE, free_port, until
@@ -112,6 +113,19 @@ class Society(WithAgents):
         self.end(agent)
         self.start_gateway(agent)
 
+    def sleep(self, minutes, how):
+        """Also waits for the committees' clocks, which stand still until somebody reads. 0.3.0 dates a reservation by them."""
+        super().sleep(minutes, how)
+        woke_ms = 1000 * (time.time() + sum(self.shift.values()))
+
+        def has_caught_up():
+            self.advance(2)
+            self.effects()
+            components = json.loads(self.attempt('status', 'team/coalition.toml', '--json', *WAIT).stdout)['nodes'][0]['components']
+            return all(c['time_ms'] > woke_ms for c in components if c['component'] in ('team.board', 'team.workspace'))
+
+        until(has_caught_up, "the committees' clocks")
+
     def work(self, minutes):
         """An event: time passes while everything runs. Each call wakes the host, which then logs the time."""
         end = self.now() + 60 * minutes
@@ -131,6 +145,7 @@ class Society(WithAgents):
         if step.name == 'read' and 'items' in answer and step.arguments['surface'] != 'workspace:mail' and 'history' not in step.arguments:
             answer['items'] = by_content(answer['items'])
         if step.name == 'overview' and 'you' in answer:  # these lists are in the order of random ids
+            answer['team']['members'].sort(key=lambda member: member['name'])
             for owner in answer['you'], *answer['team']['members']:
                 owner.get('tasks', []).sort(key=lambda task: str(self.names.normalize(task)))
         return super().learn(step, answer)
