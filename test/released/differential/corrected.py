@@ -4,6 +4,7 @@ Programs of two releases can make the same calls and expect opposite results. An
 keep that release's results, so such an entry applies only to a new directory. It also names the `compatibility` of the mandate that
 brings the old result back. The sequence is then played again with that setting, and must not differ.
 """
+import re
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -173,7 +174,16 @@ def board_follows_0_2(h, d):
     return h.world is Board and any(step.caller and step.caller.via == 'mcp' for step in (h.step, *(turn.step for turn in h.earlier)))
 
 
+# --- what 0.3.0 added
+
+def claim_has_title(h, d):
+    found = re.fullmatch(r'answer\.items\.(\d+)\.untrusted\.body', d.path)
+    return bool(found) and d.old == '' and h.old['answer']['items'][int(found[1])]['untrusted'].get('event') == 'Claimed'
+
+
 CORRECTIONS = [
+    Correction('title', ((0, 2),), claim_has_title, "An addition: the trace of a claim had an empty body, and now has the task's title.",
+               changes_state=False),
     Correction('time limit', ((0, 3),), time_limit_is_lifted,
                'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.', changes_state=False),
     Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files and news.", '0.3'),

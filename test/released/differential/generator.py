@@ -20,7 +20,8 @@ def events(m, world):
 
     agent = m.caller.agent
     if world is not Board:  # its three members catch up one by one, and a claim made meanwhile may or may not survive
-        yield event('sleep', 0.5 * (len(m.steps('sleep')) < SLEEPS_MAX), SLEEP_MINUTES, m.pick('asleep', 'awake'))
+        how = m.pick('asleep', 'awake')  # before 0.4.0 a committee took a suspend for a wrong clock, and followed it at no fixed time
+        yield event('sleep', 0.5 * (len(m.steps('sleep')) < SLEEPS_MAX), SLEEP_MINUTES, how if m.version >= (0, 4) else 'awake')
     yield event('restart', 0.15)
     if world in (Society, Board):
         yield event('hang_up', 0.5 * ('mcp' in m.transports), agent)

@@ -140,8 +140,8 @@ class Installation:
         self.shift[how] += seconds
         set_clock(self.root / 'clock', **self.shift)
 
-    def now(self):
-        return time.monotonic() + sum(self.shift.values())
+    def wall_ms(self):
+        return 1000 * (time.time() + sum(self.shift.values()))
 
     def sleep(self, minutes, how):
         """An event: the clocks jump, as after a suspend or when the machine stood still."""

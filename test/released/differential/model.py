@@ -33,13 +33,18 @@ class Model:
         return Caller(agent, self.pick(*self.transports), self.fresh(f'{place}-') if place == NEW_CLONE else place, self.pick(*self.workers))
 
     def next_caller(self):
-        """A program makes several calls in a row, and sometimes moves between them."""
+        """A program makes several calls in a row, and sometimes moves between them, above all once it has handled its news."""
         chance = self.rng.random()
-        if self.caller is None or chance < 0.3:
+        if self.caller and self.has_just_got_news() and chance < 0.6:
+            self.caller = self.caller_for(self.caller.agent)
+        elif self.caller is None or chance < 0.3:
             self.caller = self.caller_for(self.pick(*AGENTS))
         elif chance < 0.55:
             self.caller = self.caller_for(self.caller.agent)
         return self.caller
+
+    def has_just_got_news(self):
+        return bool(self.turns) and self.turns[-1].step.name == 'wait' and bool(self.turns[-1].old['answer'].get('items'))
 
     def steps(self, *names):
         return [turn.step for turn in self.turns if turn.step.name in names]

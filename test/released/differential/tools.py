@@ -45,8 +45,8 @@ def tags(m):
 
 
 def unread(m):
-    """Rises with each message, and falls a little with each look."""
-    return max(0.5, min(4, 3 * len(m.steps('say')) - len(m.steps('wait'))))
+    """Rises with each message, and falls a little with each look. A program waits again after it got news."""
+    return 15 if m.has_just_got_news() else max(0.5, min(4, 3 * len(m.steps('say')) - len(m.steps('wait'))))
 
 
 kind = constant('say', 'handoff', 'delegate', 'accept', 'done', 'retract', 'reconcile')

@@ -1,6 +1,5 @@
 """The four things that a release can serve: how each is set up, and which effects are compared."""
 import json
-import time
 from collections import Counter
 
 from tap import PATIENCE, free_port, until
@@ -11,7 +10,7 @@ from .steps import Caller
 
 AGENTS = 'ann', 'bob'
 OBSERVER = Caller('observer', 'mcp')  # its calls extend nobody's claim, and read nobody's news
-TICK_S = 2  # a board takes a step of over 2.5 s for an outage, during which claims do not run out
+TICK_MS = 2000  # a board takes a step of over 2.5 s for an outage, during which claims do not run out
 
 
 def by_content(rows):
@@ -116,7 +115,7 @@ class Society(WithAgents):
     def sleep(self, minutes, how):
         """Also waits for the committees' clocks, which stand still until somebody reads. 0.3.0 dates a reservation by them."""
         super().sleep(minutes, how)
-        woke_ms = 1000 * (time.time() + sum(self.shift.values()))
+        woke_ms = self.wall_ms()
 
         def has_caught_up():
             self.advance(2)
@@ -128,10 +127,10 @@ class Society(WithAgents):
 
     def work(self, minutes):
         """An event: time passes while everything runs. Each call wakes the host, which then logs the time."""
-        end = self.now() + 60 * minutes
-        while (began := self.now()) < end:
+        end_ms = self.wall_ms() + 60_000 * minutes
+        while (began_ms := self.wall_ms()) < end_ms:
             self.observe('tasks', state='held')
-            self.advance(max(0, began + TICK_S - self.now()))
+            self.advance(max(0, began_ms + TICK_MS - self.wall_ms()) / 1000)
 
     def stir(self):
         """A gateway looks after its agent's claims and reservations once a second, and a request wakes it."""
@@ -154,7 +153,7 @@ class Society(WithAgents):
         tasks = self.names.normalize(self.observe('tasks', state='all'))
         holds, notes = ([row['untrusted'] for row in self.observe('read', surface=name, limit=50)] for name in ('workspace:holds', 'memory:notes'))
         return {'tasks': Table({row['task']: {key: row.get(key) for key in ('state', 'by', 'worker')} for row in tasks}),
-                'holds': Table({row['key']: self.names.normalize(row['value']['holder']) for row in holds}),
+                'holds': Table({row['key']: self.names.normalize(row['value']['holder']) for row in holds if row['value']['until_ms'] > self.wall_ms()}),
                 'notes': Table({row['key']: row['value'] for row in notes})}
 
 
