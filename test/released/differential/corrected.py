@@ -174,16 +174,22 @@ def board_follows_0_2(h, d):
     return h.world is Board and any(step.caller and step.caller.via == 'mcp' for step in (h.step, *(turn.step for turn in h.earlier)))
 
 
-# --- what 0.3.0 added
+# --- results of 0.1.0 and 0.2.0
 
-def claim_has_title(h, d):
+def usage_is_checked_first(h, d):
+    return h.step.name == 'atlas publish' and 'Lost' in h.step.words and d == ('status', 1, 2)
+
+
+def claim_repeats_text(h, d):
     found = re.fullmatch(r'answer\.items\.(\d+)\.untrusted\.body', d.path)
     return bool(found) and d.old == '' and h.old['answer']['items'][int(found[1])]['untrusted'].get('event') == 'Claimed'
 
 
 CORRECTIONS = [
-    Correction('title', ((0, 2),), claim_has_title, "An addition: the trace of a claim had an empty body, and now has the task's title.",
-               changes_state=False),
+    Correction('usage', ((0, 1),), usage_is_checked_first,
+               'With an invalid --status and a second mistake it exited with 1, although wrong usage is 2.', changes_state=False),
+    Correction('repeated text', ((0, 2),), claim_repeats_text,
+               "An addition: a claim's trace had no body, and now repeats the text of a task that was posted long before.", changes_state=False),
     Correction('time limit', ((0, 3),), time_limit_is_lifted,
                'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.', changes_state=False),
     Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files and news.", '0.3'),
