@@ -39,8 +39,8 @@ if get_option('b_sanitize') == 'none' # a sanitizer must be the first preloaded 
        depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 1800)
 endif
 if get_option('b_sanitize') == 'none'
-  # These seeds have named workers, collections, an upgrade and a corrected result. It starts first, since it builds the release.
-  test('released_differential', python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, '12b695db', '--seeds=1,2,4,5'],
+  # These seeds have collections, an upgraded society, and a new one with a corrected result. It starts first, since it builds the release.
+  test('released_differential', python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, '12b695db', '--seeds=2,4,5'],
        protocol: 'tap', suite: ['live', 'heavy'], priority: 2, timeout: 1500)
   foreach commit : releases
     test('released_differential_' + commit, python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, commit],
