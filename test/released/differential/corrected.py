@@ -99,8 +99,9 @@ def news_is_not_repeated(h, d):
 
     if not h.is_unnamed_call('wait') or d.path != 'answer.items' or h.caller.place in (OUTSIDE, *WORKTREES):
         return False
-    read_until = max((h.earlier.index(turn) for turn in h.elsewhere('wait')), default=None)
-    return read_until is not None and all(item in news(h.old) for item in news(h.new))
+    read = [item for turn in h.elsewhere('wait') for item in news(turn.old)]
+    skipped_mail = [item for item in news(h.old) if item[0] == 'mail' and item not in news(h.new)]
+    return bool(h.elsewhere('wait')) and all(item in news(h.old) for item in news(h.new)) and all(item in read for item in skipped_mail)
 
 
 def hung_claim_ends(h, d):

@@ -10,7 +10,7 @@ ASTRAY = 0.1  # how often an argument ignores the model, so that refusals are co
 
 class Model:
     def __init__(self, rng, version, schemas):
-        """Each sequence has its own few directories, transports and favourite operations, which makes rare combinations likelier."""
+        """Each sequence has its own few directories, transports and favorite operations, which makes rare combinations likelier."""
         self.rng, self.version, self.schemas = rng, version, schemas
         self.turns, self.numbers, self.caller = [], itertools.count(1), None
         self.emphasis = defaultdict(lambda: self.pick(0.2, 1, 1, 4))
