@@ -31,7 +31,7 @@ groups:
         expr: coalition_component_failed == 1 or coalition_store_healthy == 0
         labels: {severity: critical}
         annotations:
-          summary: This member has stopped. Its log names the write that failed.
+          summary: This member has stopped, or its disk is full. Its log names the write that failed.
       - alert: MemberAway
         expr: coalition_component_members_linked + 1 < coalition_component_members and coalition_component_on_roster == 1 unless coalition_component_retired == 1
         for: 2m

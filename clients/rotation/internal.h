@@ -106,6 +106,12 @@ bool rotation_starts_signers(const struct rotation *r);
 /** What a step does in this rotation; NULL: it has nothing to do. */
 const char *rotation_describe(struct rotation *r, enum rotation_step step);
 
+/* --- losses.c --------------------------------------------------------------------------------- */
+
+/** Does the move end a deployment whose state is not carried over? */
+bool rotation_loses(const struct rotation_move *m);
+int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb);
+
 /* --- committees.c ----------------------------------------------------------------------------- */
 
 /** What the members of a committee say of themselves. */

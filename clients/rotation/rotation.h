@@ -70,6 +70,22 @@ struct rotation_options {
  * MK_EREFUSED: the rotation would do harm, or a committee refused it. */
 int rotation_run(const struct rotation_options *o, struct mk_fault *reterr);
 
+/** A deployment whose state a rotation does not carry over. Lent for the call. */
+struct rotation_loss {
+    const char *name;
+    struct mk_id deployment;
+    bool replaced;        /* by one that starts empty; otherwise it only ends */
+    bool keeps_own_cards; /* an Atlas: the cards that the caller's keys can sign do move */
+    bool measured;        /* a member answered, so the rest is known */
+    bool has_entries;     /* it has a map, and its nodes count the entries */
+    uint64_t commits, entries;
+};
+typedef void rotation_loss_cb(void *arg, const struct rotation_loss *loss);
+/** Calls cb with o->arg for each of them, unless they are retired already. It changes nothing, and
+ * asks the members for up to 2 s, also in a dry run. Fails as rotation_run() does for its files. */
+int rotation_list_losses(const struct rotation_options *o, rotation_loss_cb *cb,
+                         struct mk_fault *reterr);
+
 /** mk_node_retire() at whichever member of the deployment leads. *ret_changed: it had no marker.
  * Of o it uses loop, network and timeout_ms. */
 int rotation_commit_marker(const struct rotation_options *o, bool *ret_changed,

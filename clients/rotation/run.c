@@ -99,6 +99,9 @@ static void run_warn(struct rotation *r)
         if (m->starts && m->ends && !m->change.after->component.is_module)
             rotation_note(r, "the new %s starts empty; rotation.md shows how to carry keys over",
                           m->change.after->ref.role.p);
+        else if (rotation_loses(m))
+            rotation_note(r, "the old %s ends, and its data is left behind",
+                          m->change.before->ref.role.p);
     }
 }
 
@@ -152,6 +155,21 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
         run_report(&r, "paused",
                    o->dry_run ? "a dry run: nothing was changed"
                               : "run it without --until to go on");
+    return run_close(&r, rv, reterr);
+}
+
+int rotation_list_losses(const struct rotation_options *o, rotation_loss_cb *cb,
+                         struct mk_fault *reterr)
+{
+    struct rotation r;
+    int rv = run_open(&r, o);
+
+    if (rv == 0)
+        rv = rotation_plan(&r);
+    if (rv == 0)
+        rv = run_read_journal(&r);
+    if (rv == 0 && r.ends && r.journal.steps_done <= ROTATION_RETIRE)
+        rv = rotation_measure_losses(&r, cb);
     return run_close(&r, rv, reterr);
 }
 

@@ -251,8 +251,8 @@ static void start_print(const struct starting *s, bool ready)
                                unit, "starts_at", after_reboot, "log", log));
         return;
     }
-    coa_tool_print(t, "The host of %s is %s. It restarts after a crash or a full disk.\n%s\n",
-                   s->shown, ready ? "ready" : "started", start_promise(s, lingers));
+    coa_tool_print(t, "The host of %s is %s. It restarts after a crash.\n%s\n", s->shown,
+                   ready ? "ready" : "started", start_promise(s, lingers));
     if (unit != NULL)
         coa_tool_print(t, "  unit  %s", unit);
     coa_tool_print(t, "  log   %s\n  stop  coalition society stop %s", log, s->shown);

@@ -92,42 +92,126 @@ bool society_tickets_are_revoked(const struct society_node *s, const struct memb
     return false;
 }
 
+static bool tickets_lists(const struct membership_revocation *r, const uint8_t *jti)
+{
+    for (size_t k = 0; k < r->jtis.n; k++) {
+        if (memcmp(jti, r->jtis.v[k].b, sizeof r->jtis.v[k].b) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The bearers of those tickets that this host has on record, as struct mk_peer. A ticket from
+ * before a change of ticket_life, or of a membership's end, cannot be derived again. */
+static void tickets_find_bearers(const struct society_node *s, struct mk_buf *out,
+                                 const struct membership_revocation *r)
+{
+    struct mk_buf records = {0};
+    const struct mk_issued *v;
+
+    if (s->o.signer != NULL && r->jtis.n > 0)
+        mk_issuer_signer_records(s->o.signer, &records, NULL); /* what is readable will do */
+    v = (const void *)records.p;
+    for (size_t i = 0; i < records.n / sizeof *v; i++) {
+        if (tickets_lists(r, v[i].jti.b))
+            mk_buf_put(out, &v[i].sub, sizeof v[i].sub);
+    }
+    mk_buf_done(&records);
+}
+
 static bool tickets_are_named(const struct society_node *s, const struct membership_record *x,
-                              const struct membership_revocation *r)
+                              const struct membership_revocation *r, const struct mk_buf *bearers)
 {
     struct mk_claims claims[RENEWALS_IN_A_LIFE * MK_TICKETS_MAX];
     size_t n = 0;
 
+    if (mk_peer_among(&x->peer.v, (const void *)bearers->p, bearers->n / sizeof(struct mk_peer)))
+        return true;
     /* Tickets stay valid after their renewal, and the member may not have fetched the new ones. */
-    for (unsigned ago = 0; ago < RENEWALS_IN_A_LIFE; ago++)
+    for (unsigned ago = 0; r->jtis.n > 0 && ago < RENEWALS_IN_A_LIFE; ago++)
         n += tickets_of_period(s, claims + n, x, &x->peer.v, ago);
     for (size_t i = 0; i < n; i++) {
-        for (size_t k = 0; k < r->jtis.n; k++) {
-            if (memcmp(claims[i].jti, r->jtis.v[k].b, sizeof claims[i].jti) == 0)
-                return true;
-        }
+        if (tickets_lists(r, claims[i].jti))
+            return true;
     }
+    return false;
+}
+
+/* Is one of its current tickets revoked, or about to be? */
+static bool tickets_lock_out(const struct society_node *s, const struct membership_record *x,
+                             const struct membership_revocation *r)
+{
+    struct mk_issuers *issuers = mk_issuer_book_issuers(mk_network_issuers(s->renewer.net));
+    struct mk_claims claims[MK_TICKETS_MAX];
+    const size_t n = tickets_of_period(s, claims, x, &x->peer.v, 0);
+
+    for (size_t i = 0; i < n; i++) {
+        if (tickets_lists(r, claims[i].jti) ||
+            issuers->revoked(issuers, &s->view.admitter.root, claims[i].jti, mk_wall_ms(s->o.loop)))
+            return true;
+    }
+    return false;
+}
+
+static bool tickets_is_bearer(const struct membership_record *x,
+                              const struct membership_revocation *r)
+{
     return r->bearer.some && mk_peer_eq(&r->bearer.v, &x->peer.v);
 }
 
-/* Anybody may ask, so the refusals name no member. */
-int society_tickets_check_revocation(const struct society_node *s,
-                                     const struct membership_revocation *r, struct mk_fault *reterr)
+static int tickets_check_irrevocable(const struct society_node *s,
+                                     const struct membership_revocation *r,
+                                     const struct mk_buf *bearers, struct mk_fault *reterr)
 {
     const struct membership_list *l = &s->view.list;
 
-    if (s->view.by_quorum && !membership_list_founder_is_admin(l))
-        return mk_fault(reterr, MK_EREFUSED,
-                        "the founder is no longer an admin, so the hosts ignore its revocations; "
-                        "an admin ends a membership with `coalition society remove DIR NAME`");
     for (const struct membership_record *x = l->v; x < l->v + l->n; x++) {
         if ((x->host || s->view.by_quorum) && tickets_are_irrevocable(x) &&
-            tickets_are_named(s, x, r))
-            return mk_fault(reterr, MK_EREFUSED, "%s needs no ticket; the hosts remove it with %s",
+            (tickets_is_bearer(x, r) || tickets_are_named(s, x, r, bearers)))
+            return mk_fault(reterr, MK_EREFUSED,
+                            "%s " MEMBERSHIP_NEEDS_NO_TICKET "; the hosts remove it with %s",
                             x->host ? "a host" : "an admin",
                             x->host ? "`coalition society remove DIR NAME --host`"
                                     : "`coalition society admin DIR NAME --remove`, and then "
                                       "`coalition society remove DIR NAME`");
     }
     return 0;
+}
+
+/* Anybody may ask, so the tickets of a long list are not derived: the records name the bearers. */
+static int tickets_check_agents(const struct society_node *s, const struct membership_revocation *r,
+                                const struct mk_buf *bearers, struct mk_fault *reterr)
+{
+    const struct mk_peer *v = (const void *)bearers->p;
+
+    for (size_t i = 0; s->view.by_quorum && i < bearers->n / sizeof *v; i++) {
+        const struct membership_record *x = membership_list_of(&s->view.list, &v[i]);
+
+        if (x != NULL && membership_record_admits(x, society_now_s(s->o.loop)) &&
+            !tickets_is_bearer(x, r) && !tickets_lock_out(s, x, r))
+            return mk_fault(reterr, MK_EREFUSED,
+                            "the hosts still admit the member by its key, "
+                            "since " MEMBERSHIP_HAS_NEWER_TICKETS
+                            " to it; lock it out with `coalition society remove DIR NAME`");
+    }
+    return 0;
+}
+
+/* Anybody may ask, so the refusals name no member. */
+int society_tickets_check_revocation(const struct society_node *s,
+                                     const struct membership_revocation *r, struct mk_fault *reterr)
+{
+    struct mk_buf bearers = {0};
+    int rv;
+
+    if (s->view.by_quorum && !membership_list_founder_is_admin(&s->view.list))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "the founder is no longer an admin, so the hosts ignore its revocations; "
+                        "an admin ends a membership with `coalition society remove DIR NAME`");
+    tickets_find_bearers(s, &bearers, r);
+    rv = tickets_check_irrevocable(s, r, &bearers, reterr);
+    if (rv == 0)
+        rv = tickets_check_agents(s, r, &bearers, reterr);
+    mk_buf_done(&bearers);
+    return rv;
 }

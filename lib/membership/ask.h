@@ -24,6 +24,9 @@ MK_STRUCT_DECLARE(membership_which, MEMBERSHIP_WHICH_TABLE)
 #define MEMBERSHIP_BASIC_TABLE(F, S) F(S, membership_request, request)
 MK_STRUCT_DECLARE(membership_basic, MEMBERSHIP_BASIC_TABLE)
 #define MEMBERSHIP_JTIS_MAX 256u
+/* Parts of the refusals of CheckRevocation. */
+#define MEMBERSHIP_NEEDS_NO_TICKET "needs no ticket"
+#define MEMBERSHIP_HAS_NEWER_TICKETS "newer tickets are due"
 MK_SEQ_DECLARE(membership_jtis, mk_b16)
 #define MEMBERSHIP_REVOCATION_TABLE(F, S) \
     F(S, mk_opt_peer, bearer)             \
@@ -32,7 +35,8 @@ MK_STRUCT_DECLARE(membership_revocation, MEMBERSHIP_REVOCATION_TABLE)
 
 /** Only Basic works with a founder of release 0.3.0. List is for members, and omits mandates. Show
  * gives one record and the files to whoever knows the id. CheckRevocation changes nothing, and is
- * refused if the hosts would ignore that revocation. */
+ * refused if the hosts would ignore that revocation. The founder's refusal of it decides, because
+ * only its host has a record of the tickets that were issued under earlier settings. */
 #define MEMBERSHIP_QUERY_TABLE(F, S)           \
     F(S, Basic, 0, membership_basic, basic)    \
     F(S, Submit, 1, membership_submit, submit) \

@@ -188,18 +188,35 @@ static void call_note_tickets(struct membership_poll *p, const struct membership
     p->can_wait = !p->has_quorum_tickets && m->iat <= now_s && now_s + EXPIRING_S < m->exp;
 }
 
+/* The founder's host, if the query is one that it can refuse alone; else NULL. */
+static const struct call_host *call_vetoer(struct membership_poll *p)
+{
+    if (p->query.p[0] != membership_query_CheckRevocation || !mk_id_is_zero(&p->pin) ||
+        !mk_roster_has(&p->call->issuer.roster, &p->founder))
+        return NULL;
+    return call_host(p, &p->founder);
+}
+
 /* True: the call is over, and p is freed. */
 static bool call_count(struct membership_poll *p)
 {
     struct membership_call *c = p->call;
     const struct membership_reply *replies[MK_ROSTER_MAX] = {0};
     const bool late = mk_now(p->loop) >= p->deadline_ns;
+    const struct call_host *vetoer = call_vetoer(p);
     enum membership_agreement agreement;
     struct membership_reply reply = {0};
     struct mk_granted granted = {0};
 
     if (p->awaited.some && !late)
         return false;
+    if (vetoer != NULL && !vetoer->replied && !late)
+        return false;
+    if (vetoer != NULL && vetoer->replied && vetoer->reply.refusal.n > 0) {
+        call_finish(c, mk_fault(&c->fault, MK_EREFUSED, "%.*s", (int)vetoer->reply.refusal.n,
+                                vetoer->reply.refusal.p));
+        return true;
+    }
     for (size_t i = 0; mk_id_is_zero(&p->pin) && i < c->issuer.roster.peers.n; i++) {
         const struct call_host *h = call_host(p, &c->issuer.roster.peers.v[i]);
 

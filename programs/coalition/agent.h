@@ -62,6 +62,8 @@ struct mk_status_answer;
 size_t agent_members(struct agent *a, struct mk_status_answer **ret);
 /** Fetches the configs that the file lacks of its organisms, as far as they come at once. */
 void agent_fetch_all(struct agent *a, uint32_t timeout_ms);
+/** Is that its kind, role, own name or stable id? */
+bool agent_is_named(const struct component *c, const char *name);
 /** Fetches its config if the file lacks it. A status, after a complaint that names what there is.
  */
 int agent_find(struct agent *a, const char *name, struct component *ret);

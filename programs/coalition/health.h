@@ -25,6 +25,12 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
                  const struct mk_reference *r, bool any_deployment);
 void health_done(struct health *h);
 
+/** Has the committee a retirement marker? It may still answer lookups. */
+bool health_is_retired(const struct health *h);
+/** Why a component of a node's status cannot work, by that node's own account; NULL if it can, or
+ * if it is retired. Lent from it. */
+const char *health_own_problem(const json_t *component);
+
 /** A node's status with its "address", or an object with "peer", "address" and "error"; given. */
 json_t *health_node(const struct mk_status_answer *a);
 

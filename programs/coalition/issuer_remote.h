@@ -14,8 +14,10 @@ int remote_request(struct mk_buf *out, const char *file, const struct reach *rea
                    const struct mk_ticket_request *r);
 /** Prints the signers' records; sub may be NULL. */
 int remote_list(const char *file, const struct reach *reach, const struct mk_peer *sub, bool json);
-/** Revokes r's tickets and, unless sub is NULL, all on record of that bearer. */
-int remote_revoke(const struct revoke *r, const struct reach *reach, const struct mk_peer *sub);
+/** Revokes r's tickets and, unless sub is NULL, all on record of that bearer. The ids of those
+ * are appended to ret_held, as struct mk_b16. */
+int remote_revoke(const struct revoke *r, struct mk_buf *ret_held, const struct reach *reach,
+                  const struct mk_peer *sub);
 
 /** Replaces the ticket in a file by one with the same rights and life, if that is due. *io_retry_s
  * spaces the attempts; it starts at 0. Blocks. 0, also if nothing was due, or a library error. */

@@ -9,7 +9,7 @@ coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json
 coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
   'data/cmd_stream.c', 'data/cmd_watch.c', 'data/collection_lease.c', 'data/collection_surface.c',
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c')
-coalition_src += files('cli/confirm.c', 'cli/target.c', 'cli/target_words.c')
+coalition_src += files('cli/confirm.c', 'cli/examined.c', 'cli/target.c', 'cli/target_words.c')
 coalition_src += files('doctor/cmd_doctor.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',
@@ -30,7 +30,7 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
   'operate/cmd_restore.c', 'operate/cmd_retire.c', 'operate/cmd_rotate.c', 'operate/cmd_status.c',
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')
-coalition_src += files('node/node_keys.c')
+coalition_src += files('node/generations.c', 'node/node_keys.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',

@@ -8,6 +8,7 @@
 #include "components.h"
 
 struct releases;
+struct rotation_release;
 
 /** All borrowed. peer NULL: deployments count whoever their members are. Given. */
 struct releases *releases_new(struct mk_env *loop, const char *config,
@@ -17,6 +18,12 @@ void releases_free(struct releases *r);
 
 /** Reads the releases that are new or have changed. A broken one is reported once and skipped. */
 void releases_scan(struct releases *r);
+/** The same, without reports. */
+void releases_scan_quietly(struct releases *r);
+/** The manifest of the i-th release that can be used, oldest first, and its folder as seen from the
+ * node file; both lent. NULL past the last. */
+const struct rotation_release *releases_get(const struct releases *r, const char **ret_folder,
+                                            size_t i);
 /** Points io->tickets at the node's own tickets and those of the releases; lent until the next
  * call. Returns whether the list has changed. */
 bool releases_tickets(struct releases *r, struct coa_node_file *io);

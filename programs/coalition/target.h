@@ -38,8 +38,13 @@ const char *target_directory(const char *path);
 /** The value of COALITION_AGENT; NULL if that is unset or empty. */
 const char *target_default_agent(void);
 
-/** The coalition, lattice or organism file that a directory stands for; else path itself. */
+/** The coalition, lattice or organism file that a directory stands for; else path itself. For a
+ * node that is the file of its last complete rotation, if it has had one. */
 const char *target_file(const char *path);
+/** The same, as if the node had no release of that name; NULL: all of them count. */
+const char *target_file_without(const char *path, const char *release);
+/** The same, as if the node had no releases. */
+const char *target_stated_file(const char *path);
 /** The same, but the directory of `up` or of a handshake is returned unchanged. */
 const char *target_openable(const char *path);
 /** The peer key in an agent's or a host's directory; else path itself. */

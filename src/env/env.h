@@ -96,9 +96,9 @@ int mk_file_store(struct mk_env *e, const char *path, struct mk_bytes content);
  *
  *  p   borrowed until cb.
  *
- * At most one request a file may be in flight. cb's status is 0, MK_EIO or
- * MK_ENOSPACE; after an error the file's durable content is unknown: the owner
- * must stop using it and say so. */
+ * At most one request a file may be in flight. cb's status is 0, MK_EIO, MK_ENOSPACE or MK_ELIMIT
+ * (a limit on the file's size, which free space does not lift). After an error the durable content
+ * is unknown: the owner stops using the file, or after MK_ENOSPACE repeats the whole request. */
 struct mk_write_sync {
     void (*cb)(struct mk_write_sync *w, int status);
     struct mk_file *file;

@@ -436,6 +436,17 @@ struct mk_snap_take_part {
     uint64_t n_taken;
 };
 
+struct mk_backoff {
+    uint64_t failures; /* in a row */
+    uint64_t until_ns; /* no attempt before */
+};
+
+/** What a full disk has refused. */
+struct mk_full_disk_part {
+    struct mk_backoff take, fetch; /* snapshots */
+    unsigned seen;                 /* enum mk_disk_room, in the last turn */
+};
+
 /** Snapshots sent to others. */
 struct mk_snap_give_part {
     uint64_t bytes;
@@ -445,6 +456,7 @@ struct mk_snap_give_part {
 struct mk_snap_fetch_part {
     struct mk_fetching *running; /* NULL: none */
     struct mk_installing *installing;
+    bool owes_request; /* the leader waits for us to install what a full disk refused */
     uint64_t n_installed;
     uint64_t bytes;
     uint64_t kept_bytes;
@@ -576,6 +588,7 @@ struct mk_group {
     struct mk_snap_take_part snap_take;
     struct mk_snap_give_part snap_give;
     struct mk_snap_fetch_part snap_fetch;
+    struct mk_full_disk_part full_disk;
     struct mk_mend_part mend;
     struct mk_rollback_part rollback;
     struct mk_warning_part warning;

@@ -128,6 +128,8 @@ int mk_node_http_open(struct mk_node *n, const char *address, struct mk_fault *r
 void mk_node_http_close(struct mk_node *n);
 /** A component stopped: tells the owner when nothing is left. */
 void mk_node_component_failed(struct mk_node *n, const char *why);
+/** False if the log has failed, or the disk is full. */
+bool mk_node_can_store(const struct mk_node *n);
 /** Our entry in discovery names the surfaces and deployments of all components, at the end of
  * the turn. */
 void mk_node_offer(struct mk_node *n);

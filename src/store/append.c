@@ -11,8 +11,8 @@
  * the slot is noted as the newest (top.c), and only then the frame counts as written. Slots that
  * the checkpoint does not name are free then.
  *
- * Failure: the store is dead, for good. What the disk holds is found out by opening
- * it again. */
+ * A full disk: the batch waits (room.c). Any other failure: the store is dead, for good. What the
+ * disk holds is found out by opening it again. */
 #include "base/assert.h"
 #include "store/store_int.h"
 
@@ -56,7 +56,7 @@ void mk_store_die(struct mk_store *s, int status)
 {
     MK_ASSERT(status != 0);
     if (s->status == 0)
-        s->status = status;
+        s->status = status == MK_ELIMIT ? MK_ENOSPACE : status; /* see mk_write_sync() */
     append_move_all(&s->told, &s->flying);
     append_move_all(&s->told, &s->later);
     append_wait_due(s);
@@ -202,13 +202,18 @@ static void append_written(struct mk_store *s, int status)
 
 static void append_top_cb(struct mk_write_sync *w, int status)
 {
-    append_written(mk_container_of(w, struct mk_store, top_write), status);
+    struct mk_store *s = mk_container_of(w, struct mk_store, top_write);
+
+    if (!mk_room_repeats(s, w, status))
+        append_written(s, status);
 }
 
 static void append_write_cb(struct mk_write_sync *w, int status)
 {
     struct mk_store *s = mk_container_of(w, struct mk_store, write);
 
+    if (mk_room_repeats(s, w, status))
+        return;
     append_note_write(s);
     if (s->rotating && status == 0 && s->status == 0 && !s->closing)
         mk_top_write(s, append_top_cb);
@@ -254,7 +259,8 @@ static void append_rotate(struct mk_store *s)
     char path[32];
     int rv;
 
-    if (s->preparing && mk_slot_spare(s, 0) == NULL)
+    s->room.needs_slot = true;
+    if ((s->preparing || s->room.timer.armed) && mk_slot_spare(s, 0) == NULL)
         return; /* it will wake us */
     mk_buf_clear(&s->flight);
     mk_append_checkpoint(s, &s->flight);
@@ -278,7 +284,7 @@ static void append_rotate(struct mk_store *s)
     slot->end = 0;
     slot->n_extents = 0;
     s->rotating = true;
-    s->rotate_now = false;
+    s->rotate_now = s->room.needs_slot = false;
     append_note_gathered(s, slot);
     append_write_start(s, slot);
 }
@@ -347,6 +353,8 @@ void mk_append_open_failed(struct mk_store *s, int status)
 {
     if (status == MK_EFULL)
         mk_timer_start(s->env, &s->retry_timer, mk_now(s->env) + RETRY_NS);
+    else if (status == MK_ENOSPACE)
+        mk_room_await_slot(s);
     else
         mk_store_die(s, status);
 }

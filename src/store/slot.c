@@ -179,6 +179,16 @@ uint64_t mk_slot_next_size(const struct mk_store *s, uint64_t size)
 
 static void slot_prep_next(struct mk_store *s);
 
+/* Its space goes back to the disk, and its number to the next attempt. */
+static void slot_prep_discard(struct mk_store *s)
+{
+    char path[32];
+
+    mk_slot_path(path, s->prep_number);
+    if (mk_unlink(s->env, path) == 0)
+        s->next_file = s->prep_number;
+}
+
 static void slot_prep_end(struct mk_store *s, int status)
 {
     mk_file_close(s->prep_file);
@@ -190,10 +200,13 @@ static void slot_prep_end(struct mk_store *s, int status)
         mk_store_closed(s);
         return;
     }
+    if (status == MK_ENOSPACE)
+        slot_prep_discard(s);
     if (status != 0) {
         mk_append_open_failed(s, status);
         return;
     }
+    s->room.lacks_slot = false;
     mk_slot_add(s, s->prep_number, s->prep_size);
     mk_append_wake(s);
 }
@@ -226,8 +239,12 @@ void mk_slot_prepare(struct mk_store *s, uint64_t size)
     char path[32];
     int rv;
 
-    if (s->preparing || s->status != 0 || mk_slot_spare(s, size) != NULL)
+    if (s->preparing || s->status != 0 || s->room.timer.armed)
         return;
+    if (mk_slot_spare(s, size) != NULL) {
+        s->room.lacks_slot = false;
+        return;
+    }
     s->prep_number = s->next_file;
     s->prep_size = mk_slot_next_size(s, size);
     s->prep_done = 0;

@@ -174,7 +174,7 @@ static void snap_write_cb(struct mk_write_sync *req, int status)
         return;
     }
     if (status != 0 && (req->dir == NULL || w->renamed)) /* else only resuming is at stake */
-        w->status = status;
+        w->status = status == MK_ELIMIT ? MK_ENOSPACE : status;
     snap_writer_step(w);
 }
 
@@ -361,7 +361,7 @@ void mk_snap_cancel(struct mk_snap_writer *w)
 {
     bool dead = mk_env_is_dead(w->name.env);
 
-    if (!dead && !w->renamed && strcmp(w->ext, "tmp") == 0)
+    if (!dead && !w->renamed && (strcmp(w->ext, "tmp") == 0 || w->status == MK_ENOSPACE))
         snap_discard(w);
     mk_later_cancel(&w->task);
     w->canceled = true;

@@ -115,6 +115,7 @@ void mk_store_close(struct mk_store *s, void (*cb)(void *arg), void *arg)
     s->closing = true;
     mk_timer_stop(&s->seal_timer);
     mk_timer_stop(&s->retry_timer);
+    mk_room_close(s);
     mk_scrub_close(s);
     s->close_cb = cb;
     s->close_arg = arg;

@@ -16,7 +16,8 @@
  * one is in flight the next batch gathers. Each append returns a sequence number
  * (lsn); mk_store_wait() tells when everything up to one is durable.
  *
- * After a failed write nothing is known about the disk: the store is dead, every
+ * On a full disk the log waits, and goes on when there is room.
+ * After any other failed write nothing is known about the disk: the store is dead, every
  * call says MK_EIO, and the owner stops its members (they go on elsewhere).
  *
  * A frame cut short by a crash was never reported durable: it is cut off at opening.
@@ -83,6 +84,10 @@ void mk_store_stats(const struct mk_store *s, struct mk_store_stats *ret);
 uint64_t mk_store_sync_ns(const struct mk_store *s);
 /** 0, or why the store is dead. */
 int mk_store_status(const struct mk_store *s);
+/** Has the disk refused the log more room? The current slot may still have some. */
+bool mk_store_is_full(const struct mk_store *s);
+/** Is it so full that nothing becomes durable? Callers should then stop appending. */
+bool mk_store_is_blocked(const struct mk_store *s);
 
 /* --- groups and what was recovered ---------------------------------------------------- */
 
@@ -241,8 +246,8 @@ void mk_snap_watch(struct mk_snap_writer *w, void (*cb)(void *arg), void *arg);
  * be NULL) says. w is gone when cb is called. */
 void mk_snap_finish(struct mk_snap_writer *w, const struct mk_snap_info *expect,
                     void (*cb)(void *arg, int status, const struct mk_snap_info *info), void *arg);
-/** Forgets it; no callback. What was resumed stays for the next time. Not after
- * mk_snap_finish(). */
+/** Forgets it; no callback. What was resumed stays for the next time, unless it filled the disk.
+ * Not after mk_snap_finish(). */
 void mk_snap_cancel(struct mk_snap_writer *w);
 
 struct mk_snap_reader;

@@ -54,6 +54,15 @@ struct mk_top {
 #define MK_TOP_BYTES 1024u
 #define MK_STORE_RECENT 9u
 
+/** What waits for room on a full disk (room.c). */
+struct mk_room {
+    struct mk_timer timer;
+    struct mk_write_sync *refused; /* the timer repeats it; `writing` stays set meanwhile */
+    bool repeats;                  /* the frame in flight was refused at least once */
+    bool lacks_slot;               /* the last attempt to make a slot was refused */
+    bool needs_slot;               /* the batch does not fit into the current one */
+};
+
 struct mk_store {
     struct mk_env *env;
     bool read_only, closing;
@@ -102,6 +111,7 @@ struct mk_store {
     struct mk_write_sync prep;
     uint8_t *zeros;
 
+    struct mk_room room;
     bool rotate_now; /* the current slot is damaged */
     struct mk_scrub *scrub;
 
@@ -167,11 +177,18 @@ void mk_append_opened(struct mk_store *s);
 void mk_store_die(struct mk_store *s, int status);
 /** Something changed that a flush may have waited for. */
 void mk_append_wake(struct mk_store *s);
-/** A slot could not be opened. A lack of descriptors passes, and the batch waits; anything else
- * ends the store. */
+/** A slot could not be opened. A lack of descriptors or of space passes, and the batch waits;
+ * anything else ends the store. */
 void mk_append_open_failed(struct mk_store *s, int status);
 /** A slot's first frame, unsealed: the whole state, then what is gathered. */
 void mk_append_checkpoint(struct mk_store *s, struct mk_buf *out);
+
+/* room.c */
+/** The disk refused a slot of prep_size bytes: it is made again later. */
+void mk_room_await_slot(struct mk_store *s);
+/** A write of the frame in flight has ended. true: the disk is full, and w is repeated later. */
+bool mk_room_repeats(struct mk_store *s, struct mk_write_sync *w, int status);
+void mk_room_close(struct mk_store *s);
 
 /* snap.c, snap_read.c */
 void mk_snap_path(char out[128], const struct mk_id *group, uint64_t index, const char *ext);

@@ -346,7 +346,9 @@ static void disk_write_sync_run(struct mk_uv_job *j)
     f->status = disk_fd_write(f->fd, p + done, n - done, f->req->off + done);
     if (f->status == 0)
         f->status = disk_sync_fd(f->fd, /* data_only= */ true);
-    if (f->status != 0 && f->status != MK_ENOSPACE)
+    if (f->status == MK_ENOSPACE && errno == EFBIG)
+        f->status = MK_ELIMIT;
+    else if (f->status != 0 && f->status != MK_ENOSPACE)
         f->status = MK_EIO;
 }
 

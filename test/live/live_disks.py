@@ -141,7 +141,7 @@ def unreadable_disk(scene):
 
 
 def full_disk(scene):
-    """a tmpfs that is full: the member ends and says so; with room again it is back"""
+    """a tmpfs that is full: the member says so, and with room again it is back without a restart"""
     who = scene.committee.others(scene.committee.leader())[0]
     scene.committee.kill(who)
     old, new = scene.committee.dirs[who], tmpfs(os.path.join(scene.folder, 'small'), TMPFS)
@@ -157,12 +157,12 @@ def full_disk(scene):
         except OSError as e:
             note(f'{os.path.getsize(filler)} bytes, then: {e.strerror}')
     try:
-        until(lambda: not scene.committee.alive(who) or blast(scene), 'the member to find it full')
-        scene.ends_by_itself(who, 'space')
+        until(lambda: scene.committee.ask(who).get('disk') == 'blocked' or blast(scene), 'the member to find it full')
+        assert 'free some space' in scene.committee.ask(who)['warning']
         scene.history.more(40)
     finally:
         os.unlink(filler)
-    scene.committee.start(who)
+    until(lambda: 'disk' not in scene.committee.ask(who), 'the member to notice the room')
     scene.well()
 
 

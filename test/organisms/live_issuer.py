@@ -12,6 +12,7 @@ import urllib.request
 from pathlib import Path
 
 import mosaik
+import program
 from frame import PATIENCE, PROGRAM, facts, free_port, main, refused, run, until, write
 from live_bed import GATED, nodes
 from mosaik import tickets
@@ -110,4 +111,55 @@ def rotation(folder):
     assert node.returncode == 0
 
 
-main(requests, under_up, rotation)
+def revocations(folder):
+    """`revoke` carries the list to members that the signer never meets, and says when it may have no effect"""
+    signer, member, operator, ann = (new_key(folder, name) for name in ('signer', 'member', 'operator', 'ann'))
+    listen = {name: f'127.0.0.1:{free_port()}' for name in ('signer', 'member')}
+    text = (f'schema_version = 1\ninstance_name = "c"\noperator = "{operator}"\n'
+            f'[ticket_issuer]\nname = "t"\nacl = []\ncommittee = ["{signer}@{listen["signer"]}"]\n'
+            '[atlas]\ninstance = "a"\nacl = [{ require = "own-issuer" }, { require = "readers" }]\n'
+            f'committee = ["{member}@{listen["member"]}"]\n')
+    file = write(folder, 'c.toml', text)
+    write(folder, 'stale.toml', text.replace(listen['member'], f'127.0.0.1:{free_port()}'))
+    as_operator, as_ann = (('--key', f'{folder}/{name}.key', *WAIT) for name in ('operator', 'ann'))
+    running = []
+
+    def start(name, component):
+        config = write(folder, f'{name}.toml', f'key = "{name}.key"\nlisten = "{listen[name]}"\ndir = "{name}"\n'
+                       f'components = [{{ {component} }}]\n')
+        running.append(subprocess.Popen([PROGRAM, 'node', config, '--found'], stderr=subprocess.DEVNULL))
+
+    def revoke(*which, status=0):
+        ran = program.run('tickets', 'revoke', file, *which, '--json')
+        assert ran.status == status, (which, ran)
+        return json.loads(ran.out or '{}').get('unverified'), ran.err
+
+    try:
+        start('signer', 'file = "stale.toml", component = "ticket_issuer"')
+        ticket = f'{folder}/ann.ticket'
+        jti = facts('tickets', 'request', file, '--aud', 'atlas', *as_ann, '-o', ticket)['claims']['jti']
+        unverified, said = revoke('--jti', 'f' * 32, *as_operator)
+        assert unverified == ['f' * 32] and "not on the signers' record" in said and 'did not answer: 1' in said, said
+        start('member', 'file = "c.toml", component = "atlas"')
+        facts('committee', file, '--wait', *WAIT)
+        for which in ('--jti', jti), ('--file', ticket):
+            assert revoke(*which, *as_operator) == ([], '')
+            node, = facts('status', '--node', f'{member}@{listen["member"]}', *WAIT)['nodes']
+            assert node['issuers'][0]['revoked'] == 2, node
+        assert 'no unexpired ticket of this peer' in revoke('--jti', jti, '--sub', member, *as_operator)[1]
+        by_key_file = '--key', f'{folder}/signer.key', *WAIT
+        assert revoke('--jti', 'e' * 32, *by_key_file)[0] == ['e' * 32]
+        assert 'tickets still work' in revoke('--file', ticket, '--offline', '-o', f'{folder}/list', *by_key_file)[1]
+        other = write(folder, 'other.toml', text.replace('name = "t"', 'name = "u"'))
+        refused(1, "another issuer's ticket", 'tickets', 'revoke', other, '--file', ticket, *by_key_file)
+        facts('tickets', 'issue', file, '--sub', ann, '--aud', 'atlas', '--seconds', 1, '-o', ticket, *by_key_file)
+        until(lambda: 'has expired' in revoke('--file', ticket, *as_operator)[1], 'the ticket to expire')
+        facts('retire', file, 'atlas', '--reason', 'emergency', *as_operator)
+        assert 'under the new file' in revoke('--jti', jti, *as_operator, status=1)[1]
+    finally:
+        for node in running:
+            node.terminate()
+            node.wait(PATIENCE)
+
+
+main(requests, under_up, rotation, revocations)

@@ -1,6 +1,8 @@
-/* A disk that is full, or fails, under one member: it stops with the named reason and
- * says nothing that is not so, the others go on, and it comes back when it is mended. */
+/* A disk that is full, or fails, under one member: it names the reason, and the others go on. After
+ * a full disk it recovers by itself, and after a failure when it is restarted. */
 #include "disks_bed.h"
+
+#include "group/member/full_disk.h"
 
 static bool has_failed(void *arg)
 {
@@ -11,18 +13,37 @@ static bool has_failed(void *arg)
     return s.state == MK_GROUP_FAILED;
 }
 
-/* Writes until the member has stopped; what is acknowledged is in the cluster's book, but
+static enum mk_disk_room room_of(const struct failed *x)
+{
+    return mk_full_disk_room(cluster_process(x->c, x->i)->group);
+}
+
+static bool is_full(void *arg)
+{
+    return room_of(arg) != MK_DISK_HAS_ROOM;
+}
+
+static bool is_blocked(void *arg)
+{
+    return room_of(arg) == MK_DISK_BLOCKED;
+}
+
+static bool has_room(void *arg)
+{
+    return !is_full(arg);
+}
+
+/* Writes until the member is in that state; what is acknowledged is in the cluster's book, but
  * for the filling. */
-static void write_until_failed(struct cluster *c, unsigned i, unsigned filling, const char *part)
+static void write_until(struct cluster *c, unsigned i, unsigned filling, bool (*is)(void *arg))
 {
     struct failed x = {c, i};
-    struct mk_group_status s;
     char key[16], value[16], fill[480];
 
     memset(fill, 'f', sizeof fill);
     memcpy(fill, "set fill ", 9);
     fill[filling < sizeof fill ? filling : sizeof fill - 1] = 0;
-    for (unsigned n = 0; n < 4000 && !has_failed(&x); n++) {
+    for (unsigned n = 0; n < 4000 && !is(&x); n++) {
         snprintf(key, sizeof key, "k%u", n % 50);
         snprintf(value, sizeof value, "%u", n);
         if (n % 10 == 0 || filling == 0)
@@ -30,6 +51,14 @@ static void write_until_failed(struct cluster *c, unsigned i, unsigned filling, 
         else if (cluster_leader(c) >= 0)
             (void)cluster_command(c, (unsigned)cluster_leader(c), fill, 3000);
     }
+    assert_true(is(&x));
+}
+
+static void write_until_failed(struct cluster *c, unsigned i, unsigned filling, const char *part)
+{
+    struct mk_group_status s;
+
+    write_until(c, i, filling, has_failed);
     cluster_status(c, i, &s);
     if (strstr(s.why, part) == NULL)
         cluster_violation("member %u does not say '%s' but '%s'", i, part, s.why);
@@ -72,19 +101,54 @@ static void test_a_leader_whose_disk_hangs(void **state)
 
 /* --- full ------------------------------------------------------------------------------- */
 
+static void expect_warning(struct cluster *c, unsigned i, const char *part)
+{
+    char warning[MK_REASON_MAX];
+
+    assert_true(mk_group_warning(cluster_process(c, i)->group, warning));
+    assert_non_null(strstr(warning, part));
+}
+
+/* No process restarts. The power cut at the end shows that what was retried is durable. */
+static void free_space_and_end(struct cluster *c, unsigned members)
+{
+    c->may_fail = false;
+    for (unsigned i = 0; i < members; i++) {
+        world_disk_capacity(c->w, i, 0);
+        world_disk_fail_on(c->w, i, 0, NULL, 0, 0);
+    }
+    for (unsigned i = 0; i < members; i++)
+        assert_true(world_run_until(c->w, has_room, &(struct failed){c, i}, 20000));
+    assert_true(cluster_until_ready(c, 10000));
+    assert_int_equal(cluster_set(c, "c", "3", 5000), 0);
+    assert_true(cluster_until_equal(c, 30000));
+    for (unsigned i = 0; i < members; i++)
+        world_crash(c->w, i);
+    for (unsigned i = 0; i < members; i++)
+        world_restart(c->w, i);
+    assert_true(cluster_until_ready(c, 10000));
+    converge_and_end(c);
+}
+
 /* The log's next segment has no room. */
 static void full(uint64_t seed, bool leads)
 {
     struct cluster *c = ready(&(struct cluster_options){.seed = seed});
     unsigned i = leads ? (unsigned)cluster_leader(c) : cluster_follower(c);
+    struct mk_group_status before, after;
 
     world_disk_capacity(c->w, i, (1u << 20) + 4096);
-    write_until_failed(c, i, 479, "no space left");
-    assert_true(cluster_until_ready(c, 10000)); /* the others have a leader */
+    write_until(c, i, 479, is_blocked);
+    world_run(c->w, 5000);
+    cluster_status(c, i, &before);
+    assert_non_null(strstr(before.why, "is full (no space left for its log)"));
     assert_int_not_equal(cluster_leader(c), (int)i);
     assert_int_equal(cluster_set(c, "b", "2", 5000), 0);
-    mended(c, i);
-    converge_and_end(c);
+    world_run(c->w, 60000);
+    cluster_status(c, i, &after);
+    assert_int_equal(after.last, before.last); /* nothing piles up in its memory */
+    assert_int_equal(after.links, 0);
+    free_space_and_end(c, 3);
 }
 
 static void test_full_disk_of_a_follower(void **state)
@@ -99,7 +163,26 @@ static void test_full_disk_of_the_leader(void **state)
     full(402, true);
 }
 
-/* Started again while it still is full: it stops again, with the reason, and loses nothing. */
+/* As on a copy-on-write file system, where even a preallocated segment takes no more. */
+static void test_all_disks_refuse_frames(void **state)
+{
+    static const unsigned what[] = {WORLD_WRITES, WORLD_SYNCS};
+
+    (void)state;
+    for (unsigned round = 0; round < 4; round++) {
+        const unsigned members = round < 2 ? 1 : 3;
+        struct cluster *c = ready(&(struct cluster_options){.seed = 430 + round, .n = members});
+
+        for (unsigned i = 0; i < members; i++)
+            world_disk_fail_on(c->w, i, what[round % 2], "log/", MK_ENOSPACE, ~0u);
+        assert_int_not_equal(cluster_set(c, "b", "2", 5000), 0);
+        assert_true(is_blocked(&(struct failed){c, 0}));
+        world_run(c->w, 30000);
+        free_space_and_end(c, members);
+    }
+}
+
+/* Started again while it still is full: it waits again, and loses nothing. */
 static void test_still_full_after_a_restart(void **state)
 {
     struct cluster *c = ready(&(struct cluster_options){.seed = 403});
@@ -107,39 +190,48 @@ static void test_still_full_after_a_restart(void **state)
 
     (void)state;
     world_disk_capacity(c->w, i, (1u << 20) + 4096);
-    write_until_failed(c, i, 479, "no space left");
+    write_until(c, i, 479, is_blocked);
     for (unsigned round = 0; round < 3; round++) {
         world_kill(c->w, i);
         world_restart(c->w, i);
         world_run(c->w, 2000);
-        write_until_failed(c, i, 479, "no space left");
+        write_until(c, i, 479, is_blocked);
     }
-    mended(c, i);
-    converge_and_end(c);
+    free_space_and_end(c, 3);
 }
 
-/* Room for the log, none for the snapshot: what of that is refused. */
-static void no_room_for_snapshots(uint64_t seed, enum world_disk_what what)
+/* Room for the log, none for the snapshot: the member keeps its vote, and rarely tries again. */
+static void no_room_for_snapshots(const struct cluster_options *o, enum world_disk_what what)
 {
-    struct cluster *c = ready(&(struct cluster_options){.seed = seed, .snapshot_entries = 50});
+    struct cluster *c = ready(o);
     unsigned i = cluster_follower(c);
+    const struct mk_group *g = cluster_process(c, i)->group;
 
     world_disk_fail_on(c->w, i, what, "snap/", MK_ENOSPACE, ~0u);
-    write_until_failed(c, i, 0, "a snapshot could not be written (no space left");
-    mended(c, i);
-    converge_and_end(c);
+    write_until(c, i, 0, is_full);
+    world_run(c->w, 60000);
+    expect_warning(c, i, "is full (no space left for a snapshot)");
+    assert_in_range(g->full_disk.take.failures, 3, 10);
+    assert_int_equal(cluster_set(c, "b", "2", 5000), 0);
+    assert_true(cluster_until_equal(c, 5000));
+    free_space_and_end(c, 3);
 }
 
 static void test_no_room_for_a_snapshot(void **state)
 {
     (void)state;
-    no_room_for_snapshots(404, WORLD_WRITES);
+    no_room_for_snapshots(&(struct cluster_options){.seed = 404, .snapshot_entries = 50},
+                          WORLD_WRITES);
+    no_room_for_snapshots(
+        &(struct cluster_options){.seed = 407, .snapshot_entries = 50, .trust = MK_TRUST_MAJORITY},
+        WORLD_WRITES);
 }
 
 static void test_no_room_to_begin_a_snapshot(void **state)
 {
     (void)state;
-    no_room_for_snapshots(405, WORLD_NAMES);
+    no_room_for_snapshots(&(struct cluster_options){.seed = 405, .snapshot_entries = 50},
+                          WORLD_NAMES);
 }
 
 /* A member that was away is given a snapshot that it has no room for. */
@@ -147,7 +239,6 @@ static void test_no_room_for_a_fetched_snapshot(void **state)
 {
     struct cluster *c = ready(&(struct cluster_options){.seed = 406, .snapshot_entries = 50});
     struct failed x = {c, cluster_follower(c)};
-    struct mk_group_status s;
     char key[16];
 
     (void)state;
@@ -158,11 +249,11 @@ static void test_no_room_for_a_fetched_snapshot(void **state)
     }
     world_disk_fail_on(c->w, x.i, WORLD_WRITES, "snap/", MK_ENOSPACE, ~0u);
     world_restart(c->w, x.i);
-    assert_true(world_run_until(c->w, has_failed, &x, 10000));
-    cluster_status(c, x.i, &s);
-    assert_non_null(strstr(s.why, "a snapshot could not be stored (no space left"));
-    mended(c, x.i);
-    converge_and_end(c);
+    assert_true(world_run_until(c->w, is_full, &x, 10000));
+    world_run(c->w, 120000);
+    expect_warning(c, x.i, "is full (no space left for a snapshot)");
+    assert_in_range(cluster_process(c, x.i)->group->full_disk.fetch.failures, 3, 15);
+    free_space_and_end(c, 3);
 }
 
 /* --- failing ------------------------------------------------------------------------------- */
@@ -301,7 +392,7 @@ static void test_failing_disks_under_load(void **state)
         world_run(c->w, round % 3 * 900);
         world_disk_fail_on(c->w, x.i, what[round % 4], NULL, round % 5 == 0 ? MK_ENOSPACE : MK_EIO,
                            1 + round % 3);
-        assert_true(world_run_until(c->w, has_failed, &x, 20000));
+        assert_true(world_run_until(c->w, round % 5 == 0 ? is_full : has_failed, &x, 20000));
         world_run(c->w, round * 37 % 400);
         world_crash(c->w, x.i);
         world_disk_fail_on(c->w, x.i, 0, NULL, 0, 0);
@@ -321,6 +412,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_whose_disk_hangs),
         cmocka_unit_test(test_full_disk_of_a_follower),
         cmocka_unit_test(test_full_disk_of_the_leader),
+        cmocka_unit_test(test_all_disks_refuse_frames),
         cmocka_unit_test(test_still_full_after_a_restart),
         cmocka_unit_test(test_no_room_for_a_snapshot),
         cmocka_unit_test(test_no_room_to_begin_a_snapshot),

@@ -103,7 +103,7 @@ static void waits_are_told_once_in_order(void **state)
 
 static void a_failed_write_is_the_end(void **state)
 {
-    static const int errors[] = {MK_EIO, MK_ENOSPACE};
+    static const int errors[] = {MK_EIO, MK_ELIMIT}, reported[] = {MK_EIO, MK_ENOSPACE};
 
     (void)state;
     for (unsigned i = 0; i < 2; i++) {
@@ -123,8 +123,8 @@ static void a_failed_write_is_the_end(void **state)
         settle(w);
         assert_int_equal(n_told, 2);
         assert_int_equal(told_status[0], 0);
-        assert_int_equal(told_status[1], errors[i]);
-        assert_int_equal(mk_store_status(n->store), errors[i]);
+        assert_int_equal(told_status[1], reported[i]);
+        assert_int_equal(mk_store_status(n->store), reported[i]);
         assert_int_equal(mk_store_set_term(mk_store_group(n->store, &id), NULL, 9, 9), MK_EIO);
         world_crash(w, 0); /* the disk is well again: what was promised is there */
         n = restart(w);

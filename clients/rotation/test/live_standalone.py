@@ -41,6 +41,18 @@ def no_chronicle(h):
     fails(2, 'no Chronicle', 'advise', 'old.toml', 'Hello.', '--key', 'operator.key')
 
 
+def left_behind(h):
+    """before its first step `rotate` names the data that stays behind, its size, and how to keep a copy"""
+    for last in ('--dry-run',), ('--until', 'publish'):
+        status, out, err = run(*ROTATE, '--json', *last)
+        lost, = json.loads(out.splitlines()[0])['left_behind']
+        assert status == 0 and (lost['component'], lost['entries'], lost['replaced']) == ('berths', len(ENTRIES), True), out
+        assert 'the data of berths (entries: 3, ' in err and 'coalition backup' in err, err
+    status, out, err = run(*rotation('0.toml', '--end', '-o', 'end', '--retire', 'log', '--dry-run'))
+    assert status == 0 and 'the old log ends' in out and 'chronicle (' not in err, (out, err)
+    assert 'log (size unknown' in err and 'atlas (size unknown' in err and 'without a successor' in err, err
+
+
 def carried(h):
     """a retired map is listed during its grace, and any text survives the copy"""
     checked('retire', 'old.toml', 'berths', '--reason', 'rotation', '--to', 'new.toml:berths', '--at', '2100-01-01T00:00:00Z',
@@ -54,6 +66,7 @@ def carried(h):
 def old_file(h):
     """after the cutover every new process with the old file uses the new deployment"""
     checked(*ROTATE)
+    assert 'carried over' not in run(*ROTATE).err
     for i in map(str, range(10)):
         checked('put', 'old.toml', 'n', i, *WRITER)
         assert checked('get', 'old.toml', 'n', *WAIT).strip() == i
@@ -77,4 +90,4 @@ def two_deployments(h):
     assert ask('organism', 'new.toml')['organism_id'][:16] in checked('backup', 'hosts/0/node.toml', '-o', 'copy')
 
 
-main([excluded, no_chronicle, carried, old_file, watched, two_deployments], size=1, bed=Standalone)
+main([excluded, no_chronicle, left_behind, carried, old_file, watched, two_deployments], size=1, bed=Standalone)

@@ -149,15 +149,33 @@ def founder_away(team):
     team.founder.says('ready:')
     renew(team, 'bob', lambda held: held['epoch'] == 1)
     assert ticket(team, 'bob')['claims'] == claims
+    until(lambda: (held := ticket(team, 'carol-host'))['epoch'] == 1 and held['claims']['exp'] > claims['iat'], "the host's renewal")
 
 
 def new_life(team):
     """the other hosts adopt a changed ticket_life"""
+    expired = ticket(team, 'ivy')
+    renew(team, 'ivy', lambda held: held != expired and held['epoch'] == 1)
+    team.of_old_life = {name: ticket(team, name)['claims']['jti'] for name in ('carol-host', 'bob')}
     team.founder.stop()
     (team.folder / 'team/tickets.toml').write_text('ticket_life = "7d"\n')
     team.founder.start()
     team.founder.says('ready:')
     renew(team, 'bob', lambda held: held['epoch'] == 1 and held['claims']['exp'] - held['claims']['iat'] == 7 * 24 * HOUR)
+
+
+def old_life(team):
+    """a ticket from before that change is traced to its bearer, whom its revocation would not lock out"""
+    for key in 'team/node.key', 'team/operator.key':
+        for name, advice in ('carol-host', 'remove DIR NAME --host'), ('bob', 'still admit the member by its key'):
+            assert advice in team.does('tickets', 'revoke', FILE, '--jti', team.of_old_life[name], '--key', key, *WAIT, status=1)
+    assert (ran := read(team, 'bob')).status == 0, ran
+
+
+def sleeping_member(team):
+    """--sub fails for a member that has not fetched its current tickets, since the hosts admit its key"""
+    assert 'still admit' in team.does('tickets', 'revoke', FILE, '--sub', team.peers['ivy'], *OPERATOR, status=1)
+    assert (ran := read(team, 'ivy', with_ticket=False)).status == 0, ran
 
 
 def no_longer_admin(team):
@@ -196,5 +214,6 @@ AS_RELEASED = [three_hosts, ticket_life, replica, revocation, board, eviction, n
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as clocks:
     os.environ.update(clock_variables(f'{clocks}/clock'))
     with running_team(f'{LIFE_HOURS}h') as society:
-        failed = play([*AS_RELEASED, hosts_stay, founder_away, new_life, no_longer_admin, admin_evicts], society, go_on=False)
+        failed = play([*AS_RELEASED, hosts_stay, founder_away, new_life, old_life, sleeping_member, no_longer_admin,
+                       admin_evicts], society, go_on=False)
 sys.exit(1 if failed else 0)

@@ -122,7 +122,7 @@ def refusals(_):
 
 
 def full_disk(_):
-    """a host that fails on a full disk serves its data again once there is room"""
+    """a host names its full disk, and works again once there is room, without a restart"""
     os.mkdir('disk')
     subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=96m', 'disk', 'disk'], check=True)
     shutil.move('team', 'disk/team')
@@ -131,12 +131,18 @@ def full_disk(_):
     with contextlib.suppress(OSError):
         Path('disk/filler').write_bytes(bytes(96 << 20))
     until(lambda: run('agent', 'do', 'alice', 'post_task', os.urandom(30000).hex(), '--timeout', 2)
-          and processes('node') != first, 'the host to fail')
+          and 'is full' in run('status', 'disk/team').out, 'the disk to fill')
+    until(lambda: run('agent', 'do', 'alice', 'post_task', os.urandom(30000).hex(), '--timeout', 2)
+          and run('status', 'disk/team').status == 1, 'the log to be blocked')
+    for command in 'status', 'doctor':
+        said = does(command, 'disk/team', status=1)
+        assert 'is full' in said and 'free some space' in said and '--recover' not in said, said
     run('agent', 'stop', 'alice')
     os.unlink('disk/filler')
     assert start('disk/team')['pid'] == supervisor
     act('alice', 'post_task', 'afterwards')
-    assert 'the first task' in act('alice', 'tasks')
+    assert 'the first task' in act('alice', 'tasks') and processes('node') == first
+    until(lambda: 'is full' not in does('status', 'disk/team'), 'the warning to end')
 
 
 def deleted(_):

@@ -262,7 +262,7 @@ void agent_fetch_all(struct agent *a, uint32_t timeout_ms)
     agent_fetch(a, NULL, (uint32_t)mk_min(timeout_ms / 4, FETCH_ALL_MS), NULL);
 }
 
-static bool agent_is_named(const struct component *c, const char *name)
+bool agent_is_named(const struct component *c, const char *name)
 {
     const struct coa_named own = {c->reference.label, c->reference.stable_id};
 

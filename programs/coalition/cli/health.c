@@ -33,6 +33,25 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
     ret->best = ret->verdict.best >= 0 ? &ret->members[ret->verdict.best] : NULL;
 }
 
+bool health_is_retired(const struct health *h)
+{
+    for (unsigned i = 0; i < h->n; i++) {
+        if (json_is_object(json_object_get(h->members[i].component, "retired")))
+            return true;
+    }
+    return false;
+}
+
+const char *health_own_problem(const json_t *component)
+{
+    const char *why = text_at(component, "why");
+    const bool stopped = strcmp(text_at(component, "state"), "failed") == 0 ||
+                         strcmp(text_at(component, "disk"), "blocked") == 0 ||
+                         strstr(why, MK_PHRASE_NO_MAJORITY) != NULL;
+
+    return stopped && !json_is_object(json_object_get(component, "retired")) ? why : NULL;
+}
+
 void health_done(struct health *h)
 {
     for (unsigned i = 0; i < h->n; i++)

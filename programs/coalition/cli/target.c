@@ -1,5 +1,6 @@
 /* target.c - see target.h. */
 #include "target.h"
+#include "generations.h"
 #include "society/society.h"
 
 #include <coalition/report.h>
@@ -157,7 +158,7 @@ static const char *target_file_of_node(const char *path)
     return found;
 }
 
-const char *target_file(const char *path)
+const char *target_stated_file(const char *path)
 {
     static const char *const names[] = {"local.toml", COA_HANDSHAKE_ENTRY, "coalition.toml",
                                         "lattice.toml", "ledger.toml"};
@@ -169,6 +170,25 @@ const char *target_file(const char *path)
             return file_in_folder(path, names[i]);
     }
     return target_kind_of(path) == TARGET_NODE ? target_file_of_node(path) : path;
+}
+
+const char *target_file_without(const char *path, const char *release)
+{
+    const char *stated = target_stated_file(path), *file;
+    struct generations g;
+
+    if (target_kind_of(path) != TARGET_NODE)
+        return stated;
+    generations_read(&g, path);
+    file = generations_follow(&g, stated != path ? stated : NULL, release);
+    file = file != NULL ? mk_arena_str(&target_arena, mk_str_of(file)).p : path;
+    generations_done(&g);
+    return file;
+}
+
+const char *target_file(const char *path)
+{
+    return target_file_without(path, NULL);
 }
 
 const char *target_openable(const char *path)

@@ -2,6 +2,7 @@
 #include "doctor.h"
 #include "door/daemon/share.h"
 #include "door/directory/mandate.h"
+#include "generations.h"
 #include "society/contacts.h"
 
 #include <mosaik/text.h>
@@ -244,6 +245,45 @@ static void member_check_ticket(struct doctor *d, const char *path)
     }
 }
 
+/* Nobody renews a ticket for a committee that a rotation has retired. */
+static bool member_is_ticket_obsolete(struct doctor *d, const struct generations *g,
+                                      const char *path)
+{
+    struct mk_bytes bytes;
+    struct mk_claims c;
+
+    return load_kept(&d->arena, path, &bytes, NULL) == 0 && mk_ticket_claims(&c, bytes) &&
+           generations_has_ended(g, &c.aud, NULL);
+}
+
+static void member_check_released_tickets(struct doctor *d, const struct generations *g,
+                                          const struct generation *x)
+{
+    for (size_t i = 0; g->peer.some && i < x->manifest.components.n; i++) {
+        const struct rotation_component *c = &x->manifest.components.v[i];
+        const char *path = rotation_ticket_path(&d->arena, x->folder, &g->peer.v, &c->stable_id);
+
+        if (path_exists(path) && !generations_has_ended(g, &c->stable_id, &c->deployment))
+            member_check_ticket(d, path);
+    }
+}
+
+static void member_check_node_tickets(struct doctor *d)
+{
+    struct generations g;
+
+    generations_read(&g, d->config);
+    for (size_t i = 0; i < d->node.n_tickets; i++) {
+        const char *path = mk_files_beside(&d->arena, d->config, d->node.tickets[i]);
+
+        if (!member_is_ticket_obsolete(d, &g, path))
+            member_check_ticket(d, path);
+    }
+    for (size_t i = 0; i < g.n; i++)
+        member_check_released_tickets(d, &g, &g.v[i]);
+    generations_done(&g);
+}
+
 void doctor_check_tickets(struct doctor *d)
 {
     struct reach own = {0};
@@ -254,6 +294,6 @@ void doctor_check_tickets(struct doctor *d)
         target_lend_credentials(&own, d->path, /* reads= */ true);
     for (unsigned i = 0; i < own.n_tickets; i++)
         member_check_ticket(d, own.tickets[i]);
-    for (size_t i = 0; d->config != NULL && i < d->node.n_tickets; i++)
-        member_check_ticket(d, mk_files_beside(&d->arena, d->config, d->node.tickets[i]));
+    if (d->config != NULL)
+        member_check_node_tickets(d);
 }

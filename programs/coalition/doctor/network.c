@@ -1,10 +1,9 @@
 /* network.c - the checks that ask the hosts. They use the survey and the health verdict behind
  * `coalition status`, under a fresh key, so that a running node or gateway keeps its links. */
-#include "agent.h"
 #include "doctor.h"
 #include "door/directory/proxy.h"
 #include "door/directory/roots.h"
-#include "health.h"
+#include "examined.h"
 #include "membership/advice.h"
 #include "node_address.h"
 #include "operate/status_conflict.h"
@@ -27,6 +26,8 @@
 
 struct round {
     json_t *nodes;               /* health_node() by peer id */
+    json_t *deployments;         /* the set of those whose committee was asked */
+    json_t *replaced;            /* the set of names of retired committees that have a successor */
     uint64_t began_ms, ended_ms; /* every answer was made between these */
 };
 
@@ -292,19 +293,54 @@ static bool network_check_results(struct doctor *d, const char *name, json_t *re
     return true;
 }
 
-static void network_check_committee(struct doctor *d, const struct health *h,
-                                    const struct mk_reference *r)
+static void network_check_disk(struct doctor *d, const json_t *node, const json_t *component)
+{
+    if (text_at(component, "disk")[0] != '\0')
+        doctor_note(d, DOCTOR_DISK, DOCTOR_PROBLEM,
+                    "free some space on that disk; the node then recovers by itself",
+                    "the disk of the node at %s is full", network_place(node));
+}
+
+/* What a node runs, although no file that can be read here describes it. */
+static void network_check_unlisted(struct doctor *d, const struct round *r, const json_t *node)
+{
+    const json_t *c;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "components"), i, c)
+    {
+        const char *why = health_own_problem(c);
+
+        if (json_object_get(r->deployments, text_at(c, "deployment")) != NULL ||
+            json_is_object(json_object_get(c, "retired")))
+            continue;
+        if (!network_check_results(d, text_at(c, "component"), status_results_at(node, c)) &&
+            why != NULL)
+            doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM, "see `coalition status --node @`",
+                        "%s: %s", text_at(c, "component"), why);
+        network_check_component(d, c);
+    }
+}
+
+static void network_check_committee(struct doctor *d, struct round *r, const struct health *h,
+                                    const struct examined_committee *c)
 {
     const struct mk_health *v = &h->verdict;
-    const char *name = mk_arena_str(&d->arena, r->label).p;
-    json_t *conflict = status_conflict_of(h, &r->trust);
+    const char *name = mk_arena_str(&d->arena, c->component.reference.label).p;
+    const bool retired = c->ended || health_is_retired(h);
+    json_t *conflict = status_conflict_of(h, &c->component.reference.trust);
     const bool differ = network_check_results(d, name, status_results_of(h));
 
     if (conflict != NULL)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
                     "fetch the evidence with `coalition conflicts @ --key FILE`",
                     "%s has signed two histories", name);
-    if (v->retired)
+    if (retired && (c->has_successor || c->ended))
+        json_object_set_new(r->replaced,
+                            mk_arena_printf(&d->arena, "%s@%.16s", name,
+                                            MK_HEX(&c->component.reference.deployment)),
+                            json_true());
+    else if (retired)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING, "ask its operator for the present file",
                     "%s is retired", name);
     else if (h->n > 0 && v->why[0] != '\0' && !differ)
@@ -312,59 +348,43 @@ static void network_check_committee(struct doctor *d, const struct health *h,
                     v->majority && !v->edited && !v->writes_blocked ? DOCTOR_WARNING
                                                                     : DOCTOR_PROBLEM,
                     "see `coalition status @`", "%s: %s", name, v->why);
-    if (h->best != NULL && !v->retired)
+    if (h->best != NULL && !retired)
         network_check_component(d, h->best->component);
     json_decref(conflict);
 }
 
 /* --- asking ----------------------------------------------------------------------------------- */
 
-static void network_survey(struct doctor *d, struct round *r, struct agent *a)
+/* The hosts of a retired committee may have left for good. */
+static void network_note_members(struct round *r, const struct health *h, bool replaced)
 {
-    struct mk_survey *survey = mk_survey_new(a->net);
-    struct component *v;
-    size_t n;
+    for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
+        if (!replaced || json_object_get(m->node, "error") == NULL)
+            json_object_setn(r->nodes, m->address.p, MK_ID_HEX - 1, m->node);
+    }
+    if (h->best != NULL)
+        json_object_set_new(r->deployments, text_at(h->best->component, "deployment"), json_true());
+}
 
-    agent_fetch_all(a, d->timeout_ms);
-    n = agent_components(a, &v);
-    for (size_t i = 0; i < n; i++)
-        mk_survey_add(survey, &v[i].reference);
-    mk_survey_ask(survey, d->timeout_ms);
-    for (size_t i = 0; i < n; i++) {
-        const struct mk_reference *reference = &v[i].reference;
+static void network_survey(struct doctor *d, struct round *r)
+{
+    struct mk_survey *survey;
+    struct examined e;
+
+    /* A file that does not open has been reported. */
+    (void)examined_open(&e, d->path, &(struct reach){.loop = d->loop}, d->timeout_ms);
+    survey = examined_survey(&e, d->timeout_ms);
+    for (size_t i = 0; i < e.n; i++) {
         struct health h;
 
-        health_read(&h, survey, i, reference,
-                    !reference->has_version0 || reference->operator_.some);
-        for (unsigned k = 0; k < h.n; k++)
-            json_object_setn(r->nodes, h.members[k].address.p, MK_ID_HEX - 1, h.members[k].node);
-        network_check_committee(d, &h, reference);
+        examined_health(&h, &e, survey, i);
+        network_note_members(r, &h,
+                             e.v[i].ended || (e.v[i].has_successor && health_is_retired(&h)));
+        network_check_committee(d, r, &h, &e.v[i]);
         health_done(&h);
     }
     mk_survey_free(survey);
-}
-
-static void network_ask_file(struct doctor *d, struct round *r, const char *file)
-{
-    struct agent a;
-
-    if (agent_open(&a, file, &(struct reach){.loop = d->loop}) == 0)
-        network_survey(d, r, &a);
-    agent_close(&a);
-}
-
-static void network_ask_files_of_node(struct doctor *d, struct round *r)
-{
-    json_t *asked = json_object();
-
-    for (size_t i = 0; i < d->node.n_components; i++) {
-        const char *file = mk_files_beside(&d->arena, d->config, d->node.components[i].file);
-
-        if (json_object_get(asked, file) == NULL)
-            network_ask_file(d, r, file);
-        json_object_set_new_nocheck(asked, file, json_true());
-    }
-    json_decref(asked);
+    examined_close(&e);
 }
 
 /* Without the organism's file the committee is unknown. The node's program is not run to read it,
@@ -374,8 +394,6 @@ static void network_ask_own_node(struct doctor *d, struct round *r)
     struct mk_status_answer answer = {0};
     struct mk_fault fault = {{0}};
     struct mk_network *net = NULL;
-    json_t *node, *component;
-    size_t i;
 
     doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_SKIPPED, NULL, "the other members were not asked");
     if (node_address(NULL, NULL, d->config, &d->arena, &answer.address) != 0 ||
@@ -384,14 +402,7 @@ static void network_ask_own_node(struct doctor *d, struct round *r)
         return;
     d->own_address = answer.address.p;
     mk_node_ask_all(net, &answer, 1, d->timeout_ms);
-    node = health_node(&answer);
-    json_array_foreach(json_object_get(node, "components"), i, component)
-    {
-        network_check_results(d, text_at(component, "component"),
-                              status_results_at(node, component));
-        network_check_component(d, component);
-    }
-    json_object_setn_new(r->nodes, answer.address.p, MK_ID_HEX - 1, node);
+    json_object_setn_new(r->nodes, answer.address.p, MK_ID_HEX - 1, health_node(&answer));
     mk_buf_done(&answer.json);
     mk_network_close(net);
 }
@@ -417,9 +428,22 @@ static void network_conclude(struct doctor *d, bool answered)
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_SKIPPED, NULL, "no host's address is known");
 }
 
+static void network_check_node(struct doctor *d, const struct round *r, const json_t *node)
+{
+    const json_t *components = json_object_get(node, "components");
+
+    network_report_answer(d, node);
+    network_check_clock(d, r, node);
+    network_check_build(d, node);
+    for (size_t i = 0; i < json_array_size(components); i++)
+        network_check_disk(d, node, json_array_get(components, i));
+    if (network_is_peer(node, d->own_address))
+        network_check_unlisted(d, r, node);
+}
+
 void doctor_check_network(struct doctor *d)
 {
-    const char *file = target_file(d->path), *peer;
+    const char *file = target_file(d->path), *peer, *name;
     struct round r = {.began_ms = mk_wall_ms(d->loop)};
     bool answered = false;
     json_t *node;
@@ -429,10 +453,9 @@ void doctor_check_network(struct doctor *d)
     network_check_proxy(d);
     network_check_roots(d);
     r.nodes = json_object();
-    if (d->config != NULL && file == d->path)
-        network_ask_files_of_node(d, &r);
-    else
-        network_ask_file(d, &r, file);
+    r.deployments = json_object();
+    r.replaced = json_object();
+    network_survey(d, &r);
     if (d->program != NULL)
         network_ask_own_node(d, &r);
     r.ended_ms = mk_wall_ms(d->loop);
@@ -443,9 +466,7 @@ void doctor_check_network(struct doctor *d)
             continue;
         }
         answered = true;
-        network_report_answer(d, node);
-        network_check_clock(d, &r, node);
-        network_check_build(d, node);
+        network_check_node(d, &r, node);
     }
     if (d->membership.charter != NULL)
         network_check_relays(d, &r);
@@ -453,5 +474,11 @@ void doctor_check_network(struct doctor *d)
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_WARNING, "if so, " MEMBERSHIP_ADVICE_FOLLOW("@"),
                     "the hosts may have moved or been replaced since this agent last connected");
     network_conclude(d, answered);
+    json_object_foreach(r.replaced, name, node)
+    {
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_OK, NULL, "%s was retired by a rotation", name);
+    }
+    json_decref(r.replaced);
+    json_decref(r.deployments);
     json_decref(r.nodes);
 }

@@ -40,6 +40,7 @@ struct releases {
     struct release *all;
     struct hosted *hosted;
     bool loose; /* the last scan found a manifest outside any release's folder */
+    bool quiet;
     struct mk_arena arena, ticket_paths;
 };
 
@@ -134,7 +135,7 @@ static void releases_read(struct releases *r, struct release *x, struct mk_arena
         mk_datum_copy(&x->manifest, &rotation_release_type, &manifest, &r->arena);
         x->hash = hash;
         x->pending = true;
-    } else if (strcmp(why.text, x->reported.text) != 0) {
+    } else if (!r->quiet && strcmp(why.text, x->reported.text) != 0) {
         complain(STATUS_DONE, "warning: a release is not used: %s", why.text);
     }
     x->reported = why;
@@ -161,7 +162,7 @@ void releases_scan(struct releases *r)
         loose |= strcmp(names[i]->d_name, ROTATION_MANIFEST) == 0;
         free(names[i]);
     }
-    if (loose && !r->loose)
+    if (loose && !r->loose && !r->quiet)
         complain(STATUS_DONE,
                  "warning: %s/" ROTATION_MANIFEST
                  " is not used: copy the rotation's folder there, not the files in it",
@@ -169,6 +170,25 @@ void releases_scan(struct releases *r)
     r->loose = loose;
     free(names);
     mk_arena_done(&scratch);
+}
+
+void releases_scan_quietly(struct releases *r)
+{
+    r->quiet = true;
+    releases_scan(r);
+    r->quiet = false;
+}
+
+const struct rotation_release *releases_get(const struct releases *r, const char **ret_folder,
+                                            size_t i)
+{
+    for (const struct release *x = r->all; x != NULL; x = x->next) {
+        if (!mk_id_is_zero(&x->hash) && i-- == 0) {
+            *ret_folder = x->folder;
+            return &x->manifest;
+        }
+    }
+    return NULL;
 }
 
 static bool releases_names_us(const struct releases *r, const struct rotation_component *c)

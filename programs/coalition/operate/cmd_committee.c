@@ -9,11 +9,10 @@
  * checks are by the peer of the link, so for these alone there is a second network under --key. It
  * never uses a member's key: of two links from one peer the newer one wins, so the request would
  * disconnect the running member. */
-#include "agent.h"
 #include "check_states.h"
 #include "committee_print.h"
 #include "confirm.h"
-#include "health.h"
+#include "examined.h"
 #include "node_address.h"
 #include "owners.h"
 #include "recover.h"
@@ -48,6 +47,7 @@ struct input {
     enum mk_trust_rule takes; /* with the next roster */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
+    bool has_successor; /* of the committee at hand; it is shown too */
 };
 
 static bool committee_changes_roster(const struct input *in)
@@ -568,6 +568,8 @@ static int committee_report(const struct input *in, struct agent *a, const struc
                         "no member answers any more; check the nodes with `coalition status`");
     committee_print_view(in, v, owners_missing_lines(&lines, v->component, &c->reference));
     mk_buf_done(&lines);
+    if (committee_is_retired(v) && !acted && in->has_successor)
+        return STATUS_DONE;
     if (committee_is_retired(v) && !acted)
         return complain(
             STATUS_CHECK,
@@ -656,27 +658,34 @@ static int committee_run(struct input *in, struct agent *a, struct component c, 
     return status;
 }
 
-/** The committee of --component, or each one that the file states. */
-static int committee_run_chosen(struct input *in, struct agent *a)
+/** The committee of --component, or each one that the file states or the node runs. */
+static int committee_run_chosen(struct input *in, struct examined *e)
 {
     uint64_t deadline = deadline_in(in->timeout_ms);
-    struct component named, *all;
-    size_t n = agent_components(a, &all);
+    struct examined_committee named;
+    size_t n = 0;
     int status = 0;
 
     if (in->component != NULL) {
-        status = agent_find(a, in->component, &named);
-        return status != 0 ? status : committee_run(in, a, named, deadline);
+        status = examined_find(e, in->component, &named);
+        return status != 0 ? status : committee_run(in, named.agent, named.component, deadline);
     }
+    for (size_t i = 0; i < e->n; i++)
+        n += !e->v[i].ended;
     if (n > 1 && (in->transfer || in->check || in->recover || committee_changes_roster(in)))
         return complain(STATUS_USAGE, "--component is missing: name the committee to act on");
-    for (size_t i = 0; i < n && status != STATUS_TIMEOUT; i++) {
+    for (size_t i = 0; i < e->n && status != STATUS_TIMEOUT; i++) {
+        const struct examined_committee *c = &e->v[i];
+        const struct mk_reference *r = &c->component.reference;
         int verdict;
 
-        if (all[i].reference.n_addresses == 0)
+        if (c->ended && !in->json && !in->signing.message)
+            printf("%s@%.16s: retired by a rotation\n", r->label.p, MK_HEX(&r->deployment));
+        if (c->ended || r->n_addresses == 0)
             continue;
-        in->component = mk_arena_str(&a->arena, all[i].reference.label).p;
-        verdict = committee_run(in, a, all[i], deadline);
+        in->component = mk_arena_str(&c->agent->arena, r->label).p;
+        in->has_successor = c->has_successor;
+        verdict = committee_run(in, c->agent, c->component, deadline);
         status = verdict != 0 ? verdict : status;
     }
     if (in->component == NULL)
@@ -687,7 +696,7 @@ static int committee_run_chosen(struct input *in, struct agent *a)
 int cmd_committee(int argc, char **argv)
 {
     struct input in = {0};
-    struct agent a;
+    struct examined e;
     int status;
 
     committee_parse(&in, argc, argv);
@@ -695,10 +704,10 @@ int cmd_committee(int argc, char **argv)
     if (status == 0 && in.n_remove > 0 && !in.force && !in.signing.message)
         status = confirm(in.yes, "This removes %u of the members of %s.", in.n_remove, in.file);
     if (status == 0) {
-        status = agent_open(&a, in.file, NULL);
+        status = examined_open(&e, in.file, NULL, 0);
         if (status == 0)
-            status = committee_run_chosen(&in, &a);
-        agent_close(&a);
+            status = committee_run_chosen(&in, &e);
+        examined_close(&e);
     }
     signing_done(&in.signing);
     return status;

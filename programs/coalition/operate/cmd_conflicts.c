@@ -1,6 +1,6 @@
 /* cmd_conflicts.c - `coalition conflicts FILE`: fetches the members' evidence of two histories, and
  * sets it aside (mosaik/conflict.h). */
-#include "health.h"
+#include "examined.h"
 #include "node_address.h"
 
 #include <mosaik/conflict.h>
@@ -103,8 +103,8 @@ static int conflicts_of_member(const struct conflicts_input *in, struct agent *a
 }
 
 /* One member's failure does not keep the others' evidence from being fetched. */
-static int conflicts_of_all(struct conflicts_input *in, struct agent *a, const struct component *v,
-                            size_t n, struct mk_str only)
+static int conflicts_of_all(struct conflicts_input *in, struct agent *a,
+                            const struct examined_committee *v, size_t n, struct mk_str only)
 {
     struct mk_survey *survey = mk_survey_new(a->net);
     int worst = STATUS_DONE;
@@ -112,12 +112,13 @@ static int conflicts_of_all(struct conflicts_input *in, struct agent *a, const s
     in->files = json_array();
     in->dismissed = json_array();
     for (size_t i = 0; i < n; i++)
-        mk_survey_add(survey, &v[i].reference);
+        mk_survey_add(survey, &v[i].component.reference);
     mk_survey_ask(survey, in->reach.timeout_ms);
     for (size_t i = 0; i < n; i++) {
         struct health h;
 
-        health_read(&h, survey, i, &v[i].reference, /* any_deployment= */ true);
+        health_read(&h, survey, i, &v[i].component.reference,
+                    /* any_deployment= */ !v[i].of_release);
         for (const struct health_member *m = h.members; m < h.members + h.n; m++) {
             int status = only.n == 0 || strncmp(only.p, m->address.p, MK_ID_HEX - 1) == 0
                              ? conflicts_of_member(in, a, m)
@@ -138,27 +139,28 @@ static int conflicts_of_all(struct conflicts_input *in, struct agent *a, const s
 int cmd_conflicts(int argc, char **argv)
 {
     struct conflicts_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
-    struct component one, *v = &one;
     struct mk_fault fault = {{0}};
+    struct examined_committee one;
     struct mk_str only = {0};
-    struct agent a;
-    size_t n = 1;
+    struct examined e;
     int status;
 
     conflicts_parse(&in, argc, argv);
     if (load_key(&in.key, in.key_file, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    status = agent_open(&a, in.words.v[0], &in.reach);
+    status = examined_open(&e, in.words.v[0], &in.reach, 0);
+    if (status == 0 && e.n_agents == 0)
+        status = complain(STATUS_USAGE, "%s runs no component", in.words.v[0]);
     if (status == 0 && in.component != NULL)
-        status = agent_find(&a, in.component, &one);
-    else if (status == 0)
-        n = agent_components(&a, &v);
+        status = examined_find(&e, in.component, &one);
     if (status == 0 && in.node != NULL)
-        status = node_address(&a, in.words.v[0], in.node, &a.arena, &only);
+        status = node_address(e.agents, in.words.v[0], in.node, &e.agents->arena, &only);
     if (status == 0 && in.out != NULL && !path_exists(in.out) && mkdir_durably(in.out, 0755) != 0)
         status = complain(STATUS_USAGE, "%s: %s", in.out, strerror(errno));
-    if (status == 0)
-        status = conflicts_of_all(&in, &a, v, n, only);
-    agent_close(&a);
+    if (status == 0 && in.component != NULL)
+        status = conflicts_of_all(&in, e.agents, &one, 1, only);
+    else if (status == 0)
+        status = conflicts_of_all(&in, e.agents, e.v, e.n, only);
+    examined_close(&e);
     return status;
 }

@@ -7,11 +7,13 @@
 #include "target.h"
 
 #include <coalition/service.h>
+#include <internal/libc.h>
 #include <internal/os.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -34,6 +36,7 @@ struct input {
     unsigned n_reissue, n_retire;
     uint64_t window_ms;
     bool has_window, end;
+    json_t *left_behind; /* for the first event; NULL once that is printed */
 };
 
 static void rotate_take_duration(const struct cli_option *o, const char *value)
@@ -125,19 +128,65 @@ static void rotate_parse(struct input *in, int argc, char **argv)
 
 static void rotate_report(void *arg, const char *event, enum rotation_step step, const char *text)
 {
-    const struct input *in = arg;
+    struct input *in = arg;
     const char *name = rotation_step_name(step);
 
     if (in->words.json)
-        print_json(
-            json_pack("{s:s, s:s, s:o?}", "event", event, "step", name, "text", json_string(text)));
+        print_json(json_pack("{s:s, s:s, s:o?, s:O*}", "event", event, "step", name, "text",
+                             json_string(text), "left_behind", in->left_behind));
     else if (strcmp(event, "skipped") == 0)
         printf("%-9s done earlier\n", name);
     else if (strcmp(event, "planned") == 0 || strcmp(event, "started") == 0)
         printf("%-9s %s\n", name, text);
     else
         printf("%s%s\n", strcmp(event, "note") == 0 ? "          - " : "", text);
+    json_decref(in->left_behind);
+    in->left_behind = NULL;
     flush_output();
+}
+
+static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
+{
+    const struct input *in = arg;
+    struct mk_buf size = {0};
+
+    if (l->has_entries)
+        mk_buf_printf(&size, "entries: %" PRIu64 ", ", l->entries);
+    if (l->measured)
+        mk_buf_printf(&size, "commits: %" PRIu64, l->commits);
+    complain(STATUS_DONE, "warning: the data of %s (%s) will not be carried over%s", l->name,
+             l->measured ? mk_buf_text(&size) : "size unknown: no member answered",
+             l->keeps_own_cards ? ", except the cards that your keys can sign"
+             : l->replaced      ? ", so its successor starts empty"
+                                : ", since it ends without a successor");
+    json_array_append_new(
+        in->left_behind,
+        json_pack("{s:s, s:o, s:b, s:o?, s:o?}", "component", l->name, "deployment",
+                  json_id(&l->deployment), "replaced", l->replaced, "entries",
+                  l->has_entries ? json_integer((json_int_t)l->entries) : NULL, "commits",
+                  l->measured ? json_integer((json_int_t)l->commits) : NULL));
+    mk_buf_done(&size);
+}
+
+/** Warns of the data that stays behind, and asks on a terminal. */
+static int rotate_confirm(struct input *in)
+{
+    struct mk_fault fault = {{0}};
+    const int rv = rotation_list_losses(&in->o, rotate_warn_of_loss, &fault);
+    const bool loses = json_array_size(in->left_behind) > 0;
+
+    if (rv != 0)
+        return complain_of(rv, &fault);
+    if (loses)
+        complain(
+            STATUS_DONE,
+            "To keep a copy, add `--until drain`, and then run `coalition backup NODE -o DIR` "
+            "on a member's host. docs/how-to/rotation.md shows how to copy a map's keys over.");
+    if (in->o.dry_run || in->o.until < ROTATION_SEAL)
+        return STATUS_DONE;
+    return confirm(in->yes,
+                   "A rotation permanently ends deployments of %s%s; --dry-run lists its steps.",
+                   in->o.before, loses ? ", and leaves that data behind" : "");
 }
 
 /* The command keeps the terminal, so ssh can ask for a passphrase. The loop keeps the links. */
@@ -169,55 +218,65 @@ static int rotate_lock(const char *folder)
     return STATUS_DONE;
 }
 
-static int rotate_run(struct input *in, struct agent *a)
+static int rotate_run(struct input *in)
 {
-    struct mk_str folder = mk_str_of(in->o.folder);
     struct mk_fault fault = {{0}};
-    int rv;
+    const int rv = rotation_run(&in->o, &fault);
 
-    while (folder.p[folder.n - 1] == '/') /* rsync would copy its contents instead */
-        folder.n--;
-    in->o.folder = mk_arena_str(&a->arena, folder).p;
-    in->o.loop = a->loop;
-    in->o.network = a->net;
-    in->o.report = rotate_report;
-    in->o.deliver = in->deliver != NULL ? rotate_deliver : NULL;
-    in->o.arg = in;
-    rv = rotation_run(&in->o, &fault);
     if (status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; the same command goes on from here", fault.text);
     return complain_of(rv, &fault);
+}
+
+static void rotate_resolve_paths(struct input *in, struct mk_arena *arena)
+{
+    struct mk_str folder = mk_str_of(in->o.folder);
+
+    while (folder.p[folder.n - 1] == '/') /* rsync would copy its contents instead */
+        folder.n--;
+    in->o.folder = mk_arena_str(arena, folder).p;
+    /* A node has this rotation's last copy before it is over, and OLD must stay what it was. */
+    in->o.before = target_kind_of(in->o.before) == TARGET_NODE
+                       ? target_file_without(in->o.before, mk_file_name(in->o.folder))
+                       : target_openable(in->o.before);
 }
 
 int cmd_rotate(int argc, char **argv)
 {
     struct input in = {.o = {.grace_ms = ROTATION_DAY_MS,
                              .timeout_ms = ROTATE_TIMEOUT_MS,
-                             .until = ROTATION_RECORD}};
+                             .until = ROTATION_RECORD,
+                             .report = rotate_report,
+                             .arg = &in}};
+    struct mk_arena arena = {0};
     struct agent a = {0};
     int status;
 
     rotate_parse(&in, argc, argv);
-    in.o.before = target_openable(in.o.before);
+    rotate_resolve_paths(&in, &arena);
+    in.left_behind = json_array();
+    in.o.deliver = in.deliver != NULL ? rotate_deliver : NULL;
     status = signing_load(&in.operators);
     if (status == 0)
         status = signing_load(&in.signers);
     if (status == 0)
         status = agent_open(&a, in.o.before, &in.reach);
+    in.o.loop = a.loop;
+    in.o.network = a.net;
     if (status == 0 && in.o.after != NULL) {
         status = target_need_file(in.o.after);
         in.o.after = target_openable(in.o.after);
     }
-    if (status == 0 && !in.o.dry_run && in.o.until >= ROTATION_SEAL)
-        status = confirm(
-            in.yes, "A rotation permanently ends deployments of %s; --dry-run lists its steps.",
-            in.o.before);
+    if (status == 0)
+        status = rotate_confirm(&in);
     if (status == 0 && !in.o.dry_run)
         status = rotate_lock(in.o.folder);
     if (status == 0)
-        status = rotate_run(&in, &a);
+        status = rotate_run(&in);
+    json_decref(in.left_behind);
     agent_close(&a);
     signing_done(&in.operators);
     signing_done(&in.signers);
+    mk_arena_done(&arena);
     return status;
 }

@@ -1,5 +1,5 @@
 /* cmd_status.c - `coalition status [FILE] [--node NODE]`: what nodes say of themselves. */
-#include "health.h"
+#include "examined.h"
 #include "node_address.h"
 #include "owners.h"
 #include "project.h"
@@ -17,6 +17,8 @@ struct input {
     const char *file, *node;
     uint32_t timeout_ms;
     bool json, verbose;
+    const char
+        *directory; /* of `node`, if it was given as FILE: its committees decide the status */
 };
 
 static bool status_lacks_code; /* set by status_take_complaint() */
@@ -32,13 +34,13 @@ static void status_take_complaint(const char *event, const char *text)
 static bool status_needs_program(const char *path)
 {
     struct mk_arena arena = {0};
-    struct agent a;
+    struct examined e;
 
     if (target_kind_of(path) == TARGET_NODE &&
         project_of_node(&arena, file_in_folder(path, "node.toml")) != NULL) {
         complain_through(status_take_complaint);
-        (void)agent_open(&a, path, NULL);
-        agent_close(&a);
+        (void)examined_open(&e, path, NULL, 0);
+        examined_close(&e);
         complain_through(NULL);
     }
     mk_arena_done(&arena);
@@ -68,8 +70,9 @@ static void status_parse(struct input *in, int argc, char **argv)
     if (in->file == NULL && in->node == NULL)
         in->file = target_default_agent();
     if (in->file != NULL && in->node == NULL &&
-        (target_kind_of(target_file(in->file)) == TARGET_NODE || status_needs_program(in->file))) {
-        in->node = in->file; /* no single readable file describes what it runs */
+        (status_needs_program(in->file) ||
+         target_kind_of(target_stated_file(in->file)) == TARGET_NODE)) {
+        in->node = in->directory = in->file; /* no single readable file describes what it runs */
         in->file = NULL;
     }
     if (in->file == NULL && in->node == NULL)
@@ -148,12 +151,6 @@ static void status_look_at(struct seen *s, const json_t *nodes, const json_t *c)
                 status_certified_to(nodes, text_at(c, "stable_id"), text_at(surface, "surface")))
             s->uncertified_ms = waits;
     }
-}
-
-/** Without an operator, who might have signed a newer one, the file says what deployment it is. */
-static bool status_any_deployment(const struct component *c)
-{
-    return !c->reference.has_version0 || c->reference.operator_.some;
 }
 
 static struct seen status_survey(const json_t *nodes, const struct health *h, const char *stable_id)
@@ -238,24 +235,39 @@ static void status_list_node(json_t *nodes, const struct health_member *m)
     json_array_append(nodes, m->node);
 }
 
-/** Asks the present members of every component, and appends them to nodes. */
-static json_t *status_spanned_of(struct agent *a, uint32_t timeout_ms, json_t *nodes)
+/* The other members of a node's retired committee may leave, so its health does not count. */
+static void status_put_generation(json_t *o, const struct examined *e, size_t i,
+                                  const struct health *h)
 {
-    struct component *v;
-    size_t n = agent_components(a, &v);
-    struct mk_survey *survey = mk_survey_new(a->net);
+    const struct examined_committee *c = &e->v[i];
+    const bool of_node = e->generations.config != NULL || e->generations.n > 0;
+
+    if (h->best != NULL)
+        json_object_set(o, "deployment", json_object_get(h->best->component, "deployment"));
+    if (c->ended && h->best == NULL)
+        json_object_set_new(o, "retired", json_true());
+    if (!flag_at(o, "retired") && (c->ended || health_is_retired(h)))
+        json_object_set_new(o, "retiring", json_true());
+    if (of_node && (c->ended || health_is_retired(h)))
+        json_object_set_new(o, "needed", json_false());
+}
+
+/** Asks the present members of every component, and appends them to nodes. */
+static json_t *status_spanned_of(const struct examined *e, uint32_t timeout_ms, json_t *nodes)
+{
+    struct mk_survey *survey = examined_survey(e, timeout_ms);
     json_t *list = json_array();
 
-    for (size_t i = 0; i < n; i++)
-        mk_survey_add(survey, &v[i].reference);
-    mk_survey_ask(survey, timeout_ms);
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < e->n; i++) {
         struct health h;
+        json_t *o;
 
-        health_read(&h, survey, i, &v[i].reference, status_any_deployment(&v[i]));
+        examined_health(&h, e, survey, i);
         for (unsigned k = 0; k < h.n; k++)
             status_list_node(nodes, &h.members[k]);
-        json_array_append_new(list, status_spanned_one(&v[i], &h, nodes));
+        o = status_spanned_one(&e->v[i].component, &h, nodes);
+        status_put_generation(o, e, i, &h);
+        json_array_append_new(list, o);
         health_done(&h);
     }
     mk_survey_free(survey);
@@ -268,6 +280,8 @@ static void status_print_spanned(const json_t *s)
            text_at(s, "component"), number_of(s, "answered"), number_of(s, "members"));
     if (flag_at(s, "retired"))
         printf(", retired");
+    else if (flag_at(s, "retiring"))
+        printf(", retired (it still answers lookups)");
     if (number_of(s, "answered") > 0)
         printf(", commit %lld, the last of them %lld entries behind", number_of(s, "commit"),
                number_of(s, "lag"));
@@ -288,25 +302,43 @@ static bool status_none_answered(const json_t *nodes)
     return true;
 }
 
-/** Every member of what the file spans; or one of them alone. */
-static int status_ask_of_file(const struct input *in, json_t *nodes, json_t **ret_spanned,
-                              const char **ret_advice)
+/** One node, named as a member of the file. */
+static int status_ask_member(const struct input *in, json_t *nodes)
 {
     struct mk_status_answer one = {0};
     struct agent a;
     int rv = agent_open(&a, in->file, NULL);
 
-    if (rv == 0 && in->node != NULL) {
+    if (rv == 0)
         rv = node_address(&a, in->file, in->node, &a.arena, &one.address);
-        if (rv == 0)
-            status_ask(a.net, &one, 1, in->timeout_ms, nodes);
-    } else if (rv == 0) {
-        agent_fetch_all(&a, in->timeout_ms);
-        *ret_spanned = status_spanned_of(&a, in->timeout_ms, nodes);
-        if (!in->json && status_none_answered(nodes))
-            *ret_advice = agent_silence_advice(&a);
-    }
+    if (rv == 0)
+        status_ask(a.net, &one, 1, in->timeout_ms, nodes);
     agent_close(&a);
+    return rv;
+}
+
+/** Every member of what the file or directory spans. */
+static int status_ask_all(const struct input *in, const char *path, json_t *nodes,
+                          json_t **ret_spanned, const char **ret_advice)
+{
+    struct examined e;
+    int rv = examined_open(&e, path, NULL, in->timeout_ms);
+
+    if (rv == 0)
+        *ret_spanned = status_spanned_of(&e, in->timeout_ms, nodes);
+    if (rv == 0 && ret_advice != NULL && e.n_agents > 0 && !in->json && status_none_answered(nodes))
+        *ret_advice = agent_silence_advice(e.agents);
+    examined_close(&e);
+    return rv;
+}
+
+/** The committees of a node that answered. Their other members are not listed. */
+static int status_ask_committees(const struct input *in, json_t **ret_spanned)
+{
+    json_t *others = json_array();
+    int rv = status_ask_all(in, in->directory, others, ret_spanned, NULL);
+
+    json_decref(others);
     return rv;
 }
 
@@ -379,8 +411,52 @@ static bool status_results_differ(const struct input *in, const json_t *spanned,
     return found;
 }
 
+static bool status_spans(const json_t *spanned, const char *deployment)
+{
+    for (size_t i = 0; i < json_array_size(spanned); i++) {
+        if (strcmp(text_at(json_array_get(spanned, i), "deployment"), deployment) == 0)
+            return true;
+    }
+    return false;
+}
+
+/** The answer of the node whose directory was given as FILE; NULL: there is none. */
+static const json_t *status_own_node(const struct input *in, const json_t *nodes)
+{
+    const json_t *own = in->directory != NULL ? json_array_get(nodes, 0) : NULL;
+    struct generations g;
+
+    if (in->node != NULL)
+        return own;
+    generations_read(&g, in->file);
+    for (size_t i = 0; g.peer.some && i < json_array_size(nodes); i++) {
+        if (strcmp(text_at(json_array_get(nodes, i), "peer"), MK_HEX(&g.peer.v)) == 0)
+            own = json_array_get(nodes, i);
+    }
+    generations_done(&g);
+    return own;
+}
+
+/** A node may run what no readable file describes, such as a release that was deleted. */
+static int status_own_verdict(const struct input *in, const json_t *spanned, const json_t *nodes)
+{
+    const json_t *c, *components = json_object_get(status_own_node(in, nodes), "components");
+    size_t i;
+
+    json_array_foreach(components, i, c)
+    {
+        const char *why = health_own_problem(c);
+
+        if (why != NULL && !status_spans(spanned, text_at(c, "deployment")))
+            return in->json ? STATUS_CHECK
+                            : complain(STATUS_CHECK, "%s is not available: %s",
+                                       text_at(c, "component"), why);
+    }
+    return STATUS_DONE;
+}
+
 /** Nodes answered: can clients use every committee that the file names? */
-static int status_verdict(const struct input *in, const json_t *spanned)
+static int status_verdict(const struct input *in, const json_t *spanned, const json_t *nodes)
 {
     const json_t *s, *failed = NULL;
     long long answered = 0;
@@ -389,34 +465,50 @@ static int status_verdict(const struct input *in, const json_t *spanned)
     json_array_foreach(spanned, i, s)
     {
         answered += number_of(s, "answered");
-        if (failed == NULL && number_of(s, "members") > 0 && !flag_at(s, "available"))
+        if (failed == NULL && number_of(s, "members") > 0 && !flag_at(s, "available") &&
+            !json_is_false(json_object_get(s, "needed")))
             failed = s;
     }
-    if (failed == NULL || in->json)
-        return failed == NULL ? STATUS_DONE : STATUS_CHECK;
+    if (failed == NULL)
+        return status_own_verdict(in, spanned, nodes);
+    if (in->json)
+        return STATUS_CHECK;
     if (answered == 0)
-        return complain(STATUS_CHECK, "no node that answered runs a component of %s", in->file);
+        return complain(STATUS_CHECK, "no node that answered runs a component of %s",
+                        in->file != NULL ? in->file : in->directory);
     return complain(STATUS_CHECK, "%s is not available: %s", text_at(failed, "component"),
                     text_at(failed, "why"));
+}
+
+/* Where a single node was asked for, it comes first. */
+static void status_print_all(const struct input *in, const json_t *spanned, const json_t *nodes)
+{
+    for (size_t i = 0; in->node == NULL && i < json_array_size(spanned); i++)
+        status_print_spanned(json_array_get(spanned, i));
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        status_print_node(json_array_get(nodes, i), in->verbose);
+    for (size_t i = 0; in->node != NULL && i < json_array_size(spanned); i++)
+        status_print_spanned(json_array_get(spanned, i));
 }
 
 int cmd_status(int argc, char **argv)
 {
     struct input in = {.timeout_ms = TIMEOUT_MS_DEFAULT};
-    json_t *nodes = json_array(), *spanned = NULL, *node;
+    json_t *nodes = json_array(), *spanned = NULL;
     const char *advice = "check that the node runs and is reachable";
-    size_t i;
     int rv;
 
     status_parse(&in, argc, argv);
-    rv = in.file != NULL ? status_ask_of_file(&in, nodes, &spanned, &advice)
-                         : status_ask_one(&in, nodes);
-    if (rv == 0 && in.json) {
+    if (in.node == NULL)
+        rv = status_ask_all(&in, in.file, nodes, &spanned, &advice);
+    else
+        rv = in.file != NULL ? status_ask_member(&in, nodes) : status_ask_one(&in, nodes);
+    if (rv == 0 && in.directory != NULL && !status_lacks_code && !status_none_answered(nodes))
+        rv = status_ask_committees(&in, &spanned);
+    if (rv == 0 && in.json)
         print_json(json_pack("{s:O, s:O*}", "nodes", nodes, "spanned", spanned));
-    } else if (rv == 0) {
-        json_array_foreach(spanned, i, node) status_print_spanned(node);
-        json_array_foreach(nodes, i, node) status_print_node(node, in.verbose);
-    }
+    else if (rv == 0)
+        status_print_all(&in, spanned, nodes);
     if (rv == 0 && status_none_answered(nodes))
         rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered; %s", advice);
     else if (rv == 0 && status_conflicts(&in, spanned, nodes))
@@ -428,7 +520,7 @@ int cmd_status(int argc, char **argv)
                  ? STATUS_CHECK
                  : complain(STATUS_CHECK, "the members' results differ; " STATUS_RESULTS_ADVICE);
     else if (rv == 0)
-        rv = status_verdict(&in, spanned);
+        rv = status_verdict(&in, spanned, nodes);
     json_decref(nodes);
     json_decref(spanned);
     return rv;

@@ -32,6 +32,8 @@ struct input {
     unsigned n_keys;
     bool yes;
     const char *sub, *aud, *scope, *out;
+    const char *files[REVOKE_MAX]; /* revoke: tickets */
+    unsigned n_files;
     const char *issuer;        /* show: the coalition file to judge by */
     struct mk_opt_peer bearer; /* --sub */
     struct reach reach;
@@ -56,8 +58,11 @@ static void tickets_check_input(const struct input *in)
         wrong_usage("--key is missing");
     if (!issues && !revokes && in->n_keys > 1)
         wrong_usage("%s takes one --key, your own", in->verb);
-    if (revokes && in->revoke.n_jti == 0 && in->revoke.list == NULL && in->sub == NULL)
+    if (revokes && in->revoke.n_jti + in->n_files == 0 && in->revoke.list == NULL &&
+        in->sub == NULL)
         wrong_usage("--jti is missing");
+    if (in->revoke.n_jti + in->n_files > REVOKE_MAX)
+        wrong_usage("give --jti and --file at most %u times together", REVOKE_MAX);
     if (revokes && in->revoke.offline && in->out == NULL)
         wrong_usage("--offline needs --output, the file for the list");
     if (issues && in->sub == NULL)
@@ -108,6 +113,8 @@ static void tickets_parse(struct input *in, int argc, char **argv)
         {"jti", 'r', "HEX", "revoke: the ticket's jti, as issue and show print it; may be repeated",
          .take = tickets_take_jti, .to = in->revoke.jti, .count = &in->revoke.n_jti,
          .max = REVOKE_MAX},
+        {"file", 0, "TICKET", "revoke: the ticket in this file; may be repeated", .text = in->files,
+         .count = &in->n_files, .max = REVOKE_MAX},
         {"list", 'l', "FILE", "revoke: an earlier list, whose tickets stay revoked",
          .text = &in->revoke.list},
         {"replace", 'R', NULL,
@@ -325,11 +332,9 @@ static bool tickets_by_operator(const struct input *in, const struct issuer *i)
 /* Would a society's hosts obey this revocation? MK_EREFUSED: no. Another error: they decide by
  * quorum, and none answered. It is 0 for any other issuer. */
 static int tickets_ask_hosts(const struct input *in, const struct issuer *i,
-                             struct mk_fault *reterr)
+                             struct membership_revocation what, struct mk_fault *reterr)
 {
-    const struct membership_query q = {
-        membership_query_CheckRevocation,
-        .u.revocation = {in->bearer, {in->revoke.jti, in->revoke.n_jti}}};
+    const struct membership_query q = {membership_query_CheckRevocation, .u.revocation = what};
     struct mk_arena a = {0};
     struct membership m = {.folder = mk_files_beside(&a, in->file, MK_STR("."))};
     struct membership_call call = {0};
@@ -345,7 +350,9 @@ static int tickets_ask_hosts(const struct input *in, const struct issuer *i,
         rv = membership_query_wait(&call, &m, NULL, &q, in->revoke.timeout_ms / 2);
         *reterr = call.fault;
         /* A sole signer may be stopped, run release 0.3.0, or not belong to a society. */
-        if (call.issuer.roster.epoch <= 1 && (rv != MK_EREFUSED || m.state.name.n == 0))
+        if (call.issuer.roster.epoch <= 1 &&
+            (rv != MK_EREFUSED ||
+             (m.state.name.n == 0 && strstr(reterr->text, MEMBERSHIP_NEEDS_NO_TICKET) == NULL)))
             rv = 0;
     }
     membership_call_done(&call);
@@ -355,29 +362,83 @@ static int tickets_ask_hosts(const struct input *in, const struct issuer *i,
     return rv;
 }
 
-static int tickets_revoke(const struct input *in, const struct issuer *i)
+/* Puts the ids of --file before those of --jti. */
+static int tickets_take_files(struct revoke *r, const struct input *in, const struct issuer *i)
 {
-    const struct revoke *r = &in->revoke;
-    const bool remote = !r->offline && !r->replace && r->list == NULL && tickets_by_operator(in, i);
     struct mk_fault fault = {{0}};
     struct mk_arena a = {0};
-    int rv, status;
+    int status = 0;
 
+    memmove(r->jti + in->n_files, r->jti, r->n_jti * sizeof *r->jti);
+    r->n_jti += in->n_files;
+    r->n_verified = in->n_files;
+    for (unsigned k = 0; status == 0 && k < in->n_files; k++) {
+        const char *path = in->files[k];
+        struct mk_bytes ticket;
+        struct mk_claims c;
+
+        if (load_kept(&a, path, &ticket, &fault) != 0)
+            status = complain(STATUS_USAGE, "%s", fault.text);
+        else if (!mk_ticket_claims(&c, ticket))
+            status = complain(STATUS_USAGE, "%s: not a ticket of an issuer", path);
+        else if (!mk_id_eq(&c.iss, &i->ids.tickets_root))
+            status = complain(STATUS_CHECK,
+                              "nothing was revoked: %s is another issuer's ticket; give that "
+                              "issuer's coalition file",
+                              path);
+        else
+            memcpy(r->jti[k].b, c.jti, sizeof c.jti);
+        if (status == 0 && c.exp <= (uint64_t)time(NULL))
+            complain(STATUS_DONE, "warning: %s has expired, so revoking it changes nothing", path);
+    }
+    mk_arena_done(&a);
+    return status;
+}
+
+/* Which of a bearer's tickets the signers had on record is known only afterwards. */
+static int tickets_ask_about_held(const struct input *in, const struct issuer *i,
+                                  const struct mk_buf *held, struct mk_fault *reterr)
+{
+    const size_t n = mk_min(held->n / sizeof(struct mk_b16), MEMBERSHIP_JTIS_MAX);
+
+    return tickets_ask_hosts(
+        in, i, (struct membership_revocation){.jtis = {(const void *)held->p, n}}, reterr);
+}
+
+static int tickets_revoke(const struct input *in, const struct issuer *i)
+{
+    struct revoke r = in->revoke;
+    const bool remote = !r.offline && !r.replace && r.list == NULL && tickets_by_operator(in, i);
+    struct mk_fault fault = {{0}};
+    struct mk_buf held = {0};
+    struct mk_arena a = {0};
+    int rv = 0, status = tickets_take_files(&r, in, i);
+
+    if (status != 0)
+        return status;
     if (!remote && in->bearer.some)
         return complain(STATUS_USAGE, "--sub needs the running signers' records: give the "
                                       "operator's key alone, or name each --jti");
-    rv = r->offline ? 0 : tickets_ask_hosts(in, i, &fault);
-    if (rv == MK_EREFUSED)
+    if (!r.offline)
+        rv = tickets_ask_hosts(in, i, (struct membership_revocation){in->bearer, {r.jti, r.n_jti}},
+                               &fault);
+    /* Read replicas still refuse an earlier ticket once it is listed. */
+    if (rv == MK_EREFUSED && strstr(fault.text, MEMBERSHIP_HAS_NEWER_TICKETS) == NULL)
         return complain(STATUS_CHECK, "nothing was revoked: %s", fault.text);
     if (path_exists(mk_files_beside(&a, in->file, MK_STR(MEMBERSHIP_STATE))))
         fputs("warning: a society's members get new tickets regularly; to end a membership, use "
               "`coalition society remove`\n",
               stderr);
     mk_arena_done(&a);
-    status = remote ? remote_revoke(r, &in->reach, in->bearer.some ? &in->bearer.v : NULL)
-                    : revoke_run(r);
+    status = remote ? remote_revoke(&r, &held, &in->reach, in->bearer.some ? &in->bearer.v : NULL)
+                    : revoke_run(&r);
+    if (status == 0 && rv == 0 && held.n > 0)
+        rv = tickets_ask_about_held(in, i, &held, &fault);
+    mk_buf_done(&held);
     if (status != 0 || rv == 0)
         return status;
+    if (rv == MK_EREFUSED)
+        return complain(STATUS_CHECK, "the list is stored, but %s", fault.text);
     return complain(STATUS_TIMEOUT,
                     "the list is stored, but its effect is not confirmed: %s; repeat this command "
                     "when a majority of the hosts runs",

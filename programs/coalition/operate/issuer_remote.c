@@ -97,8 +97,24 @@ int remote_list(const char *file, const struct reach *reach, const struct mk_pee
 
 /* --- revoking --------------------------------------------------------------------------------- */
 
+/* One faulty signer can withhold the records, and that must not hold up a revocation. */
+static void remote_report(struct agent *a, const struct revoke *r,
+                          const struct mk_ticket_revocations *list, uint64_t deadline)
+{
+    const struct mk_roster signers = {.epoch = 1, .peers.n = a->file.issuer.committee.n};
+    struct mk_fault ignored;
+    struct mk_issued_list records;
+    const bool has_records = r->n_jti > r->n_verified &&
+                             mk_issuer_list_wait(a->net, &records, &a->ids.tickets_root,
+                                                 left_until(deadline), &a->arena, &ignored) == 0;
+
+    revoke_report(r, list->version, list->jti.n,
+                  (unsigned)mk_trust_quorum(&a->file.issuer.trust, &signers),
+                  has_records ? &records : NULL);
+}
+
 static int remote_revoke_these(struct agent *a, const struct revoke *r,
-                               const struct mk_issued_list *held, uint32_t timeout_ms)
+                               const struct mk_issued_list *held, uint64_t deadline)
 {
     struct mk_b16 *v = mk_arena_take(&a->arena, (r->n_jti + held->n) * sizeof *v);
     const struct mk_jtis jtis = {v, r->n_jti + held->n};
@@ -106,27 +122,27 @@ static int remote_revoke_these(struct agent *a, const struct revoke *r,
     struct mk_signed_revocations body;
     struct mk_fault fault = {{0}};
     struct mk_buf bytes = {0};
-    int rv;
+    int status, rv;
 
     for (size_t i = 0; i < jtis.n; i++)
         v[i] = i < r->n_jti ? r->jti[i] : held->v[i - r->n_jti].jti;
-    rv = mk_issuer_revoke_wait(a->net, &bytes, &a->ids.tickets_root, &jtis, timeout_ms, &fault);
+    rv = mk_issuer_revoke_wait(a->net, &bytes, &a->ids.tickets_root, &jtis, left_until(deadline),
+                               &fault);
     if (rv == 0)
         rv = mk_decode(&body, &mk_signed_revocations_type, mk_buf_bytes(&bytes), &a->arena, &fault);
     if (rv == 0)
         rv = mk_decode(&list, &mk_ticket_revocations_type, body.list, &a->arena, &fault);
     if (rv == 0 && r->out != NULL)
         rv = write_file(r->out, mk_buf_bytes(&bytes), 0644, &fault);
-    if (rv == 0)
-        revoke_report(r, list.version, list.jti.n,
-                      (unsigned)mk_trust_quorum(
-                          &a->file.issuer.trust,
-                          &(struct mk_roster){.epoch = 1, .peers.n = a->file.issuer.committee.n}));
+    status = rv == 0 ? revoke_deliver(r, mk_buf_bytes(&bytes), deadline) : complain_of(rv, &fault);
+    if (rv == 0 && status == 0)
+        remote_report(a, r, &list, deadline);
     mk_buf_done(&bytes);
-    return complain_of(rv, &fault);
+    return status;
 }
 
-int remote_revoke(const struct revoke *r, const struct reach *reach, const struct mk_peer *sub)
+int remote_revoke(const struct revoke *r, struct mk_buf *ret_held, const struct reach *reach,
+                  const struct mk_peer *sub)
 {
     const uint64_t deadline = deadline_in(reach->timeout_ms);
     struct mk_issued_list held = {0};
@@ -135,11 +151,15 @@ int remote_revoke(const struct revoke *r, const struct reach *reach, const struc
 
     if (status == 0 && sub != NULL)
         status = remote_records(&a, &held, sub, left_until(deadline));
-    if (status == 0 && r->n_jti + held.n == 0)
-        status = complain(STATUS_CHECK, "--sub: no unexpired ticket of this peer is on record; "
-                                        "revoke one that was signed with key files by its --jti");
+    if (status == 0 && sub != NULL && held.n == 0)
+        status = complain(r->n_jti > 0 ? STATUS_DONE : STATUS_CHECK,
+                          "%s--sub: no unexpired ticket of this peer is on record; revoke one that "
+                          "was signed with key files by its --jti",
+                          r->n_jti > 0 ? "warning: " : "");
     if (status == 0)
-        status = remote_revoke_these(&a, r, &held, left_until(deadline));
+        status = remote_revoke_these(&a, r, &held, deadline);
+    for (size_t i = 0; status == 0 && i < held.n; i++)
+        mk_buf_put(ret_held, &held.v[i].jti, sizeof held.v[i].jti);
     agent_close(&a);
     return status;
 }

@@ -10,7 +10,9 @@
 #include "health.h"
 #include "issuer.h"
 
+#include <coalition/changes.h>
 #include <internal/libc.h>
+#include <mosaik/issuance.h>
 #include <mosaik/issuers.h>
 
 #include <stdio.h>
@@ -20,6 +22,7 @@
 #include <time.h>
 
 #define ASK_MS 1000u     /* a round of questions */
+#define SILENT_ROUNDS 2u /* after which members count as down, if the signers keep the list */
 #define EARLIER_LISTS 3u /* --list, --output, and that of the members */
 
 struct list {
@@ -78,24 +81,24 @@ struct members {
     uint32_t ask_ms; /* what a round of questions gets beyond ASK_MS */
     struct agent agent;
     struct mk_survey *survey;
+    struct component *committees;
     size_t n_committees;
     /* By the last round of questions: */
-    unsigned answered, having, damaged;
+    unsigned answered, having, damaged, silent;
     uint64_t newest; /* the version of the newest list that any has */
     bool fresh;      /* that list is still spread; release 0.3.0 drops it after 24 hours */
 };
 
 static int revoke_connect(struct members *m, const char *file)
 {
-    struct component *v;
     int status = agent_open(&m->agent, file, NULL);
 
     if (status != 0)
         return status;
     m->survey = mk_survey_new(m->agent.net);
-    m->n_committees = agent_components(&m->agent, &v);
+    m->n_committees = agent_components(&m->agent, &m->committees);
     for (size_t i = 0; i < m->n_committees; i++)
-        mk_survey_add(m->survey, &v[i].reference);
+        mk_survey_add(m->survey, &m->committees[i].reference);
     return 0;
 }
 
@@ -135,8 +138,12 @@ static void revoke_ask(struct members *m, uint64_t version, uint64_t deadline)
     for (size_t c = 0; c < m->n_committees; c++)
         for (size_t i = 0; (a = mk_survey_member(m->survey, c, i)) != NULL; i++)
             json_object_setn_new(nodes, a->address.p, a->address.n, health_node(a));
-    m->answered = m->having = m->damaged = 0;
-    json_object_foreach(nodes, address, node) revoke_count(m, node, version);
+    m->answered = m->having = m->damaged = m->silent = 0;
+    json_object_foreach(nodes, address, node)
+    {
+        m->silent += json_object_get(node, "error") != NULL;
+        revoke_count(m, node, version);
+    }
     json_decref(nodes);
     if (m->answered == 0) /* they may be far */
         m->ask_ms += ASK_MS;
@@ -248,18 +255,52 @@ static bool revoke_is_superseded(struct members *m, const struct list *l)
     return false;
 }
 
-static int revoke_spread(struct members *m, const struct list *l, uint64_t deadline)
+/* A stored list locks nobody out unless a committee that still works asks for these tickets. */
+static int revoke_check_readers(struct members *m)
+{
+    unsigned reading = 0, retired = 0, ended = 0;
+
+    for (size_t i = 0; i < m->n_committees; i++) {
+        const struct component *c = &m->committees[i];
+        struct health h;
+
+        if (c->reference.acl != NULL &&
+            !coa_acl_names_issuer(c->reference.acl, &m->agent.ids.tickets_root, c->is_module))
+            continue;
+        health_read(&h, m->survey, i, &c->reference, /* any_deployment= */ true);
+        reading++;
+        retired += health_is_retired(&h);
+        ended += h.verdict.retired;
+        health_done(&h);
+    }
+    if (reading == 0 && m->n_committees > 0)
+        return complain(STATUS_DONE, "warning: no component of this file asks for its issuer's "
+                                     "tickets, so the list locks nobody out of them");
+    if (reading == 0 || retired < reading)
+        return 0;
+    return complain(ended == reading ? STATUS_CHECK : STATUS_DONE,
+                    "%sthe components that accept these tickets are retired, and their successors "
+                    "do not read this list; revoke the bearer's tickets under the new file",
+                    ended == reading ? "" : "warning: ");
+}
+
+/* signers_keep: running signers have the list, and give it to members that return. */
+static int revoke_spread(struct members *m, const struct list *l, bool signers_keep,
+                         uint64_t deadline)
 {
     struct mk_fault fault = {{0}};
     int rv = mk_network_revoke(m->agent.net, mk_buf_bytes(&l->bytes), &fault);
+    unsigned rounds = 0;
 
-    if (rv != 0)
+    if (rv != 0 && !(signers_keep && rv == MK_ESTALE))
         return complain_of(rv, &fault);
     do {
         revoke_ask(m, l->version, deadline);
-    } while ((m->having < mk_max(m->answered, 1) || revoke_received(m) < m->newest) &&
+        rounds++;
+    } while ((m->having < mk_max(m->answered, !signers_keep || rounds < SILENT_ROUNDS) ||
+              revoke_received(m) < m->newest) &&
              left_until(deadline) > 1);
-    if (m->having == 0)
+    if (m->having == 0 && (m->answered > 0 || !signers_keep))
         return complain(STATUS_TIMEOUT,
                         "no member confirmed that it has the list; run it again until one does");
     if (revoke_received(m) < m->newest || revoke_is_superseded(m, l))
@@ -269,20 +310,91 @@ static int revoke_spread(struct members *m, const struct list *l, uint64_t deadl
                         "only %u of the %u members that answer have stored the list; see "
                         "`coalition status`, and run it again",
                         m->having, m->answered);
-    return 0;
+    if (m->silent > 0)
+        complain(STATUS_DONE,
+                 "warning: members that did not answer: %u; each accepts the tickets until it "
+                 "connects to a node that has the list",
+                 m->silent);
+    return revoke_check_readers(m);
+}
+
+static void revoke_disconnect(struct members *m)
+{
+    mk_survey_free(m->survey);
+    agent_close(&m->agent);
+}
+
+int revoke_deliver(const struct revoke *r, struct mk_bytes list, uint64_t deadline)
+{
+    struct members m = {0};
+    struct list l = {0};
+    struct issuer i;
+    int status = issuer_open(&i, r->file);
+
+    if (status != 0)
+        return status;
+    l.jti = mk_arena_take(&l.arena, MK_REVOCATIONS_MAX * sizeof *l.jti);
+    mk_buf_put(&l.bytes, list.p, list.n);
+    revoke_merge(&l, list, &i, NULL); /* it was verified when it came */
+    status = revoke_connect(&m, r->file);
+    if (status == 0 && m.n_committees > 0)
+        status = revoke_spread(&m, &l, /* signers_keep= */ true, deadline);
+    revoke_disconnect(&m);
+    mk_buf_done(&l.bytes);
+    mk_arena_done(&l.arena);
+    issuer_done(&i);
+    return status;
 }
 
 /* --- the command ----------------------------------------------------------------------- */
 
-void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, unsigned having)
+static bool revoke_is_on_record(const struct mk_issued_list *records, const struct mk_b16 *jti)
 {
+    for (size_t i = 0; records != NULL && i < records->n; i++) {
+        if (revoke_compare(&records->v[i].jti, jti) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Tickets that were signed with key files are on no record, so an unknown id cannot be refused. */
+static json_t *revoke_warn_of_unverified(const struct revoke *r,
+                                         const struct mk_issued_list *records)
+{
+    json_t *ids = json_array();
+
+    for (const struct mk_b16 *jti = r->jti + r->n_verified; jti < r->jti + r->n_jti; jti++) {
+        if (revoke_is_on_record(records, jti))
+            continue;
+        json_array_append_new(ids, json_hex(jti->b, sizeof jti->b));
+        complain(STATUS_DONE,
+                 "warning: %s %s; nothing was revoked if it is mistyped or its ticket has expired. "
+                 "--file TICKET takes the id from the ticket",
+                 MK_HEX(jti),
+                 records != NULL ? "is not on the signers' record" : "could not be verified");
+    }
+    return ids;
+}
+
+void revoke_report(const struct revoke *r, uint64_t version, size_t revoked, unsigned having,
+                   const struct mk_issued_list *records)
+{
+    json_t *unverified = revoke_warn_of_unverified(r, records);
+
+    if (r->offline)
+        complain(STATUS_DONE,
+                 "warning: no node has this list yet, so its tickets still work; distribute it by "
+                 "repeating the command with --list %s and without --offline",
+                 r->out);
     if (r->json)
-        print_json(json_pack("{s:I, s:I, s:s?, s:i}", "version", (json_int_t)version, "revoked",
-                             (json_int_t)revoked, "file", r->out, "nodes", (int)having));
+        print_json(json_pack("{s:I, s:I, s:s?, s:i, s:O}", "version", (json_int_t)version,
+                             "revoked", (json_int_t)revoked, "file", r->out, "nodes", (int)having,
+                             "unverified", unverified));
     else
         printf("%zu on the list of %llu, which %u nodes have%s%s\n", revoked,
                (unsigned long long)version, having, r->out != NULL ? ", in " : "",
                r->out != NULL ? r->out : "");
+    json_decref(unverified);
 }
 
 int revoke_run(const struct revoke *r)
@@ -316,11 +428,10 @@ int revoke_run(const struct revoke *r)
     if (status == 0 && r->out != NULL)
         status = save_file(r->out, mk_buf_bytes(&l.bytes), 0644);
     if (status == 0 && !r->offline)
-        status = revoke_spread(&m, &l, deadline);
+        status = revoke_spread(&m, &l, /* signers_keep= */ false, deadline);
     if (status == 0)
-        revoke_report(r, l.version, l.n, m.having);
-    mk_survey_free(m.survey);
-    agent_close(&m.agent);
+        revoke_report(r, l.version, l.n, m.having, NULL);
+    revoke_disconnect(&m);
     mk_buf_done(&l.bytes);
     mk_arena_done(&l.arena);
     issuer_done(&i);

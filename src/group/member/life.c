@@ -8,7 +8,7 @@
  *
  * A member fails when its disk does, or when its log contradicts consensus. It stays failed until
  * it is closed, and the others go on. Where a minority may lie, a liar may have caused that, so a
- * removal opens it again, unless its disk is the cause. */
+ * removal opens it again, unless its disk is the cause. A full disk is no failure (full_disk.h). */
 #include "group/group_int.h"
 #include "state/requests.h"
 

@@ -1,6 +1,7 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/certificates/results.h"
 #include "group/group_int.h"
+#include "group/member/full_disk.h"
 #include "group/member/replaying.h"
 #include "group/roster/prepare.h"
 #include "group/roster/standby.h"
@@ -150,6 +151,8 @@ static void status_why_not(const struct mk_group *g, char out[256])
         snprintf(out, 256, "failed: %s", g->life.failure);
         return;
     }
+    if (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, out))
+        return;
     if (g->life.state == MK_GROUP_DAMAGED) {
         snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->mend.damage);
         return;

@@ -8,6 +8,7 @@
  * follower. */
 #include "group/certificates/results.h"
 #include "group/group_int.h"
+#include "group/member/full_disk.h"
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
@@ -75,6 +76,7 @@ static void turn_rearm(struct mk_group *g)
     at = mk_min(at, mk_min(mk_pending_deadline(g), mk_query_deadline(g)));
     at = mk_min(at, mk_mend_deadline(g));
     at = mk_min(at, mk_lineage_deadline(g));
+    at = mk_min(at, mk_full_disk_deadline(g));
     if (g->drive.raft != NULL)
         at = mk_min(at, turn_founded_deadline(g));
     if (at == g->turn.timer_ns && g->turn.timer.armed)
@@ -131,6 +133,7 @@ static void turn_run(struct mk_task *t)
     struct mk_group *g = mk_container_of(t, struct mk_group, turn.task);
 
     if (g->life.state != MK_GROUP_FAILED) {
+        mk_full_disk_turn(g);
         mk_exec_turn(g);
         mk_lineage_turn(g);
         mk_peers_turn(g);

@@ -4,6 +4,7 @@
 #include "group/member/clocks.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
+#include "group/member/full_disk.h"
 #include "group/leader/leader_checks.h"
 #include "group/byzantine/seals.h"
 #include "state/retirement.h"
@@ -20,6 +21,7 @@
 enum warning_kind {
     WARNING_NONE,
     WARNING_KEY,
+    WARNING_FULL,
     WARNING_DISK,
     WARNING_DOUBT,
     WARNING_STEP,
@@ -122,6 +124,8 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->warning.key);
         return WARNING_KEY;
     }
+    if (mk_full_disk_explain(g, out))
+        return WARNING_FULL;
     if (mk_slow_disk_warning(g, out))
         return WARNING_DISK;
     if (mk_now(g->env) < g->warning.doubt_until_ns) {
@@ -189,12 +193,18 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
 {
     enum warning_kind kind = warning_find(g, ret);
 
+    if (g->warning.told == WARNING_FULL && mk_full_disk_room(g) == MK_DISK_HAS_ROOM) {
+        g->warning.told = WARNING_NONE;
+        snprintf(ret, MK_REASON_MAX, "the disk has room again");
+        return "disk";
+    }
     if (kind == WARNING_NONE ||
         (kind == g->warning.told && mk_now(g->env) < g->warning.told_ns + REPEAT_NS))
         return NULL;
     g->warning.told = kind;
     g->warning.told_ns = mk_now(g->env);
     return kind == WARNING_KEY     ? "key"
+           : kind == WARNING_FULL  ? "disk"
            : kind == WARNING_DISK  ? "disk"
            : kind == WARNING_DOUBT ? "member"
            : kind == WARNING_TERMS ? "elections"

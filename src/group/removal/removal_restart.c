@@ -15,6 +15,7 @@
 #include "collections/certificate.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
+#include "group/member/full_disk.h"
 #include "group/roster/prepare.h"
 #include "state/image.h"
 
@@ -165,10 +166,17 @@ static void restart_written(void *arg, int status, const struct mk_snap_info *in
     struct mk_removal *r = w->r;
 
     restart_writing_free(w);
-    if (r != NULL && status != 0)
+    if (r == NULL)
+        return;
+    if (status == MK_ENOSPACE) {
+        r->restart.step = MK_RESTART_SIGNED;
+        mk_full_disk_back_off(r->g, &r->g->full_disk.take, r->g->snap_take.bytes);
+        mk_removal_wake(r->g);
+    } else if (status != 0) {
         mk_life_give_up(r->g, status, "a snapshot could not be written");
-    else if (r != NULL)
+    } else {
         restart_store(r, mk_removal_pending(r)->next.epoch, info);
+    }
 }
 
 static void restart_write(struct mk_removal *r)
@@ -330,6 +338,8 @@ uint64_t mk_restart_turn(struct mk_removal *r)
     case MK_RESTART_HALTED:
         return restart_rebuild(r);
     case MK_RESTART_SIGNED:
+        if (mk_now(r->g->env) < r->g->full_disk.take.until_ns)
+            return r->g->full_disk.take.until_ns;
         if (!restart_is_certified(r))
             restart_assemble(r);
         if (restart_is_certified(r))

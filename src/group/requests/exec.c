@@ -6,6 +6,7 @@
  *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
+#include "group/member/full_disk.h"
 #include "group/requests/exec.h"
 #include "group/transport/admission.h"
 #include "group/requests/barriers.h"
@@ -99,6 +100,8 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
                  (unsigned long long)mk_reseat_epoch(g));
         return MK_CLOSE_NOT_READY;
     }
+    if (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, detail))
+        return MK_CLOSE_NOT_READY;
     x = mk_alloc(sizeof *x);
     x->g = g;
     x->conv = x->out.conv = c;

@@ -18,9 +18,10 @@
  * Chunks that come meanwhile are kept. A process that ends leaves the file: the next one resumes
  * it. An offer of another snapshot, or the log arriving first, ends it.
  *
- * A disk that has no room for it stops this member: it would lag for ever. */
+ * If the disk has no room for it, the file is deleted, and offers are declined for a while. */
 #include "base/assert.h"
 #include "group/group_int.h"
+#include "group/member/full_disk.h"
 #include "group/leader/leader_checks.h"
 #include "group/byzantine/seals.h"
 #include "state/image.h"
@@ -122,8 +123,17 @@ static bool fetch_is_running(const struct mk_fetching *f)
 /* Ours to mend, where another giver or another snapshot would not help. */
 static void fetch_disk_refuses(struct mk_group *g, int status)
 {
-    if (status == MK_EIO || status == MK_ENOSPACE)
+    const struct mk_fetching *f = g->snap_fetch.running;
+
+    if (status == MK_EIO)
         mk_group_fail(g, status, "a snapshot could not be stored");
+    if (status != MK_ENOSPACE)
+        return;
+    mk_full_disk_back_off(g, &g->full_disk.fetch, f != NULL ? f->have * MK_SNAP_CHUNK : 0);
+    g->snap_fetch.owes_request = true;
+    if (f != NULL)
+        mk_consensus_fetch_failed(g->drive.raft, f->index);
+    fetch_forget(g);
 }
 
 /* The leader offers one again. One that is only out of date is no lie. */
@@ -154,7 +164,11 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
         fetch_free(f);
         return;
     }
-    if (status != 0) {
+    if (status == 0)
+        mk_full_disk_reset(g, &g->full_disk.fetch);
+    if (status == MK_ENOSPACE) {
+        fetch_disk_refuses(g, status);
+    } else if (status != 0) {
         fetch_forget(g);
         mk_consensus_fetch_failed(g->drive.raft, index);
         fetch_disk_refuses(g, status);
@@ -404,7 +418,7 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
 
     if (!fetch_is_same(g->snap_fetch.running, meta)) {
         fetch_forget(g);
-        rv = fetch_new(g, meta, from);
+        rv = mk_now(g->env) < g->full_disk.fetch.until_ns ? MK_EFULL : fetch_new(g, meta, from);
     }
     if (rv != 0) {
         mk_consensus_fetch_failed(g->drive.raft, meta->index);
@@ -529,7 +543,6 @@ static uint64_t fetch_stall_ns(const struct mk_fetching *f)
 /* The leader is waiting for us to install its offer, which we will not do. */
 static void fetch_ask_again(struct mk_group *g)
 {
-    g->snap_fetch.running->again_ns = mk_now(g->env) + AGAIN_MAX_NS;
     if (mk_consensus_ask_again(g->drive.raft, mk_drive_now_ms(g)) != 0)
         mk_group_fail(g, MK_ECORRUPT, "the log and consensus contradict each other");
 }
@@ -538,6 +551,10 @@ void mk_snap_stalled(struct mk_group *g)
 {
     struct mk_fetching *f = g->snap_fetch.running;
 
+    if (g->snap_fetch.owes_request && mk_now(g->env) >= g->full_disk.fetch.until_ns) {
+        g->snap_fetch.owes_request = false;
+        fetch_ask_again(g);
+    }
     if (f == NULL)
         return;
     if (mk_state_index(g->st) >= f->index && f->stage != FETCH_FINISHING) {
@@ -547,6 +564,7 @@ void mk_snap_stalled(struct mk_group *g)
     } else if (fetch_is_running(f) && mk_now(g->env) >= fetch_stall_ns(f)) {
         fetch_pause(g);
     } else if (f->paused && mk_now(g->env) >= f->again_ns) {
+        f->again_ns = mk_now(g->env) + AGAIN_MAX_NS;
         fetch_ask_again(g);
     }
 }

@@ -21,9 +21,10 @@
  *
  * Where a minority may lie, snap_check.c says when the state is frozen and written.
  *
- * A disk that has no room for a snapshot stops this member: its log would grow for ever. */
+ * A snapshot for which the disk has no room is deleted, and taken again after a pause. */
 #include "group/certificates/results.h"
 #include "group/group_int.h"
+#include "group/member/full_disk.h"
 #include "group/byzantine/seals.h"
 #include "state/image.h"
 
@@ -46,6 +47,7 @@ struct mk_snapping {
     struct mk_group *g; /* NULL: nobody waits for it any more */
     struct mk_snapshot_meta meta;
     unsigned trailing;             /* entries below it that are kept */
+    uint64_t bytes;                /* given to the writer so far */
     struct mk_sealed_copy sealed;  /* where a minority may lie */
     struct mk_image *image;        /* until it was read */
     struct mk_snap_writer *writer; /* until the file is whole */
@@ -70,6 +72,19 @@ static void take_end(struct mk_snapping *s)
     mk_buf_done(&s->slice);
     mk_buf_done(&s->hashes);
     mk_free(s);
+}
+
+static void take_failed(struct mk_group *g, const struct mk_snapping *s, int status)
+{
+    if (status != MK_ENOSPACE) {
+        mk_group_fail(g, status, "a snapshot could not be written");
+        return;
+    }
+    g->snap_take.again = true;
+    g->snap_take.vacates |= s->trailing == 0;
+    /* Where a minority may lie, each attempt makes all members write theirs. */
+    mk_full_disk_back_off(g, &g->full_disk.take,
+                          mk_max(s->bytes, s->sealed.point.index != 0 ? g->snap_take.bytes : 0));
 }
 
 static void take_referenced(struct mk_store_wait *w, int status)
@@ -156,7 +171,9 @@ static void take_written(void *arg, int status, const struct mk_snap_info *info)
 
     s->writer = NULL;
     if (g != NULL && status != 0)
-        mk_group_fail(g, status, "a snapshot could not be written");
+        take_failed(g, s, status);
+    else if (g != NULL)
+        mk_full_disk_reset(g, &g->full_disk.take);
     if (g == NULL || status != 0) {
         take_end(s);
         return;
@@ -205,6 +222,7 @@ static void take_slice_done(struct mk_work *w)
         mk_snap_put(s->writer, MK_BYTES(s->slice.p + at, n), &hashes[i]);
         at += n;
     }
+    s->bytes += at;
     mk_buf_drop_front(&s->slice, at);
     if (s->more && mk_snap_status(s->writer) == 0) {
         take_slice_next(s);
@@ -251,6 +269,8 @@ bool mk_snap_is_due(const struct mk_group *g)
     bool costly = log_bytes >= factor * log_max ||
                   g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * state_bytes);
 
+    if (mk_now(g->env) < g->full_disk.take.until_ns)
+        return false;
     if (g->snap_take.again || g->snap_take.behind || costly)
         return true;
     if (g->snap_take.index == 0)
@@ -413,15 +433,15 @@ void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, u
     int rv = mk_consensus_describe(g->drive.raft, &s->meta, index);
 
     s->image = image;
+    if (sealed != NULL)
+        s->sealed = *sealed;
+    s->trailing = trailing;
     if (rv == 0 && (rv = mk_snap_create(g->disk, &s->writer, index)) != 0)
-        mk_group_fail(g, rv, "a snapshot could not be written");
+        take_failed(g, s, rv);
     if (rv != 0) {
         take_end(s);
         return;
     }
-    if (sealed != NULL)
-        s->sealed = *sealed;
-    s->trailing = trailing;
     s->n_entries = g->results.now.n_entries;
     s->g = g;
     g->snap_take.running = s;

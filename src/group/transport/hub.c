@@ -1,6 +1,7 @@
 /* The protocols of groups are served once per net; accept finds the group by the deployment in the
  * first message. A first message that is malformed, or names a deployment that is not here, is
  * refused by name, so that a misconfigured peer sees what differs. */
+#include "group/member/full_disk.h"
 #include "group/transport/beat.h"
 #include "group/group_int.h"
 #include "group/transport/hub_int.h"
@@ -261,7 +262,8 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
         close = mk_serve_accept(r->serve, c, &hello, detail);
     else if ((g = hub_find_served(h, &hello.deployment)) == NULL)
         close = hub_no_such(h, &hello.deployment, &hello.stable_id, detail);
-    else if (hub_is_outside(g, detail))
+    else if (hub_is_outside(g, detail) ||
+             (mk_full_disk_refuses_readers(g) && mk_full_disk_explain(g, detail)))
         close = MK_CLOSE_NOT_READY;
     else
         close = mk_serve_accept(g->serve, c, &hello, detail);

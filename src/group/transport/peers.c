@@ -17,6 +17,7 @@
 #include "group/transport/beat.h"
 #include "group/transport/dispatch.h"
 #include "group/group_int.h"
+#include "group/member/full_disk.h"
 #include "group/byzantine/seals.h"
 #include "group/member/written.h"
 #include "net/bulk.h"
@@ -281,10 +282,10 @@ static const struct mk_conv_cbs conv_cbs = {
     .closed = peers_on_closed,
 };
 
-/* Its Raft id is durable, or it has none to say. */
+/* Its Raft id is durable, or it has none to say; and it can store what it is told. */
 static bool peers_speaks(const struct mk_group *g)
 {
-    return g->found.named || g->life.state == MK_GROUP_DAMAGED;
+    return (g->found.named || g->life.state == MK_GROUP_DAMAGED) && !mk_store_is_blocked(g->store);
 }
 
 static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
@@ -333,6 +334,8 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
                  (unsigned long long)mk_reseat_epoch(g));
         return MK_CLOSE_REFUSED;
     }
+    if (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, detail))
+        return MK_CLOSE_NOT_READY;
     if (g->life.state == MK_GROUP_FAILED || !peers_speaks(g)) {
         snprintf(detail, MK_REASON_MAX, "this member %s",
                  g->found.named ? "has failed" : "only starts");

@@ -9,6 +9,7 @@
 
 #include "collections/certificate.h"
 #include "crypto/shorthash.h"
+#include "group/member/full_disk.h"
 
 #include <internal/hosted.h>
 #include <stdio.h>
@@ -81,6 +82,15 @@ void mk_node_component_failed(struct mk_node *n, const char *why)
     }
     n->failed = NULL;
     failed(n->failed_arg, why);
+}
+
+bool mk_node_can_store(const struct mk_node *n)
+{
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
+        if (mk_full_disk_room(h->group) != MK_DISK_HAS_ROOM)
+            return false;
+    }
+    return mk_store_status(n->store) == 0;
 }
 
 /** Revoked tickets end bonds that run: each group judges everybody again. */

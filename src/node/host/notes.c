@@ -269,7 +269,7 @@ static void note_written(struct mk_write_sync *w, int status)
         return;
     }
     if (!was_copy)
-        note_settle(f, status);
+        note_settle(f, status == MK_ELIMIT ? MK_ENOSPACE : status);
     if (f->next.n > 0)
         note_write_next(f);
     else if (!was_copy && status == 0)

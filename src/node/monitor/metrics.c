@@ -165,7 +165,8 @@ static const struct metric node_metrics[] = {
      "Synchronization rounds completed."},
     {"discovery_lapsed_total", COUNTER, FACT(discovery.lapsed),
      "Requests for announced records that timed out."},
-    {"store_healthy", GAUGE, FACT(store_healthy), "0 after a write to the log has failed."},
+    {"store_healthy", GAUGE, FACT(store_healthy),
+     "0 while the disk is full, or after a write to the log has failed."},
     {"store_frames_total", COUNTER, FACT(store.frames),
      "Frames written to the log, each with one sync."},
     {"store_written_bytes_total", COUNTER, FACT(store.bytes), "Bytes written to the log."},
@@ -181,7 +182,7 @@ static void metrics_put_node(struct mk_node *n, struct mk_buf *out)
                            .ready = mk_node_ready(n, NULL),
                            .components = n->labels.n,
                            .http_requests = n->http_requests,
-                           .store_healthy = mk_store_status(n->store) == 0};
+                           .store_healthy = mk_node_can_store(n)};
 
     mk_net_stats(n->network->net, &f.net);
     f.relay = mk_relaying_stats(n);

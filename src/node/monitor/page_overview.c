@@ -249,7 +249,7 @@ json_t *mk_page_overview(struct mk_node *n)
 {
     char build[MK_BUILD_ID_TEXT];
     json_t *o = json_pack("{s:s, s:b, s:b}", "build", mk_build_id(build), "ready",
-                          mk_node_ready(n, NULL), "store_healthy", mk_store_status(n->store) == 0);
+                          mk_node_ready(n, NULL), "store_healthy", mk_node_can_store(n));
     struct mk_net_stats net;
     unsigned not_shown = 0;
 

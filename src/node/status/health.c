@@ -53,10 +53,24 @@ static bool health_votes(const struct health_member *m)
     return health_leads(m) || strcmp(health_text(m->component, "state"), "following") == 0;
 }
 
+static bool health_is_blocked(const struct health_member *m)
+{
+    return strcmp(health_text(m->component, "disk"), "blocked") == 0;
+}
+
+/* Up to release 0.4.0 a full disk stops a member. */
+static bool health_failed_for_space(const struct health_member *m)
+{
+    return strcmp(health_text(m->component, "state"), "failed") == 0 &&
+           strstr(health_text(m->component, "why"), mk_strerror(MK_ENOSPACE)) != NULL;
+}
+
 static bool health_knows_more(const struct health_member *a, const struct health_member *b)
 {
     static const char *const keys[] = {"epoch", "term", "applied", "last"};
 
+    if (health_is_blocked(a) != health_is_blocked(b))
+        return health_is_blocked(b);
     if (health_leads(a) != health_leads(b))
         return health_leads(a);
     for (size_t i = 0; i < MK_COUNT(keys); i++)
@@ -153,6 +167,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
         health_say(h, "%.16s does not answer", peer);
     else if (m->component == NULL)
         health_say(h, "%.16s does not run it", peer);
+    else if (health_is_blocked(m) || health_failed_for_space(m))
+        return; /* health_check_disk() has named the cause */
     else if (!health_votes(m))
         health_say(h, "%.16s has no vote (%s)", peer, health_text(m->component, "state"));
     else if (health_leads(best) && (!json_is_true(json_object_get(seen, "linked")) ||
@@ -160,6 +176,15 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
         health_say(h, "%.16s is not in touch with the leader", peer);
     else if (lacks[0] != '\0')
         health_say(h, "%.16s has not caught up (%.120s)", peer, lacks);
+}
+
+static void health_check_disk(struct mk_health *h, const struct health_member *m)
+{
+    if (health_failed_for_space(m))
+        health_say(h, "the disk of %.16s is full: free some space on it, and restart that node",
+                   m->address.p);
+    else if (health_text(m->component, "disk")[0] != '\0')
+        health_say(h, "the disk of %.16s is full: free some space on it", m->address.p);
 }
 
 /* A node of an earlier build does not name its first roster. */
@@ -293,6 +318,8 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     if (health_lacks_trust(best->component, r))
         health_say(h, "the members have another trust than the file: `committee --trust` raises "
                       "it, and prints the lines for the file");
+    for (unsigned i = 0; i < h->n; i++)
+        health_check_disk(h, &members[i]);
     if (!h->majority)
         health_say(h, "no majority");
     else if (!health_leads(best))
@@ -312,9 +339,44 @@ static void health_judge(struct mk_health *h, const struct health_member *member
         health_say(h, "too few have a log: `committee --recover` shows what can be done");
 }
 
+/* The deployment of r's stable id that members run, for a reference that may be out of date. A
+ * retired one may be the predecessor of r's, so it counts only if r names none. */
+static bool health_find_deployment(char ret[MK_ID_HEX], const struct mk_survey *s, size_t committee,
+                                   const struct mk_reference *r)
+{
+    const struct mk_status_answer *a;
+    json_t *retired = json_object(), *live = json_object(), *c;
+    const char *found = NULL, *deployment;
+    size_t k;
+
+    for (size_t i = 0; (a = mk_survey_member(s, committee, i)) != NULL; i++) {
+        json_t *node =
+            a->status == 0 ? json_loadb((const char *)a->json.p, a->json.n, 0, NULL) : NULL;
+
+        json_array_foreach(json_object_get(node, "components"), k, c)
+        {
+            if (strcmp(health_text(c, "stable_id"), MK_HEX(&r->stable_id)) == 0)
+                json_object_set_new(json_is_object(json_object_get(c, "retired")) ? retired : live,
+                                    health_text(c, "deployment"), json_true());
+        }
+        json_decref(node);
+    }
+    json_object_foreach(live, deployment, c)
+    {
+        if (found == NULL && json_object_get(retired, deployment) == NULL)
+            found = deployment;
+    }
+    if (found == NULL && !r->has_version0)
+        found = json_object_iter_key(json_object_iter(retired));
+    if (found != NULL)
+        snprintf(ret, MK_ID_HEX, "%s", found);
+    json_decref(retired);
+    json_decref(live);
+    return found != NULL;
+}
+
 static struct health_member health_read(struct mk_health_member *ret,
-                                        const struct mk_status_answer *a, const char *key,
-                                        const char *hex)
+                                        const struct mk_status_answer *a, const char *hex)
 {
     struct health_member m = {a->address};
     const json_t *components;
@@ -322,7 +384,7 @@ static struct health_member health_read(struct mk_health_member *ret,
     if (a->status == 0)
         m.node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
     components = json_object_get(m.node, "components");
-    ret->component = health_find(components, key, hex);
+    ret->component = health_find(components, "deployment", hex);
     m.component = json_array_get(components, (size_t)ret->component);
     (void)mk_peer_unhex(&ret->peer, (struct mk_str){a->address.p, 64});
     ret->votes = health_votes(&m);
@@ -345,19 +407,20 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
             return;
     }
     *ret = (struct mk_health){.best = -1};
-    mk_id_hex(any_deployment ? &r->stable_id : &r->deployment, hex);
+    if (!any_deployment || !health_find_deployment(hex, s, committee, r))
+        mk_id_hex(&r->deployment, hex);
     for (; (a = mk_survey_member(s, committee, ret->n)) != NULL; ret->n++) {
         struct health_member *m = &members[ret->n];
 
-        *m =
-            health_read(&ret->members[ret->n], a, any_deployment ? "stable_id" : "deployment", hex);
+        *m = health_read(&ret->members[ret->n], a, hex);
         if (m->component != NULL && (ret->best < 0 || health_knows_more(m, &members[ret->best])))
             ret->best = (int)ret->n;
         ret->with_log += json_is_true(json_object_get(m->component, "has_log"));
         ret->lost += json_is_false(json_object_get(m->component, "has_log")) &&
-                     strcmp(health_text(m->component, "state"), "blank") != 0;
+                     strcmp(health_text(m->component, "state"), "blank") != 0 &&
+                     !health_failed_for_space(m);
         ret->voting += health_votes(m);
-        connected += health_votes(m) &&
+        connected += health_votes(m) && !health_is_blocked(m) &&
                      strstr(health_text(m->component, "why"), MK_PHRASE_NO_MAJORITY) == NULL;
     }
     ret->majority = connected > ret->n / 2;

@@ -3,6 +3,7 @@
 #include "collections/certificate.h"
 #include "collections/surface.h"
 #include "group/member/clocks.h"
+#include "group/member/full_disk.h"
 #include "group/certificates/conflicts.h"
 #include "node/caps.h"
 #include "node/code.h"
@@ -93,6 +94,8 @@ static json_t *status_surfaces_of(const struct mk_host *h)
         json_object_set_new(s, "kind", json_string(mk_surface_kind_name(ops->surfaces[i].kind)));
         json_object_set_new(s, "surface", json_id(&id));
         mk_json_u64(s, "index", mk_surface_index(surfaces, i));
+        if (mk_surface_keyed(ops->surfaces[i].kind))
+            mk_json_u64(s, "entries", mk_map_count(surfaces, i));
         status_put_retained(s, surfaces, i);
         if (mk_group_certificate(h->group, &id, &c) == 0) {
             mk_json_u64(s, "certified_index", c->head.index);
@@ -278,6 +281,7 @@ static void status_put_trust(json_t *o, const struct mk_host *h)
 
 static json_t *status_component_of(const struct mk_host *h)
 {
+    const enum mk_disk_room room = mk_full_disk_room(h->group);
     const char *unpinned = mk_acl_unpinned(mk_group_acl(h->group));
     char warning[MK_REASON_MAX];
     struct mk_group_status st;
@@ -321,6 +325,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "why", json_string(st.why));
     if (mk_group_warning(h->group, warning))
         json_object_set_new(o, "warning", json_string(warning));
+    if (room != MK_DISK_HAS_ROOM)
+        json_object_set_new(o, "disk", json_string(room == MK_DISK_FULL ? "full" : "blocked"));
     if (mk_group_writes_blocked(h->group, warning))
         json_object_set_new(o, "writes_blocked", json_string(warning));
     mk_json_u64(o, "clock_ms", mk_time_own_ms(h->group));

@@ -83,7 +83,7 @@ export function levelOf(problems) {
 export function nodeProblems(node) {
   const about = (subject, problems) => problems.map((p) => ({...p, text: `${subject} ${p.text}`}));
   const problems = [
-    !node.store_healthy && critical('A write to the log has failed', 'Free space or replace the disk.'),
+    !node.store_healthy && critical('The disk is full, or a write to the log has failed', 'Free space or replace the disk.'),
     node.stale_lists > 0 && warning('A revocation list is over a day old', 'It stays in force; a newer one may be missing.'),
     ...node.components.flatMap((c) => about(nameOf(node, c.id), componentProblems(c))),
     ...spannedMembers(node).flatMap((m) => about(nameOf(node, m.id), spannedProblems(m))),

@@ -1,0 +1,41 @@
+/* generations.h - what the rotations in a node's `releases` have started and ended.
+ *
+ * A node file keeps naming the first deployments. Commands that are given the node read its
+ * releases too, so that they do not take a retired committee for its successor. */
+#ifndef PROGRAMS_GENERATIONS_H
+#define PROGRAMS_GENERATIONS_H
+
+#include "program.h"
+
+#include "rotation/release.h"
+
+struct generation {
+    const char *folder; /* as a path from the working directory */
+    struct rotation_release manifest;
+};
+
+struct generations {
+    const char *config; /* the node file; NULL: the path is not a node's */
+    struct coa_node_file node;
+    struct mk_opt_peer peer; /* none: its key cannot be read, so any deployment may be its own */
+    struct generation *v;    /* the releases that have arrived whole, oldest first */
+    size_t n;
+    struct mk_arena arena;
+};
+
+/** path: a node's directory or file, or the directory of `up`. Anything else has no releases. It
+ * prints nothing. End with generations_done(). */
+void generations_read(struct generations *ret, const char *path);
+void generations_done(struct generations *g);
+
+/** Is the node one of its first members? */
+bool generations_runs(const struct generations *g, const struct rotation_component *c);
+/** Has a complete rotation retired it? deployment may be NULL: then all of that stable id. */
+bool generations_has_ended(const struct generations *g, const struct mk_id *stable_id,
+                           const struct mk_id *deployment);
+/** The file that complete rotations have put in the place of `file`, or else `file`. That is NULL
+ * if no single file describes the node. The release whose folder is named `except` (may be NULL)
+ * does not count. Lent from g. */
+const char *generations_follow(struct generations *g, const char *file, const char *except);
+
+#endif
