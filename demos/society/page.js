@@ -6,7 +6,7 @@ let summary = '';
 
 function make(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties);
-  element.append(...children);
+  element.append(...children.filter((child) => (child ?? false) !== false));
   return element;
 }
 

@@ -16,7 +16,7 @@ const byId = id => document.getElementById(id);
 
 function element(tag, properties, ...children) {
   const made = Object.assign(document.createElement(tag), properties);
-  made.append(...children);
+  made.append(...children.filter(child => (child ?? false) !== false));
   return made;
 }
 

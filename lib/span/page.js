@@ -14,8 +14,11 @@ const shown = text => text.replace(UNSAFE, c => `\\u{${c.codePointAt(0).toString
 function el(tag, attributes, ...children) {
   const node = SVG_TAGS.has(tag) ? document.createElementNS('http://www.w3.org/2000/svg', tag)
                                  : document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) node.setAttribute(name, value);
-  node.append(...children.flat().map(child => typeof child === 'string' ? shown(child) : child));
+  for (const [name, value] of Object.entries(attributes)) {
+    if (value !== undefined && value !== null) node.setAttribute(name, value);
+  }
+  node.append(...children.flat().filter(child => (child ?? false) !== false)
+    .map(child => typeof child === 'string' ? shown(child) : child));
   return node;
 }
 

@@ -24,6 +24,18 @@ async function refreshed() {
   await page.waitForFunction((text) => document.querySelector('#freshness').textContent !== text, before);
 }
 
+// A copy that has only the chosen option and no set width shows how much room that option needs.
+const narrowChoices = () => [...document.querySelectorAll('select')].filter((select) => {
+  if (select.offsetWidth === 0 || select.selectedIndex < 0) return false;
+  const copy = select.cloneNode();
+  copy.append(select.selectedOptions[0].cloneNode(true));
+  Object.assign(copy.style, {position: 'fixed', width: 'auto', maxWidth: 'none'});
+  select.after(copy);
+  const needed = copy.offsetWidth;
+  copy.remove();
+  return select.offsetWidth < needed;
+}).map((select) => select.name);
+
 const steps = {
   open: (url) => page.goto(url),
   reload: () => page.reload(),
@@ -38,6 +50,9 @@ const steps = {
   texts: (selector) => page.locator(selector).allTextContents(),
   address: () => page.url(),
   spoken: () => page.locator('main').ariaSnapshot(),
+  // The document, and what its fields hold.
+  markup: () => page.evaluate(() => [document.documentElement.outerHTML,
+    ...[...document.querySelectorAll('input, textarea')].map((field) => field.value.replaceAll('<', ' '))].join('\n')),
   focused,
   refreshed,
 
@@ -98,7 +113,7 @@ const steps = {
     return response.status();
   },
 
-  // No rule of axe is broken, and nothing scrolls sideways.
+  // No rule of axe is broken, nothing scrolls sideways, and each list of choices has room for its value.
   async audit(name) {
     if (screenshots) await page.screenshot({path: `${screenshots}/${name}.png`, fullPage: true});
     if (!await page.evaluate('"axe" in window')) await page.evaluate(axe.source);
@@ -106,6 +121,7 @@ const steps = {
       'axe.run({preload: false, resultTypes: ["violations"], rules: {"target-size": {enabled: true}}})');
     assert.deepEqual(violations.map((v) => `${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`), []);
     assert.equal(await page.evaluate('document.documentElement.scrollWidth'), page.viewportSize().width);
+    assert.deepEqual(await page.evaluate(narrowChoices), []);
   },
 
   async tapChart() {

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from check_page import browser
 from stock import node_env
+from stray_words import refuse_stray_words
 from tap import Missing, skip_all
 from wire_bed import Tool
 
@@ -22,7 +23,12 @@ def need_chromium(cases):
 
 @contextlib.contextmanager
 def chromium(_):
-    """A function that runs a step of browser.js."""
+    """A function that runs a step of browser.js, and then checks the page for missing values."""
     tool = Tool('node', Path(__file__).with_name('browser.js'), browser(), os.environ.get('SCREENSHOTS', ''))
     with contextlib.closing(tool):
-        yield lambda *step: json.loads(tool.tell(json.dumps(step)))
+        def run(*step):
+            result = json.loads(tool.tell(json.dumps(step)))
+            refuse_stray_words(json.loads(tool.tell('["markup"]')))
+            return result
+
+        yield run

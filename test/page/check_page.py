@@ -17,6 +17,8 @@ import sys
 import tempfile
 import zlib
 
+from stray_words import refuse_stray_words
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -55,6 +57,7 @@ def chromium(folder, *args):
          f'--user-data-dir={folder}/profile', *args],
         capture_output=True, timeout=300, env={**os.environ, 'HOME': folder})
     assert p.returncode == 0, p.stderr.decode()[-2000:]
+    refuse_stray_words(p.stdout.decode())  # what --dump-dom printed
     return p.stdout.decode()
 
 
@@ -118,6 +121,7 @@ def check(name, folder):
     assert len(wanted) > 15 and not lost, lost
     with open(page, encoding='utf-8') as f:
         html = f.read()
+    refuse_stray_words(html)
     assert '<script' not in html and 'src=' not in html and '@import' not in html
     pdf, shot = os.path.join(folder, name + '.pdf'), os.path.join(folder, name + '.png')
     chromium(folder, '--no-pdf-header-footer', f'--print-to-pdf={pdf}', 'file://' + page)

@@ -7,7 +7,7 @@ let edits = 0;
 
 function element(tag, ...children) {
   const made = document.createElement(tag);
-  made.append(...children);
+  made.append(...children.filter((child) => (child ?? false) !== false));
   return made;
 }
 

@@ -2,11 +2,16 @@
 
 const SVG_TAGS = new Set(['svg', 'path']);
 
+// An absent value adds nothing, so `item.optional && h(...)` is safe. An attribute may be false, as in aria-expanded.
+const isPresent = (value) => value !== undefined && value !== null;
+
 export function h(tag, attributes, ...children) {
   const element = SVG_TAGS.has(tag) ?
     document.createElementNS('http://www.w3.org/2000/svg', tag) : document.createElement(tag);
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-  element.append(...children.flat().filter((child) => child !== false));
+  for (const [name, value] of Object.entries(attributes)) {
+    if (isPresent(value)) element.setAttribute(name, value);
+  }
+  element.append(...children.flat(Infinity).filter((child) => isPresent(child) && child !== false));
   return element;
 }
 
