@@ -1,5 +1,6 @@
 /* commands.c - `agent import` and `agent export`. docs/how-to/import.md is their manual. */
 #include "import/export.h"
+#include "import/omitted.h"
 #include "import/plan.h"
 #include "import/session.h"
 
@@ -201,7 +202,7 @@ static int commands_import(struct coa_tool *t)
     if (status == 0)
         status = commands_load(t, &backlog);
     if (status == 0)
-        status = import_session_read(&r.session, &board);
+        status = import_session_read(&r.session, &board, /* count_archived= */ false);
     if (status == 0)
         status = coa_tool_fail(t, import_plan_make(&r.plan, &fault), &fault);
     if (status == 0 && !dry_run && r.plan.items.n > 0)
@@ -218,6 +219,16 @@ static int commands_import(struct coa_tool *t)
     return status;
 }
 
+static void commands_report_export(struct coa_tool *t, const struct import_snapshot *board)
+{
+    json_t *omitted = import_omitted(board);
+
+    import_omitted_explain(t, omitted);
+    if (t->json)
+        web_print(t, json_pack("{s:I,s:O}", "tasks", (json_int_t)board->n, "omitted", omitted));
+    json_decref(omitted);
+}
+
 static int commands_export(struct coa_tool *t)
 {
     const char *path = coa_tool_word_or(t, "-o", "-");
@@ -226,8 +237,11 @@ static int commands_export(struct coa_tool *t)
     struct mk_buf lines = {0};
     int status = import_session_open(&session, t);
 
+    if (status == 0 && t->json && strcmp(path, "-") == 0)
+        status =
+            coa_tool_misuse(t, "--json prints a summary, so name a file for the tasks with -o");
     if (status == 0)
-        status = import_session_read(&session, &board);
+        status = import_session_read(&session, &board, /* count_archived= */ true);
     if (status == 0)
         status = import_session_read_old_results(&session, &board);
     import_session_close(&session);
@@ -237,6 +251,8 @@ static int commands_export(struct coa_tool *t)
         status = coa_tool_write(t, path, false, mk_buf_bytes(&lines));
     else if (lines.n > 0)
         coa_tool_print_buf(t, &lines);
+    if (status == 0)
+        commands_report_export(t, &board);
     mk_buf_done(&lines);
     import_snapshot_done(&board);
     return status;
@@ -267,8 +283,9 @@ static const struct coa_command commands[] = {
      "format, source, dry_run, tasks, notes, links, present, unmapped", commands_import,
      import_help, true},
     {"agent export", "HOME [-o FILE] [--file COALITION] [--timeout S]",
-     "Export all tasks with their history, as beads JSON Lines.", NULL, commands_export,
-     export_help, true},
+     "Export the board's tasks with their history, as beads JSON Lines.\n"
+     "It says on standard error what it omits, such as archived tasks. --json needs -o.",
+     "tasks, omitted", commands_export, export_help, true},
     {0}};
 
 const struct coa_service import_service = {

@@ -1,2 +1,2 @@
-organisms_src += files('commands.c', 'export.c', 'match.c', 'order.c', 'plan.c', 'session.c', 'snapshot.c', 'texts.c')
+organisms_src += files('commands.c', 'export.c', 'match.c', 'omitted.c', 'order.c', 'plan.c', 'session.c', 'snapshot.c', 'texts.c')
 organisms_heavy += {'backlog_import': files('test/live_import.py')}

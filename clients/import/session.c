@@ -170,22 +170,28 @@ static void session_add_row(struct mk_buf *tasks, const struct door_bulk_row *ro
     }
 }
 
-int import_session_read(struct import_session *s, struct import_snapshot *io)
+int import_session_read(struct import_session *s, struct import_snapshot *io, bool count_archived)
 {
     struct mk_buf tasks = {0};
-    json_t *next = NULL;
+    json_t *next = NULL, *archived;
     int status;
 
     do {
         struct door_bulk_rows rows = {0};
 
-        status = import_session_call(s, "export_page", json_pack("{s:O*}", "next", next), NULL);
+        status = import_session_call(s, "export_page",
+                                     json_pack("{s:O*,s:o*}", "next", next, "count_archived",
+                                               count_archived ? json_true() : NULL),
+                                     NULL);
         if (status == 0)
             status = import_session_decode(s, &rows, &door_bulk_rows_type, "rows", &io->arena);
         for (size_t i = 0; status == 0 && i < rows.n; i++)
             session_add_row(&tasks, &rows.v[i], &io->arena);
         next = json_object_get(s->value, "next");
     } while (status == 0 && next != NULL);
+    archived = json_object_get(s->value, "archived");
+    io->archived = web_get_number(archived, "tasks");
+    io->archived_exact = json_is_true(json_object_get(archived, "exact"));
     io->deployment = web_get_id(s->value, "deployment");
     mk_peer_unhex(&io->me, web_get_str(s->value, "peer"));
     io->names = json_incref(json_object_get(s->value, "names"));

@@ -23,8 +23,9 @@ int import_session_call(struct import_session *s, const char *tool, json_t *argu
 /** Decodes a member of s->value that is a datum in base64; lent from a. */
 int import_session_decode(struct import_session *s, void *ret, const struct mk_type *type,
                           const char *key, struct mk_arena *a);
-/** Reads the whole board into a snapshot that is all zero. */
-int import_session_read(struct import_session *s, struct import_snapshot *io);
+/** Reads the whole board into a snapshot that is all zero. Counting the archived tasks costs a
+ * further download. */
+int import_session_read(struct import_session *s, struct import_snapshot *io, bool count_archived);
 /** Adds the results that were handed in before the board had a timeline. */
 int import_session_read_old_results(struct import_session *s, struct import_snapshot *io);
 

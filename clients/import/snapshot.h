@@ -37,7 +37,9 @@ struct import_snapshot {
     json_t *names;             /* by peer, in hex */
     struct import_task *tasks; /* oldest first, once it is indexed */
     size_t n;
-    json_t *index; /* by id, in hex */
+    size_t archived;     /* tasks that have left the board, if they were counted */
+    bool archived_exact; /* else there may be more */
+    json_t *index;       /* by id, in hex */
     struct mk_arena arena;
 };
 

@@ -335,6 +335,29 @@ def a_corrected_title_is_the_same_task_and_a_blocked_one_is_reported(team, _):
     assert added(imported(team, [{**record, 'title': 'Corrected'}])) == (0, 0, 0)
 
 
+def the_export_says_what_it_omits(_, team):
+    file = team.folder / 'alice/outbox/log.txt'
+    file.parent.mkdir(exist_ok=True)
+    file.write_text('A log')
+    do(team, 'post_task', 'Read the log', '--attachments', do(team, 'attach', file)['artifact'])
+    total = len(exported(team)) + 2800  # a board archives cancelled tasks from 2,731 on
+    imported(team, [issue(f'old-{i}', status='closed', resolution='cancelled') for i in range(2800)])
+
+    def export():
+        ran = run('agent', 'export', 'alice', '-o', 'export.jsonl', '--json', cwd=team.folder)
+        assert ran.status == 0, ran
+        report = json.loads(ran.out)
+        archived = len(list((team.folder / 'team/archive/tasks').glob('*.json')))
+        return 0 < archived == report['omitted']['archived_tasks'] == total - report['tasks'] and (report, ran.err)
+
+    report, warnings = until(export, 'an export that counts the archived tasks')
+    assert report['tasks'] == len((team.folder / 'export.jsonl').read_bytes().splitlines())
+    assert report['omitted']['archived_tasks_exact'] and report['omitted']['attachments'] == 1, report
+    for words in f'omits {total - report["tasks"]} tasks', 'society archive', '1 attachment', 'private':
+        assert words in warnings, warnings
+    team.does('agent', 'export', 'alice', '--json', status=2)
+
+
 def main():
     with running_team() as team, running_team() as other:
         for society, name in (team, 'alice'), (team, 'bob'), (other, 'alice'):
@@ -350,7 +373,7 @@ def main():
                      a_project_folder_is_checked_before_anything_is_written, only_the_owner_can_allow_an_import,
                      consent_covers_only_the_batches_that_were_announced, long_texts_and_tangled_links_lose_nothing,
                      real_backlogs_survive_also_as_windows_saves_them,
-                     an_import_resumes_after_it_and_its_gateway_were_killed], team, other)
+                     an_import_resumes_after_it_and_its_gateway_were_killed, the_export_says_what_it_omits], team, other)
 
 
 if __name__ == '__main__':

@@ -6,6 +6,7 @@
 #include "door/directory/home.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
+#include "door/tools/workspace.h"
 
 #include <mosaik/base64.h>
 
@@ -35,6 +36,7 @@ struct page {
     uint32_t records;             /* of that task */
     struct door_bulk_row *rows;
     size_t n, bytes;
+    uint64_t seq; /* the maps have all that happened up to this trace */
     bool ended;
 };
 
@@ -94,6 +96,30 @@ static json_t *bulk_names(struct door *d)
     return names;
 }
 
+/* The board does not count the tasks that it removes, but their traces name them. So the number is
+ * exact while the stream retains its first trace, and a lower bound afterwards. False: wait. */
+static bool bulk_count_archived(struct door_call *c, json_t **ret, const struct page *p)
+{
+    struct door_board v = {c, door_board_traces(c->door)};
+    bool coming = false;
+    const struct mk_archive_status *held = door_peek(c->door, v.traces, &coming);
+    struct board_trace trace;
+    struct mk_bytes value;
+    json_t *gone;
+
+    if (held == NULL || held->last < p->seq) /* the export does not fail for lack of the number */
+        return !((coming || held != NULL) && door_before(c, c->timeout_ms * 3ULL / 4));
+    gone = json_object();
+    for (uint64_t i = p->seq; i > 0 && door_board_trace(&v, &trace, i); i--) {
+        if (mk_archive_get(p->maps[BOARD_DETAILS], MK_ID_BYTES(&trace.task), &value) != 0)
+            json_object_set_new(gone, MK_HEX(&trace.task), json_true());
+    }
+    *ret = json_pack("{s:I,s:b}", "tasks", (json_int_t)json_object_size(gone), "exact",
+                     held->first <= 1);
+    json_decref(gone);
+    return true;
+}
+
 static bool bulk_need_maps(struct door_call *c, struct page *p)
 {
     static const unsigned maps[] = {BOARD_BACKLOG, BOARD_FINISHED, BOARD_DETAILS, BOARD_TEXTS,
@@ -111,6 +137,7 @@ static bool bulk_need_maps(struct door_call *c, struct page *p)
             return false;
         p->maps[maps[i]] = door_present(s);
     }
+    p->seq = v.seq;
     return true;
 }
 
@@ -120,6 +147,7 @@ static void bulk_export_page(struct door_call *c)
     struct page p = {&c->arena, .cursor = web_get_id(from, "cursor"),
                      .record = {web_get_id(from, "task"), (uint32_t)web_get_number(from, "record")},
                      .records = (uint32_t)web_get_number(from, "records")};
+    json_t *archived = NULL;
 
     if (!bulk_need_maps(c, &p))
         return;
@@ -128,8 +156,11 @@ static void bulk_export_page(struct door_call *c)
         if (!bulk_add_row(&p))
             return;
     }
+    if (p.ended && web_has(c->arguments, "count_archived") &&
+        !bulk_count_archived(c, &archived, &p))
+        return;
     c->result =
-        json_pack("{s:o,s:o,s:o,s:o}", "rows",
+        json_pack("{s:o*,s:o,s:o,s:o,s:o}", "archived", archived, "rows",
                   bulk_base64(mk_encode_in(&c->arena, &door_bulk_rows_type,
                                            &(struct door_bulk_rows){p.rows, p.n})),
                   "deployment", json_id(&mk_archive_head(p.maps[BOARD_DETAILS])->deployment),
