@@ -54,6 +54,8 @@ organisms_live += {'door_tasks': files('test/live_tasks.py'), 'door_task_edits':
 organisms_live += {'door_compatibility': files('test/live_compatibility.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_heavy += {'door_far_claims': files('test/live_far_claims.py')}
+organisms_heavy += {'door_retries': files('test/live_retries.py')}
+organisms_live += {'door_full_disk': files('test/live_full_disk.py')}
 organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}
 organisms_heavy += {'door_page': files('../../test/page/test_owners.py'),
                     'door_page_actions': files('../../test/page/test_owner_actions.py')}

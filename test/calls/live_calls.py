@@ -199,7 +199,8 @@ def interrupted(bed):
     for member in members[:2]:
         bed.up.signal(member, signal.SIGCONT)
     with Door('site', '--home', 'erin') as door:
-        assert 'another `once`' in door.fails('unknown', 'call', **pay)['next']
+        error = door.fails('unknown', 'call', **pay)
+        assert error['final'] and 'another `once`' in error['next'], error
     assert call('Balance', '{"account": "lost"}') in ('0', '1')
 
 

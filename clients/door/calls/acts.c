@@ -4,7 +4,11 @@
  * again with the outcome. A call that finds an outcome repeats it. One that finds a record without
  * an outcome resumes it: its tool first looks in the certified stream for what the earlier call
  * sent, and sends only commands that the machine takes at most once. Such a record counts against
- * the mandate, since it may have been committed. */
+ * the mandate, since it may have been committed.
+ *
+ * A resumed act may be refused because it was committed before. So its error becomes the outcome
+ * only if the tool has shown that it was not. Where nothing can show that, the error is `unknown`
+ * with `final`, which tells the caller to stop repeating. */
 #include "door/calls/acts.h"
 #include "door/calls/approvals.h"
 #include "door/calls/call.h"
@@ -177,7 +181,8 @@ bool door_act_admit(struct door_call *c)
         return door_fail(c, "not_found", "%s: neither the coalition nor agent.toml has its stream",
                          c->tool->name);
     record = json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
-    if (record != NULL && !acts_expired(record, mk_wall_ms(c->door->loop)))
+    if (record != NULL && !acts_expired(record, mk_wall_ms(c->door->loop)) &&
+        !web_has(record, "unstored"))
         return acts_repeat(c, record);
     if (!c->admitted) /* while it waits nothing is sent, and door_act_begin() judges it again */
         c->admitted = acts_judge(c, &verdict);
@@ -231,17 +236,69 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
     return true;
 }
 
+/* Takes back a record that never reached the journal. */
+static void acts_drop_record(struct door_call *c)
+{
+    const struct door_deed deed = acts_deed(c->record);
+    char key[MK_ID_HEX];
+
+    door_deeds_remove(&c->door->home.deeds, &deed);
+    json_object_del(c->door->home.acts, door_once_key(key, c->tool->name, c->record));
+    json_decref(c->record);
+    c->record = NULL;
+}
+
+/* The record in memory changes only once the change is durable. */
+static bool acts_store_note(struct door_call *c, json_t *note, bool is_new)
+{
+    json_t *changed = json_copy(c->record);
+    struct mk_fault fault;
+    bool stored;
+
+    json_object_update(changed, note);
+    stored = (!is_new && json_equal(changed, c->record)) ||
+             door_journal_append(&c->door->home.acts_file, changed, &fault) == 0;
+    json_decref(changed);
+    if (stored)
+        json_object_update(c->record, note);
+    else if (is_new)
+        acts_drop_record(c);
+    return stored || door_fail_storage(c, fault.text);
+}
+
 bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about)
 {
-    bool allowed = c->record != NULL || acts_open_record(c, about);
-    struct mk_fault fault;
+    const bool is_new = c->record == NULL;
+    const bool begun = (!is_new || acts_open_record(c, about)) && acts_store_note(c, note, is_new);
 
-    if (allowed)
-        json_object_update(c->record, note);
     json_decref(note);
-    if (allowed && door_journal_append(&c->door->home.acts_file, c->record, &fault) != 0)
-        return door_fail(c, "refused", "%s", fault.text);
-    return allowed;
+    return begun;
+}
+
+static bool acts_is_in_flight(const struct door *d, const json_t *record)
+{
+    mk_list_each_of (const struct door_call, c, &d->calls, node) {
+        if (c->abandoned == record && c->sending)
+            return true;
+    }
+    return false;
+}
+
+bool door_act_found_unapplied(struct door_call *c)
+{
+    c->unapplied = !acts_is_in_flight(c->door, c->record);
+    return c->unapplied;
+}
+
+static bool acts_was_refused(const struct door_call *c)
+{
+    return c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
+}
+
+bool door_act_was_rejected(const struct door_call *c)
+{
+    return c->sent && (c->status == MK_EREFUSED || c->status == MK_ESTALE) &&
+           !door_is_acl_refusal(c->status, &c->fault);
 }
 
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number)
@@ -256,14 +313,37 @@ struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint
     return mk_tagged("door-act", parts, MK_COUNT(parts) - (caller.n == 0));
 }
 
-/* A refusal of a resumed act proves nothing: it may be refused because it was committed before. */
+/* Is the error a verdict, and not the lack of an answer? */
+static bool acts_is_verdict(const struct door_call *c, const json_t *error)
+{
+    return !c->sending && !web_is(error, "code", "unknown") &&
+           !web_is(error, "code", "unreachable");
+}
+
 static bool acts_is_settled(const struct door_call *c, const json_t *error)
 {
-    bool refused = c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
+    return error == NULL || (acts_is_verdict(c, error) &&
+                             (c->resumed ? c->unapplied : acts_was_refused(c) || c->unstored));
+}
 
-    return error == NULL ||
-           (!c->resumed && !c->sending && refused && !web_is(error, "code", "unknown") &&
-            !web_is(error, "code", "unreachable"));
+static void acts_report_unknown(struct door_call *c, const json_t *record, json_t *error)
+{
+    if (c->unstored) {
+        json_object_set_new(error, "what",
+                            json_sprintf("an earlier call with this `once` may have acted; %s",
+                                         web_get_text(error, "what")));
+    } else if (c->resumed && acts_is_verdict(c, error) && !acts_is_in_flight(c->door, record)) {
+        json_object_set_new(error, "final", json_true());
+        door_advise(c, "The first call may have acted, and repeating it cannot tell. Read the "
+                       "current state to find out. To act anew, use another `once`.");
+    } else if (!web_is(error, "code", "unknown")) {
+        door_advise(c, web_get_text(json_object_get(c->door->schema, "errors"), "unknown"));
+    }
+    json_object_set_new(error, "code", json_string("unknown"));
+    if (c->word_given)
+        json_object_set(error, "once", json_object_get(record, "once"));
+    if (c->sending && !c->querying)
+        c->abandoned = record;
 }
 
 static void acts_note_speech(struct door *d, const json_t *record)
@@ -291,16 +371,14 @@ void door_act_end(struct door_call *c)
         json_object_del(record, "due");
     if (c->is_duty && error != NULL)
         json_object_set(record, "duty_failed", error);
+    if (settled && c->unstored) /* this outcome is not repeated: the next call begins again */
+        json_object_set_new(record, "unstored", json_true());
     if (settled) {
-        /* If this line is lost, the next call resumes the act and finds the same outcome. */
-        door_journal_append(&d->home.acts_file, record, NULL);
+        /* If this line is lost, the next call resumes the act. */
+        door_journal_append_or_defer(&d->home.acts_file, record);
         acts_rotate(d);
     } else {
-        if (!web_is(error, "code", "unknown"))
-            door_advise(c, web_get_text(json_object_get(d->schema, "errors"), "unknown"));
-        json_object_set_new(error, "code", json_string("unknown"));
-        if (c->word_given)
-            json_object_set(error, "once", json_object_get(record, "once"));
+        acts_report_unknown(c, record, error);
     }
     acts_note_speech(d, record);
     acts_start_duty(d, record);

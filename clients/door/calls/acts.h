@@ -12,6 +12,12 @@ void door_act_end(struct door_call *c);
  * the members of note (taken), from which a later call can tell what became of it. about is a ref
  * for the person who is asked, or NULL. */
 bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about);
+/** A resumed call has found that no earlier call had an effect, so an error of this step is final.
+ * False: that cannot be said yet, since an earlier call's command is still in flight. */
+bool door_act_found_unapplied(struct door_call *c);
+/** Did the state machine itself refuse the command that the call has sent? For a command that it
+ * accepts again once it has applied it, this shows that it was never applied. */
+bool door_act_was_rejected(const struct door_call *c);
 /** For nonces and salts: unguessable, yet the same whenever that `once` and number come again. */
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number);
 

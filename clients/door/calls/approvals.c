@@ -81,7 +81,10 @@ static bool approvals_save(struct door *d)
 
 static bool approvals_fail(struct door_call *c)
 {
-    return door_fail(c, "refused", "%s", c->door->approvals->fault.text);
+    const struct door_approvals *a = c->door->approvals;
+
+    return a->records != NULL ? door_fail_storage(c, a->fault.text)
+                              : door_fail(c, "refused", "%s", a->fault.text);
 }
 
 static bool approvals_is_open(const json_t *record)
@@ -129,8 +132,10 @@ static void approvals_answered(struct door_request *r, const struct door_answer 
     struct approval_run *run = mk_container_of(r, struct approval_run, request);
     const json_t *error = json_object_get(answer->value, "error");
 
-    if (!web_is(error, "code", "unknown") && !web_is(error, "code", "unreachable") &&
-        !web_is(error, "code", "starting") && !web_has(error, "retry_s"))
+    if (web_has(error, "final"))
+        approvals_set_state(run->door, run->record, "unknown", NULL);
+    else if (!web_is(error, "code", "unknown") && !web_is(error, "code", "unreachable") &&
+             !web_is(error, "code", "starting") && !web_has(error, "retry_s"))
         approvals_set_state(run->door, run->record, error != NULL ? "failed" : "done",
                             answer->value);
     run->pause_ms = mk_min(2 * run->pause_ms + 500, RETRY_MAX_MS);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define EVERY_MIN_MS 50u
+#define STORAGE_RETRY_S 5u
 #define TICK_MS 1000u /* between two steps at most, and between two notices of progress */
 
 struct door_state {
@@ -90,6 +91,16 @@ bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
 void door_advise(struct door_call *c, const char *next)
 {
     json_object_set_new(json_object_get(c->result, "error"), "next", json_string(next));
+}
+
+bool door_fail_storage(struct door_call *c, const char *cause)
+{
+    door_fail(c, "refused", "this call did nothing, because a file cannot be written: %s", cause);
+    door_advise(c, "If that disk is full, the agent's owner must free space on it. The same call "
+                   "then works, without a restart.");
+    web_set_number(json_object_get(c->result, "error"), "retry_s", STORAGE_RETRY_S);
+    c->unstored = true;
+    return false;
 }
 
 bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
@@ -311,6 +322,7 @@ static void call_step(struct door_call *c)
     const uint32_t usual_ms = c->door->timeout_ms;
 
     c->door->timeout_ms = c->timeout_ms;
+    c->unapplied = false;
     if (c->is_duty)
         c->tool->duty(c);
     else if (c->tool->target == NULL ||

@@ -57,13 +57,16 @@ struct door_call {
     struct mk_timer timer;
 
     /* An act. */
-    json_t *repeated;  /* the record whose outcome it repeats */
-    uint64_t microusd; /* the most that it can cost; its step sets that */
-    json_t *record;    /* in the journal, once it has begun */
-    bool word_given;   /* its `once` is not the caller's */
-    bool admitted;     /* the mandate allowed it when it came */
-    bool resumed;      /* an earlier call began it, and may have been committed */
-    json_t *question;  /* for a person */
+    json_t *repeated;        /* the record whose outcome it repeats */
+    uint64_t microusd;       /* the most that it can cost; its step sets that */
+    json_t *record;          /* in the journal, once it has begun */
+    bool word_given;         /* its `once` is not the caller's */
+    bool admitted;           /* the mandate allowed it when it came */
+    bool resumed;            /* an earlier call began it, and may have been committed */
+    bool unapplied;          /* this step has shown that no earlier call had an effect */
+    bool unstored;           /* it ended with door_fail_storage() */
+    json_t *question;        /* for a person */
+    const json_t *abandoned; /* its record, once it has ended with a command in flight */
     struct mk_exec exec;
     struct door_component *sent_to;
     bool sending, sent;     /* no step runs while sending */
@@ -106,6 +109,9 @@ bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /** After door_fail(): says what to do, where the sentence of the error's code would mislead. */
 void door_advise(struct door_call *c, const char *next);
+/** door_fail() because a file of the agent directory cannot be written, before the call has had an
+ * effect. `cause` names the file and the reason. The same `once` works again later. */
+bool door_fail_storage(struct door_call *c, const char *cause);
 /** door_fail() for an error of the library. What another committee said goes under `untrusted`. */
 bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
                   const struct mk_fault *fault);

@@ -93,6 +93,10 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     if (silent) {
         err = MK_EUNREACHABLE;
         mk_buf_printf(&text, "; `coalition doctor %s` looks for the cause", home);
+    } else if (web_is(error, "code", "unknown") &&
+               (web_has(error, "final") || web_has(error, "retry_s"))) {
+        err = MK_EUNREACHABLE;
+        explain_own_advice(&text, error, home);
     } else if (web_is(error, "code", "unknown")) {
         err = MK_EUNREACHABLE;
         mk_buf_printf(&text, "; run `coalition doctor %s`, then repeat the command", home);

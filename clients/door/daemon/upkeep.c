@@ -8,6 +8,7 @@
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
 #include "door/directory/served.h"
+#include "door/tools/table.h"
 
 #include <mosaik/files.h>
 
@@ -122,6 +123,9 @@ static void upkeep_tick(struct mk_timer *t)
     struct door *d = mk_container_of(t, struct door, upkeep.timer);
 
     door_upkeep_look(d);
+    door_journal_flush(&d->home.acts_file);
+    door_journal_flush(&d->home.purse_file);
+    door_broker_flush(d);
     door_approvals_tick(d);
     for (const struct door_tool *const *chore = chores; *chore != NULL; chore++)
         upkeep_begin_chore(d, *chore);

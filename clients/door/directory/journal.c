@@ -1,5 +1,9 @@
 /* journal.c - see journal.h. The seam reads and replaces a user's files but cannot append to them,
- * so lines are written to a descriptor. */
+ * so lines are written to a descriptor.
+ *
+ * A failed write or sync is undone by cutting the file back to its last durable line. The sync is
+ * never simply repeated, since the kernel may have dropped the data and would then report success.
+ */
 #include "door/directory/journal.h"
 
 #include <internal/os.h>
@@ -12,15 +16,15 @@
 #include <string.h>
 #include <unistd.h>
 
-static int journal_fail(struct door_journal *j, struct mk_fault *reterr)
+static int journal_fail(const struct door_journal *j, struct mk_fault *reterr)
 {
-    j->failed = true;
     return mk_fault(reterr, MK_EIO, "%s: %s", j->path, strerror(errno));
 }
 
 static int journal_reopen(struct door_journal *j, struct mk_fault *reterr)
 {
-    door_journal_close(j);
+    if (j->fd >= 0)
+        close(j->fd);
     j->fd = open(j->path, O_WRONLY | O_APPEND | O_CLOEXEC); /* tidy: ok, a user's file */
     return j->fd >= 0 ? 0 : journal_fail(j, reterr);
 }
@@ -73,21 +77,102 @@ int door_journal_open(struct door_journal *j, struct mk_env *loop, const char *p
     return rv == 0 ? journal_replay(j, each, arg, reterr) : rv;
 }
 
+static bool journal_cut_torn_end(struct door_journal *j)
+{
+    if (j->torn && ftruncate(j->fd, (off_t)j->end) == 0 && mk_os_sync_data(j->fd) == 0)
+        j->torn = false;
+    return !j->torn;
+}
+
+static bool journal_sync_name(struct door_journal *j)
+{
+    struct mk_arena a = {0};
+    int fd, error;
+
+    if (!j->renamed)
+        return true;
+    /* tidy: ok, a user's folder */
+    fd = open(mk_files_beside(&a, j->path, MK_STR(".")), O_RDONLY | O_CLOEXEC);
+    j->renamed = fd < 0 || mk_os_sync(fd) != 0;
+    error = errno;
+    if (fd >= 0)
+        close(fd);
+    mk_arena_done(&a);
+    errno = error;
+    return !j->renamed;
+}
+
+/* After a short write, the next one says why. */
+static bool journal_write_all(int fd, struct mk_bytes text)
+{
+    for (size_t done = 0; done < text.n;) {
+        const ssize_t n = write(fd, text.p + done, text.n - done);
+
+        if (n == 0)
+            errno = ENOSPC;
+        if (n > 0)
+            done += (size_t)n;
+        else if (errno != EINTR)
+            return false;
+    }
+    return true;
+}
+
+/* All deferred lines become durable, or none does. */
+static int journal_write_deferred(struct door_journal *j, struct mk_fault *reterr)
+{
+    off_t end;
+    int rv;
+
+    if (j->fd < 0 && journal_reopen(j, reterr) != 0)
+        return MK_EIO;
+    if (!journal_cut_torn_end(j) || !journal_sync_name(j))
+        return journal_fail(j, reterr);
+    end = lseek(j->fd, 0, SEEK_END);
+    if (end < 0)
+        return journal_fail(j, reterr);
+    if (journal_write_all(j->fd, mk_buf_bytes(&j->deferred)) && mk_os_sync_data(j->fd) == 0) {
+        mk_buf_clear(&j->deferred);
+        return 0;
+    }
+    rv = journal_fail(j, reterr);
+    j->end = (uint64_t)end;
+    j->torn = true;
+    journal_cut_torn_end(j);
+    return rv;
+}
+
+static void journal_defer(struct door_journal *j, const json_t *line)
+{
+    web_dump(&j->deferred, line, 0);
+    mk_buf_put_u8(&j->deferred, '\n');
+    j->lines++;
+}
+
 int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fault *reterr)
 {
-    struct mk_buf text = {0};
-    int rv = 0;
+    const size_t earlier = j->deferred.n;
+    int rv;
 
-    if (j->failed)
-        return mk_fault(reterr, MK_EIO, "%s: a write failed; the agent must be restarted", j->path);
-    web_dump(&text, line, 0);
-    mk_buf_put_u8(&text, '\n');
-    j->lines++;
-    errno = ENOSPC; /* a short write sets none */
-    if (write(j->fd, text.p, text.n) != (ssize_t)text.n || mk_os_sync_data(j->fd) != 0)
-        rv = journal_fail(j, reterr);
-    mk_buf_done(&text);
+    journal_defer(j, line);
+    rv = journal_write_deferred(j, reterr);
+    if (rv != 0) {
+        j->deferred.n = earlier;
+        j->lines--;
+    }
     return rv;
+}
+
+void door_journal_append_or_defer(struct door_journal *j, const json_t *line)
+{
+    journal_defer(j, line);
+    door_journal_flush(j);
+}
+
+void door_journal_flush(struct door_journal *j)
+{
+    if (j->deferred.n > 0 || j->torn)
+        journal_write_deferred(j, NULL);
 }
 
 void door_journal_rotate(struct door_journal *j, json_t *kept)
@@ -96,7 +181,7 @@ void door_journal_rotate(struct door_journal *j, json_t *kept)
     const char *key;
     json_t *line;
 
-    if (j->failed)
+    if (j->deferred.n > 0 || j->torn) /* both refer to the present file */
         return;
     json_object_foreach(kept, key, line)
     {
@@ -105,9 +190,12 @@ void door_journal_rotate(struct door_journal *j, json_t *kept)
     }
     mk_buf_printf(&old, "%s.1", j->path);
     mk_files_remove(j->loop, mk_buf_text(&old), 0);
-    if (link(j->path, mk_buf_text(&old)) == 0 &&
-        mk_files_write(j->loop, j->path, MK_FILES_SECRET, mk_buf_bytes(&text), NULL) == 0)
-        j->lines = json_object_size(kept);
+    if (link(j->path, mk_buf_text(&old)) == 0) {
+        j->renamed =
+            mk_files_write(j->loop, j->path, MK_FILES_SECRET, mk_buf_bytes(&text), NULL) != 0;
+        if (!j->renamed)
+            j->lines = json_object_size(kept);
+    }
     journal_reopen(j, NULL); /* even a write that failed may have replaced the file */
     mk_buf_done(&text);
     mk_buf_done(&old);
@@ -115,7 +203,10 @@ void door_journal_rotate(struct door_journal *j, json_t *kept)
 
 void door_journal_close(struct door_journal *j)
 {
+    door_journal_flush(j);
     if (j->path != NULL && j->fd >= 0)
         close(j->fd);
     j->fd = -1;
+    j->torn = false;
+    mk_buf_done(&j->deferred);
 }

@@ -18,10 +18,11 @@ export async function call(tool, args, signal) {
 export const ask = (...args) => call(...args).then((response) => response.json()).catch((error) => ({error}));
 
 // A label and a sentence for an error.
-export function explain({code, what, untrusted}) {
+export function explain({code, what, untrusted, final}) {
   if (what === undefined) return ['Disconnected', 'The command `coalition agent page` has ended, or does not answer.'];
   if (code === 'address') return ['Disconnected', `${what}.`];
   if (code === 'unreachable' || code === 'starting') return ['No answer', 'The society\'s hosts are not responding.'];
+  if (final) return ['No answer', 'The outcome cannot be learned. Check whether it happened before you send it again.'];
   if (code === 'unknown') return ['No answer', 'The outcome is unknown. It is safe to send this again unchanged.'];
   const text = untrusted ? `Refused: ${untrusted}` : what;
   return ['Not available', `${text[0].toUpperCase()}${text.slice(1).replace(/\.?$/, '.')}`];

@@ -69,7 +69,7 @@ async function send(key, draft, {tool, args, done}) {
   store();
   const answer = await ask(tool, {...args, once: draft.once}, AbortSignal.timeout(2 * TIMEOUT_MS));
   if (answer.error) {
-    if (FINAL.includes(answer.error.code)) delete draft.sent;
+    if (FINAL.includes(answer.error.code) || answer.error.final) delete draft.sent;
     notices.set(key, explain(answer.error)[1].replaceAll('`', ''));
     store();
   } else {

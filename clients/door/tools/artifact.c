@@ -178,22 +178,45 @@ static void artifact_begin(struct door_call *c, struct door_surface *s)
                                                  .u.begin = {t->copy.artifact, t->bytes, name}});
 }
 
-static void artifact_attached(struct door_call *c, const struct door_surface *s)
+/* Ends the call if the workspace has that copy whole. */
+static bool artifact_is_attached(struct door_call *c, const struct door_surface *s,
+                                 const struct workspace_copy *copy)
 {
-    const struct door_transfer *t = artifact_state(c)->transfer;
-    struct mk_bytes key = mk_encode_in(&c->arena, &workspace_copy_type, &t->copy), value;
+    struct mk_bytes key = mk_encode_in(&c->arena, &workspace_copy_type, copy), value;
     struct workspace_artifact kept;
 
     if (mk_archive_get(door_present(s), key, &value) != 0 ||
-        mk_decode(&kept, &workspace_artifact_type, value, NULL, NULL) != 0 || !kept.whole) {
-        door_act_settle(c);
-        door_fail(c, "stale",
-                  "the upload was removed, or had a wrong chunk from before; attach again");
-        return;
-    }
-    c->result = json_pack("{s:o,s:I,s:I}", "artifact", artifact_shown(&t->copy.artifact), "bytes",
-                          (json_int_t)t->bytes, "hours_left",
+        mk_decode(&kept, &workspace_artifact_type, value, NULL, NULL) != 0 || !kept.whole)
+        return false;
+    c->result = json_pack("{s:o,s:I,s:I}", "artifact", artifact_shown(&copy->artifact), "bytes",
+                          (json_int_t)kept.bytes, "hours_left",
                           (json_int_t)((door_minutes_until(s, kept.until_ms) + 30) / 60));
+    return true;
+}
+
+static void artifact_attached(struct door_call *c, const struct door_surface *s)
+{
+    if (artifact_is_attached(c, s, &artifact_state(c)->transfer->copy))
+        return;
+    door_act_settle(c);
+    door_fail(c, "stale", "the upload was removed, or had a wrong chunk from before; attach again");
+}
+
+/* The file may have changed or gone since the first call, so its upload is looked for first. False:
+ * the call has ended or waits. */
+static bool artifact_needs_upload(struct door_call *c, struct door_surface *s)
+{
+    struct workspace_copy first = {{{0}}, c->door->key.peer};
+
+    if (!c->resumed)
+        return true;
+    if (artifact_state(c)->stage == STAGE_NEW &&
+        (!door_need_current(c, s) || !door_need_time(c, s) ||
+         !artifact_parse(c, &first.artifact, "artifact", json_object_get(c->record, "artifact")) ||
+         artifact_is_attached(c, s, &first)))
+        return false;
+    door_act_found_unapplied(c);
+    return true;
 }
 
 static void artifact_attach(struct door_call *c)
@@ -203,6 +226,8 @@ static void artifact_attach(struct door_call *c)
     struct door_transfer *t = artifact_state(c)->transfer;
     uint64_t version;
 
+    if (!artifact_needs_upload(c, s))
+        return;
     if (stage == STAGE_NEW) {
         artifact_begin(c, s);
     } else if (c->status != 0) {
@@ -247,6 +272,9 @@ static bool artifact_fail_file(struct door_call *c)
 {
     const int error = errno;
 
+    if (error == ENOSPC || error == EDQUOT || error == EFBIG || error == EIO)
+        return door_fail_storage(c, mk_arena_printf(&c->arena, "%s/" DOOR_INBOX ": %s",
+                                                    c->door->home.path, strerror(error)));
     door_act_settle(c);
     return door_fail(c, "refused", "HOME/" DOOR_INBOX ": %s", strerror(error));
 }
@@ -366,12 +394,10 @@ static void artifact_decrypt(struct door_call *c)
         return;
     t->bytes = (uint32_t)t->data.n;
     if (mk_files_store(web_str(artifact_state(c)->path).p, 0, 0600, mk_buf_bytes(&t->data),
-                       &fault) == 0) {
+                       &fault) == 0)
         artifact_fetched(c);
-    } else {
-        door_act_settle(c);
-        door_fail(c, "refused", "%s", fault.text);
-    }
+    else
+        door_fail_storage(c, fault.text);
 }
 
 static void artifact_fetch(struct door_call *c)
@@ -380,6 +406,8 @@ static void artifact_fetch(struct door_call *c)
     size_t had;
     bool all;
 
+    if (c->resumed) /* a download changes nothing for others */
+        door_act_found_unapplied(c);
     if (artifact_state(c)->stage == STAGE_FINISHED) {
         artifact_decrypt(c);
         return;

@@ -27,6 +27,7 @@ struct door_broker {
     struct mk_network *network; /* NULL: the client has a fresh key */
     struct broker_client *client;
     struct mk_list questions;
+    struct mk_buf unspent; /* coupons that a full disk kept from returning to the wallet */
 };
 
 static struct door_surface *ask_target(const struct door *d)
@@ -70,18 +71,40 @@ static struct question *ask_find(const struct door_call *c)
     return NULL;
 }
 
+static bool ask_store_unspent(struct door_broker *b, struct mk_fault *reterr)
+{
+    while (b->unspent.n > 0 && broker_wallet_put(&b->wallet, (void *)b->unspent.p, reterr) == 0)
+        mk_buf_drop_front(&b->unspent, sizeof(struct broker_coupon));
+    return b->unspent.n == 0;
+}
+
+static void ask_return_coupon(struct door_broker *b, const struct broker_coupon *coupon)
+{
+    mk_buf_put(&b->unspent, coupon, sizeof *coupon);
+    ask_store_unspent(b, NULL);
+}
+
+void door_broker_flush(struct door *d)
+{
+    if (d->broker != NULL)
+        ask_store_unspent(d->broker, NULL);
+}
+
+/* It takes no coupon while it cannot return one, so a full disk puts at most one at risk. */
 static bool ask_pay(struct door_call *c)
 {
     const struct broker_wallet *wallet = &c->door->broker->wallet;
     struct broker_coupon coupon;
     struct mk_fault fault;
 
+    if (!ask_store_unspent(c->door->broker, &fault))
+        return door_fail_storage(c, fault.text);
     if (broker_wallet_take(wallet, &coupon, &fault) != 0)
         return door_fail(c, "refused", "%s", fault.text);
     if (door_act_begin(
             c, json_pack("{s:o}", "coupon", web_json_hex(MK_BYTES(&coupon, sizeof coupon))), NULL))
         return true;
-    broker_wallet_put(wallet, &coupon, NULL);
+    ask_return_coupon(c->door->broker, &coupon);
     return false;
 }
 
@@ -131,7 +154,7 @@ static void ask_refuse(struct door_call *c, const struct question *q)
         if (q->ask.replies[i].some && q->ask.result.outcome.tag == broker_outcome_Split)
             json_array_append_new(texts, ask_shown(c, broker_text_of(&q->ask.replies[i].text)));
     if (broker_ask_keeps_coupon(&q->ask))
-        broker_wallet_put(&c->door->broker->wallet, &q->coupon, NULL);
+        ask_return_coupon(c->door->broker, &q->coupon);
     door_fail(c, "refused", "%s", broker_ask_failure(&q->ask));
     if (json_array_size(texts) > 0)
         json_object_set(json_object_get(c->result, "error"), "untrusted", texts);
@@ -198,6 +221,8 @@ void door_broker_close(struct door *d)
 {
     if (d->broker == NULL || d->broker->client == NULL)
         return;
+    door_broker_flush(d);
+    mk_buf_wipe(&d->broker->unspent);
     /* Leaving runs the loop, and no caller may be answered any more. */
     mk_list_each_of (struct door_call, c, &d->calls, node) {
         if (c->request != NULL)

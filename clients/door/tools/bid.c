@@ -211,6 +211,33 @@ static void bid_place(struct door_call *c, const struct lot *lot)
         bid_send(c, lot->rounds, terms->sealed);
 }
 
+static bool bid_took_part(const struct door_call *c, const struct market_cleared *cleared)
+{
+    for (size_t i = 0; i < cleared->bids.n; i++) {
+        if (mk_peer_eq(&cleared->bids.v[i].peer, &c->door->key.peer))
+            return true;
+    }
+    return mk_peer_among(&c->door->key.peer, cleared->unopened.v, cleared->unopened.n);
+}
+
+/* A lot that has closed refuses a repeated bid, but its Cleared says whether the first arrived. */
+static bool bid_arrived_earlier(struct door_call *c, const struct lot *lot)
+{
+    const struct mk_archive_status *held = mk_archive_status(lot->rounds->archive);
+    struct market_event e;
+
+    for (uint64_t i = held->last; c->resumed && i > 0 && i >= held->first; i--) {
+        if (!door_decode(&e, lot->rounds, &market_surfaces[MARKET_ROUNDS], i, &c->arena) ||
+            e.event.tag != market_step_Cleared || !mk_id_eq(&e.lot, &lot->id))
+            continue;
+        if (bid_took_part(c, &e.event.u.cleared))
+            return true;
+        door_act_found_unapplied(c);
+        break;
+    }
+    return false;
+}
+
 static void bid_step(struct door_call *c)
 {
     struct lot lot = {.id = web_get_id(c->arguments, "lot")};
@@ -218,7 +245,7 @@ static void bid_step(struct door_call *c)
 
     if (!(mk_id_is_zero(&lot.id) ? bid_find_posted(c, &lot) : bid_find_listed(c, &lot)))
         return;
-    if (c->sent && c->status != 0)
+    if (c->sent && c->status != 0 && !bid_arrived_earlier(c, &lot))
         door_fail_by(c, lot.rounds->component, c->status, &c->fault);
     else if (c->sent || json_is_true(json_object_get(c->record, "opened")))
         c->result =

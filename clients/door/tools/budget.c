@@ -34,8 +34,10 @@ static void budget_step(struct door_call *c)
         rv = mk_fault(&fault, MK_EREFUSED, "an agent without a HOME has no purse");
     else if (json_object_size(c->arguments) > 0)
         rv = door_purse_check(h->purse, c->arguments, &fault);
-    if (rv == 0)
-        rv = door_journal_append(&h->purse_file, c->arguments, &fault);
+    if (rv == 0 && door_journal_append(&h->purse_file, c->arguments, &fault) != 0) {
+        door_fail_storage(c, fault.text);
+        return;
+    }
     if (rv == 0) {
         door_purse_apply(h->purse, c->arguments);
         budget_rotate(h);

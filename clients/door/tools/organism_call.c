@@ -190,6 +190,7 @@ static void call_send(struct door_call *c, json_t *entry)
         door_fail(c, "unknown", "the first call may have been applied, and is not sent again");
         door_advise(c,
                     "Read or query the organism to find out. To send it anew, use another `once`.");
+        json_object_set_new(json_object_get(c->result, "error"), "final", json_true());
         return;
     }
     if (p.call == NULL) {

@@ -153,7 +153,7 @@ static void mail_mark_read(struct door_call *c)
     if (mk_files_write(c->door->loop, mail_path(c), 0, mk_buf_bytes(&text), &fault) == 0)
         c->result = json_object();
     else
-        door_fail(c, "refused", "%s", fault.text);
+        door_fail_storage(c, fault.text);
     mk_buf_done(&text);
 }
 

@@ -51,7 +51,7 @@ bool door_private_save_key(struct door_call *c, const struct door_file_key *k)
                                   MK_FILES_SECRET | MK_FILES_NEW,
                                   mk_encode_in(&c->arena, &door_file_key_type, k), &fault);
 
-    return rv == 0 || rv == MK_EEXISTS || door_fail(c, "refused", "%s", fault.text);
+    return rv == 0 || rv == MK_EEXISTS || door_fail_storage(c, fault.text);
 }
 
 /* --- sending ---------------------------------------------------------------------------------- */

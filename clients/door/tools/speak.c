@@ -14,6 +14,7 @@
 #include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
 
+#include <mosaik/consistency.h>
 #include <mosaik/refusal.h>
 
 #include <string.h>
@@ -111,6 +112,15 @@ static bool speak_was_said(struct door_call *c, const struct door_surface *s)
     return false;
 }
 
+/* After speak_was_said() has failed: did it search the whole stream since the first call? */
+static bool speak_is_absent(const struct door_call *c, const struct door_surface *s)
+{
+    const struct mk_archive_status *held = mk_archive_status(s->archive);
+
+    return held->first <= web_get_number(c->record, "from") + 1 &&
+           mk_bond_expected(s->component->bond, &held->newest->head) <= held->last;
+}
+
 /* A member has one vote in a stream, so its words take turns. */
 static bool speak_has_turn(const struct door_call *c)
 {
@@ -142,6 +152,8 @@ static uint64_t speak_next(struct door_call *c)
                          door_extra(c, "value") != NULL ? "stream of its own" : "shadow");
     if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)))
         return 0;
+    if (c->resumed && speak_is_absent(c, s))
+        door_act_found_unapplied(c);
     if (c->sent && c->status != 0 && c->status != MK_ESTALE) {
         door_fail_by(c, s->component, c->status, &c->fault);
         if (c->tool == &door_say && mk_fault_is(&c->fault, "cites"))

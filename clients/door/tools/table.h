@@ -63,6 +63,8 @@ void door_bid_extend(struct door *d);
 /* --- the broker (ask.c) ----------------------------------------------------------------------- */
 
 void door_broker_open(struct door *d, bool has_credentials);
+/** Returns to the wallet the coupons that could not be written before. */
+void door_broker_flush(struct door *d);
 void door_broker_close(struct door *d);
 
 /* --- the purse (budget.c) --------------------------------------------------------------------- */

@@ -82,7 +82,7 @@ static bool wait_store(struct door_call *c, const struct source *sources, json_t
     }
     if (moved &&
         door_cursors_save(c->door->loop, c->door->home.path, door_worker(c), stored, &fault) != 0)
-        return door_fail(c, "refused", "%s", fault.text);
+        return door_fail_storage(c, fault.text);
     door_approvals_delivered(c->door, rows);
     if (moved && !c->worker_named)
         door_worker_cursors_moved(c->door, door_worker(c));

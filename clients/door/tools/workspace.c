@@ -25,6 +25,9 @@ bool door_workspace_shows(struct door_call *c, struct door_surface *s, uint64_t 
 {
     if (!c->sent)
         return false;
+    /* The workspace accepts each command again that it has applied. */
+    if (c->resumed && door_act_was_rejected(c))
+        door_act_found_unapplied(c);
     if (c->status != 0)
         return door_fail_by(c, s->component, c->status, &c->fault);
     if (mk_decode(ret_index, &mk_u64_type, mk_buf_bytes(&c->answer), NULL, NULL) != 0)

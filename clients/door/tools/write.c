@@ -131,6 +131,9 @@ static void write_conclude(struct door_call *c, const struct change *w)
     struct mk_bytes now;
     bool present, as_written;
 
+    /* A transaction whose guard fails is not refused, so the guard held: nobody has written. */
+    if (c->resumed && door_act_was_rejected(c))
+        door_act_found_unapplied(c);
     if (c->status != 0) {
         door_fail_by(c, s->component, c->status, &c->fault);
         return;

@@ -1,5 +1,6 @@
 /* action.c - see action.h. */
 #include "door/tools/tasks/action.h"
+#include "door/tools/table.h"
 #include "door/tools/workspace.h"
 
 bool door_tasks_view(struct door_board *ret, struct door_call *c)
@@ -46,6 +47,58 @@ bool door_tasks_recorded(struct door_board *v, const struct board_card **ret, ui
     return door_board_card(v, ret, "task", &id, sizeof id) && (*ret)->seq >= seq;
 }
 
+/* A claim has no nonce. */
+static bool action_made_record(const struct door_board *v, const struct board_record *r)
+{
+    if (!mk_peer_eq(&r->by, &v->call->door->key.peer))
+        return false;
+    if (v->call->tool == &door_take_task)
+        return r->kind.tag == board_kind_Claimed && mk_str_eq(r->worker, door_task_label(v));
+    return r->nonce == door_tasks_nonce(v);
+}
+
+bool door_tasks_find_record(struct door_board *v, const struct board_record **ret,
+                            const struct board_card *card)
+{
+    *ret = NULL;
+    for (uint32_t i = board_copy_detail(&v->copy, &card->id).records; i > 0; i--) {
+        const struct board_record *r = door_task_record(v, &card->id, i - 1);
+
+        if (r == NULL)
+            return false;
+        if (r->seq < web_get_number(v->call->record, "from"))
+            break;
+        if (action_made_record(v, r) &&
+            (r->nonce != 0 || r->seq > web_get_number(v->call->record, "from")))
+            *ret = r;
+    }
+    return true;
+}
+
+bool door_tasks_check_resumed(struct door_board *v, const struct board_record **ret,
+                              bool traces_tell)
+{
+    struct door_call *c = v->call;
+    const bool retained =
+        mk_archive_status(v->traces->archive)->first <= web_get_number(c->record, "from") + 1;
+    const struct board_card *card;
+
+    *ret = NULL;
+    if (!c->resumed)
+        return true;
+    if (!door_board_is_current(v))
+        return false;
+    if (traces_tell && retained) {
+        door_act_found_unapplied(c);
+    } else if (v->has_details && c->tool != &door_post_task) {
+        if (!door_tasks_recorded(v, &card, 0) || !door_tasks_find_record(v, ret, card))
+            return false;
+        if (*ret == NULL)
+            door_act_found_unapplied(c);
+    }
+    return true;
+}
+
 bool door_tasks_answered(const struct door_board *v, struct board_entry *ret)
 {
     const struct door_call *c = v->call;
@@ -59,7 +112,7 @@ bool door_tasks_unsent(const struct door_board *v)
 {
     struct door_call *c = v->call;
 
-    if (c->sent && c->status != 0 && !(c->resumed && door_before(c, c->limit_ms))) {
+    if (c->sent && c->status != 0) {
         door_fail_by(c, v->traces->component, c->status, &c->fault);
         if (c->status == MK_ESTALE)
             door_advise(c, "Somebody else has taken or changed the task meanwhile. Go on with "
@@ -144,6 +197,15 @@ void door_tasks_finished(struct door_board *v, const struct board_trace *trace)
         door_tasks_succeed(v, board_stage_names[board_stage_Done], trace->seq);
     else if (door_tasks_recorded(v, &card, trace->seq))
         door_tasks_succeed(v, door_task_state(v, card), trace->seq);
+}
+
+bool door_tasks_confirm(struct door_board *v, const struct board_record *earlier)
+{
+    const struct board_card *card;
+
+    if (earlier != NULL && door_tasks_recorded(v, &card, 0))
+        door_tasks_succeed(v, door_task_state(v, card), earlier->seq);
+    return earlier != NULL;
 }
 
 /* The outcome is known whatever the board says, so its silence or refusal only costs the state.

@@ -2,7 +2,9 @@
  *
  * An act's record names its task and where the stream `traces` stood. The act is done when the
  * agent's own trace appears after that. Sending it again is safe: a post has a nonce, a claim of
- * one's own task only extends it, and results and verdicts need the present fence. */
+ * one's own task only extends it, and results and verdicts need the present fence. If a
+ * resumed act has left no trace in a current view, it never happened. Where the stream has moved on
+ * too far to tell, the task's timeline does. */
 #ifndef DOOR_TOOLS_TASKS_ACTION_H
 #define DOOR_TOOLS_TASKS_ACTION_H
 
@@ -16,6 +18,14 @@ const struct mk_head *door_tasks_head(const struct door_board *v);
 bool door_tasks_traced(const struct door_board *v, struct board_trace *ret, unsigned events);
 /** The card of the act's task, once it has caught up with that trace. */
 bool door_tasks_recorded(struct door_board *v, const struct board_card **ret, uint64_t seq);
+/** The first entry that the act has made in its task's timeline; *ret is NULL if there is none. */
+bool door_tasks_find_record(struct door_board *v, const struct board_record **ret,
+                            const struct board_card *card);
+/** For a resumed act that has left no trace: looks for it in the timeline where that is needed, and
+ * else makes the step's error final. *ret is NULL unless the act has happened. `traces_tell`: it
+ * would have left a trace that door_tasks_traced() finds. */
+bool door_tasks_check_resumed(struct door_board *v, const struct board_record **ret,
+                              bool traces_tell);
 /** The board's answer, once the act's command has been taken and its traces are here. */
 bool door_tasks_answered(const struct door_board *v, struct board_entry *ret);
 /** false where the command is out: it then fails the call, or its trace is still to come. */
@@ -33,6 +43,8 @@ void door_tasks_refuse(const struct door_board *v, const struct board_card *card
 void door_tasks_succeed(const struct door_board *v, const char *state, uint64_t seq);
 /** Ends the call with the state that this trace left. */
 void door_tasks_finished(struct door_board *v, const struct board_trace *trace);
+/** If there is a record, ends the call with it and the task's present state, and returns true. */
+bool door_tasks_confirm(struct door_board *v, const struct board_record *earlier);
 /** door_tool.refresh: adds the task's present state. */
 bool door_tasks_refresh(struct door_call *c, json_t *io);
 bool door_tasks_holds(const struct door_board *v, const struct board_card *card);

@@ -82,22 +82,35 @@ static void finish_warn_if_outdated(const struct door_board *v, const struct mk_
                                          "add a note if your result does not cover it."));
 }
 
+/* Since the first call, the agent may have handed in another result under another `once`. */
+static bool finish_is_of_another_call(const struct door_board *v, const struct board_trace *trace)
+{
+    struct door_call *c = v->call;
+    const struct mk_bytes result = mk_str_bytes(web_get_str(c->arguments, "result"));
+
+    return c->resumed && v->has_details && tasks_hands_in(c->arguments) &&
+           !mk_bytes_eq(trace->body, board_excerpt(result, &c->arena));
+}
+
 static void tasks_finish(struct door_call *c)
 {
     const struct board_card *card;
     struct board_submit s = {0};
+    const struct board_record *earlier;
     struct board_command command;
     struct board_trace trace;
     struct door_board v;
+    bool traced;
 
     if (c->record == NULL && json_array_size(json_object_get(c->arguments, "cites")) == 0)
         door_board_skip_query(c);
     if (!door_tasks_view(&v, c))
         return;
-    if (door_tasks_traced(&v, &trace,
-                          tasks_hands_in(c->arguments)
-                              ? DOOR_EVENT(Done) | DOOR_EVENT(Marked)
-                              : DOOR_EVENT(Released) | DOOR_EVENT(Lapsed))) {
+    traced =
+        door_tasks_traced(&v, &trace,
+                          tasks_hands_in(c->arguments) ? DOOR_EVENT(Done) | DOOR_EVENT(Marked)
+                                                       : DOOR_EVENT(Released) | DOOR_EVENT(Lapsed));
+    if (traced && !finish_is_of_another_call(&v, &trace)) {
         door_tasks_finished(&v, &trace);
         finish_warn_if_outdated(&v, &trace.task);
         if (!v.revised && trace.body.n < web_get_str(c->arguments, "result").n)
@@ -107,7 +120,8 @@ static void tasks_finish(struct door_call *c)
                     "The reason was not stored: this board keeps none until it is upgraded."));
         return;
     }
-    if (!door_tasks_unsent(&v) || !door_tasks_named(&v, &card) ||
+    if (!door_tasks_check_resumed(&v, &earlier, !traced) || door_tasks_confirm(&v, earlier) ||
+        !door_tasks_unsent(&v) || !door_tasks_named(&v, &card) ||
         !door_tasks_bytes(c, &s.result, "result", BOARD_TEXT_MAX) ||
         (s.result.n > BOARD_BODY_MAX && !door_board_need_details(&v, "a result over 16 KiB")) ||
         !door_tasks_attachments(c, &s.attachments) ||

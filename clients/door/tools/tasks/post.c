@@ -3,6 +3,8 @@
 #include "door/tools/tasks/action.h"
 #include "society/numbers.h"
 
+#include <mosaik/refusal.h>
+
 /* Does the call name another task or a member? */
 static bool post_has_links(const json_t *arguments)
 {
@@ -63,9 +65,18 @@ static void tasks_posted(struct door_call *c)
     const struct board_card *card;
     struct door_board v;
 
-    if (door_tasks_view(&v, c) && door_tasks_recorded(&v, &card, 0))
+    if (!door_tasks_view(&v, c))
+        return;
+    if (door_tasks_recorded(&v, &card, 0)) {
         c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref",
                               door_ref_at(v.traces, card->posted), "id", MK_HEX(&card->id));
+    } else if (web_is(json_object_get(c->result, "error"), "code", "not_found")) {
+        const struct mk_id id = web_get_id(c->record, "task"); /* posted, and archived since */
+
+        json_decref(c->result);
+        c->result = json_pack("{s:s,s:s}", "task", board_name(&id, BOARD_NAME_BYTES).text, "id",
+                              MK_HEX(&id));
+    }
 }
 
 static void tasks_post(struct door_call *c)
@@ -76,13 +87,18 @@ static void tasks_post(struct door_call *c)
     struct board_trace trace;
     struct mk_id id;
 
-    if (!door_need(c, v.traces))
+    if (c->resumed ? !door_tasks_view(&v, c) : !door_need(c, v.traces))
         return;
-    if (door_tasks_traced(&v, &trace, DOOR_EVENT(Posted)) || door_tasks_answered(&v, &answer)) {
+    if (door_tasks_traced(&v, &trace, DOOR_EVENT(Posted)) || door_tasks_answered(&v, &answer) ||
+        (c->resumed && door_act_was_rejected(c) &&
+         mk_fault_is(&c->fault, "nonce"))) { /* edited since */
         tasks_posted(c);
         return;
     }
-    if (!door_tasks_unsent(&v) || !tasks_plan(&v, &command))
+    if (c->resumed && door_act_was_rejected(c)) /* the board accepts a nonce that it has */
+        door_act_found_unapplied(c);
+    if (!door_tasks_check_resumed(&v, &(const struct board_record *){NULL}, true) ||
+        !door_tasks_unsent(&v) || !tasks_plan(&v, &command))
         return;
     id = society_posted_id("task|", &door_tasks_head(&v)->deployment, &c->door->key.peer,
                            door_tasks_nonce(&v));

@@ -75,6 +75,7 @@ static bool tasks_verdict(const struct door_board *v, struct board_command *ret,
 /* Accepting leaves the worker's trace, and cancelling twice leaves none. So the state tells. */
 static void tasks_review(struct door_call *c)
 {
+    const struct board_record *earlier;
     const struct board_card *card;
     struct board_command command = {0};
     struct board_entry answer;
@@ -90,7 +91,9 @@ static void tasks_review(struct door_call *c)
         if (door_tasks_recorded(&v, &card, 0) &&
             (card->stage.tag >= board_stage_Done || card->seq > web_get_number(c->record, "from")))
             door_tasks_succeed(&v, door_task_state(&v, card), answer.task.seq);
-    } else if (door_tasks_unsent(&v) && door_tasks_named(&v, &card)) {
+    } else if (door_tasks_check_resumed(&v, &earlier, web_is(c->arguments, "verdict", "redo")) &&
+               !door_tasks_confirm(&v, earlier) && door_tasks_unsent(&v) &&
+               door_tasks_named(&v, &card)) {
         if (card->stage.tag == board_stage_Done && web_is(c->arguments, "verdict", "accept") &&
             mk_peer_eq(&card->author, &c->door->key.peer) &&
             !tasks_verdict_explains(card, web_get_str(c->arguments, "text")))

@@ -246,7 +246,10 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
     json_object_update_new(c->result, details);
     json_object_update_new(c->result, page);
     json_object_set_new(c->result, "untrusted", tasks_first_text(v, card, c->result, texts.body.v));
-    tasks_plan_renewals(v, card);
+    if (c->resumed && !door_tasks_holds(v, card)) /* the claim has ended since the first call */
+        json_object_set_new(c->result, "state", json_string(door_task_state(v, card)));
+    else
+        tasks_plan_renewals(v, card);
 }
 
 static void tasks_claim(struct door_board *v, const struct board_card *card)
@@ -275,8 +278,12 @@ static bool tasks_has_claimed(struct door_board *v)
     struct board_trace trace;
 
     if (door_tasks_traced(v, &trace, DOOR_EVENT(Claimed))) {
-        if (!door_tasks_recorded(v, &card, trace.seq))
+        if (!door_tasks_recorded(v, &card, trace.seq)) {
+            /* A task that has left the board cannot be held, whatever became of the claim. */
+            if (c->resumed && web_is(json_object_get(c->result, "error"), "code", "not_found"))
+                door_act_found_unapplied(c);
             return true;
+        }
         /* The trace names only the key, so it may be that of another worker. */
         if ((board_is_worker(card, &c->door->key.peer) && !door_task_is_mine(v, card)) ||
             (!c->resumed && !c->queried && c->status == MK_EREFUSED))
@@ -287,8 +294,32 @@ static bool tasks_has_claimed(struct door_board *v)
     if (!c->queried &&
         (!door_tasks_answered(v, &answer) || answer.task.state.tag != board_state_Held))
         return false;
-    if (door_tasks_recorded(v, &card, 0) && door_task_is_mine(v, card))
+    if (door_tasks_recorded(v, &card, 0) &&
+        (door_task_is_mine(v, card) || (c->resumed && c->queried)))
         tasks_taken(v, card);
+    return true;
+}
+
+/* For a resumed call without a trace of its claim. False: it has ended or waits. */
+static bool tasks_resume(struct door_board *v)
+{
+    struct door_call *c = v->call;
+    const struct board_record *earlier;
+    const struct board_card *card;
+    struct board_trace others; /* that of another worker of this key may hide an earlier one */
+
+    if (!c->resumed)
+        return true;
+    if (!door_tasks_check_resumed(v, &earlier, !door_tasks_traced(v, &others, DOOR_EVENT(Claimed))))
+        return false;
+    if (earlier != NULL) {
+        if (door_tasks_recorded(v, &card, 0))
+            tasks_taken(v, card);
+        return false;
+    }
+    /* Neither claim got the task, so the call goes on like a first call that has lost it. */
+    if (c->unapplied && c->sent && tasks_claim_lost(c))
+        c->resumed = false;
     return true;
 }
 
@@ -309,7 +340,8 @@ static void tasks_take(struct door_call *c)
     c->limit_ms = tasks_wait_ms(c) + c->door->timeout_ms;
     if (tasks_may_skip_query(c, named))
         door_board_skip_query(c);
-    if (!door_tasks_view(&v, c) || (tasks_is_claiming(c) && tasks_has_claimed(&v)))
+    if (!door_tasks_view(&v, c) || (tasks_is_claiming(c) && tasks_has_claimed(&v)) ||
+        !tasks_resume(&v))
         return;
     if (c->sent && !c->resumed && tasks_claim_lost(c)) {
         const struct mk_id id = web_get_id(c->record, "task");

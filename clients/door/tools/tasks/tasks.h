@@ -45,6 +45,10 @@ bool door_board_peek(struct door_board *ret, struct door_call *c);
  * such as its own acts? It asks nobody, and is true of other components' surfaces. */
 bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s);
 
+/** Did a query answer for this view, and have its copies come as far as that said? A view stops
+ * waiting for them after a while. */
+bool door_board_is_current(const struct door_board *v);
+
 /** Tasks by state, with true counts. */
 bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f);
 /** The task of a short id, a whole id, an imported id or a ref. `argument` is its name, for

@@ -5,26 +5,6 @@
 
 #include <mosaik/refusal.h>
 
-/* The first record that the action made, which is its edit if it has one; *ret is NULL if none. */
-static bool update_find_record(struct door_board *v, const struct board_record **ret,
-                               const struct board_card *card)
-{
-    const uint64_t nonce = door_tasks_nonce(v);
-
-    *ret = NULL;
-    for (uint32_t i = board_copy_detail(&v->copy, &card->id).records; i > 0; i--) {
-        const struct board_record *r = door_task_record(v, &card->id, i - 1);
-
-        if (r == NULL)
-            return false;
-        if (r->seq <= web_get_number(v->call->record, "from"))
-            break;
-        if (r->nonce == nonce && mk_peer_eq(&r->by, &v->call->door->key.peer))
-            *ret = r;
-    }
-    return true;
-}
-
 /* False: the command has failed, or is still to be sent. */
 static bool update_await(struct door_board *v)
 {
@@ -35,8 +15,11 @@ static bool update_await(struct door_board *v)
 
     if (c->record == NULL || (c->sent && c->status == MK_EREFUSED && !c->resumed))
         return false;
-    if (!door_tasks_recorded(v, &card, 0) || !update_find_record(v, &r, card))
+    if (!door_tasks_recorded(v, &card, 0) || !door_tasks_find_record(v, &r, card) ||
+        (r == NULL && c->resumed && !door_board_is_current(v)))
         return true;
+    if (r == NULL && c->resumed)
+        door_act_found_unapplied(c);
     /* An edit that changes nothing leaves no record. */
     if (r == NULL && (web_get_str(c->arguments, "note").n > 0 || !door_tasks_answered(v, &answer)))
         return false;

@@ -285,6 +285,23 @@ struct door_surface *door_board_need(const struct door_board *v, unsigned surfac
     return s;
 }
 
+bool door_board_is_current(const struct door_board *v)
+{
+    static const unsigned surfaces[] = {BOARD_TRACES, BOARD_BACKLOG, BOARD_DETAILS};
+    struct view_call *own = view_call(v->call);
+
+    if (!own->has_heads || own->unconfirmed || (v->revised && own->heads.revision == 0))
+        return false;
+    for (size_t i = 0; i < MK_COUNT(surfaces); i++) {
+        const struct door_surface *s = door_board_surface(v, surfaces[i]);
+        const uint64_t index = view_newest(s) != NULL ? view_newest(s)->head.index : 0;
+
+        if (index < view_head_of(&own->heads, s))
+            return false;
+    }
+    return true;
+}
+
 bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
 {
     struct door_board_state *state = c->door->board;
