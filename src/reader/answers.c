@@ -137,6 +137,8 @@ static int answers_check_commits(struct mk_client *c, const struct mk_exec_answe
 {
     if (a->step == MK_EXEC_STEP_SHARED)
         return mk_commit_proofs_cover(c->memory, &c->proven, &a->outcome, reterr);
+    if (a->proofs.n == 0 && c->pieces.commits.n > 0)
+        return mk_proof_pieces_cover(c->memory, &c->pieces, &a->outcome, reterr);
     return mk_commit_proofs_learn(c->memory, &c->proven, &a->outcome, &a->proofs, reterr);
 }
 
@@ -171,6 +173,17 @@ static void answers_on_proof(struct mk_client *c, struct mk_client_call *k,
         answers_on_bad_proof(c, NULL, rv, &fault);
     if (rv == MK_ECONFLICT && k != NULL)
         mk_client_call_end(k, rv, NULL, &fault);
+}
+
+static void answers_on_piece(struct mk_client *c, const struct mk_commit_proofs *proofs)
+{
+    struct mk_fault fault;
+    const int rv = proofs->n == 1
+                       ? mk_proof_pieces_add(c->memory, &c->pieces, &proofs->v[0], &fault)
+                       : mk_fault(&fault, MK_ESIGNATURE, "a piece that is not one proof");
+
+    if (rv != 0)
+        answers_on_bad_proof(c, NULL, rv, &fault);
 }
 
 /* The chain of rosters, link by link. */
@@ -228,9 +241,13 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
         answers_on_proof(c, k, &a->proofs);
         return;
     }
+    if (a->step == MK_EXEC_STEP_PIECE) {
+        answers_on_piece(c, &a->proofs);
+        return;
+    }
     if (k == NULL ||
         !k->with_member) { /* timed out here meanwhile, or answered by another member */
-        if (a->step == 2 && a->proofs.n > 0)
+        if (a->step == 2 && (a->proofs.n > 0 || c->pieces.commits.n > 0))
             (void)answers_check_commits(c, a, NULL); /* later answers may share its proofs */
         return;
     }

@@ -128,6 +128,7 @@ static void client_leave_member(struct mk_client *c)
 {
     c->conv = NULL;
     c->blocked = c->moving = false;
+    mk_proof_pieces_done(&c->pieces);
     c->turned_away[0] = '\0';
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
         k->with_member = false;
@@ -567,6 +568,7 @@ void mk_client_close(struct mk_client *c)
         mk_free(mk_container_of(at, struct mk_client_session, node));
     mk_buf_done(&c->receipts);
     mk_buf_done(&c->proven);
+    mk_proof_pieces_done(&c->pieces);
     mk_arena_done(&c->arena);
     mk_client_leave(c);
 }

@@ -2,6 +2,7 @@
 #ifndef READER_CLIENT_INT_H
 #define READER_CLIENT_INT_H
 
+#include "reader/proof.h"
 #include "reader/choose.h"
 #include <mosaik/world.h>
 
@@ -49,6 +50,7 @@ struct mk_client {
     char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */
     struct mk_buf receipts;             /* the hashes of those that were proven last */
     struct mk_buf proven;               /* the commits that the last step 2 covered (proof.h) */
+    struct mk_proof_pieces pieces;      /* of the proof of the next step 2 */
     uint64_t time_known_ns;             /* until when ends are chosen without a Time request */
     struct mk_list calls;               /* oldest first */
     struct mk_list sessions;            /* idle ones */

@@ -4,6 +4,9 @@
 #include "reader/proof.h"
 
 #include "collections/surface.h"
+#include "state/state.h"
+
+#define PIECES_COMMITS_MAX ((size_t)MK_SURFACES_MAX * MK_COMMITS_MAX)
 
 static void proof_note(struct mk_buf *proven, const struct mk_commit_ref *ref)
 {
@@ -46,7 +49,8 @@ static int proof_check_all(struct mk_reader_memory *memory, struct mk_buf *prove
     int rv = 0;
 
     if (proofs->n == 0 && outcome->commits.n > 0)
-        return mk_fault(reterr, MK_EUNKNOWN, "committed, but its proof is too long to be sent");
+        return mk_fault(reterr, MK_EUNKNOWN,
+                        "committed, but its proof is too long to be sent; do not send it again");
     if (proofs->n != outcome->commits.n)
         return mk_fault(reterr, MK_ESIGNATURE, "proofs of %zu of %zu commits", proofs->n,
                         outcome->commits.n);
@@ -96,4 +100,62 @@ int mk_commit_proofs_cover(struct mk_reader_memory *memory, const struct mk_buf 
         if (!proof_covers(proven, &outcome->commits.v[i]))
             return mk_fault(reterr, MK_ENOTFOUND, "an answer that the last proof does not cover");
     return 0;
+}
+
+void mk_proof_pieces_done(struct mk_proof_pieces *p)
+{
+    mk_buf_done(&p->commits);
+    *p = (struct mk_proof_pieces){0};
+}
+
+static int proof_add_piece(struct mk_reader_memory *memory, struct mk_proof_pieces *p,
+                           const struct mk_commit_proof *piece, struct mk_fault *reterr)
+{
+    const struct mk_head *head = &piece->certificate.head;
+    struct mk_commit_ref *at = &p->at;
+    int rv;
+
+    if (p->commits.n >= PIECES_COMMITS_MAX * sizeof *at)
+        return mk_fault(reterr, MK_ESIGNATURE, "more pieces than any proof has");
+    if (p->commits.n == p->proven) {
+        *at = piece->commit;
+        proof_note(&p->commits, at);
+    }
+    for (size_t i = 0; i < piece->between.n; i++) {
+        at->commit = mk_commit_hash(&at->commit, ++at->index, &piece->between.v[i].digest,
+                                    &piece->between.v[i].payload);
+        if (p->commits.n - p->proven < MK_COMMITS_MAX * sizeof *at)
+            proof_note(&p->commits, at);
+    }
+    if (at->index < head->index)
+        return 0;
+    if (at->index != head->index || !mk_id_eq(&at->surface, &head->surface) ||
+        !mk_id_eq(&at->commit, &head->commit))
+        return mk_fault(reterr, MK_ESIGNATURE,
+                        "the pieces do not add up to the certified head of index %llu",
+                        (unsigned long long)head->index);
+    rv = mk_reader_believes(memory, &piece->certificate, reterr);
+    if (rv == 0)
+        p->proven = p->commits.n;
+    return rv;
+}
+
+int mk_proof_pieces_add(struct mk_reader_memory *memory, struct mk_proof_pieces *p,
+                        const struct mk_commit_proof *piece, struct mk_fault *reterr)
+{
+    const int rv = proof_add_piece(memory, p, piece, reterr);
+
+    if (rv != 0)
+        mk_proof_pieces_done(p);
+    return rv;
+}
+
+int mk_proof_pieces_cover(struct mk_reader_memory *memory, struct mk_proof_pieces *p,
+                          const struct mk_outcome *outcome, struct mk_fault *reterr)
+{
+    const int rv = mk_commit_proofs_cover(
+        memory, &(struct mk_buf){.p = p->commits.p, .n = p->proven}, outcome, reterr);
+
+    mk_proof_pieces_done(p);
+    return rv;
 }

@@ -20,4 +20,18 @@ int mk_commit_proofs_learn(struct mk_reader_memory *memory, struct mk_buf *prove
 int mk_commit_proofs_cover(struct mk_reader_memory *memory, const struct mk_buf *proven,
                            const struct mk_outcome *outcome, struct mk_fault *reterr);
 
+/** A proof that comes in pieces (MK_EXEC_STEP_PIECE). All zero is empty. */
+struct mk_proof_pieces {
+    struct mk_buf commits;   /* the first of each surface, which are all that an outcome names */
+    size_t proven;           /* bytes of them that have reached a certificate */
+    struct mk_commit_ref at; /* where the next piece begins, while some have not */
+};
+/** Takes the next piece. Fails as mk_commit_proofs_check(), and then p is empty. */
+int mk_proof_pieces_add(struct mk_reader_memory *memory, struct mk_proof_pieces *p,
+                        const struct mk_commit_proof *piece, struct mk_fault *reterr);
+/** mk_commit_proofs_cover() with what the pieces have proven. Empties p. */
+int mk_proof_pieces_cover(struct mk_reader_memory *memory, struct mk_proof_pieces *p,
+                          const struct mk_outcome *outcome, struct mk_fault *reterr);
+void mk_proof_pieces_done(struct mk_proof_pieces *p);
+
 #endif

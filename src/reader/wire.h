@@ -93,6 +93,10 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 /* From protocol 5 on, in the place of an unsigned command's step 2, and without proofs: those of
  * the last step 2 that had any cover its commits too. */
 #define MK_EXEC_STEP_SHARED 8u
+/* Before an unsigned command's step 2 whose proofs are too long, and so are left out: one piece of
+ * the links from its first commit on a surface to the certificate. A piece begins at the commit at
+ * which the last one ended. Its id is 0, so a client that does not know this step ignores it. */
+#define MK_EXEC_STEP_PIECE 9u
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \
     F(S, mk_u8, step)              \

@@ -66,6 +66,40 @@ static void test_each_commit_needs_its_own_proof(void **state)
     }
 }
 
+static void test_pieces_prove_only_what_reaches_a_certificate(void **state)
+{
+    const struct mk_roster roster = signers_roster(3);
+    struct mk_reader_memory *memory = mk_reader_memory_new(&roster);
+    const struct mk_chain_link link = {{{1}}, {{2}}};
+    struct mk_head head = proofs_head((struct mk_id){{1}});
+    const struct mk_commit_ref first = {head.surface, head.index - 2, {{3}}};
+    const struct mk_id second =
+        mk_commit_hash(&first.commit, first.index + 1, &link.digest, &link.payload);
+    const struct mk_outcome outcome = {.commits = {&first, 1}};
+    struct mk_proof_pieces p = {0};
+    struct mk_commit_proof piece, forged;
+
+    (void)state;
+    head.commit = mk_commit_hash(&second, head.index, &link.digest, &link.payload);
+    forged = piece = (struct mk_commit_proof){first, signers_certify(&head), {&link, 1}};
+    assert_int_equal(mk_proof_pieces_add(memory, &p, &piece, &fault), 0);
+    assert_refused(mk_proof_pieces_cover(memory, &p, &outcome, &fault), fault, "does not cover");
+
+    forged.commit.commit.b[0] ^= 1;
+    assert_int_equal(mk_proof_pieces_add(memory, &p, &forged, &fault), 0);
+    assert_refused(mk_proof_pieces_add(memory, &p, &piece, &fault), fault, "do not add up");
+
+    forged = piece;
+    forged.certificate.signatures.n = 1;
+    assert_int_equal(mk_proof_pieces_add(memory, &p, &piece, &fault), 0);
+    assert_int_not_equal(mk_proof_pieces_add(memory, &p, &forged, &fault), 0);
+
+    assert_int_equal(mk_proof_pieces_add(memory, &p, &piece, &fault), 0);
+    assert_int_equal(mk_proof_pieces_add(memory, &p, &piece, &fault), 0);
+    assert_int_equal(mk_proof_pieces_cover(memory, &p, &outcome, &fault), 0);
+    mk_reader_memory_free(memory);
+}
+
 static void test_receipts_count_only_from_epochs_that_tolerate_byzantine_members(void **state)
 {
     const struct mk_commit_proof proof = proofs_of_commit(mk_receipts_id(&stable_id));
@@ -223,6 +257,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_commit_needs_its_own_proof),
+        cmocka_unit_test(test_pieces_prove_only_what_reaches_a_certificate),
         cmocka_unit_test(test_receipts_count_only_from_epochs_that_tolerate_byzantine_members),
         cmocka_unit_test(test_an_invented_page_cannot_borrow_a_certificate),
         cmocka_unit_test(test_a_certified_map_has_exactly_its_entries),

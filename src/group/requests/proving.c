@@ -17,6 +17,7 @@
 #define QUICK_NS (MK_SAY_NS / 2) /* from a request to its commit */
 #define TIME_NEAR_MS 60000u      /* well within the life of a signed command */
 #define PROOFS_MAX (900u << 10)  /* bytes of the proofs of one answer */
+#define PIECES_MAX (MK_OUTBOX_MAX - MK_NET_MESSAGE_MAX) /* of links that are sent in pieces */
 
 /* Answers that are sent together, and so under the same certificates. The proofs of one surface
  * then end alike, and are cut from one list. */
@@ -207,11 +208,83 @@ static void proving_share(const struct proving_round *r, struct mk_exec_conv *x,
     x->shared_round = r->number;
 }
 
+/* The bytes of links in an answer with one proof for each commit; SIZE_MAX if a proof has too many
+ * links. */
+static size_t proving_links_bytes(const struct mk_group *g, const struct mk_outcome *o)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < o->commits.n; i++) {
+        const struct mk_commit_ref *ref = &o->commits.v[i];
+        const uint64_t n =
+            g->heads.surfaces[mk_heads_surface(g, &ref->surface)].certificate.head.index -
+            ref->index;
+
+        if (n > MK_WIRE_BATCH_MAX)
+            return SIZE_MAX;
+        bytes += n * sizeof(struct mk_chain_link);
+    }
+    return bytes;
+}
+
+static void proving_send_piece(struct mk_exec_conv *x, const struct mk_surface *s,
+                               const struct mk_certificate *c, struct mk_commit_ref *io_at)
+{
+    const uint64_t n = mk_min(c->head.index - io_at->index, MK_WIRE_BATCH_MAX);
+    struct mk_buf outcome = {0}, proof = {0};
+
+    mk_outcome_plain(&outcome, 0, "");
+    mk_put_varint(&proof, 1);
+    mk_encode(&proof, &mk_commit_ref_type, io_at);
+    mk_encode(&proof, &mk_certificate_type, c);
+    mk_put_varint(&proof, n);
+    proving_put_links(s, io_at->index, io_at->index + n, &proof);
+    mk_exec_send_answer(x, 0, MK_EXEC_STEP_PIECE, mk_buf_bytes(&outcome), mk_buf_bytes(&proof));
+    io_at->index += n;
+    mk_surface_hash_at(s, io_at->index, &io_at->commit);
+    mk_buf_done(&outcome);
+    mk_buf_done(&proof);
+}
+
+/* One chain of links for each surface. Nothing is sent if a link is no longer retained, or if the
+ * conversation could not hold them all. */
+static void proving_send_pieces(struct mk_group *g, struct mk_exec_conv *x,
+                                const struct mk_outcome *o)
+{
+    const struct mk_commit_ref *first[MK_SURFACES_MAX] = {0};
+    uint64_t bytes = x->out.held.n - x->out.at;
+
+    for (size_t i = 0; i < o->commits.n; i++) {
+        const struct mk_commit_ref *ref = &o->commits.v[i];
+        const unsigned n = (unsigned)mk_heads_surface(g, &ref->surface);
+
+        if (first[n] != NULL)
+            continue;
+        first[n] = ref;
+        bytes += (g->heads.surfaces[n].certificate.head.index - ref->index) *
+                 sizeof(struct mk_chain_link);
+        if (ref->index + 1 < mk_surface_oldest(mk_state_surface(g->st, n)) || bytes > PIECES_MAX)
+            return;
+    }
+    for (unsigned n = 0; n < MK_SURFACES_MAX; n++) {
+        struct mk_commit_ref at;
+
+        if (first[n] == NULL)
+            continue;
+        at = *first[n];
+        do
+            proving_send_piece(x, mk_state_surface(g->st, n), &g->heads.surfaces[n].certificate,
+                               &at);
+        while (at.index < g->heads.surfaces[n].certificate.head.index);
+    }
+}
+
 static void proving_answer_unsigned(struct proving_round *r, const struct mk_waiter *w,
                                     const struct mk_outcome *o)
 {
     struct mk_exec_conv *x = w->client;
     struct mk_buf proofs = {0};
+    bool fits;
 
     if (proving_is_shared(r, x, o)) {
         mk_exec_plain(x, w->id, MK_EXEC_STEP_SHARED, mk_buf_bytes(&w->outcome));
@@ -219,12 +292,17 @@ static void proving_answer_unsigned(struct proving_round *r, const struct mk_wai
     }
     x->shared_round = 0;
     mk_put_varint(&proofs, o->commits.n);
-    for (size_t i = 0; i < o->commits.n && proofs.n <= PROOFS_MAX; i++)
+    fits = proving_links_bytes(r->g, o) <= PROOFS_MAX;
+    for (size_t i = 0; i < o->commits.n && fits; i++) {
         proving_put_proof(r, &o->commits.v[i], &proofs);
-    if (proofs.n > PROOFS_MAX)
+        fits = proofs.n <= PROOFS_MAX;
+    }
+    if (!fits) {
         mk_buf_clear(&proofs);
-    else if (x->conv != NULL && mk_link_speaks(x->conv->link, MK_PROTOCOL_LIVENESS))
+        proving_send_pieces(r->g, x, o);
+    } else if (x->conv != NULL && mk_link_speaks(x->conv->link, MK_PROTOCOL_LIVENESS)) {
         proving_share(r, x, o);
+    }
     mk_exec_send_answer(x, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
     mk_buf_done(&proofs);
 }
