@@ -127,7 +127,7 @@ groups:
         expr: delta(coalition_span_lost_total[1h]) > 0 # replicated: a restart counts it again
         labels: {severity: warning}
         annotations:
-          summary: A spanned member dropped commits before they were observed. Ask its operator for a longer retention.
+          summary: A spanned member dropped commits before they were observed. `coalition doctor` names them. Ask its operator for a longer retention.
       - alert: SpannedCommitsDropped
         expr: delta(coalition_span_data_total{outcome="flood"}[1h]) > 0
         labels: {severity: warning}

@@ -29,8 +29,9 @@ struct coa_context {
     uint16_t revision;            /* in force; the first one is 0 */
     bool from_member;             /* the sender is on the committee, as a driver is */
     bool from_operator;
-    const struct mk_id *source; /* of an observed commit: its member's stable id; else NULL */
-    const void *source_key;     /* of an observed map entry: its key; else NULL */
+    const struct mk_id
+        *source;            /* of an observed commit or gap: its member's stable id; else NULL */
+    const void *source_key; /* of an observed map entry: its key; else NULL */
 };
 
 /** Returns 0, or the result of coa_refuse(), coa_fail() or coa_halt(). Its changes take effect
@@ -105,6 +106,12 @@ struct coa_observed {
     coa_rule *rule;
 };
 
+/** Commits that a source's member no longer retained when the committee needed them. */
+struct coa_gap {
+    unsigned source;      /* its position in `sources` */
+    uint64_t first, last; /* a stream's items or a map's changes, counting from 1 */
+};
+
 /** Only `type` and one surface are required. */
 struct coa_organism {
     const char *type;  /* of [content] in its file */
@@ -123,6 +130,9 @@ struct coa_organism {
     /** Returns 0 when it is done. After an error it is started again, with a growing delay. */
     int (*driver)(struct coa_io *io, const void *content, const void *settings,
                   struct mk_fault *reterr);
+    /** Runs just before a source's rule gets the commit after a gap. Its input is a struct coa_gap,
+     * and c->source is the member. */
+    coa_rule *gap;
 };
 #define COA_COMMANDS(array) .commands = (array), .n_commands = MK_COUNT(array)
 #define COA_QUERIES(array) .queries = (array), .n_queries = MK_COUNT(array)
@@ -156,6 +166,9 @@ int coa_test_query(struct coa_test *t, void *ret_answer, unsigned query, const v
 /** Delivers a commit of a source as if it were proven. key is NULL for a stream. */
 int coa_test_observe(struct coa_test *t, unsigned source, const struct mk_id *member,
                      const void *key, const void *value, struct mk_fault *reterr);
+/** Reports a gap in a source, as the committee would. */
+int coa_test_gap(struct coa_test *t, const struct mk_id *member, const struct coa_gap *gap,
+                 struct mk_fault *reterr);
 /** Moves machine time forward in one step, and runs the timers that are due. */
 int coa_test_advance(struct coa_test *t, uint64_t ms, struct mk_fault *reterr);
 /** Puts the next revision in force. */

@@ -10,6 +10,13 @@ static void follower_evidence(struct mk_evidence_feed *feed, const struct mk_exh
     f->ops->evidence(f, e);
 }
 
+static void follower_burst(struct mk_evidence_feed *feed, struct mk_burst *burst)
+{
+    struct coa_follower *f = mk_evidence_feed_owner(feed);
+
+    f->ops->burst(f, burst);
+}
+
 static void follower_gap(struct mk_evidence_feed *feed, uint64_t first, uint64_t last)
 {
     struct coa_follower *f = mk_evidence_feed_owner(feed);
@@ -50,8 +57,8 @@ void coa_follower_start(struct coa_follower *f, struct mk_bond *b,
 
     if (!coa_follower_idle(f))
         return;
-    if (f->ops->resumes_maps)
-        mk_evidence_feed_resume(b, &f->feed, surface, after, after_commit, &cbs, f);
+    if (f->ops->burst != NULL)
+        mk_evidence_feed_bursts(b, &f->feed, surface, after, after_commit, &cbs, follower_burst, f);
     else
         mk_evidence_feed_open(b, &f->feed, surface, after, after_commit, &cbs, f);
     if (f->feed != NULL) /* it can end while it opens */

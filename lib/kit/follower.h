@@ -12,7 +12,9 @@
 
 struct coa_follower;
 
-/** All hooks but `evidence` may be NULL. */
+struct mk_burst;
+
+/** One of `evidence` and `burst` is required. The other hooks may be NULL. */
 struct coa_follower_ops {
     /** As in struct mk_evidence_feed_cbs. It may stop or pause the follower. */
     void (*evidence)(struct coa_follower *f, const struct mk_exhibit *e);
@@ -24,8 +26,9 @@ struct coa_follower_ops {
     /** The pause is over, so coa_follower_start() works again. */
     void (*ready)(struct coa_follower *f);
     uint64_t pause_ns;
-    bool resumes_maps;  /* see mk_evidence_feed_resume() */
     size_t payload_max; /* as for mk_evidence_feed_limit() */
+    /** As for mk_evidence_feed_bursts(). It may stop or pause the follower. */
+    void (*burst)(struct coa_follower *f, struct mk_burst *burst);
 };
 
 /** Embed it, and set the first two fields. It must not move until it is stopped. */

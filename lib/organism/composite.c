@@ -37,6 +37,16 @@ static int composite_commit(struct mk_machine *base, struct span *s, struct mk_a
     return MK_ENOTFOUND; /* it belongs to none of the framework's cases */
 }
 
+static void composite_missed(struct mk_machine *base, struct mk_apply *a,
+                             const struct span_missed *gap)
+{
+    struct organism_machine *m = organism_machine_of(base);
+    const struct coa_observed *source = mk_container_of(gap->spec, struct coa_observed, surface);
+
+    organism_machine_miss(m, a, (unsigned)(source - m->organism->author->sources), gap->stable_id,
+                          organism_gap_input(gap->first, gap->last, mk_apply_arena(a)), NULL);
+}
+
 static int composite_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
                              struct mk_bytes command)
 {
@@ -134,6 +144,7 @@ int organism_compose(struct organism *o, struct mk_fault *reterr)
     o->span = (struct span_rules){.key = composite_commit,
                                   .command = composite_command,
                                   .advanced = composite_advanced,
+                                  .missed = composite_missed,
                                   .unwrapped = true};
     if (composite_cite(o, &role, reterr) != 0)
         return MK_EINVALID;

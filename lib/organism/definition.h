@@ -13,9 +13,11 @@ enum organism_kind {
     ORGANISM_START,
     ORGANISM_TIMER,
     ORGANISM_UPGRADE,
+    ORGANISM_GAP, /* its input is the first and the last index, as varints */
 };
 
 /* Reserved numbers of commands. They are above MK_COMMAND_MAX to pass the observer framework. */
+#define ORGANISM_TAG_TEST_GAP 999996u
 #define ORGANISM_TAG_TEST_SOURCE 999997u
 #define ORGANISM_TAG_POLL 999998u
 #define ORGANISM_TAG_REPORT 999999u

@@ -152,10 +152,42 @@ int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, uns
     return rv;
 }
 
+struct mk_bytes organism_gap_input(uint64_t first, uint64_t last, struct mk_arena *arena)
+{
+    struct mk_buf input = {0};
+
+    mk_put_varint(&input, first);
+    mk_put_varint(&input, last);
+    return mk_arena_keep_bytes(arena, &input);
+}
+
+int organism_machine_miss(struct organism_machine *m, struct mk_apply *a, unsigned source,
+                          const struct mk_id *member, struct mk_bytes input,
+                          struct mk_fault *reterr)
+{
+    struct mk_reader in = {input.p, input.n};
+    struct coa_gap gap = {source, mk_read_varint(&in)};
+    struct organism_run r;
+    int rv;
+
+    gap.last = mk_read_varint(&in);
+    if (in.failed || in.n > 0 || gap.first == 0 || gap.last < gap.first)
+        return mk_fault(reterr, MK_EREFUSED, "gap: expected 1 <= first <= last");
+    machine_start(m, a);
+    organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_GAP);
+    r.index = source;
+    r.input = input;
+    r.context.source = member;
+    machine_run(&r, a, "gap", m->organism->author->gap, &gap);
+    rv = r.result == ORGANISM_OK ? 0 : mk_fault(reterr, MK_EREFUSED, "%s", r.why);
+    mk_arena_done(&r.arena);
+    return rv;
+}
+
 /* --- entries ---------------------------------------------------------------------------------- */
 
 /* The sender stands for the observed member. */
-static int machine_apply_test_source(struct organism_machine *m, struct mk_apply *a,
+static int machine_apply_test_source(struct organism_machine *m, struct mk_apply *a, uint64_t tag,
                                      struct mk_reader in)
 {
     const uint64_t source = mk_read_varint(&in);
@@ -165,7 +197,8 @@ static int machine_apply_test_source(struct organism_machine *m, struct mk_apply
     if (source >= m->organism->author->n_sources)
         return mk_refuse(a, "source: there is no source %" PRIu64, source);
     memcpy(member.b, mk_apply_sender(a)->b, sizeof member.b);
-    if (organism_machine_observe(m, a, (unsigned)source, &member, MK_BYTES(in.p, in.n), &why) != 0)
+    if ((tag == ORGANISM_TAG_TEST_GAP ? organism_machine_miss : organism_machine_observe)(
+            m, a, (unsigned)source, &member, MK_BYTES(in.p, in.n), &why) != 0)
         return mk_refuse(a, "%s", why.text);
     return 0;
 }
@@ -180,8 +213,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
 
     if (tag == ORGANISM_TAG_POLL || tag == ORGANISM_TAG_REPORT)
         return organism_failures_apply(&m->failures, a, tag, in);
-    if (tag == ORGANISM_TAG_TEST_SOURCE && m->in_test)
-        return machine_apply_test_source(m, a, in);
+    if ((tag == ORGANISM_TAG_TEST_SOURCE || tag == ORGANISM_TAG_TEST_GAP) && m->in_test)
+        return machine_apply_test_source(m, a, tag, in);
     if (m->time_ms == 0)
         return mk_refuse(a, "starting: the members have not agreed on the time yet; try again");
     organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_COMMAND);

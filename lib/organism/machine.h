@@ -21,7 +21,7 @@ struct organism_machine {
     struct organism_failures failures;
     /* Of this process alone. */
     bool halted;           /* the rest of the entry must not run without the skipped input */
-    bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE */
+    bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */
     struct mk_fault error; /* the last of them */
 };
@@ -38,5 +38,10 @@ struct organism_machine *organism_machine_new(const struct organism *o, const vo
 int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, unsigned source,
                              const struct mk_id *member, struct mk_bytes input,
                              struct mk_fault *reterr);
+/** The same for the rule `gap`, on the input of ORGANISM_GAP. */
+int organism_machine_miss(struct organism_machine *m, struct mk_apply *a, unsigned source,
+                          const struct mk_id *member, struct mk_bytes input,
+                          struct mk_fault *reterr);
+struct mk_bytes organism_gap_input(uint64_t first, uint64_t last, struct mk_arena *arena);
 
 #endif

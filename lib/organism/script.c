@@ -107,6 +107,15 @@ static struct organism_step script_random_wait(struct organism_script *s)
                                   .ms = waits[organism_random(&s->random, MK_COUNT(waits))]};
 }
 
+static struct organism_step script_random_gap(struct organism_script *s, struct organism_step step)
+{
+    const uint64_t first = 1 + organism_random(&s->random, 100000);
+
+    step.kind = ORGANISM_GAP;
+    step.value = organism_gap_input(first, first + organism_random(&s->random, 1000), &s->arena);
+    return step;
+}
+
 static struct organism_step script_random_step(struct organism_script *s)
 {
     const struct coa_organism *o = s->organism->author;
@@ -124,6 +133,8 @@ static struct organism_step script_random_step(struct organism_script *s)
     if (step.index >= n_calls) {
         step.kind = ORGANISM_SOURCE;
         step.index -= n_calls;
+        if (o->gap != NULL && organism_random(&s->random, 4) == 0)
+            return script_random_gap(s, step);
         key = o->sources[step.index].surface.key;
         value = o->sources[step.index].surface.value;
     } else {
@@ -198,6 +209,15 @@ static void script_print_commit(struct mk_buf *out, const struct mk_surface_spec
     script_print_value(out, s->value, step->value);
 }
 
+static void script_print_gap(struct mk_buf *out, const struct mk_surface_spec *s,
+                             const struct organism_step *step)
+{
+    struct mk_reader in = {step->value.p, step->value.n};
+
+    mk_buf_printf(out, "gap in %s from %" PRIu64, s->name, mk_read_varint(&in));
+    mk_buf_printf(out, " to %" PRIu64, mk_read_varint(&in));
+}
+
 void organism_step_print(struct mk_buf *out, const struct organism *o,
                          const struct organism_step *step)
 {
@@ -215,6 +235,9 @@ void organism_step_print(struct mk_buf *out, const struct organism *o,
         break;
     case ORGANISM_SOURCE:
         script_print_commit(out, &o->author->sources[step->index].surface, step);
+        break;
+    case ORGANISM_GAP:
+        script_print_gap(out, &o->author->sources[step->index].surface, step);
         break;
     case ORGANISM_START:
         mk_buf_put_str(out, "the start of a new committee");

@@ -93,8 +93,9 @@ int organism_test_call(struct coa_test *t, struct mk_bytes *ret_answer, enum org
     struct mk_buf call = {0}, answer = {0};
     int rv = 0;
 
-    if (kind == ORGANISM_SOURCE) {
-        mk_put_varint(&call, ORGANISM_TAG_TEST_SOURCE);
+    if (kind == ORGANISM_SOURCE || kind == ORGANISM_GAP) {
+        mk_put_varint(&call,
+                      kind == ORGANISM_GAP ? ORGANISM_TAG_TEST_GAP : ORGANISM_TAG_TEST_SOURCE);
         mk_put_varint(&call, index);
         mk_buf_put(&call, input.p, input.n);
     } else {
@@ -161,6 +162,19 @@ int coa_test_observe(struct coa_test *t, unsigned source, const struct mk_id *me
                             reterr);
     mk_buf_done(&input);
     return rv;
+}
+
+int coa_test_gap(struct coa_test *t, const struct mk_id *member, const struct coa_gap *gap,
+                 struct mk_fault *reterr)
+{
+    struct mk_bytes answer;
+    struct mk_peer sender;
+
+    if (gap->source >= t->organism->author->n_sources)
+        return mk_fault(reterr, MK_EINVALID, "there is no source %u", gap->source);
+    memcpy(sender.b, member->b, sizeof sender.b);
+    return organism_test_call(t, &answer, ORGANISM_GAP, gap->source, &sender,
+                              organism_gap_input(gap->first, gap->last, &t->reading.arena), reterr);
 }
 
 int coa_test_advance(struct coa_test *t, uint64_t ms, struct mk_fault *reterr)

@@ -1,4 +1,4 @@
-/* commands.c - `coalition enrol` and `coalition dismiss`, for every organism on the frame. */
+/* commands.c - `enrol`, `dismiss` and `accept-gaps`, for every organism on the frame. */
 #include "span/span.h"
 
 #include <mosaik/deployment.h>
@@ -54,6 +54,18 @@ static int command_read_dismiss(struct coa_tool *t, const char *word, struct spa
     return status;
 }
 
+static int command_read_accept(struct coa_tool *t, const char *word, struct span_command *ret)
+{
+    struct span_command dismiss = {0};
+    int status = command_read_dismiss(t, word, &dismiss);
+
+    ret->tag = span_command_AcceptGaps;
+    ret->u.accept_gaps.member = dismiss.u.dismiss.member;
+    if (status == 0)
+        status = coa_tool_value(t, "--missing", 0, &mk_u64_type, &ret->u.accept_gaps.missing);
+    return status;
+}
+
 static int command_execute(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c,
                            struct mk_outcome *ret)
 {
@@ -72,15 +84,22 @@ int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_
 
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c)
 {
-    struct span_result result =
-        c->tag == span_command_Enrol
-            ? (struct span_result){command_member_of(&c->u.enrol.record), MK_STR("enrolled")}
-            : (struct span_result){c->u.dismiss.member, MK_STR("dismissed")};
-    int status = command_execute(t, bond, c, NULL);
+    struct span_result result;
+    struct mk_outcome outcome;
+    const int status = command_execute(t, bond, c, &outcome);
 
-    if (status == 0)
-        coa_tool_say(t, &span_result_type, &result);
-    return status;
+    if (status != 0)
+        return status;
+    if (c->tag == span_command_Enrol)
+        result = (struct span_result){command_member_of(&c->u.enrol.record), MK_STR("enrolled")};
+    else if (c->tag == span_command_Dismiss)
+        result = (struct span_result){c->u.dismiss.member, MK_STR("dismissed")};
+    else if (outcome.answer.n == 1 && outcome.answer.p[0] != 0)
+        result = (struct span_result){c->u.accept_gaps.member, MK_STR("accepted")};
+    else
+        result = (struct span_result){c->u.accept_gaps.member, MK_STR("waiting for other peers")};
+    coa_tool_say(t, &span_result_type, &result);
+    return 0;
 }
 
 /* All records are read before the first is sent, so a mistyped name changes nothing. */
@@ -119,6 +138,15 @@ static int command_dismiss(struct coa_tool *t)
     return command_run(t, command_read_dismiss);
 }
 
+static int command_accept(struct coa_tool *t)
+{
+    return command_run(t, command_read_accept);
+}
+
+static const char *const accept_options[] = {
+    "--missing: How many of the member's commits are missing, as `coalition doctor` shows it",
+    NULL};
+
 static const char *const enrol_options[] = {
     "--as: The members' role: `voice` (a participant; the default), `judge`, `ranks` or `market`",
     NULL};
@@ -134,5 +162,11 @@ const struct coa_command span_commands[] = {
      "ROLE names the organism that observes. Each RECORD is a member's Deployment, or its id as "
      "`coalition status` shows it. The key is that of the organism's operator or of the member's.",
      "member, state", command_dismiss},
+    {"accept-gaps", "COALITION ROLE RECORD --missing N --key FILE",
+     "Confirm that an observer's missing commits have been dealt with.\n"
+     "`coalition doctor` fails until then. ROLE names the organism that observes. RECORD is the "
+     "member's Deployment or id. The key is that of the organism's operator, or of a peer of its "
+     "committee; with trust = \"majority\", half of the peers must each run the command.",
+     "member, state", command_accept, accept_options},
     {0},
 };

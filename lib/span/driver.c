@@ -16,6 +16,8 @@
 #define WAKING_MS 3000u            /* data wait so long for it to catch up */
 #define RECHECK_NS (100 * MK_MS)   /* while something waits */
 #define OBSERVE_BYTES (192u << 10) /* of evidence in one command */
+#define RUN_QUICK_MS 300u   /* a Run that takes less may grow, and one of twice that must shrink */
+#define ROOM_NS (60 * MK_S) /* a backlog waits so long for room in the machine */
 #define WAVE_BYTES (2u << 20)
 /* So that what sharing adds fits between OBSERVE_BYTES and MK_COMMAND_MAX. */
 #define SHARED_LINKS_MAX 24u
@@ -28,6 +30,20 @@ struct batch {
 };
 
 /* --- sending ---------------------------------------------------------------------------------- */
+
+/* Rules run on the event loop, so slow ones get few items at a time. So does a role whose backlog
+ * is short anyway, since the other members' fresh commits wait for each wave. */
+static void driver_size_runs(struct span_source *src, const struct span_exec *x)
+{
+    const uint64_t took_ms = (mk_now(x->driver->loop) - x->sent_ns) / MK_MS;
+    const uint64_t quick_ms = mk_host_patience_ms(x->driver->host, RUN_QUICK_MS, 4);
+
+    if (took_ms > 2 * quick_ms)
+        src->run_items = mk_max(src->run_items / 2, MK_EVIDENCE_MAX);
+    else if (took_ms < quick_ms && x->full_run &&
+             !x->driver->span->rules.recent_only[src->member.role])
+        src->run_items = mk_min(src->run_items * 2, SPAN_RUN_ITEMS_MAX);
+}
 
 /* One bad exhibit refuses a whole Observe. Its members then go one by one, to find the cause. */
 static void driver_executed(struct mk_exec *x, int status, const struct mk_outcome *outcome,
@@ -47,6 +63,7 @@ static void driver_executed(struct mk_exec *x, int status, const struct mk_outco
             continue;
         if (status != 0 && src->suspect)
             span_source_pause(src, fault->text);
+        driver_size_runs(src, mk_container_of(x, struct span_exec, exec));
         src->suspect = status != 0;
         src->sent = NULL;
     }
@@ -58,19 +75,25 @@ static struct mk_exec *driver_next_exec(struct span_driver *d)
     return &d->wave[d->executing].exec;
 }
 
-static void driver_send(struct span_driver *d, const struct span_command *c,
-                        const struct mk_exhibit *evidence)
+static void driver_execute(struct span_driver *d, struct mk_bytes command, bool full_run)
 {
     struct mk_exec *x = driver_next_exec(d);
-    struct mk_buf command = {0};
     struct mk_fault fault;
     int rv;
 
-    span_command_put(&command, c, evidence);
-    d->wave[d->executing++] = (struct span_exec){{driver_executed}, d};
-    rv = mk_host_execute(d->host, x, mk_buf_bytes(&command));
+    d->wave[d->executing++] = (struct span_exec){{driver_executed}, d, mk_now(d->loop), full_run};
+    rv = mk_host_execute(d->host, x, command);
     if (rv != 0)
         driver_executed(x, mk_fault(&fault, rv, "%s", mk_strerror(rv)), NULL, &fault);
+}
+
+static void driver_send(struct span_driver *d, const struct span_command *c,
+                        const struct mk_exhibit *evidence)
+{
+    struct mk_buf command = {0};
+
+    span_command_put(&command, c, evidence);
+    driver_execute(d, mk_buf_bytes(&command), /* full_run= */ false);
     mk_buf_done(&command);
 }
 
@@ -101,6 +124,25 @@ static bool driver_must_enrol(const struct span_driver *d, const struct span_sou
            w->exhibit.record.v.version > d->span->seats[src->seat].record.version;
 }
 
+/* Since when a commit has waited without the state moving on its surface. */
+static uint64_t driver_stalled_ns(const struct span_source *src, const struct span_waiting *w)
+{
+    return mk_max(w->since_ns, src->feeds[w->surface].moved_ns);
+}
+
+/* Another peer may have fetched the commits of a gap while they were still retained. It sends them
+ * after one grace period, so this one waits for two. */
+static bool driver_gap_may_close(const struct span_driver *d, const struct span_source *src,
+                                 const struct span_waiting *w)
+{
+    const struct span_skip gap = driver_gap(src, w);
+
+    return src->runs && gap.after > 0 && gap.next > gap.after + 1 &&
+           !d->span->rules.recent_only[src->member.role] && !driver_must_enrol(d, src, w) &&
+           mk_now(d->loop) - driver_stalled_ns(src, w) <
+               2 * mk_host_patience_ms(d->host, GRACE_MS, 3) * MK_MS;
+}
+
 /* Would the machine leave it waiting, until more peers report the gap before it? */
 static bool driver_is_held(const struct span_driver *d, const struct span_source *src,
                            const struct span_waiting *w)
@@ -123,7 +165,7 @@ static void driver_report_gap(struct span_driver *d, struct span_source *src)
         const bool is_first = (seen >> w->surface & 1) == 0;
 
         seen |= 1u << w->surface;
-        if (!is_first || !driver_is_held(d, src, w) ||
+        if (!is_first || !driver_is_held(d, src, w) || driver_gap_may_close(d, src, w) ||
             span_gap_reported(d->span, mk_host_peer(d->host), &c.u.skip))
             continue;
         if (w->after > c.u.skip.after) /* the commits are not gone: the state has gone back */
@@ -140,8 +182,11 @@ static const struct span_waiting *driver_first(const struct span_driver *d,
 {
     const struct span_waiting *w = span_source_next(src, NULL);
 
-    return w != NULL && src->sent == NULL && !src->handed_over && driver_may_send(d, w->since_ns) &&
-                   !driver_is_held(d, src, w)
+    if (w == NULL || src->sent != NULL || src->handed_over || (w->burst != NULL && !src->runs))
+        return NULL;
+    /* A burst takes many commands, which the others leave to a leader that makes progress. */
+    return driver_may_send(d, w->burst != NULL ? driver_stalled_ns(src, w) : w->since_ns) &&
+                   !driver_is_held(d, src, w) && !driver_gap_may_close(d, src, w)
                ? w
                : NULL;
 }
@@ -181,6 +226,14 @@ static void driver_share_certificate(struct mk_exhibit *e, const struct mk_exhib
     e->certificate = next->certificate;
 }
 
+/* A commit after a gap begins a command, so that driver_first() decides about it. */
+static bool driver_may_join(const struct span_driver *d, const struct span_source *src,
+                            const struct span_waiting *w)
+{
+    return w->burst == NULL && !driver_must_enrol(d, src, w) &&
+           (w == span_source_next(src, NULL) || !src->runs || w->exhibit.index == w->after + 1);
+}
+
 /* Adds as many of a member's commits as fit. */
 static void driver_add_run(struct span_driver *d, struct batch *b, struct span_source *src)
 {
@@ -189,7 +242,7 @@ static void driver_add_run(struct span_driver *d, struct batch *b, struct span_s
     size_t first = b->n, allowance = driver_allowance(d, src);
 
     while (b->n - first < allowance && (w = span_source_next(src, w)) != NULL &&
-           !driver_must_enrol(d, src, w) && driver_add(b, w)) {
+           driver_may_join(d, src, w) && driver_add(b, w)) {
         schemas[b->n - 1] = &src->feeds[w->surface].schema;
         src->sent = driver_next_exec(d);
         d->turn = src->seat + 1;
@@ -221,6 +274,43 @@ static size_t driver_observe(struct span_driver *d, struct span_source *first)
     driver_send(d, &c, b.exhibits);
     mk_arena_done(&b.arena);
     return b.bytes;
+}
+
+static size_t driver_room(const struct span_driver *d, struct span_source *src)
+{
+    const struct span *s = d->span;
+    const size_t room = s->rules.backlog_room != NULL ? s->rules.backlog_room(s->inner) : SIZE_MAX;
+
+    if (room > 0) {
+        src->no_room_ns = 0;
+        return room;
+    }
+    if (src->no_room_ns == 0)
+        src->no_room_ns = mk_now(d->loop);
+    return mk_now(d->loop) - src->no_room_ns < ROOM_NS ? 0 : SIZE_MAX;
+}
+
+/* Sends the next part of a burst. Returns the bytes. */
+static size_t driver_run(struct span_driver *d, struct span_source *src,
+                         const struct span_waiting *w)
+{
+    const size_t room = driver_room(d, src), allowance = driver_allowance(d, src);
+    struct mk_arena arena = {0};
+    struct mk_buf command = {0};
+    struct span_run run;
+    size_t bytes;
+
+    if (room == 0)
+        return 0;
+    run = span_burst_run(src, w, mk_min(src->run_items, mk_min(room, allowance)), &arena);
+    span_run_put(&command, &run);
+    bytes = command.n;
+    src->sent = driver_next_exec(d);
+    d->turn = src->seat + 1;
+    driver_execute(d, mk_buf_bytes(&command), run.items.n == src->run_items);
+    mk_buf_done(&command);
+    mk_arena_done(&arena);
+    return bytes;
 }
 
 static void driver_enrol(struct span_driver *d, struct span_source *src,
@@ -290,6 +380,8 @@ static void driver_choose(struct span_driver *d)
             continue;
         if (driver_must_enrol(d, src, w))
             driver_enrol(d, src, w);
+        else if (w->burst != NULL)
+            bytes += driver_run(d, src, w);
         else
             bytes += driver_observe(d, src);
     }

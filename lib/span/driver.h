@@ -1,6 +1,7 @@
 /* driver.h - the frame's driver, shared by its files.
  *
  *   source.c  follows one member, and queues the commits that the state does not have yet
+ *   backlog.c cuts a burst into the commands that prove it
  *   driver.c  decides which command goes next
  *   report.c  status and metrics */
 #ifndef ORGANISMS_SPAN_DRIVER_H
@@ -10,16 +11,18 @@
 #include "span/state.h"
 #include "follower.h"
 
+#include <internal/evidence.h>
 #include <mosaik/world.h>
 
-/** A commit that waits to be observed. */
+/** A commit that waits to be observed, or a burst of them. */
 struct span_waiting {
     struct mk_list node;
     uint64_t since_ns;
-    unsigned surface; /* its number among those of the role */
-    uint64_t after;   /* the index before it that the feed gave, or began at */
-    size_t size;      /* of pc(exhibit) */
-    struct mk_exhibit exhibit;
+    unsigned surface;          /* its number among those of the role */
+    uint64_t after;            /* the index before it that the feed gave, or began at */
+    size_t size;               /* of pc(exhibit), or of the burst */
+    struct mk_exhibit exhibit; /* of a burst: what its commits share, and the next one's index */
+    struct mk_burst *burst;    /* or NULL */
     struct mk_arena arena;
 };
 
@@ -30,6 +33,8 @@ struct span_feed {
     struct mk_id schema;
     uint64_t last;     /* the index that it gave last, or began at */
     uint64_t received; /* the highest certified index seen */
+    size_t queued;
+    uint64_t cursor, checkpoints, moved_ns; /* the state's progress, and when it last made any */
 };
 
 /** What the driver has of the member in the seat of the same number. */
@@ -47,6 +52,9 @@ struct span_source {
     struct span_feed feeds[SPAN_CITED_MAX];
     struct mk_list queue; /* of span_waiting, oldest first */
     size_t queued, queued_bytes;
+    uint64_t no_room_ns;        /* since when span_rules.backlog_room is 0; 0: it is not */
+    size_t run_items;           /* that the next Run may have */
+    bool runs;                  /* the revision in force had Runs at the last sync */
     uint64_t paused_ns;         /* after a failure it is left alone until then */
     bool failed;                /* a feed has ended with an error */
     const struct mk_exec *sent; /* the command in flight that has something of it, or NULL */
@@ -59,6 +67,8 @@ struct span_source {
 struct span_exec {
     struct mk_exec exec;
     struct span_driver *driver;
+    uint64_t sent_ns;
+    bool full_run; /* a Run with as many items as it might have */
 };
 
 struct span_driver {
@@ -90,6 +100,16 @@ void span_source_pause(struct span_source *src, const char *why);
 struct span_waiting *span_source_next(const struct span_source *src, const struct span_waiting *w);
 /** Where the state stands on one of its surfaces. */
 struct span_cursor span_source_cursor(const struct span_source *src, unsigned surface);
+
+/* backlog.c */
+/** Fills in the exhibit of commit `index`, except its links. False: it cannot be one. */
+bool span_burst_exhibit(const struct mk_burst *b, struct mk_exhibit *ret, uint64_t index,
+                        const struct mk_evidence_surface *cited);
+/** The first commit from `index` on that fits into a Run; above the burst's last if none does. */
+uint64_t span_burst_next(const struct mk_burst *b, uint64_t index);
+/** The Run that takes w's burst further, with at most `most` items. Lent from w and arena. */
+struct span_run span_burst_run(const struct span_source *src, const struct span_waiting *w,
+                               size_t most, struct mk_arena *arena);
 
 /* report.c */
 void span_report_status(const struct mk_driver *driver, struct mk_buf *json);

@@ -104,6 +104,8 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
         return span_apply_skip(s, a, &c->u.skip);
     case span_command_Handover:
         return span_apply_handover(s, a, &c->u.handover);
+    case span_command_AcceptGaps:
+        return span_apply_accept(s, a, &c->u.accept_gaps);
     case span_command_Own:
         break;
     }
@@ -121,6 +123,9 @@ static const struct span_command *machine_decode(const struct mk_machine *m, str
 
     if (m->revision >= 2 && command.n > 0 && command.p[0] == span_command_Handover)
         last = span_command_Handover;
+    if (m->revision >= SPAN_REVISION_RUNS && command.n > 0 &&
+        command.p[0] == span_command_AcceptGaps)
+        last = span_command_AcceptGaps;
     return mk_apply_command_until(a, &span_command_type, last, command);
 }
 
@@ -128,22 +133,26 @@ static int machine_apply_wrapped(struct mk_machine *m, struct mk_apply *a, struc
 {
     const struct mk_evidenced *in = mk_apply_command(a, &mk_evidenced_type, command);
     const struct span_command *c = in != NULL ? machine_decode(m, a, in->command) : NULL;
-    struct span *s = span_of(m);
-    int rv = c != NULL ? machine_dispatch(s, a, c, &in->evidence) : MK_EREFUSED;
 
-    if (rv == 0)
-        s->progress.wake_ms = s->progress.time_ms + AWAKE_MS;
-    return rv;
+    return c != NULL ? machine_dispatch(span_of(m), a, c, &in->evidence) : MK_EREFUSED;
 }
 
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     struct mk_reader in = {command.p, command.n};
     struct span *s = span_of(m);
+    const uint64_t tag = mk_read_varint(&in);
+    int rv;
 
-    if (s->rules.unwrapped && mk_read_varint(&in) > MK_COMMAND_MAX)
+    if (tag == SPAN_RUN_TAG && m->revision >= SPAN_REVISION_RUNS)
+        rv = span_apply_run(s, a, MK_BYTES(in.p, in.n));
+    else if (s->rules.unwrapped && tag > MK_COMMAND_MAX)
         return s->rules.command(s->inner, s, a, command);
-    return machine_apply_wrapped(m, a, command);
+    else
+        rv = machine_apply_wrapped(m, a, command);
+    if (rv == 0)
+        s->progress.wake_ms = s->progress.time_ms + AWAKE_MS;
+    return rv;
 }
 
 static int machine_query(struct mk_machine *m, const struct mk_surfaces *surfaces,
@@ -200,6 +209,9 @@ static void machine_free(struct mk_machine *m)
     coa_table_clear(&s->cards);
     coa_table_clear(&s->barred);
     coa_table_clear(&s->gaps);
+    coa_table_clear(&s->checkpoints);
+    coa_table_clear(&s->missing);
+    coa_table_clear(&s->consents);
     mk_free(s);
 }
 
@@ -215,6 +227,7 @@ static int machine_configure(struct span *s, const struct span_frame *frame,
     s->n_listed = frame->members.n;
     s->frame.members = (struct span_members){0}; /* the seats take their place */
     s->rules.cited[SPAN_CLOCK][0] = almanac_evidence;
+    s->rules.recent_only[SPAN_CLOCK] = true;
     s->rules.cited[SPAN_FABRIC][0] = (struct mk_evidence_surface){&attested, "seq"};
     for (size_t i = 0; i < frame->members.n; i++) {
         const struct span_member *m = &frame->members.v[i];
@@ -240,6 +253,10 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
     s->seated = (struct coa_table){&span_seated_type, sizeof(struct mk_member_id)};
     s->barred = (struct coa_table){&span_barred_type, sizeof(struct mk_member_id)};
     s->gaps = (struct coa_table){&span_gap_type, COA_KEY_SIZE(span_gap, peer)};
+    s->checkpoints =
+        (struct coa_table){&span_checkpoint_type, COA_KEY_SIZE(span_checkpoint, index)};
+    s->missing = (struct coa_table){&span_missing_type, COA_KEY_SIZE(span_missing, number)};
+    s->consents = (struct coa_table){&span_consent_type, COA_KEY_SIZE(span_consent, peer)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);
@@ -258,7 +275,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .advanced = machine_advanced,
                                      .waits_for = machine_waits_for,
                                      .free = machine_free,
-                                     .revision = 2,
+                                     .revision = SPAN_REVISION_RUNS,
                                      .revised = machine_revised,
                                      .caps = machine_caps};
     s->machine = (struct mk_machine){.ops = &s->ops, .inner = machine};

@@ -30,6 +30,19 @@ static bool observe_same(const struct mk_evidence_pointer *a, const struct mk_ev
            mk_id_eq(&a->surface, &b->surface) && mk_id_eq(&a->commit, &b->commit);
 }
 
+struct mk_evidence_anchor span_seat_anchor(const struct span *s, const struct span_seat *seat)
+{
+    struct mk_evidence_anchor anchor = {.stable_id = seat->member.stable_id,
+                                        .first = &seat->record.roster,
+                                        .surfaces = s->rules.cited[seat->member.role],
+                                        .knows_trust = span_revision(s) > 0,
+                                        .trust = span_seat_trust(seat)};
+
+    while (anchor.n_surfaces < SPAN_CITED_MAX && anchor.surfaces[anchor.n_surfaces].spec != NULL)
+        anchor.n_surfaces++;
+    return anchor;
+}
+
 static int observe_resolve(struct span *s, const struct mk_evidence_pointer *p, struct mk_exhibit e,
                            struct observed *ret, struct mk_fault *reterr)
 {
@@ -45,13 +58,7 @@ static int observe_resolve(struct span *s, const struct mk_evidence_pointer *p, 
     if (seat->n_histories == 0 ||
         !mk_id_eq(&e.certificate.head.deployment, &seat->record.deployment))
         return mk_fault(reterr, MK_EREFUSED, "its deployment is not the enrolled one");
-    anchor = (struct mk_evidence_anchor){.stable_id = seat->member.stable_id,
-                                         .first = &seat->record.roster,
-                                         .surfaces = s->rules.cited[seat->member.role],
-                                         .knows_trust = span_revision(s) > 0,
-                                         .trust = span_seat_trust(seat)};
-    while (anchor.n_surfaces < SPAN_CITED_MAX && anchor.surfaces[anchor.n_surfaces].spec != NULL)
-        anchor.n_surfaces++;
+    anchor = span_seat_anchor(s, seat);
     e.record.some = false; /* Enrol has verified it once */
     rv = mk_evidence_resolve(&seat->book, &anchor, &e, &ret->commit, reterr);
     if (rv == MK_ECONFLICT && e.chain.n > 0) {
@@ -113,9 +120,40 @@ size_t span_allowance(const struct span *s, const struct span_seat *seat)
                                                            : mk_sub_sat(SPAN_RATE_MAX, x->sent);
 }
 
+static bool observe_reports_gaps(const struct span *s, const struct span_seat *seat)
+{
+    return span_revision(s) >= SPAN_REVISION_RUNS && !s->rules.recent_only[seat->member.role];
+}
+
+/* The cursor is about to move from `after` to c. */
+static void observe_gap(struct span *s, struct mk_apply *a, const struct span_seat *seat,
+                        uint64_t after, const struct mk_resolved *c)
+{
+    const struct span_missed gap = {&seat->member.stable_id, c->spec, after + 1, c->index - 1};
+
+    if (after > 0 || observe_reports_gaps(s, seat))
+        s->progress.lost += gap.last - after;
+    if (!observe_reports_gaps(s, seat))
+        return;
+    span_missing_add(s, seat, c->spec, gap.first, gap.last);
+    if (s->rules.missed != NULL && seat->member.role != SPAN_FABRIC)
+        s->rules.missed(s->inner, a, &gap);
+}
+
+void span_pass(struct span *s, struct mk_apply *a, const struct span_seat *seat,
+               struct span_cursor *cursor, const struct mk_resolved *c)
+{
+    if (c->index <= cursor->index || cursor->retired)
+        return;
+    if (c->index - cursor->index > 1)
+        observe_gap(s, a, seat, cursor->index, c);
+    *cursor = (struct span_cursor){c->index, c->pointer.commit, c->marker};
+}
+
 static void observe_for_organism(struct span *s, struct mk_apply *a, struct span_seat *seat,
                                  const struct span_datum *d, struct span_counts *counts)
 {
+    const uint64_t flood = counts->flood;
     struct mk_buf key = {0};
     int rv = s->rules.key(s->inner, s, a, d, &key);
 
@@ -126,6 +164,9 @@ static void observe_for_organism(struct span *s, struct mk_apply *a, struct span
         counts->flood++;
     else
         counts->taken++;
+    /* A participant's flood is its own doing; a service's commit may be somebody's money. */
+    if (counts->flood > flood && !observe_paced(s, seat) && observe_reports_gaps(s, seat))
+        span_missing_add(s, seat, d->commit->spec, d->commit->index, d->commit->index);
     mk_buf_done(&key);
 }
 
@@ -152,9 +193,7 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
     }
     if (span_allowance(s, seat) == 0)
         return;
-    if (cursor->index > 0)
-        s->progress.lost += c->index - cursor->index - 1;
-    *cursor = (struct span_cursor){c->index, c->pointer.commit, c->marker};
+    span_pass(s, a, seat, cursor, c);
     seat->activity.heard = span_now(s);
     if (observe_for_frame(s, d))
         counts->taken++;
@@ -166,7 +205,7 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
         observe_for_organism(s, a, seat, d, counts);
 }
 
-static const void *observe_value(const struct mk_resolved *c, struct mk_arena *arena)
+const void *span_value_of(const struct mk_resolved *c, struct mk_arena *arena)
 {
     const struct mk_map_op *op;
 
@@ -205,11 +244,11 @@ static void observe_one(struct span *s, struct mk_apply *a, const struct observe
         return; /* it waits, like a commit beyond the allowance */
     for (size_t i = 0; i < d.n_signers; i++)
         signers[i] = e->certificate.signatures.v[i].peer;
-    d.value = observe_value(&o->commit, mk_apply_arena(a));
+    d.value = span_value_of(&o->commit, mk_apply_arena(a));
     span_take(s, a, seat, cursor, &d, counts);
 }
 
-static void observe_answer(struct span *s, struct mk_apply *a, const struct span_counts *counts)
+void span_answer_counts(struct span *s, struct mk_apply *a, const struct span_counts *counts)
 {
     struct span_counts *total = &s->progress.counts;
 
@@ -236,6 +275,6 @@ int span_apply_observe(struct span *s, struct mk_apply *a, const struct span_poi
     }
     for (size_t i = 0; i < pointers->n; i++)
         observe_one(s, a, &v[i], &evidence->v[i], &counts);
-    observe_answer(s, a, &counts);
+    span_answer_counts(s, a, &counts);
     return 0;
 }

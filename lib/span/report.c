@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define GAPS_MAX 64u /* in one status; each member has its total */
+
 enum { METRIC_LAG_COMMITS, METRIC_LAG_SECONDS, METRIC_DATA, METRIC_LOST };
 static const struct mk_metric report_metrics[] = {SPAN_METRICS};
 
@@ -27,6 +29,8 @@ static void report_member(const struct span_driver *d, const struct span_source 
 {
     const struct span_seat *seat = &d->span->seats[src->seat];
     struct mk_bond_status bond = {.state = MK_BOND_READY};
+    const struct mk_member_id member = mk_member_id_of(&seat->member.stable_id);
+    const uint64_t missing = span_missing_count(d->span, &member);
     struct lag lag = report_lag(d, src);
     const char *trouble;
 
@@ -37,11 +41,39 @@ static void report_member(const struct span_driver *d, const struct span_source 
     mk_print_json_str(json, mk_str_of(span_role_label(d->span, seat->member.role)));
     mk_buf_printf(json, ",\"state\":\"%s\",\"lag_commits\":%llu,\"lag_ms\":%llu",
                   span_seat_state(d->span, seat), lag.commits, lag.ms);
+    if (missing > 0)
+        mk_buf_printf(json, ",\"missing\":%llu", (unsigned long long)missing);
     if (trouble[0] != '\0') {
         mk_buf_put_str(json, ",\"trouble\":");
         mk_print_json_str(json, mk_str_of(trouble));
     }
     mk_buf_put_u8(json, '}');
+}
+
+static void report_gaps(const struct span *s, struct mk_buf *json)
+{
+    size_t n = 0;
+
+    mk_buf_put_str(json, ",\"gaps\":[");
+    for (const struct span_missing *g = coa_table_oldest(&s->missing); g != NULL && n < GAPS_MAX;
+         g = coa_table_newer(g)) {
+        const struct span_seat *seat = span_seat_find(s, &g->member);
+        const struct mk_surface_spec *spec =
+            seat != NULL && g->surface < SPAN_CITED_MAX
+                ? s->rules.cited[seat->member.role][g->surface].spec
+                : NULL;
+        char member[MK_ID_HEX];
+
+        if (spec == NULL) /* only from a damaged snapshot */
+            continue;
+        mk_hex(member, &g->member, sizeof g->member);
+        mk_buf_printf(json, "%s{\"member\":\"%s\",\"surface\":", n++ > 0 ? "," : "", member);
+        mk_print_json_str(json, mk_str_of(spec->name));
+        mk_buf_printf(json, ",\"first\":%llu,\"last\":%llu,\"missing\":%llu}",
+                      (unsigned long long)g->first, (unsigned long long)g->last,
+                      (unsigned long long)g->count);
+    }
+    mk_buf_put_u8(json, ']');
 }
 
 void span_report_status(const struct mk_driver *driver, struct mk_buf *json)
@@ -58,6 +90,8 @@ void span_report_status(const struct mk_driver *driver, struct mk_buf *json)
         report_member(d, d->sources[i], json);
     }
     mk_buf_put_u8(json, ']');
+    if (s->missing.n > 0)
+        report_gaps(s, json);
 }
 
 void span_report_metrics(const struct mk_driver *driver, struct mk_metrics *out)

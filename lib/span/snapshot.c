@@ -1,7 +1,7 @@
 /* snapshot.c - the frame's state as one datum, with the organism's own snapshot inside (state.h).
  *
  * The codec checks shapes and limits. What it cannot know is checked here, since a snapshot may
- * come from another machine. From revision 1 the tables of bars and gaps stand before the datum. */
+ * come from another machine. The tables that revisions have added stand before the datum. */
 #include "span/state.h"
 
 #include <string.h>
@@ -104,6 +104,11 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
         coa_table_save(&s->barred, out);
         coa_table_save(&s->gaps, out);
     }
+    if (m->revision >= SPAN_REVISION_RUNS) {
+        coa_table_save(&s->checkpoints, out);
+        coa_table_save(&s->missing, out);
+        coa_table_save(&s->consents, out);
+    }
     mk_encode(out, &span_saved_type, &saved);
     mk_buf_done(&inner);
     mk_arena_done(&arena);
@@ -182,9 +187,17 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
 
     coa_table_clear(&span_of(m)->barred);
     coa_table_clear(&span_of(m)->gaps);
+    coa_table_clear(&span_of(m)->checkpoints);
+    coa_table_clear(&span_of(m)->missing);
+    coa_table_clear(&span_of(m)->consents);
     if (m->revision > 0) {
         coa_table_load(&span_of(m)->barred, &in);
         coa_table_load(&span_of(m)->gaps, &in);
+    }
+    if (m->revision >= SPAN_REVISION_RUNS) {
+        coa_table_load(&span_of(m)->checkpoints, &in);
+        coa_table_load(&span_of(m)->missing, &in);
+        coa_table_load(&span_of(m)->consents, &in);
     }
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of the frame is damaged");

@@ -1,7 +1,11 @@
 /* source.c - follows one member and queues its commits until the state has them (driver.h).
  *
  * Feeds open where the state stands, and a commit leaves the queue only when the state has passed
- * it. So restarts and new leaders miss nothing, and whatever is dropped here is fetched again. */
+ * it. So restarts and new leaders miss nothing, and whatever is dropped here is fetched again.
+ *
+ * Commits come in bursts, each under one certificate. A short one is queued as exhibits, which can
+ * share a command with those of other members. Any other stays whole, and is sent in Runs. A feed
+ * stops while the queue is full, and the member keeps the rest. */
 #include "span/driver.h"
 #include "trouble.h"
 
@@ -48,26 +52,78 @@ static void source_drop(struct span_source *src, struct span_waiting *w)
 {
     mk_list_del(&w->node);
     src->queued--;
+    src->feeds[w->surface].queued--;
     src->queued_bytes -= w->size;
+    mk_burst_free(w->burst);
     mk_arena_done(&w->arena);
     mk_free(w);
 }
 
-static void source_enqueue(struct span_source *src, unsigned surface, const struct mk_exhibit *e)
+static void source_append(struct span_feed *f, struct span_waiting *w, uint64_t last)
+{
+    struct span_source *src = f->source;
+
+    w->since_ns = mk_now(src->driver->loop);
+    w->surface = (unsigned)(f - src->feeds);
+    w->after = f->last;
+    f->last = last;
+    f->queued++;
+    mk_list_add_tail(&src->queue, &w->node);
+    src->queued++;
+    src->queued_bytes += w->size;
+}
+
+static bool source_is_full(const struct span_source *src)
+{
+    return src->queued >= QUEUE_COMMITS_MAX || src->queued_bytes >= QUEUE_BYTES_MAX;
+}
+
+static void source_enqueue(struct span_feed *f, const struct mk_exhibit *e)
 {
     struct span_waiting *w = mk_alloc(sizeof *w);
     const struct mk_bytes copy = mk_encode_in(&w->arena, &mk_exhibit_type, e);
 
-    w->since_ns = mk_now(src->driver->loop);
-    w->surface = surface;
-    w->after = src->feeds[surface].last;
-    src->feeds[surface].last = e->index;
     w->size = copy.n;
-    mk_list_add_tail(&src->queue, &w->node);
-    src->queued++;
-    src->queued_bytes += w->size;
+    source_append(f, w, e->index);
     if (mk_decode(&w->exhibit, &mk_exhibit_type, copy, &w->arena, NULL) != 0)
-        source_drop(src, w);
+        source_drop(f->source, w);
+}
+
+/* Queues the commits from `first` on, until the queue is full. */
+static void source_enqueue_exhibits(struct span_feed *f, const struct mk_burst *b, uint64_t first)
+{
+    const size_t skipped = (size_t)(first - b->first), n = b->n - skipped;
+    struct mk_chain_link *links = mk_alloc(n * sizeof *links);
+    struct mk_exhibit e;
+
+    for (size_t i = 0; i < n; i++)
+        links[i] = b->v[skipped + i].link;
+    for (size_t i = 0; i < n && (i == 0 || !source_is_full(f->source)); i++) {
+        if (!span_burst_exhibit(b, &e, first + i, &source_cited(f->source)[f - f->source->feeds]))
+            continue;
+        e.between = (struct mk_evidence_links){links + i + 1, n - i - 1};
+        source_enqueue(f, &e);
+    }
+    mk_free(links);
+}
+
+/* Moves a burst past what the state has. False: nothing of it is left to send. */
+static bool source_advance_burst(struct span_source *src, struct span_waiting *w, uint64_t cursor)
+{
+    const struct mk_burst *b = w->burst;
+    const uint64_t end = b->first + b->n;
+    uint64_t *next = &w->exhibit.index;
+
+    for (; *next <= cursor && *next < end; ++*next) {
+        const struct mk_burst_commit *c = &b->v[*next - b->first];
+
+        society_page_observed(
+            src->driver->page, source_cited(src)[w->surface].spec,
+            &(struct mk_exhibit){b->shared.pointer, .marker = c->marker, .payload = c->payload});
+        src->trouble.text[0] = '\0';
+    }
+    *next = span_burst_next(b, *next);
+    return *next < end;
 }
 
 /* A commit that contradicts the state stays: observing it convicts the member. */
@@ -78,10 +134,16 @@ static void source_drop_observed(struct span_source *src)
     while ((w = span_source_next(src, NULL)) != NULL) {
         struct span_cursor last = span_source_cursor(src, w->surface);
 
-        if ((w->exhibit.index > last.index && !last.retired) ||
-            span_contradicts(&last, &w->exhibit))
+        if (w->burst != NULL) {
+            if (!last.retired && source_advance_burst(src, w, last.index))
+                return;
+        } else if ((w->exhibit.index > last.index && !last.retired) ||
+                   span_contradicts(&last, &w->exhibit)) {
             return;
-        society_page_observed(src->driver->page, source_cited(src)[w->surface].spec, &w->exhibit);
+        } else {
+            society_page_observed(src->driver->page, source_cited(src)[w->surface].spec,
+                                  &w->exhibit);
+        }
         source_drop(src, w);
         src->trouble.text[0] = '\0';
     }
@@ -89,17 +151,74 @@ static void source_drop_observed(struct span_source *src)
 
 /* --- feeds ------------------------------------------------------------------------------------ */
 
-static void source_evidence(struct coa_follower *follower, const struct mk_exhibit *e)
+static bool source_wants_recent_only(const struct span_source *src)
+{
+    return src->driver->span->rules.recent_only[source_seat(src)->member.role];
+}
+
+/* The first commit of the burst that is to be observed. */
+static uint64_t source_first_wanted(const struct span_source *src, const struct mk_burst *b)
+{
+    if (!source_wants_recent_only(src))
+        return b->first;
+    for (size_t i = 0; i < b->n; i++) {
+        if (b->v[i].omitted) /* it is read again once the cursor has come that far */
+            return b->first;
+    }
+    return b->first + mk_sub_sat(b->n, MK_EVIDENCE_LINKS_MAX + 1);
+}
+
+/* Before there are Runs, exhibits go as far as they can without a loss. Where they cannot, the
+ * burst waits for the revision. */
+static bool source_wants_exhibits(const struct span_feed *f, const struct mk_burst *b,
+                                  uint64_t first)
+{
+    const struct span_source *src = f->source;
+    const uint64_t end = b->first + b->n;
+    struct mk_exhibit e;
+
+    if (end - first > (src->runs ? MK_EVIDENCE_MAX : MK_EVIDENCE_LINKS_MAX + 1))
+        return false;
+    for (uint64_t i = first; i < end; i++) {
+        if (!span_burst_exhibit(b, &e, i, &source_cited(src)[f - src->feeds]) &&
+            (src->runs || b->v[i - b->first].omitted ||
+             (e.payload.n > MK_EVIDENCE_PAYLOAD_MAX && !source_wants_recent_only(src))))
+            return false;
+    }
+    return true;
+}
+
+static void source_enqueue_burst(struct span_feed *f, struct mk_burst *b)
+{
+    const uint64_t first = source_first_wanted(f->source, b);
+    struct span_waiting *w;
+
+    if (source_wants_exhibits(f, b, first)) {
+        source_enqueue_exhibits(f, b, first);
+        mk_burst_free(b);
+        return;
+    }
+    w = mk_alloc(sizeof *w);
+    *w = (struct span_waiting){.size = b->bytes, .exhibit = b->shared, .burst = b};
+    w->exhibit.index = span_burst_next(b, first);
+    source_append(f, w, b->first + b->n - 1);
+}
+
+static void source_burst(struct coa_follower *follower, struct mk_burst *b)
 {
     struct span_feed *f = mk_container_of(follower, struct span_feed, follower);
     struct span_source *src = f->source;
+    const struct mk_head *head = &b->shared.certificate.head;
 
     source_wake(src);
-    if (!mk_id_eq(&e->certificate.head.deployment, &src->deployment))
-        return; /* the bond has moved on, and the next sync follows it */
-    f->received = e->certificate.head.index;
-    source_enqueue(src, (unsigned)(f - src->feeds), e);
-    if (src->queued >= QUEUE_COMMITS_MAX || src->queued_bytes >= QUEUE_BYTES_MAX)
+    /* If the bond has moved on, or the seat has gone, the next sync follows. */
+    if (!mk_id_eq(&head->deployment, &src->deployment) || src->seat >= src->driver->span->n_seats) {
+        mk_burst_free(b);
+        return;
+    }
+    f->received = head->index;
+    source_enqueue_burst(f, b);
+    if (source_is_full(src))
         coa_follower_stop(follower);
 }
 
@@ -125,7 +244,7 @@ static void source_ended(struct coa_follower *follower, int status, const char *
 }
 
 static const struct coa_follower_ops source_ops = {
-    .evidence = source_evidence, .ended = source_ended, .pause_ns = PAUSE_NS, .resumes_maps = true};
+    .burst = source_burst, .ended = source_ended, .pause_ns = PAUSE_NS};
 
 static void source_open_feeds(struct span_source *src)
 {
@@ -135,7 +254,7 @@ static void source_open_feeds(struct span_source *src)
         struct span_cursor last = span_source_cursor(src, i);
         struct span_feed *f = &src->feeds[i];
 
-        if (last.retired || !coa_follower_idle(&f->follower))
+        if (last.retired || f->queued > 0 || !coa_follower_idle(&f->follower))
             continue;
         f->schema = mk_surface_schema(cited[i].spec);
         f->last = last.index;
@@ -217,6 +336,14 @@ static void source_notice_handover(struct span_source *src)
     mk_arena_done(&arena);
 }
 
+/* What is queued of a deployment that has been replaced could not be fetched again. */
+static bool source_finishes_deployment(const struct span_source *src,
+                                       const struct mk_bond_status *bond)
+{
+    return src->runs && src->queued > 0 && !mk_id_eq(&bond->deployment, &src->deployment) &&
+           mk_id_eq(&source_seat(src)->record.deployment, &src->deployment);
+}
+
 static void source_follow(struct span_source *src)
 {
     uint64_t enrolled = source_seat(src)->record.version;
@@ -229,12 +356,12 @@ static void source_follow(struct span_source *src)
                !mk_peer_eq(&src->operator_, span_seat_operator(source_seat(src)))) {
         source_unbind(src);
         source_wake(src);
-    } else if (bond.state != MK_BOND_RESOLVING) {
+    } else if (bond.state != MK_BOND_RESOLVING && !source_finishes_deployment(src, &bond)) {
         if (!mk_id_eq(&bond.deployment, &src->deployment))
             source_close_feeds(src);
         src->deployment = bond.deployment;
         source_notice_handover(src);
-        if (src->queued == 0)
+        if (!src->failed)
             source_open_feeds(src);
     }
 }
@@ -248,6 +375,44 @@ static void source_change_hands(struct span_source *src)
     src->trouble.text[0] = '\0';
 }
 
+/* Waiting for the member's allowance is no sign that the other peers lack a commit. */
+static void source_note_progress(struct span_source *src)
+{
+    const struct span *s = src->driver->span;
+
+    for (unsigned i = 0; i < SPAN_CITED_MAX; i++) {
+        const struct coa_range checkpoints = span_checkpoints_of(s, source_seat(src), i);
+        const uint64_t cursor = span_source_cursor(src, i).index;
+        struct span_feed *f = &src->feeds[i];
+
+        if (f->cursor != cursor || f->checkpoints != checkpoints.end - checkpoints.first ||
+            span_allowance(s, source_seat(src)) == 0)
+            f->moved_ns = mk_now(src->driver->loop);
+        f->cursor = cursor;
+        f->checkpoints = checkpoints.end - checkpoints.first;
+    }
+}
+
+/* Reads again from where the state stands, if that gives more than the queue has. */
+static void source_check_queue(struct span_source *src)
+{
+    const struct span_waiting *w = span_source_next(src, NULL);
+    const bool runs = span_revision(src->driver->span) >= SPAN_REVISION_RUNS;
+
+    if (runs != src->runs) {
+        src->runs = runs;
+        source_close_feeds(src);
+    } else if (w == NULL || w->burst == NULL) {
+        return;
+    } else if (runs ? w->burst->v[w->exhibit.index - w->burst->first].omitted
+                    : span_source_cursor(src, w->surface).index > w->after) {
+        source_close_feeds(src);
+    } else if (!runs) {
+        source_note(src, "a long backlog or a large item waits until every member of this "
+                         "committee is upgraded and running");
+    }
+}
+
 void span_source_sync(struct span_source *src)
 {
     if (memcmp(&src->member, &source_seat(src)->member, sizeof src->member) != 0)
@@ -257,6 +422,8 @@ void span_source_sync(struct span_source *src)
         return;
     }
     source_drop_observed(src);
+    source_check_queue(src);
+    source_note_progress(src);
     if (src->bond == NULL && mk_now(src->driver->loop) >= src->paused_ns)
         source_bind(src);
     if (src->bond != NULL)
@@ -269,6 +436,7 @@ struct span_source *span_source_new(struct span_driver *d, size_t seat)
 
     src->driver = d;
     src->seat = seat;
+    src->run_items = MK_EVIDENCE_MAX;
     src->watch.changed = source_bond_changed;
     mk_list_init(&src->queue);
     for (unsigned i = 0; i < SPAN_CITED_MAX; i++)

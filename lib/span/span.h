@@ -89,7 +89,7 @@ int span_check_span(const void *content, const struct coa_organism_config *confi
 /** span_check(), and that each member is the fabric, the clock, or has a role of the mask `roles`.
  */
 int span_check_roles(const struct span_frame *f, unsigned roles, struct mk_fault *reterr);
-extern const struct coa_command span_commands[]; /* `enrol` and `dismiss` */
+extern const struct coa_command span_commands[]; /* `enrol`, `dismiss` and `accept-gaps` */
 /** Like coa_tool_execute(), for one of the organism's own commands. */
 int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
                       const void *command, struct mk_outcome *ret);
@@ -121,14 +121,21 @@ MK_STRUCT_DECLARE(span_skip, SPAN_SKIP_TABLE)
     F(S, mk_deployment, record)   \
     F(S, mk_roster_changes, chain) /* from the key that is enrolled */
 MK_STRUCT_DECLARE(span_handover, SPAN_HANDOVER_TABLE)
-#define SPAN_COMMAND_TABLE(F, S)                                                             \
-    F(S, Observe, 0, span_observe, observe)    /* from the roster; answers pc(SpanCounts) */ \
-    F(S, Seal, 1, mk_unit, seal)               /* from the roster; ends what is due */       \
-    F(S, Enrol, 2, span_enrol, enrol)          /* a new member, or a newer record of one */  \
-    F(S, Dismiss, 3, span_dismiss, dismiss)    /* from our operator or the member's */       \
-    F(S, Own, 4, span_own, own)                /* for span_rules.command */                  \
-    F(S, Skip, 5, span_skip, skip)             /* from the roster */                         \
-    F(S, Handover, 6, span_handover, handover) /* from the roster; revision 2 */
+/** The commits of a member that were missed have been dealt with, so `doctor` may pass again. */
+#define SPAN_ACCEPT_TABLE(F, S) \
+    F(S, mk_member_id, member)  \
+    F(S, mk_u64, missing) /* how many; a gap that the sender has not seen refuses the command */
+MK_STRUCT_DECLARE(span_accept, SPAN_ACCEPT_TABLE)
+#define SPAN_COMMAND_TABLE(F, S)                                                                 \
+    F(S, Observe, 0, span_observe, observe)       /* from the roster; answers pc(SpanCounts) */  \
+    F(S, Seal, 1, mk_unit, seal)                  /* from the roster; ends what is due */        \
+    F(S, Enrol, 2, span_enrol, enrol)             /* a new member, or a newer record of one */   \
+    F(S, Dismiss, 3, span_dismiss, dismiss)       /* from our operator or the member's */        \
+    F(S, Own, 4, span_own, own)                   /* for span_rules.command */                   \
+    F(S, Skip, 5, span_skip, skip)                /* from the roster */                          \
+    F(S, Handover, 6, span_handover, handover)    /* from the roster; revision 2 */              \
+    F(S, AcceptGaps, 7, span_accept, accept_gaps) /* from our operator or the roster; revision 3 \
+                                                   */
 MK_ENUM_DECLARE(span_command, SPAN_COMMAND_TABLE)
 /** Appends a command as it travels. evidence: one exhibit a pointer of an Observe; else NULL. */
 void span_command_put(struct mk_buf *out, const struct span_command *c,
@@ -169,6 +176,13 @@ struct span_datum {
     /** The stream's item, or the value that a map inserts, decoded. NULL: there is none, or it is
      * malformed. */
     const void *value;
+};
+
+/** Commits of a member that will never be observed, since it no longer retains them. */
+struct span_missed {
+    const struct mk_id *stable_id;
+    const struct mk_surface_spec *spec;
+    uint64_t first, last;
 };
 
 struct span_case {
@@ -226,8 +240,18 @@ struct span_rules {
     bool unwrapped;
     /** For its status and messages. NULL: span_role_name(). */
     const char *role_names[SPAN_ROLES];
+    /** Called from revision 3, just before key() gets the commit after a gap. It may publish, and
+     * must not refuse. May be NULL. */
+    void (*missed)(struct mk_machine *m, struct mk_apply *a, const struct span_missed *gap);
+    /** Old commits of this role are of no use, like old prices. A backlog is cut to its last 1,025,
+     * and a gap is only counted. The frame itself sets it for SPAN_CLOCK. */
+    bool recent_only[SPAN_ROLES];
+    /** How many commits of a backlog the machine has room for in one command. At 0 the driver waits
+     * up to a minute, and then goes on regardless. May be NULL. */
+    size_t (*backlog_room)(const struct mk_machine *m);
 };
 
+#define SPAN_REVISION_RUNS 3u /* from which backlogs are observed whole, and gaps reported */
 /** The revision of the frame's rules that is in force (machine.h). */
 uint16_t span_revision(const struct span *s);
 

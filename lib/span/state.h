@@ -4,6 +4,7 @@
  *   observe.c  what becomes of a commit    cases.c     open cases, and their end
  *   cards.c    who is attested             snapshot.c  all of it as bytes
  *   vacancies.c  how seats come back      gaps.c      who may pass over commits
+ *   runs.c     backlogs of any length      missing.c   what was passed over
  *
  * Whatever has a fixed size is a datum, so the codec writes and checks it in snapshots. */
 #ifndef ORGANISMS_SPAN_STATE_H
@@ -74,6 +75,60 @@ MK_STRUCT_DECLARE(span_barred, SPAN_BARRED_TABLE)
     F(S, mk_u64, next)
 MK_STRUCT_DECLARE(span_gap, SPAN_GAP_TABLE)
 
+/* A Run travels as this number followed by pc(Run), since pc(Evidenced) has no room for the largest
+ * items. No pc(Evidenced) begins with it, and organisms' unwrapped commands lie above it. */
+#define SPAN_RUN_TAG 900000u
+#define SPAN_RUN_ITEMS_MAX 1024u
+#define SPAN_RUN_LINKS_MAX 2048u
+#define SPAN_CHECKPOINT_STEP 1024u
+
+#define SPAN_HEAD_TABLE(F, S)      \
+    F(S, mk_roster_changes, chain) \
+    F(S, mk_certificate, certificate)
+MK_STRUCT_DECLARE(span_head, SPAN_HEAD_TABLE)
+MK_OPTION_DECLARE(span_opt_head, span_head)
+MK_SEQ_DECLARE(span_items, mk_blob)
+MK_SEQ_DECLARE(span_links, mk_id)
+/** Consecutive commits of one surface, which end at a certified head or at a checkpoint. */
+#define SPAN_RUN_TABLE(F, S)                                                   \
+    F(S, mk_member_id, member)                                                 \
+    F(S, mk_u8, surface) /* its number among those of the role */              \
+    F(S, mk_id, deployment)                                                    \
+    F(S, mk_u64, after)       /* the index before the first commit */          \
+    F(S, mk_id, before)       /* and its hash */                               \
+    F(S, span_items, items)   /* the payloads of the commits to be observed */ \
+    F(S, span_links, links)   /* H(payload) of those after them */             \
+    F(S, mk_bool, marker)     /* the last of all is a retirement marker */     \
+    F(S, span_opt_head, head) /* none: it ends at a checkpoint */
+MK_STRUCT_DECLARE(span_run, SPAN_RUN_TABLE)
+
+/** A commit ahead of the cursor that is known to lead to a certified head. */
+#define SPAN_CHECKPOINT_TABLE(F, S)                              \
+    F(S, mk_member_id, member)                                   \
+    F(S, mk_u32, surface)                                        \
+    F(S, mk_u64, index) /* a multiple of SPAN_CHECKPOINT_STEP */ \
+    F(S, mk_id, deployment)                                      \
+    F(S, mk_id, commit)                                          \
+    F(S, mk_peers, signers) /* of that head */
+MK_STRUCT_DECLARE(span_checkpoint, SPAN_CHECKPOINT_TABLE)
+
+/** Commits that were not observed, and that no operator has accepted yet. */
+#define SPAN_MISSING_TABLE(F, S)                  \
+    F(S, mk_member_id, member)                    \
+    F(S, mk_u8, surface)                          \
+    F(S, mk_u8, number) /* among its surface's */ \
+    F(S, mk_u64, first)                           \
+    F(S, mk_u64, last)                            \
+    F(S, mk_u64, count) /* differs from their distance where gaps were merged */
+MK_STRUCT_DECLARE(span_missing, SPAN_MISSING_TABLE)
+
+/** A peer's AcceptGaps, while it waits for those of others. */
+#define SPAN_CONSENT_TABLE(F, S) \
+    F(S, mk_member_id, member)   \
+    F(S, mk_peer, peer)          \
+    F(S, mk_u64, missing)
+MK_STRUCT_DECLARE(span_consent, SPAN_CONSENT_TABLE)
+
 /** Where a member sits. */
 #define SPAN_SEATED_TABLE(F, S) \
     F(S, mk_member_id, member)  \
@@ -115,9 +170,10 @@ struct span {
     size_t n_seats;
     struct span_open_case *by_key[SPAN_CASES_ROOM], *by_due[SPAN_CASES_ROOM];
     size_t n_cases;
-    struct coa_table cards;  /* of span_card */
-    struct coa_table barred; /* of span_barred; from revision 1 */
-    struct coa_table gaps;   /* of span_gap; from revision 1 */
+    struct coa_table cards;                          /* of span_card */
+    struct coa_table barred;                         /* of span_barred; from revision 1 */
+    struct coa_table gaps;                           /* of span_gap; from revision 1 */
+    struct coa_table checkpoints, missing, consents; /* from SPAN_REVISION_RUNS */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)
@@ -176,6 +232,16 @@ bool span_contradicts(const struct span_cursor *last, const struct mk_exhibit *e
 /** Takes one proven commit of the surface at `cursor`, and counts what became of it. */
 void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
                struct span_cursor *cursor, const struct span_datum *d, struct span_counts *counts);
+/** Moves the cursor to c, if that lies ahead, and reports a gap before it. A commit without a
+ * clock, such as a removal from a map, needs no more than that. */
+void span_pass(struct span *s, struct mk_apply *a, const struct span_seat *seat,
+               struct span_cursor *cursor, const struct mk_resolved *c);
+/** What a seat's evidence is verified against; lent from s. */
+struct mk_evidence_anchor span_seat_anchor(const struct span *s, const struct span_seat *seat);
+/** The stream's item or the map's inserted value, decoded; else NULL. */
+const void *span_value_of(const struct mk_resolved *c, struct mk_arena *arena);
+/** Adds one command's counts to the totals, and answers with them. */
+void span_answer_counts(struct span *s, struct mk_apply *a, const struct span_counts *counts);
 int span_apply_observe(struct span *s, struct mk_apply *a, const struct span_pointers *pointers,
                        const struct mk_exhibits *evidence);
 
@@ -187,6 +253,24 @@ bool span_gap_reported(const struct span *s, const struct mk_peer *by, const str
 bool span_may_skip(const struct span *s, const struct mk_trust *trust, const struct mk_roster *r,
                    const struct span_skip *gap);
 void span_gaps_forget(struct span *s, const struct mk_member_id *member);
+
+/* runs.c */
+void span_run_put(struct mk_buf *out, const struct span_run *run);
+/** `in` is what follows SPAN_RUN_TAG. */
+int span_apply_run(struct span *s, struct mk_apply *a, struct mk_bytes in);
+/** NULL: there is none at that index of the member's present deployment. */
+const struct span_checkpoint *span_checkpoint_at(const struct span *s, const struct span_seat *seat,
+                                                 unsigned surface, uint64_t index);
+struct coa_range span_checkpoints_of(const struct span *s, const struct span_seat *seat,
+                                     unsigned surface);
+
+/* missing.c */
+/** Records commits of the surface `spec` that the organism does not get. */
+void span_missing_add(struct span *s, const struct span_seat *seat,
+                      const struct mk_surface_spec *spec, uint64_t first, uint64_t last);
+uint64_t span_missing_count(const struct span *s, const struct mk_member_id *member);
+void span_missing_forget(struct span *s, const struct mk_member_id *member);
+int span_apply_accept(struct span *s, struct mk_apply *a, const struct span_accept *accept);
 
 /* cases.c */
 /** Folds d into the case of that key, which is opened if need be. False: there is no room. */

@@ -118,6 +118,9 @@ static void vacancy_clear(struct span *s, struct span_seat *seat)
         s->rules.forget_member(s->inner, (size_t)(seat - s->seats), &barred.member);
     span_cases_forget(s, seat);
     span_gaps_forget(s, &barred.member);
+    span_missing_forget(s, &barred.member);
+    coa_table_remove_range(&s->checkpoints,
+                           coa_table_range(&s->checkpoints, &barred.member, sizeof barred.member));
     span_seat_done(seat);
     coa_table_remove(&s->seated, &barred.member);
 }

@@ -249,7 +249,8 @@ int correlate_machine_new(struct mk_machine **ret, const struct correlate *conte
                                    .fold = machine_fold,
                                    .seal = machine_seal,
                                    .metrics = machine_metrics,
-                                   .unpaced = true};
+                                   .unpaced = true,
+                                   .recent_only = {[SPAN_VOICE] = true, [SPAN_MARKET] = true}};
     if (content->lattices.n > 0)
         c->rules.cited[SPAN_MARKET][0] = offer_evidence;
     mk_datum_copy(&c->lattices, &correlate_lattices_type, &content->lattices, &c->base.arena);

@@ -556,7 +556,8 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
                                .command = router_command,
                                .advanced = router_time_passed,
                                .metrics = router_metrics,
-                               .unpaced = true};
+                               .unpaced = true,
+                               .recent_only = {[SPAN_VOICE] = true, [SPAN_MARKET] = true}};
     struct router *r;
 
     if (router_check(start->content, reterr) != 0)

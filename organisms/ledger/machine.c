@@ -195,6 +195,12 @@ static int machine_observe(struct mk_machine *m, struct span *s, struct mk_apply
                                                           : machine_take_refund(l, a, &at, d);
 }
 
+/* A backlog must not push out credits faster than the signers sign them. */
+static size_t machine_backlog_room(const struct mk_machine *m)
+{
+    return LEDGER_OF(m)->open.n < OPEN_MAX / 2 ? OPEN_MAX / 2 / SPAN_MEMBERS_MAX : 0;
+}
+
 /* --- attestations ----------------------------------------------------------------------------- */
 
 static void machine_publish(struct ledger_machine *l, struct mk_apply *a,
@@ -326,6 +332,7 @@ int ledger_service_machine(struct mk_machine **ret, const struct coa_start *star
     if (l->content.signers.n > 0) {
         rules.cited[SPAN_VOICE][1] = tally_credits_evidence;
         rules.command = machine_command;
+        rules.backlog_room = machine_backlog_room;
         society_machine_map(&l->base, &l->intents, LEDGER_INTENTS);
         society_machine_table(&l->base, &l->open, &ledger_open_type, sizeof(struct mk_id));
         society_machine_table(&l->base, &l->credited, &mk_id_type, sizeof(struct mk_id));

@@ -36,6 +36,9 @@ void reputation_landed_init(struct reputation_machine *r)
         (struct mk_evidence_surface){&offer_surfaces[OFFER_BIDS], "slot"};
     r->rules.cited[SPAN_JUDGE][1] = offer_evidence;
     r->rules.cited[SPAN_MARKET][0] = tally_evidence;
+    /* In a longer backlog a slot's refund could be forgotten before its bid is scored. */
+    for (unsigned role = 0; role < SPAN_FABRIC; role++)
+        r->rules.recent_only[role] = true;
     society_machine_table(&r->base, &r->slots, &reputation_slot_type, sizeof(uint64_t));
     society_machine_table(&r->base, &r->bids, &reputation_bid_type,
                           COA_KEY_SIZE(reputation_bid, key));

@@ -44,10 +44,14 @@ static bool served_grant(struct reputation_machine *r, struct span *s,
 {
     struct reputation_grant *row =
         coa_table_ensure(&r->grants, &(struct reputation_grant){g->request_id});
+    /* A grant from a backlog has ended already, and would be scored before its logs are observed.
+     */
+    const uint64_t end =
+        span_revision(s) >= SPAN_REVISION_RUNS ? mk_max(g->valid_to, span_now(s)) : g->valid_to;
 
     *row = (struct reputation_grant){row->id,     g->provider, g->valid_from,
                                      g->valid_to, row->used,   *pointer};
-    return span_open(s, MK_ID_BYTES(&row->id), mk_add_sat(g->valid_to, r->content.frame.window));
+    return span_open(s, MK_ID_BYTES(&row->id), mk_add_sat(end, r->content.frame.window));
 }
 
 static void served_add_usage(struct reputation_machine *r, const struct compute_log *log)

@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Annotated, ClassVar, NamedTuple, NewType, Optional, Sequence, Union
 
 from coalition import MosaikError, type_of
-from coalition.organism import (Map, Organism, Peer, Refusal, Replica, Since, Stream, command, i8, observe, query, u8,
-                                u64, u128)
+from coalition.organism import (Map, Organism, Peer, Refusal, Replica, Since, Stream, command, i8, observe, observe_gap,
+                                query, u8, u64, u128)
 from coalition.organism._hints import shape_of
 
 EXAMPLES = Path(__file__).resolve().parents[2] / 'examples'
@@ -317,6 +317,35 @@ class Rules(unittest.TestCase):
         client = Replica(Mirror).client('east')
         client.total('a', 300)
         self.assertEqual(client.seen, {'a': f'300 {Replica.peer("east")}'})
+
+    def test_a_gap_reaches_the_method_of_its_source(self):
+        class Books(Organism):
+            lost: Stream[str]
+
+            @observe('payer', 'notes')
+            def noted(self, note: str) -> None:
+                pass
+
+            @observe('payer', 'payments')
+            def paid(self, amount: u64) -> None:
+                pass
+
+            @observe_gap('payer', 'payments')
+            def missed(self, first: u64, last: u64) -> None:
+                self.lost.append(f'{first} {last} {self.source}')
+        client = Replica(Books).client('east')
+        client.missed(2, 476)
+        self.assertEqual(list(client.lost), [f'2 476 {Replica.peer("east")}'])
+        with self.assertRaisesRegex(TypeError, "no method has @observe"):
+            class Misspelt(Books):
+                @observe_gap('payer', 'note')
+                def missed_notes(self, first: u64, last: u64) -> None:
+                    pass
+        with self.assertRaisesRegex(TypeError, 'first: u64, last: u64'):
+            class Mistyped(Books):
+                @observe_gap('payer', 'notes')
+                def missed_notes(self, count: u64) -> None:
+                    pass
 
     def test_reviews_score_by_the_median_up_to_their_limit(self):
         replica = Replica(Reviews)

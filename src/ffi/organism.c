@@ -7,8 +7,7 @@
 #include <jansson.h>
 #include <string.h>
 
-_Static_assert((int)MKF_RULE_QUERY == (int)ORGANISM_QUERY &&
-                   (int)MKF_RULE_UPGRADE == (int)ORGANISM_UPGRADE,
+_Static_assert((int)MKF_RULE_QUERY == (int)ORGANISM_QUERY && (int)MKF_RULE_GAP == (int)ORGANISM_GAP,
                "the two lists of kinds have one order");
 
 struct mkf_organism {
@@ -239,6 +238,11 @@ void mkf_organism_source(struct mkf_organism *o, const char *role, const char *n
                                    organism_rule};
 
     organism_add(o, &o->sources, &s, sizeof s);
+}
+
+void mkf_organism_gaps(struct mkf_organism *o)
+{
+    o->author.gap = organism_rule;
 }
 
 static int organism_finish(struct mkf_organism *o, struct mk_fault *reterr)

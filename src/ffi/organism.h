@@ -22,6 +22,7 @@ enum mkf_rule_kind {
     MKF_RULE_START,
     MKF_RULE_TIMER, /* input: the name, without a length */
     MKF_RULE_UPGRADE,
+    MKF_RULE_GAP, /* input: first and last, two u64; index: the source; see mkf_organism_gaps() */
 };
 
 /** Lent until the rule returns. Also the handle of the mkf_rule_ functions. */
@@ -63,6 +64,8 @@ void mkf_organism_query(struct mkf_organism *o, const char *name, const char *in
                         const char *answer, uint16_t since);
 void mkf_organism_source(struct mkf_organism *o, const char *role, const char *name,
                          const char *layout);
+/** The rule also gets MKF_RULE_GAP, a kind that older bindings do not know. */
+void mkf_organism_gaps(struct mkf_organism *o);
 /** Ends the definition; the service is lent from o. It may be called again. MK_EINVALID. */
 int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
                          struct mk_fault *reterr);
@@ -98,8 +101,8 @@ int mkf_test_open(struct mkf_organism *o, struct coa_test **ret, const char *con
                   uint16_t revision, struct mk_fault *reterr);
 void mkf_test_close(struct coa_test *t);
 void mkf_test_peer(uint8_t ret[32], const char *name);
-/** Runs a command, a query or a source. sender and input are as in struct mkf_rule; a query's
- * sender may be NULL. */
+/** Runs a command, a query, a source or a gap. sender and input are as in struct mkf_rule; a
+ * query's sender may be NULL. */
 int mkf_test_call(struct coa_test *t, struct mk_bytes *ret_answer, uint32_t kind, unsigned index,
                   const uint8_t *sender, const uint8_t *input, size_t n, struct mk_fault *reterr);
 int mkf_test_advance(struct coa_test *t, uint64_t ms, struct mk_fault *reterr);

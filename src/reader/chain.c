@@ -170,12 +170,15 @@ int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker, stru
 {
     struct mk_id payload_hash = mk_hash(payload);
     uint64_t index = mk_chain_last(c) + 1;
+    const bool omitted = c->omits && !marker && c->bytes + payload.n > MK_CHAIN_KEPT_MAX;
     struct mk_id before, hash;
 
     MK_ASSERT(c->based);
     if (payload.n > MK_PAYLOAD_MAX)
         return mk_fault(reterr, MK_ELIMIT, "commit %llu is over the limit",
                         (unsigned long long)index);
+    if (omitted)
+        payload = MK_BYTES(payload_hash.b, sizeof payload_hash.b);
     if (c->bytes + payload.n > MK_CHAIN_PENDING_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u bytes of commits and no certificate",
                         MK_CHAIN_PENDING_MAX);
@@ -187,7 +190,8 @@ int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker, stru
                                                        .hash = hash,
                                                        .payload = mk_memdup(payload.p, payload.n),
                                                        .n_payload = (uint32_t)payload.n,
-                                                       .marker = marker};
+                                                       .marker = marker,
+                                                       .omitted = omitted};
     c->bytes += payload.n;
     return 0;
 }

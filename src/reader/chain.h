@@ -13,6 +13,7 @@
 #include "reader/partial.h"
 
 #define MK_CHAIN_PENDING_MAX (256u << 20)   /* bytes of commits that no certificate covers yet */
+#define MK_CHAIN_KEPT_MAX (64u << 20)       /* of those, where the rest may be omitted */
 #define MK_CHAIN_SNAPSHOT_MAX (1024u << 20) /* bytes of keys and values of a snapshot */
 
 struct mk_chain_commit {
@@ -22,10 +23,12 @@ struct mk_chain_commit {
     uint8_t *payload;
     uint32_t n_payload;
     bool marker;
+    bool omitted; /* payload holds only its hash */
 };
 
 struct mk_chain {
     bool is_map;
+    bool omits; /* payloads beyond MK_CHAIN_KEPT_MAX */
     struct mk_id schema, marker_digest;
     struct mk_copies *copies;   /* taken; NULL: the map is not shared */
     struct mk_partial *partial; /* taken; NULL: the map has all keys */

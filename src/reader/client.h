@@ -120,6 +120,10 @@ struct mk_follow_options {
     struct mk_id schema;   /* digest of the surface's types */
     enum mk_from_tag from; /* maps: Snapshot or After; streams: Oldest, Newest or After */
     struct mk_from_after after;
+    /** With After, for an owner that needs every commit. Each member is asked before a gap is
+     * accepted, and a map's changes continue after a gap as a stream does. A backlog of any size is
+     * verified: see mk_follow_omitted(). */
+    bool thorough;
 };
 int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
                    const struct mk_component *c, struct mk_reader_memory *memory,
@@ -133,6 +137,9 @@ void *mk_follow_owner(const struct mk_follow *f);
 /** While a commit is delivered: its hash, and the one that it continues. */
 const struct mk_id *mk_follow_hash(const struct mk_follow *f);
 const struct mk_id *mk_follow_before(const struct mk_follow *f);
+/** While a commit is delivered to a thorough follower: is the payload's hash in its place? That
+ * happens beyond MK_CHAIN_KEPT_MAX bytes under one certificate. */
+bool mk_follow_omitted(const struct mk_follow *f);
 /** Behind which commit the next one will be delivered; false: nothing is verified yet. */
 bool mk_follow_position(const struct mk_follow *f, uint64_t *ret_index, struct mk_id *ret_commit);
 /** Pauses delivery: credit is not given back, the member's queue for us stays bounded. */

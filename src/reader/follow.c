@@ -79,6 +79,8 @@ void mk_follow_lose_member(struct mk_follow *f, unsigned close, const char *deta
     f->conv = NULL;
     f->state = FOLLOW_IDLE;
     f->owed = 0;
+    f->gap.ask_after = 0;
+    f->gap.margin = 0;
     mk_chooser_failed(&f->chooser, &f->peer, close, detail, lied);
     mk_follow_wake(f);
 }
@@ -139,6 +141,7 @@ void mk_follow_deliver(struct mk_follow *f)
     while (f->state != FOLLOW_FAILED && !f->paused && mk_chain_take(&f->chain, &c)) {
         f->before = c.before;
         f->delivered = c.hash;
+        f->omitted = c.omitted;
         f->cbs->commit(f, c.index, MK_BYTES(c.payload, c.n_payload), c.marker);
         if (c.marker && f->state != FOLLOW_FAILED)
             follow_retired(f, MK_BYTES(c.payload, c.n_payload));
@@ -276,7 +279,8 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     struct mk_follow *f;
     bool map = mk_surface_keyed(o->kind) && o->from != mk_from_After;
 
-    if (map != (o->from == mk_from_Snapshot) || o->from == mk_from_Lookups)
+    if (map != (o->from == mk_from_Snapshot) || o->from == mk_from_Lookups ||
+        (o->thorough && o->from != mk_from_After))
         return MK_EINVALID;
     f = mk_alloc(sizeof *f);
     f->env = e;
@@ -289,6 +293,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     mk_list_init(&f->subscribers);
     mk_component_copy(&f->component, c, &f->arena);
     mk_chain_init(&f->chain, map ? o->kind : MK_SURFACE_STREAM, &o->schema);
+    f->chain.omits = o->thorough;
     if (map)
         f->chain.copies = mk_copies_join(e, &c->deployment, &o->surface);
     if (o->from == mk_from_After) {
@@ -367,6 +372,11 @@ const struct mk_id *mk_follow_hash(const struct mk_follow *f)
 const struct mk_id *mk_follow_before(const struct mk_follow *f)
 {
     return &f->before;
+}
+
+bool mk_follow_omitted(const struct mk_follow *f)
+{
+    return f->omitted;
 }
 
 bool mk_follow_position(const struct mk_follow *f, uint64_t *ret_index, struct mk_id *ret_commit)

@@ -4,6 +4,7 @@
  *   follow_member.c   choosing a member, asking it, and leaving a silent one
  *   follow_receive.c  the member's messages
  *   follow_partial.c  how a follower of one key or a prefix gets its first entries
+ *   follow_gap.c      what a thorough follower tries before it accepts a gap
  *   follow_share.c    one subscription for the followers of a bond */
 #ifndef READER_FOLLOW_INT_H
 #define READER_FOLLOW_INT_H
@@ -23,6 +24,14 @@ enum follow_state {
     FOLLOW_FAILED
 };
 
+/** The search for a member that still has the next commit. */
+struct follow_gap {
+    unsigned asked; /* members that lack it */
+    struct mk_peer best;
+    uint64_t best_next;         /* the lowest commit that any of them offered */
+    uint64_t ask_after, margin; /* of a map: where the present member is asked to begin */
+};
+
 struct mk_follow {
     /* What every commit needs comes first, and is prefetched. */
     struct mk_list shared;      /* in its source's subscribers, in mk_env_sources(), or in none */
@@ -37,6 +46,7 @@ struct mk_follow {
     bool paused;
     bool due_certified, due_snapshot; /* to be reported */
     bool has_certificate;
+    bool omitted; /* the payload of the commit that is delivered */
     uint64_t gap_from, gap_to;
     struct mk_follow_options o;
     struct mk_chain chain;
@@ -59,6 +69,7 @@ struct mk_follow {
     uint64_t welcomed;  /* the index that the member's welcome named */
     uint64_t snap_left; /* items to come */
     size_t owed;        /* credit not given back while paused */
+    struct follow_gap gap;
     struct mk_chooser chooser;
     struct mk_component component;
 
@@ -99,6 +110,10 @@ extern const struct mk_conv_cbs mk_follow_conv_cbs;
 /** Adds a certificate to the reader's memory. False: the member was dropped, or the follower
  * failed. */
 bool mk_follow_accept(struct mk_follow *f, const struct mk_certificate *c);
+
+/* follow_gap.c */
+/** True: the welcome skips commits, and the follower has asked again, here or elsewhere. */
+bool mk_follow_avoids_gap(struct mk_follow *f, const struct mk_welcome *w);
 
 /* follow_partial.c */
 /** Where a follower that is loading asks to begin. */

@@ -47,6 +47,8 @@ void mk_follow_ask(struct mk_follow *f, struct mk_link *link)
 
     if (f->loading) {
         hello.from = mk_follow_partial_from(f);
+    } else if (f->gap.ask_after > 0) {
+        hello.from = (struct mk_from){mk_from_After, .u.after.index = f->gap.ask_after};
     } else if (f->chain.have) {
         hello.from.tag = mk_from_After;
         hello.from.u.after = (struct mk_from_after){f->chain.index, f->chain.commit};

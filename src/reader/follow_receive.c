@@ -13,6 +13,8 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
     }
     if (c->partial != NULL && mk_follow_partial_welcome(f, w))
         return;
+    if (f->o.thorough && mk_follow_avoids_gap(f, w))
+        return;
     mk_follow_forget_shown(f);
     mk_pace_welcome(&f->pace);
     f->snap_begun = false;

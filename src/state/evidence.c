@@ -13,6 +13,7 @@
 #include "collections/certificate.h"
 #include "collections/surface.h"
 
+#include <internal/evidence.h>
 #include <mosaik/deployment.h>
 #include <string.h>
 
@@ -286,6 +287,12 @@ static int evidence_learn(struct mk_evidence_book *b, const struct mk_roster *fi
     return rv == 0 ? 0 : mk_fault(reterr, MK_ENOTFOUND, "its chain of rosters: %s", why.text);
 }
 
+struct mk_id mk_chain_link_hash(const struct mk_id *before, uint64_t index,
+                                const struct mk_chain_link *link)
+{
+    return mk_commit_hash(before, index, &link->digest, &link->payload);
+}
+
 static int evidence_check_commit(const struct mk_exhibit *e, const struct mk_id *schema,
                                  struct mk_fault *reterr)
 {
@@ -299,8 +306,7 @@ static int evidence_check_commit(const struct mk_exhibit *e, const struct mk_id 
     if (head->index < e->index || head->index - e->index != e->between.n)
         return mk_fault(reterr, MK_ENOTFOUND, "its commits do not reach the certified head");
     for (size_t i = 0; i < e->between.n; i++)
-        hash = mk_commit_hash(&hash, e->index + 1 + i, &e->between.v[i].digest,
-                              &e->between.v[i].payload);
+        hash = mk_chain_link_hash(&hash, e->index + 1 + i, &e->between.v[i]);
     if (!mk_id_eq(&hash, &head->commit))
         return mk_fault(reterr, MK_ENOTFOUND,
                         "the certified head of index %llu is of another history",
@@ -341,15 +347,37 @@ static int evidence_check_pointer(const struct mk_evidence_anchor *anchor,
     return 0;
 }
 
+static int evidence_check_head(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
+                               const struct mk_exhibit *e, const struct mk_roster **ret_first,
+                               struct mk_fault *reterr)
+{
+    struct mk_reader_memory *memory = NULL;
+    struct mk_fault why = {{0}};
+    struct mk_trust trust;
+    int rv = evidence_first_roster(anchor, e, ret_first, &trust, reterr);
+
+    if (rv == 0)
+        rv = evidence_learn(b, *ret_first, anchor->knows_trust ? &trust : NULL, e, &memory, reterr);
+    if (rv != 0)
+        return rv;
+    rv = mk_reader_believes(memory, &e->certificate, &why);
+    return rv == 0 ? 0 : mk_fault(reterr, rv == MK_ECONFLICT ? rv : MK_ENOTFOUND, "%s", why.text);
+}
+
+int mk_evidence_verify_head(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
+                            const struct mk_exhibit *e, struct mk_fault *reterr)
+{
+    const struct mk_roster *first = NULL;
+
+    return evidence_check_head(b, anchor, e, &first, reterr);
+}
+
 int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
                         const struct mk_exhibit *e, struct mk_resolved *ret,
                         struct mk_fault *reterr)
 {
     const struct mk_evidence_surface *surface = NULL;
     const struct mk_roster *first = NULL;
-    struct mk_reader_memory *memory = NULL;
-    struct mk_fault why = {{0}};
-    struct mk_trust trust;
     struct mk_id schema;
     int rv = evidence_check_pointer(anchor, e, &surface, reterr);
 
@@ -358,14 +386,9 @@ int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anc
     schema = mk_surface_schema(surface->spec);
     rv = evidence_check_commit(e, &schema, reterr);
     if (rv == 0)
-        rv = evidence_first_roster(anchor, e, &first, &trust, reterr);
-    if (rv == 0)
-        rv = evidence_learn(b, first, anchor->knows_trust ? &trust : NULL, e, &memory, reterr);
+        rv = evidence_check_head(b, anchor, e, &first, reterr);
     if (rv != 0)
         return rv;
-    rv = mk_reader_believes(memory, &e->certificate, &why);
-    if (rv != 0)
-        return mk_fault(reterr, rv == MK_ECONFLICT ? rv : MK_ENOTFOUND, "%s", why.text);
     *ret = (struct mk_resolved){.pointer = e->pointer,
                                 .stable_id = e->stable_id,
                                 .deployment = first->deployment,

@@ -301,10 +301,17 @@ static void test_one_member_cannot_pass_over_a_commit(void **state)
 }
 
 /* As if the source no longer had it. */
-static void lose_the_second(struct coa_follower *f, const struct mk_exhibit *e)
+static void lose_the_second(struct coa_follower *f, struct mk_burst *b)
 {
-    if (e->index != 2)
-        t.whole->evidence(f, e);
+    if (b->first == 2) {
+        b->before = b->v[0].hash;
+        b->first++;
+        memmove(b->v, b->v + 1, --b->n * sizeof *b->v);
+    }
+    if (b->n > 0)
+        t.whole->burst(f, b);
+    else
+        mk_burst_free(b);
 }
 
 static void test_commits_that_are_gone_are_passed_over(void **state)
@@ -322,7 +329,7 @@ static void test_commits_that_are_gone_are_passed_over(void **state)
 
         t.whole = f->ops;
         t.lossy = *f->ops;
-        t.lossy.evidence = lose_the_second;
+        t.lossy.burst = lose_the_second;
         f->ops = &t.lossy;
     }
     quote();

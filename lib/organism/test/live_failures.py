@@ -131,7 +131,7 @@ def composite(folder):
         assert answer(up, 'get', 'entries', 'watcher') == count
         count = count_during_outage(up, 20)  # the map retains 8
         until(lambda: answer(up, 'count', 'tea') and answer(up, 'get', 'entry', 'watcher') > count, 'later changes')
-        until(lambda: all(d and d['lost'] >= 20 for d in up.drivers('watcher')), 'the report of the lost ones')
+        until(lambda: all(d and d['lost'] >= 20 - 8 for d in up.drivers('watcher')), 'the report of the lost ones')
         assert {d['members'][0]['role'] for d in up.drivers('watcher') if d} == {'the_counter'}
         count = answer(up, 'count', 'tea')
         until(lambda: answer(up, 'get', 'tea', 'watcher') == count, 'each item to be observed once')
@@ -142,18 +142,4 @@ def composite(folder):
         until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
 
 
-def long_outage(folder):
-    """after a long outage a composite observes a stream's last 1,024 commits, and reports the others as lost"""
-    with start_with_watcher(folder) as up:
-        answer(up, 'count', 'first')
-        until(lambda: answer(up, 'get', 'first', 'watcher'), 'the stream to be followed')
-        count = count_during_outage(up, 1100)
-        until(lambda: answer(up, 'get', 'tea', 'watcher') >= 1024, 'the backlog')
-        answer(up, 'count', 'last')
-        until(lambda: answer(up, 'get', 'last', 'watcher'), 'a later item')
-        lost = count - answer(up, 'get', 'tea', 'watcher')
-        # The map, which retains 8 commits, loses the whole outage.
-        until(lambda: all(d and d['lost'] == count + lost for d in up.drivers('watcher')), 'the report of the lost ones')
-
-
-main(failures, failures_with_trust, lost_disk_after_fix, crash, composite, *[long_outage] if os.environ.get('TEST_LONG') == '1' else [])
+main(failures, failures_with_trust, lost_disk_after_fix, crash, composite)

@@ -7,3 +7,6 @@ test('organism_check', python, args: [apart, files('test_determinism.py'), fault
      env: [organisms_path], protocol: 'tap', suite: 'program', timeout: 600)
 test('live_organism_failures', python, args: [apart, files('live_failures.py'), faulty_exe],
      env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+payments_exe = executable('payments', 'payments.c', dependencies: program_dep)
+test('live_organism_bursts', python, args: [apart, files('live_bursts.py'), payments_exe],
+     env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 900)

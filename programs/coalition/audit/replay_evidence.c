@@ -9,6 +9,7 @@
 
 #include "agent.h"
 
+#include <internal/evidence.h>
 #include <mosaik/evidence.h>
 #include <mosaik/loop.h>
 
@@ -93,22 +94,33 @@ struct live {
     struct sought *v;
     size_t n;
     const struct mk_id *surface; /* being read */
-    uint64_t first;              /* commit that was seen first */
+    const struct mk_evidence_surface *cited;
+    uint64_t first; /* commit that was seen first */
     bool done;
     struct mk_fault ended;
 };
 
-static void evidence_live_item(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+static void evidence_live_burst(struct mk_evidence_feed *feed, struct mk_burst *b)
 {
     struct live *l = mk_evidence_feed_owner(feed);
 
     if (l->first == 0)
-        l->first = e->index;
-    for (size_t i = 0; i < l->n; i++)
-        if (mk_id_eq(&l->v[i].cite->pointer.commit, &e->pointer.commit) &&
-            mk_id_eq(&l->v[i].cite->pointer.surface, l->surface))
-            l->v[i].found = l->v[i].cite->pointer.clock == e->pointer.clock;
-    l->done = e->index == e->certificate.head.index;
+        l->first = b->first;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct mk_evidence_pointer *p = &l->v[i].cite->pointer;
+
+        for (size_t k = 0; k < b->n && !l->v[i].found && mk_id_eq(&p->surface, l->surface); k++) {
+            const struct mk_burst_commit *c = &b->v[k];
+            uint64_t clock = p->clock;
+
+            if (mk_id_eq(&p->commit, &c->hash))
+                l->v[i].found = (c->omitted || mk_evidence_clock(l->cited, b->first + k, c->marker,
+                                                                 c->payload, &clock) == 0) &&
+                                clock == p->clock;
+        }
+    }
+    l->done = true;
+    mk_burst_free(b);
 }
 
 static void evidence_live_ended(struct mk_evidence_feed *feed, int status,
@@ -167,8 +179,7 @@ evidence_find_live(struct live *l, const struct mk_evidence_pointer *p, struct m
 static int evidence_read_live(struct live *l, const struct mk_evidence_pointer *p,
                               uint32_t timeout_ms, struct mk_fault *fault)
 {
-    static const struct mk_evidence_feed_cbs cbs = {.evidence = evidence_live_item,
-                                                    .ended = evidence_live_ended};
+    static const struct mk_evidence_feed_cbs cbs = {.ended = evidence_live_ended};
     struct mk_evidence_feed *feed = NULL;
     struct mk_evidence_surface surface;
     struct mk_bond *bond = NULL;
@@ -183,12 +194,13 @@ static int evidence_read_live(struct live *l, const struct mk_evidence_pointer *
                         mk_surface_kind_name(surface.spec->kind));
     surface.clock = evidence_clock_of(surface.spec);
     l->surface = &p->surface;
+    l->cited = &surface;
     l->first = 0;
     l->done = false;
     l->ended.text[0] = '\0';
     rv = mk_bond_open(l->agent.net, &bond, &r, fault);
     if (rv == 0)
-        rv = mk_evidence_feed_open(bond, &feed, &surface, 0, NULL, &cbs, l);
+        rv = mk_evidence_feed_bursts(bond, &feed, &surface, 0, NULL, &cbs, evidence_live_burst, l);
     if (rv == 0 && !mk_loop_run_until(l->agent.loop, evidence_live_done, l, timeout_ms)) {
         struct mk_bond_status s;
 

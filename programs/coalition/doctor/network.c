@@ -259,6 +259,7 @@ static void network_check_component(struct doctor *d, const json_t *component)
     const json_t *x;
     size_t i;
 
+    doctor_check_gaps(d, component);
     json_array_foreach(json_object_get(component, "caps"), i, x)
     {
         const long long used = number_of(x, "used"), allowed = number_of(x, "allowed");

@@ -12,7 +12,7 @@
 from typing import Annotated
 
 from ._base import Organism
-from ._definition import Since, command, observe, query
+from ._definition import Since, command, observe, observe_gap, query
 from ._driver import Driver
 from ._native import Refusal
 from ._replica import Replica
@@ -32,4 +32,4 @@ Id = Annotated[str, 'id']
 Peer = Annotated[str, 'peer']
 
 __all__ = ['Driver', 'Id', 'Map', 'Organism', 'Peer', 'Refusal', 'Replica', 'Since', 'Stream', 'command', 'observe',
-           'query', 'i8', 'i16', 'i32', 'i64', 'i128', 'u8', 'u16', 'u32', 'u64', 'u128']
+           'observe_gap', 'query', 'i8', 'i16', 'i32', 'i64', 'i128', 'u8', 'u16', 'u32', 'u64', 'u128']

@@ -13,7 +13,7 @@ from .._datum import _a
 from . import _code
 from ._definition import Definition, Form
 from ._driver import Driver
-from ._native import COMMAND, NEVER, SOURCE, native
+from ._native import COMMAND, GAP, NEVER, SOURCE, native
 from ._service import Service
 from ._state import Context, no_assignment
 
@@ -89,21 +89,21 @@ class Organism(metaclass=_Frozen):
         name = type(self).__name__
         raise TypeError(f'run it with {name}.main(), or test it with Replica({name})')
 
-    def _origin(self, kind: int, otherwise: str) -> str:
+    def _origin(self, kinds: tuple[int, ...], otherwise: str) -> str:
         call = self._context.call()
-        if call.kind != kind:
+        if call.kind not in kinds:
             raise RuntimeError(otherwise)
         return bytes(call.sender).hex()
 
     @property
     def sender(self) -> str:
         """In a command: the peer id of its sender."""
-        return self._origin(COMMAND, 'only a @command has a sender')
+        return self._origin((COMMAND,), 'only a @command has a sender')
 
     @property
     def source(self) -> str:
         """In an observer: the stable id of the observed member."""
-        return self._origin(SOURCE, 'only an @observe method has a source')
+        return self._origin((SOURCE, GAP), 'only an @observe method has a source')
 
     @property
     def from_member(self) -> bool:

@@ -13,7 +13,7 @@ from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optio
 
 from ..layout import _put_at, type_of
 from ._hints import Fields, Shape, hints_of, shape_of
-from ._native import COMMAND, QUERY, SOURCE
+from ._native import COMMAND, GAP, QUERY, SOURCE
 from ._state import Context, Map, Stream
 
 F = TypeVar('F', bound=Callable[..., Any])
@@ -79,6 +79,12 @@ def observe(role: str, surface: str) -> Callable[[F], F]:
     return _Mark(SOURCE, 0, role, surface).put_on
 
 
+def observe_gap(role: str, surface: str) -> Callable[[F], F]:
+    """The method gets (first: u64, last: u64): items of an observed stream, or changes of a map, that
+    the member no longer retained. They count from 1. It runs just before the observer gets the next one."""
+    return _Mark(GAP, 0, role, surface).put_on
+
+
 def _since(hint: Any) -> int:
     return next((note.revision for note in getattr(hint, '__metadata__', ()) if isinstance(note, Since)), 0)
 
@@ -116,6 +122,8 @@ class Rule:
         self.answer = None if hints['return'] is type(None) else shape_of(hints['return'], f'{path}: the answer')
         if self.mark.kind == SOURCE and (self.answer or len(self.shapes) not in (1, 2)):
             raise TypeError(f'{path}: an observer takes the item of a stream, or the key and value of a map, and returns None')
+        if self.mark.kind == GAP and (self.answer or [shape.layout for shape in self.shapes.values()] != ['u64', 'u64']):
+            raise TypeError(f'{path}: write it as def {name}(self, first: u64, last: u64) -> None')
 
     @staticmethod
     def _parameter(parameter: inspect.Parameter, hints: dict[str, Any], path: str) -> Shape:
@@ -195,7 +203,7 @@ class Definition:
         self.about = (cls.__doc__ or '').strip().partition('\n')[0] or f'{cls.__name__}, written in Python.'
         self.forms: dict[str, Form] = {}
         self.surfaces: list[Surface] = []
-        self.rules: dict[int, list[Rule]] = {COMMAND: [], QUERY: [], SOURCE: []}
+        self.rules: dict[int, list[Rule]] = {COMMAND: [], QUERY: [], SOURCE: [], GAP: []}
         if type(revision) is not int or not 0 <= revision < 2**16:
             raise TypeError(f'{cls.__name__}: a revision is a number from 0 to 65535')
         members, hints = self._members(base), hints_of(cls)
@@ -211,6 +219,20 @@ class Definition:
         self.surfaces.sort(key=lambda surface: surface.since)
         for rules in self.rules.values():
             rules.sort(key=lambda rule: rule.mark.since)
+        self.gaps = self._match_gaps(self.rules.pop(GAP))
+
+    def _match_gaps(self, rules: list[Rule]) -> dict[int, Rule]:
+        """The @observe_gap methods by the number of their source."""
+        sources = {(rule.mark.role, rule.mark.surface): index for index, rule in enumerate(self.rules[SOURCE])}
+        gaps: dict[int, Rule] = {}
+        for rule in rules:
+            path, index = f'{self.cls.__name__}.{rule.name}', sources.get((rule.mark.role, rule.mark.surface))
+            if index is None:
+                raise TypeError(f'{path}: no method has @observe({rule.mark.role!r}, {rule.mark.surface!r})')
+            if index in gaps:
+                raise TypeError(f'{path}: {gaps[index].name} already gets the gaps of that source')
+            gaps[index] = rule
+        return gaps
 
     def _members(self, base: type) -> dict[str, Any]:
         members: dict[str, Any] = {}
@@ -270,4 +292,6 @@ class Definition:
             for kind, rules in self.rules.items():
                 for index, rule in enumerate(rules):
                     object.__setattr__(instance, rule.name, rule.stub(functools.partial(send, kind, index)))
+            for index, rule in self.gaps.items():
+                object.__setattr__(instance, rule.name, rule.stub(functools.partial(send, GAP, index)))
         return instance

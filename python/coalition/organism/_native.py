@@ -9,7 +9,7 @@ from typing import Any
 
 from .._library import Bytes, Refused, library
 
-COMMAND, QUERY, SOURCE, START, TIMER, UPGRADE = range(6)  # enum mkf_rule_kind
+COMMAND, QUERY, SOURCE, START, TIMER, UPGRADE, GAP = range(7)  # enum mkf_rule_kind
 DONE = 0x600d          # MKF_RULE_DONE
 NEVER = 2**64 - 1      # COA_NEVER
 ANSWER_MAX = 64 << 10  # MK_ANSWER_MAX
@@ -47,6 +47,7 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'organism_command': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_query': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_source': (None, [_A, _S, _S, _S]),
+    'organism_gaps': (None, [_A]),
     'organism_service': (c_int, [_A, POINTER(_A), _S]),
     'rule_get': (c_bool, [_A, c_uint, _S, _N]),
     'rule_next': (c_bool, [_A, c_uint, _S]),

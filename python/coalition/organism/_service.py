@@ -11,8 +11,8 @@ from .._library import ERR_ROOM, OUT, MosaikError, handle, text
 from ..layout import _put_at
 from ._definition import Definition
 from ._driver import run_driver
-from ._native import (COMMAND, DONE, DRIVER_CALLBACK, QUERY, RULE_CALLBACK, SOURCE, START, TIMER, UPGRADE, Call, Refusal,
-                      native)
+from ._native import (COMMAND, DONE, DRIVER_CALLBACK, GAP, QUERY, RULE_CALLBACK, SOURCE, START, TIMER, UPGRADE, Call,
+                      Refusal, native)
 from ._state import Context
 
 # These depend on the host. A refusal for one of them could differ from the other members' outcome.
@@ -58,6 +58,8 @@ class Service(Context):
         for rule in definition.rules[SOURCE]:
             layout = '>'.join(shape.layout for shape in rule.shapes.values())
             native.organism_source(self.organism, text(rule.mark.role), text(rule.mark.surface), text(layout))
+        if definition.gaps:
+            native.organism_gaps(self.organism)
 
     def address(self) -> int:
         return self._address or super().address()
@@ -73,7 +75,7 @@ class Service(Context):
             self._address, self._kind = address, call.kind
             data = call.input[:call.n_input]
             if self._kind > SOURCE:
-                self._run_hook(data)
+                self._run_hook(call.index, data)
                 return DONE
             rule = self._rules[self._kind][call.index]
             answer = rule.method(self._instance, *rule.fields.read(_Reader(data)))
@@ -92,13 +94,15 @@ class Service(Context):
             self._address = 0
         return DONE
 
-    def _run_hook(self, data: bytes) -> None:
+    def _run_hook(self, index: int, data: bytes) -> None:
         if self._kind == START:
             self._instance.on_start()
         elif self._kind == TIMER:
             self._instance.on_timer(data.decode())
         elif self._kind == UPGRADE:
             self._instance.on_upgrade()
+        elif self._kind == GAP and (rule := self._definition.gaps.get(index)):
+            rule.method(self._instance, *rule.fields.read(_Reader(data)))
 
     def _drive(self, _: object, io: int, content: int, n_content: int, settings: int, n_settings: int, fault: int) -> int:
         try:

@@ -3,8 +3,11 @@
  *
  * The follower verifies; here the commits of one burst wait for its end, which is a certified head,
  * and are then handed over with the links that lead there. A burst that is longer than evidence may
- * reach loses its beginning, which is reported as a gap. */
+ * reach loses its beginning, which is reported as a gap. An owner that needs all commits takes
+ * whole bursts instead (internal/evidence.h). */
 #include "node/evidence.h"
+
+#include "base/assert.h"
 
 #include <internal/evidence.h>
 
@@ -31,18 +34,30 @@ struct mk_evidence_feed {
     struct mk_evidence_feed_cbs cbs;
     void *owner;
     struct mk_follow *follow;
-    enum mk_from_tag from; /* where it began */
-    struct gathered *v;    /* of this burst, oldest first */
+    struct gathered *v; /* of this burst, oldest first */
     struct mk_chain_link *links;
     size_t n;
     uint64_t lost_first, lost_last; /* commits that no evidence reaches */
+    void (*on_burst)(struct mk_evidence_feed *g, struct mk_burst *burst); /* or NULL */
+    struct mk_burst *burst; /* that is being gathered, in place of v and links */
+    struct mk_id schema;
     unsigned depth;
-    bool resumes_map; /* from `after`, not from its present state */
     bool closed;
 };
 
+void mk_burst_free(struct mk_burst *b)
+{
+    if (b == NULL)
+        return;
+    mk_free(b->v);
+    mk_arena_done(&b->arena);
+    mk_free(b);
+}
+
 static void feed_forget(struct mk_evidence_feed *g)
 {
+    mk_burst_free(g->burst);
+    g->burst = NULL;
     for (size_t i = 0; i < g->n; i++)
         mk_buf_done(&g->v[i].payload);
     g->n = 0;
@@ -192,12 +207,64 @@ static void feed_keep(struct mk_evidence_feed *g, uint64_t index, struct mk_byte
     g->links[g->n++] = mk_exhibit_link(g->surface->spec, payload, marker);
 }
 
+/* The follower delivers up to the certified head without a break, so the length is known. */
+static void feed_begin_burst(struct mk_evidence_feed *g, uint64_t index)
+{
+    const struct mk_certificate *c = mk_follow_certificate(g->follow);
+    struct mk_burst *b = g->burst = mk_alloc(sizeof *b);
+    struct mk_arena arena = {0};
+    struct mk_exhibit shared = {0};
+
+    b->first = index;
+    b->before = *mk_follow_before(g->follow);
+    b->bytes = (size_t)(c->head.index - index + 1) * sizeof *b->v;
+    b->v = mk_alloc(b->bytes);
+    mk_exhibit_certify(&shared, g->bond, c, &arena);
+    mk_datum_copy(&b->shared, &mk_exhibit_type, &shared, &b->arena);
+    mk_arena_done(&arena);
+}
+
+static void feed_extend_burst(struct mk_evidence_feed *g, uint64_t index, struct mk_bytes payload,
+                              bool marker)
+{
+    struct mk_burst_commit x = {*mk_follow_hash(g->follow),
+                                {g->schema},
+                                .marker = marker,
+                                .omitted = mk_follow_omitted(g->follow)};
+    struct mk_burst *b;
+
+    if (g->burst == NULL)
+        feed_begin_burst(g, index);
+    b = g->burst;
+    MK_ASSERT(index == b->first + b->n && index <= b->shared.certificate.head.index);
+    if (x.omitted) {
+        memcpy(x.link.payload.b, payload.p, sizeof x.link.payload.b);
+    } else {
+        x.link.payload = mk_hash(payload);
+        x.payload = mk_arena_bytes(&b->arena, payload);
+    }
+    if (marker)
+        x.link.digest = mk_schema_digest(&mk_retirement_marker_type);
+    b->v[b->n++] = x;
+    b->bytes += x.payload.n;
+    if (index < b->shared.certificate.head.index)
+        return;
+    g->burst = NULL;
+    g->depth++;
+    g->on_burst(g, b);
+    feed_leave(g);
+}
+
 static void feed_follow_commit(struct mk_follow *fo, uint64_t index, struct mk_bytes payload,
                                bool marker)
 {
     struct mk_evidence_feed *g = mk_follow_owner(fo);
     const struct mk_certificate *c = mk_follow_certificate(fo);
 
+    if (g->on_burst != NULL) {
+        feed_extend_burst(g, index, payload, marker);
+        return;
+    }
     feed_keep(g, index, payload, marker);
     if (index != c->head.index)
         return;
@@ -237,16 +304,9 @@ static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
     feed_leave(g);
 }
 
-static void feed_follow(struct mk_evidence_feed *g, struct mk_follow_options from);
-
 static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk_fault *fault)
 {
-    struct mk_evidence_feed *g = mk_follow_owner(fo);
-
-    if (status == MK_ENOTFOUND && g->from == mk_from_After && g->resumes_map)
-        feed_follow(g, (struct mk_follow_options){.from = mk_from_Snapshot});
-    else
-        feed_end(g, status, fault);
+    feed_end(mk_follow_owner(fo), status, fault);
 }
 
 static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
@@ -260,7 +320,6 @@ static void feed_follow(struct mk_evidence_feed *g, struct mk_follow_options fro
     int rv;
 
     feed_forget(g);
-    g->from = from.from;
     rv = mk_bond_follow(g->bond, &g->follow, g->surface->spec, from, &follow_cbs, g);
     if (rv != 0)
         feed_end(g, rv, NULL);
@@ -269,13 +328,13 @@ static void feed_follow(struct mk_evidence_feed *g, struct mk_follow_options fro
 static void feed_part_rebind(struct mk_bond_part *p)
 {
     struct mk_evidence_feed *g = mk_container_of(p, struct mk_evidence_feed, part);
-    struct mk_follow_options o = {.from = mk_from_After};
+    struct mk_follow_options o = {.from = mk_from_After, .thorough = g->on_burst != NULL};
 
-    if (mk_surface_keyed(g->surface->spec->kind) && !g->resumes_map)
+    if (mk_surface_keyed(g->surface->spec->kind) && !o.thorough)
         o.from = mk_from_Snapshot;
     else if (g->follow == NULL && g->after > 0)
         o.after = (struct mk_from_after){g->after, g->after_commit};
-    else if (!g->resumes_map) /* members refuse Oldest for a map, so it begins after commit 0 */
+    else if (!o.thorough) /* which begins after commit 0 */
         o.from = mk_from_Oldest;
     feed_follow(g, o);
 }
@@ -288,10 +347,12 @@ static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fa
     feed_end(g, status, fault);
 }
 
-static int feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
-                     const struct mk_evidence_surface *surface, uint64_t after,
-                     const struct mk_id *after_commit, const struct mk_evidence_feed_cbs *cbs,
-                     void *owner, bool resumes_map)
+int mk_evidence_feed_bursts(struct mk_bond *b, struct mk_evidence_feed **ret,
+                            const struct mk_evidence_surface *surface, uint64_t after,
+                            const struct mk_id *after_commit,
+                            const struct mk_evidence_feed_cbs *cbs,
+                            void (*burst)(struct mk_evidence_feed *g, struct mk_burst *burst),
+                            void *owner)
 {
     struct mk_evidence_feed *g = mk_alloc(sizeof *g);
 
@@ -304,9 +365,12 @@ static int feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
         g->after_commit = *after_commit;
     g->cbs = *cbs;
     g->owner = owner;
-    g->resumes_map = resumes_map;
-    g->v = mk_alloc(ROOM * sizeof *g->v);
-    g->links = mk_alloc(ROOM * sizeof *g->links);
+    g->on_burst = burst;
+    g->schema = mk_surface_schema(surface->spec);
+    if (burst == NULL) {
+        g->v = mk_alloc(ROOM * sizeof *g->v);
+        g->links = mk_alloc(ROOM * sizeof *g->links);
+    }
     mk_list_add_tail(&b->parts, &g->part.node);
     *ret = g;
     if (b->bound)
@@ -319,16 +383,7 @@ int mk_evidence_feed_open(struct mk_bond *b, struct mk_evidence_feed **ret,
                           const struct mk_id *after_commit, const struct mk_evidence_feed_cbs *cbs,
                           void *owner)
 {
-    return feed_open(b, ret, surface, after, after_commit, cbs, owner, /* resumes_map= */ false);
-}
-
-int mk_evidence_feed_resume(struct mk_bond *b, struct mk_evidence_feed **ret,
-                            const struct mk_evidence_surface *surface, uint64_t after,
-                            const struct mk_id *after_commit,
-                            const struct mk_evidence_feed_cbs *cbs, void *owner)
-{
-    return feed_open(b, ret, surface, after, after_commit, cbs, owner,
-                     mk_surface_keyed(surface->spec->kind));
+    return mk_evidence_feed_bursts(b, ret, surface, after, after_commit, cbs, NULL, owner);
 }
 
 void mk_evidence_feed_close(struct mk_evidence_feed *g)

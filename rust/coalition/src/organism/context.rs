@@ -68,6 +68,12 @@ impl<C: Value> Context<C> {
         unsafe { *self.raw }
     }
 
+    /// The role and the surface of the source that this rule runs for.
+    pub(super) fn source_names(&self) -> (&'static str, &'static str) {
+        let source = &self.declared.sources[self.rule().index as usize];
+        (source.role, source.name)
+    }
+
     /// The parameters in the organism's file.
     pub fn content(&self) -> &C {
         // SAFETY: the content is lent for as long as raw.

@@ -47,6 +47,7 @@ pub struct Declarations {
     pub settings: Option<String>,
     pub surfaces: Vec<Surface>,
     pub sources: Vec<Surface>,
+    pub gaps: bool,
     /// The commands, then the queries.
     pub calls: [Vec<Call>; 2],
     pub mistakes: Vec<String>,
@@ -115,10 +116,25 @@ impl Declarations {
     }
 }
 
+/// Commits that an observed member no longer retained when the committee needed them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Gap {
+    /// The role of the source.
+    pub role: &'static str,
+    /// The name of its stream or map.
+    pub surface: &'static str,
+    /// The member's stable id.
+    pub member: UniqueId,
+    /// The first missing item of a stream, or change of a map, counting from 1.
+    pub first: u64,
+    /// The last one.
+    pub last: u64,
+}
+
 /// The author's code.
 pub struct Code<C> {
     /// By `enum mkf_rule_kind`, then by position.
-    pub rules: [Vec<Rule<C>>; 6],
+    pub rules: [Vec<Rule<C>>; 7],
     pub driver: Option<Driver>,
 }
 
@@ -205,6 +221,16 @@ impl<C: Value> Organism<C> {
         self.rule(sys::SOURCE, move |cx, bytes| {
             let (key, value) = input(bytes)?;
             rule(cx, cx.rule().sender.into(), key, value)
+        })
+    }
+
+    /// The rule for a gap in any source. It runs just before that source's rule gets the next item.
+    pub fn on_gap(mut self, rule: fn(&mut Context<C>, Gap) -> Done) -> Self {
+        self.declared.gaps = true;
+        self.only_rule(sys::GAP, "on_gap", move |cx, bytes| {
+            let (first, last) = input(bytes)?;
+            let (role, surface) = cx.source_names();
+            rule(cx, Gap { role, surface, member: cx.rule().sender.into(), first, last })
         })
     }
 

@@ -47,7 +47,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use context::{Context, Map, Stream};
-pub use definition::Organism;
+pub use definition::{Gap, Organism};
 pub use driver::Io;
 pub use test::Test;
 

@@ -31,7 +31,8 @@ unsafe extern "C" fn on_rule<C: Value>(arg: Arg, raw: *mut sys::Rule) -> c_int {
     unsafe {
         let (shared, call) = (&*arg.cast::<Shared<C>>(), *raw);
         let outcome = panics::catch(|| {
-            let rule = shared.code.rules.get(call.kind as usize)?.get(call.index as usize)?;
+            let index = if call.kind == sys::GAP { 0 } else { call.index }; // one rule for all
+            let rule = shared.code.rules.get(call.kind as usize)?.get(index as usize)?;
             Some(rule(&mut Context::new(raw, shared.declared.clone()), call.input.as_slice()))
         });
         match outcome {
@@ -92,6 +93,9 @@ unsafe fn declare(o: *mut sys::Organism, d: &Declarations) {
         for s in &d.sources {
             let [role, name, layout] = [s.role, s.name, &s.layout].map(lossy);
             sys::mkf_organism_source(o, role.as_ptr(), name.as_ptr(), layout.as_ptr());
+        }
+        if d.gaps {
+            sys::mkf_organism_gaps(o);
         }
         for (calls, add) in d.calls.iter().zip([sys::mkf_organism_command, sys::mkf_organism_query])
         {

@@ -13,6 +13,7 @@ pub const SOURCE: u32 = 2;
 pub const START: u32 = 3;
 pub const TIMER: u32 = 4;
 pub const UPGRADE: u32 = 5;
+pub const GAP: u32 = 6;
 
 pub const DONE: c_int = 0x600d;
 pub const ANSWER_MAX: usize = 64 << 10;
@@ -56,6 +57,7 @@ unsafe extern "C" {
     pub fn mkf_organism_command(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
     pub fn mkf_organism_query(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
     pub fn mkf_organism_source(o: *mut Organism, role: Text, name: Text, layout: Text);
+    pub fn mkf_organism_gaps(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;
 
     pub fn mkf_rule_get(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize) -> bool;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::service::Service;
-use super::{Command, Context, Map, Organism, Query, Refusal, Stream, Value, must, sys};
+use super::{Command, Context, Gap, Map, Organism, Query, Refusal, Stream, Value, must, sys};
 use crate::datum::{decode, encode};
 use crate::sys::{Bytes, check, lent, make};
 use crate::{ErrorKind, PeerId, UniqueId};
@@ -94,6 +94,15 @@ impl<C: Value> Test<C> {
     ) -> Result<(), Refusal> {
         let index = self.service.declared().source::<Map<K, V>>(role, map.0);
         self.call(sys::SOURCE, index, member.bytes(), (key, value))
+    }
+
+    /// Reports a gap in an observed stream or map, as the committee would.
+    #[track_caller]
+    pub fn gap(&mut self, gap: Gap) -> Result<(), Refusal> {
+        let sources = &self.service.declared().sources;
+        let index = sources.iter().position(|s| (s.role, s.name) == (gap.role, gap.surface));
+        let index = index.expect("the Organism observes that surface in that role") as u32;
+        self.call(sys::GAP, index, gap.member.bytes(), (gap.first, gap.last))
     }
 
     /// Moves the time forward in one step, and runs the timers that are due.

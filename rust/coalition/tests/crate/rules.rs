@@ -147,6 +147,20 @@ fn a_composite_gets_each_source_with_its_member() {
 }
 
 #[test]
+fn a_gap_names_its_source() {
+    let shop = shop()
+        .observe("supplier", LOG, |_, _, _| Ok(()))
+        .observe_map("rival", STOCK, |_, _, _, _| Ok(()))
+        .on_gap(|cx, gap| log(cx, &format!("{gap:?}")));
+    let mut test = Test::new(shop, "enrol = 'curated'");
+    let member = UniqueId::from([2; 32]);
+    let gap =
+        coalition::organism::Gap { role: "rival", surface: "stock", member, first: 2, last: 476 };
+    test.gap(gap).unwrap();
+    assert_eq!(test.items(LOG), [format!("{gap:?}")]);
+}
+
+#[test]
 fn content_has_defaults_and_a_type_may_accept_less_than_its_layout() {
     #[derive(Serialize, Deserialize)]
     struct Content {

@@ -1,0 +1,58 @@
+/* gaps.c - the commits that an observer will never get (lib/span/README.md). */
+#include "doctor.h"
+#include "health.h"
+
+#include <string.h>
+
+/* "; payments 1 to 475", for each gap of that member. */
+static void gaps_describe(struct mk_buf *out, const json_t *driver, const char *member)
+{
+    const json_t *gap;
+    size_t i;
+
+    json_array_foreach(json_object_get(driver, "gaps"), i, gap)
+    {
+        const long long first = number_of(gap, "first"), last = number_of(gap, "last");
+        const long long missing = number_of(gap, "missing");
+
+        if (strcmp(text_at(gap, "member"), member) != 0)
+            continue;
+        mk_buf_printf(out, "%s%s %lld to %lld", out->n > 0 ? ", " : ": ", text_at(gap, "surface"),
+                      first, last);
+        if (first < 0 || last < first || missing - 1 != last - first)
+            mk_buf_printf(out, " (%lld of them)", missing);
+    }
+}
+
+/* The id goes into a command that the user will copy, and another node wrote it. */
+static bool gaps_is_id(const char *text)
+{
+    return text[strspn(text, "0123456789abcdef")] == '\0';
+}
+
+void doctor_check_gaps(struct doctor *d, const json_t *component)
+{
+    const json_t *driver = json_object_get(component, "driver"), *member;
+    const char *name = text_at(component, "component");
+    size_t i;
+
+    json_array_foreach(json_object_get(driver, "members"), i, member)
+    {
+        const long long missing = number_of(member, "missing");
+        const char *id = text_at(member, "member");
+        struct mk_buf gaps = {0};
+
+        if (missing <= 0 || !gaps_is_id(id))
+            continue;
+        gaps_describe(&gaps, driver, id);
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
+                    mk_arena_printf(&d->arena,
+                                    "correct what depends on them, consider a longer `retention` "
+                                    "at the source, and then run `coalition accept-gaps @ %s %s "
+                                    "--missing %lld --key FILE`",
+                                    name, id, missing),
+                    "%s has missed %lld commits of its source %s (%.16s)%s", name, missing,
+                    text_at(member, "role"), id, mk_buf_text(&gaps));
+        mk_buf_done(&gaps);
+    }
+}
