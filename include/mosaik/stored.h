@@ -34,6 +34,10 @@ int mk_stored_logs_keep(struct mk_env *e, const struct mk_id *deployments, size_
 /** Durably notes, in a node's directory, that a deployment's notes and files come from a backup. */
 int mk_stored_mark_restored(struct mk_env *e, const struct mk_id *deployment,
                             struct mk_fault *reterr);
+/** Durably notes that a deployment's log comes from a backup. At its next start the member first
+ * listens for a later roster change, and sets the log aside whenever it learns of one. */
+int mk_stored_mark_old_log(struct mk_env *e, const struct mk_id *deployment,
+                           struct mk_fault *reterr);
 /** For a driver that must not act on old notes. It is also true if the mark cannot be read. */
 bool mk_stored_is_restored(struct mk_env *e, const struct mk_id *deployment);
 /** Removes the mark. A crash may bring it back. */

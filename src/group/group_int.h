@@ -467,6 +467,8 @@ int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr);
 void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes raft);
 void mk_drive_turn(struct mk_group *g);
 void mk_drive_link(struct mk_group *g, struct mk_member *m, bool up);
+/** Tells consensus again which members it may speak to. */
+void mk_drive_relink(struct mk_group *g);
 void mk_drive_init(struct mk_group *g);
 void mk_drive_close(struct mk_group *g);
 uint64_t mk_drive_now_ms(const struct mk_group *g);
@@ -647,7 +649,7 @@ void mk_life_give_up(struct mk_group *g, int err, const char *what);
 void mk_life_stop(struct mk_group *g, const char *why);
 bool mk_life_has_given_up(const struct mk_group *g);
 /** Closes the member and opens it from its store, but for its watches and its removal. With a
- * reason, it stays halted. Not from inside its turn. */
+ * reason, it stays halted. Inside its turn only as the first step, which then ends the turn. */
 void mk_group_reopen(struct mk_group *g, const char *halt);
 /** Asks for a turn. */
 void mk_group_wake(struct mk_group *g);

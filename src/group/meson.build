@@ -9,6 +9,7 @@ mosaik_src += files('member/group.c', 'member/level.c', 'member/life.c', 'member
   'member/warning.c', 'member/written.c', 'member/full_disk.c')
 mosaik_src += files('readers/replica.c', 'readers/serve.c', 'readers/serve_reader.c')
 mosaik_src += files('recovery/mend.c', 'recovery/recover.c', 'recovery/rejoin.c', 'recovery/rollback.c')
+mosaik_src += files('recovery/diverged.c', 'recovery/restored.c', 'roster/ended.c')
 mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_agree.c',
   'removal/removal_ask.c', 'removal/removal_log.c', 'removal/removal_restart.c', 'removal/removal_talk.c')
 mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/candidacy.c',

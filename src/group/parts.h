@@ -11,6 +11,8 @@
 #include "state/requests.h"
 #include "state/table.h"
 
+#include <mosaik/evidence.h>
+
 #define MK_MEMBERS_MAX (2 * MK_ROSTER_MAX + 1) /* slots: a roster, the one before, ourselves */
 
 /** The member's state. */
@@ -82,6 +84,32 @@ struct mk_lineage_part {
     struct mk_list showings;
     unsigned n_showings[2]; /* theirs, ours */
     char disowned[208];     /* rosters that were refused last: by whom, and why */
+};
+
+/** Verified roster changes that are not applied here yet. */
+struct mk_ended_part {
+    struct mk_roster_changes changes; /* the oldest first */
+    struct mk_arena mem;
+    uint64_t missing; /* the epoch of the oldest that the log lacks too; 0: it lacks none */
+    bool muted;       /* it leads all the same, and consensus was told that no member is linked */
+};
+
+/** A log that comes from a backup. */
+struct mk_restored_part {
+    uint64_t epoch; /* the newest in that log; 0: it was never restored */
+    uint64_t lsn;   /* of that fact */
+    bool listens;
+    uint64_t until_ns;
+    bool mark_is_stale; /* the log that `restore` marked is gone */
+};
+
+/** Setting the log aside. It outlasts mk_group_reopen(). */
+struct mk_diverged_part {
+    struct mk_buf empty_state; /* a snapshot from before the first entry */
+    char why[64];              /* the log is to be set aside; "": it is not */
+    uint64_t epoch;            /* the newest that was known when it last was; 0: it never was */
+    char warning[MK_REASON_MAX];
+    uint64_t warning_until_ns;
 };
 
 /** The leader's work on a roster change before it is logged. */
@@ -545,12 +573,15 @@ struct mk_group {
     struct mk_turn_part turn;
     struct mk_hub_part hub;
     struct mk_removal *removal; /* NULL under the default trust */
+    struct mk_diverged_part diverged;
     /* mk_group_reopen() begins all of these afresh. */
     struct mk_members_part members;
     struct mk_admission_part admission;
     struct mk_found_part found;
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;
+    struct mk_ended_part ended;
+    struct mk_restored_part restored;
     struct mk_prepare_part prepare;
     struct mk_standby_part standby;
     struct mk_epoch_part epoch;

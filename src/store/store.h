@@ -180,6 +180,9 @@ void mk_store_rewriting(struct mk_store_group *g);
  * index. Facts stay, and snapshot files until a later one is referenced or the store opens again.
  */
 int mk_store_drop_log(struct mk_store_group *g);
+/** Durably copies the log, which all groups share, and this group's snapshots into a new folder
+ * that is at most two levels deep. The copy opens as a store. Blocks. MK_EIO, MK_ENOSPACE. */
+int mk_store_copy(const struct mk_store_group *g, const char *folder);
 /** Forgets the group: entries, facts, snapshots. g stays valid, and empty. */
 int mk_store_remove(struct mk_store_group *g, uint64_t *ret_lsn);
 

@@ -132,7 +132,7 @@ static void put_request(struct client *x, struct mk_exec_request *r, char text[6
 
         r->u.query = (struct mk_exec_query){x->number, lease ? MK_READ_LEASE : MK_READ_LINEAR,
                                             MK_BYTES(text, strlen(text))};
-    } else if (x->c->o.trust != MK_TRUST_ALL) {
+    } else if (x->c->o.trust != MK_TRUST_ALL || x->c->views[x->i].signs) {
         x->command.command = MK_BYTES(text, strlen(text));
         r->tag = mk_exec_request_Write;
         r->u.write = (struct mk_exec_write){{&x->number, 1}, false, {{&x->command, 1}}};
@@ -152,6 +152,8 @@ static bool is_inside(const struct client *x, unsigned node)
 /* Does this client ask that member at the moment? */
 static bool asks(const struct client *x, unsigned member)
 {
+    if ((x->c->views[x->i].strangers >> member & 1) != 0)
+        return false;
     return x->c->snatched == 0 || is_inside(x, x->c->n + x->i) == is_inside(x, member);
 }
 

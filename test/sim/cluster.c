@@ -8,6 +8,7 @@
 #include "state/state.h"
 
 #include "base/assert.h"
+#include <mosaik/stored.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,7 +97,7 @@ static void dial_others(struct process *p)
         char address[32];
 
         snprintf(address, sizeof address, "n%u:7000", i);
-        if (i != p->i)
+        if (i != p->i && (p->c->strangers[p->i] >> i & 1) == 0 && p->dials[i].impl == NULL)
             mk_net_dial(p->net, &p->dials[i], &p->c->peers[i], address);
     }
 }
@@ -119,6 +120,9 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
     if ((p->c->aside >> p->i & 1) != 0 && mk_store_set_aside(e, "it was damaged", &f) != 0)
         cluster_violation("member %u: %s", p->i, f.text);
     p->c->aside &= ~(1u << p->i);
+    if ((p->c->restored >> p->i & 1) != 0 && mk_stored_mark_old_log(e, &p->c->deployment, &f) != 0)
+        cluster_violation("member %u: %s", p->i, f.text);
+    p->c->restored &= ~(1u << p->i);
     if (mk_store_open(e, &p->store, &(struct mk_store_options){0}, &f) != 0 ||
         mk_net_open(e, &p->net, &net) != 0 || mk_net_listen(p->net, own_address(node), &f) != 0 ||
         open_witness(p, &f) != 0 || open_group(p, &f) != 0) {
@@ -403,6 +407,20 @@ void cluster_lose_disk(struct cluster *c, unsigned i)
     }
     world_lose_disk(c->w, i);
     world_restart(c->w, i);
+}
+
+void cluster_restore(struct cluster *c, unsigned i, unsigned backup, unsigned known, bool marked)
+{
+    world_disk_copy(c->w, i, backup, NULL);
+    c->strangers[i] = ~known;
+    c->restored |= (unsigned)marked << i;
+    world_restart(c->w, i);
+}
+
+void cluster_introduce(struct cluster *c, unsigned i)
+{
+    c->strangers[i] = 0;
+    dial_others(cluster_process(c, i));
 }
 
 int cluster_propose(struct cluster *c, unsigned bits)

@@ -117,7 +117,13 @@ struct cluster {
     unsigned rogues;       /* bit i: another program runs on member i's node */
     unsigned aside;        /* bits: at its next boot puts its log away as damaged */
     unsigned wiped;        /* bits: lost the disk in this swarm */
-    unsigned proposed;     /* bits: peers of the rosters that a leader took for proposed_epoch */
+    unsigned restored;     /* bits: at its next boot its log is marked as `restore` does */
+    unsigned strangers[CLUSTER_MEMBERS_MAX]; /* bits: whose addresses it lacks at its next boot */
+    struct cluster_view {
+        unsigned strangers; /* bits: members that the client does not ask */
+        bool signs;         /* it knows of a trust that the files do not name */
+    } views[CLUSTER_CLIENTS_MAX];
+    unsigned proposed; /* bits: peers of the rosters that a leader took for proposed_epoch */
     uint64_t proposed_epoch;
     struct mk_buf history;
 };
@@ -144,6 +150,12 @@ bool cluster_warns(struct cluster *c, unsigned i, const char *part);
 
 /** The member has crashed; its disk is replaced by an empty one, and it boots again. */
 void cluster_lose_disk(struct cluster *c, unsigned i);
+/** Member i is down, and boots from the copy on node `backup` (world_disk_copy()). It dials only
+ * the members of `known`. marked: by `restore --accept-loss`; else it does not know of its loss. */
+void cluster_restore(struct cluster *c, unsigned i, unsigned backup, unsigned known, bool marked);
+/** Member i, which is up, dials everybody from now on, as a node does that finds their addresses.
+ */
+void cluster_introduce(struct cluster *c, unsigned i);
 /** Starts a second process with member i's key, on a node that is not in use. */
 void cluster_boot_copy(struct cluster *c, unsigned i, unsigned node);
 /** Proposes the roster whose peers are the members of the bits, signed by a majority of the

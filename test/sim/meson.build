@@ -9,13 +9,13 @@ cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_d
                     '-Wl,--wrap=mk_key_tables_count']
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
-                  'admission': ['issuer_bed.c'], 'member_tickets': ['issuer_bed.c']}
+                  'ended': ['epochs_bed.c'], 'admission': ['issuer_bed.c'], 'member_tickets': ['issuer_bed.c']}
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
-                'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
+                'ended', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
                 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'retirement', 'revocation', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'versions', 'writes']
   test('scenario_' + name,
@@ -35,6 +35,13 @@ scenario_results = executable('scenario_results', 'scenario_results.c', 'edited.
 test('scenario_results', scenario_results, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_results_2000', scenario_results, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'EDITED_SEEDS=2000'],
      suite: ['sim', 'nightly'], timeout: 3600)
+epochs = executable('scenario_epochs', 'scenario_epochs.c', 'epochs_bed.c', 'liars/signatures.c',
+  include_directories: inc, dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures)
+test('scenario_epochs', epochs, protocol: 'tap', suite: 'sim', timeout: 900)
+foreach first : ['1', '501', '1001', '1501']
+  test('scenario_epochs_from_' + first, epochs, protocol: 'tap', env: ['EPOCHS_FROM=' + first, 'EPOCHS_SEEDS=500'],
+       suite: ['sim', 'nightly'], timeout: 3600)
+endforeach
 # Its crowd.c stands in for src/net. Fewer peers where each step costs ten times as much.
 crowd_peers = get_option('b_sanitize') == 'none' ? [] : ['CROWD_PEERS=1000']
 test('scenario_crowd',

@@ -13,6 +13,7 @@
  *
  * Failure modes: without a quorum points pile up to a limit, and the leader proposes no commands.
  * A seal on another log is not counted. */
+#include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/removal/removal.h"
@@ -65,7 +66,7 @@ static bool seals_is_special(const struct mk_open_point *p)
 
 static bool seals_is_silent(const struct mk_group *g)
 {
-    return g->seals.paused || mk_recorded_pending(g) ||
+    return g->seals.paused || mk_recorded_pending(g) || mk_ended_forbids_signing(g) ||
            (g->found.sign_wait && !MK_PLANTED(EAGER_REJOIN));
 }
 

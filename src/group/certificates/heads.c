@@ -18,6 +18,7 @@
  * signed the other one, two certificates exist: under the default trust this member stops. */
 #include "base/planted.h"
 #include "collections/signatures.h"
+#include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
@@ -348,7 +349,7 @@ static void heads_sign_due(struct mk_timer *t)
     struct mk_group *g = mk_container_of(t, struct mk_group, heads.sign_timer);
     struct mk_head_signature v[MK_SIGNATURES_KEPT + 1];
 
-    if (g->life.state == MK_GROUP_FAILED || g->seals.paused)
+    if (g->life.state == MK_GROUP_FAILED || g->seals.paused || mk_ended_forbids_signing(g))
         return;
     if (heads_is_replaying(g)) { /* a certificate of this state would show new readers the past */
         mk_timer_start(g->env, t, mk_now(g->env));

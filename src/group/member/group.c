@@ -1,4 +1,7 @@
 /* group.c - opening and closing a member, and connecting it to net, store, witness and readers. */
+#include "group/recovery/diverged.h"
+#include "group/recovery/restored.h"
+#include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
@@ -291,10 +294,12 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
     rv = mk_trusted_open(g, reterr);
     if (rv != 0)
         return rv;
+    mk_ended_open(g);
+    mk_diverged_open(g);
     mk_conflicts_open(g);
     mk_removal_open(g);
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
-        g->life.state != MK_GROUP_DAMAGED)
+        g->life.state != MK_GROUP_DAMAGED && g->diverged.epoch == 0)
         return mk_fault(reterr, MK_EINVALID,
                         "this node's peer is not on the roster; check `key`, or start a new member "
                         "with --join");
@@ -308,6 +313,8 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
         else if (rv == 0 && !mk_removal_halts(g))
             rv = group_recover(g, reterr);
     }
+    if (rv == 0)
+        mk_restored_open(g);
     return rv;
 }
 
@@ -382,6 +389,7 @@ static void group_close_parts(struct mk_group *g)
     mk_lineage_close(g);
     mk_peers_close(g);
     mk_reseat_close(g);
+    mk_ended_close(g);
     mk_found_close(g);
     mk_mend_close(g);
     mk_drive_close(g);
@@ -434,6 +442,7 @@ void mk_group_close(struct mk_group *g)
     mk_hub_leave(g);
     mk_removal_close(g);
     group_close_parts(g);
+    mk_diverged_close(g);
     mk_turn_close(g);
     mk_state_free(g->st);
     mk_arena_done(&g->mem);

@@ -1,5 +1,7 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/certificates/results.h"
+#include "group/recovery/diverged.h"
+#include "group/recovery/restored.h"
 #include "group/group_int.h"
 #include "group/member/full_disk.h"
 #include "group/member/replaying.h"
@@ -142,6 +144,12 @@ static bool status_is_wiped_newcomer(const struct mk_group *g)
     return status_is_before_own_roster(g) && g->drive.leader == 0 && !mk_group_has_log(g, &term);
 }
 
+/* Nobody gives it the Founding, so it would otherwise seem to wait for ever. */
+static bool status_is_blank_outside(const struct mk_group *g)
+{
+    return g->life.state == MK_GROUP_BLANK && mk_diverged_is_outside(g);
+}
+
 static void status_why_not(const struct mk_group *g, char out[256])
 {
     unsigned reachable = 1;
@@ -155,6 +163,10 @@ static void status_why_not(const struct mk_group *g, char out[256])
         return;
     if (g->life.state == MK_GROUP_DAMAGED) {
         snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->mend.damage);
+        return;
+    }
+    if (g->restored.listens) {
+        mk_restored_why(out);
         return;
     }
     if (g->life.state == MK_GROUP_LOST_DISK) {
@@ -173,7 +185,8 @@ static void status_why_not(const struct mk_group *g, char out[256])
         snprintf(out, 256, "this member keeps a copy of the log, and has no vote");
         return;
     }
-    if (g->life.state == MK_GROUP_OUTSIDE && !status_is_before_own_roster(g)) {
+    if ((g->life.state == MK_GROUP_OUTSIDE && !status_is_before_own_roster(g)) ||
+        status_is_blank_outside(g)) {
         snprintf(out, 256, "this member is not on the roster of epoch %llu; it has no vote",
                  (unsigned long long)mk_reseat_epoch(g));
         return;
@@ -219,6 +232,12 @@ void mk_group_why(const struct mk_group *g, char out[256])
 
     status_why_not(g, out);
     n = strlen(out);
+    if (g->ended.missing != 0 &&
+        (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING)) {
+        snprintf(out + n, 256 - n, "%sits epoch has ended, and it waits for the log of epoch %llu",
+                 n > 0 ? "; " : "", (unsigned long long)mk_reseat_epoch(g));
+        n = strlen(out);
+    }
     if (n > 0 && g->lineage.disowned[0] != 0 && g->life.state != MK_GROUP_FAILED)
         snprintf(out + n, 256 - n, "; %s", g->lineage.disowned);
 }
@@ -238,6 +257,8 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
 
     memset(ret, 0, sizeof *ret);
     ret->state = status_is_before_own_roster(g) ? MK_GROUP_JOINING : g->life.state;
+    if (status_is_blank_outside(g))
+        ret->state = MK_GROUP_OUTSIDE;
     ret->epoch = g->reseat.roster.epoch;
     ret->generation = mk_removal_generation(g);
     ret->removable =
@@ -252,6 +273,8 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
     ret->leased = g->query.n_leased;
     if (g->life.state == MK_GROUP_FAILED)
         snprintf(ret->why, sizeof ret->why, "failed: %s", g->life.failure);
+    else if (g->restored.listens)
+        mk_restored_why(ret->why);
     if (g->drive.raft != NULL) {
         ret->term = mk_consensus_term(g->drive.raft);
         ret->timeout_ms = mk_consensus_timeout_ms(g->drive.raft);

@@ -4,13 +4,12 @@
  * no id. So each member stores it with the Founding, compares it with its file at every start, and
  * names it in its hello. One that a roster change brought is stored when that entry is applied, or
  * the change is shown. Files and members may still lack that one, since they learn it later. */
+#include "group/member/written.h"
 #include "group/byzantine/seals.h"
 #include "collections/certificate.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-
-#define FACT_TRUST "trust" /* pc(Trust) */
 
 struct trusted_text {
     char text[96];

@@ -7,6 +7,9 @@
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
 #include "group/certificates/results.h"
+#include "group/recovery/diverged.h"
+#include "group/recovery/restored.h"
+#include "group/roster/ended.h"
 #include "group/group_int.h"
 #include "group/member/full_disk.h"
 #include "group/leader/leader_checks.h"
@@ -46,6 +49,11 @@ static void turn_tell(struct mk_group *g)
         w->changed(w);
 }
 
+static bool turn_runs_consensus(const struct mk_group *g)
+{
+    return g->drive.raft != NULL && !g->restored.listens;
+}
+
 static uint64_t turn_founded_deadline(const struct mk_group *g)
 {
     uint64_t ms = mk_candidacy_deadline(g), at = ms == UINT64_MAX ? UINT64_MAX : ms * MK_MS;
@@ -77,7 +85,8 @@ static void turn_rearm(struct mk_group *g)
     at = mk_min(at, mk_mend_deadline(g));
     at = mk_min(at, mk_lineage_deadline(g));
     at = mk_min(at, mk_full_disk_deadline(g));
-    if (g->drive.raft != NULL)
+    at = mk_min(at, mk_restored_deadline(g));
+    if (turn_runs_consensus(g))
         at = mk_min(at, turn_founded_deadline(g));
     if (at == g->turn.timer_ns && g->turn.timer.armed)
         return;
@@ -133,13 +142,17 @@ static void turn_run(struct mk_task *t)
     struct mk_group *g = mk_container_of(t, struct mk_group, turn.task);
 
     if (g->life.state != MK_GROUP_FAILED) {
+        mk_ended_turn(g);
+        if (mk_diverged_turn(g))
+            return; /* it has asked for another turn */
+        mk_restored_turn(g);
         mk_full_disk_turn(g);
         mk_exec_turn(g);
         mk_lineage_turn(g);
         mk_peers_turn(g);
         mk_found_turn(g);
         mk_mend_turn(g);
-        if (g->drive.raft != NULL)
+        if (turn_runs_consensus(g))
             turn_run_founded(g);
         else
             mk_removal_turn(g);

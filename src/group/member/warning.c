@@ -22,6 +22,7 @@ enum warning_kind {
     WARNING_NONE,
     WARNING_KEY,
     WARNING_FULL,
+    WARNING_DIVERGED,
     WARNING_DISK,
     WARNING_DOUBT,
     WARNING_STEP,
@@ -126,6 +127,10 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
     }
     if (mk_full_disk_explain(g, out))
         return WARNING_FULL;
+    if (mk_now(g->env) < g->diverged.warning_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->diverged.warning);
+        return WARNING_DIVERGED;
+    }
     if (mk_slow_disk_warning(g, out))
         return WARNING_DISK;
     if (mk_now(g->env) < g->warning.doubt_until_ns) {
@@ -203,10 +208,11 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
         return NULL;
     g->warning.told = kind;
     g->warning.told_ns = mk_now(g->env);
-    return kind == WARNING_KEY     ? "key"
-           : kind == WARNING_FULL  ? "disk"
-           : kind == WARNING_DISK  ? "disk"
-           : kind == WARNING_DOUBT ? "member"
-           : kind == WARNING_TERMS ? "elections"
-                                   : "clock";
+    return kind == WARNING_KEY        ? "key"
+           : kind == WARNING_DIVERGED ? "diverged"
+           : kind == WARNING_FULL     ? "disk"
+           : kind == WARNING_DISK     ? "disk"
+           : kind == WARNING_DOUBT    ? "member"
+           : kind == WARNING_TERMS    ? "elections"
+                                      : "clock";
 }

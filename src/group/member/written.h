@@ -16,6 +16,11 @@
 #define FACT_RAFT_ID "raft-id"   /* u64le */
 #define FACT_FOUNDING "founding" /* pc(Founding) */
 #define FACT_ROSTER "roster"     /* pc(Roster), the newest that is known */
+/* Facts that outlast a log that is set aside. */
+#define FACT_TRUST "trust"               /* pc(Trust) */
+#define FACT_ENDED "ended"               /* pc(LogPoint): where the epoch before the newest ended */
+#define FACT_ENDED_ROSTER "ended-roster" /* pc(Roster) of that epoch */
+#define FACT_REMOVAL "removal"           /* pc(RemovalRecord) */
 
 /** "toy version 1 (5c0a...)": a machine as refusals name it; what a stranger calls it is made
  * printable and cut. Returns out. */

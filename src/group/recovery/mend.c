@@ -27,6 +27,7 @@
  * Other groups of the process are not concerned. */
 #include "base/planted.h"
 #include "group/certificates/results.h"
+#include "group/roster/ended.h"
 #include "group/group_int.h"
 #include "group/recovery/mend.h"
 #include "group/removal/removal.h"
@@ -72,7 +73,7 @@ void mk_mend_forgot(struct mk_member *m, const char *detail)
     uint64_t lsn;
 
     if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED || m != mk_member_leader(g) ||
-        g->mend.forgot)
+        g->mend.forgot || mk_ended_contradicted(g, "it lacks entries that it had acknowledged"))
         return;
     if (mk_trusted_doubts(g) && !MK_PLANTED(LEADER_ERASES)) {
         mk_warning_doubt(g, m,

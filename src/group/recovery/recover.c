@@ -72,6 +72,11 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
 
     if (!mk_group_has_log(g, &term) || !mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net)))
         return mk_fault(reterr, MK_EREFUSED, "recovery: this member has no log to go on from");
+    if (g->ended.missing != 0)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "recovery: this member's log ends before the certified change to epoch "
+                        "%llu; start a member that has a later log, or restore a later backup",
+                        (unsigned long long)g->ended.missing);
     if (absent != NULL)
         return mk_fault(reterr, MK_ENOMAJORITY,
                         "recovery: %.16s has no link to the survivor, and may still have its log; "

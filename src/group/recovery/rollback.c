@@ -18,6 +18,7 @@
  * the member only warns, since it is needed to remove that leader. And a sealed snapshot may
  * replace what was applied, though not the heads that were signed at a sealed point. */
 #include "base/planted.h"
+#include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
@@ -29,6 +30,8 @@
  * wrote it. A build that records its results (recorded.c) adds one byte after them. */
 #define FACT_COMMITTED "committed"
 #define TIP_BYTES (8u + sizeof(struct mk_id))
+
+#define CONTRADICTED "the leader contradicts entries that it committed"
 
 void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
 {
@@ -148,6 +151,8 @@ void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
 {
     uint64_t entry = mk_consensus_diverged(g->drive.raft);
 
+    if (entry != 0 && mk_ended_contradicted(g, CONTRADICTED))
+        return;
     if (entry != 0)
         mk_conflicts_suspect(g);
     if (!rollback_goes_on(g))
@@ -200,6 +205,8 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
     }
     if (entry == 0)
         entry = rollback_lost_signed(g, s, index);
+    if (entry != 0 && mk_ended_contradicted(g, CONTRADICTED))
+        return true;
     rollback_refuse(g, mk_member_of_raft(g, from), entry);
     return g->rollback.entry != 0;
 }

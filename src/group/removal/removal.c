@@ -8,10 +8,9 @@
  * and a task of its own, and goes on in a member that has failed. Only a damaged member takes no
  * part. This file keeps the one fact that all promises are in, and pauses sealing by it. */
 #include "base/planted.h"
+#include "group/member/written.h"
 #include "group/roster/prepare.h"
 #include "group/removal/removal_int.h"
-
-#define FACT_REMOVAL "removal" /* pc(RemovalRecord) */
 
 /* --- the record ------------------------------------------------------------------------------- */
 

@@ -16,6 +16,8 @@
  * readers on followers do not wait for a heartbeat. Where somebody waits for
  * certificates it does so at once, to each follower as that acknowledges the last entry. */
 #include "base/planted.h"
+#include "consensus/peek.h"
+#include "group/roster/ended.h"
 #include "group/group_int.h"
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
@@ -84,9 +86,7 @@ int mk_drive_open(struct mk_group *g, const struct mk_consensus_start *start,
         return mk_fault(reterr, rv, "the stored log is inconsistent");
     mk_life_move(g, MK_GROUP_FOLLOWING);
     mk_heads_start_after(g, mk_consensus_last(g->drive.raft));
-    for (unsigned i = 0; i < g->members.n; i++)
-        if (g->members.v[i]->up)
-            mk_drive_link(g, g->members.v[i], true);
+    mk_drive_relink(g);
     mk_group_wake(g);
     return 0;
 }
@@ -168,7 +168,7 @@ void mk_drive_close(struct mk_group *g)
 static bool drive_speaks_raft(const struct mk_group *g, const struct mk_member *m)
 {
     return g->drive.raft != NULL && m->up && m->raft_id != 0 && g->rollback.entry == 0 &&
-           mk_removal_shares_raft(g, m);
+           mk_removal_shares_raft(g, m) && !g->restored.listens && !mk_ended_forbids_leading(g);
 }
 
 static void drive_tell_path(struct mk_group *g, struct mk_member *m)
@@ -255,6 +255,13 @@ void mk_drive_link(struct mk_group *g, struct mk_member *m, bool up)
     mk_group_wake(g);
 }
 
+void mk_drive_relink(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->up)
+            mk_drive_link(g, g->members.v[i], true);
+}
+
 static void drive_persist_done(struct mk_store_wait *w, int status)
 {
     struct persist *p = mk_container_of(w, struct persist, wait);
@@ -321,6 +328,8 @@ static void drive_send_raft(struct mk_group *g, struct mk_member *to, struct mk_
 
     if (!drive_speaks_raft(g, to) || to->out.held.n - to->out.at > RAFT_HELD_MAX)
         return;
+    if (g->ended.missing != 0 && mk_message_peek(message).claims_lead)
+        return; /* only members that went back to older data would vote for this log */
     mk_put_varint(&h, mk_member_message_Raft);
     mk_put_varint(&h, message.n);
     parts[0] = mk_buf_bytes(&h);

@@ -207,6 +207,8 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     struct mk_buf b = {0};
     struct query *q;
 
+    if (read == MK_READ_WEAK && x != NULL && g->restored.listens)
+        read = MK_READ_LINEAR; /* nothing is applied yet, and the log may be outdated */
     if (read == MK_READ_WEAK || g->query.n >= QUERIES_MAX) {
         if (g->life.state == MK_GROUP_DAMAGED)
             mk_outcome_plain(&b, MK_ENOTLEADER, g->mend.damage);

@@ -8,6 +8,7 @@
  * again after a restart is harmless. Certificates of the new epoch wait for the Changed entry:
  * before it, no reader could verify them. */
 #include "group/certificates/results.h"
+#include "group/roster/ended.h"
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
 #include "group/removal/removal.h"
@@ -142,7 +143,7 @@ void mk_epoch_turn(struct mk_group *g)
 {
     const struct mk_roster_change *draft = mk_state_draft(g->st);
 
-    if (draft == NULL)
+    if (draft == NULL || mk_ended_forbids_signing(g))
         return;
     if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)) &&
         mk_results_may_sign_change(g) && mk_rejoin_may_vouch(g, draft))

@@ -28,6 +28,7 @@
  * MK_SHOWINGS_MAX at once the oldest that showed nothing for SHOW_WAIT_NS makes room, else the next
  * is told to come again. A peer of a build that does not serve the protocol refuses it: nothing is
  * lost, it is asked again seldom. */
+#include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
@@ -66,12 +67,14 @@ static uint64_t lineage_epoch_of(const struct mk_group *g)
 bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, uint64_t epoch,
                        struct mk_arena *arena)
 {
-    const struct mk_roster_change *applied = mk_state_change(g->st, epoch);
+    const struct mk_roster_change *known = mk_state_change(g->st, epoch);
     const struct mk_entry *e;
     struct mk_logged logged;
 
-    if (applied != NULL) {
-        *ret = *applied;
+    if (known == NULL)
+        known = mk_ended_change(g, epoch);
+    if (known != NULL) {
+        *ret = *known;
         return true;
     }
     if (g->drive.raft == NULL || epoch < g->reseat.roster.epoch || epoch > lineage_epoch_of(g))

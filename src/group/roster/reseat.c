@@ -26,6 +26,7 @@
  *
  * Failure modes: the leader goes between two steps: the next one sees the same difference.
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
+#include "group/roster/ended.h"
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
 #include "group/roster/standby.h"
@@ -92,12 +93,19 @@ static void reseat_store_peers(struct mk_group *g)
     mk_buf_done(&b);
 }
 
+static const struct mk_roster_change *reseat_change(const struct mk_group *g, uint64_t epoch)
+{
+    const struct mk_roster_change *applied = mk_state_change(g->st, epoch);
+
+    return applied != NULL ? applied : mk_ended_change(g, epoch);
+}
+
 /* What a member that is behind does not know. */
 static void reseat_give_chain(struct mk_group *g, struct mk_member *m)
 {
     const struct mk_roster_change *c;
 
-    for (uint64_t e = m->epoch + 1; (c = mk_state_change(g->st, e)) != NULL; e++) {
+    for (uint64_t e = m->epoch + 1; (c = reseat_change(g, e)) != NULL; e++) {
         struct mk_member_message msg = {.tag = mk_member_message_Changed, .u.changed = *c};
 
         if (!mk_member_send(m, &msg))
@@ -135,6 +143,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
         return rv;
     if (c->roster.epoch - g->plan.roster.epoch >= MK_READER_EPOCHS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u epochs", MK_READER_EPOCHS_MAX);
+    mk_ended_learn(g, mk_reseat_newest(g), c);
     mk_removal_learn(g, mk_reseat_newest(g), c);
     mk_snap_judge_learn(g, mk_reseat_newest(g), c);
     mk_trusted_learn(g, c);
@@ -148,6 +157,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
     reseat_store_roster(g, &g->reseat.ahead, NULL);
     mk_course_epoch(g, MK_COURSE_SHOWN, g->reseat.ahead.epoch);
     mk_members_roster(g);
+    mk_reseat_certified(g);
     mk_group_changed(g);
     return 0;
 }
@@ -228,9 +238,8 @@ void mk_reseat_applied(struct mk_group *g)
 void mk_reseat_greet(struct mk_group *g, struct mk_member *m)
 {
     mk_reseat_look(g);
-    if (g->drive.raft == NULL)
-        return;
-    reseat_say_to(g, m);
+    if (g->drive.raft != NULL)
+        reseat_say_to(g, m);
     reseat_give_chain(g, m);
 }
 

@@ -8,14 +8,12 @@
  *
  * In every committee it must have the Founding that this member has stored. */
 #include "base/planted.h"
+#include "group/member/written.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
 #include "state/image.h"
 
 #include <inttypes.h>
-
-#define FACT_ENDED "ended"               /* pc(LogPoint): where the epoch before the newest ended */
-#define FACT_ENDED_ROSTER "ended-roster" /* pc(Roster) of that epoch */
 
 void mk_snap_judge_learn(struct mk_group *g, const struct mk_roster *old,
                          const struct mk_roster_change *c)

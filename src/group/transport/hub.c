@@ -2,6 +2,7 @@
  * first message. A first message that is malformed, or names a deployment that is not here, is
  * refused by name, so that a misconfigured peer sees what differs. */
 #include "group/member/full_disk.h"
+#include "group/recovery/diverged.h"
 #include "group/transport/beat.h"
 #include "group/group_int.h"
 #include "group/transport/hub_int.h"
@@ -101,7 +102,7 @@ static unsigned hub_no_such(const struct mk_hub *h, const struct mk_id *asked,
 /* A peer that is no longer on the roster, or not yet, serves nobody. */
 static bool hub_is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
 {
-    if (g->life.state != MK_GROUP_OUTSIDE)
+    if (g->life.state != MK_GROUP_OUTSIDE && !mk_diverged_is_outside(g))
         return false;
     snprintf(detail, MK_REASON_MAX, "this member is not on the roster of epoch %llu",
              (unsigned long long)mk_reseat_epoch(g));

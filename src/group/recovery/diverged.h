@@ -1,0 +1,18 @@
+/* diverged.h - setting aside a log that may continue an ended epoch (spec/committees.md, "Ended
+ * epochs"). */
+#ifndef GROUP_DIVERGED_H
+#define GROUP_DIVERGED_H
+
+#include "group/group_int.h"
+
+/** Before the log is recovered. */
+void mk_diverged_open(struct mk_group *g);
+void mk_diverged_close(struct mk_group *g);
+/** Stores that the log is to be set aside, which the next turn does. */
+void mk_diverged_note(struct mk_group *g, const char *why);
+/** true: the member was opened again, and this turn is over. */
+bool mk_diverged_turn(struct mk_group *g);
+/** This member has set a log aside, and is not on the newest roster. */
+bool mk_diverged_is_outside(const struct mk_group *g);
+
+#endif

@@ -1,0 +1,287 @@
+/* ended.c - see ended.h.
+ *
+ * Most such members are only behind, and the committee may need their logs and votes. A few went
+ * back to an old copy, and could continue the old epoch as a second history. The member cannot
+ * always tell which it is, so there are three steps:
+ *
+ *   its state is before the change   it signs nothing
+ *   its log lacks the change too     it neither leads nor asks for votes; it votes and follows
+ *   its log may have diverged        the log is set aside (diverged.c)
+ *
+ * The first two cost nothing: certificates of that epoch are of no use any more, and a log without
+ * a committed entry cannot rightly lead.
+ *
+ * The changes are stored and passed on to the other members. A leader that does not know of them
+ * therefore gets them before this member's next acknowledgement. */
+#include "group/roster/ended.h"
+
+#include "collections/certificate.h"
+#include "group/byzantine/seals.h"
+#include "group/certificates/conflicts.h"
+#include "group/recovery/diverged.h"
+#include "group/recovery/restored.h"
+
+#define CHANGES_MAX                                                               \
+    16u /* so many fit into one fact; of more, the oldest and the newest are kept \
+         */
+#define VOTED_ALONE "it was the only voter, and has forgotten the change"
+
+/* --- the changes ------------------------------------------------------------------------------ */
+
+/* v may point into the present ones. */
+static void ended_keep(struct mk_group *g, const struct mk_roster_change *v, size_t n)
+{
+    struct mk_roster_changes copy;
+    struct mk_arena mem = {0};
+
+    mk_datum_copy(&copy, &mk_roster_changes_type, &(struct mk_roster_changes){v, n}, &mem);
+    mk_arena_done(&g->ended.mem);
+    g->ended.mem = mem;
+    g->ended.changes = copy;
+    if (n > 0)
+        mk_seals_put(g, FACT_CHANGES, &mk_roster_changes_type, &copy);
+    else
+        mk_store_put(g->disk, NULL, FACT_CHANGES, MK_BYTES(NULL, 0));
+}
+
+void mk_ended_open(struct mk_group *g)
+{
+    struct mk_bytes pc;
+
+    if (mk_store_get(g->disk, &pc, FACT_CHANGES) == 0 &&
+        mk_decode(&g->ended.changes, &mk_roster_changes_type, mk_arena_bytes(&g->ended.mem, pc),
+                  &g->ended.mem, NULL) != 0)
+        g->ended.changes.n = 0;
+}
+
+void mk_ended_close(struct mk_group *g)
+{
+    g->ended.changes.n = 0;
+    mk_arena_done(&g->ended.mem);
+}
+
+const struct mk_roster_change *mk_ended_change(const struct mk_group *g, uint64_t epoch)
+{
+    for (size_t i = 0; i < g->ended.changes.n; i++)
+        if (g->ended.changes.v[i].roster.epoch == epoch)
+            return &g->ended.changes.v[i];
+    return NULL;
+}
+
+/* --- comparing them with state and log -------------------------------------------------------- */
+
+static bool ended_same_roster(const struct mk_roster *a, const struct mk_roster *b)
+{
+    const struct mk_id x = mk_roster_id(a), y = mk_roster_id(b);
+
+    return mk_id_eq(&x, &y);
+}
+
+static bool ended_has_head(const struct mk_roster_change *c, const struct mk_head *h)
+{
+    for (size_t i = 0; i < c->heads.n; i++)
+        if (mk_head_eq(&c->heads.v[i], h))
+            return true;
+    return false;
+}
+
+/* A change of release 0.3.0 may have more heads than the draft. */
+static bool ended_is_applied(const struct mk_group *g, const struct mk_roster_change *c)
+{
+    const struct mk_roster_change *draft = mk_state_draft(g->st);
+    const struct mk_roster *roster = mk_state_roster(g->st);
+
+    if (roster->epoch != c->roster.epoch)
+        return roster->epoch > c->roster.epoch;
+    for (size_t i = 0; draft != NULL && i < draft->heads.n; i++)
+        if (!ended_has_head(c, &draft->heads.v[i]))
+            return false;
+    return ended_same_roster(roster, &c->roster);
+}
+
+/* A proposal that contradicts a known change does not count. */
+uint64_t mk_ended_logged_epoch(const struct mk_group *g)
+{
+    uint64_t epoch = mk_state_roster(g->st)->epoch;
+    struct mk_arena arena = {0};
+    const struct mk_entry *e;
+
+    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_consensus_entry(g->drive.raft, i)) != NULL;
+         i++) {
+        const struct mk_roster_change *known;
+        struct mk_logged logged;
+
+        if (e->type != MK_ENTRY_COMMAND || e->blob->n < 2 || e->blob->p[1] != mk_logged_Propose ||
+            mk_decode(&logged, &mk_logged_type, MK_BYTES(e->blob->p + 1, e->blob->n - 1), &arena,
+                      NULL) != 0)
+            continue;
+        known = mk_ended_change(g, logged.u.propose.roster.epoch);
+        if (known == NULL || ended_same_roster(&known->roster, &logged.u.propose.roster))
+            epoch = mk_max(epoch, logged.u.propose.roster.epoch);
+    }
+    mk_arena_done(&arena);
+    return epoch;
+}
+
+/* The oldest change that is neither applied nor in the log; NULL: there is none. */
+static const struct mk_roster_change *ended_first_missing(const struct mk_group *g)
+{
+    const uint64_t applied = mk_state_roster(g->st)->epoch, logged = mk_ended_logged_epoch(g);
+
+    for (size_t i = 0; i < g->ended.changes.n; i++) {
+        const struct mk_roster_change *c = &g->ended.changes.v[i];
+
+        if (c->roster.epoch > logged || (c->roster.epoch == applied && !ended_is_applied(g, c)))
+            return c;
+    }
+    return NULL;
+}
+
+/* Is h past the end of the epoch that c ends, or of another history? */
+static bool ended_is_exceeded(const struct mk_roster_change *c, const struct mk_head *h)
+{
+    for (const struct mk_head *end = c->heads.v; end < c->heads.v + c->heads.n; end++)
+        if (mk_id_eq(&end->surface, &h->surface))
+            return h->index > end->index || h->time_ms > end->time_ms ||
+                   (h->index == end->index && !mk_id_eq(&h->commit, &end->commit));
+    return false;
+}
+
+static bool ended_state_exceeds(struct mk_group *g, const struct mk_roster_change *c)
+{
+    if (mk_state_roster(g->st)->epoch == c->roster.epoch)
+        return true; /* it has applied another change to that epoch */
+    for (unsigned i = 0; i < mk_state_n_signed(g->st) && mk_state_founding(g->st) != NULL; i++) {
+        struct mk_head h;
+
+        mk_state_head(g->st, i, &h);
+        if (ended_is_exceeded(c, &h))
+            return true;
+    }
+    return false;
+}
+
+/* No leader can make this true of a member that is only behind, since it takes a quorum's
+ * signatures. Nor does a removal, which keeps every certificate. */
+static bool ended_certificate_exceeds(struct mk_group *g, const struct mk_roster *old,
+                                      const struct mk_roster_change *c)
+{
+    struct mk_arena arena = {0};
+    const struct mk_statements all = mk_testimony_statements(g, &arena);
+    bool found = false;
+
+    for (const struct mk_statement *s = all.v; s < all.v + all.n && !found; s++)
+        found = s->tag == mk_statement_Certificate && s->u.certificate.head.epoch == old->epoch &&
+                ended_is_exceeded(c, &s->u.certificate.head) &&
+                mk_trust_check_certificate(mk_seals_trust(g), &s->u.certificate, old, NULL) == 0;
+    mk_arena_done(&arena);
+    return found;
+}
+
+static bool ended_votes_alone(const struct mk_group *g)
+{
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
+    const struct mk_server *self = mk_configuration_find(c, g->found.raft_id);
+
+    return self != NULL && self->role == MK_SERVER_VOTER && mk_configuration_voters(c) == 1;
+}
+
+static bool ended_leads(const struct mk_group *g)
+{
+    return g->drive.raft != NULL && mk_consensus_role(g->drive.raft) == MK_ROLE_LEADER;
+}
+
+/* Where a minority may lie, a leader can give a member any log and any configuration, so neither
+ * proves anything. */
+static bool ended_believes_leaders(const struct mk_group *g)
+{
+    return !mk_trust_tolerates_liars(mk_seals_trust(g), g->ended.missing - 1);
+}
+
+/* Why a log that lacks c may have diverged; NULL: nothing says so. */
+static const char *ended_divergence(struct mk_group *g, const struct mk_roster_change *c)
+{
+    if (g->restored.epoch == c->roster.epoch - 1)
+        return "it was restored from an earlier backup";
+    if (!ended_believes_leaders(g))
+        return NULL;
+    if (ended_votes_alone(g))
+        return VOTED_ALONE;
+    return ended_state_exceeds(g, c) ? "it has applied entries that the committee never had" : NULL;
+}
+
+static void ended_compare(struct mk_group *g)
+{
+    const struct mk_roster_change *c;
+    const char *why;
+
+    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED)
+        return;
+    c = g->ended.changes.n > 0 ? ended_first_missing(g) : NULL;
+    g->ended.missing = c != NULL ? c->roster.epoch : 0;
+    why = c != NULL ? ended_divergence(g, c) : NULL;
+    if (why != NULL)
+        mk_diverged_note(g, why);
+    if (g->ended.muted != mk_ended_forbids_leading(g)) {
+        g->ended.muted = !g->ended.muted;
+        mk_drive_relink(g); /* without followers it steps down */
+    }
+}
+
+void mk_ended_learn(struct mk_group *g, const struct mk_roster *old,
+                    const struct mk_roster_change *c)
+{
+    struct mk_roster_change v[CHANGES_MAX];
+    size_t n = 0;
+
+    for (size_t i = 0; i < g->ended.changes.n && n + 1 < CHANGES_MAX; i++)
+        if (g->ended.changes.v[i].roster.epoch < c->roster.epoch)
+            v[n++] = g->ended.changes.v[i];
+    v[n++] = *c;
+    ended_keep(g, v, n);
+    ended_compare(g);
+    if (g->ended.missing != 0 && ended_certificate_exceeds(g, old, c))
+        mk_diverged_note(g, "it has certified entries that the committee never had");
+}
+
+/* Releases up to 0.4.0 stored only the later roster, and nobody shows a change twice. */
+static bool ended_was_ignored(const struct mk_group *g)
+{
+    return mk_reseat_epoch(g) > mk_state_roster(g->st)->epoch && g->ended.changes.n == 0 &&
+           ended_leads(g) && ended_votes_alone(g) && mk_reseat_epoch(g) > mk_ended_logged_epoch(g);
+}
+
+void mk_ended_turn(struct mk_group *g)
+{
+    const struct mk_roster_changes all = g->ended.changes;
+    size_t applied = 0;
+
+    while (applied < all.n && mk_state_change(g->st, all.v[applied].roster.epoch) != NULL)
+        applied++;
+    if (applied > 0)
+        ended_keep(g, all.v + applied, all.n - applied);
+    if (all.n > 0)
+        ended_compare(g);
+    else if (ended_was_ignored(g))
+        mk_diverged_note(g, VOTED_ALONE);
+}
+
+bool mk_ended_forbids_signing(const struct mk_group *g)
+{
+    const struct mk_roster_changes *all = &g->ended.changes;
+
+    return all->n > 0 && !ended_is_applied(g, &all->v[all->n - 1]);
+}
+
+bool mk_ended_forbids_leading(const struct mk_group *g)
+{
+    return g->ended.missing != 0 && ended_leads(g);
+}
+
+bool mk_ended_contradicted(struct mk_group *g, const char *how)
+{
+    if (g->ended.missing == 0 || !ended_believes_leaders(g))
+        return false;
+    mk_diverged_note(g, how);
+    return true;
+}
