@@ -11,6 +11,8 @@ from program import run
 from tap import PATIENCE, Missing, until
 from team_bed import play_in_team
 
+HOSTS = {}
+
 
 def titles(gateway):
     return {task['untrusted']['title'] for task in gateway.tool('tasks')['items']}
@@ -154,27 +156,71 @@ def not_verified(team):
     assert "lacks the society's members" in team.does('restore', 'old', '--check', status=1)
 
 
+def healthy(team):
+    for part in 'board', 'memory', 'workspace', 'names':
+        command = 'committee', 'team/coalition.toml', '--component', part, '--wait', '--timeout', 5
+        until(lambda: run(*command, cwd=team.folder).status == 0, f'a healthy {part}')
+
+
 def three_hosts(team):
     """of three hosts, the founder and another are restored in turn, and nothing is lost"""
-    def healthy():
-        for part in 'board', 'memory', 'workspace', 'names':
-            command = 'committee', 'team/coalition.toml', '--component', part, '--wait', '--timeout', 5
-            until(lambda: run(*command, cwd=team.folder).status == 0, f'a healthy {part}')
-
+    team.join('idle')
+    team.does('backup', 'team', '-o', 'team.of-one', '--with-key')
     for name in 'second', 'third':
-        other = team.host(name)
+        other = HOSTS[name] = team.host(name)
         until(lambda: team.states(role='host')[name] == 'seated', f'a seat for {name}')
     for host in team.founder, other:
-        healthy()
+        healthy(team)
         name = host.folder.name
         team.does('backup', name, '-o', f'{name}.of-three', '--with-key')
         with team.door('alice') as alice:
             alice.tool('post_task', text=f'After the backup of {name}')
         assert 'agent resync' not in restore_host(team, host, f'{name}.of-three')
         host.says('ready')
-        healthy()
+        healthy(team)
         with team.door('alice') as alice:
             assert f'After the backup of {name}' in titles(alice)
 
 
-play_in_team(only_host, overtaken, agent, in_a_checkout, not_verified, three_hosts)
+def backup_of_one_host(team):
+    """the founder restores a backup from before the other hosts: it signs nothing alone, and rejoins by itself"""
+    team.founder.stop()
+    shutil.rmtree(team.founder.folder)
+    assert 'the backup names no other member' in team.does('restore', 'team.of-one', 'team', status=1)
+    assert 'will first listen' in team.does('restore', 'team.of-one', 'team', '--accept-loss')
+    team.founder.start()
+    with team.door('idle') as idle:  # it knows only the founder
+        until(lambda: 'error' not in idle.value('post_task', text='By the idle guest', once='k'), 'the task')
+    team.founder.says('listens for')
+    team.founder.says('set aside in diverged/')
+    team.founder.says('ready')
+    healthy(team)
+    with team.door('alice') as alice:
+        until(lambda: {'By the idle guest', 'After the backup of team'} <= titles(alice), 'both tasks')
+    assert len(list(team.founder.folder.glob('*/diverged/*/log/top'))) == 4
+    assert not [name for name in team.ask('backup', 'team', '-o', 'team.after')['files'] if 'diverged' in name]
+    for host in team.founder.folder.parent.glob('*.log'):
+        assert 'conflict' not in host.read_text(), host.read_text()
+
+
+def later_hosts_were_away(team):
+    """the same while the other hosts are stopped: the founder serves alone, and yields when they return"""
+    for host in HOSTS.values():
+        host.stop()
+    restore_host(team, team.founder, 'team.of-one', '--accept-loss')
+    team.founder.says('ready')
+    team.join('misled')
+    with team.door('misled') as misled:
+        misled.tool('post_task', text='Only in the old epoch')
+    for host in HOSTS.values():
+        host.start()
+    team.founder.says('set aside in diverged/')
+    healthy(team)
+    with team.door('alice') as alice:
+        until(lambda: 'error' not in alice.value('post_task', text='Together again', once='k'), 'the task')
+        assert 'By the idle guest' in titles(alice) and 'Only in the old epoch' not in titles(alice)
+    until(lambda: team.states(role='host').get('third') == 'seated' and 'misled' not in team.states(), "the founder's member list")
+    assert any(b'Only in the old epoch' in file.read_bytes() for file in team.founder.folder.glob('*/diverged/*/log/*.seg'))
+
+
+play_in_team(only_host, overtaken, agent, in_a_checkout, not_verified, three_hosts, backup_of_one_host, later_hosts_were_away)

@@ -15,9 +15,9 @@
 /* With the mark of host.h, restored members would found a second history. */
 static bool backup_leaves_out(const char *name)
 {
-    static const char *const patterns[] = {
-        "damaged/*",        "lock", "found-once", "*.tmp", "*.part", "notes/*.nobackup",
-        (BACKUP_STAGE "/*")};
+    static const char *const patterns[] = {"damaged/*", "diverged/*",       "listening/*",
+                                           "lock",      "found-once",       "*.tmp",
+                                           "*.part",    "notes/*.nobackup", (BACKUP_STAGE "/*")};
 
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
         if (fnmatch(patterns[i], name, 0) == 0)

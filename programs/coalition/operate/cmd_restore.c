@@ -264,8 +264,9 @@ static int restore_choose(struct restore *r)
 
         if (named != NULL && roster->peers.n == 1)
             return complain(STATUS_CHECK,
-                            "%s has no other member to refill it; --accept-loss goes back to %s, "
-                            "and loses every later write",
+                            "%s: the backup names no other member to refill it. --accept-loss goes "
+                            "back to %s, and loses every later write. If members were added since, "
+                            "start them first: this node then takes their data instead",
                             text_at(named, "name"), text_at(r->manifest, "time"));
     }
     return 0;
@@ -322,12 +323,19 @@ static void restore_report(struct restore *r)
     json_decref(logs);
 }
 
-static void restore_advise_society(struct restore *r)
+static bool restore_went_back(const struct restore *r)
 {
     bool went_back = false;
 
     for (size_t i = 0; i < r->logs.n; i++)
         went_back |= r->lost[i];
+    return went_back;
+}
+
+static void restore_advise_society(struct restore *r)
+{
+    const bool went_back = restore_went_back(r);
+
     if (path_exists(backup_join(&r->arena, r->folder, "members")) ||
         (went_back && path_exists(backup_join(&r->arena, r->folder, "members.list"))))
         complain(STATUS_DONE,
@@ -378,6 +386,9 @@ static int restore_run(struct restore *r)
         return status;
     restore_report(r);
     restore_advise_keys(r);
+    if (!r->words.json && restore_went_back(r))
+        complain(STATUS_DONE, "the node will first listen for a few seconds: if members were added "
+                              "since the backup, it takes their data instead");
     if (!r->words.json && restore_is_society(r))
         restore_advise_society(r);
     return 0;

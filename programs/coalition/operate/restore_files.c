@@ -219,6 +219,13 @@ int restore_store_part(struct restore *r, const char *prefix, bool logs, const c
                                 : backup_make_parents(backup_join(&r->arena, dir, "snap/"));
 }
 
+/* The roster of an agent's own streams never changes. */
+static bool restore_is_agent(const struct restore *r)
+{
+    return json_object_get(r->files, BACKUP_FILES "agent.toml") != NULL &&
+           json_object_get(r->files, BACKUP_FILES "mandate.toml") != NULL;
+}
+
 /* The marks come before the data, so that no driver ever finds old notes without one. */
 int restore_mark(struct restore *r, const char *dir)
 {
@@ -231,8 +238,13 @@ int restore_mark(struct restore *r, const char *dir)
     if (status != 0)
         return status;
     rv = store_loop_open(&loop, dir, &r->store, &fault);
-    for (size_t i = 0; rv == 0 && i < r->logs.n; i++)
-        rv = mk_stored_mark_restored(loop, &r->logs.v[i].roster.deployment, &fault);
+    for (size_t i = 0; rv == 0 && i < r->logs.n; i++) {
+        const struct mk_id *deployment = &r->logs.v[i].roster.deployment;
+
+        rv = mk_stored_mark_restored(loop, deployment, &fault);
+        if (rv == 0 && (r->lost != NULL ? r->lost[i] : !restore_is_agent(r)))
+            rv = mk_stored_mark_old_log(loop, deployment, &fault);
+    }
     json_object_foreach(r->node.components, hex, named)
     {
         struct mk_id deployment; /* its log may have been blank */
