@@ -7,6 +7,8 @@
  * acknowledged write is lost, and the committee must serve in the end. */
 #include "epochs_bed.h"
 
+#include "net/net.h"
+
 #include <mosaik/bytes.h>
 
 #include <inttypes.h>
@@ -72,12 +74,31 @@ static unsigned choose_victims(struct epochs *t, unsigned epoch)
     return draw(t, 4) == 0 ? some_of(t, all, 1) : all;
 }
 
+static bool is_linked(struct epochs *t, unsigned to)
+{
+    EACH_MEMBER (i, t->rosters[t->epoch])
+        if (cluster_process(t->c, i) != NULL &&
+            mk_net_link(cluster_process(t->c, i)->net, &t->c->peers[to]) != NULL)
+            return true;
+    return false;
+}
+
+/* The link to a former member is idle, so it outlasts a power cut for longer than that member
+ * listens. Nobody dials it until then. */
+static void wait_for_redial(struct epochs *t, unsigned down)
+{
+    EACH_MEMBER (i, down & ~t->rosters[t->epoch])
+        for (unsigned s = 0; s < 20 && is_linked(t, i); s++)
+            world_run(t->c->w, 1000);
+}
+
 /* They stay down until the others have a leader, and up to their longest pause between dials. */
 static void take_down(struct epochs *t, unsigned victims)
 {
     EACH_MEMBER (i, victims)
         world_crash(t->c->w, i);
     world_run(t->c->w, 1500 + draw(t, 2) * draw(t, 8000));
+    wait_for_redial(t, victims);
     if (!cluster_until_ready(t->c, 10000))
         cluster_violation("the others have no leader");
 }
@@ -125,6 +146,7 @@ static void restore_from(struct epochs *t, unsigned epoch)
 
         epochs_until_informed(t, draw(t, 2) == 0 ? victims : 0);
         world_crash(t->c->w, unlucky);
+        wait_for_redial(t, MEMBER(unlucky));
         world_restart(t->c->w, unlucky);
     }
     epochs_until_informed(t, victims);
