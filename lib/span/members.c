@@ -284,10 +284,13 @@ static int member_check_room(const struct span *s, struct mk_apply *a, const str
     return 0;
 }
 
-static void member_deploy(struct span_seat *seat, const struct mk_deployment *r)
+static void member_deploy(struct span *s, struct span_seat *seat, const struct mk_deployment *r)
 {
     struct span_history *h = span_seat_history(seat, &r->deployment), present;
 
+    if (seat->n_histories > 0 && h != seat->histories && seat->member.role != SPAN_FABRIC &&
+        span_needs_every_commit(s, seat))
+        span_missing_add_ends(s, seat);
     /* From now on chains of rosters begin at this record's roster. */
     if (!mk_id_eq(&r->deployment, &seat->record.deployment) ||
         r->roster.epoch > seat->record.roster.epoch)
@@ -322,7 +325,7 @@ int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol
     if (seat->activity.bars != 0 || r->version > seat->record.version)
         seat->activity.heard = span_now(s);
     seat->activity.bars &= (uint8_t)~member_bars_of_sender(a, seat);
-    member_deploy(seat, r);
+    member_deploy(s, seat, r);
     if (span_revision(s) > 0)
         span_seat_trim(s, seat);
     return 0;
@@ -352,7 +355,7 @@ int span_apply_handover(struct span *s, struct mk_apply *a, const struct span_ha
         mk_evidence_book_done(&seat->book); /* it rests on a roster that the former key named */
         seat->activity.heard = span_now(s);
     }
-    member_deploy(seat, r);
+    member_deploy(s, seat, r);
     span_seat_trim(s, seat);
     return 0;
 }

@@ -25,7 +25,7 @@ void span_missing_add(struct span *s, const struct span_seat *seat,
 
     while (s->rules.cited[seat->member.role][gap.surface].spec != spec)
         gap.surface++;
-    range = coa_table_range(&s->missing, &gap, COA_KEY_SIZE(span_missing, surface));
+    range = coa_table_range(&s->missing, &gap, COA_KEY_SIZE(span_missing, replaced));
     gap.number = (uint8_t)(range.end - range.first);
     newest = gap.number > 0 ? coa_table_at(&s->missing, range.end - 1) : NULL;
     if (newest == NULL || (newest->last + 1 != first && gap.number < RANGES_MAX)) {
@@ -35,6 +35,24 @@ void span_missing_add(struct span *s, const struct span_seat *seat,
     newest->first = mk_min(newest->first, first); /* a new deployment counts from 1 again */
     newest->last = mk_max(newest->last, last);
     newest->count = mk_add_sat(newest->count, gap.count);
+}
+
+void span_missing_add_ends(struct span *s, const struct span_seat *seat)
+{
+    const size_t n = span_seat_anchor(s, seat).n_surfaces;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct span_cursor *cursor = &seat->histories[0].cursors[i];
+        struct span_missing *end;
+
+        if (cursor->retired)
+            continue;
+        end = coa_table_ensure(&s->missing,
+                               &(struct span_missing){mk_member_id_of(&seat->member.stable_id),
+                                                      (uint8_t)i, .replaced = true});
+        end->first = end->last = mk_add_sat(cursor->index, 1);
+        end->count = mk_add_sat(end->count, 1);
+    }
 }
 
 uint64_t span_missing_count(const struct span *s, const struct mk_member_id *member)

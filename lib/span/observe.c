@@ -125,6 +125,11 @@ static bool observe_reports_gaps(const struct span *s, const struct span_seat *s
     return span_revision(s) >= SPAN_REVISION_RUNS && !s->rules.recent_only[seat->member.role];
 }
 
+bool span_needs_every_commit(const struct span *s, const struct span_seat *seat)
+{
+    return observe_reports_gaps(s, seat) && !observe_paced(s, seat);
+}
+
 /* The cursor is about to move from `after` to c. */
 static void observe_gap(struct span *s, struct mk_apply *a, const struct span_seat *seat,
                         uint64_t after, const struct mk_resolved *c)
@@ -164,8 +169,7 @@ static void observe_for_organism(struct span *s, struct mk_apply *a, struct span
         counts->flood++;
     else
         counts->taken++;
-    /* A participant's flood is its own doing; a service's commit may be somebody's money. */
-    if (counts->flood > flood && !observe_paced(s, seat) && observe_reports_gaps(s, seat))
+    if (counts->flood > flood && span_needs_every_commit(s, seat))
         span_missing_add(s, seat, d->commit->spec, d->commit->index, d->commit->index);
     mk_buf_done(&key);
 }

@@ -69,6 +69,8 @@ static void report_gaps(const struct span *s, struct mk_buf *json)
         mk_hex(member, &g->member, sizeof g->member);
         mk_buf_printf(json, "%s{\"member\":\"%s\",\"surface\":", n++ > 0 ? "," : "", member);
         mk_print_json_str(json, mk_str_of(spec->name));
+        if (g->replaced)
+            mk_buf_put_str(json, ",\"replaced\":true");
         mk_buf_printf(json, ",\"first\":%llu,\"last\":%llu,\"missing\":%llu}",
                       (unsigned long long)g->first, (unsigned long long)g->last,
                       (unsigned long long)g->count);

@@ -113,12 +113,13 @@ MK_STRUCT_DECLARE(span_run, SPAN_RUN_TABLE)
 MK_STRUCT_DECLARE(span_checkpoint, SPAN_CHECKPOINT_TABLE)
 
 /** Commits that were not observed, and that no operator has accepted yet. */
-#define SPAN_MISSING_TABLE(F, S)                  \
-    F(S, mk_member_id, member)                    \
-    F(S, mk_u8, surface)                          \
-    F(S, mk_u8, number) /* among its surface's */ \
-    F(S, mk_u64, first)                           \
-    F(S, mk_u64, last)                            \
+#define SPAN_MISSING_TABLE(F, S)                                                             \
+    F(S, mk_member_id, member)                                                               \
+    F(S, mk_u8, surface)                                                                     \
+    F(S, mk_bool, replaced) /* the unread end of a deployment, which counts as one commit */ \
+    F(S, mk_u8, number)     /* among its surface's */                                        \
+    F(S, mk_u64, first)                                                                      \
+    F(S, mk_u64, last)                                                                       \
     F(S, mk_u64, count) /* differs from their distance where gaps were merged */
 MK_STRUCT_DECLARE(span_missing, SPAN_MISSING_TABLE)
 
@@ -236,6 +237,8 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
  * clock, such as a removal from a map, needs no more than that. */
 void span_pass(struct span *s, struct mk_apply *a, const struct span_seat *seat,
                struct span_cursor *cursor, const struct mk_resolved *c);
+/** Is it a service whose commits must all be observed? A participant's loss is its own doing. */
+bool span_needs_every_commit(const struct span *s, const struct span_seat *seat);
 /** What a seat's evidence is verified against; lent from s. */
 struct mk_evidence_anchor span_seat_anchor(const struct span *s, const struct span_seat *seat);
 /** The stream's item or the map's inserted value, decoded; else NULL. */
@@ -268,6 +271,8 @@ struct coa_range span_checkpoints_of(const struct span *s, const struct span_sea
 /** Records commits of the surface `spec` that the organism does not get. */
 void span_missing_add(struct span *s, const struct span_seat *seat,
                       const struct mk_surface_spec *spec, uint64_t first, uint64_t last);
+/** Records each surface of the member's present deployment that was not read to its marker. */
+void span_missing_add_ends(struct span *s, const struct span_seat *seat);
 uint64_t span_missing_count(const struct span *s, const struct mk_member_id *member);
 void span_missing_forget(struct span *s, const struct mk_member_id *member);
 int span_apply_accept(struct span *s, struct mk_apply *a, const struct span_accept *accept);

@@ -150,10 +150,46 @@ def one_member_retains_more(folder):
         expect(up, pay_during_outage(up, 1000))
 
 
+def rotate_payer(up, old, name, acl):
+    """Returns the new file."""
+    new = os.path.join(up.dir, name + '.toml')
+    with open(old) as file, open(new, 'w') as copy:
+        copy.write(f'acl = [{acl}]\n' + re.sub(r'(?m)^acl .*\n', '', file.read()))
+    facts('rotate', old, new, '--key', up.key, '-o', os.path.join(up.dir, 'releases', name), '--window', 0, '--yes')
+    return new
+
+
+def rotated_source(folder):
+    """a rotation of the source is no gap, unless the observer has not read to the end of the old deployment"""
+    def pay_at(file, n):
+        facts('call', file, 'pay', json.dumps({'n': n, 'size': 0}), '--key', up.key, '--timeout', int(PATIENCE))
+
+    def count(n):
+        until(lambda: all(source['count'] == n for source in books(up).values()), f'{n} payments in the books')
+
+    with start(folder) as up:
+        expect(up, pay(up, 10))
+        pay(up, 300)
+        second = rotate_payer(up, up.organism('payer'), 'payer-2', '{ require = "readers" }')
+        pay_at(second, 5)
+        count(315)
+        assert 'missed' not in doctor(up)[1], doctor(up)
+        for name in members(up, 'books'):
+            up.signal(name, signal.SIGSTOP)
+        pay_at(second, 7)
+        third = rotate_payer(up, second, 'payer-3', '')
+        up.kill(members(up, 'books'))
+        pay_at(third, 1)
+        count(316)
+        said = until(lambda: 'may have missed' in (said := doctor(up))[1] and said, 'doctor to name the unread end')
+        assert said[0] == 1 and 'payments from 6 on' in said[1], said
+
+
 def larger_than_memory(folder):
     """a backlog of more bytes than a follower keeps is read in parts"""
     with start(folder, 'roomy-payer') as up:
         expect(up, pay_during_outage(up, 700, 120 << 10))
 
 
-main(bursts, bursts_with_trust, gap, gap_with_trust, one_member_retains_more, *[larger_than_memory] if LONG else [])
+main(bursts, bursts_with_trust, gap, gap_with_trust, one_member_retains_more, rotated_source,
+     *[larger_than_memory] if LONG else [])

@@ -179,6 +179,30 @@ static void test_a_run_that_contradicts_the_cursor_ends_the_member(void **state)
     assert_int_equal(cursor(), 1);
 }
 
+static void test_the_unread_end_of_a_deployment_is_a_gap(void **state)
+{
+    const struct span_missing *end;
+
+    (void)state;
+    bed_done(b, bed_say(b, &source, &(uint64_t){1}));
+    bed_done(b, bed_say(b, &source, NULL));
+    bed_redeploy(&source);
+    bed_done(b, bed_enrol(b, &b->node, &source, SPAN_JUDGE));
+    bed_done(b, bed_say(b, &source, &(uint64_t){1}));
+    bed_done(b, bed_enrol(b, &b->node, &source, SPAN_JUDGE));
+    assert_int_equal(frame()->missing.n, 0);
+
+    bed_redeploy(&source);
+    bed_done(b, bed_enrol(b, &b->node, &source, SPAN_JUDGE));
+    assert_int_equal(frame()->missing.n, 1);
+    end = coa_table_at(&frame()->missing, 0);
+    assert_true(end->replaced && end->first == 2);
+    burst_of(&source, 3, 1);
+    bed_done(b, bed_say(b, &source, &(uint64_t){1}));
+    assert_int_equal(frame()->missing.n, 2);
+    bed_done(b, accept_gaps(&b->operator_, 4));
+}
+
 static void test_gaps_are_recorded_until_they_are_accepted(void **state)
 {
     const struct span_missing *last;
@@ -222,6 +246,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_run_that_contradicts_the_cursor_ends_the_member,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_the_unread_end_of_a_deployment_is_a_gap, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_gaps_are_recorded_until_they_are_accepted, set_up,
                                         tear_down),
         cmocka_unit_test_teardown(test_earlier_revisions_know_neither_command, tear_down),

@@ -4,10 +4,11 @@
 
 #include <string.h>
 
-/* "; payments 1 to 475", for each gap of that member. */
-static void gaps_describe(struct mk_buf *out, const json_t *driver, const char *member)
+/* ": payments 1 to 475", for each gap of that member. Returns whether their size is known. */
+static bool gaps_describe(struct mk_buf *out, const json_t *driver, const char *member)
 {
     const json_t *gap;
+    bool exact = true;
     size_t i;
 
     json_array_foreach(json_object_get(driver, "gaps"), i, gap)
@@ -17,11 +18,19 @@ static void gaps_describe(struct mk_buf *out, const json_t *driver, const char *
 
         if (strcmp(text_at(gap, "member"), member) != 0)
             continue;
-        mk_buf_printf(out, "%s%s %lld to %lld", out->n > 0 ? ", " : ": ", text_at(gap, "surface"),
-                      first, last);
+        mk_buf_printf(out, "%s%s ", out->n > 0 ? ", " : ": ", text_at(gap, "surface"));
+        if (json_is_true(json_object_get(gap, "replaced"))) {
+            mk_buf_printf(out,
+                          "from %lld on, in a deployment that was replaced before its end was read",
+                          first);
+            exact = false;
+            continue;
+        }
+        mk_buf_printf(out, "%lld to %lld", first, last);
         if (first < 0 || last < first || missing - 1 != last - first)
             mk_buf_printf(out, " (%lld of them)", missing);
     }
+    return exact;
 }
 
 /* The id goes into a command that the user will copy, and another node wrote it. */
@@ -41,17 +50,20 @@ void doctor_check_gaps(struct doctor *d, const json_t *component)
         const long long missing = number_of(member, "missing");
         const char *id = text_at(member, "member");
         struct mk_buf gaps = {0};
+        bool exact;
 
         if (missing <= 0 || !gaps_is_id(id))
             continue;
-        gaps_describe(&gaps, driver, id);
+        exact = gaps_describe(&gaps, driver, id);
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
                     mk_arena_printf(&d->arena,
-                                    "correct what depends on them, consider a longer `retention` "
-                                    "at the source, and then run `coalition accept-gaps @ %s %s "
-                                    "--missing %lld --key FILE`",
+                                    "correct what depends on them, %sand then run `coalition "
+                                    "accept-gaps @ %s %s --missing %lld --key FILE`",
+                                    exact ? "consider a longer `retention` at the source, " : "",
                                     name, id, missing),
-                    "%s has missed %lld commits of its source %s (%.16s)%s", name, missing,
+                    "%s %s commits of its source %s (%.16s)%s", name,
+                    exact ? mk_arena_printf(&d->arena, "has missed %lld", missing)
+                          : "may have missed",
                     text_at(member, "role"), id, mk_buf_text(&gaps));
         mk_buf_done(&gaps);
     }
