@@ -73,9 +73,10 @@ struct mk_member {
     bool rejudge;       /* what is known of its quote changed */
     uint64_t raft_id;   /* that it named on the link; 0: not known */
     uint64_t highest_signed;
-    uint64_t epoch;   /* the newest that it knows */
-    bool reported;    /* highest_signed, since we opened */
-    uint64_t applied; /* what it says, as this Raft id */
+    uint64_t epoch;       /* the newest that it knows */
+    uint64_t hello_epoch; /* the same, before it was shown any change on this link */
+    bool reported;        /* highest_signed, since we opened */
+    uint64_t applied;     /* what it says, as this Raft id */
     uint64_t vouch_epoch;
     bool vouch_checked;
     struct mk_signature vouch; /* under the change to vouch_epoch */

@@ -508,6 +508,7 @@ struct mk_rollback_part {
     uint64_t stored, stored_ns, lsn; /* the commit index that was stored last */
     uint64_t entry;                  /* that a leader lacks, so that this member stops; 0: none */
     uint64_t ignored;                /* the same, where a minority may lie and it goes on */
+    uint64_t outdated;               /* the same, of a leader whose epoch has ended */
     struct mk_peer leader;
     struct mk_store_wait wait;
 };

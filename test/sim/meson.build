@@ -38,6 +38,8 @@ test('scenario_results_2000', scenario_results, protocol: 'tap', env: ['CMOCKA_M
 epochs = executable('scenario_epochs', 'scenario_epochs.c', 'epochs_bed.c', 'liars/signatures.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures)
 test('scenario_epochs', epochs, protocol: 'tap', suite: 'sim', timeout: 900)
+# A leader of an ended epoch contradicts a member that has the later log.
+test('scenario_epochs_162', epochs, protocol: 'tap', env: ['EPOCHS_FROM=162', 'EPOCHS_SEEDS=1'], suite: 'sim', timeout: 900)
 foreach first : ['1', '501', '1001', '1501']
   test('scenario_epochs_from_' + first, epochs, protocol: 'tap', env: ['EPOCHS_FROM=' + first, 'EPOCHS_SEEDS=500'],
        suite: ['sim', 'nightly'], timeout: 3600)

@@ -147,11 +147,19 @@ static bool rollback_goes_on(const struct mk_group *g)
     return mk_trusted_doubts(g) && !MK_PLANTED(LEADER_ERASES);
 }
 
+/* It leads members that went back to an ended epoch, and has been sent the change that stops it. */
+static bool rollback_is_outdated(const struct mk_group *g, const struct mk_member *leader)
+{
+    return leader != NULL && mk_state_change(g->st, leader->hello_epoch + 1) != NULL;
+}
+
 void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
 {
     uint64_t entry = mk_consensus_diverged(g->drive.raft);
 
-    if (entry != 0 && mk_ended_contradicted(g, CONTRADICTED))
+    if (entry != 0 && rollback_is_outdated(g, from))
+        g->rollback.outdated = entry;
+    if (entry != 0 && (entry == g->rollback.outdated || mk_ended_contradicted(g, CONTRADICTED)))
         return;
     if (entry != 0)
         mk_conflicts_suspect(g);
@@ -205,7 +213,8 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
     }
     if (entry == 0)
         entry = rollback_lost_signed(g, s, index);
-    if (entry != 0 && mk_ended_contradicted(g, CONTRADICTED))
+    if (entry != 0 && (rollback_is_outdated(g, mk_member_of_raft(g, from)) ||
+                       mk_ended_contradicted(g, CONTRADICTED)))
         return true;
     rollback_refuse(g, mk_member_of_raft(g, from), entry);
     return g->rollback.entry != 0;

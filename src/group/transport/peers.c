@@ -104,7 +104,7 @@ static void peers_take_hello(struct mk_member *m, const struct mk_member_hello *
     }
     m->newest = mk_link_protocols(m->conv->link).newest;
     m->founded = h->founded;
-    m->epoch = h->epoch;
+    m->epoch = m->hello_epoch = h->epoch;
     m->raft_id = h->raft_id;
     m->highest_signed = h->highest_signed;
     m->reported = true;
