@@ -37,5 +37,7 @@ bool generations_has_ended(const struct generations *g, const struct mk_id *stab
  * if no single file describes the node. The release whose folder is named `except` (may be NULL)
  * does not count. Lent from g. */
 const char *generations_follow(struct generations *g, const char *file, const char *except);
+/** Can only an organism's own program read that file of a release? */
+bool generations_lacks_code(const char *file);
 
 #endif

@@ -76,31 +76,55 @@ static void examined_add_file(struct opening *o, const char *file)
         examined_add(o->e, (struct examined_committee){a, v[i]});
 }
 
-/* Marks the committees that c replaces. false: there is none. */
-static bool examined_succeed(struct examined *e, const struct rotation_component *c)
+/* Marks the committees that c replaces, and returns the last of them; NULL: there is none. */
+static const struct examined_committee *examined_succeed(struct examined *e,
+                                                         const struct rotation_component *c)
 {
-    bool found = false;
+    const struct examined_committee *found = NULL;
 
     for (size_t i = 0; c->replaces.some && i < e->n; i++) {
         const struct mk_reference *r = &e->v[i].component.reference;
 
-        if (mk_id_eq(&r->stable_id, &c->replaces.v) && !mk_id_eq(&r->deployment, &c->deployment))
-            found = e->v[i].has_successor = true;
+        if (mk_id_eq(&r->stable_id, &c->replaces.v) && !mk_id_eq(&r->deployment, &c->deployment)) {
+            e->v[i].has_successor = true;
+            found = &e->v[i];
+        }
     }
     return found;
+}
+
+/* The manifest says enough to ask the members of a committee whose file cannot be read. */
+static void examined_add_successor(struct examined *e, const struct examined_committee *old,
+                                   const struct rotation_component *c)
+{
+    struct examined_committee next = {old->agent, old->component, .of_release = true};
+    struct mk_reference *r = &next.component.reference;
+
+    r->stable_id = c->stable_id;
+    r->content_hash.some = false;
+    r->has_version0 = true;
+    r->deployment = c->deployment;
+    r->roster = (struct mk_roster){.deployment = c->deployment, .epoch = 1, .peers = c->peers};
+    examined_add(e, next);
 }
 
 static void examined_add_released(struct opening *o, const struct generation *x,
                                   const struct rotation_component *c)
 {
     struct examined *e = o->e;
+    const struct examined_committee *old = examined_succeed(e, c);
+    const char *file = mk_files_join(&e->generations.arena, x->folder, c->file);
     struct component *v = NULL;
     struct agent *a;
     size_t n;
 
-    if (!examined_succeed(e, c) && !generations_runs(&e->generations, c))
+    if (old == NULL && !generations_runs(&e->generations, c))
         return;
-    a = examined_agent(o, mk_files_join(&e->generations.arena, x->folder, c->file));
+    if (old != NULL && generations_lacks_code(file)) {
+        examined_add_successor(e, old, c);
+        return;
+    }
+    a = examined_agent(o, file);
     n = a != NULL ? agent_components(a, &v) : 0;
     for (size_t i = 0; i < n; i++) {
         if (mk_id_eq(&v[i].reference.deployment, &c->deployment))

@@ -1,5 +1,6 @@
 /* generations.c - see generations.h. */
 #include "generations.h"
+#include "project.h"
 #include "releases.h"
 #include "target.h"
 
@@ -149,6 +150,17 @@ static const char *generations_first_file(struct generations *g, const struct ge
     return NULL;
 }
 
+bool generations_lacks_code(const char *file)
+{
+    struct coa_coalition_file opened;
+    struct mk_fault why;
+
+    if (coa_file_open(&opened, file, disk_loader(), &why) != 0)
+        return project_lacks_code(why.text);
+    coa_coalition_file_done(&opened);
+    return false;
+}
+
 const char *generations_follow(struct generations *g, const char *file, const char *except)
 {
     for (size_t i = 0; i < g->n; i++) {
@@ -165,7 +177,9 @@ const char *generations_follow(struct generations *g, const char *file, const ch
             next = generations_successor(g, x, &old);
             coa_coalition_file_done(&old);
         }
-        file = next != NULL ? next : file;
+        /* The older file still leads to the new deployment, through its operator. */
+        if (next != NULL && (file == NULL || !generations_lacks_code(next)))
+            file = next;
     }
     return file;
 }
