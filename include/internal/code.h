@@ -4,8 +4,14 @@
 
 #include <mosaik/datum.h>
 
+/** In the message of a member that stops because its result differs from its own or a quorum's. */
+#define MK_PHRASE_OTHER_RESULT "gives another result"
 /** In the message of a member whose code does not repeat the results that it has signed. */
 #define MK_PHRASE_SIGNED_OTHER "than this member has signed"
+/** In the message of a member whose code is older than the revision of its data. */
+#define MK_PHRASE_KNOWS_REVISIONS "this build knows revisions up to"
+/** In a node's log, in the line with which a component fails; the reason follows it. */
+#define MK_PHRASE_FAILED ": failed: "
 
 /** For a language binding. Call it before a node opens; otherwise the build id stands for the code.
  * runtime names the language and its version, and is copied. The bytes of program are hashed. */

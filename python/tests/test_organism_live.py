@@ -114,9 +114,20 @@ class Mistakes(Project):
                                r'start the program that ran before \(code [0-9a-f]{16}, Python 3\.')
         self.assertIn('use another --dir', said)
         self.assertNotIn('Ctrl-C stops it', said)
+        self.assertRegex(self.run_command(STOCK, 'doctor', 'run', status=1), r'has stopped: entry \d+ \(rule Vote\)')
         self.script('poll', LISTINGS['poll'])
         with self.printing_up(*words):
             self.assertEqual(self.run_command(STOCK, 'get', 'run', '--map', 'votes', 'tea'), '1\n')
+
+    def test_up_refuses_code_that_is_older_than_its_data(self):
+        words = 'poll.toml', '--dir', 'run', '--program', 'poll.py'
+        self.script('poll', LISTINGS['poll'].replace('(Organism)', '(Organism, revision=1)'))
+        with self.printing_up(*words):
+            self.run_command(STOCK, 'call', 'run', 'vote', '{"option": "tea"}')
+        self.script('poll', LISTINGS['poll'])
+        said = self.run_command(STOCK, 'up', *words, status=3)
+        self.assertIn('has a later revision than this program', said)
+        self.assertIn('knows revisions up to 0', ' '.join(self.run_command(STOCK, 'doctor', 'run', status=1).split()))
 
     def test_up_explains_missing_addresses(self):
         peer = peer_of(new_key())
@@ -268,6 +279,16 @@ class Members(Project):
         restart(3, 4)
         self.assertGreater(self.bind(up).call('vote', option='tea'), 1)
         self.run_command(STOCK, 'status', up.dir)
+
+    def test_health_after_a_rotation_needs_no_program(self):
+        up = self.up('poll.py', 'poll.toml')
+        old, new = Path(up.dir, 'poll.toml'), Path(up.dir, 'poll-2.toml')
+        new.write_text('acl = [{ require = "readers" }]\n' + re.sub(r'(?m)^(acl |# neutral-form).*\n', '', old.read_text()))
+        self.run_command('./poll.py', 'rotate', old, new, '--key', up.key, '-o', Path(up.dir, 'releases/one'), '--window', '0', '--yes')
+        for target in up.dir, Path(up.dir, 'poll-1'):
+            spanned = json.loads(self.run_command(STOCK, 'status', target, '--json'))['spanned']
+            self.assertEqual([bool(s.get('retired') or s.get('retiring')) for s in spanned], [True, False])
+        self.assertIn('every committee is healthy', self.run_command(STOCK, 'doctor', up.dir))
 
     def test_a_composite_observes_what_a_driver_reports(self):
         def stable_id(name):

@@ -4,6 +4,8 @@
 #include "base/protocol.h"
 #include "state/state_int.h"
 
+#include <internal/code.h>
+
 /* The innermost machine of that name among m and those that it wraps; NULL: there is none. */
 static struct mk_machine *revision_machine(struct mk_machine *m, struct mk_str name)
 {
@@ -26,8 +28,8 @@ static int revision_unknown(struct mk_fault *reterr, const struct mk_machine *m,
                             const struct mk_revise *r)
 {
     return mk_fault(reterr, MK_ENOTSUP,
-                    "the group works by revision %u of %.*s; this build knows revisions up to %u: "
-                    "upgrade it",
+                    "the group works by revision %u of %.*s; " MK_PHRASE_KNOWS_REVISIONS
+                    " %u: upgrade it",
                     r->revision, (int)r->machine.n, r->machine.p, m != NULL ? m->ops->revision : 0);
 }
 

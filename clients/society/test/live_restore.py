@@ -221,6 +221,7 @@ def later_hosts_were_away(team):
         assert 'By the idle guest' in titles(alice) and 'Only in the old epoch' not in titles(alice)
     until(lambda: team.states(role='host').get('third') == 'seated' and 'misled' not in team.states(), "the founder's member list")
     assert any(b'Only in the old epoch' in file.read_bytes() for file in team.founder.folder.glob('*/diverged/*/log/*.seg'))
+    assert 'has set aside a log' in run('doctor', team.founder.folder)[1]
 
 
 play_in_team(only_host, overtaken, agent, in_a_checkout, not_verified, three_hosts, backup_of_one_host, later_hosts_were_away)

@@ -61,6 +61,8 @@ void doctor_check_files(struct doctor *d);   /* files.c */
 void doctor_check_agent(struct doctor *d);   /* member.c */
 void doctor_check_network(struct doctor *d); /* network.c */
 void doctor_check_tickets(struct doctor *d); /* member.c */
+/** Part of the check of files, for a directory of `up`. */
+void doctor_check_up_logs(struct doctor *d); /* up_logs.c */
 /** Part of the network check. `component` is one of a node's status. */
 void doctor_check_gaps(struct doctor *d, const json_t *component); /* gaps.c */
 

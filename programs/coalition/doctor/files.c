@@ -114,6 +114,18 @@ static const char *files_supervision(const struct doctor *d)
     return d->kind == TARGET_SOCIETY ? "; `coalition society start` would keep it running" : "";
 }
 
+static void files_check_diverged(struct doctor *d, const char *dir)
+{
+    const char *path = backup_join(&d->arena, dir, "diverged");
+
+    if (path_exists(path))
+        doctor_note(
+            d, DOCTOR_FILES, DOCTOR_WARNING,
+            target_fill("repeat any writes that it took while it ran alone, and then remove @",
+                        path),
+            "this node has set aside a log from before a change of its roster");
+}
+
 static void files_check_node(struct doctor *d, const char *config)
 {
     struct mk_fault fault = {{0}};
@@ -133,6 +145,7 @@ static void files_check_node(struct doctor *d, const char *config)
     backup_node_close(&all);
     dir = mk_files_beside(&d->arena, config, d->node.dir);
     files_check_space(d, path_exists(dir) ? dir : target_directory(config));
+    files_check_diverged(d, dir);
     d->running = files_is_locked(dir);
     if (!d->running && door_autostart_holder(target_directory(config), AUTOSTART_FAILED) != 0)
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "see @/" AUTOSTART_LOG,
@@ -215,6 +228,8 @@ void doctor_check_files(struct doctor *d)
     case TARGET_UP:
         files_check_membership(d);
         files_check_space(d, d->path);
+        if (d->kind == TARGET_UP)
+            doctor_check_up_logs(d);
         break;
     case TARGET_BACKUP:
         files_check_backup(d);

@@ -343,8 +343,8 @@ static void restore_advise_society(struct restore *r)
                  "each later removal before you start the host",
                  text_at(r->manifest, "time"), r->folder);
     if (went_back)
-        complain(STATUS_DONE, "tell the agents' owners: each accepts the older data with "
-                              "`coalition agent resync DIR`");
+        complain(STATUS_DONE, "if no later host refills this one, tell the agents' owners: each "
+                              "accepts the older data with `coalition agent resync DIR`");
     complain(STATUS_DONE, "%s", target_fill("start it with `coalition society run @`", r->folder));
 }
 

@@ -76,6 +76,7 @@ struct up {
     struct children children;
     json_t *outside_peers;     /* the addresses from --peers, as keys */
     struct mk_id last_failure; /* the hash of the rule failure that was reported last */
+    bool downgraded;           /* a member's code is older than its data */
     bool fresh;
     bool issues;                 /* the members of parts[0] are the signers of a ticket issuer */
     const char *issuer_settings; /* their path, or NULL */

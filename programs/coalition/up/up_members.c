@@ -101,6 +101,8 @@ static bool member_has_edited_rule(const struct child *c)
 
 bool up_data_is_incompatible(const struct up *u)
 {
+    if (u->downgraded)
+        return true;
     /* Only members that have a leader replay, so the last ones would never say so. */
     for (unsigned i = 0; i < u->children.n; i++) {
         if (member_has_edited_rule(&u->children.v[i]))
@@ -170,6 +172,19 @@ static void member_report_failure(struct up *u, const struct child *c, const cha
              c->log_path);
 }
 
+/* All members run this program, so one report is enough. */
+static void member_report_downgrade(struct up *u, const struct child *c, const char *line)
+{
+    if (u->downgraded || strstr(line, MK_PHRASE_FAILED) == NULL ||
+        strstr(line, MK_PHRASE_KNOWS_REVISIONS) == NULL)
+        return;
+    u->downgraded = true;
+    complain(STATUS_DONE,
+             "the data of %s has a later revision than this program: put the newer code back, or "
+             "use another --dir to start empty (log: %s)",
+             c->name, c->log_path);
+}
+
 /* A member keeps running when it is removed, or when a rule fails. So its log is followed, which
  * costs the committee nothing. */
 static void member_follow_log(struct up *u, struct child *c)
@@ -186,6 +201,7 @@ static void member_follow_log(struct up *u, struct child *c)
     while ((n = getline(&line, &size, log)) > 0 && line[n - 1] == '\n') {
         c->log_read += (uint64_t)n;
         member_report_failure(u, c, line);
+        member_report_downgrade(u, c, line);
         if (strstr(line, ": outside, term ") != NULL)
             complain(STATUS_DONE,
                      "warning: %s is not on the roster, and has no vote (log: %s). `up` starts the "

@@ -251,14 +251,15 @@ static void recorded_stop_for(struct mk_group *g, const char *place, const struc
 
     if (x->code.hash[0] != '\0' && mk_code_eq(&x->code, &g->code))
         (void)snprintf(why, sizeof why,
-                       "%s gives another result %s, although the code is the same: a rule depends "
+                       "%s " MK_PHRASE_OTHER_RESULT
+                       " %s, although the code is the same: a rule depends "
                        "on more than its input; see the runbook",
                        place, other);
     else
-        (void)snprintf(why, sizeof why, "%s gives another result %s: start the program %s (%s)%s",
-                       place, other, own ? "that ran before" : "that they run",
-                       mk_code_text(code, &x->code),
-                       own ? ", and change a rule only under a new revision" : "");
+        (void)snprintf(
+            why, sizeof why, "%s " MK_PHRASE_OTHER_RESULT " %s: start the program %s (%s)%s", place,
+            other, own ? "that ran before" : "that they run", mk_code_text(code, &x->code),
+            own ? ", and change a rule only under a new revision" : "");
     mk_life_stop(g, why);
 }
 

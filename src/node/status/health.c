@@ -3,6 +3,7 @@
  * "Healthy" means that one more member may be stopped. The Raft configuration cannot tell that: it
  * lists a stopped member as a voter. So each member must answer for itself, and the leader must
  * hear it too. A driver that keeps data beside the log says whether it has all of it. */
+#include <internal/code.h>
 #include <mosaik/health.h>
 
 #include "state/writes.h"
@@ -63,6 +64,13 @@ static bool health_failed_for_space(const struct health_member *m)
 {
     return strcmp(health_text(m->component, "state"), "failed") == 0 &&
            strstr(health_text(m->component, "why"), mk_strerror(MK_ENOSPACE)) != NULL;
+}
+
+/* Its log is whole, so a recovery would be the wrong remedy. */
+static bool health_is_downgraded(const struct health_member *m)
+{
+    return strcmp(health_text(m->component, "state"), "failed") == 0 &&
+           strstr(health_text(m->component, "why"), MK_PHRASE_KNOWS_REVISIONS) != NULL;
 }
 
 static bool health_knows_more(const struct health_member *a, const struct health_member *b)
@@ -169,6 +177,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
         health_say(h, "%.16s does not run it", peer);
     else if (health_is_blocked(m) || health_failed_for_space(m))
         return; /* health_check_disk() has named the cause */
+    else if (health_is_downgraded(m))
+        health_say(h, "%.16s runs code that is older than its data: upgrade it", peer);
     else if (!health_votes(m))
         health_say(h, "%.16s has no vote (%s)", peer, health_text(m->component, "state"));
     else if (health_leads(best) && (!json_is_true(json_object_get(seen, "linked")) ||
@@ -418,7 +428,7 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
         ret->with_log += json_is_true(json_object_get(m->component, "has_log"));
         ret->lost += json_is_false(json_object_get(m->component, "has_log")) &&
                      strcmp(health_text(m->component, "state"), "blank") != 0 &&
-                     !health_failed_for_space(m);
+                     !health_failed_for_space(m) && !health_is_downgraded(m);
         ret->voting += health_votes(m);
         connected += health_votes(m) && !health_is_blocked(m) &&
                      strstr(health_text(m->component, "why"), MK_PHRASE_NO_MAJORITY) == NULL;
