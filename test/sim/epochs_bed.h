@@ -12,9 +12,9 @@
 #define EPOCHS_MAX 6u
 #define MEMBER(i) (1u << (i))
 /** Runs the statement for each member i whose bit is set. */
-#define EACH_MEMBER(i, bits)                           \
-    for (unsigned i = 0; i < CLUSTER_MEMBERS_MAX; i++) \
-        if (((bits) >> i & 1) != 0)
+#define EACH_MEMBER(i, bits)                                \
+    for (unsigned(i) = 0; (i) < CLUSTER_MEMBERS_MAX; (i)++) \
+        if (((bits) >> (i)&1) != 0)
 
 struct epochs {
     struct cluster *c;
