@@ -99,6 +99,8 @@ class Mistakes(Project):
         with self.printing_up(*words) as expect:
             self.run_command(STOCK, 'call', 'run', 'vote', '{"option": "tea"}', status=1)
             expect('warning: the rule Vote failed: ZeroDivisionError')
+        with self.printing_up(*words) as expect:
+            expect('If you changed a rule')
         self.script('poll', LISTINGS['poll'].replace('u64', 'u32'))
         said = self.run_command(STOCK, 'up', *words, status=3)
         self.assertIn('its types or commands have changed', said)

@@ -1,5 +1,6 @@
 /* up_advice.c - what `coalition up` prints once all runs: commands that can be pasted. */
 #include "up.h"
+#include "organism/definition.h"
 #include "toml_out.h"
 
 #include <coalition/bind.h>
@@ -143,7 +144,7 @@ static void advice_absent_lattices(const struct up *u, struct mk_buf *out)
                             "another --dir.\n");
 }
 
-/** A mistake that leaves a committee running, but with wrong results. */
+/** Two mistakes that leave a committee running, but with unexpected results. */
 static void advice_cautions(const struct up *u, struct mk_buf *out)
 {
     const bool has_peers = u->in.n_peers > 0 || (u->file.alone == NULL && u->file.peers.n > 0);
@@ -154,6 +155,14 @@ static void advice_cautions(const struct up *u, struct mk_buf *out)
                 out,
                 "\n%s names an organism that does not run here, and has no address for it.\n"
                 "Give its handshake with --peers, and use another --dir.\n",
+                p->name);
+        if (!u->fresh && organism_of(p->service) != NULL)
+            mk_buf_printf(
+                out,
+                "\n%s has replayed its log with the current code. If you changed a rule without a "
+                "new\n"
+                "revision, the change applies only to later commands; another --dir starts "
+                "empty.\n",
                 p->name);
     }
 }
