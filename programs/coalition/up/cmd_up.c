@@ -11,6 +11,8 @@
 #include "json_values.h"
 #include "target.h"
 
+#include <internal/code.h>
+
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -193,6 +195,29 @@ static void up_wait_newest_rules(struct up *u, struct agent *a, const struct mk_
     mk_survey_free(survey);
 }
 
+/** A restored member is linked while it listens for a later roster, but it serves nothing. */
+static void up_wait_restored(struct up *u, struct agent *a, const struct mk_reference *r,
+                             uint64_t deadline)
+{
+    struct mk_survey *survey = mk_survey_new(a->net);
+    bool listens = true;
+
+    mk_survey_add(survey, r);
+    while (listens && !stopping && left_until(deadline) > 1) {
+        struct health h;
+
+        mk_survey_ask(survey, SLICE_MS);
+        health_read(&h, survey, 0, r, /* any_deployment= */ true);
+        listens =
+            h.best == NULL || strstr(text_at(h.best->component, "why"), MK_PHRASE_LISTENS) != NULL;
+        health_done(&h);
+        if (listens)
+            agent_pause(a, SLICE_MS);
+        up_tend(u);
+    }
+    mk_survey_free(survey);
+}
+
 /** An author's rules may have been edited since the last run, which only the replay shows. */
 static int up_wait_replayed(struct up *u, struct agent *a, const struct mk_reference *r,
                             uint64_t deadline)
@@ -238,6 +263,8 @@ static int up_wait_ready(struct up *u, struct agent *a)
         if (u->fresh)
             up_wait_newest_rules(u, a, &c.reference, organism_of(u->parts[i].service) != NULL,
                                  deadline);
+        else
+            up_wait_restored(u, a, &c.reference, deadline);
         mk_bond_close(bond);
         if (!u->fresh && organism_of(u->parts[i].service) != NULL)
             rv = up_wait_replayed(u, a, &c.reference, deadline);
