@@ -4,6 +4,7 @@ import os
 import re
 import signal
 import time
+from pathlib import Path
 from unittest.mock import patch
 
 from frame import PATIENCE, facts, main, refused, run, until
@@ -155,14 +156,17 @@ def rotate_payer(up, old, name, acl):
     new = os.path.join(up.dir, name + '.toml')
     with open(old) as file, open(new, 'w') as copy:
         copy.write(f'acl = [{acl}]\n' + re.sub(r'(?m)^acl .*\n', '', file.read()))
-    facts('rotate', old, new, '--key', up.key, '-o', os.path.join(up.dir, 'releases', name), '--window', 0, '--yes')
+    key = os.path.join(up.dir, 'payer.operator.key')
+    status, out, err = run('rotate', old, new, '--key', key, '-o', os.path.join(up.dir, 'releases', name), '--window', 0, '--yes')
+    assert status == 0, (out, err)
     return new
 
 
 def rotated_source(folder):
     """a rotation of the source is no gap, unless the observer has not read to the end of the old deployment"""
     def pay_at(file, n):
-        facts('call', file, 'pay', json.dumps({'n': n, 'size': 0}), '--key', up.key, '--timeout', int(PATIENCE))
+        key = os.path.join(up.dir, 'payer.operator.key')
+        facts('call', file, 'pay', json.dumps({'n': n, 'size': 0}), '--key', key, '--timeout', int(PATIENCE))
 
     def count(n):
         until(lambda: all(source['count'] == n for source in books(up).values()), f'{n} payments in the books')
@@ -177,7 +181,8 @@ def rotated_source(folder):
         for name in members(up, 'books'):
             up.signal(name, signal.SIGSTOP)
         pay_at(second, 7)
-        third = rotate_payer(up, second, 'payer-3', '')
+        peers = sorted(set(re.findall(r'[0-9a-f]{64}', Path(second).read_text())))
+        third = rotate_payer(up, second, 'payer-3', f'{{ require = "peers", peers = {json.dumps(peers)} }}')
         up.kill(members(up, 'books'))
         pay_at(third, 1)
         count(316)
