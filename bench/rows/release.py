@@ -26,7 +26,7 @@ class Setup:
 SETUPS = [
     Setup([Load(f'writes, {n} outstanding', 'load', n) for n in (1, 64, 256)]),
     Setup([Load('linearizable reads, 64 outstanding', 'read', 64), Load('reads with a proof', 'read', 64, env=CERTIFIED),
-           Load('certified writes, 64 outstanding', 'load', 64, env=CERTIFIED)]),
+           *(Load(f'certified writes, {n} outstanding', 'load', n, env=CERTIFIED) for n in (1, 64))]),
     Setup([MANY, Load('256 clients, a linearizable read each', 'read', 256, clients=256)]),
     Setup([Load('writes of 4 KiB, 64 outstanding', 'load', 64, value_bytes=4096)]),
     Setup([Load('64 groups, 4 writes each', 'load', 256)], groups=64),
