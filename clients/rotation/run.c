@@ -128,15 +128,21 @@ static int run_step(struct rotation *r)
     return rotation_write_json(r, RUN_JOURNAL, &rotation_journal_type, &r->journal);
 }
 
+/* Finds the plan, and how far an earlier run has come. Always end with run_close(). */
+static int run_resume(struct rotation *r, const struct rotation_options *o)
+{
+    int rv = run_open(r, o);
+
+    if (rv == 0)
+        rv = rotation_plan(r);
+    return rv == 0 ? run_read_journal(r) : rv;
+}
+
 int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
 {
     struct rotation r;
-    int rv = run_open(&r, o);
+    int rv = run_resume(&r, o);
 
-    if (rv == 0)
-        rv = rotation_plan(&r);
-    if (rv == 0)
-        rv = run_read_journal(&r);
     if (rv == 0 && !o->dry_run)
         rv = rotation_introduce(&r);
     for (unsigned step = 0; rv == 0 && step <= o->until && step < ROTATION_STEPS; step++) {
@@ -162,12 +168,8 @@ int rotation_list_losses(const struct rotation_options *o, rotation_loss_cb *cb,
                          struct mk_fault *reterr)
 {
     struct rotation r;
-    int rv = run_open(&r, o);
+    int rv = run_resume(&r, o);
 
-    if (rv == 0)
-        rv = rotation_plan(&r);
-    if (rv == 0)
-        rv = run_read_journal(&r);
     if (rv == 0 && r.ends && r.journal.steps_done <= ROTATION_RETIRE)
         rv = rotation_measure_losses(&r, cb);
     return run_close(&r, rv, reterr);
