@@ -103,6 +103,7 @@ struct coa_coalition_file {
     /** The same for a lattice file, whose organisms have their types as roles. */
     const struct coa_lattice_file *lattice;
     struct coa_names spent_names; /* earlier instance names, which are never used again */
+    struct mk_str origin;         /* the path that coa_file_open() read; else empty */
 };
 
 /** bytes: TOML, or the hex of a serialised config. name is for messages and for the folder of

@@ -140,6 +140,9 @@ struct mk_reference {
     /** Keys that are known to have succeeded the first roster, such as a society's present hosts;
      * or none. The bond then uses only a chain of rosters that half of them have signed. */
     struct mk_peers hosts;
+    /** The path of the file that it was read from, or empty. A loop without a directory remembers
+     * later rosters separately for each folder of such files. */
+    struct mk_str origin;
 };
 
 /* --- bonds ---------------------------------------------------------------------------------- */

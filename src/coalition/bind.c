@@ -65,6 +65,7 @@ int coa_module_reference(const struct coa_coalition_file *f, const struct coa_co
     r.has_version0 = coa_first_roster(f, ids, kind, &r.roster, arena);
     bind_put_addresses(&r, &f->modules[kind].committee, arena);
     r.acl = &coa_module_body(&f->config, kind)->acl;
+    r.origin = f->origin;
     *ret = r;
     return 0;
 }
@@ -89,6 +90,7 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
     }
     r.operator_ = notes.operator;
     r.trust = notes.trust;
+    r.origin = f->origin;
     if (own != NULL && committee->n > 0) {
         coa_organism_file_ids(own, &ids);
         r.has_version0 = true;

@@ -116,8 +116,10 @@ int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_l
     }
     if (rv == 0)
         rv = open_bytes(ret, path, mk_buf_bytes(&bytes), loader, reterr);
-    if (rv == 0)
+    if (rv == 0) {
+        ret->origin = mk_arena_str(&ret->arena, mk_str_of(path));
         coa_hosts_load(ret, path, loader);
+    }
     mk_buf_done(&bytes);
     mk_buf_done(&inside);
     return rv;

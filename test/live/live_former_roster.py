@@ -78,6 +78,16 @@ def commands(o):
     assert run('status', o.file, *BRIEFLY).status != 0
 
 
+def other_folder(o):
+    """the same file by another path is the same reader, but a copy in another folder starts anew"""
+    (o.folder / 'link').symlink_to(o.file.parent)
+    for name in o.folder / 'link' / o.file.name, os.path.relpath(o.file):
+        assert (ran := run('get', name, 'k', '--stale', *BRIEFLY)).status != 0, ran
+    (o.folder / 'trial').mkdir()
+    ran = run('get', shutil.copy(o.file, o.folder / 'trial'), 'k', *WAIT)
+    assert ran.status == 0 and 'old' in ran.out, ran
+
+
 def python(o):
     """nor does that user's Python"""
     with coalition.Agent() as agent:
@@ -170,5 +180,6 @@ def founded_anew(o):
     o.shows('k', 'fresh')
 
 
-CASES = [grows, copy_alone, commands, python, proofs, exported, damaged_store, running_readers, repaired_store, founded_anew]
+CASES = [grows, copy_alone, commands, other_folder, python, proofs, exported, damaged_store, running_readers, repaired_store,
+         founded_anew]
 sys.exit(play_on_owners(CASES, 'a'))

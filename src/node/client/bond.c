@@ -456,6 +456,8 @@ void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
 {
     *ret = *r;
     ret->label = mk_arena_str(arena, r->label);
+    if (r->origin.n > 0)
+        ret->origin = mk_arena_str(arena, r->origin);
     ret->addresses = bond_copy_texts(arena, r->addresses, r->n_addresses);
     ret->through = bond_copy_texts(arena, r->through, r->n_through);
     if (r->acl != NULL) {
@@ -501,6 +503,7 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     mk_list_init(&b->parts);
     mk_list_add_tail(&n->bonds, &b->node);
     mk_reference_copy(&b->reference, r, &b->arena);
+    b->origin = mk_rosters_origin(n->env, r);
     b->floor = mk_bond_recall_floor(n->env, &r->stable_id);
     if (r->operator_.some)
         b->operator_ = mk_bond_recall_operator(n->env, r);

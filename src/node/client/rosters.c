@@ -1,15 +1,20 @@
 /* rosters.c - the verified roster changes of readers that have no directory, such as commands.
  *
- *     ~/.local/state/coalition/rosters/<first roster>/<roster>     the change that ends that roster
+ *     ~/.local/state/coalition/rosters/<chain>/<roster id>     the change that ends that roster
  *
- * Both names are roster ids. A reader follows the files from its own first roster and verifies each
- * change as if a peer had sent it, so the store needs no trust, and a damaged file only ends the
- * chain early. Files are added and never removed, so concurrent readers need no lock. */
+ * A chain belongs to a first roster and to the folder of the file that names it. A copy of a whole
+ * deployment in another folder, such as a test's data or a trial of a backup, has its own history,
+ * which must neither be refused nor make readers refuse the original.
+ *
+ * A reader follows the files from its own first roster and verifies each change as if a peer had
+ * sent it, so the store needs no trust, and a damaged file only ends the chain early. Files are
+ * added and never removed, so concurrent readers need no lock. */
 #include "collections/hosts.h"
 #include "env/shared.h"
 #include "node/network.h"
 
 #include <internal/bond_hosts.h>
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/proof.h>
 #include <mosaik/text.h>
@@ -18,14 +23,30 @@
 
 #define CHANGE_MAX (1u << 20) /* bytes */
 
-/* NULL: this loop has no such store. */
-static const char *rosters_folder(struct mk_env *e, const struct mk_roster *first,
-                                  struct mk_arena *a)
+struct mk_id mk_rosters_origin(struct mk_env *e, const struct mk_reference *r)
 {
-    const struct mk_id id = mk_roster_id(first);
+    char folder[PATH_MAX];
+
+    if (mk_env_user_state(e) == NULL || r->origin.n == 0 ||
+        mk_os_real_folder(folder, r->origin) == NULL)
+        return MK_ZERO_ID;
+    return mk_hash(mk_str_bytes(mk_str_of(folder)));
+}
+
+/* NULL: this loop has no such store. */
+static const char *rosters_folder(struct mk_env *e, struct mk_id origin,
+                                  const struct mk_roster *first, struct mk_arena *a)
+{
+    const struct mk_id ids[] = {origin, mk_roster_id(first)};
+    const struct mk_id chain = mk_hash((struct mk_bytes){(const uint8_t *)ids, sizeof ids});
     const char *state = mk_env_user_state(e);
 
-    return state != NULL ? mk_arena_printf(a, "%s/rosters/%.16s", state, MK_HEX(&id)) : NULL;
+    return state != NULL ? mk_arena_printf(a, "%s/rosters/%.16s", state, MK_HEX(&chain)) : NULL;
+}
+
+static const char *rosters_bond_folder(const struct mk_bond *b, struct mk_arena *a)
+{
+    return rosters_folder(b->network->env, b->origin, &b->component.roster, a);
 }
 
 static const char *rosters_path(const char *folder, const struct mk_roster *ended,
@@ -69,7 +90,7 @@ void mk_bond_recall_rosters(struct mk_bond *b)
     struct mk_arena a = {0};
 
     b->recalled_ns = mk_now(e);
-    b->recalled |= rosters_follow(e, b->memory, rosters_folder(e, &b->component.roster, &a));
+    b->recalled |= rosters_follow(e, b->memory, rosters_bond_folder(b, &a));
     mk_arena_done(&a);
 }
 
@@ -103,7 +124,7 @@ void mk_bond_store_rosters(struct mk_bond *b)
 
     if (epoch >= newest || !mk_reader_is_confirmed(b->memory))
         return;
-    folder = rosters_folder(b->network->env, &b->component.roster, &a);
+    folder = rosters_bond_folder(b, &a);
     while (folder != NULL && epoch < newest && rosters_store(b, folder, epoch + 1, &a))
         epoch++;
     b->stored_epoch = newest; /* also after a failure: the store may be read-only */
@@ -135,7 +156,7 @@ struct mk_fault mk_bond_advice(const struct mk_bond *b)
     mk_fault(&advice, 0,
              "epoch %" PRIu64 " is known from earlier (if the committee was since restored or "
              "founded anew, delete %s); ",
-             mk_reader_epoch(b->memory), rosters_folder(b->network->env, &b->component.roster, &a));
+             mk_reader_epoch(b->memory), rosters_bond_folder(b, &a));
     mk_arena_done(&a);
     return advice;
 }
@@ -151,7 +172,7 @@ int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_ar
     m = mk_reader_memory_new(&io->roster);
     mk_reader_raise_trust(m, &io->trust);
     mk_reader_require_hosts(m, &hosts);
-    moved = rosters_follow(e, m, rosters_folder(e, &io->roster, a));
+    moved = rosters_follow(e, m, rosters_folder(e, mk_rosters_origin(e, io), &io->roster, a));
     confirmed = mk_reader_is_confirmed(m);
     if (moved && confirmed) {
         mk_datum_copy(&io->roster, &mk_roster_type, mk_reader_roster(m, mk_reader_epoch(m)), a);
@@ -179,7 +200,7 @@ int mk_proof_check_stored(struct mk_env *e, struct mk_bytes proof,
     else if (rv == 0 && p.record.some)
         first = &p.record.v.roster;
     if (first != NULL) {
-        folder = rosters_folder(e, first, &a);
+        folder = rosters_folder(e, mk_rosters_origin(e, anchor), first, &a);
         m = mk_reader_memory_new(first);
     }
     if (m != NULL && rosters_follow(e, m, folder)) {
