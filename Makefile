@@ -187,7 +187,7 @@ year:
 	@tools/setup test
 	@tools/run-tests year
 
-# Real processes of all services side by side, for SOCIETY_MINUTES (a day): docs/tutorials/society.md.
+# Real processes of all services side by side, for SOCIETY_MINUTES (a day): docs/tutorials/whole-coalition.md.
 day:
 	@tools/setup test npm sandbox
 	@for set in evm chains; do tools/npm install $$set || exit; done
@@ -201,7 +201,7 @@ bench:
 	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks test/wire/wire
 	@tools/bench build-release $(if $(ONLY),--only $(ONLY)) $(if $(JSON),--json)
 
-# The checks of the house alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
+# The static checks alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
 check:
 	@for tool in check-layers check-public check-conformance check-spec tidy check-format check-lint \
 		check-c check-js check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done

@@ -1,4 +1,4 @@
-"""Programs on the real mosaik (rust/gateway), beside a relay of their own.
+"""Programs on the real mosaik (rust/mosaik), beside a relay of their own.
 
 Every mosaik endpoint announces itself to a public name service, so nothing here starts unless loopback is the only
 interface (apart.py).
@@ -15,7 +15,7 @@ from tap import PATIENCE, Missing
 
 
 def program(name: str) -> Path:
-    """A program of rust/gateway, as last built."""
+    """A program of rust/mosaik, as last built."""
     if [interface for _, interface in socket.if_nameindex()] != ['lo']:
         raise Missing('needs a network namespace with nothing but loopback, since mosaik calls out')
     return outside('mosaik') / 'target' / 'release' / name
@@ -27,7 +27,7 @@ def build() -> None:
 
 
 def cargo(command: str, *args: str, **env: str) -> None:
-    """Runs cargo in rust/gateway."""
+    """Runs cargo in rust/mosaik."""
     target = str(outside('mosaik').resolve() / 'target')
     p = subprocess.run(['cargo', '--offline', '--locked', command, *args], capture_output=True, text=True,
                        cwd=Path(__file__).resolve().parents[1] / 'rust' / 'gateway',

@@ -1,5 +1,5 @@
 # Each folder adds its programs; `meson test` runs them all (tools/run-tests).
-subdir('house')
+subdir('static')
 if cmocka_dep.version().version_compare('<1.1.6')
   cmocka_skip = static_library('cmocka_skip', 'unit/cmocka_skip.c', dependencies: cmocka_dep)
   cmocka_dep = declare_dependency(dependencies: cmocka_dep, link_with: cmocka_skip, link_args: '-Wl,-u,print_message')

@@ -1,8 +1,8 @@
 /* door.c - the door's tools for a host with an event loop of its own (ffi.h). */
 #include "ffi/ffi.h"
 
-#include "door/door.h"
-#include "door/data/rules.h"
+#include "gateway/door.h"
+#include "gateway/data/rules.h"
 
 #include <mosaik/world.h>
 

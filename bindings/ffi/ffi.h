@@ -94,7 +94,8 @@ MKF void mkf_agent_on_wait(struct mkf_agent *a, bool (*interrupted)(void));
 /** Is that function running? Nothing of the agent may be closed then. */
 MKF bool mkf_agent_asking(const struct mkf_agent *a);
 
-/* --- the door: clients/door/door.h ---------------------------------------------------------- */
+/* --- the door: clients/gateway/door.h ----------------------------------------------------------
+ */
 
 struct mkf_door;
 MKF int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, const char *expect,

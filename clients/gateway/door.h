@@ -5,8 +5,8 @@
 #ifndef DOOR_DOOR_H
 #define DOOR_DOOR_H
 
-#include "door/calls/request.h"
-#include "door/daemon/lifecycle.h"
-#include "door/directory/home.h"
+#include "gateway/calls/request.h"
+#include "gateway/daemon/lifecycle.h"
+#include "gateway/directory/home.h"
 
 #endif

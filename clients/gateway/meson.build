@@ -21,20 +21,20 @@ organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c'
   'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
 organisms_src += files('commands/explain.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
-organisms_heavy += {'door_private': files('../../test/page/test_private_messages.py')}
+organisms_heavy += {'gateway_private': files('../../test/page/test_private_messages.py')}
 organisms_src += files('tools/notes.c', 'tools/organism_call.c')
-organisms_live += {'door_notes': files('test/live_notes.py')}
-organisms_tests += {'door_envelope': files('test/test_envelope.c')}
+organisms_live += {'gateway_notes': files('test/live_notes.py')}
+organisms_tests += {'gateway_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c',
   'commands/trial_record.c')
 organisms_src += files('directory/served.c', 'calls/scope.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
 organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
-organisms_heavy += {'door_news': files('test/live_news.py')}
-organisms_heavy += {'door_checkouts': files('test/live_checkouts.py')}
-organisms_heavy += {'door_workers': files('test/live_workers.py')}
-organisms_heavy += {'door_share': files('test/live_share.py')}
+organisms_heavy += {'gateway_news': files('test/live_news.py')}
+organisms_heavy += {'gateway_checkouts': files('test/live_checkouts.py')}
+organisms_heavy += {'gateway_workers': files('test/live_workers.py')}
+organisms_heavy += {'gateway_share': files('test/live_share.py')}
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
@@ -45,21 +45,21 @@ organisms_src += custom_target(output: 'door_page_files.c',
                'page/api.js', 'page/editor.js', 'page/forms.js', 'page/markdown.js', 'page/needs.js',
                'page/team.js', '../../src/node/monitor/page/dom.js', '../../src/node/monitor/page/icon.svg'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_page_files', meson.current_source_dir(), '@INPUT@'])
-organisms_tests += {'door': files('test/test_door.c')}
-organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('test/live_http.py'),
-                   'door_aio': files('test/live_aio.py')}
-organisms_live += {'door_protocol': files('test/live_protocol.py'), 'door_a2a': files('test/live_a2a.py')}
-organisms_live += {'door_sharing': files('test/live_sharing.py')}
-organisms_live += {'door_tasks': files('test/live_tasks.py'), 'door_task_edits': files('test/live_task_edits.py')}
-organisms_live += {'door_compatibility': files('test/live_compatibility.py')}
-organisms_heavy += {'door_reach': files('test/live_reach.py')}
-organisms_heavy += {'door_far_claims': files('test/live_far_claims.py')}
-organisms_heavy += {'door_retries': files('test/live_retries.py')}
-organisms_live += {'door_full_disk': files('test/live_full_disk.py')}
-organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}
-organisms_heavy += {'door_page': files('../../test/page/test_owners.py'),
-                    'door_page_actions': files('../../test/page/test_owner_actions.py')}
+organisms_tests += {'gateway': files('test/test_door.c')}
+organisms_live += {'gateway_mcp': files('test/live_mcp.py'), 'gateway_http': files('test/live_http.py'),
+                   'gateway_aio': files('test/live_aio.py')}
+organisms_live += {'gateway_protocol': files('test/live_protocol.py'), 'gateway_a2a': files('test/live_a2a.py')}
+organisms_live += {'gateway_sharing': files('test/live_sharing.py')}
+organisms_live += {'gateway_tasks': files('test/live_tasks.py'), 'gateway_task_edits': files('test/live_task_edits.py')}
+organisms_live += {'gateway_compatibility': files('test/live_compatibility.py')}
+organisms_heavy += {'gateway_reach': files('test/live_reach.py')}
+organisms_heavy += {'gateway_far_claims': files('test/live_far_claims.py')}
+organisms_heavy += {'gateway_retries': files('test/live_retries.py')}
+organisms_live += {'gateway_full_disk': files('test/live_full_disk.py')}
+organisms_heavy += {'gateway_frameworks': files('test/live_frameworks.py'), 'gateway_tokens': files('test/live_tokens.py')}
+organisms_heavy += {'gateway_page': files('../../test/page/test_owners.py'),
+                    'gateway_page_actions': files('../../test/page/test_owner_actions.py')}
 organisms_vectors += files('test/vectors.c')
-organisms_live += {'door_approvals': files('../../test/page/test_approvals.py'),
-                   'door_page_server': files('../../test/page/test_owner_server.py')}
+organisms_live += {'gateway_approvals': files('../../test/page/test_approvals.py'),
+                   'gateway_page_server': files('../../test/page/test_owner_server.py')}
 organisms_src += files('calls/member_list.c')

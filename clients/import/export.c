@@ -4,7 +4,7 @@
  * replaces that. What beads has no field for goes under `coalition`. */
 #include "import/export.h"
 
-#include "door/tools/workspace.h"
+#include "gateway/tools/workspace.h"
 #include "import/texts.h"
 
 #include <internal/libc.h>

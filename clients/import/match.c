@@ -6,7 +6,7 @@
  * precise to the second is enough by itself, since titles get corrected. */
 #include "import/plan.h"
 #include "import/texts.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <inttypes.h>
 

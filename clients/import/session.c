@@ -1,9 +1,9 @@
 /* session.c - see session.h. */
 #include "import/session.h"
 
-#include "door/calls/acts.h"
-#include "door/directory/mandate.h"
-#include "door/tools/tasks/bulk.h"
+#include "gateway/calls/acts.h"
+#include "gateway/directory/mandate.h"
+#include "gateway/tools/tasks/bulk.h"
 #include "prompt.h"
 
 #include <mosaik/base64.h>

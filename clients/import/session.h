@@ -2,7 +2,7 @@
 #ifndef IMPORT_SESSION_H
 #define IMPORT_SESSION_H
 
-#include "door/daemon/share.h"
+#include "gateway/daemon/share.h"
 #include "import/snapshot.h"
 
 struct import_session {

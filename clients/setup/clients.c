@@ -4,7 +4,7 @@
  * kept, an entry that was pasted by hand is adopted, and what the user added to it stays. */
 #include "setup/plan.h"
 
-#include "door/data/folder.h"
+#include "gateway/data/folder.h"
 #include "society/society.h"
 
 #include <mosaik/files.h>

@@ -5,7 +5,7 @@
  * git directory, which all its worktrees share and which has one line for each agent. */
 #include "setup/plan.h"
 
-#include "door/data/folder.h"
+#include "gateway/data/folder.h"
 #include "society/society.h"
 
 #include <mosaik/loop.h>

@@ -1,7 +1,7 @@
 /* service.c - the command `agent setup`. The manual: docs/how-to/coding-agents.md. */
 #include "setup/plan.h"
 
-#include "door/data/folder.h"
+#include "gateway/data/folder.h"
 #include "society/society.h"
 
 #include <coalition/service.h>

@@ -4,8 +4,8 @@
  * A line only adds contacts, so an old one does no harm. Its signature keeps strangers' machines
  * out of a member's files. */
 #include "credentials/credentials.h"
-#include "door/directory/proxy.h"
-#include "door/directory/roots.h"
+#include "gateway/directory/proxy.h"
+#include "gateway/directory/roots.h"
 #include "internal.h"
 #include "place.h"
 #include "toml_out.h"

@@ -1,6 +1,6 @@
 /* change.c - see change.h. */
 #include "credentials/credentials.h"
-#include "door/directory/proxy.h"
+#include "gateway/directory/proxy.h"
 #include "internal.h"
 #include "membership/advice.h"
 

@@ -1,7 +1,7 @@
 /* duty.h - how a host sends the commands that maintain a society.
  *
  * Every voting host derives them from its own state and sends them in its own name. The state
- * machines count the senders (society/endorse.h). Until all hosts are upgraded, the founder sends
+ * machines count the senders (kit/endorse.h). Until all hosts are upgraded, the founder sends
  * them with the operator's key instead. */
 #ifndef SOCIETY_DUTY_H
 #define SOCIETY_DUTY_H

@@ -4,8 +4,8 @@
  * the key. Both societies' files are first saved under societies/FINGERPRINT, so the agent can
  * return, and an interrupted switch can be repeated. */
 #include "credentials/credentials.h"
-#include "door/commands/commands.h"
-#include "door/directory/proxy.h"
+#include "gateway/commands/commands.h"
+#include "gateway/directory/proxy.h"
 #include "fork.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* found.c - `society new` and `society run`: a host's folder, which holds ordinary files. */
 #include "credentials/credentials.h"
-#include "door/directory/mandate.h"
+#include "gateway/directory/mandate.h"
 #include "fork.h"
 #include "internal.h"
 #include "place.h"

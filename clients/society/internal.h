@@ -5,7 +5,7 @@
 
 #include "change.h"
 #include "contacts.h"
-#include "door/data/folder.h"
+#include "gateway/data/folder.h"
 #include "duty.h"
 #include "hosts.h"
 #include "invitation.h"

@@ -1,5 +1,5 @@
 /* invite.c - `society invite` and `society add-host`. */
-#include "door/directory/mandate.h"
+#include "gateway/directory/mandate.h"
 #include "internal.h"
 #include "lookup.h"
 

@@ -3,10 +3,10 @@
  * The key is on disk before the secret is spent on it, and the issuer takes the same secret from
  * the same key again. So a join that broke off anywhere can be repeated. */
 #include "credentials/credentials.h"
-#include "door/door.h"
-#include "door/directory/mandate.h"
-#include "door/directory/proxy.h"
-#include "door/directory/roots.h"
+#include "gateway/door.h"
+#include "gateway/directory/mandate.h"
+#include "gateway/directory/proxy.h"
+#include "gateway/directory/roots.h"
 #include "fork.h"
 #include "internal.h"
 #include "lookup.h"

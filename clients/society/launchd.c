@@ -1,5 +1,5 @@
 /* launchd.c - the launchd agent that runs a host's supervisor on macOS. */
-#include "door/directory/autostart.h"
+#include "gateway/directory/autostart.h"
 #include "internal.h"
 #include "start.h"
 

@@ -2,7 +2,7 @@
  *
  * Any host can write the map, so every host checks it. Followers wait a moment, since their list
  * may only be behind. */
-#include "door/calls/names.h"
+#include "gateway/calls/names.h"
 #include "internal.h"
 
 #include <mosaik/collection.h>

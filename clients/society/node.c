@@ -1,5 +1,5 @@
 /* node.c - see society.h. */
-#include "door/directory/roots.h"
+#include "gateway/directory/roots.h"
 #include "internal.h"
 #include "trouble.h"
 

@@ -1,7 +1,7 @@
 /* records.c - see records.h. */
 #include "records.h"
 
-#include "door/data/folder.h"
+#include "gateway/data/folder.h"
 
 #include <mosaik/text.h>
 #include <mosaik/world.h>

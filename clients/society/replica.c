@@ -4,7 +4,7 @@
  * follows the workspace's certified map `members` through any host, and renews its own tickets. A
  * replica that may not read that map has only the founder's tickets to go by. */
 #include "credentials/credentials.h"
-#include "door/directory/roots.h"
+#include "gateway/directory/roots.h"
 #include "internal.h"
 #include "trouble.h"
 #include "workspace/workspace.h"

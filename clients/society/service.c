@@ -1,6 +1,6 @@
 /* service.c - the commands `society …`, `agent join` and `agent leave`, and what they share. */
 #include "fork.h"
-#include "door/directory/roots.h"
+#include "gateway/directory/roots.h"
 #include "internal.h"
 #include "start.h"
 

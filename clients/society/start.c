@@ -1,7 +1,7 @@
 /* start.c - `society start` and `society stop`. */
 #include "start.h"
-#include "door/directory/autostart.h"
-#include "door/directory/roots.h"
+#include "gateway/directory/autostart.h"
+#include "gateway/directory/roots.h"
 #include "internal.h"
 
 #include <internal/os.h>

@@ -2,7 +2,7 @@
  *
  * The host writes to a pipe, so the log can be rotated under it, and a full disk loses only lines.
  * It runs the same way under systemd, which adds the start at boot. */
-#include "door/directory/autostart.h"
+#include "gateway/directory/autostart.h"
 #include "internal.h"
 #include "start.h"
 

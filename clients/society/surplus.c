@@ -1,7 +1,7 @@
 /* surplus.c - see surplus.h. */
 #include "surplus.h"
 
-#include "society/retention.h"
+#include "kit/retention.h"
 
 #include <internal/libc.h>
 #include <mosaik/values.h>

@@ -1,5 +1,5 @@
 /* unit.c - the systemd user unit that runs a host's supervisor. */
-#include "door/directory/autostart.h"
+#include "gateway/directory/autostart.h"
 #include "internal.h"
 #include "start.h"
 

@@ -5,7 +5,7 @@
 #ifndef VERIFIER_H
 #define VERIFIER_H
 
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 
 #define VERIFIER_TRUST_HEADER "coalition.trust.v1" /* followed by the hex of pc(TrustFile) */
 

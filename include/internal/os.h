@@ -50,8 +50,6 @@ ssize_t mk_os_read(int fd, void *out, size_t n);
 ssize_t mk_os_copy(int to, int from, size_t n);
 /** renameat() within base that fails with EEXIST instead of replacing. */
 int mk_os_rename_new(int base, const char *from, const char *to);
-/** The absolute path, without links, of the directory that holds the file at path. */
-const char *mk_os_real_folder(char out[PATH_MAX], struct mk_str path);
 /** Opens an absolute path, and fails if any of its components is a symbolic link. */
 int mk_os_open_without_links(const char *path, int flags);
 /** Opens a pipe or terminal again, so that it has flags of its own. Callers must cope with failure:

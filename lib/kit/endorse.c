@@ -1,5 +1,5 @@
 /* endorse.c - see endorse.h. */
-#include "society/endorse.h"
+#include "kit/endorse.h"
 
 #include <mosaik/cap.h>
 #include <mosaik/distrust.h>

@@ -1,5 +1,5 @@
-/* options.c - see options.h. */
-#include "society/options.h"
+/* field_options.c - see options.h. */
+#include "kit/field_options.h"
 
 #include <internal/calls.h>
 #include <mosaik/world.h>

@@ -1,4 +1,4 @@
-/* options.h - for commands of the form `COALITION ROLE --FIELD VALUE...` (coalition/tool.h).
+/* field_options.h - for commands of the form `COALITION ROLE --FIELD VALUE...` (coalition/tool.h).
  *
  * Each function returns an exit status. */
 #ifndef ORGANISMS_SOCIETY_OPTIONS_H

@@ -1,5 +1,5 @@
 /* numbers.c - see numbers.h. */
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <internal/libc.h>
 #include <mosaik/values.h>

@@ -1,5 +1,5 @@
 /* retention.c - see retention.h. */
-#include "society/retention.h"
+#include "kit/retention.h"
 
 #define STEP_MS COA_MINUTE_MS /* the most that one step of machine time counts */
 

@@ -1,7 +1,7 @@
 /* machine.h - the common part of a lattice's machines.
  *
  * It decodes commands, resolves the evidence of a Take, counts Turns, answers the slot query and
- * takes snapshots. An organism keeps its own state in tables and scalars (society/machine.h) and
+ * takes snapshots. An organism keeps its own state in tables and scalars (span/publish.h) and
  * states its rules in a struct lattice_rules.
  *
  * An organism with stages works on one slot at a time. A Turn or lattice_enter() moves it to a
@@ -10,7 +10,7 @@
 #define ORGANISMS_LATTICE_MACHINE_H
 
 #include "lattice/lattice.h"
-#include "society/machine.h"
+#include "span/publish.h"
 
 #include <coalition/service.h>
 #include <mosaik/cap.h>

@@ -1,5 +1,5 @@
 /* lattices.c - which voice speaks for which lattice (lattices.h). */
-#include "society/lattices.h"
+#include "span/lattices.h"
 #include "disk.h"
 
 #include <string.h>

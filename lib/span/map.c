@@ -1,5 +1,5 @@
 /* map.c - published maps of a bounded size (map.h). */
-#include "society/map.h"
+#include "span/map.h"
 
 #define KEY_TABLE(F, S) \
     F(S, mk_id, hash)   \

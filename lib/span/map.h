@@ -2,7 +2,7 @@
 #ifndef ORGANISMS_SOCIETY_MAP_H
 #define ORGANISMS_SOCIETY_MAP_H
 
-#include "society/machine.h"
+#include "span/publish.h"
 
 /** Lives inside its machine. */
 struct society_map {

@@ -1,5 +1,5 @@
 /* observer.c - what the services of societies on the frame have in common (observer.h). */
-#include "society/observer.h"
+#include "span/observer.h"
 
 #define HEARD_TABLE(F, S)                                         \
     F(S, mk_member_id, member)                                    \

@@ -2,8 +2,8 @@
 #ifndef ORGANISMS_SOCIETY_OBSERVER_H
 #define ORGANISMS_SOCIETY_OBSERVER_H
 
-#include "society/machine.h"
-#include "society/numbers.h"
+#include "span/publish.h"
+#include "kit/numbers.h"
 #include "span/span.h"
 
 #ifdef __cplusplus

@@ -1,5 +1,5 @@
-/* machine.c - see machine.h. */
-#include "society/machine.h"
+/* publish.c - see machine.h. */
+#include "span/publish.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* machine.h - what the machines of societies share: state in tables, and typed publishing. */
+/* publish.h - what the machines of societies share: state in tables, and typed publishing. */
 #ifndef ORGANISMS_SOCIETY_MACHINE_H
 #define ORGANISMS_SOCIETY_MACHINE_H
 

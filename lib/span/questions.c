@@ -1,7 +1,7 @@
 /* questions.c - see questions.h. */
-#include "society/questions.h"
+#include "span/questions.h"
 
-#include "society/observer.h"
+#include "span/observer.h"
 
 MK_STRUCT_DEFINE(society_question, "SocietyQuestion", SOCIETY_QUESTION_TABLE)
 MK_STRUCT_DEFINE(society_statement, "SocietyStatement", SOCIETY_STATEMENT_TABLE)

@@ -6,7 +6,7 @@
 #ifndef ORGANISMS_SOCIETY_QUESTIONS_H
 #define ORGANISMS_SOCIETY_QUESTIONS_H
 
-#include "society/machine.h"
+#include "span/publish.h"
 #include "span/span.h"
 
 #define SOCIETY_QUESTIONS_MAX 4096u /* open at once; then the oldest is dropped */

@@ -1,5 +1,5 @@
 /* ranks.c - see ranks.h. */
-#include "society/ranks.h"
+#include "span/ranks.h"
 
 #include <mosaik/standing.h>
 

@@ -1,5 +1,5 @@
 /* reporter.c - see reporter.h. */
-#include "society/reporter.h"
+#include "span/reporter.h"
 #include "span/page.h"
 
 struct reporter {

@@ -1,7 +1,7 @@
 /* life.c - see life.h. */
 #include "agent/life.h"
 #include "compute/compute.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <coalition/section.h>
 

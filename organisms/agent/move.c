@@ -1,7 +1,7 @@
 /* move.c - see move.h. */
 #include "agent/move.h"
 #include "compute/access.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #define MOVE_BOOT_MS (10 * COA_MINUTE_MS)
 #define MOVE_PATHS_MAX 64u

@@ -3,7 +3,7 @@
 #include "board/browse.h"
 
 #include "board/listing.h"
-#include "society/options.h"
+#include "kit/field_options.h"
 #include "typed.h"
 
 #include <mosaik/clock.h>

@@ -2,7 +2,7 @@
 #include "board/browse.h"
 #include "board/state.h"
 
-#include "society/options.h"
+#include "kit/field_options.h"
 #include "typed.h"
 
 #define RESULT_KEYS "task, state, fence, strength, body"

@@ -1,4 +1,4 @@
-/* operate.c - the operator's commands, and who may send them (state.h, society/endorse.h). */
+/* operate.c - the operator's commands, and who may send them (state.h, kit/endorse.h). */
 #include "board/state.h"
 
 static const char *operate_purpose(const struct board_command *c)

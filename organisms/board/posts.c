@@ -1,7 +1,7 @@
 /* posts.c - the commands that add tasks: Post, Plan, Create and Import (state.h). */
 #include "board/state.h"
 
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 static struct mk_id posts_id(const struct mk_apply *a, uint64_t nonce)
 {

@@ -1,7 +1,7 @@
 /* service.c - the board as a service (coalition/service.h). Its driver only reports. */
 #include "board/state.h"
 
-#include "society/reporter.h"
+#include "span/reporter.h"
 
 #define RESULTS_MIB_MAX 1024u /* a whole map of results of the largest size */
 

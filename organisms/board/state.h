@@ -20,9 +20,9 @@
 #define ORGANISMS_BOARD_STATE_H
 
 #include "board/board.h"
-#include "society/endorse.h"
-#include "society/observer.h"
-#include "society/retention.h"
+#include "kit/endorse.h"
+#include "span/observer.h"
+#include "kit/retention.h"
 
 #include <mosaik/cap.h>
 

@@ -1,7 +1,7 @@
 /* types.c - the board's types, and the order in which agents take tasks (board.h). */
 #include "board/board.h"
 
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <mosaik/text.h>
 

@@ -1,7 +1,7 @@
 /* machine.c - the bridge's two surfaces, and what it has spent. Items are sealed, so the rules only
  * know their size. */
 #include "bridge/bridge.h"
-#include "society/machine.h"
+#include "span/publish.h"
 
 #include <mosaik/roster.h>
 

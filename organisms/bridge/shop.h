@@ -13,7 +13,7 @@
 #include "bridge/fleet.h"
 #include "chronicle/writer.h"
 #include "compute/payee.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <mosaik/cap.h>
 #include <mosaik/driver.h>

@@ -1,6 +1,6 @@
 /* service.c - a worker as a service (coalition/service.h). Its machine only numbers its answers. */
 #include "broker-worker/worker.h"
-#include "society/observer.h"
+#include "span/observer.h"
 
 #include <mosaik/files.h>
 

@@ -4,7 +4,7 @@
  * broker. Each worker is a node of its own. Every organism file is parsed before anything is
  * written. */
 #include "broker/commands.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 #include "credentials/credentials.h"
 #include "disk.h"
 #include "lattice/plan.h"

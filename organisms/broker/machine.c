@@ -1,6 +1,6 @@
 /* machine.c - the broker on the frame: unseal is its judge, and the workers are its voices. */
 #include "broker/state.h"
-#include "society/ranks.h"
+#include "span/ranks.h"
 #include "unseal/unseal.h"
 
 MK_STRUCT_DEFINE(broker_vote, "BrokerVote", BROKER_VOTE_TABLE)

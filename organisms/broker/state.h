@@ -7,7 +7,7 @@
 #define ORGANISMS_BROKER_STATE_H
 
 #include "broker/prompt.h"
-#include "society/observer.h"
+#include "span/observer.h"
 
 /** A coupon stays spent as long as its mint is in use, so `broker sell` stops here. */
 #define BROKER_SPENT_MAX (1u << 20)

@@ -3,7 +3,7 @@
  * Weights divide the wages and never the votes: whoever steers a reputation must not be able to
  * choose the answers. With no take and equal weights, this is the rule of revision 0. */
 #include "broker/state.h"
-#include "society/ranks.h"
+#include "span/ranks.h"
 
 #include <string.h>
 

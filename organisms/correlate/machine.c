@@ -6,7 +6,7 @@
 
 #include "offer/offer.h"
 #include "price-feed/price_feed.h"
-#include "society/observer.h"
+#include "span/observer.h"
 
 #include <mosaik/text.h>
 #include <string.h>

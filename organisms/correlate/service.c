@@ -1,7 +1,7 @@
 /* service.c - the correlator as a service (coalition/service.h). */
 #include "correlate/correlate.h"
 
-#include "society/observer.h"
+#include "span/observer.h"
 
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr)

@@ -2,7 +2,7 @@
 #include "fabric/internal.h"
 
 #include "broker/broker.h"
-#include "society/options.h"
+#include "kit/field_options.h"
 
 #include <mosaik/quoting.h>
 

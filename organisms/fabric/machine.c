@@ -4,7 +4,7 @@
  * machine keeps it moving, in steps that are a fraction of a challenge's life. */
 #include "fabric/internal.h"
 
-#include "society/observer.h"
+#include "span/observer.h"
 
 #include <mosaik/cap.h>
 #include <string.h>

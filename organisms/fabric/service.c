@@ -1,8 +1,8 @@
 /* service.c - the fabric as a service (coalition/service.h). Its driver only reports. */
 #include "fabric/internal.h"
 
-#include "society/observer.h"
-#include "society/reporter.h"
+#include "span/observer.h"
+#include "span/reporter.h"
 
 static const struct mk_metric metrics[] = {
     {"fabric_claims_total", "reason", "Claims that this process has judged.", true},

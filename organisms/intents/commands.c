@@ -3,7 +3,7 @@
 #include "intents/internal.h"
 #include "intents/targets.h"
 #include "lattice/tool.h"
-#include "society/options.h"
+#include "kit/field_options.h"
 #include "sources/ratio.h"
 #include "web/text.h"
 

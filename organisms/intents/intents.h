@@ -6,7 +6,7 @@
 
 #include "lattice/route.h"
 #include "price-feed/price_feed.h"
-#include "society/lattices.h"
+#include "span/lattices.h"
 
 #ifdef __cplusplus
 extern "C" {

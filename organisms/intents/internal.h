@@ -3,7 +3,7 @@
 #define ORGANISMS_INTENTS_INTERNAL_H
 
 #include "intents/intents.h"
-#include "society/observer.h"
+#include "span/observer.h"
 
 struct router {
     struct society_machine base;

@@ -1,7 +1,7 @@
 /* route.c - the types of intents, and who gets which slot (intents.h). */
 #include "intents/internal.h"
 
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <internal/libc.h>
 

@@ -2,7 +2,7 @@
 #include "lattice/tool.h"
 #include "ledger/internal.h"
 #include "ledger/tool.h"
-#include "society/options.h"
+#include "kit/field_options.h"
 #include "tally/contract.h"
 
 #include <mosaik/feed.h>

@@ -3,8 +3,8 @@
 #define ORGANISMS_LEDGER_INTERNAL_H
 
 #include "ledger/ledger.h"
-#include "society/map.h"
-#include "society/observer.h"
+#include "span/map.h"
+#include "span/observer.h"
 #include "tally/signatures.h"
 
 /** A block's credits, until they have their attestation. */

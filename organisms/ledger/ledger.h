@@ -2,7 +2,7 @@
 #ifndef ORGANISMS_LEDGER_H
 #define ORGANISMS_LEDGER_H
 
-#include "society/lattices.h"
+#include "span/lattices.h"
 #include "tally/tally.h"
 
 #ifdef __cplusplus

@@ -1,7 +1,7 @@
 /* clear.c - from a lot and its bids to its outcome (market.h). */
 #include "market/auction.h"
 
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <internal/libc.h>
 

@@ -2,7 +2,7 @@
 #include "market/payments.h"
 #include "market/state.h"
 
-#include "society/options.h"
+#include "kit/field_options.h"
 
 #include <coalition/clock.h>
 #include <mosaik/refusal.h>

@@ -5,7 +5,7 @@
 #include "market/dues.h"
 #include "market/state.h"
 
-#include "society/ranks.h"
+#include "span/ranks.h"
 
 MK_STRUCT_DEFINE(market_lot, "MarketLot", MARKET_LOT_TABLE)
 MK_STRUCT_DEFINE(market_tender, "MarketTender", MARKET_TENDER_TABLE)

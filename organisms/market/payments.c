@@ -2,7 +2,7 @@
 #include "market/payments.h"
 #include "compute/commands.h"
 #include "market/dues.h"
-#include "society/options.h"
+#include "kit/field_options.h"
 #include "trouble.h"
 #include "typed.h"
 

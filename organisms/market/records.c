@@ -2,7 +2,7 @@
  * `check clearing` judges such records without a network. */
 #include "market/state.h"
 
-#include "society/options.h"
+#include "kit/field_options.h"
 
 #include <mosaik/text.h>
 #include <jansson.h>

@@ -8,8 +8,8 @@
 #define ORGANISMS_MARKET_STATE_H
 
 #include "market/market.h"
-#include "society/map.h"
-#include "society/observer.h"
+#include "span/map.h"
+#include "span/observer.h"
 
 enum market_phase {
     MARKET_BIDDING,

@@ -1,7 +1,7 @@
 /* types.c - the market's types, and the limits of lots and bids (market.h). */
 #include "market/market.h"
 
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <mosaik/collection.h>
 #include <mosaik/standing.h>

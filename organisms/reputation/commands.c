@@ -2,7 +2,7 @@
 #include "reputation/state.h"
 
 #include "compute/client.h"
-#include "society/options.h"
+#include "kit/field_options.h"
 
 #include <internal/libc.h>
 #include <mosaik/map.h>

@@ -7,7 +7,7 @@
 #define ORGANISMS_REPUTATION_H
 
 #include "compute/compute.h"
-#include "society/ranks.h"
+#include "span/ranks.h"
 #include "span/span.h"
 #include "voice/voice.h"
 

@@ -1,7 +1,7 @@
 /* scores.c - the arithmetic of the rules (reputation.h). */
 #include "reputation/reputation.h"
 
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <string.h>
 

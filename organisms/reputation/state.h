@@ -9,8 +9,8 @@
 #define ORGANISMS_REPUTATION_STATE_H
 
 #include "reputation/reputation.h"
-#include "society/observer.h"
-#include "society/questions.h"
+#include "span/observer.h"
+#include "span/questions.h"
 
 /** Who is scored: a voice, or a provider. */
 #define REPUTATION_SUBJECT_TABLE(F, S)                                       \

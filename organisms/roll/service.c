@@ -3,7 +3,7 @@
 #include "roll/roll.h"
 
 #include "fabric/publish.h"
-#include "society/observer.h"
+#include "span/observer.h"
 
 MK_STRUCT_DEFINE(roll, "Roll", ROLL_TABLE)
 

@@ -3,7 +3,7 @@
 #include "searcher/machine.h"
 #include "offer/offer.h"
 #include "searcher/lines.h"
-#include "society/observer.h"
+#include "span/observer.h"
 #include "tally/tally.h"
 #include "unseal/unseal.h"
 

@@ -4,7 +4,7 @@
 
 #include "lattice/machine.h"
 #include "searcher/searcher.h"
-#include "society/map.h"
+#include "span/map.h"
 
 #define SEARCHER_STAKES_MAX 8192u  /* more than a day of bids, at 12 s */
 #define SEARCHER_REORG_SLOTS 128u  /* for so long a final report can still become Reorged */

@@ -6,7 +6,7 @@
 
 #include "agent/life.h"
 #include "lattice/lattice.h"
-#include "society/lattices.h"
+#include "span/lattices.h"
 
 #ifdef __cplusplus
 extern "C" {

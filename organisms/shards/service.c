@@ -2,8 +2,8 @@
  * their own pace, and it is listed as soon as a quorum holds it. */
 #include "shards/shards.h"
 
-#include "society/map.h"
-#include "society/observer.h"
+#include "span/map.h"
+#include "span/observer.h"
 
 MK_STRUCT_DEFINE(shards, "Shards", SHARDS_TABLE)
 MK_STRUCT_DEFINE(shards_held, "Held", SHARDS_HELD_TABLE)

@@ -1,7 +1,7 @@
 /* combine.c - the arithmetic of a swarm (swarm.h). */
 #include "swarm/swarm.h"
 
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 void swarm_weigh(uint64_t *io, size_t n)
 {

@@ -2,8 +2,8 @@
 #include "swarm/swarm.h"
 
 #include "reputation/reputation.h"
-#include "society/observer.h"
-#include "society/questions.h"
+#include "span/observer.h"
+#include "span/questions.h"
 
 MK_CHOICE_DEFINE(swarm_rule, SWARM_RULE_TABLE)
 MK_STRUCT_DEFINE(swarm, "Swarm", SWARM_TABLE)

@@ -1,7 +1,7 @@
 /* service.c - the swarm as a service (coalition/service.h). */
 #include "swarm/swarm.h"
 
-#include "society/observer.h"
+#include "span/observer.h"
 
 static int service_check(const void *content, struct mk_fault *reterr)
 {

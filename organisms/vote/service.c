@@ -1,8 +1,8 @@
 /* service.c - the vote's rules for the frame: an input is a case (vote.h). */
 #include "vote/vote.h"
 
-#include "society/map.h"
-#include "society/observer.h"
+#include "span/map.h"
+#include "span/observer.h"
 
 MK_STRUCT_DEFINE(vote, "Vote", VOTE_TABLE)
 MK_OPTION_DEFINE(vote_label, mk_u32)

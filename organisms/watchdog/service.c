@@ -2,7 +2,7 @@
  */
 #include "watchdog/watchdog.h"
 
-#include "society/observer.h"
+#include "span/observer.h"
 
 MK_STRUCT_DEFINE(watchdog, "Watchdog", WATCHDOG_TABLE)
 MK_ENUM_DEFINE(watchdog_verdict, "WatchdogVerdict", WATCHDOG_VERDICT_TABLE)

@@ -38,7 +38,7 @@ static int machine_answer(struct mk_apply *a, unsigned surface, int rv)
     return rv;
 }
 
-/* The operator's commands, which the members may send too (society/endorse.h). */
+/* The operator's commands, which the members may send too (kit/endorse.h). */
 static int machine_operate(struct workspace_machine *w, struct mk_apply *a,
                            const struct workspace_command *c, struct mk_bytes command)
 {

@@ -3,9 +3,9 @@
 #ifndef ORGANISMS_WORKSPACE_STATE_H
 #define ORGANISMS_WORKSPACE_STATE_H
 
-#include "society/endorse.h"
-#include "society/machine.h"
-#include "society/retention.h"
+#include "kit/endorse.h"
+#include "span/publish.h"
+#include "kit/retention.h"
 #include "workspace/workspace.h"
 
 #include <mosaik/cap.h>

@@ -1,6 +1,6 @@
-"""The C door (clients/door) on asyncio's loop: no thread, and no polling.
+"""The C door (clients/gateway) on asyncio's loop: no thread, and no polling.
 
-A HOME has one door (clients/door/daemon/share.h). An agent opens it in this process, or joins the one that
+A HOME has one door (clients/gateway/daemon/share.h). An agent opens it in this process, or joins the one that
 runs. When that goes away, the agent does so again, and repeats its open calls under the same `once`.
 """
 from __future__ import annotations
@@ -56,7 +56,7 @@ def exception_of(error: dict[str, Any]) -> Exception:
 
 
 def rule(name: str, **arguments: Any) -> Any:
-    """One of the pure rules of clients/door/data/rules.h."""
+    """One of the pure rules of clients/gateway/data/rules.h."""
     out = Bytes()
     library.door_rule(text(name), json.dumps(arguments).encode(), byref(out))
     result = json.loads(out.take())
@@ -193,7 +193,7 @@ def _connect(home: Path) -> socket.socket:
 
 
 class _Shared:
-    """A gateway in another process, or of another Agent. clients/door/daemon/sessions.c has the messages."""
+    """A gateway in another process, or of another Agent. clients/gateway/daemon/sessions.c has the messages."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer

@@ -1,4 +1,4 @@
-"""The C library, loaded once: the functions of src/ffi/ffi.h with their types, and errors.
+"""The C library, loaded once: the functions of bindings/ffi/ffi.h with their types, and errors.
 
 The library is looked for in MOSAIK_LIBRARY (a path), beside this package, in the build
 folder of a source tree, below the prefix that it is installed in, where the system keeps

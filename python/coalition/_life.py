@@ -1,4 +1,4 @@
-"""An agent that lives on (docs/tutorials/life.md). The rules are those of clients/door/data/rules.h.
+"""An agent that lives on (docs/tutorials/life.md). The rules are those of clients/gateway/data/rules.h.
 
 Each step first finishes what its memory shows as begun, then reads, then decides. So a restart is
 just another step, and a step that fails is simply taken again.

@@ -1,5 +1,5 @@
 """The bed of test_rows_*.py: the collection tests of mosaik 0.3.18, under their original names, on
-a committee of three with readers and writers outside it (docs/conformance/).
+a committee of three with readers and writers outside it (test/conformance/).
 
 Here a writer is not a replica: a read waits until its copy has reached the version that
 its last write returned. mosaik's "online" is `wait()`: the copy has arrived and is verified.

@@ -1,5 +1,5 @@
 """mosaik's own tests of groups, tickets and the writes of several (its release 0.3.18), under their
-names, on committees of agents in this process (docs/conformance/ has all rows).
+names, on committees of agents in this process (test/conformance/ has all rows).
 
 A group there is a component here; who executes is a client of it, on one of its members or not.
 """

@@ -39,6 +39,11 @@ const char *mk_env_user_state(const struct mk_env *e)
     return e->user_state;
 }
 
+struct mk_id mk_env_folder_id(const struct mk_env *e, struct mk_str file)
+{
+    return e->user_state != NULL && file.n > 0 ? e->folder_id(file) : MK_ZERO_ID;
+}
+
 struct mk_list *mk_env_copies(struct mk_env *e)
 {
     return &e->copies;

@@ -103,13 +103,14 @@ struct mk_env_ops {
 
 struct mk_env {
     const struct mk_env_ops *ops;
-    struct mk_list tasks;           /* struct mk_task.node, in the order queued */
-    struct mk_list copies, sources; /* see shared.h */
-    size_t credit;                  /* see mk_env_credit() */
-    bool dead;                      /* see mk_env_is_dead() */
-    bool has_node;                  /* see mk_env_node_begin() */
-    struct mk_proxy_setting *proxy; /* NULL: none; see proxy.h */
-    char *user_state;               /* see shared.h */
+    struct mk_list tasks;                          /* struct mk_task.node, in the order queued */
+    struct mk_list copies, sources;                /* see shared.h */
+    size_t credit;                                 /* see mk_env_credit() */
+    bool dead;                                     /* see mk_env_is_dead() */
+    bool has_node;                                 /* see mk_env_node_begin() */
+    struct mk_proxy_setting *proxy;                /* NULL: none; see proxy.h */
+    char *user_state;                              /* see shared.h */
+    struct mk_id (*folder_id)(struct mk_str file); /* likewise; set if user_state is */
     struct {
         bool on;
         uint8_t key[32], fingerprint[16];

@@ -11,5 +11,8 @@ struct mk_list *mk_env_sources(struct mk_env *e);
 /** The folder in which a user's programs keep shared state; it may not exist yet. NULL if the loop
  * has its own directory or is simulated, or if HOME is not the user's. Lent likewise. */
 const char *mk_env_user_state(const struct mk_env *e);
+/** Identifies the folder that holds a user's file, by whatever path it is named. Zero if the path
+ * is empty, the folder is missing, or the loop has no user state. */
+struct mk_id mk_env_folder_id(const struct mk_env *e, struct mk_str file);
 
 #endif

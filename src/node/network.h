@@ -183,8 +183,6 @@ struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *de
 /** The user's store of roster changes (rosters.c). Both do nothing on a loop with a directory. */
 void mk_bond_recall_rosters(struct mk_bond *b);
 void mk_bond_store_rosters(struct mk_bond *b);
-/** Identifies the folder of the reference's file; zero if there is none. */
-struct mk_id mk_rosters_origin(struct mk_env *e, const struct mk_reference *r);
 /** The highest Deployment version ever used for a stable id, durably. */
 struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,

@@ -266,16 +266,3 @@ int mk_os_memory_file(const char *name)
     return -1;
 }
 #endif
-
-const char *mk_os_real_folder(char out[PATH_MAX], struct mk_str path)
-{
-    char folder[PATH_MAX];
-
-    while (path.n > 0 && path.p[path.n - 1] != '/')
-        path.n--;
-    if (snprintf(folder, sizeof folder, "%.*s.", (int)path.n, path.p) >= (int)sizeof folder) {
-        errno = ENAMETOOLONG;
-        return NULL;
-    }
-    return realpath(folder, out);
-}

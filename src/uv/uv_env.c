@@ -464,6 +464,18 @@ static char *env_find_user_state(void)
     return found;
 }
 
+static struct mk_id env_folder_id(struct mk_str file)
+{
+    char folder[PATH_MAX], real[PATH_MAX];
+
+    while (file.n > 0 && file.p[file.n - 1] != '/')
+        file.n--;
+    if (snprintf(folder, sizeof folder, "%.*s.", (int)file.n, file.p) >= (int)sizeof folder ||
+        realpath(folder, real) == NULL)
+        return MK_ZERO_ID;
+    return mk_hash(mk_str_bytes(mk_str_of(real)));
+}
+
 int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
 {
     struct mk_uv_env *e;
@@ -500,6 +512,7 @@ int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
     mk_uv_reserve_fill(e);
     mk_uv_dial_inherit_proxy(&e->base);
     e->base.user_state = dir == NULL ? env_find_user_state() : NULL;
+    e->base.folder_id = env_folder_id;
     *ret = &e->base;
     return 0;
 

@@ -2,8 +2,8 @@
  * consents and mandates. An input is accepted if it holds the arguments of a read. */
 #include "targets.h"
 
-#include "door/protocols/card.h"
-#include "door/protocols/rpc.h"
+#include "gateway/protocols/card.h"
+#include "gateway/protocols/rpc.h"
 
 #include <string.h>
 

@@ -4,8 +4,8 @@
 
 #include "targets.h"
 
-#include "door/door.h"
-#include "door/protocols/rpc.h"
+#include "gateway/door.h"
+#include "gateway/protocols/rpc.h"
 
 /** A guest's, so no tool writes a file. It knows no address, so it dials nobody. */
 struct door *fuzz_the_door(void);

@@ -7,7 +7,7 @@
 #include "door_bed.h"
 #include "http_bed.h"
 
-#include "door/protocols/card.h"
+#include "gateway/protocols/card.h"
 
 #include <mosaik/jwt.h>
 #include <mosaik/loop.h>

@@ -7,7 +7,7 @@
 #include "http_bed.h"
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): its only entry would start a door as a process */
-#include "door/commands/page.c" /* NOLINT(bugprone-suspicious-include) */
+#include "gateway/commands/page.c" /* NOLINT(bugprone-suspicious-include) */
 
 #include <sys/socket.h>
 #include <unistd.h>

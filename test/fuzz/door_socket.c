@@ -2,7 +2,7 @@
  * its session. Both run on a pair of sockets, and the first byte says how the rest is cut. */
 #include "door_bed.h"
 
-#include "door/daemon/share.h"
+#include "gateway/daemon/share.h"
 
 #include <mosaik/loop.h>
 

@@ -1,7 +1,7 @@
 /* envelope.c - the body of a private message, and a private file. */
 #include "targets.h"
 
-#include "door/data/envelope.h"
+#include "gateway/data/envelope.h"
 
 #define TEXT "text"
 

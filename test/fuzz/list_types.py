@@ -17,8 +17,7 @@ def main():
     names = set()
     for folder in folders:
         for directory, below, files in os.walk(folder):
-            # A service's tests are in no library, and the types of ffi carry only its caller's own arguments.
-            below[:] = [b for b in below if b not in ('test', 'ffi')]
+            below[:] = [b for b in below if b != 'test']  # a service's tests are in no library
             for name in files:
                 if name.endswith(('.c', '.h')):
                     with open(os.path.join(directory, name), encoding='utf-8') as f:

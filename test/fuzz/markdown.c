@@ -3,7 +3,7 @@
  * tree that comes back. */
 #include "targets.h"
 
-#include "door/commands/markdown.h"
+#include "gateway/commands/markdown.h"
 
 #include <string.h>
 #include <strings.h>

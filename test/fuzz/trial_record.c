@@ -7,8 +7,8 @@
 
 #include "../unit/proof_bed.h"
 #include "collections/surface.h"
-#include "door/commands/trial_record.h"
-#include "door/data/rules.h"
+#include "gateway/commands/trial_record.h"
+#include "gateway/data/rules.h"
 #include "node/evidence.h"
 #include "reputation/reputation.h"
 

@@ -52,7 +52,7 @@ endif
 organisms_heavy += {'chain_seeds': files('../chain/live_seeds.py')}
 organisms_long += {'chain_seeds_200': files('../chain/long_seeds.py')}
 organisms_heavy += {'nat': files('../live/live_nat.py')}
-organisms_interop += {'gateway': files('../rust/interop_gateway.py')}
+organisms_interop += {'mosaik_gateway': files('../rust/interop_gateway.py')}
 # `make interop` runs these on geth too. docs/development/testing.md says why others need anvil.
 organisms_geth = ['evm', 'chronicle', 'settlement', 'lattice', 'lattice_operators', 'lattice_spoilers', 'lattice_hosts',
                   'superchain', 'feed_chain', 'compute_rail', 'bridge_paid', 'searcher_market']

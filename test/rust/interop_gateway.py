@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The gateway between `coalition up` and a program that is built on the real mosaik alone (rust/gateway/peer).
+"""The gateway between `coalition up` and a program that is built on the real mosaik alone (rust/mosaik/peer).
 
   interop_gateway.py PROGRAM
 
@@ -19,7 +19,7 @@ import mosaik_bed
 from program import Up, run
 from tap import PATIENCE, Missing, free_port, note, play, until
 
-DESK = Path(__file__).resolve().parents[2] / 'rust/gateway/example/desk.toml'
+DESK = Path(__file__).resolve().parents[2] / 'rust/mosaik/example/desk.toml'
 LIBRARY = str(Path(os.environ['MOSAIK_LIBRARY']).resolve().parent)
 COUNT = 10000
 SLOW = 5 * PATIENCE  # after a kill, mosaik takes up to two minutes to subscribe again

@@ -11,7 +11,7 @@ from cargo_bed import CRATE, ROOT, must
 def layout() -> None:
     """rustfmt changes nothing, also in the gateway"""
     must('cargo', 'fmt', '--check')
-    must('cargo', 'fmt', '--check', '-p', 'coalition-gateway', '-p', 'mosaik-peer', cwd=ROOT / 'rust/gateway')
+    must('cargo', 'fmt', '--check', '-p', 'coalition-gateway', '-p', 'mosaik-peer', cwd=ROOT / 'rust/mosaik')
 
 
 def clippy() -> None:
@@ -37,7 +37,7 @@ def declarations() -> None:
         return 'pointer' if name.startswith('*') or name in ('Text', 'Err', 'Arg', 'Done', 'Event', 'OnRule', 'OnDriver') else name
 
     rust = ''.join(path.read_text() for path in CRATE.glob('src/**/sys.rs'))
-    c = ''.join(path.read_text() for path in ROOT.glob('src/ffi/*.h'))
+    c = ''.join(path.read_text() for path in ROOT.glob('bindings/ffi/*.h'))
     header = {name: [of_c(result), *(of_c(p) for p in parameters.split(',') if p != 'void')]
               for result, name, parameters in re.findall(r'^(?:MKF )?(\w[\w *]*?)(mkf_\w+)\(([^();]*)\);', c, re.M)
               if f'fn {name}(' in rust}

@@ -1,6 +1,6 @@
 /* What mosaik's own tests of collections show, on a committee of nodes: late readers,
  * several writers, snapshots small and large, with and without writes going on
- * (docs/conformance/ has the rows). */
+ * (test/conformance/ has the rows). */
 #include "shelf.h"
 
 #include <setjmp.h>

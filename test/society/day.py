@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every service side by side, under light traffic, for SOCIETY_MINUTES: docs/tutorials/society.md.
+"""Every service side by side, under light traffic, for SOCIETY_MINUTES: docs/tutorials/whole-coalition.md.
 
   day.py PROGRAM
 

@@ -5,7 +5,7 @@
 
 The first quarter of the time is for warming up. The lowest value of the next tenth is compared with the lowest of the
 last tenth, so that bursts do not count. It exits with 1 if it finds a leak.
-docs/tutorials/society.md explains the allowances.
+docs/tutorials/whole-coalition.md explains the allowances.
 """
 import collections
 import json

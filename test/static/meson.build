@@ -1,31 +1,31 @@
 # The checks of the tree itself, and the proof that each can fail.
 root = meson.project_source_root()
 foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'tidy', 'check-format']
-  test(tool, python, args: [root / 'tools' / tool], suite: 'house', timeout: 300)
+  test(tool, python, args: [root / 'tools' / tool], suite: 'static', timeout: 300)
 endforeach
-test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'house')
+test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'static')
 foreach tool : ['check-lint', 'check-js', 'check-types']
-  test(tool, find_program(root / 'tools' / tool), suite: ['house', 'heavy'], timeout: 300)
+  test(tool, find_program(root / 'tools' / tool), suite: ['static', 'heavy'], timeout: 300)
 endforeach
 test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root()],
-     suite: ['house', 'heavy'], timeout: 1500)
+     suite: ['static', 'heavy'], timeout: 1500)
 test('check-c-deep', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--deep'],
-     suite: ['house', 'nightly'], timeout: 3400)
-test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'tap', suite: ['house', 'heavy'],
+     suite: ['static', 'nightly'], timeout: 3400)
+test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'tap', suite: ['static', 'heavy'],
      timeout: 300)
-test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house',
+test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'static',
      timeout: 300)
-test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 300)
-test('test_coverage', python, args: [files('test_coverage.py')], protocol: 'tap', suite: 'house', timeout: 300)
+test('test_static', python, args: [files('test_static.py')], protocol: 'tap', suite: 'static', timeout: 300)
+test('test_coverage', python, args: [files('test_coverage.py')], protocol: 'tap', suite: 'static', timeout: 300)
 foreach name : ['test_deps', 'test_setup']
-  test(name, python, args: files(name + '.py'), protocol: 'tap', suite: ['house', 'heavy'],
+  test(name, python, args: files(name + '.py'), protocol: 'tap', suite: ['static', 'heavy'],
        env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 endforeach
-test('test_nightly', python, args: [files('test_nightly.py')], protocol: 'tap', suite: ['house', 'heavy'],
+test('test_nightly', python, args: [files('test_nightly.py')], protocol: 'tap', suite: ['static', 'heavy'],
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 if host_machine.cpu_family() in ['x86_64', 'aarch64']
   plain = get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not get_option('fuzz')
   most = plain and get_option('optimization') in ['1', '2', 's'] ? ['1200000'] : []
   test('runner_links', python, args: [files('test_runner.py'), run_exe, coalition_exe] + most, protocol: 'tap',
-       suite: 'house')
+       suite: 'static')
 endif

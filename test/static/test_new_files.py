@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-from test_house import ROOT, Tree, expect, load, main, run
+from test_static import ROOT, Tree, expect, load, main, run
 
 exempt = load('exempt.py')
 

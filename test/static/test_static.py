@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The checks of the house, checked: each must find what is planted, and let pass what is right.
+"""Tests of the static checks: each must find what is planted, and let pass what is right.
 
 Builds small trees in a temporary folder, runs tools/check-layers, tools/tidy and the counting of
 tools/run-tests on them. Speaks TAP.
@@ -255,12 +255,12 @@ def headers_compile_as_cplusplus():
 
 
 def conformance_names_tests():
-    """Every test that docs/conformance/ names is in the tree, and one that is not is found."""
+    """Every test that test/conformance/ names is in the tree, and one that is not is found."""
     status, out = run('check-conformance', ROOT)
     if status != 0:
         return out
     return expect('check-conformance',
-                  {'docs/conformance/a.md': '`test_there`\n`test_gone`, `T.test_it` in `test_a.py`\n`b.c`\n',
+                  {'test/conformance/a.md': '`test_there`\n`test_gone`, `T.test_it` in `test_a.py`\n`b.c`\n',
                    'test/test_a.py': 'def test_there():\n    pass\n\nclass T:\n    def test_on(self):\n'},
                   'a.md:2: test_gone is no test', 'T.test_it is no test of test_a.py',
                   'b.c is no file of the tests')
@@ -273,11 +273,11 @@ def conformance_answers_promises():
 
     good = {'organisms/a-b/test/rules.c': 'CASE(first)\n', 'organisms/c/test/rules.c': 'void second(void **state)\n',
             'organisms/c/test/live.py': 'async def third(bed):\n',
-            'docs/conformance/a.md': page('`first` in `a-b/test/rules.c`; `second` in `c/test/rules.c`',
+            'test/conformance/a.md': page('`first` in `a-b/test/rules.c`; `second` in `c/test/rules.c`',
                                           '`third` in `live.py`', 'not built: why')}
     bad = page('`second` in `a-b/test/rules.c`', '`first` in `rules.c`', '`third`', 'not tested')
     return expect('check-conformance', good) or expect(
-        'check-conformance', {**good, 'docs/conformance/b.md': bad},
+        'check-conformance', {**good, 'test/conformance/b.md': bad},
         'b.md:3: second is no test', 'b.md:4: rules.c could be', 'b.md:5: write', 'b.md:6: write', '4 offences')
 
 
@@ -345,7 +345,7 @@ def anchors_of(path):
 def pages_point_somewhere():
     """Links of README and docs/ lead to files and headings, and what the glossary names is declared."""
     lost, text = [], ''
-    for folder, _, files in (found for top in ('include', 'lib', 'organisms', 'clients')
+    for folder, _, files in (found for top in ('include', 'lib', 'organisms', 'clients', 'bindings')
                              for found in os.walk(os.path.join(ROOT, top))):
         for name in (n for n in files if n.endswith('.h')):
             with open(os.path.join(folder, name), encoding='utf-8') as f:
@@ -400,7 +400,7 @@ def spec_is_explained():
     with open(os.path.join(spec, 'README.md'), encoding='utf-8') as f:
         page = f.read()
     there = set()
-    for root in ('include', 'src', 'programs', 'lib', 'organisms', 'clients'):
+    for root in ('include', 'src', 'programs', 'lib', 'organisms', 'clients', 'bindings'):
         for folder, _, files in os.walk(os.path.join(ROOT, root)):
             for name in files:
                 there.update((name, os.path.relpath(os.path.join(folder, name), ROOT)))

@@ -9,10 +9,10 @@
  * A resumed act may be refused because it was committed before. So its error becomes the outcome
  * only if the tool has shown that it was not. Where nothing can show that, the error is `unknown`
  * with `final`, which tells the caller to stop repeating. */
-#include "door/calls/acts.h"
-#include "door/calls/approvals.h"
-#include "door/calls/call.h"
-#include "door/directory/home.h"
+#include "gateway/calls/acts.h"
+#include "gateway/calls/approvals.h"
+#include "gateway/calls/call.h"
+#include "gateway/directory/home.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>

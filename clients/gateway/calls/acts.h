@@ -2,7 +2,7 @@
 #ifndef DOOR_CALLS_ACTS_H
 #define DOOR_CALLS_ACTS_H
 
-#include "door/calls/surfaces.h"
+#include "gateway/calls/surfaces.h"
 
 int door_acts_open(struct door *d, struct mk_fault *reterr);
 /** Around the step of a tool that acts. */

@@ -1,7 +1,7 @@
 /* approvals.c - see approvals.h. */
-#include "door/calls/approvals.h"
-#include "door/calls/acts.h"
-#include "door/directory/home.h"
+#include "gateway/calls/approvals.h"
+#include "gateway/calls/acts.h"
+#include "gateway/directory/home.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>

@@ -7,7 +7,7 @@
 #ifndef DOOR_CALLS_APPROVALS_H
 #define DOOR_CALLS_APPROVALS_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 /** Expires requests, and starts approved actions. Call it about once a second. */
 void door_approvals_tick(struct door *d);

@@ -1,9 +1,9 @@
 /* call.c - the life of one call: its steps, its deadline, its one command in flight. */
-#include "door/calls/call.h"
-#include "door/calls/acts.h"
-#include "door/calls/member.h"
-#include "door/calls/scope.h"
-#include "door/directory/home.h"
+#include "gateway/calls/call.h"
+#include "gateway/calls/acts.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/scope.h"
+#include "gateway/directory/home.h"
 
 #include <mosaik/consistency.h>
 

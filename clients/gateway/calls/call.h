@@ -7,8 +7,8 @@
 #ifndef DOOR_CALLS_CALL_H
 #define DOOR_CALLS_CALL_H
 
-#include "door/calls/request.h"
-#include "door/directory/gateway.h"
+#include "gateway/calls/request.h"
+#include "gateway/directory/gateway.h"
 
 struct door_tool {
     const char *name;

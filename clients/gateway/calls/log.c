@@ -1,5 +1,5 @@
 /* log.c - see log.h. */
-#include "door/calls/log.h"
+#include "gateway/calls/log.h"
 
 void door_log(struct door *d, const char *fmt, ...)
 {

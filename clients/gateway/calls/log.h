@@ -2,7 +2,7 @@
 #ifndef DOOR_CALLS_LOG_H
 #define DOOR_CALLS_LOG_H
 
-#include "door/directory/gateway.h"
+#include "gateway/directory/gateway.h"
 
 /** A line for whoever runs the door. It must hold no secret, and no words of others. */
 void door_log(struct door *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

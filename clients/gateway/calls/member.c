@@ -1,11 +1,11 @@
 /* member.c - see member.h. */
-#include "door/calls/member.h"
-#include "door/calls/call.h"
-#include "door/calls/log.h"
-#include "door/calls/member_list.h"
-#include "door/calls/tickets.h"
-#include "door/directory/autostart.h"
-#include "door/directory/roots.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/call.h"
+#include "gateway/calls/log.h"
+#include "gateway/calls/member_list.h"
+#include "gateway/calls/tickets.h"
+#include "gateway/directory/autostart.h"
+#include "gateway/directory/roots.h"
 #include "membership/advice.h"
 #include "membership/membership.h"
 

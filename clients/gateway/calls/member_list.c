@@ -1,7 +1,7 @@
 /* member_list.c - see member_list.h. */
-#include "door/calls/member_list.h"
-#include "door/calls/member.h"
-#include "door/calls/surfaces.h"
+#include "gateway/calls/member_list.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/surfaces.h"
 #include "membership/membership.h"
 #include "workspace/workspace.h"
 

@@ -1,9 +1,9 @@
 /* names.c - see names.h. */
-#include "door/calls/names.h"
+#include "gateway/calls/names.h"
 #include "agent/agent.h"
-#include "door/calls/call.h"
-#include "door/calls/member_list.h"
-#include "door/calls/surfaces.h"
+#include "gateway/calls/call.h"
+#include "gateway/calls/member_list.h"
+#include "gateway/calls/surfaces.h"
 #include "membership/wire.h"
 
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef DOOR_NAMES_H
 #define DOOR_NAMES_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 struct door;
 struct door_call;

@@ -3,8 +3,8 @@
  * All clients of one worker are one caller, since a client that starts again must find its words.
  * Over HTTP each token, or each subject of a JWT, has words of its own. A model still cannot know
  * which words it used in an earlier conversation, so a repeat says that it is one. */
-#include "door/calls/acts.h"
-#include "door/calls/scope.h"
+#include "gateway/calls/acts.h"
+#include "gateway/calls/scope.h"
 
 #include <mosaik/crypto.h>
 

@@ -2,8 +2,8 @@
 #ifndef DOOR_CALLS_REQUEST_H
 #define DOOR_CALLS_REQUEST_H
 
-#include "door/data/catalog.h"
-#include "door/directory/workers.h"
+#include "gateway/data/catalog.h"
+#include "gateway/directory/workers.h"
 
 #define DOOR_OWNER_WORKER "owner" /* the label of calls from the owner's page */
 

@@ -1,7 +1,7 @@
 /* rollback.c - see the header. */
-#include "door/calls/rollback.h"
-#include "door/calls/log.h"
-#include "door/directory/home.h"
+#include "gateway/calls/rollback.h"
+#include "gateway/calls/log.h"
+#include "gateway/directory/home.h"
 
 #include <mosaik/rollback.h>
 

@@ -5,7 +5,7 @@
 #ifndef DOOR_ROLLBACK_H
 #define DOOR_ROLLBACK_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 /** Marks the component if the copy of s has failed because of a rollback. */
 void door_rollback_detect(struct door_surface *s);

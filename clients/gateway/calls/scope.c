@@ -1,5 +1,5 @@
 /* scope.c - see scope.h. */
-#include "door/calls/scope.h"
+#include "gateway/calls/scope.h"
 
 #include <stdio.h>
 

@@ -6,7 +6,7 @@
 #ifndef DOOR_CALLS_SCOPE_H
 #define DOOR_CALLS_SCOPE_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 /** The rules that apply to the call's worker. */
 enum door_worker_rules door_scope_rules(const struct door_call *c);

@@ -1,7 +1,7 @@
 /* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
-#include "door/calls/surfaces.h"
-#include "door/calls/member.h"
-#include "door/calls/rollback.h"
+#include "gateway/calls/surfaces.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/rollback.h"
 #include "membership/membership.h"
 
 #include <mosaik/clock.h>

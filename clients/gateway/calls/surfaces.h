@@ -2,7 +2,7 @@
 #ifndef DOOR_CALLS_SURFACES_H
 #define DOOR_CALLS_SURFACES_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 #include "voice/voice.h"
 
 /** Begins to follow a surface, unless the door does. NULL: its component cannot be bound. */

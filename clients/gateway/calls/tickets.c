@@ -1,8 +1,8 @@
 /* tickets.c - the tickets that a door shows: those of HOME/tickets, and those that it was given. */
-#include "door/calls/tickets.h"
-#include "door/calls/call.h"
-#include "door/calls/log.h"
-#include "door/directory/home.h"
+#include "gateway/calls/tickets.h"
+#include "gateway/calls/call.h"
+#include "gateway/calls/log.h"
+#include "gateway/directory/home.h"
 
 #include <mosaik/ticket.h>
 

@@ -2,7 +2,7 @@
 #ifndef DOOR_CALLS_TICKETS_H
 #define DOOR_CALLS_TICKETS_H
 
-#include "door/directory/gateway.h"
+#include "gateway/directory/gateway.h"
 
 /** Adds a file to those whose tickets are shown. MK_EINVALID: it holds none. */
 int door_tickets_name(struct door *d, const char *path, struct mk_fault *reterr);

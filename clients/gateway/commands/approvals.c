@@ -1,7 +1,7 @@
 /* approvals.c - see approvals.h. */
-#include "door/commands/approvals.h"
-#include "door/commands/commands.h"
-#include "door/daemon/share.h"
+#include "gateway/commands/approvals.h"
+#include "gateway/commands/commands.h"
+#include "gateway/daemon/share.h"
 #include "prompt.h"
 
 #include <stdio.h>

@@ -2,8 +2,8 @@
  *
  * Reservations are advisory, so only a certain conflict stops a commit. Whatever else goes wrong is
  * a warning. */
-#include "door/commands/commands.h"
-#include "door/daemon/share.h"
+#include "gateway/commands/commands.h"
+#include "gateway/daemon/share.h"
 #include "workspace/workspace.h"
 
 #include <mosaik/loop.h>

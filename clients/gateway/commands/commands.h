@@ -2,7 +2,7 @@
 #ifndef DOOR_COMMANDS_COMMANDS_H
 #define DOOR_COMMANDS_COMMANDS_H
 
-#include "door/daemon/lifecycle.h"
+#include "gateway/daemon/lifecycle.h"
 
 #define DOOR_INVOKE_HELP                                                                       \
     "The value - is standard input, and --text-file PATH reads --text from a file (also for\n" \

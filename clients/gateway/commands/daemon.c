@@ -2,11 +2,11 @@
  *
  * In the background the door has a session of its own and keeps no descriptor of whoever started
  * it. So a client may kill its process group, or wait for its pipes to close. */
-#include "door/calls/log.h"
-#include "door/commands/commands.h"
-#include "door/daemon/share.h"
-#include "door/directory/home.h"
-#include "door/directory/state.h"
+#include "gateway/calls/log.h"
+#include "gateway/commands/commands.h"
+#include "gateway/daemon/share.h"
+#include "gateway/directory/home.h"
+#include "gateway/directory/state.h"
 #include "membership/membership.h"
 
 #include <internal/os.h>

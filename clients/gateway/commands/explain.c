@@ -1,8 +1,8 @@
 /* explain.c - see explain.h. */
-#include "door/commands/explain.h"
+#include "gateway/commands/explain.h"
 
-#include "door/data/schema.h"
-#include "door/data/folder.h"
+#include "gateway/data/schema.h"
+#include "gateway/data/folder.h"
 #include "membership/advice.h"
 #include "membership/membership.h"
 #include "spelling.h"

@@ -3,12 +3,12 @@
  * Options and help come from the tool's schema. The door judges the arguments, as it does a
  * model's.
  */
-#include "door/calls/acts.h"
-#include "door/commands/commands.h"
-#include "door/commands/explain.h"
-#include "door/commands/task_lines.h"
-#include "door/daemon/share.h"
-#include "door/directory/home.h"
+#include "gateway/calls/acts.h"
+#include "gateway/commands/commands.h"
+#include "gateway/commands/explain.h"
+#include "gateway/commands/task_lines.h"
+#include "gateway/daemon/share.h"
+#include "gateway/directory/home.h"
 #include "prompt.h"
 
 #include <stdio.h>

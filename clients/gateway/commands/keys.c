@@ -1,8 +1,8 @@
 /* keys.c - see keys.h. */
-#include "door/commands/keys.h"
-#include "door/commands/commands.h"
-#include "door/directory/gateway.h"
-#include "door/directory/pins.h"
+#include "gateway/commands/keys.h"
+#include "gateway/commands/commands.h"
+#include "gateway/directory/gateway.h"
+#include "gateway/directory/pins.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>

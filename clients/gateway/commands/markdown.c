@@ -2,7 +2,7 @@
  *
  * Other members write these texts, and the packaged releases of cmark-gfm need quadratic time or
  * memory for some inputs. So a child process parses each text, and is ended at a limit on both. */
-#include "door/commands/markdown.h"
+#include "gateway/commands/markdown.h"
 
 #include <internal/os.h>
 

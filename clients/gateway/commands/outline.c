@@ -2,8 +2,8 @@
  *
  * Each line of a longer text stands behind a bar, so that others' words cannot pass for a member.
  */
-#include "door/commands/commands.h"
-#include "door/daemon/share.h"
+#include "gateway/commands/commands.h"
+#include "gateway/daemon/share.h"
 
 #include <string.h>
 

@@ -3,10 +3,10 @@
  * Every path begins with a secret of this run, since other users of the machine reach loopback too.
  * A POST names a tool and has its arguments. Tools that change anything need --write and the page's
  * own Origin, and run as the worker `owner`, already confirmed. */
-#include "door/commands/commands.h"
-#include "door/commands/markdown.h"
-#include "door/daemon/share.h"
-#include "door/protocols/reply.h"
+#include "gateway/commands/commands.h"
+#include "gateway/commands/markdown.h"
+#include "gateway/daemon/share.h"
+#include "gateway/protocols/reply.h"
 
 #include <mosaik/http_guard.h>
 #include <mosaik/loop.h>

@@ -4,9 +4,9 @@
  * greeting, the subscriptions and the open requests. It gives each call a word, which serves as
  * `once` where the model gave none, so no act is done twice. After `agent stop` it starts no door
  * until the next message. */
-#include "door/calls/acts.h"
-#include "door/commands/commands.h"
-#include "door/daemon/share.h"
+#include "gateway/calls/acts.h"
+#include "gateway/commands/commands.h"
+#include "gateway/daemon/share.h"
 
 #include <mosaik/input.h>
 #include <mosaik/loop.h>

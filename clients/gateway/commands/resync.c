@@ -1,7 +1,7 @@
 /* resync.c - `agent resync`: accepts that hosts went back to older data (calls/rollback.h). */
-#include "door/commands/commands.h"
-#include "door/directory/cursors.h"
-#include "door/directory/home.h"
+#include "gateway/commands/commands.h"
+#include "gateway/directory/cursors.h"
+#include "gateway/directory/home.h"
 
 #include <mosaik/files.h>
 #include <mosaik/rollback.h>

@@ -1,7 +1,7 @@
 /* task_lines.c - see task_lines.h. */
-#include "door/commands/task_lines.h"
+#include "gateway/commands/task_lines.h"
 
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <utf8proc.h>
 

@@ -4,12 +4,12 @@
  * An adopted trial ends the deployment that reported it. The first act of each renewed deployment
  * names the one before, so the report is searched along that chain. Earlier deployments and shadows
  * are believed if the key that certifies the present one has certified them. */
-#include "door/calls/call.h"
-#include "door/calls/surfaces.h"
-#include "door/commands/commands.h"
-#include "door/commands/trial_record.h"
-#include "door/data/folder.h"
-#include "door/tools/table.h"
+#include "gateway/calls/call.h"
+#include "gateway/calls/surfaces.h"
+#include "gateway/commands/commands.h"
+#include "gateway/commands/trial_record.h"
+#include "gateway/data/folder.h"
+#include "gateway/tools/table.h"
 #include "reputation/reputation.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 /* trial_record.c - see trial_record.h. The candidate's machine is gone by then, so the record holds
  * every proof. The agent's report has the digest of the rest, which names the candidate's key. */
-#include "door/commands/trial_record.h"
+#include "gateway/commands/trial_record.h"
 
-#include "door/data/rules.h"
-#include "door/tools/table.h"
+#include "gateway/data/rules.h"
+#include "gateway/tools/table.h"
 #include "reputation/reputation.h"
 
 #include <mosaik/base64.h>

@@ -3,7 +3,7 @@
 #define DOOR_COMMANDS_TRIAL_RECORD_H
 
 #include "agent/life.h"
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 
 struct door_trial_record {
     struct agent_trial report; /* as the agent has certified it */

@@ -3,12 +3,12 @@
  * A client gives a hook's text to its model as the user's words. So all that leaves this command is
  * made of numbers and task ids. Each wake can cost money, so watch/ keeps for each worker the times
  * of the last hour's wakes, and how far its hook has announced. */
-#include "door/commands/watch.h"
-#include "door/daemon/lifecycle.h"
-#include "door/daemon/share.h"
-#include "door/directory/cursors.h"
-#include "door/directory/home.h"
-#include "door/directory/state.h"
+#include "gateway/commands/watch.h"
+#include "gateway/daemon/lifecycle.h"
+#include "gateway/daemon/share.h"
+#include "gateway/directory/cursors.h"
+#include "gateway/directory/home.h"
+#include "gateway/directory/state.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>

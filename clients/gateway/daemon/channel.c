@@ -1,5 +1,5 @@
 /* channel.c - see channel.h. */
-#include "door/daemon/channel.h"
+#include "gateway/daemon/channel.h"
 
 #include <internal/os.h>
 

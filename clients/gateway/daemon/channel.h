@@ -3,7 +3,7 @@
 #ifndef DOOR_CHANNEL_H
 #define DOOR_CHANNEL_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 #include <mosaik/embed.h>
 

@@ -1,15 +1,15 @@
 /* lifecycle.c - opening and closing a gateway (lifecycle.h). */
-#include "door/calls/approvals.h"
-#include "door/calls/member.h"
-#include "door/calls/tickets.h"
-#include "door/daemon/share.h"
-#include "door/daemon/upkeep.h"
-#include "door/directory/home.h"
-#include "door/directory/proxy.h"
-#include "door/directory/served.h"
-#include "door/tools/news.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/calls/approvals.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/tickets.h"
+#include "gateway/daemon/share.h"
+#include "gateway/daemon/upkeep.h"
+#include "gateway/directory/home.h"
+#include "gateway/directory/proxy.h"
+#include "gateway/directory/served.h"
+#include "gateway/tools/news.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <mosaik/files.h>
 

@@ -2,7 +2,7 @@
 #ifndef DOOR_DAEMON_LIFECYCLE_H
 #define DOOR_DAEMON_LIFECYCLE_H
 
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 
 #define DOOR_UNSHARED \
     "this agent runs already, in a process that does not share its gateway; end that first"

@@ -3,7 +3,7 @@
  * Clients that come together may each start one. The lock of HOME/state lets one through, and the
  * others end without a word. */
 #include "credentials/core_files.h"
-#include "door/daemon/share.h"
+#include "gateway/daemon/share.h"
 
 #include <internal/os.h>
 #include <mosaik/loop.h>

@@ -18,8 +18,8 @@
  * Any request may get {refused: {code, what}}, and {bye: why} comes before the door ends. `status`,
  * `stop` and the `protocol` of a hello keep their form, so that any release can replace any door.
  */
-#include "door/daemon/share.h"
-#include "door/daemon/upkeep.h"
+#include "gateway/daemon/share.h"
+#include "gateway/daemon/upkeep.h"
 
 #include <mosaik/files.h>
 #include <mosaik/version.h>

@@ -1,5 +1,5 @@
 /* setup.c - a door's options as a message (share.h). */
-#include "door/daemon/share.h"
+#include "gateway/daemon/share.h"
 
 #include <stdlib.h>
 #include <string.h>

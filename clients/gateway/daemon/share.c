@@ -1,9 +1,9 @@
 /* share.c - the listener in HOME, and what becomes of a client whose setup differs (share.h). */
-#include "door/daemon/share.h"
-#include "door/calls/log.h"
-#include "door/calls/tickets.h"
-#include "door/daemon/upkeep.h"
-#include "door/directory/home.h"
+#include "gateway/daemon/share.h"
+#include "gateway/calls/log.h"
+#include "gateway/calls/tickets.h"
+#include "gateway/daemon/upkeep.h"
+#include "gateway/directory/home.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>

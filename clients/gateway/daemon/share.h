@@ -11,9 +11,9 @@
 #ifndef DOOR_SHARE_H
 #define DOOR_SHARE_H
 
-#include "door/daemon/channel.h"
-#include "door/daemon/lifecycle.h"
-#include "door/protocols/rpc.h"
+#include "gateway/daemon/channel.h"
+#include "gateway/daemon/lifecycle.h"
+#include "gateway/protocols/rpc.h"
 
 #include <sys/stat.h>
 

@@ -1,14 +1,14 @@
 /* upkeep.c - see upkeep.h. It compares contents instead of waiting for the kernel's word, which
  * network mounts do not give. */
-#include "door/daemon/upkeep.h"
-#include "door/calls/approvals.h"
-#include "door/calls/log.h"
-#include "door/calls/member.h"
-#include "door/calls/tickets.h"
-#include "door/daemon/share.h"
-#include "door/directory/home.h"
-#include "door/directory/served.h"
-#include "door/tools/table.h"
+#include "gateway/daemon/upkeep.h"
+#include "gateway/calls/approvals.h"
+#include "gateway/calls/log.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/tickets.h"
+#include "gateway/daemon/share.h"
+#include "gateway/directory/home.h"
+#include "gateway/directory/served.h"
+#include "gateway/tools/table.h"
 
 #include <mosaik/files.h>
 

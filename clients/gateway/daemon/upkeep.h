@@ -3,7 +3,7 @@
 #ifndef DOOR_UPKEEP_H
 #define DOOR_UPKEEP_H
 
-#include "door/directory/gateway.h"
+#include "gateway/directory/gateway.h"
 
 void door_upkeep_start(struct door *d);
 /** Takes up what changed, without waiting for the next second. */

@@ -4,7 +4,7 @@
  * `more`, `age_ms`, or the indices in `cites`, which the door knew from elsewhere. Nor does it
  * cover names: the verdict says whom they stand for. */
 #include "board/listing.h"
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 
 #include <mosaik/base64.h>
 

@@ -3,7 +3,7 @@
  * Only the keywords of JSON Schema that tools.json uses are known. Models and their clients send ""
  * for what they mean to leave out, and quote numbers and lists, so each value is first read as what
  * it plainly means. A step sees only values of the declared types. */
-#include "door/data/schema.h"
+#include "gateway/data/schema.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* catalog.c - see catalog.h. */
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 #include "agent/life.h"
-#include "door/data/folder.h"
+#include "gateway/data/folder.h"
 #include "workspace/workspace.h"
 #include "known_services.h"
 

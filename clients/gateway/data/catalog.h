@@ -3,7 +3,7 @@
 #ifndef DOOR_CATALOG_H
 #define DOOR_CATALOG_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 #include "disk.h"
 
 #include <coalition/bind.h>

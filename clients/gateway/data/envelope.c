@@ -1,5 +1,5 @@
 /* envelope.c - see envelope.h. */
-#include "door/data/envelope.h"
+#include "gateway/data/envelope.h"
 
 #include <internal/box.h>
 #include <mosaik/base64.h>

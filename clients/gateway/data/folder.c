@@ -1,5 +1,5 @@
 /* folder.c - see folder.h. */
-#include "door/data/folder.h"
+#include "gateway/data/folder.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>

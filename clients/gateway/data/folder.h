@@ -2,7 +2,7 @@
 #ifndef DOOR_FOLDER_H
 #define DOOR_FOLDER_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 bool door_path_exists(const char *path);
 /** A number that differs between processes of other network namespaces or proxy variables. */

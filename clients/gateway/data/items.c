@@ -3,7 +3,7 @@
  * Items are made of the proof alone, so the door cannot show what it cannot prove. Values look as
  * mk_print_json() has them, except that bytes are text where they can be and prices are decimals.
  */
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 #include "price-feed/price_feed.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
  *
  * The door knows the words, and `check answer` takes them from the saved legend. Both replace
  * alike, so a page can be made again from its proof. */
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* rules.c - see rules.h. docs/tutorials/life.md gives the reasons for these rules. */
-#include "door/data/rules.h"
+#include "gateway/data/rules.h"
 
 #include "agent/life.h"
 #include "reputation/reputation.h"

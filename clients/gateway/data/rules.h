@@ -3,7 +3,7 @@
 #ifndef DOOR_RULES_H
 #define DOOR_RULES_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 /** Applies a rule to its arguments. NULL: there is none of that name.
  *

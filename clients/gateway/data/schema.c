@@ -1,5 +1,5 @@
 /* schema.c - tools.json, made into the entries of tools/list (schema.h). */
-#include "door/data/schema.h"
+#include "gateway/data/schema.h"
 
 #define LISTED_MAX 1000u /* a higher bound of a number is told only when a call passes it */
 

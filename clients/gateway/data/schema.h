@@ -3,7 +3,7 @@
 #ifndef DOOR_SCHEMA_H
 #define DOOR_SCHEMA_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 #define DOOR_TOOL_PREFIX "coalition_"
 

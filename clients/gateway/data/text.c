@@ -1,5 +1,5 @@
 /* text.c - see text.h. */
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 #include <mosaik/text.h>
 #include <mosaik/base64.h>

@@ -1,6 +1,6 @@
 /* autostart.c - see autostart.h. */
-#include "door/directory/autostart.h"
-#include "door/data/folder.h"
+#include "gateway/directory/autostart.h"
+#include "gateway/data/folder.h"
 
 #include <internal/os.h>
 

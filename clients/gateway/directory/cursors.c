@@ -1,7 +1,7 @@
 /* cursors.c - see the header. */
-#include "door/directory/cursors.h"
-#include "door/data/folder.h"
-#include "door/directory/state.h"
+#include "gateway/directory/cursors.h"
+#include "gateway/data/folder.h"
+#include "gateway/directory/state.h"
 
 #include <mosaik/files.h>
 #include <mosaik/world.h>

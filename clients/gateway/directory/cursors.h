@@ -13,7 +13,7 @@
 #ifndef DOOR_CURSORS_H
 #define DOOR_CURSORS_H
 
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 
 #define DOOR_WATCH_FOLDER "watch" /* what `agent watch` has announced */
 

@@ -1,5 +1,5 @@
 /* deeds.c - see deeds.h. */
-#include "door/directory/deeds.h"
+#include "gateway/directory/deeds.h"
 
 #include <mosaik/datum.h>
 

@@ -7,12 +7,12 @@
 
 #include "agent/life.h"
 #include "credentials/credentials.h"
-#include "door/data/catalog.h"
-#include "door/data/folder.h"
-#include "door/data/schema.h"
-#include "door/directory/journal.h"
-#include "door/directory/mandate.h"
-#include "door/directory/workers.h"
+#include "gateway/data/catalog.h"
+#include "gateway/data/folder.h"
+#include "gateway/data/schema.h"
+#include "gateway/directory/journal.h"
+#include "gateway/directory/mandate.h"
+#include "gateway/directory/workers.h"
 
 #include <mosaik/world.h>
 

@@ -2,7 +2,7 @@
  *
  * Without a committee in agent.toml the agent is a committee of one on any port of loopback. Others
  * find it by gossip, through the Deployment that its operator key signs here. */
-#include "door/directory/home.h"
+#include "gateway/directory/home.h"
 #include "agent/agent.h"
 #include "compute/client.h"
 #include "toml_out.h"

@@ -2,7 +2,7 @@
 #ifndef DOOR_DIRECTORY_HOME_H
 #define DOOR_DIRECTORY_HOME_H
 
-#include "door/directory/gateway.h"
+#include "gateway/directory/gateway.h"
 
 #define DOOR_HOME_FILE "coalition.toml"
 

@@ -4,7 +4,7 @@
  * agent.toml states the first. Each later one is an entry of HOME/deployments.json with its
  * `params`, durable before its Deployment is signed. Entries that began from another agent.toml are
  * ignored. */
-#include "door/directory/home.h"
+#include "gateway/directory/home.h"
 
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>

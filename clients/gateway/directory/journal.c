@@ -4,7 +4,7 @@
  * A failed write or sync is undone by cutting the file back to its last durable line. The sync is
  * never simply repeated, since the kernel may have dropped the data and would then report success.
  */
-#include "door/directory/journal.h"
+#include "gateway/directory/journal.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>

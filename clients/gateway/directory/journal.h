@@ -2,7 +2,7 @@
 #ifndef DOOR_JOURNAL_H
 #define DOOR_JOURNAL_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 #define DOOR_JOURNAL_SPARE_LINES 10000u /* that no longer matter, before a journal is rotated */
 

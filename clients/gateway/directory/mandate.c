@@ -1,6 +1,6 @@
 /* mandate.c - see mandate.h. */
-#include "door/directory/mandate.h"
-#include "door/directory/home.h"
+#include "gateway/directory/mandate.h"
+#include "gateway/directory/home.h"
 
 #include <coalition/amount.h>
 #include <internal/calls.h>

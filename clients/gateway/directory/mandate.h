@@ -2,8 +2,8 @@
 #ifndef DOOR_MANDATE_H
 #define DOOR_MANDATE_H
 
-#include "door/directory/deeds.h"
-#include "door/data/text.h"
+#include "gateway/directory/deeds.h"
+#include "gateway/data/text.h"
 
 #define DOOR_MEMORY "memory:notes" /* where `write` goes unless it names a surface */
 #define DOOR_OUTBOX "outbox"       /* folders of HOME */

@@ -1,7 +1,7 @@
 /* pins.c - see pins.h. */
-#include "door/directory/pins.h"
-#include "door/data/folder.h"
-#include "door/directory/state.h"
+#include "gateway/directory/pins.h"
+#include "gateway/data/folder.h"
+#include "gateway/directory/state.h"
 
 #include <mosaik/files.h>
 

@@ -1,6 +1,6 @@
 /* proxy.c - see proxy.h. */
-#include "door/directory/proxy.h"
-#include "door/directory/roots.h"
+#include "gateway/directory/proxy.h"
+#include "gateway/directory/roots.h"
 
 #include "web/json.h"
 

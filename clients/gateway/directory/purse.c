@@ -1,5 +1,5 @@
 /* purse.c - see purse.h. */
-#include "door/directory/purse.h"
+#include "gateway/directory/purse.h"
 
 #include <mosaik/crypto.h>
 

@@ -3,7 +3,7 @@
 #ifndef DOOR_PURSE_H
 #define DOOR_PURSE_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 /** A purse remembers the ids of this many earnings and as many payments, the latest. That is what a
  * stream retains, so whoever reads a market again counts nothing twice. */

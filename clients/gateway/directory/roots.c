@@ -1,6 +1,6 @@
 /* roots.c - see roots.h. */
-#include "door/directory/roots.h"
-#include "door/data/folder.h"
+#include "gateway/directory/roots.h"
+#include "gateway/data/folder.h"
 
 #include <internal/reach.h>
 #include <internal/roots.h>

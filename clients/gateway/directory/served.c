@@ -1,8 +1,8 @@
 /* served.c - see served.h. The record has the key "0.2", "0.3" or "0.4" for each release found. */
-#include "door/directory/served.h"
+#include "gateway/directory/served.h"
 
-#include "door/directory/home.h"
-#include "door/directory/state.h"
+#include "gateway/directory/home.h"
+#include "gateway/directory/state.h"
 
 #include <mosaik/files.h>
 

@@ -7,7 +7,7 @@
 #ifndef DOOR_DIRECTORY_SERVED_H
 #define DOOR_DIRECTORY_SERVED_H
 
-#include "door/directory/gateway.h"
+#include "gateway/directory/gateway.h"
 
 /** Call it before the gateway writes to the directory. */
 void door_served_open(struct door *d);

@@ -1,5 +1,5 @@
 /* state.c - see the header. */
-#include "door/directory/state.h"
+#include "gateway/directory/state.h"
 
 #include <mosaik/files.h>
 

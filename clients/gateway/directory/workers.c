@@ -1,10 +1,10 @@
 /* workers.c - see workers.h. */
-#include "door/directory/workers.h"
+#include "gateway/directory/workers.h"
 
 #include "board/board.h"
-#include "door/directory/cursors.h"
-#include "door/directory/gateway.h"
-#include "door/directory/state.h"
+#include "gateway/directory/cursors.h"
+#include "gateway/directory/gateway.h"
+#include "gateway/directory/state.h"
 
 #include <internal/os.h>
 

@@ -6,7 +6,7 @@
 #ifndef DOOR_DIRECTORY_WORKERS_H
 #define DOOR_DIRECTORY_WORKERS_H
 
-#include "door/data/text.h"
+#include "gateway/data/text.h"
 
 #define DOOR_WORKER_BYTES 33u /* of a label, with its terminator */
 #define DOOR_WORKER_VARIABLE "COALITION_WORKER"

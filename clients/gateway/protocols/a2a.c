@@ -2,10 +2,10 @@
  *
  * A message is the act post_task, under the mandate, and its messageId is the `once`. A
  * cancellation is the act review_task. a2a_tasks.c shows the tasks. */
-#include "door/protocols/rpc.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/protocols/rpc.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 
 #include <string.h>
 #include <strings.h>

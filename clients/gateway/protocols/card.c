@@ -1,9 +1,9 @@
 /* card.c - see card.h. A card holds no member with a default value, since A2A's libraries drop
  * those before they verify it. */
-#include "door/protocols/card.h"
-#include "door/calls/call.h"
-#include "door/directory/home.h"
-#include "door/tools/table.h"
+#include "gateway/protocols/card.h"
+#include "gateway/calls/call.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/table.h"
 
 #include <mosaik/base64.h>
 

@@ -5,7 +5,7 @@
 #ifndef DOOR_CARD_H
 #define DOOR_CARD_H
 
-#include "door/data/catalog.h"
+#include "gateway/data/catalog.h"
 
 #define DOOR_CARD_PATH "/.well-known/agent-card.json"
 #define DOOR_JWKS_PATH "/.well-known/jwks.json"

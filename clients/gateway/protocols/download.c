@@ -2,10 +2,10 @@
  *
  * Nothing is sent before `fetch` has checked the hash of the whole file. It then goes out as fast
  * as the client takes it. */
-#include "door/protocols/reply.h"
-#include "door/protocols/rpc.h"
-#include "door/tools/table.h"
-#include "door/tools/workspace.h"
+#include "gateway/protocols/reply.h"
+#include "gateway/protocols/rpc.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/workspace.h"
 
 #include <fcntl.h>
 #include <string.h>

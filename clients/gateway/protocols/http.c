@@ -3,11 +3,11 @@
  * Each request is a client of its own. Its answer is JSON, or an event stream if something is sent
  * before the response. Host and Origin are checked first, since any web page can reach loopback.
  * A page of an allowed origin may read the answers (CORS), and needs the token as anybody does. */
-#include "door/protocols/card.h"
-#include "door/protocols/oauth.h"
-#include "door/protocols/reply.h"
-#include "door/protocols/rpc.h"
-#include "door/tools/workspace.h"
+#include "gateway/protocols/card.h"
+#include "gateway/protocols/oauth.h"
+#include "gateway/protocols/reply.h"
+#include "gateway/protocols/rpc.h"
+#include "gateway/tools/workspace.h"
 #include "web/http.h"
 
 #include <mosaik/http_guard.h>

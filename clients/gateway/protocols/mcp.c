@@ -2,7 +2,7 @@
  *
  * Since 2026-07-28 each request states its version and capabilities in `_meta`. Older clients state
  * them once, by `initialize`. One client may mix the two. */
-#include "door/protocols/rpc.h"
+#include "gateway/protocols/rpc.h"
 
 #include <mosaik/base64.h>
 #include <mosaik/version.h>

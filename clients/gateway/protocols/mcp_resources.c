@@ -1,8 +1,8 @@
 /* mcp_resources.c - surfaces as MCP resources, and subscriptions to them.
  *
  * A subscription looks at its surfaces once a second, so no stream can flood a client. */
-#include "door/calls/surfaces.h"
-#include "door/protocols/rpc.h"
+#include "gateway/calls/surfaces.h"
+#include "gateway/protocols/rpc.h"
 
 #include <ctype.h>
 #include <string.h>

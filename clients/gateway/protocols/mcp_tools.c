@@ -4,7 +4,7 @@
  * nothing meanwhile: `requestState` is a MAC over the caller, the call and a deadline. A legacy
  * client is sent a request of its own while its call stays open. Where no person can be asked, or
  * none answers, the action is kept for the owner (calls/approvals.h). */
-#include "door/protocols/rpc.h"
+#include "gateway/protocols/rpc.h"
 
 #include <mosaik/base64.h>
 #include <mosaik/crypto.h>

@@ -2,7 +2,7 @@
  *
  * Keys come only from where the operator says, never from a place that a token names. If they
  * cannot be read, the previous ones stay: a file may be half written, and a server may be down. */
-#include "door/protocols/oauth.h"
+#include "gateway/protocols/oauth.h"
 #include "web/json.h"
 #include "web/retry.h"
 

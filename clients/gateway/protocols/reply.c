@@ -1,5 +1,5 @@
 /* reply.c - see reply.h. */
-#include "door/protocols/reply.h"
+#include "gateway/protocols/reply.h"
 
 void door_reply_field(struct door_reply *r, const char *name, const char *value)
 {

@@ -3,7 +3,7 @@
 #ifndef DOOR_REPLY_H
 #define DOOR_REPLY_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 #include <mosaik/http.h>
 

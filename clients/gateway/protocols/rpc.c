@@ -1,5 +1,5 @@
 /* rpc.c - JSON-RPC 2.0 (rpc.h). */
-#include "door/protocols/rpc.h"
+#include "gateway/protocols/rpc.h"
 
 struct door_batch {
     json_t *responses;

@@ -3,7 +3,7 @@
 #ifndef DOOR_RPC_H
 #define DOOR_RPC_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 #include <mosaik/http.h>
 #include <mosaik/jwt.h>

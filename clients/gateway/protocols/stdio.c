@@ -2,7 +2,7 @@
  *
  * When the input ends, calls under way are still answered, so a shell pipeline works.
  * Subscriptions, reads that wait for news and open questions are dropped. */
-#include "door/protocols/rpc.h"
+#include "gateway/protocols/rpc.h"
 
 #include <mosaik/input.h>
 

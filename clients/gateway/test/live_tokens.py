@@ -16,7 +16,7 @@ from stock import node_env
 from tap import note
 from team_bed import running_team
 
-TOOLS = json.loads(pathlib.Path(ROOT, 'clients/door/tools.json').read_text())
+TOOLS = json.loads(pathlib.Path(ROOT, 'clients/gateway/tools.json').read_text())
 NAMES = {*TOOLS['tools'], *TOOLS['later_tools']}
 TEAM = [f'{ROOT}/examples/team/{name}.toml' for name in ('board', 'memory', 'workspace', 'names')]
 COUNT = '''const { Tiktoken } = require('js-tiktoken/lite');

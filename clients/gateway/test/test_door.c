@@ -2,8 +2,8 @@
 #include "unit.h"
 
 #include "agent/agent.h"
-#include "door/directory/purse.h"
-#include "door/protocols/rpc.h"
+#include "gateway/directory/purse.h"
+#include "gateway/protocols/rpc.h"
 #include "twins.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* test_envelope.c - who can decrypt a private message or file, and what it is bound to. */
 #include "unit.h"
 
-#include "door/data/envelope.h"
+#include "gateway/data/envelope.h"
 
 #include <internal/box.h>
 

@@ -1,9 +1,9 @@
 /* vectors.c - the sections door, card, mandate and purse of agents.json. */
 #include "judge.h"
 
-#include "door/protocols/card.h"
-#include "door/directory/purse.h"
-#include "door/protocols/rpc.h"
+#include "gateway/protocols/card.h"
+#include "gateway/directory/purse.h"
+#include "gateway/protocols/rpc.h"
 
 #include <string.h>
 

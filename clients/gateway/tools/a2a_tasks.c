@@ -1,9 +1,9 @@
 /* a2a_tasks.c - the board's tasks as A2A shows them, one or a list.
  *
  * A task's id is its id on the board. Its context is its first tag, or else that id. */
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 #include "sources/json.h"
 
 #include <internal/libc.h>

@@ -1,7 +1,7 @@
 /* approve.c - the owner's tools for approvals. tools.json omits them, so no model is offered them.
  */
-#include "door/calls/approvals.h"
-#include "door/tools/table.h"
+#include "gateway/calls/approvals.h"
+#include "gateway/tools/table.h"
 
 static void approve_yes(struct door_call *c)
 {

@@ -3,9 +3,9 @@
  * Only the small map `artifacts` is followed. A fetch appends to a hidden file in HOME/inbox, which
  * gets its name once the hash is right. The owner chose the artifact's name, so the file takes only
  * the extension from it. */
-#include "door/tools/private.h"
-#include "door/tools/table.h"
-#include "door/tools/transfer.h"
+#include "gateway/tools/private.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/transfer.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>

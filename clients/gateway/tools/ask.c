@@ -8,10 +8,10 @@
 #include "broker/model.h"
 #include "broker/wallet.h"
 #include "credentials/core_files.h"
-#include "door/calls/acts.h"
-#include "door/calls/call.h"
-#include "door/directory/home.h"
-#include "door/tools/table.h"
+#include "gateway/calls/acts.h"
+#include "gateway/calls/call.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/table.h"
 
 struct question {
     struct mk_list node;

@@ -5,9 +5,9 @@
  * key, so a repeated call sends the same envelope. A market publishes nothing of a bid before it
  * clears, so the ref of the outcome is the lot's. */
 #include "almanac/almanac.h"
-#include "door/calls/acts.h"
-#include "door/calls/call.h"
-#include "door/tools/table.h"
+#include "gateway/calls/acts.h"
+#include "gateway/calls/call.h"
+#include "gateway/tools/table.h"
 #include "market/market.h"
 
 #define TRIES_PER_OPENING 8u

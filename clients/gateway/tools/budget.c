@@ -1,7 +1,7 @@
 /* budget.c - the tool `purse`, which only Python offers, and its journal. */
-#include "door/directory/home.h"
-#include "door/directory/purse.h"
-#include "door/tools/table.h"
+#include "gateway/directory/home.h"
+#include "gateway/directory/purse.h"
+#include "gateway/tools/table.h"
 
 /* A line is a step, or the whole purse as it was when the journal began again. */
 static void budget_replay(void *purse, json_t *line)

@@ -2,11 +2,11 @@
  *
  * A hold states its end, so it needs no renewal and outlives the door. The record keeps that end,
  * which makes a resumed call the same command. */
-#include "door/calls/names.h"
-#include "door/calls/scope.h"
-#include "door/tools/table.h"
-#include "door/tools/reservations.h"
-#include "door/tools/tasks/claims.h"
+#include "gateway/calls/names.h"
+#include "gateway/calls/scope.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/reservations.h"
+#include "gateway/tools/tasks/claims.h"
 
 #include <mosaik/values.h>
 

@@ -3,11 +3,11 @@
 #include "agent/move.h"
 #include "atlas/atlas.h"
 #include "chronicle/chronicle.h"
-#include "door/calls/acts.h"
-#include "door/calls/call.h"
-#include "door/directory/home.h"
-#include "door/tools/table.h"
-#include "door/tools/wallet.h"
+#include "gateway/calls/acts.h"
+#include "gateway/calls/call.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/wallet.h"
 
 #include <coalition/retirement.h>
 #include <mosaik/redeploy.h>

@@ -3,13 +3,13 @@
  * The letter follows from the act and its record alone, so a resumed call posts the same bytes, and
  * the workspace takes them once. The reader checks signature and repetition itself, so not even a
  * whole committee can put words into an author's mouth. */
-#include "door/calls/member.h"
-#include "door/calls/member_list.h"
-#include "door/calls/names.h"
-#include "door/directory/home.h"
-#include "door/tools/private.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/member_list.h"
+#include "gateway/calls/names.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/private.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 #include "membership/membership.h"
 
 #include <mosaik/crypto.h>

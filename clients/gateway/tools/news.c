@@ -3,12 +3,12 @@
  * Counting the board's news takes a query and a scan, which no answer should pay for. So each
  * active worker has a counter: a call without a request, which counts again when a source has
  * grown. Answers copy its last result. */
-#include "door/tools/news.h"
-#include "door/calls/approvals.h"
-#include "door/calls/rollback.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/tools/news.h"
+#include "gateway/calls/approvals.h"
+#include "gateway/calls/rollback.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #ifndef DOOR_TOOLS_NEWS_H
 #define DOOR_TOOLS_NEWS_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 #define DOOR_NEWS_MAX 99u /* counting stops here */
 

@@ -1,7 +1,7 @@
 /* notes.c - see notes.h. */
-#include "door/tools/notes.h"
-#include "door/calls/names.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/notes.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <internal/authored.h>
 

@@ -2,7 +2,7 @@
 #ifndef DOOR_TOOLS_NOTES_H
 #define DOOR_TOOLS_NOTES_H
 
-#include "door/calls/surfaces.h"
+#include "gateway/calls/surfaces.h"
 
 /** The step of such a call. One host answers it, without a proof. */
 void door_notes_history(struct door_call *c, struct door_surface *s);

@@ -2,9 +2,9 @@
  *
  * Nothing is known about the state machine, so a command that may have been sent is never sent
  * again. The names in a layout are a stranger's text, like answers and refusals. */
-#include "door/calls/acts.h"
-#include "door/directory/home.h"
-#include "door/tools/table.h"
+#include "gateway/calls/acts.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/table.h"
 #include "known_services.h"
 
 #include <internal/calls.h>

@@ -3,8 +3,8 @@
  * A path is checked after all links are resolved, and is then opened without following any, so
  * changing a link in between gains nothing. What lies outside the folders gets one answer whether
  * it exists or not. */
-#include "door/directory/home.h"
-#include "door/tools/workspace.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/workspace.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>

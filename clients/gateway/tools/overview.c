@@ -1,10 +1,10 @@
 /* overview.c - the tool `overview`: the agent, its team, and the surfaces. */
-#include "door/calls/member.h"
-#include "door/calls/names.h"
-#include "door/directory/home.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/names.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 
 #include <string.h>
 

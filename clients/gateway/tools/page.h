@@ -8,7 +8,7 @@
 #ifndef DOOR_TOOLS_PAGE_H
 #define DOOR_TOOLS_PAGE_H
 
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 #include "membership/membership.h"
 
 #define DOOR_PAGE_LIST_MAX 100u

@@ -1,10 +1,10 @@
 /* page_data.c - the tool `page_view` of {state?, tag?, query?, parent?, after?, mail?, read?}
  * (page.h). */
-#include "door/calls/member.h"
-#include "door/calls/names.h"
-#include "door/tools/page.h"
-#include "door/tools/table.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/page.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/values.h>
 

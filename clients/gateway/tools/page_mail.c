@@ -2,12 +2,12 @@
  *
  * page.json in the agent directory says how far the owner has read. The agent's own position, which
  * `wait` uses, is separate. */
-#include "door/calls/names.h"
-#include "door/directory/cursors.h"
-#include "door/tools/page.h"
-#include "door/tools/private.h"
-#include "door/tools/table.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/names.h"
+#include "gateway/directory/cursors.h"
+#include "gateway/tools/page.h"
+#include "gateway/tools/private.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/files.h>
 

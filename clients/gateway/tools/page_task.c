@@ -1,8 +1,8 @@
 /* page_task.c - the tool `page_task` of {task, history?}: one task on the owner's page (page.h). */
-#include "door/calls/names.h"
-#include "door/tools/page.h"
-#include "door/tools/table.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/page.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/values.h>
 

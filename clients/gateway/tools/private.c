@@ -1,8 +1,8 @@
 /* private.c - see private.h. */
-#include "door/tools/private.h"
-#include "door/calls/names.h"
-#include "door/directory/pins.h"
-#include "door/tools/table.h"
+#include "gateway/tools/private.h"
+#include "gateway/calls/names.h"
+#include "gateway/directory/pins.h"
+#include "gateway/tools/table.h"
 
 #include <mosaik/files.h>
 #include <mosaik/values.h>

@@ -5,8 +5,8 @@
 #ifndef DOOR_TOOLS_PRIVATE_H
 #define DOOR_TOOLS_PRIVATE_H
 
-#include "door/data/envelope.h"
-#include "door/tools/workspace.h"
+#include "gateway/data/envelope.h"
+#include "gateway/tools/workspace.h"
 
 /** Does the call have `private`, or is it a `say` that cites a private message? The
  * cited items must be here (door_cites()). */

@@ -1,9 +1,9 @@
 /* read.c - the tools `read` and `verify`. They answer from the archives. */
-#include "door/calls/names.h"
-#include "door/tools/notes.h"
-#include "door/tools/private.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/notes.h"
+#include "gateway/tools/private.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <mosaik/clock.h>
 

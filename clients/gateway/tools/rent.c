@@ -1,9 +1,9 @@
 /* rent.c - what the workload of [life] would cost at the coalition's Compute, and asking for it. */
 #include "compute/renter.h"
-#include "door/calls/call.h"
-#include "door/calls/surfaces.h"
-#include "door/tools/table.h"
-#include "door/tools/wallet.h"
+#include "gateway/calls/call.h"
+#include "gateway/calls/surfaces.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/wallet.h"
 
 #include <mosaik/files.h>
 #include <mosaik/refusal.h>

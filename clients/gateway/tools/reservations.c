@@ -1,9 +1,9 @@
 /* reservations.c - see reservations.h. Also the tool behind `agent check-commit`. */
-#include "door/tools/reservations.h"
+#include "gateway/tools/reservations.h"
 
-#include "door/calls/names.h"
-#include "door/calls/scope.h"
-#include "door/tools/table.h"
+#include "gateway/calls/names.h"
+#include "gateway/calls/scope.h"
+#include "gateway/tools/table.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
 #ifndef DOOR_TOOLS_RESERVATIONS_H
 #define DOOR_TOOLS_RESERVATIONS_H
 
-#include "door/tools/workspace.h"
+#include "gateway/tools/workspace.h"
 
 /** Call it when the record {worker, names, until_ms, for_task?} of a `hold` is new or changed. */
 void door_reservations_note(struct door *d, json_t *record);

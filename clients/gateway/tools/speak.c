@@ -7,12 +7,12 @@
  * `say` then posts the act as a letter (mail.c). Where it cannot, only this door serves the act, so
  * one that is addressed to somebody keeps the door running for a while. */
 #include "agent/agent.h"
-#include "door/calls/member_list.h"
-#include "door/calls/names.h"
-#include "door/tools/private.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/member_list.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/private.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/consistency.h>
 #include <mosaik/refusal.h>

@@ -1,5 +1,5 @@
 /* table.c - see table.h. */
-#include "door/tools/table.h"
+#include "gateway/tools/table.h"
 
 #define ROW(name) &door_##name,
 

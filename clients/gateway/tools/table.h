@@ -2,7 +2,7 @@
 #ifndef DOOR_TOOLS_TABLE_H
 #define DOOR_TOOLS_TABLE_H
 
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 /** X(name) stands for `const struct door_tool door_name`. */
 #define DOOR_TOOLS(X) \

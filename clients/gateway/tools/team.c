@@ -1,8 +1,8 @@
 /* team.c - the members of a society and what each is working on, for `overview` (workspace.h). */
-#include "door/calls/member_list.h"
-#include "door/calls/names.h"
-#include "door/tools/workspace.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/calls/member_list.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/workspace.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #define TEAM_BYTES 2500u /* the list is full after the row that passes this */
 #define EACH_MAX 4u      /* tasks, and holds, that a row names */

@@ -1,5 +1,5 @@
 /* transfer.c - see transfer.h. */
-#include "door/tools/transfer.h"
+#include "gateway/tools/transfer.h"
 
 #include <mosaik/values.h>
 

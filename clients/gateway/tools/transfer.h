@@ -5,7 +5,7 @@
 #ifndef DOOR_TRANSFER_H
 #define DOOR_TRANSFER_H
 
-#include "door/tools/workspace.h"
+#include "gateway/tools/workspace.h"
 
 #define DOOR_TRANSFER_WINDOW 16u /* chunks in flight: just under a link's first credit */
 

@@ -3,16 +3,16 @@
  * A cursor is an index in each of three streams. Each worker has its own (cursors.h), which
  * is written in the step that answers. So of two of its calls that wait, one gets each item. A
  * source that is down keeps its index, and holds up neither the others nor the answer. */
-#include "door/calls/approvals.h"
-#include "door/calls/member.h"
-#include "door/calls/names.h"
-#include "door/calls/rollback.h"
-#include "door/directory/cursors.h"
-#include "door/tools/news.h"
-#include "door/tools/reservations.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/approvals.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/names.h"
+#include "gateway/calls/rollback.h"
+#include "gateway/directory/cursors.h"
+#include "gateway/tools/news.h"
+#include "gateway/tools/reservations.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 #include "membership/membership.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* wallet.c - see wallet.h. The gateway itself never talks to a chain. */
-#include "door/tools/wallet.h"
-#include "door/calls/acts.h"
-#include "door/directory/home.h"
+#include "gateway/tools/wallet.h"
+#include "gateway/calls/acts.h"
+#include "gateway/directory/home.h"
 #include "market/dues.h"
 
 #include <mosaik/files.h>

@@ -3,7 +3,7 @@
 #define DOOR_TOOLS_WALLET_H
 
 #include "compute/rail.h"
-#include "door/calls/call.h"
+#include "gateway/calls/call.h"
 
 /** Reads HOME/rail.toml; *ret is zero without one. It has no secret key, and is lent for this step.
  */

@@ -1,5 +1,5 @@
 /* workspace.c - what the tools of workspace.h have in common. */
-#include "door/tools/workspace.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/values.h>
 

@@ -10,7 +10,7 @@
 #ifndef DOOR_WORKSPACE_H
 #define DOOR_WORKSPACE_H
 
-#include "door/calls/acts.h"
+#include "gateway/calls/acts.h"
 #include "workspace/workspace.h"
 
 #define DOOR_ARTIFACT_PREFIX "blake3:"

@@ -3,8 +3,8 @@
  * A key's own version is not certified, but its surface's is, and every ref names one. So
  * `if_version` means that the entry is as it was at that version of the surface. The same guard
  * keeps a resumed write from undoing what others wrote since it was first sent. */
-#include "door/tools/table.h"
-#include "door/tools/workspace.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/transaction.h>
 

@@ -1,7 +1,7 @@
 /* vectors.c - the sections of agents.json on an agent's life. live_prophet.py judges prophet's
  * figures, since its policy is Python. */
 #include "agent/life.h"
-#include "door/data/rules.h"
+#include "gateway/data/rules.h"
 #include "judge.h"
 
 #include "../../../test/sim/prng.h"

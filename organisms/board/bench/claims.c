@@ -8,7 +8,7 @@
 #include "measure.h"
 
 #include "board/board.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 #include "span/bench/client.h"
 
 #include <mosaik/collection.h>

@@ -5,7 +5,7 @@
 #include "../../../test/organisms/twins.h"
 #include "base/protocol.h"
 #include "board/state.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 #include "state/state.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
  *
  * The file's dice choose each message's places, while zipnet derives them from the message. So
  * messages with those places are searched for, and zipnet's own reader says which get through. */
-#include "society/test/vectors.h"
+#include "span/test/observers/vectors.h"
 
 #include "../../../test/sim/prng.h"
 #include "zipnet/round.h"

@@ -4,7 +4,7 @@
 
 #include "broker/state.h"
 #include "prng.h"
-#include "society/ranks.h"
+#include "span/ranks.h"
 #include "span/state.h"
 #include "unseal/unseal.h"
 

@@ -1,5 +1,5 @@
 /* vectors.c - the section `broker` of agents.json. live_broker.py checks its `says`. */
-#include "society/test/vectors.h"
+#include "span/test/observers/vectors.h"
 
 #include "broker/model.h"
 #include "broker/state.h"

@@ -2,7 +2,7 @@
 #include "span/test/bed.h"
 
 #include "intents/intents.h"
-#include "society/test/lattices.h"
+#include "span/test/observers/lattices.h"
 #include "unseal/unseal.h"
 
 #define STEP_MS 1000u

@@ -1,5 +1,5 @@
 /* vectors.c - the section aggregates.route of society.json. */
-#include "society/test/vectors.h"
+#include "span/test/observers/vectors.h"
 
 #include "intents/intents.h"
 

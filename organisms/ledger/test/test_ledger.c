@@ -2,7 +2,7 @@
 #include "span/test/bed.h"
 
 #include "ledger/ledger.h"
-#include "society/test/lattices.h"
+#include "span/test/observers/lattices.h"
 
 #include <stdio.h>
 

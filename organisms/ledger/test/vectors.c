@@ -1,6 +1,6 @@
 /* vectors.c - the section aggregates.ledger of society.json, played on the ledger's machine. */
-#include "society/test/lattices.h"
-#include "society/test/vectors.h"
+#include "span/test/observers/lattices.h"
+#include "span/test/observers/vectors.h"
 
 #include "ledger/ledger.h"
 

@@ -1,5 +1,5 @@
 /* vectors.c - the section `scores` of society.json. */
-#include "society/test/vectors.h"
+#include "span/test/observers/vectors.h"
 
 #include "reputation/reputation.h"
 

@@ -12,7 +12,7 @@
 #define ORGANISMS_SIGNER_MACHINE_H
 
 #include "signer/wire.h"
-#include "society/machine.h"
+#include "span/publish.h"
 #include "threshold/ecdsa.h"
 
 #include <mosaik/cap.h>

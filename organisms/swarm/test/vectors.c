@@ -1,5 +1,5 @@
 /* vectors.c - the sections aggregates.weigh and aggregates.swarm of society.json. */
-#include "society/test/vectors.h"
+#include "span/test/observers/vectors.h"
 
 #include "swarm/swarm.h"
 

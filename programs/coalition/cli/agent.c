@@ -1,6 +1,6 @@
 /* agent.c - see agent.h. */
 #include "agent.h"
-#include "door/directory/proxy.h"
+#include "gateway/directory/proxy.h"
 #include "membership/advice.h"
 #include "membership/membership.h"
 #include "names.h"

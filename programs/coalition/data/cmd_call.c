@@ -1,6 +1,6 @@
 /* cmd_call.c - `coalition call`: lists and sends any component's commands and queries. */
 #include "agent.h"
-#include "door/directory/mandate.h"
+#include "gateway/directory/mandate.h"
 #include "known_services.h"
 #include "toml_out.h"
 

@@ -1,6 +1,6 @@
 /* files.c - the checks that need only the disk: permissions, space, a node's files and backups. */
 #include "doctor.h"
-#include "door/directory/autostart.h"
+#include "gateway/directory/autostart.h"
 #include "operate/restore.h"
 
 #include <errno.h>

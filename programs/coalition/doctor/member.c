@@ -1,7 +1,7 @@
 /* member.c - the checks of an agent's own files and gateway, and of anybody's membership. */
 #include "doctor.h"
-#include "door/daemon/share.h"
-#include "door/directory/mandate.h"
+#include "gateway/daemon/share.h"
+#include "gateway/directory/mandate.h"
 #include "generations.h"
 #include "society/contacts.h"
 

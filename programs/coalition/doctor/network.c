@@ -1,8 +1,8 @@
 /* network.c - the checks that ask the hosts. They use the survey and the health verdict behind
  * `coalition status`, under a fresh key, so that a running node or gateway keeps its links. */
 #include "doctor.h"
-#include "door/directory/proxy.h"
-#include "door/directory/roots.h"
+#include "gateway/directory/proxy.h"
+#include "gateway/directory/roots.h"
 #include "examined.h"
 #include "membership/advice.h"
 #include "node_address.h"

@@ -7,7 +7,7 @@
  * issuer's coalition file it also says whether the ticket holds. */
 #include "issuer.h"
 #include "confirm.h"
-#include "door/directory/proxy.h"
+#include "gateway/directory/proxy.h"
 #include "issuer_remote.h"
 #include "membership/membership.h"
 #include "target.h"

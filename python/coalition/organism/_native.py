@@ -1,4 +1,4 @@
-"""The functions and structs of src/ffi/organism.h."""
+"""The functions and structs of bindings/ffi/organism.h."""
 from __future__ import annotations
 
 import ctypes

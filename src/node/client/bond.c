@@ -14,6 +14,7 @@
  * Every decision is in mk_bond_advance(), called whenever a link, a Deployment or
  * a certificate came or went. */
 #include "collections/hosts.h"
+#include "env/shared.h"
 #include "node/network.h"
 #include "node/request.h"
 
@@ -503,7 +504,7 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     mk_list_init(&b->parts);
     mk_list_add_tail(&n->bonds, &b->node);
     mk_reference_copy(&b->reference, r, &b->arena);
-    b->origin = mk_rosters_origin(n->env, r);
+    b->origin = mk_env_folder_id(n->env, r->origin);
     b->floor = mk_bond_recall_floor(n->env, &r->stable_id);
     if (r->operator_.some)
         b->operator_ = mk_bond_recall_operator(n->env, r);

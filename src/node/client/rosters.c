@@ -14,7 +14,6 @@
 #include "node/network.h"
 
 #include <internal/bond_hosts.h>
-#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/proof.h>
 #include <mosaik/text.h>
@@ -22,16 +21,6 @@
 #include <inttypes.h>
 
 #define CHANGE_MAX (1u << 20) /* bytes */
-
-struct mk_id mk_rosters_origin(struct mk_env *e, const struct mk_reference *r)
-{
-    char folder[PATH_MAX];
-
-    if (mk_env_user_state(e) == NULL || r->origin.n == 0 ||
-        mk_os_real_folder(folder, r->origin) == NULL)
-        return MK_ZERO_ID;
-    return mk_hash(mk_str_bytes(mk_str_of(folder)));
-}
 
 /* NULL: this loop has no such store. */
 static const char *rosters_folder(struct mk_env *e, struct mk_id origin,
@@ -172,7 +161,8 @@ int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_ar
     m = mk_reader_memory_new(&io->roster);
     mk_reader_raise_trust(m, &io->trust);
     mk_reader_require_hosts(m, &hosts);
-    moved = rosters_follow(e, m, rosters_folder(e, mk_rosters_origin(e, io), &io->roster, a));
+    moved =
+        rosters_follow(e, m, rosters_folder(e, mk_env_folder_id(e, io->origin), &io->roster, a));
     confirmed = mk_reader_is_confirmed(m);
     if (moved && confirmed) {
         mk_datum_copy(&io->roster, &mk_roster_type, mk_reader_roster(m, mk_reader_epoch(m)), a);
@@ -200,7 +190,7 @@ int mk_proof_check_stored(struct mk_env *e, struct mk_bytes proof,
     else if (rv == 0 && p.record.some)
         first = &p.record.v.roster;
     if (first != NULL) {
-        folder = rosters_folder(e, mk_rosters_origin(e, anchor), first, &a);
+        folder = rosters_folder(e, mk_env_folder_id(e, anchor->origin), first, &a);
         m = mk_reader_memory_new(first);
     }
     if (m != NULL && rosters_follow(e, m, folder)) {

@@ -1,7 +1,7 @@
 /* action.c - see action.h. */
-#include "door/tools/tasks/action.h"
-#include "door/tools/table.h"
-#include "door/tools/workspace.h"
+#include "gateway/tools/tasks/action.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/workspace.h"
 
 bool door_tasks_view(struct door_board *ret, struct door_call *c)
 {

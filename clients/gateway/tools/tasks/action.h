@@ -8,7 +8,7 @@
 #ifndef DOOR_TOOLS_TASKS_ACTION_H
 #define DOOR_TOOLS_TASKS_ACTION_H
 
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #define DOOR_EVENT(name) (1u << board_event_##name) /* in a set of events */
 

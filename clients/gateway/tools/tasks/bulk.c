@@ -1,12 +1,12 @@
 /* bulk.c - see bulk.h. The gateway only passes pages and batches; the command does the rest. */
-#include "door/tools/tasks/bulk.h"
+#include "gateway/tools/tasks/bulk.h"
 
-#include "door/calls/names.h"
-#include "door/calls/surfaces.h"
-#include "door/directory/home.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/names.h"
+#include "gateway/calls/surfaces.h"
+#include "gateway/directory/home.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/base64.h>
 

@@ -1,5 +1,5 @@
 /* cards.c - see cards.h. A card's place is found by `posted`, which is unique. */
-#include "door/tools/tasks/cards.h"
+#include "gateway/tools/tasks/cards.h"
 
 #include <string.h>
 

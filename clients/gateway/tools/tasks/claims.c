@@ -1,7 +1,7 @@
 /* claims.c - see claims.h. */
-#include "door/tools/tasks/claims.h"
+#include "gateway/tools/tasks/claims.h"
 
-#include "door/tools/reservations.h"
+#include "gateway/tools/reservations.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #ifndef DOOR_TOOLS_TASKS_CLAIMS_H
 #define DOOR_TOOLS_TASKS_CLAIMS_H
 
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 
 /** Gives the call's record that duty. extend_ms is the time that each extension asks for, or 0. */
 void door_claim_watch(const struct door_board *v, const struct board_card *card,

@@ -1,7 +1,7 @@
 /* find.c - which task or member an argument names (tasks.h). */
 #include "board/words.h"
-#include "door/calls/names.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/tasks/tasks.h"
 
 struct find_state {
     bool missed; /* a task was not found, and the board was asked again */

@@ -1,8 +1,8 @@
 /* finish.c - the tool `finish_task`. */
-#include "door/calls/scope.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/action.h"
-#include "door/tools/tasks/claims.h"
+#include "gateway/calls/scope.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/claims.h"
 
 static bool tasks_hands_in(const json_t *arguments)
 {

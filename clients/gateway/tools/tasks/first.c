@@ -2,7 +2,7 @@
  *
  * The map `tasks` gives the states, and the traces that are held give the rest. A task whose Posted
  * has left them has no title and no hash, and counts as posted at its last trace. */
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 
 static void first_note(struct board_card *card, const struct board_trace *t, struct mk_arena *a)
 {

@@ -1,8 +1,8 @@
 /* history.c - what happened to a task: its timeline, and the messages that cite it. */
-#include "door/data/envelope.h"
-#include "door/calls/names.h"
-#include "door/tools/workspace.h"
-#include "door/tools/tasks/pages.h"
+#include "gateway/data/envelope.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/workspace.h"
+#include "gateway/tools/tasks/pages.h"
 
 #include <mosaik/values.h>
 

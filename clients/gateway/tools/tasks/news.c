@@ -2,8 +2,8 @@
  *
  * A change of state is told once, as the task is now. Each edit and each note is told by itself.
  * Nobody is told of their own action. */
-#include "door/calls/scope.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/calls/scope.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <internal/libc.h>
 

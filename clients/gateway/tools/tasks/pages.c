@@ -1,5 +1,5 @@
 /* pages.c - see pages.h. */
-#include "door/tools/tasks/pages.h"
+#include "gateway/tools/tasks/pages.h"
 
 #include <mosaik/crypto.h>
 

@@ -5,7 +5,7 @@
 #ifndef DOOR_TOOLS_TASKS_PAGES_H
 #define DOOR_TOOLS_TASKS_PAGES_H
 
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 
 /** An entry of a list; row is NULL for one that is not shown. */
 struct door_task_entry {

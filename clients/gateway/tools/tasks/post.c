@@ -1,7 +1,7 @@
 /* post.c - the tool `post_task`. */
-#include "door/tools/table.h"
-#include "door/tools/tasks/action.h"
-#include "society/numbers.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/action.h"
+#include "kit/numbers.h"
 
 #include <mosaik/refusal.h>
 

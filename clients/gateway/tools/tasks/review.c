@@ -1,6 +1,6 @@
 /* review.c - the tool `review_task`. */
-#include "door/tools/table.h"
-#include "door/tools/tasks/action.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/action.h"
 
 /* Only the history takes a long text, or one on a task that has ended. */
 static bool tasks_verdict_explains(const struct board_card *card, struct mk_str text)

@@ -4,7 +4,7 @@
  * contain a word. A task's words may be spread over its text, tags, notes, results and imported id.
  */
 #include "board/words.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <internal/libc.h>
 

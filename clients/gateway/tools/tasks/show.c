@@ -1,9 +1,9 @@
 /* show.c - how tasks are shown: rows, and the tool `tasks` (tasks.h). */
-#include "door/calls/names.h"
-#include "door/calls/scope.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/pages.h"
-#include "door/tools/workspace.h"
+#include "gateway/calls/names.h"
+#include "gateway/calls/scope.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/pages.h"
+#include "gateway/tools/workspace.h"
 
 #define PAGE_ROWS 25u
 #define SEARCH_ROWS 10u

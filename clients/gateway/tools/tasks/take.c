@@ -1,10 +1,10 @@
 /* take.c - the tool `take_task`, and renewing its claim. */
-#include "door/calls/names.h"
-#include "door/calls/scope.h"
-#include "door/tools/table.h"
-#include "door/tools/tasks/action.h"
-#include "door/tools/tasks/claims.h"
-#include "door/tools/tasks/pages.h"
+#include "gateway/calls/names.h"
+#include "gateway/calls/scope.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/claims.h"
+#include "gateway/tools/tasks/pages.h"
 
 #include <mosaik/refusal.h>
 

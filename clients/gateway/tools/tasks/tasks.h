@@ -19,7 +19,7 @@
 #define DOOR_TASKS_H
 
 #include "board/listing.h"
-#include "door/calls/acts.h"
+#include "gateway/calls/acts.h"
 
 /** The board as one step sees it. */
 struct door_board {

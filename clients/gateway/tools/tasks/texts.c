@@ -1,7 +1,7 @@
 /* texts.c - a task's text and result (tasks.h).
  *
  * The maps that have all of them are large, so they are followed only for a long one. */
-#include "door/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #define EXCERPT_MIN 16000u /* bytes; board_excerpt() makes none that is shorter */
 

@@ -1,7 +1,7 @@
 /* update.c - the tool `update_task`. The update is done when the timeline has a record of its
  * nonce. */
-#include "door/tools/table.h"
-#include "door/tools/tasks/action.h"
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/action.h"
 
 #include <mosaik/refusal.h>
 

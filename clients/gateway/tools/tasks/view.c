@@ -2,10 +2,10 @@
  *
  * A member's word on how far the surfaces have come only says how long to wait. One that says too
  * little gives an older certified state, and one that says too much costs half a timeout. */
-#include "door/calls/member.h"
-#include "door/calls/names.h"
-#include "door/tools/tasks/cards.h"
-#include "door/tools/tasks/tasks.h"
+#include "gateway/calls/member.h"
+#include "gateway/calls/names.h"
+#include "gateway/tools/tasks/cards.h"
+#include "gateway/tools/tasks/tasks.h"
 
 #include <mosaik/consistency.h>
 

@@ -2,7 +2,7 @@
 #include "vectors.h"
 
 #include "board/board.h"
-#include "society/numbers.h"
+#include "kit/numbers.h"
 
 #include <stdio.h>
 #include <string.h>

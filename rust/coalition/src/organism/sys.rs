@@ -1,4 +1,4 @@
-//! The functions of src/ffi/organism.h. coalition/organism.h is their manual.
+//! The functions of bindings/ffi/organism.h. coalition/organism.h is their manual.
 
 use std::ffi::{CString, c_char, c_int, c_uint};
 
