@@ -2,6 +2,7 @@
 #
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
+#     make test SUBJECT=team    builds and runs only one subject's tests (layers.txt)
 #     make coverage the tests under gcov: coverage by folder, and the refusals that no test reaches
 #     make interop  tests against outside programs that are slow to build (tools/outside)
 #     make nightly STAGE=asan MINUTES=60    a long stage, or all; the same command goes on where it stopped
@@ -145,13 +146,15 @@ practice-market:
 	@$(PLAY) demos/market/practice.py
 
 # STAGES="quick heavy rust sanitized" is what CI runs: docs/development/testing.md.
+# Only the command line sets SUBJECT, so that a variable of that name in the environment hides no test.
+SUBJECT =
 test:
 	@tools/setup test
 	@# Installing npm takes minutes, so the build runs meanwhile; run-tests reports its failure.
 	@# A pipe lets Ctrl-C reach both. Configuring comes first, because it may use apt too.
-	@if command -v npm >/dev/null; then tools/npm try; else \
+	@if command -v npm >/dev/null || [ -n '$(SUBJECT)' ]; then tools/npm try; else \
 		tools/build build build.ninja && tools/build build -j $(JOBS) >&2 | tools/npm try; fi
-	@tools/run-tests $(STAGES)
+	@tools/run-tests $(SUBJECT:%=--subject=%) $(STAGES)
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
 coverage:

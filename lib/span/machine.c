@@ -4,7 +4,7 @@
  * it, and a driver that finds it stale sends a Seal before it sends data. A committee whose members
  * are quiet and whose cases are sealed writes nothing. */
 #include "span/state.h"
-#include "almanac/almanac.h"
+#include "kit/ticks.h"
 
 #include <mosaik/distrust.h>
 #include <mosaik/roster.h>

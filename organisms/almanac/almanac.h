@@ -9,6 +9,8 @@
 #ifndef ORGANISMS_ALMANAC_H
 #define ORGANISMS_ALMANAC_H
 
+#include "kit/ticks.h"
+
 #include <coalition/modules.h>
 #include <mosaik/evidence.h>
 
@@ -16,25 +18,9 @@
 extern "C" {
 #endif
 
-#define ALMANAC_TICKS 0u        /* the surface's number */
 #define ALMANAC_RETAINED 65536u /* the newest ticks, which can be looked up */
 
 /* --- ticks ------------------------------------------------------------------------------------ */
-
-/** One member's clock reading. The signature is over ALMANAC_OBSERVATION_TAG || module_id ||
- * almanac_observation_record(). */
-#define ALMANAC_OBSERVATION_TABLE(F, S) \
-    F(S, mk_peer, peer)                 \
-    F(S, mk_u64, unix_ms)               \
-    F(S, mk_signature, signature)
-MK_STRUCT_DECLARE(almanac_observation, ALMANAC_OBSERVATION_TABLE)
-/** Sorted by peer, distinct peers, 1 to MK_ROSTER_MAX. */
-MK_SEQ_DECLARE(almanac_observations, almanac_observation)
-
-#define ALMANAC_TICK_TABLE(F, S) \
-    F(S, mk_u64, seq)            \
-    F(S, almanac_observations, observed_at)
-MK_STRUCT_DECLARE(almanac_tick, ALMANAC_TICK_TABLE)
 
 #define ALMANAC_OBSERVATION_TAG "almanac.obs.v1"
 /** u64le seq || u64le unix_ms. */
@@ -63,10 +49,6 @@ int almanac_tick_check(const struct almanac_tick *t, uint64_t index, uint64_t fi
 MK_STRUCT_DECLARE(almanac_bracket, ALMANAC_BRACKET_TABLE)
 /** The bracket of a decoded tick. previous_ms: time_ms of the tick before it, or 0. */
 struct almanac_bracket almanac_bracket_of(const struct almanac_tick *t, uint64_t previous_ms);
-
-extern const struct mk_surface_spec almanac_surfaces[1];
-/** The surface as evidence: the clock of a pointer is the tick's seq. */
-extern const struct mk_evidence_surface almanac_evidence;
 
 /* --- commands and queries --------------------------------------------------------------------- */
 

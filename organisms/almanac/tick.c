@@ -6,20 +6,11 @@
 
 #include <inttypes.h>
 
-MK_STRUCT_DEFINE(almanac_observation, "Observation", ALMANAC_OBSERVATION_TABLE)
-MK_SEQ_DEFINE(almanac_observations, almanac_observation, MK_ROSTER_MAX,
-              MK_SEQ_KEYED | MK_SEQ_NONEMPTY)
-MK_STRUCT_DEFINE(almanac_tick, "AlmanacTick", ALMANAC_TICK_TABLE)
 MK_STRUCT_DEFINE(almanac_bracket, "AlmanacBracket", ALMANAC_BRACKET_TABLE)
 MK_SEQ_DEFINE(almanac_readings, almanac_observation, ALMANAC_OPEN_MAX, MK_SEQ_NONEMPTY)
 MK_STRUCT_DEFINE(almanac_report, "AlmanacReport", ALMANAC_REPORT_TABLE)
 MK_ENUM_DEFINE(almanac_command, "AlmanacCommand", ALMANAC_COMMAND_TABLE)
 MK_ENUM_DEFINE(almanac_query, "AlmanacQuery", ALMANAC_QUERY_TABLE)
-
-const struct mk_surface_spec almanac_surfaces[1] = {
-    {.kind = MK_SURFACE_STREAM, .name = "ticks", .value = &almanac_tick_type},
-};
-const struct mk_evidence_surface almanac_evidence = {&almanac_surfaces[ALMANAC_TICKS], "seq"};
 
 struct mk_b16 almanac_observation_record(uint64_t seq, uint64_t unix_ms)
 {

@@ -149,6 +149,16 @@ def layers_cycle():
             expect('check-layers', {'layers.txt': chain}, 'lib/b is granted lib/c, which has no line'))
 
 
+def layers_subjects():
+    """A subject uses only earlier ones, and neither the folders that combine them nor everything."""
+    table = LAYERS + '[first]\nlib/a: {}\n[second]\nlib/b: {}\ntests = b_*\n[any]\nprograms/c: {}\n'
+    return (expect('check-layers', {'layers.txt': table.format('public', 'lib/a', 'lib/a lib/b')}) or
+            expect('check-layers', {'layers.txt': table.format('lib/b', 'public', 'public')},
+                   'lib/a of [first] is granted lib/b of the later [second]') or
+            expect('check-layers', {'layers.txt': table.format('*', 'programs/c', 'public')},
+                   'is granted * of the later [any]', 'is granted programs/c of the later [any]'))
+
+
 def layers_internals():
     return expect('check-layers', {'layers.txt': LAYERS + 'organisms/a: public\norganisms/b: organisms/a\n',
                                    'organisms/a/a.h': '', 'organisms/a/state.h': '',
@@ -157,14 +167,14 @@ def layers_internals():
 
 
 def layers_of_the_tree():
-    """lib/ is in order and uses no service but the almanac's header; no service uses a client."""
+    """lib/ is in order and uses no service; no service uses a client."""
     table = load('check-layers').Layers(os.path.join(ROOT, 'layers.txt')).table
     order = list(table)
     upward = [(folder, grant) for folder in order if folder.startswith(('lib/', 'organisms'))
               for grant in table[folder] & set(order)
               if grant.startswith(('clients', 'programs')) or
               (folder.startswith('lib/') and order.index(grant) > order.index(folder))]
-    return None if upward == [('lib/span', 'organisms/almanac')] else str(upward)
+    return str(upward) if upward else None
 
 
 def layers_good():
@@ -420,7 +430,7 @@ def native_packages_need_no_node():
 
 CASES = [layers_portable, layers_output, layers_upward,
          layers_privilege, layers_seam, layers_private_door, layers_public_upward,
-         layers_unknown_folder, layers_missing_file, layers_cycle, layers_internals, layers_of_the_tree,
+         layers_unknown_folder, layers_missing_file, layers_cycle, layers_subjects, layers_internals, layers_of_the_tree,
          layers_good, tidy_words, tidy_notes, tidy_questions,
          tidy_lets_pass, tidy_wants_a_reason, counting, stages_share_the_tests, lint_finds_mistakes,
          headers_compile_as_cplusplus,
