@@ -1,5 +1,5 @@
 # Prometheus alert rules for coalition nodes. They expect a scrape job named "coalition".
-# Each rule judges one node by its own view, so none depends on the size of a committee.
+# Each rule evaluates one node by its own view, so none depends on the size of a committee.
 groups:
   - name: coalition
     rules:
@@ -122,7 +122,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: Commits of a spanned member wait to be observed. Check this committee's majority and load, and whether a voice exceeds its rate.
+          summary: Commits of a spanned member wait to be observed. Check this committee's majority and load, and whether a participant exceeds its rate.
       - alert: SpannedCommitsLost
         expr: delta(coalition_span_lost_total[1h]) > 0 # replicated: a restart counts it again
         labels: {severity: warning}

@@ -74,8 +74,9 @@ static int voice_wait(struct mkf_voice *v, uint32_t timeout_ms, char *err)
 {
     if (!voice_idle(v) && !mk_loop_run_until(v->agent->loop, voice_idle, v, timeout_ms))
         return mk_fault(mkf_fault(err), MK_ETIMEDOUT,
-                        "the voice's log was not written within %u ms", timeout_ms);
-    return v->host != NULL ? 0 : mk_fault(mkf_fault(err), MK_ECLOSED, "the voice has stopped");
+                        "the participant's log was not written within %u ms", timeout_ms);
+    return v->host != NULL ? 0
+                           : mk_fault(mkf_fault(err), MK_ECLOSED, "the participant has stopped");
 }
 
 static int voice_execute(struct mkf_voice *v, struct mk_bytes command, uint32_t timeout_ms,
@@ -203,7 +204,7 @@ int mkf_voice_add(struct mkf_agent *a, struct mkf_voice **ret_voice, const char 
 
     if (a->node == NULL)
         rv = mk_fault(mkf_fault(err), MK_EINVALID,
-                      "a voice needs Agent(key=..., dir=..., listen=..., components=True)");
+                      "Voice() needs Agent(key=..., dir=..., listen=..., components=True)");
     if (rv == 0) {
         coa_organism_derive(&config, &ids, NULL);
         record = (struct mk_deployment){

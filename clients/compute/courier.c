@@ -204,7 +204,7 @@ static int courier_deliver(struct compute_courier *c)
     int rv = compute_letter_seal_afresh(&item, &e->letter, &e->card.reply, c->client.loop);
 
     if (rv != 0)
-        mk_fault(&e->fault, rv, "the letter cannot be sealed: %s", mk_strerror(rv));
+        mk_fault(&e->fault, rv, "the access request cannot be encrypted: %s", mk_strerror(rv));
     else if (e->mailbox != NULL)
         bridge_mailbox_send(e->mailbox, &e->letter, &e->card.reply);
     else
@@ -494,8 +494,9 @@ size_t compute_courier_crowd(const struct compute_courier *c, struct mk_fault *r
 int compute_courier_request(struct compute_courier *c, const struct compute_hidden_request *r,
                             struct mk_fault *reterr)
 {
-    return c->hidden != NULL ? compute_hidden_send(c->hidden, r, reterr)
-                             : mk_fault(reterr, MK_EINVALID, "this courier is not hidden");
+    return c->hidden != NULL
+               ? compute_hidden_send(c->hidden, r, reterr)
+               : mk_fault(reterr, MK_EINVALID, "this client was not opened for anonymous requests");
 }
 
 struct compute_schemes compute_courier_schemes(const struct compute_courier *c)

@@ -143,7 +143,7 @@ static int shell_run(struct coa_tool *t)
         status = compute_tool_client(t, &s.client, &s.spare);
     if (status == 0 && compute_asks_tdx(&s.ask.workload) && mk_network_witness(t->network) == NULL)
         status =
-            coa_tool_misuse(t, "a TDX workload needs --attest FILE, to judge its machine's quote");
+            coa_tool_misuse(t, "a TDX workload needs --attest FILE, to verify its machine's quote");
     if (status == 0)
         status = coa_tool_fail(t, compute_courier_open(&s.courier, &s.client, t->coalition, &fault),
                                &fault);

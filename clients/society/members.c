@@ -69,6 +69,8 @@ static json_t *members_record(const struct membership_list *l, const struct memb
 static void members_print_trust(struct coa_tool *t, const struct membership *m,
                                 const struct membership_hosts *hosts)
 {
+    /* Scripts may match the piped text. */
+    const char *needs = isatty(STDOUT_FILENO) ? "is signed by" : "is the word of";
     bool founder_hosts = hosts->n == 0;
     size_t n = 0;
 
@@ -78,12 +80,14 @@ static void members_print_trust(struct coa_tool *t, const struct membership *m,
     }
     if (membership_charter_tolerates_liars(m->charter))
         coa_tool_print(t,
-                       "A certificate is the word of %zu of the %zu hosts (trust = \"majority\"). "
+                       "A certificate %s %zu of the %zu hosts (trust = \"majority\"). "
                        "It takes %zu to forge one, and %zu to show two histories.",
-                       n / 2 + 1, n, (n + 1) / 2, 2 * (n / 2 + 1) - n);
+                       needs, n / 2 + 1, n, (n + 1) / 2, 2 * (n / 2 + 1) - n);
     else if (n > 1)
-        coa_tool_print(t, "A certificate is the word of any one host: each can forge or withhold "
-                          "anything. With three hosts none can forge alone.");
+        coa_tool_print(t,
+                       "A certificate %s any one host: each can forge or withhold anything. With "
+                       "three hosts none can forge alone.",
+                       needs);
     else if (!founder_hosts || isatty(STDOUT_FILENO))
         coa_tool_print(t, "You must trust the one voting host, which can forge or withhold "
                           "anything. With three hosts (`society add-host`) none can forge alone.");

@@ -61,7 +61,7 @@ class Story:
         gains = [int(r['gain']) for r in bot.entries('outcomes') if r['final']]
         experiment = sum(gain * 3 // 100 for gain in gains)
         assert [int(shown['budget'][key]) for key in ('operating', 'experiment')] == [sum(gains) - experiment, experiment]
-        self.tell('Its public books say Landed, then final, and the gain goes to its budget.')
+        self.tell('Its public accounts say Landed, then final, and the gain goes to its budget.')
         m.trial.show('searcher', 'show', bot.file)
         self.tell(checked('searcher', 'show', bot.file))
 

@@ -160,7 +160,7 @@ class Harbour:
         self.narrator.agent(worst, state='retired')
 
     def audit(self):
-        """A stranger checks the books"""
+        """An outsider audits the results"""
         s = self.s
         self.record(f'The treasury has sold {self.amount} ETH in block {self.block}.')
         log = until(lambda: (a := coalition('chronicle', 'verify', s.file, '--rpc', s.chain.url))['anchors'] >= a['size'] and a,
@@ -201,7 +201,7 @@ class Harbour:
     def budget(self, wanted=lambda budget: True):
         newest = self.s.bot.show()['budget']
         books = self.auditor.entry('searcher:budget', wanted=lambda b: wanted(b) and int(b['experiment']) >= int(newest['experiment']))
-        self.proven(f'By its own books the searcher has {coins(books.value["operating"])}.', books)
+        self.proven(f'By its own accounts the searcher has {coins(books.value["operating"])}.', books)
         self.narrator.agent('searcher', budget=coins(books.value['operating']))
 
     def judge(self, stream, **fields):

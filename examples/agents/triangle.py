@@ -1,4 +1,4 @@
-"""Three agents, each of which cites the last act of both others, so none can rewrite its past unseen.
+"""Three agents, each of which cites the last action of both others, so none can rewrite its past unseen.
 
     python3 examples/agents/triangle.py COALITION HOME HOME HOME
 """

@@ -8,7 +8,7 @@ const ORGANISMS = {
   unseal: 'what it says',
   offer: 'who stands behind it',
   atelier: 'the block',
-  relay: "the proposer's word",
+  relay: "the proposer's acceptance",
   tally: 'who is paid what',
 };
 const NAMES = Object.keys(ORGANISMS);

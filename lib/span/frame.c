@@ -75,10 +75,11 @@ int span_check(const void *content, struct mk_fault *reterr)
                         "attested above 0 and one member with role = \"fabric\" go together; state "
                         "both or neither");
     if (f->enrol == span_enrolment_Fixed && f->quorum > n[SPAN_VOICE])
-        return mk_fault(reterr, MK_EMALFORMED,
-                        "quorum is %u and members has %u voices; add members, lower quorum, or set "
-                        "enrol = \"curated\"",
-                        f->quorum, n[SPAN_VOICE]);
+        return mk_fault(
+            reterr, MK_EMALFORMED,
+            "quorum is %u and members has %u participants; add members, lower quorum, or set "
+            "enrol = \"curated\"",
+            f->quorum, n[SPAN_VOICE]);
     return 0;
 }
 

@@ -60,14 +60,14 @@ int society_lattices_check_roles(const void *content, unsigned roles, struct mk_
     for (size_t i = 0; i < c->frame.members.n; i++)
         voices += c->frame.members.v[i].role == SPAN_VOICE;
     if (c->frame.enrol != span_enrolment_Fixed)
-        return mk_fault(
-            reterr, MK_EMALFORMED,
-            "frame.enrol: enrol must be \"fixed\", because the content names each voice's lattice");
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "frame.enrol: enrol must be \"fixed\", because the content names each "
+                        "participant's lattice");
     if (voices == 0 || voices > SOCIETY_LATTICES_MAX || voices != c->lattices.n)
-        return mk_fault(
-            reterr, MK_EMALFORMED,
-            "lattices: name 1 to %u lattices, one for each voice of members and in their order",
-            SOCIETY_LATTICES_MAX);
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "lattices: name 1 to %u lattices, one for each participant in members, in "
+                        "the same order",
+                        SOCIETY_LATTICES_MAX);
     for (size_t i = 0; i < voices; i++)
         for (size_t k = 0; k < i; k++)
             if (memcmp(&c->lattices.v[i], &c->lattices.v[k], sizeof(struct mk_member_id)) == 0)

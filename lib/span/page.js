@@ -95,7 +95,7 @@ function forecasts(items) {
   const shades = ['--busy', '--rule', '--good', '--wait', '--dim', '--bad'];
   const bar = p => el('div', {class: 'bar'}, p.map((part, i) =>
     el('span', {style: `flex:${part};color:var(${shades[i % shades.length]})`, title: `outcome ${i}: ${part / 100}%`})));
-  return [table(['Question', 'Outcomes', 'First', 'Voices'], items.slice(-ROWS_SHOWN).reverse().map(({question, p, of}) =>
+  return [table(['Question', 'Outcomes', 'First', 'Participants'], items.slice(-ROWS_SHOWN).reverse().map(({question, p, of}) =>
     [shortId(question), ...(p.length > 0 ? [bar(p), `${Math.round(p[0] / 100)}%`, of.length] : ['no quorum', '–', '–'])]))];
 }
 

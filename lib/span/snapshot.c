@@ -173,7 +173,8 @@ static int snapshot_restore_all(struct span *s, const struct span_saved *saved,
     for (size_t i = 0; i < saved->cases.n && whole; i++)
         whole = snapshot_restore_case(s, &saved->cases.v[i]);
     if (!whole)
-        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of the frame is damaged");
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "snapshot: the observer framework's state is damaged");
     return s->inner->ops->restore != NULL ? s->inner->ops->restore(s->inner, saved->inner, reterr)
                                           : 0;
 }
@@ -200,7 +201,8 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
         coa_table_load(&span_of(m)->consents, &in);
     }
     if (in.failed)
-        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of the frame is damaged");
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "snapshot: the observer framework's state is damaged");
     if (mk_decode(&saved, &span_saved_type, MK_BYTES(in.p, in.n), &arena, reterr) == 0)
         rv = snapshot_restore_all(span_of(m), &saved, reterr);
     mk_arena_done(&arena);

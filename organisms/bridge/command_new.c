@@ -82,7 +82,8 @@ static int new_add_stall(struct making *m, struct bridge_stall stall, struct mk_
     if (bridge_stall_of(c, &stall.provider) != NULL)
         return 0;
     if (c->stalls.n == BRIDGE_STALLS_MAX)
-        return mk_fault(&m->fault, MK_ELIMIT, "a bridge has at most %u stalls", BRIDGE_STALLS_MAX);
+        return mk_fault(&m->fault, MK_ELIMIT, "a bridge has at most %u listings",
+                        BRIDGE_STALLS_MAX);
     m->stalls[c->stalls.n++] = stall;
     return 0;
 }

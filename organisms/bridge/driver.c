@@ -242,7 +242,7 @@ static int driver_open_stalls(struct bridge_shop *s, struct mk_fault *reterr)
                                    .client = {s->fleet.loop, s->module, &seller->keys.operator_}};
         bridge_keys_of(&seller->keys, &s->fleet.secret, seller->stall);
         if (!mk_id_eq(&seller->keys.provider, &seller->stall->provider))
-            return mk_fault(reterr, MK_EINVALID, "the stall %.*s was made with another `secret`",
+            return mk_fault(reterr, MK_EINVALID, "the listing %.*s was made with another `secret`",
                             BRIDGE_TEXT(seller->stall->region));
     }
     for (size_t i = 0; i < s->fleet.n_sites; i++)

@@ -72,7 +72,7 @@ static void inbox_order(struct bridge_job *j, const struct compute_letter *l,
     if (!compute_suits(&stall, &w) || w.min_cpu_millicores != o->millicores ||
         w.min_ram_mib != o->ram_mib || mk_id_is_zero(&w.image) ||
         compute_order_form.check(o, NULL) != 0)
-        bridge_job_finish(j, "this stall cannot run such a workload");
+        bridge_job_finish(j, "this listing cannot run such a workload");
 }
 
 static int inbox_accept(struct bridge_job *j, const struct inbox_letter *in,

@@ -20,12 +20,12 @@ enum {
 };
 const struct mk_metric bridge_metrics[] = {
     {"bridge_grants", "state", "Grants in each state.", false},
-    {"bridge_refused_total", "rule", "Letters that were dropped.", true},
+    {"bridge_refused_total", "rule", "Access requests that were dropped.", true},
     {"bridge_calls_total", "backend then", "Calls, by what followed from the answer.", true},
     {"bridge_boot_seconds", "backend", "Time from asking for a machine to its workload.", false},
     {"bridge_machines", "backend", "Machines that run or are reserved.", false},
     {"bridge_spent_microusd", "period", "What machines were bought for.", false},
-    {"bridge_price_microusd", "region tdx", "The price of a core-hour on a stall's card.", false},
+    {"bridge_price_microusd", "region tdx", "The price of a core-hour on a listing's card.", false},
     {"bridge_orphans_total", NULL, "Machines without a grant that were ended.", true},
     {0},
 };

@@ -124,7 +124,7 @@ static int command_read_last(struct broker_tool *b, void *io, struct mk_bond *bo
     if (rv == 0)
         rv = mk_feed_open(bond, &feed, spec, NULL, NULL, NULL);
     while (rv == 0 && *(const uint64_t *)io < last)
-        rv = broker_tool_next(b, io, feed, spec->value, "reading the books");
+        rv = broker_tool_next(b, io, feed, spec->value, "reading the accounts");
     mk_feed_close(feed);
     return rv;
 }

@@ -31,8 +31,8 @@ static int service_check(const void *content, struct mk_fault *reterr)
     if (n[SPAN_JUDGE] != 1 || n[SPAN_MARKET] != 1 || n[SPAN_VOICE] != c->workers.n ||
         n[SPAN_RANKS] > 1 || c->frame.enrol != span_enrolment_Fixed)
         return mk_fault(reterr, MK_EMALFORMED,
-                        "a broker's members are fixed: an unseal as judge, a market, and a voice "
-                        "for each worker; one reputation as ranks may be added");
+                        "a broker's members are fixed: an unseal as judge, a market, and a "
+                        "participant for each worker; one reputation as ranks may be added");
     if (lattice_range_check("take_bps", c->take_bps, 0, SOCIETY_BPS, reterr) != 0 ||
         lattice_range_check("forget_bps", c->forget_bps, 0, SOCIETY_BPS, reterr) != 0)
         return MK_EMALFORMED;

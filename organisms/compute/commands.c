@@ -359,14 +359,15 @@ const struct coa_command compute_commands[] = {
          "--units: How many of the currency's smallest units make one micro-dollar",
          "--token: The ERC-20 token to pay with (default: the chain's native coin)", NULL},
      .offline = true},
-    {"compute pay", "USD --rail FILE [--wait DURATION] [--once WORD]",
+    {"compute pay", "USD --rail FILE [--wait DURATION] [--once KEY]",
      "Lock a payment for one request, and print its settlement id.\n"
      "Pass that id as --settlement, with --rail, to `compute request` or `compute shell`.",
      "settlement, microusd", compute_tool_pay,
      (const char *const[]){
          COMMANDS_RAIL_HELP,
          "--wait: How long the payment stays locked without a grant (default: 1h)",
-         "--once: With the same word and options, print the first payment instead of locking "
+         "--once: With the same idempotency key and options, print the first payment instead of "
+         "locking "
          "another",
          NULL},
      .offline = true},

@@ -5,7 +5,7 @@
 #include "span/reporter.h"
 
 static const struct mk_metric metrics[] = {
-    {"fabric_claims_total", "reason", "Claims that this process has judged.", true},
+    {"fabric_claims_total", "reason", "Claims that this process has evaluated.", true},
     {0},
 };
 

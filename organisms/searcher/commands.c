@@ -210,7 +210,7 @@ int searcher_command_show(struct coa_tool *t)
         return status;
     status = coa_tool_bond(t, file, t->coalition->alone != NULL ? NULL : "searcher", &bond);
     if (status != 0)
-        coa_tool_note(t, "a bot shows its books only while `coalition searcher run` runs");
+        coa_tool_note(t, "a bot shows its accounts only while `coalition searcher run` runs");
     if (status == 0)
         status = searcher_tool_summary(t, bond, &summary);
     if (status == 0 && t->json)

@@ -236,7 +236,7 @@ static unsigned service_members(const void *content)
 
 const struct coa_service searcher_service = {
     .type = "searcher",
-    .about = "Bids on a lattice or quotes prices, and keeps its books in public.",
+    .about = "Bids on a lattice or quotes prices, and publishes its accounts.",
     .content = {&searcher_content_type, &content_defaults, "chain_id",
                 .check = service_check_content},
     .settings = {&searcher_settings_type, &settings_defaults, .shorten = service_shorten_settings,

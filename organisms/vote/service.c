@@ -181,13 +181,15 @@ static int vote_check(const void *content, struct mk_fault *reterr)
     const struct vote *v = content;
 
     if (v->frame.enrol == span_enrolment_Fixed && v->needs > v->frame.members.n)
-        return mk_fault(reterr, MK_EMALFORMED, "needs: needs is more than the voices in members");
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "needs: needs is more than the participants in members");
     return society_check_window(content, reterr);
 }
 
 const struct coa_service vote_service = {
     .type = "vote",
-    .about = "Labels each input as a majority of its voices does, and names those that dissent.",
+    .about =
+        "Labels each input as a majority of its participants does, and names those that dissent.",
     .content = SOCIETY_FORM(vote, vote_check, .frame = SOCIETY_FRAME(10 * COA_SECOND_MS, 0)),
     COA_SURFACES(vote_surfaces),
     .machine = vote_open,

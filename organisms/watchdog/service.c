@@ -186,7 +186,8 @@ static int watchdog_open(struct mk_machine **ret, const struct coa_start *start,
 
 const struct coa_service watchdog_service = {
     .type = "watchdog",
-    .about = "Reports each window which voices are cited by others, and which have gone silent.",
+    .about =
+        "Reports each window which participants are cited by others, and which have gone silent.",
     .content = SOCIETY_FORM(watchdog, watchdog_check, .frame = SOCIETY_FRAME(COA_HOUR_MS, 0),
                             .watch = {"acts", 4}, .cites = 3, .readers = 2),
     COA_SURFACES(watchdog_surfaces),

@@ -86,7 +86,7 @@ class Context:
         except (TimedOut, Unreachable):
             raise
         except MosaikError as e:
-            log.warning('an act is left out: %s', e)
+            log.warning('an action is skipped: %s', e)
             return None
 
     async def persist(self, step: Callable[[], Awaitable[None]]) -> None:

@@ -71,7 +71,7 @@ class Heir:
             raise ValueError(f'live(): {SETTINGS} needs an `operator` in agent.toml, and for keep_name its operator.key')
         self.carry = Carry(home, settings['carry'], _read_toml)
         if self.is_attested({}) and self.setup.attest is None:
-            raise ValueError('live(): a TDX workload needs attest=FILE, to judge its machine\'s quote')
+            raise ValueError('live(): a TDX workload needs attest=FILE, to verify its machine\'s quote')
 
     async def prepare(self) -> None:
         self.folder.mkdir(exist_ok=True)

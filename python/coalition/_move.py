@@ -122,7 +122,7 @@ class Mover:
     async def begin(self, can_pay: bool) -> None:
         reason = self.reason()
         if reason and not can_pay:
-            raise Failed('it waits until its purse covers a grant')
+            raise Failed('it waits until its budget covers a grant')
         if plan := self.plan(*reason) if reason else await self.plan_trial():
             self.memory.commit('move', **plan)
             log.info('%s, since %s', 'moving' if reason else 'renting a machine', plan['why'])

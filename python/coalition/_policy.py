@@ -48,7 +48,7 @@ class Successor:
 
 
 class Policy:
-    """What an agent decides, apart from how it runs. Keep it pure: the same items, the same words. It
+    """What an agent decides, apart from how it runs. Keep it pure: the same items give the same output. It
     needs no storage, since each start shows it the items again. Its constructor takes the `params`."""
 
     follows: Sequence[str] = ()

@@ -59,7 +59,7 @@ class PaidTopUp(TopUp):
         can = price <= (await self.me.purse.free())['operating'] or self.spare('operating', price) is not None
         due = price if is_needed and not can else 0
         if due and not self.account.ledger.fact('rent'):
-            log.warning('its next grant costs $%s, which its purse does not have', dollars(price))
+            log.warning('its next grant costs $%s, which its budget does not cover', dollars(price))
         self.account.ledger.set_fact('rent', due)
         return can
 

@@ -73,7 +73,7 @@ def _info(row: dict[str, Any]) -> TaskInfo:
 
 
 class Tasks:
-    """A part of Agent. A task is named by its short id, its id or a ref. Acts return the ref of their trace."""
+    """A part of Agent. A task is named by its short id, its id or a ref. Actions return the ref of their trace."""
 
     async def _call(self, tool: str, **arguments: Any) -> dict[str, Any]:
         raise NotImplementedError

@@ -19,7 +19,7 @@ _POLL_S = 0.5
 
 
 class Wallet:
-    """The agent's account on the rail of HOME/rail.toml. Amounts are micro-dollars. Payments come out of the purse, and need
+    """The agent's account on the rail of HOME/rail.toml. Amounts are micro-dollars. Payments come out of the budget, and need
     `pay` and [spend] in the mandate. Unreachable: the chain failed; the same call, or sync(), finishes the payment."""
 
     def __init__(self, setup: Setup, call: Callable[..., Awaitable[dict[str, Any]]]) -> None:

@@ -15,7 +15,7 @@ __all__ = ['Acl', 'JwtKeys', 'jwt_ticket', 'issue_jwt', 'issue_jwt_secret']
 
 
 class Acl:
-    """Clauses, all of which must admit: `Acl().peers([...]).readers()`. Each is judged by each
+    """Clauses, all of which must admit: `Acl().peers([...]).readers()`. Each is checked by each
     side for itself, and a refusal names it."""
 
     def __init__(self) -> None:
@@ -54,7 +54,7 @@ class Acl:
         return self._add(9, bytes([level]))
 
     def readers(self) -> Acl:
-        """The other clauses judge readers and subscribers too."""
+        """The other clauses apply to readers and subscribers too."""
         return self._add(14)
 
     def encode(self) -> bytes:

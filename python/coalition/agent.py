@@ -197,7 +197,7 @@ class Agent:
 
     key: the secret key (new_key(), read_key()), or None for a fresh one that is forgotten at the end.
     dir: where memory of what was certified is kept; None: only rosters are kept, per user. listen: "host:port" where
-    others may dial. hints: "<peer>@host:port". tickets: shown wherever it binds. tags: words that
+    others may dial. hints: "<peer>@host:port". tickets: shown wherever it binds. tags: labels that
     others see in its entry. components: it may run members of committees (key, listen and dir are then needed).
     proxy: "http://..." or "socks5://..." instead of HTTPS_PROXY and ALL_PROXY, or "none".
 
@@ -292,7 +292,7 @@ class Agent:
 
     @checked
     def tag(self, *tags: str) -> None:
-        """Shows these words in its entry from now on; others see them when it comes to them."""
+        """Shows these tags in its entry from now on; others see them when it comes to them."""
         check(library.agent_tag, self.handle, texts(tags), len(tags))
 
     @checked
@@ -537,7 +537,7 @@ class Bond(Part):
 
     @checked
     def trace(self, timeout: float = 2) -> Trace:
-        """`with bond.trace() as course:` one write, then course.members says when each member
+        """`with bond.trace() as trace:` one write, then trace.members says when each member
         had it logged, durable, committed, applied, certified."""
         return Trace(self, timeout)
 
@@ -551,7 +551,7 @@ class Bond(Part):
 
 
 class Trace:
-    """The course of the last write inside `with bond.trace()`.
+    """The trace of the last write inside `with bond.trace()`.
 
     members: after it, one dict a member: peer, index (of the log entry; 0: it saw none), leads,
     steps (name to microseconds of its own clock); or peer and error.

@@ -47,7 +47,7 @@ class Agent(Client, Sharing, Tasks):
     coalition.Agent. worker: whose claims, file reservations and news it uses; by default
     $COALITION_WORKER, or the git worktree in which it is opened.
 
-    Acts return a ref. After TimedOut, repeat the call with the same `once`: it acts at most once.
+    Actions return a ref. After TimedOut, repeat the call with the same `once`: it acts at most once.
     """
 
     @checked

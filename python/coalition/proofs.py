@@ -1,7 +1,7 @@
-"""The answer to a look-up as bytes that anybody can judge offline (mosaik/proof.h).
+"""The answer to a look-up as bytes that anybody can verify offline (mosaik/proof.h).
 
     proof = prove(bond, 'notes', 'greeting')            # a reader
-    check_proof(proof, 'demo.toml').value               # a judge, without a network
+    check_proof(proof, 'demo.toml').value               # a verifier, without a network
 """
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def _ms(name: str, seconds: float) -> int:
 def check_proof(proof: Union[bytes, str], trust: Path, *, component: Optional[str] = None,
                 surface: Optional[str] = None, key: Any = None, max_age: float = 0,
                 now: Optional[float] = None) -> Proven:
-    """Judges a proof, or its hex, by the committee or operator that the file `trust` states.
+    """Verifies a proof, or its hex, by the committee or operator that the file `trust` states.
 
     component, surface, key: what the proof must be about; None: anything, so look at the result.
     max_age: seconds before `now` (unix seconds; the clock), 0: any age.

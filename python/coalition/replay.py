@@ -22,7 +22,7 @@ __all__ = ['replay']
 
 
 def replay(home: Path, policy: Callable[..., aio.Policy]) -> tuple[int, Optional[Json]]:
-    """How many words came out alike, and the first that did not: question, params, said and now."""
+    """How many outputs were the same, and the first that did not: question, params, said and now."""
     path, alike = pathlib.Path(home, JOURNAL), 0
     variants = {v for kind, e in events_of(path) if kind == 'decided' for v in e['speakers'].values() if v}
     policies: dict[str, aio.Policy] = {}
@@ -77,7 +77,8 @@ def main() -> int:
     if args.json:
         print(json.dumps({'alike': alike, 'difference': difference}))
     else:
-        print(f'{alike} words are the same')
+        unit = 'outputs' if sys.stdout.isatty() else 'words'  # scripts may match the piped text
+        print(f'{alike} {unit} are the same')
         if difference:
             print('{question} with {params} differs:\n  said {said}\n  now  {now}'.format(**difference))
     return 1 if difference else 0

@@ -18,7 +18,7 @@ def _send(bond: Bond, command: bytes, timeout: float) -> Outcome:
 
 @checked
 def enrol(bond: Bond, record: bytes, role: str = 'voice', timeout: float = 10) -> None:
-    """Adds the member whose Deployment this is. Unless the organism is open to voices, the bond's
+    """Adds the member whose Deployment this is. Unless the organism is open to participants, the bond's
     agent must have the key of the organism's operator."""
     if role not in _ROLES:
         raise ValueError(f'enrol(): role: one of {", ".join(_ROLES)}, not "{role}"')

@@ -28,5 +28,5 @@ class Swarm:
 
     @checked
     def forecast(self, question: str, timeout: float = 10) -> Optional[list[int]]:
-        """Its basis points for each outcome. None: fewer voices than the quorum spoke."""
+        """Its basis points for each outcome. None: fewer participants than the quorum made a forecast."""
         return list(self.item(question, timeout)['p']) or None

@@ -39,7 +39,7 @@ class Voice(Part):
     agent's. version: of the Deployment; raise it when the agent's key changes.
 
     record is the Deployment, for `coalition enrol`. member is the id by which societies name the
-    voice. Another agent reads it through agent.bind(**voice.reference, members=[address]).
+    participant. Another agent reads it through agent.bind(**voice.reference, members=[address]).
     """
 
     @checked
@@ -62,7 +62,7 @@ class Voice(Part):
 
     @checked
     def enrol(self, bond: Bond, role: str = 'voice', timeout: float = 10) -> None:
-        """Asks the bond's organism to observe this voice. Doing so again changes nothing."""
+        """Asks the bond's organism to observe this participant. Doing so again changes nothing."""
         span.enrol(bond, self.record, role, timeout)
 
     def say(self, *, stream: Optional[str] = None, timeout: float = 10, **fields: Any) -> dict[str, Any]:

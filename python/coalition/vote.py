@@ -1,4 +1,4 @@
-"""What a majority of voices says of an input (organisms/vote/README.md)."""
+"""What a majority of participants says of an input (organisms/vote/README.md)."""
 from __future__ import annotations
 
 from typing import Any, Optional, Union
@@ -20,7 +20,7 @@ class Vote:
 
     @checked
     def verdict(self, input: Union[str, bytes]) -> dict[str, Any]:
-        """label, spoke, voices and votes, with a proof. TimedOut: the input is not decided."""
+        """The fields `label`, `spoke`, `voices` and `votes`, with a proof. TimedOut: the input is not decided."""
         return poll(self.bond, lambda: entry(self.bond, 'labels', input, self.timeout), self.timeout,
                     'this input has no verdict')
 
@@ -32,7 +32,7 @@ class Vote:
 
     @checked
     def dissents(self, input: Union[str, bytes]) -> list[dict[str, Any]]:
-        """member, label and evidence of each voice that said something else, among the last 4,096 dissents."""
+        """member, label and evidence of each participant that said something else, among the last 4,096 dissents."""
         self.verdict(input)
         digits = input.lower() if isinstance(input, str) else input.hex()
         return [d for d in self._dissents.items(self.timeout) if d['input'] == digits]

@@ -1,4 +1,4 @@
-"""Which voices the others rely on (organisms/watchdog/README.md)."""
+"""Which participants the others rely on (organisms/watchdog/README.md)."""
 from __future__ import annotations
 
 from typing import Any
@@ -20,5 +20,5 @@ class Watchdog:
 
     @checked
     def reports(self, member: str) -> list[dict[str, Any]]:
-        """The reports about a voice among the last 4,096, newest first."""
+        """The reports about a participant among the last 4,096, newest first."""
         return [r for r in self._reports.items(self.timeout) if r['member'] == member.lower()][::-1]

@@ -39,7 +39,7 @@ int coa_read_trust(struct reader *r, const struct coa_tree *n, const struct fiel
         committee->n < MK_TRUST_MEMBERS_MIN)
         return coa_reader_fail(r, trust->key_at,
                                "trust needs a committee of at least %u, and this has %zu; four "
-                               "keep one liar from forking it",
+                               "keep one dishonest member from forking it",
                                MK_TRUST_MEMBERS_MIN, committee->n);
     *(struct mk_trust *)ret = t;
     return 0;

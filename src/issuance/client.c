@@ -109,7 +109,8 @@ int mk_issuer_request_wait(struct mk_network *n, struct mk_buf *out,
     if (!(r->read || r->write || *client_surfaces(r) != '\0') ||
         strlen(client_surfaces(r)) > MK_TICKET_SURFACES_MAX || r->life_s == 0 ||
         r->life_s > MK_TICKET_DAYS_MAX * DAY_S)
-        return mk_fault(reterr, MK_EINVALID, "a ticket needs a scope, and a life of 1 s to %u days",
+        return mk_fault(reterr, MK_EINVALID,
+                        "a ticket needs a scope, and a lifetime of 1 s to %u days",
                         MK_TICKET_DAYS_MAX);
     rv = client_open(&c, n, &r->root, timeout_ms, reterr);
     if (rv != 0)

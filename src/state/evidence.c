@@ -131,7 +131,7 @@ int mk_evidence_book_restore(struct mk_evidence_book *b, struct mk_bytes snapsho
     if (rv == 0 && r.n == 0 && !r.failed)
         return 0;
     mk_evidence_book_done(b);
-    return mk_fault(reterr, MK_EMALFORMED, "the book of evidence in a snapshot: damaged");
+    return mk_fault(reterr, MK_EMALFORMED, "the evidence in a snapshot is damaged");
 }
 
 /* --- clocks ---------------------------------------------------------------------------------- */

@@ -89,7 +89,7 @@ def wrong_settings(folder):
             'file = "probe.toml", settings = "s.toml"': 's.toml:2:1: unknown key "wort"',
             'file = "probe.toml", settings = "none.toml"': 'none.toml: No such file',
             'file = "probe.toml", settings = 3': 'the name of a file, or a table',
-            'file = "board.toml", settings = { every_ms = 1 }': 'node.toml:4:62: beats are at least',
+            'file = "board.toml", settings = { every_ms = 1 }': 'node.toml:4:62: heartbeats are at least',
             'file = "board.toml", role = "x"': 'add replica = true',
             'file = "board.toml", role = "x", replica = true': 'has no role "x"',
             'file = "set.toml", settings = {}': 'the service collections has no settings',

@@ -16,6 +16,8 @@ test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'ta
 test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'static',
      timeout: 300)
 test('test_static', python, args: [files('test_static.py')], protocol: 'tap', suite: 'static', timeout: 300)
+test('test_terms', python, args: [files('test_terms.py')], protocol: 'tap', suite: 'static',
+     env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 test('test_coverage', python, args: [files('test_coverage.py')], protocol: 'tap', suite: 'static', timeout: 300)
 foreach name : ['test_deps', 'test_setup']
   test(name, python, args: files(name + '.py'), protocol: 'tap', suite: ['static', 'heavy'],

@@ -151,7 +151,7 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
 static bool acts_repeat(struct door_call *c, json_t *record)
 {
     if (!door_once_is_same(record, c->arguments))
-        return door_fail(c, "argument", "once: this word was used with other arguments");
+        return door_fail(c, "argument", "once: this idempotency key was used with other arguments");
     if (web_has(record, "outcome")) {
         c->repeated = json_incref(record);
         door_once_repeat(c);

@@ -150,7 +150,7 @@ static void relay_give_up(struct relay *r, uint64_t repeats, const char *why)
                             "message",
                             once[0] == '\0'
                                 ? json_string(why)
-                                : json_sprintf("%s. An act may have been done: repeat it with once "
+                                : json_sprintf("%s. The action may have run: repeat it with once "
                                                "\"%s\"",
                                                why, given[0] != '\0' ? given : once)));
         json_array_remove(r->open, i);
@@ -169,7 +169,7 @@ static void relay_replay(struct relay *r)
         json_object_set_new(copy, "id", json_string(REPLAY_ID));
         door_channel_send(&r->link.channel, "mcp", copy);
     }
-    relay_give_up(r, REPEATS_MAX, "The door ended each time that it got this request");
+    relay_give_up(r, REPEATS_MAX, "The gateway exited each time that it received this request");
     for (size_t i = 0; i < json_array_size(r->open); i++) {
         json_t *entry = json_array_get(r->open, i);
 
@@ -192,7 +192,7 @@ static void relay_rejoin(struct relay *r)
         relay_forward(r, r->held);
     r->held = NULL;
     if (!joined)
-        relay_give_up(r, 0, "The door cannot start; the server's standard error says why");
+        relay_give_up(r, 0, "The gateway cannot start; the server's standard error says why");
     if (r->ended)
         door_channel_send(&r->link.channel, "end", json_object());
     mk_input_pause(&r->input, false);
@@ -213,7 +213,7 @@ static void relay_run(struct relay *r)
         const bool up = door_link_is_up(&r->link), stopped = relay_was_told(&r->link, "stopped");
 
         if (!up && stopped) {
-            relay_give_up(r, 0, "The door was stopped");
+            relay_give_up(r, 0, "The gateway was stopped");
             door_link_close(&r->link);
         } else if (!up && r->ended && (r->link.pid == 0 || json_array_size(r->open) == 0)) {
             return;

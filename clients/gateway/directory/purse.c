@@ -89,7 +89,7 @@ int door_purse_check(const json_t *purse, const json_t *step, struct mk_fault *r
     if (!web_is(step, "do", "earn"))
         return mk_fault(reterr, MK_EINVALID, "do: earn, hold or pay");
     if (amount > EARNED_MAX - web_get_number(purse, "earned"))
-        return mk_fault(reterr, MK_EINVALID, "amount: negative, or more than a purse counts");
+        return mk_fault(reterr, MK_EINVALID, "amount: negative, or more than a budget can hold");
     if (web_get_number(step, "share_bps") > BPS)
         return mk_fault(reterr, MK_EINVALID, "share: 0 to 1");
     return 0;

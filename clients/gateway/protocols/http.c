@@ -268,8 +268,9 @@ static unsigned http_admit(const struct server *s, struct door_client *io,
     unsigned status;
 
     mk_fault(reterr, 0, "%s",
-             s->oauth != NULL ? "A JWT for this gateway is required, with the scope read or write"
-                              : "Send the line of this door's --token file as a bearer token");
+             s->oauth != NULL
+                 ? "A JWT for this gateway is required, with the scope read or write"
+                 : "Send the contents of this gateway's --token file as a bearer token");
     if (!http_skip(&token, "Bearer "))
         return 401;
     if (s->oauth != NULL) {
@@ -444,7 +445,7 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
     }
     if (!ours)
         door_reply_refuse(&r, 403,
-                          "Host and Origin must be loopback, the door's --url, or an --origin");
+                          "Host and Origin must be loopback, the gateway's --url, or an --origin");
     else if (mk_str_is(m->method, "OPTIONS"))
         http_preflight(&r, m);
     else if (mk_str_is(path, "/mcp") || mk_str_is(path, "/a2a") || mk_str_is(path, "/metrics") ||

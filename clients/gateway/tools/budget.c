@@ -31,7 +31,7 @@ static void budget_step(struct door_call *c)
     int rv = MK_EEXISTS;
 
     if (h->purse == NULL)
-        rv = mk_fault(&fault, MK_EREFUSED, "an agent without a HOME has no purse");
+        rv = mk_fault(&fault, MK_EREFUSED, "an agent without a HOME has no budget");
     else if (json_object_size(c->arguments) > 0)
         rv = door_purse_check(h->purse, c->arguments, &fault);
     if (rv == 0 && door_journal_append(&h->purse_file, c->arguments, &fault) != 0) {

@@ -87,9 +87,10 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
                               door_ref_at(mail, at), "private",
                               json_object_get(json_object_get(c->record, "letter"), "private"));
     } else if (c->status == MK_EREFUSED) {
-        json_object_set_new(json_object_get(c->result, "error"), "what",
-                            json_string("the act is on your own stream, but the mail refused it; "
-                                        "its reason is under `untrusted`"));
+        json_object_set_new(
+            json_object_get(c->result, "error"), "what",
+            json_string("the message is on your own stream, but the workspace refused it; "
+                        "its reason is under `untrusted`"));
     }
 }
 

@@ -38,8 +38,8 @@ static json_t *overview_you(struct door_call *c)
 /* What a model would otherwise misread in items of that type, or NULL. */
 static const char *overview_note(struct mk_str holds)
 {
-    return mk_str_is(holds, "PriceTick") ? "A price from one source is always stale=true. Judge "
-                                           "its age by timestamp_ms, not at_ms."
+    return mk_str_is(holds, "PriceTick") ? "A price from one source is always stale=true. Tell its "
+                                           "age from timestamp_ms, not at_ms."
                                          : NULL;
 }
 

@@ -80,8 +80,8 @@ static void speak_conclude(struct door_call *c, const struct door_surface *s, ui
     if (!web_has(c->record, "letter")) {
         c->result = json_pack("{s:o,s:s*}", "ref", door_ref_at(s, index), "note",
                               web_has(c->record, "due")
-                                  ? "Not mailed: it is read from your own stream, while your door "
-                                    "runs. That is for another hour at least."
+                                  ? "Not mailed: others read it from your own stream while your "
+                                    "gateway runs, which is for at least another hour."
                                   : NULL);
         return;
     }

@@ -183,7 +183,7 @@ class Economy(Lab):
         shutil.copytree(machine / 'home', 'last', ignore=shutil.ignore_patterns('*.sock', 'state'))
 
     async def audit(self) -> None:
-        tell('When the last grant has ended, its books are compared with the chain.')
+        tell('When the last grant has ended, its accounts are compared with the chain.')
         await self.until(lambda: self.balance('dear'), 'the last claim')
         async with Agent('coalition.json', home='last') as last:
             await last.wallet.sync()

@@ -137,7 +137,7 @@ int signer_cmd_quotes(struct coa_tool *t)
     if (status == 0)
         status = signer_session_each(s, SIGNER_QUOTES, last, &r.each);
     if (status == 0 && r.wanted > 0 && last > 0 && !r.reaches_back)
-        coa_tool_note(t, "warning: the stream has dropped judgements that may have counted");
+        coa_tool_note(t, "warning: the stream has dropped verdicts that may have counted");
     if (status == 0)
         quotes_say_in_force(&r);
     coa_table_clear(&r.latest);

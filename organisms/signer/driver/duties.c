@@ -152,7 +152,7 @@ static const char *served_judge(struct served *s)
     const char *refusal;
 
     if (s->verdict.pending)
-        return "the caller's quote is not judged yet";
+        return "the caller's quote is not verified yet";
     if (!signer_has_table(d->m) || r == NULL || r->epoch != s->asking.u.sign.epoch ||
         d->vault.state != SIGNER_VAULT_OPEN)
         return "a member does not have the shares of that epoch at hand";

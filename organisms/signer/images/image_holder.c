@@ -34,7 +34,7 @@ static const char *holder_delay(const struct signer_driver *d, const struct hold
     const struct signer_record *r = signer_record_of(d->m, SIGNER_CURRENT);
 
     if (c->verdict.pending)
-        return "the caller's quote is not judged yet";
+        return "the caller's quote is not verified yet";
     if (!d->signs || r == NULL || d->holder == 0 || !mk_id_eq(&r->transcript, &d->vault.selected))
         return "it has no share at hand";
     if (signer_holders_of(d->m, mk_host_roster(d->host)->peers).levels[d->holder] <

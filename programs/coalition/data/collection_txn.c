@@ -115,10 +115,10 @@ static bool txn_reads(const struct clause *k)
 
 static int txn_misfit(const struct clause *k)
 {
-    return complain(STATUS_USAGE,
-                    "%s %s %s: no such %s; `coalition collection txn --help` lists them",
-                    k->words[0], k->words[1], k->words[WORD_VERB],
-                    k->kind == CLAUSE_IF ? "comparison with these words" : "step with these words");
+    return complain(
+        STATUS_USAGE, "%s %s %s: no such %s; `coalition collection txn --help` lists them",
+        k->words[0], k->words[1], k->words[WORD_VERB],
+        k->kind == CLAUSE_IF ? "comparison with these arguments" : "step with these arguments");
 }
 
 /* The key, if the shape has keys; `behind` words must follow it. */

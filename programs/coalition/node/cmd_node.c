@@ -186,7 +186,7 @@ static void node_take_releases(struct running *r)
     if (releases_tickets(r->releases, &r->file))
         node_renew_tickets(r);
     if (releases_start(r->releases, r->use, &fault) != 0)
-        node_warn(r, "release", "a deployment was not started; mend it and restart", fault.text);
+        node_warn(r, "release", "a deployment was not started; fix it and restart", fault.text);
 }
 
 static void node_serve_society(struct running *r)
@@ -529,7 +529,7 @@ static void node_parse(struct running *r, int argc, char **argv)
          .given = &r->set_aside},
         {"renew-tickets", 0, NULL,
          "Replace each ticket file with a new ticket from its running issuer, after two thirds of "
-         "its life",
+         "its lifetime",
          .given = &r->renew_tickets},
         {0},
     };

@@ -201,7 +201,7 @@ static int rotate_deliver(void *arg, struct mk_fault *reterr)
     while (rv == 0 && waitpid(child, &status, WNOHANG) == 0)
         mk_loop_turn(in->o.loop, ROTATE_CHILD_POLL_MS);
     return status == 0 ? 0
-                       : mk_fault(reterr, MK_EIO, "--deliver failed; mend it and run this again");
+                       : mk_fault(reterr, MK_EIO, "--deliver failed; fix it and run this again");
 }
 
 /** Makes the folder and locks it until the program ends. */

@@ -102,7 +102,7 @@ impl Bond {
         A::from_bytes(&self.execute_bytes(command.to_bytes()?).await?)
     }
 
-    /// A linearizable query. The answer is one member's word, without a proof.
+    /// A linearizable query. The answer comes from one member, without a proof.
     pub async fn query<Q: Datum, A: Datum>(&self, query: &Q) -> Result<A> {
         let query = query.to_bytes()?;
         // SAFETY: request() gives an open bond, on its thread; the query is copied.

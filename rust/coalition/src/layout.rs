@@ -1,7 +1,7 @@
 //! Compares a serde type with a layout. Postcard alone would read a `u32` of 500 as an `i32` of 250.
 //!
 //! Both are flattened into the parts of their encoding. The comparison ends without an objection at
-//! whatever it cannot judge: an enum, a map, or a `Deserialize` that rejects the sample it is given.
+//! whatever it cannot check: an enum, a map, or a `Deserialize` that rejects the sample it is given.
 
 use std::any::type_name;
 use std::collections::VecDeque;

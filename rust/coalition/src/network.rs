@@ -77,7 +77,7 @@ impl NetworkBuilder {
         self
     }
 
-    /// The key that ACLs judge and that signs commands. The default is a fresh one.
+    /// The key that ACLs check and that signs commands. The default is a fresh one.
     pub fn key(mut self, key: Key) -> Self {
         self.key = Some(key);
         self

@@ -79,7 +79,7 @@ impl ComputeModule {
     }
 }
 
-/// Makes a validator that judges what is read.
+/// Makes a validator that checks what is read.
 pub enum OutcomePredicate {}
 
 impl OutcomePredicate {

@@ -58,7 +58,7 @@ pub struct ComputeGrant {
     pub provider: MemberId,
     /// It is empty: the provider tells only the requester where the machine is.
     pub endpoint_hint: String,
-    /// The key to which letters for the provider are sealed.
+    /// The key to which access requests for the provider are encrypted.
     pub bearer_pointer: UniqueId,
     /// Of the workload.
     pub content_hash: UniqueId,
@@ -70,7 +70,7 @@ pub struct ComputeGrant {
     pub expected_mrtd: Option<Mrtd>,
 }
 
-/// What a grant has used, in its provider's word.
+/// What a grant has used, as its provider reports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[allow(missing_docs)]
 pub struct UsageMetrics {
@@ -117,7 +117,7 @@ pub struct Rate {
     pub gib_hour_microusd: u64,
 }
 
-/// The TDX quote on a card, if it has one. The module does not judge it.
+/// The TDX quote on a card, if it has one. The module does not verify it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CardQuote(pub Option<Vec<u8>>);
 
@@ -145,9 +145,9 @@ pub struct ProviderCard {
     pub capabilities: Capabilities,
     /// Without any, nothing is for sale.
     pub declared_rates: Vec<Rate>,
-    /// For readers to judge.
+    /// For readers to verify.
     pub tdx_quote: CardQuote,
-    /// The key to which letters for it are sealed.
+    /// The key to which access requests for it are encrypted.
     pub reply: UniqueId,
     /// When it was posted.
     pub refreshed_at: u64,

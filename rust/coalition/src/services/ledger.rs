@@ -1,4 +1,4 @@
-//! The ledger, which books the refunds of several lattices.
+//! The ledger, which records the refunds of several lattices.
 
 use std::marker::PhantomData;
 
