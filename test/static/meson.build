@@ -1,6 +1,6 @@
 # The checks of the tree itself, and the proof that each can fail.
 root = meson.project_source_root()
-foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'tidy', 'check-format']
+foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'check-docs', 'tidy', 'check-format']
   test(tool, python, args: [root / 'tools' / tool], suite: 'static', timeout: 300)
 endforeach
 test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'static')

@@ -347,34 +347,20 @@ def python_has_no_import_cycle():
     return None if 'agent' in uses['collections'] else 'the imports were not found'
 
 
-def anchors_of(path):
-    with open(path, encoding='utf-8') as f:
-        return {re.sub(r'[^\w\- ]', '', heading.lower()).replace(' ', '-') for heading in re.findall(r'(?m)^#+ (.*)', f.read())}
-
-
-def pages_point_somewhere():
-    """Links of README and docs/ lead to files and headings, and what the glossary names is declared."""
-    lost, text = [], ''
+def glossary_names_exist():
+    """What the glossary names is declared in a header, or is a file."""
+    text = ''
     for folder, _, files in (found for top in ('include', 'lib', 'organisms', 'clients', 'bindings')
                              for found in os.walk(os.path.join(ROOT, top))):
         for name in (n for n in files if n.endswith('.h')):
             with open(os.path.join(folder, name), encoding='utf-8') as f:
                 text += f.read()
-    docs = os.path.join(ROOT, 'docs')
-    for path in [*glob.glob(os.path.join(ROOT, '*.md')), *glob.glob(os.path.join(docs, '**', '*.md'), recursive=True),
-                 os.path.join(ROOT, 'demos/README.md'), os.path.join(ROOT, 'harness/README.md')]:
-        with open(path, encoding='utf-8') as f:
-            page = f.read()
-        for link, anchor in re.findall(r'\]\(([^)#:]*)(?:#([^)]+))?\)', page):
-            target = os.path.join(os.path.dirname(path), link) if link else path
-            if not os.path.exists(target) or (anchor and anchor not in anchors_of(target)):
-                lost.append(f'{os.path.basename(path)}: {link} {anchor}')
-        for name in re.findall(r'`(?:struct |enum )?((?:mk|coa)_\w+)(?:\(\))?`', page) if path.endswith('glossary.md') else ():
-            if not re.search(rf'\b{name}\b', text):
-                lost.append(f'glossary: {name}')
-        for name in re.findall(r'`((?:mosaik|coalition)/\w+\.h|src/[\w/.]+)`', page) if path.endswith('glossary.md') else ():
-            if not any(os.path.exists(os.path.join(ROOT, p, name)) for p in ('', 'include')):
-                lost.append(f'glossary: {name}')
+    with open(os.path.join(ROOT, 'docs/reference/glossary.md'), encoding='utf-8') as f:
+        page = f.read()
+    lost = [name for name in re.findall(r'`(?:struct |enum )?((?:mk|coa)_\w+)(?:\(\))?`', page)
+            if not re.search(rf'\b{name}\b', text)]
+    lost += [name for name in re.findall(r'`((?:mosaik|coalition)/\w+\.h|src/[\w/.]+)`', page)
+             if not any(os.path.exists(os.path.join(ROOT, p, name)) for p in ('', 'include'))]
     return '\n'.join(lost) or None
 
 
@@ -437,7 +423,7 @@ CASES = [layers_portable, layers_output, layers_upward,
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,
          symbols_have_a_prefix, native_packages_need_no_node,
-         python_has_no_import_cycle, pages_point_somewhere, where_to_look_exists, citations_resolve, spec_is_explained]
+         python_has_no_import_cycle, glossary_names_exist, where_to_look_exists, citations_resolve, spec_is_explained]
 
 
 def main(cases):

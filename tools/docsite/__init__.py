@@ -1,0 +1,1 @@
+"""The manual as a site: tools/check-docs checks its pages, and tools/docs builds it."""
