@@ -20,6 +20,7 @@
 #     make dist     programs for Linux and macOS, wheels and an npm package, in dist/ (docs/how-to/install.md)
 #     make wheel    only the wheel for systems like this one
 #     make package  Debian packages, that wheel and a source archive
+#     make docs     the manual as a site with search, in build-docs/site
 #     make screenshot       regenerates docs/images/backlog.png from a real society
 #
 # As root they install what they need; otherwise through sudo, or they print
@@ -38,7 +39,7 @@ INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/li
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format clean help
+.PHONY: all setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format docs clean help
 
 all: build
 
@@ -55,6 +56,7 @@ install:
 	@[ ! -f build-release/build.ninja ] || meson configure build-release -Dprefix=$(abspath $(PREFIX))
 	@tools/build build-release -j $(JOBS) --buildtype=release -Dprefix=$(abspath $(PREFIX)) $(INSTALLED)
 	@meson install -C build-release --no-rebuild --quiet $(if $(DESTDIR),--destdir $(abspath $(DESTDIR)))
+	@tools/docs $(DESTDIR)$(abspath $(PREFIX))/share/doc/coalition/html || echo "install: the manual is installed as Markdown only"
 	@case "$$(id -u):$(DESTDIR):$(abspath $(PREFIX))" in 0::/usr | 0::/usr/local) system/postinst configure ;; esac
 	@echo "install: done, in $(DESTDIR)$(abspath $(PREFIX))"
 
@@ -72,6 +74,10 @@ dist:
 wheel:
 	@tools/setup dist || true
 	@tools/dist -j $(JOBS) --only wheels native
+
+docs:
+	@tools/setup docs
+	@tools/docs
 
 screenshot:
 	@tools/setup test page npm
@@ -206,7 +212,7 @@ bench:
 
 # The static checks alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
 check:
-	@for tool in check-layers check-public check-conformance check-spec tidy check-format check-lint \
+	@for tool in check-layers check-public check-conformance check-spec check-docs tidy check-format check-lint \
 		check-c check-js check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
 
 format:
@@ -214,7 +220,7 @@ format:
 	@tools/check-format --write || [ $$? -eq 77 ]
 
 clean:
-	rm -rf build build-asan build-coverage build-tsan build-fuzz build-release build-dist dist
+	rm -rf build build-asan build-coverage build-tsan build-fuzz build-release build-dist build-docs dist
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile

@@ -59,6 +59,9 @@ def debian(folder):
                        env={'PATH': folder + '/usr/bin'}, capture_output=True, text=True)
     assert 'npm install -g @foundry-rs/anvil' in p.stderr, p
     assert os.path.isfile(folder + '/usr/share/doc/coalition/organisms/board/README.md')
+    doc = Path(folder, 'usr/share/doc/coalition')
+    assert (doc / 'html/organisms/board/index.html').is_file() and (doc / 'html/search/index.js').is_file()
+    assert 'from libjs-lunr' in (doc / 'copyright').read_text('utf-8')
 
 
 def git_url(folder):

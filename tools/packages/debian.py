@@ -2,6 +2,7 @@
 import hashlib
 import os
 import shutil
+import sys
 import tempfile
 from pathlib import Path
 
@@ -11,6 +12,7 @@ from .project import LICENSE, ROOT, SUMMARY, VERSION, files_below, run
 DEVELOPMENT = ('libraft-dev (>= 0.22.1), libuv1-dev, libssl-dev, libsodium-dev, libsecp256k1-dev, '
                'libjansson-dev, libutf8proc-dev, libexpat1-dev, libyaml-dev, libcmark-gfm-dev, '
                'libcmark-gfm-extensions-dev, g++, pkg-config')
+SITE = 'usr/share/doc/coalition/html'
 
 
 def split(stage: Path, runtime: Path, development: Path) -> None:
@@ -53,6 +55,9 @@ def archive(tree: Path, out: Path, texts: notices.Texts, **fields: str) -> Path:
 
 
 def build(compiled: Path, stage: Path, out: Path) -> list[Path]:
+    site_notices = stage / SITE / 'licenses.txt'  # tools/docs writes it last
+    if not site_notices.exists():
+        sys.exit(f'package: the manual is missing from {stage / SITE}; `make docs` says why')
     version = VERSION + run('sh', '-c', '. /etc/os-release; echo "-1+$ID${VERSION_ID:-}"')
     with tempfile.TemporaryDirectory() as folder:
         runtime, development = Path(folder, 'coalition'), Path(folder, 'libcoalition-dev')
@@ -71,9 +76,10 @@ def build(compiled: Path, stage: Path, out: Path) -> list[Path]:
                  if not need.startswith('libraft')]
         for library in raft:
             libraries.bundle(library, runtime / 'usr/lib/coalition', binaries, '/usr/lib/coalition')
+        bundled = {**(notices.of_debian('libraft0') if raft else {}), f'the site in /{SITE}': [site_notices]}
         llhttp = '-lllhttp' in next(development.rglob('coalition.pc')).read_text()
         return [
-            archive(runtime, out, texts | (notices.of_debian('libraft0') if raft else {}), Version=version, Section='net',
+            archive(runtime, out, texts | bundled, Version=version, Section='net',
                     Depends=', '.join([*needs, 'passwd']), Recommends='ca-certificates',
                     Suggests='python3',
                     Description=f'{SUMMARY}\n The program, its systemd unit, the Python package and the Rust crate.'),
