@@ -15,6 +15,7 @@ from collections.abc import Callable
 from typing import Any
 
 PATIENCE = int(os.environ.get('PATIENCE', 60))  # seconds for what should take one or two; reached only by a failure
+NEVER = 24 * 3600  # seconds for a wait that must end for another reason; the test runner gives up long before
 for _name in [n for n in os.environ if n.lower().endswith('_proxy')]:  # this machine's proxy cannot reach a test's hosts
     del os.environ[_name]
 HELD = []  # the names of ports that this test was given

@@ -9,7 +9,7 @@ import mosaik
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(os.path.dirname(os.path.dirname(HERE)), 'harness'))
-from tap import PATIENCE, free_port  # noqa: E402
+from tap import NEVER, PATIENCE, free_port  # noqa: E402, F401 (tests take NEVER from here)
 
 SURFACES = {
     'words': ('map', mosaik.codec.STR, mosaik.codec.STR),

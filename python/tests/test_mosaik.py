@@ -14,7 +14,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.dirname(HERE), HERE]
 
 import mosaik  # noqa: E402
-from committee import PATIENCE, Committee, Thread, free_port, surface, until  # noqa: E402
+from committee import NEVER, PATIENCE, Committee, Thread, free_port, surface, until  # noqa: E402
 from mosaik import when  # noqa: E402
 
 
@@ -272,10 +272,8 @@ class Shelf(unittest.TestCase):
         with mosaik.Feed(self.bond, events) as feed:
             bad = when.all(when.bound(self.bond), when.appended(feed, lambda v: 1 // (v - 5) > 0))
             mosaik.append(self.bond, events, 5)
-            began = time.monotonic()
             with self.assertRaises(ZeroDivisionError):
-                bad.wait(PATIENCE)
-            self.assertLess(time.monotonic() - began, PATIENCE / 2)  # it was not waited out
+                bad.wait(NEVER)
             mosaik.append(self.bond, events, 6)
             bad.wait(PATIENCE)
             with self.assertRaises(ZeroDivisionError):
@@ -445,14 +443,12 @@ class Admission(unittest.TestCase):
         with mosaik.Agent() as agent:
             bond = committee.bind(agent)
             words = surface('words')
-            for what in (lambda: mosaik.lookup(bond, words, 'k', timeout=60),
-                         lambda: mosaik.Map(bond, words).wait(0, 60),
-                         lambda: mosaik.Map(bond, words, timeout=60).insert('k', 'v'),
-                         lambda: mosaik.Feed(bond, surface('events')).next(60)):
-                began = time.monotonic()
+            for what in (lambda: mosaik.lookup(bond, words, 'k', timeout=NEVER),
+                         lambda: mosaik.Map(bond, words).wait(0, NEVER),
+                         lambda: mosaik.Map(bond, words, timeout=NEVER).insert('k', 'v'),
+                         lambda: mosaik.Feed(bond, surface('events')).next(NEVER)):
                 with self.assertRaisesRegex(mosaik.Refused, 'no majority: 2 members refused; .*PeerList'):
                     what()
-                self.assertLess(time.monotonic() - began, 30)
 
     def test_tickets_are_renewed_in_place(self):
         """Readers and writers go on over the end of a ticket, and are let go when it is withdrawn."""

@@ -1,9 +1,8 @@
 """mosaik's tests of Cell and Once (see rows_bed.py)."""
 import threading
-import time
 import unittest
 
-from committee import PATIENCE
+from committee import NEVER, PATIENCE
 import mosaik
 from mosaik import codec
 from rows_bed import Rows
@@ -201,18 +200,15 @@ class TestOnce(Rows):
                 reader.wait(0, PATIENCE)
                 began.set()
                 got.append(reader.await_value(PATIENCE))
-                at = time.monotonic()
-                got.append(reader.await_value(PATIENCE))
-                got.append(time.monotonic() - at)
+                got.append(reader.await_value(NEVER))  # the value is there, so this does not wait
 
-        thread = threading.Thread(target=blocked)
+        thread = threading.Thread(target=blocked, daemon=True)
         thread.start()
         self.assertTrue(began.wait(PATIENCE))
         self.assertEqual(got, [])
         w.write(42)
         thread.join(PATIENCE)
-        self.assertEqual(got[:2], [42, 42])
-        self.assertLess(got[2], PATIENCE / 2)  # at once: not waited out
+        self.assertEqual(got, [42, 42])
 
     def test_late_writer_catchup(self):
         w0 = self.open(0, 'latewriter')

@@ -10,7 +10,7 @@ import time
 import unittest
 
 import mosaik
-from committee import PATIENCE, free_port, until
+from committee import NEVER, PATIENCE, free_port, until
 from mosaik import reports
 from program import PROGRAM, Up, run as run_program
 
@@ -185,11 +185,9 @@ class Served(OnCommittee):
         notes, feed = self.open('notes'), mosaik.Feed(self.bond, self.bond.surface('events'), from_newest=True)
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, signal.default_int_handler))
         for wait in (self.bond.agent.run, feed.next, lambda s: notes.wait(99, s), mosaik.when.reaches(notes, 99).wait):
-            began = time.monotonic()
             with self.assertRaises(KeyboardInterrupt):
                 signal.setitimer(signal.ITIMER_REAL, 0.05)
-                wait(PATIENCE)
-            self.assertLess(time.monotonic() - began, PATIENCE)
+                wait(NEVER)
         self.assertRaisesRegex(mosaik.TimedOut, 'after 250 ms', notes.wait, 99, 0.25)
 
     def test_5_an_event_counts_across_the_slices_of_a_wait(self):

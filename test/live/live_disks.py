@@ -212,8 +212,7 @@ def one_clock(scene):
     scene.shift(scene.committee.others(leader)[0], 5 * HOUR_MS)
     scene.shift(leader, -5 * HOUR_MS)
     scene.history.more(40)
-    now = until(lambda: (t := clock_of(scene)) > before and t, 'the time to go on')
-    assert abs(now - time.time() * 1000) < NEAR_MS, (now, time.time())
+    keeps_real_time(scene, before)
 
 
 def all_clocks(scene):
@@ -222,8 +221,7 @@ def all_clocks(scene):
     for i in range(MEMBERS):
         scene.shift(i, HOUR_MS)
     scene.history.more(40)
-    now = until(lambda: (t := clock_of(scene)) > before and t, 'the time to go on')
-    assert abs(now - time.time() * 1000) < NEAR_MS, (now, time.time())
+    keeps_real_time(scene, before)
     for i in range(MEMBERS):
         scene.committee.restart(i)
         scene.well(0)
@@ -239,6 +237,13 @@ def all_clocks(scene):
 def clock_of(scene):
     """The committee's time, as the leader tells it."""
     return until(lambda: scene.committee.status(scene.committee.leader())['time_ms'], 'the time')
+
+
+def keeps_real_time(scene, before):
+    """The committee's time passes `before` and the present, and does not run ahead."""
+    present = time.time() * 1000
+    now = until(lambda: (t := clock_of(scene)) > max(before, present) and t, 'the time to go on')
+    assert now < time.time() * 1000 + NEAR_MS, (now, time.time())
 
 
 def stopped(scene):

@@ -78,7 +78,6 @@ def paused(up, load, chance):
         took = time.monotonic() - began
         note(f'without a majority: status {status} after {took:.1f} s: {err.strip()}')
         assert status == 3 and err.strip(), (status, err)
-        assert took < seconds + 20, f'--timeout {seconds} took {took:.1f} s'  # a busy machine's 20
         up.signal(members[0], signal.SIGCONT)
         until(lambda: load.publish(entry, timeout=30)[0] == 0, 'an update by two of three')
     finally:

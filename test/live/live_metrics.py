@@ -199,6 +199,7 @@ def logs(w):
         with open(config, 'w', encoding='utf-8') as f:
             f.write(f'key = "node.key"\nlisten = "127.0.0.1:0"\ndir = "state"\n'
                     f'http = "127.0.0.1:{port}"\ncomponents = []\n')
+        began = time.time()
         p = subprocess.Popen([PROGRAM, 'node', config, '--log', 'json'], stdin=subprocess.DEVNULL,
                              stderr=subprocess.PIPE, text=True)
         try:
@@ -211,7 +212,7 @@ def logs(w):
             assert p.wait(PATIENCE) == 0, rest
         assert first['event'] == 'listening' and second['event'] == 'http', (first, second)
         assert str(port) in second['text'] and first['level'] == 'info' and first['component'] == ''
-        assert abs(first['unix_ms'] / 1000 - time.time()) < 60
+        assert began - 1 < first['unix_ms'] / 1000 < time.time() + 1
         assert json.loads(rest.splitlines()[-1])['event'] == 'stopping', rest
     path = os.path.join(w.up.dir, 'atlas-1', 'log')
     with open(path, encoding='utf-8') as f:

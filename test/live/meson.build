@@ -45,6 +45,7 @@ live_tests = {
   'soak': [ledger_node, ledger_clients],
   'tdx': [],
   'tickets': [],
+  'timeouts': [clock_shift],
   'versions': ages,
   'wire': [kv_node, history_clients, wire],
 }

@@ -30,9 +30,11 @@ MODEL = ('--model', 'cas-register')
 def history(folder):
     """history: ok ends with 0, refused with 1 and the line, both as text and as JSON"""
     good, bad = write(folder, 'good.edn', GOOD), write(folder, 'bad.edn', BAD)
+    began = time.monotonic()
     fact = facts('check', 'history', good, *MODEL)
+    assert 0 <= fact['seconds'] <= time.monotonic() - began, fact
     assert fact['verdict'] == 'ok' and fact['operations'] == 2, fact
-    assert fact['seconds'] < 5 and fact['line'] is None and fact['reason'] is None, fact
+    assert fact['line'] is None and fact['reason'] is None, fact
     fact = facts('check', 'history', bad, *MODEL, status=1)
     assert fact['verdict'] == 'refused' and fact['operations'] == 3 and fact['line'] == 6, fact
     status, out, _ = run('check', 'history', good, bad, *MODEL, '--json')
@@ -52,9 +54,10 @@ def patience(folder):
             f.write(f'{{:process {i} :type :ok :f :write :value {i}}}\n')
         f.write('{:process 0 :type :invoke :f :read :value nil}\n'
                 '{:process 0 :type :ok :f :read :value 99}\n')
+    began = time.monotonic()  # a search that ignores --timeout has 2^60 states to visit, and outlasts the test
     fact = facts('check', 'history', path, *MODEL, '--timeout', '300ms', status=3)
     assert fact['verdict'] == 'unknown' and 'out of time' in fact['reason'], fact
-    assert 0.2 < fact['seconds'] < 20, fact
+    assert 0.2 < fact['seconds'] <= time.monotonic() - began, fact
 
 
 def wrong(folder):
@@ -147,9 +150,7 @@ def foreign_pipes(folder):
     """a pipe that nobody writes to is given up by name; one with a writer is read"""
     pipe = os.path.join(folder, 'pipe')
     os.mkfifo(pipe)
-    began = time.monotonic()
-    refused(2, 'pipe: not a regular file, and nobody wrote to it', 'check', 'tdx', pipe)
-    assert time.monotonic() - began < 30
+    refused(2, 'pipe: not a regular file, and nobody wrote to it for 10 s', 'check', 'tdx', pipe)
     with open(write(folder, 'good.edn', GOOD), 'rb') as f:
         data = f.read()
     writer = threading.Thread(target=lambda: open(pipe, 'wb').write(data))

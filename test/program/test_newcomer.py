@@ -11,7 +11,6 @@ import json
 import os
 import socket
 import subprocess
-import time
 from pathlib import Path
 
 import frame
@@ -88,14 +87,12 @@ def maps(folder):
 
 
 def deadline(folder):
-    """one --timeout is the whole wait, however many nodes are silent"""
+    """commands end with 3 and say so when no node answers within --timeout"""
     committee = ', '.join(f'"{n:02x}{"05" * 31}@127.0.0.1:{n}"' for n in range(1, 16))
     local = write(folder, 'local.toml', 'schema_version = 1\ninstance_name = "x"\n[atlas]\n'
                   f'instance = "default"\nacl = []\ncommittee = [{committee}]\n')
-    begun = time.monotonic()
     status, out, lines = run('status', local, '--timeout', '1')
     assert status == 3 and lines[0].startswith('no node answered') and out.count('node ') == 15, (out, lines)
-    assert time.monotonic() - begun < 14, 'they were asked one after another'  # 15 s
     for more in ([], ['--json']):
         status, out, _ = run('bind', local, '--timeout', '300ms', *more)
         assert status == 3 and 'not reachable within 300 ms' in out, (status, out)

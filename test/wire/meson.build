@@ -5,3 +5,5 @@ fault_disk = executable('fault_disk', 'fault_disk.c', 'disk_tree.c', 'lines.c')
 clock_shift = shared_library('clock_shift', 'clock_shift.c', override_options: ['b_sanitize=none'])
 test('wire', python, args: [files('test_wire.py'), wire], env: harness_env, protocol: 'tap', suite: 'live',
      timeout: 300)
+test('wire_pace', python, args: [files('test_pace.py'), wire, clock_shift], env: harness_env, protocol: 'tap',
+     suite: 'live', timeout: 300)

@@ -20,7 +20,7 @@ import unittest
 
 from door_bed import LONG, PYTHON_ENV, Child, Door, example, play_in_society
 from live_bed import PROGRAM, ask
-from tap import PATIENCE, free_port, until
+from tap import NEVER, PATIENCE, free_port, until
 
 import coalition
 from coalition.aio import OLDEST, Agent, Forbidden
@@ -234,21 +234,19 @@ def descriptor(bed):
 def interrupted(bed):
     """a signal ends a look-up, sync() or write that waits, also one whose handler closes the agent"""
     with bed.bond('weather') as bond:
-        notes = bond.open('notes', PATIENCE)
+        notes = bond.open('notes', NEVER)
         for member in bed.members('example.weather'):
             bed.up.signal(member, signal.SIGSTOP)
         frozen = re.search(r'\w+@[\d.:]+', pathlib.Path(bed.up.organism('example.weather')).read_text())[0]
         ctrl_c = signal.default_int_handler, KeyboardInterrupt
-        for wait, handler, error in ((lambda: coalition.lookup(bond, 'notes', 'a', timeout=PATIENCE), *ctrl_c),
-                                     (lambda: bond.agent.sync(frozen, PATIENCE), *ctrl_c),
+        for wait, handler, error in ((lambda: coalition.lookup(bond, 'notes', 'a', timeout=NEVER), *ctrl_c),
+                                     (lambda: bond.agent.sync(frozen, NEVER), *ctrl_c),
                                      (lambda: notes.insert('a', 'b'), *ctrl_c),
                                      (lambda: notes.insert('a', 'b'), lambda *_: bond.agent.close(), (coalition.Closed, ValueError))):
             signal.signal(signal.SIGALRM, handler)
-            began = time.monotonic()
             with raises(error, ''):
                 signal.setitimer(signal.ITIMER_REAL, 0.15)
                 wait()
-            assert time.monotonic() - began < PATIENCE / 2
 
 
 FORKS = '''
