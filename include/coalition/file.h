@@ -1,5 +1,5 @@
 /* file.h - the coalition file, the organism file, the lattice file, the node file
- * (spec/cli.md), read strictly: an unknown key, a wrong type, a bad id is an error.
+ * (docs/reference/files.md), read strictly: an unknown key, a wrong type, a bad id is an error.
  *
  * Parsing takes bytes and touches no disk; a file that names another asks the loader.
  * Every error is one line, `file:line:column: what; which rule, what would be right`. */

@@ -1,5 +1,5 @@
 /* attest.h - TDX and SGX quotes: their bytes, their verification, what they measure
- * (spec/identity.md, "Measurements"; spec/cli.md, "check tdx"; Intel's "TDX DCAP Quoting
+ * (spec/identity.md, "Measurements"; `coalition check tdx`; Intel's "TDX DCAP Quoting
  * Library API", appendix 3, for quotes; "PCS API v4" for collateral).
  *
  *   trusted root --signs--> PCK CA --signs--> PCK (one a platform) --signs--> QE report

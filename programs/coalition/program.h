@@ -21,7 +21,7 @@
 
 #include <stdbool.h>
 
-/** spec/cli.md: "Exit status". */
+/** docs/reference/cli.md: "Output and exit status". */
 enum status {
     STATUS_DONE = 0,
     STATUS_CHECK = 1,   /* a check failed, or the thing is not there */

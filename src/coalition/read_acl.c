@@ -1,4 +1,4 @@
-/* read_acl.c - `acl = [ { require = "tdx", mr_td = "..." }, ... ]` (spec/cli.md). */
+/* read_acl.c - `acl = [ { require = "tdx", ... }, ... ]` (docs/reference/files.md). */
 #include "coalition/reader.h"
 #include "coalition/unpinned.h"
 

@@ -1,5 +1,5 @@
 /* read_module.c - the parameters of the five modules, with the values that left-out ones
- * take (spec/cli.md); both are folded alike. */
+ * take (docs/reference/files.md); both are folded alike. */
 #include "coalition/read_module.h"
 
 #include "base/assert.h"

@@ -1,4 +1,4 @@
-/* read_organism.c - the organism file (spec/cli.md).
+/* read_organism.c - the organism file (docs/reference/files.md).
  *
  * First the fields are read as written into `struct input`, each with its place (read_...); then
  * they are judged together and become the config (check_..., take_...): the content by its type,

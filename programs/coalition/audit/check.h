@@ -1,4 +1,4 @@
-/* check.h - `coalition check WHAT`: commands that judge foreign data (spec/cli.md). They need
+/* check.h - `coalition check WHAT`: commands that verify foreign data. They need
  * no network and no coalition. Each takes files or "-", prints one JSON object per judged item with
  * --json, and ends with 1 when an item is refused, with 2 when a file cannot be read.
  *
