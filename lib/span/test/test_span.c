@@ -1,5 +1,6 @@
 /* test_span.c - the frame's rules, with real signatures. Numbers in comments are those of the
- * cheats in spec/society.md. The driver is tested with its first user, in organisms/correlate. */
+ * cheats in lib/span/test/cheats.txt. The driver is tested with its first user, in
+ * organisms/correlate. */
 #include "bed.h"
 #include "count.h"
 

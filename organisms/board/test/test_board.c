@@ -1,4 +1,4 @@
-/* test_board.c - the board's rules. Numbers in comments are the cheats of spec/society.md. */
+/* test_board.c - the board's rules. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "unit.h"
 
 #include "bed.h"

@@ -1,5 +1,5 @@
 /* test_fabric.c - the fabric's rules, under a forged PKI. Cheats are numbered as in
- * spec/society.md. */
+ * lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "broker/broker.h"

@@ -1,4 +1,4 @@
-/* test_intents.c - the router's rules. Cheats are numbered as in spec/society.md. */
+/* test_intents.c - the router's rules. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "intents/intents.h"

@@ -1,4 +1,4 @@
-/* test_ledger.c - the ledger's rules. Cheats are numbered as in spec/society.md. */
+/* test_ledger.c - the ledger's rules. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "ledger/ledger.h"

@@ -1,4 +1,4 @@
-/* test_clearing.c - properties of the clearings. Numbers are the cheats of spec/society.md. */
+/* test_clearing.c - properties of the clearings. Numbers cite lib/span/test/cheats.txt. */
 #include "unit.h"
 
 #include "market/market.h"

@@ -1,4 +1,4 @@
-/* test_market.c - the market's rules. Numbers in comments are the cheats of spec/society.md. */
+/* test_market.c - the market's rules. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "market/market.h"

@@ -1,4 +1,4 @@
-/* test_reputation.c - the seven rules, and cards. Numbers are the cheats of spec/society.md. */
+/* test_reputation.c - the seven rules, and cards. Numbers cite lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "compute/compute.h"

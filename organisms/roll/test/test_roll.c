@@ -1,4 +1,4 @@
-/* test_roll.c - the roll's rules. Cheats are numbered as in spec/society.md. */
+/* test_roll.c - the roll's rules. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "roll/roll.h"

@@ -1,4 +1,4 @@
-/* test_shards.c - the rules of shards. Cheats are numbered as in spec/society.md. */
+/* test_shards.c - the rules of shards. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "shards/shards.h"

@@ -1,4 +1,4 @@
-/* test_swarm.c - the swarm's rules. Numbers in comments are the cheats of spec/society.md. */
+/* test_swarm.c - the swarm's rules. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "reputation/reputation.h"

@@ -1,4 +1,4 @@
-/* test_vote.c - the vote's rules. Cheats are numbered as in spec/society.md. */
+/* test_vote.c - the vote's rules. Cheats are numbered as in lib/span/test/cheats.txt. */
 #include "span/test/bed.h"
 
 #include "vote/vote.h"
