@@ -1,6 +1,6 @@
 /* test_exchange.c - exchange sources against a scripted server, in virtual time.
  *
- * "dirty N" is the N-th input of the table in spec/oracle.md, counted left to right. */
+ * "dirty N" is input N of lib/sources/test/dirty_inputs.txt. */
 #include "unit.h"
 
 #include "sources/link.h"

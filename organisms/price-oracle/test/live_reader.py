@@ -3,7 +3,7 @@
 
   live_reader.py PROGRAM
 
-Speaks TAP. "dirty N" is the N-th input of the table in spec/oracle.md, counted left to right.
+Speaks TAP. "dirty N" is input N of lib/sources/test/dirty_inputs.txt.
 """
 import json
 import os

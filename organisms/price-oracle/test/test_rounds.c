@@ -1,6 +1,6 @@
 /* test_rounds.c - the machine's rules on two replicas, and whole members under faults.
  *
- * "dirty N" is the N-th input of the table in spec/oracle.md, counted left to right. */
+ * "dirty N" is input N of lib/sources/test/dirty_inputs.txt. */
 #include "unit.h"
 
 #include "price-oracle/history.h"
