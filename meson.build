@@ -6,13 +6,14 @@ project('coalition', 'c', 'cpp',
                     'buildtype=debugoptimized', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
-python = find_program('python3')
+# The interpreter itself: a version manager's wrapper would add a tenth of a second to each of hundreds of calls.
+python = find_program(run_command('python3', '-c', 'import sys; print(sys.executable)', check: true).stdout().strip())
 add_project_arguments(cc.get_supported_arguments(
   '-D_GNU_SOURCE', '-Wshadow', '-Wvla', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wswitch-enum', '-Wpointer-arith', '-Wundef', '-Wno-missing-field-initializers',
   '-fno-strict-aliasing', '-fvisibility=hidden',
   # Lets the linker drop what coalition-run, which runs as root, never calls.
-  '-ffunction-sections',
+  '-ffunction-sections', '-fdata-sections',
   # Replicas on different processors must round alike.
   '-ffp-contract=off'), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', '-Wno-missing-field-initializers', language: 'cpp')
@@ -45,19 +46,35 @@ jansson_dep = library_deps['jansson']
 cmocka_dep = dependency(get_option('tests') ? 'cmocka' : '', required: false)
 thread_dep = dependency('threads')
 
+# In development builds the tests link one shared library (test/meson.build), so its functions must be visible.
+# A test would get a second copy of a pinned library's state, so those builds link statically.
+share_with_tests = (get_option('tests') and get_option('buildtype') not in ['release', 'minsize'] and
+                    host_machine.system() == 'linux' and to_build == [] and not get_option('fuzz'))
+visible = share_with_tests ? ['-fvisibility=default', '-fno-semantic-interposition'] : []
+units_tool = [python, files('tools/units'), meson.project_build_root() / 'units']
+units_inc = include_directories('.') # a unit names its files from the root
+
 inc = include_directories('include', 'src')
 mosaik_src = []
+mosaik_generated = []
 foreach layer : ['base', 'codec', 'crypto', 'env', 'os', 'uv', 'net', 'attest', 'emulator', 'discovery',
                  'tickets', 'witness', 'store', 'consensus', 'collections', 'state', 'reader',
                  'group', 'streams',
                  'http', 'node', 'issuance', 'coalition', 'linear']
   subdir('src' / layer)
 endforeach
-mosaik_lib = static_library('mosaik', mosaik_src, include_directories: inc, install: true,
+if get_option('units')
+  names = []
+  foreach file : mosaik_src
+    names += fs.parent(file) / fs.name(file)
+  endforeach
+  mosaik_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+endif
+mosaik_lib = static_library('mosaik', mosaik_src, mosaik_generated, include_directories: inc, c_args: visible, install: true,
   dependencies: [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, http_parser_dep, blake3_dep, thread_dep,
                  bls_dep, toml_dep])
-mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc,
-  dependencies: [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep])
+mosaik_needs = [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep]
+mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc, dependencies: mosaik_needs)
 
 subdir('lib')
 subdir('clients')

@@ -1,5 +1,6 @@
 # What services share. Each folder here, in clients/ and in organisms/ adds to these variables.
 organisms_src = []
+organisms_generated = [] # custom targets that write sources
 organisms_headers = []  # to install: 'NAME/NAME.h'
 organisms_tests = {}    # {test: files of a cmocka program}
 organisms_live = {}     # {test: a Python file that speaks TAP}

@@ -15,11 +15,18 @@ print(*sorted(p.parent.name for p in pathlib.Path(sys.argv[1]).parent.glob("*/me
   endif
 endforeach
 embed = files('../tools/embed')
-organisms_src += custom_target(output: 'example_files.c', input: organisms_examples,
+organisms_generated += custom_target(output: 'example_files.c', input: organisms_examples,
   command: [python, embed, '@OUTPUT@', 'coa_example_files', meson.current_source_dir(), '@INPUT@'])
 expat_dep = library_deps['expat']
-organisms_lib = static_library('coalition_organisms', organisms_src,
-  include_directories: [include_directories('../include'), organisms_inc],
+if get_option('units')
+  names = []
+  foreach file : organisms_src
+    names += fs.parent(file) / fs.name(file)
+  endforeach
+  organisms_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+endif
+organisms_lib = static_library('coalition_organisms', organisms_src, organisms_generated, c_args: visible,
+  include_directories: [include_directories('../include'), organisms_inc, units_inc],
   dependencies: [jansson_dep, expat_dep.partial_dependency(compile_args: true, includes: true),
                  library_deps['yaml'], library_deps['cmark-gfm'],
                  library_deps['utf8proc'].partial_dependency(link_args: true, compile_args: not cc.has_header('utf8proc.h'))], install: true)

@@ -2,7 +2,7 @@
 python_installation = import('python').find_installation('python3')
 foreach package : ['coalition', 'mosaik']
   install_subdir(package, install_dir: python_installation.get_install_dir(),
-                 exclude_directories: '__pycache__')
+                 exclude_directories: ['__pycache__', 'organism/__pycache__'])
 endforeach
 # Below /usr/local or ~/.local, Debian's Python searches another folder than meson's. A .pth file there leads it on.
 searched = run_command(python_installation, '-c', '''

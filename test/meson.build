@@ -4,6 +4,15 @@ if cmocka_dep.version().version_compare('<1.1.6')
   cmocka_skip = static_library('cmocka_skip', 'unit/cmocka_skip.c', dependencies: cmocka_dep)
   cmocka_dep = declare_dependency(dependencies: cmocka_dep, link_with: cmocka_skip, link_args: '-Wl,-u,print_message')
 endif
+# A library of test code takes headers_dep, and a test program product_dep. With the shared library, an edit of the
+# product links no test again unless its symbols change. A test that wraps or replaces a function needs the archives,
+# organisms_dep or mosaik_dep, instead.
+headers_dep = declare_dependency(include_directories: [inc, organisms_inc], dependencies: mosaik_needs + expat_dep)
+product_dep = organisms_dep
+if share_with_tests
+  product_dep = declare_dependency(dependencies: headers_dep,
+    link_with: shared_library('product', link_whole: [mosaik_lib, organisms_lib], dependencies: expat_dep))
+endif
 # Runs a test in a network of its own, so that tests may choose ports side by side. It puts harness/ on
 # PYTHONPATH; a test that runs without it takes harness_env.
 harness = root / 'harness'
@@ -38,3 +47,7 @@ subdir('live')
 subdir('calls')
 subdir('hosts')
 subdir('rust')
+if host_machine.system() == 'linux'
+  test('test_linking', python, args: [files('static/test_linking.py'), meson.project_build_root()], env: harness_env,
+       depends: unit_exes['base'], protocol: 'tap', suite: 'static', timeout: 300)
+endif

@@ -3,6 +3,13 @@ ffi_src = files('admission.c', 'atlas.c', 'chronicle.c', 'collections.c', 'comma
   'embed.c', 'excerpt.c', 'fabric.c', 'files.c', 'follower.c', 'main.c', 'network.c', 'organism.c', 'parsed.c',
   'requests.c', 'signed.c', 'signer.c', 'streams.c', 'tickets.c', 'transactions.c', 'voice.c', 'watch.c', 'when.c',
   'zipnet.c')
-ffi_inc = include_directories('..')
+if get_option('units')
+  names = []
+  foreach file : ffi_src
+    names += fs.parent(file) / fs.name(file)
+  endforeach
+  ffi_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+endif
+ffi_inc = [include_directories('..'), units_inc]
 ffi_exports = meson.current_source_dir() / 'exports.map'
 install_headers('ffi.h', 'organism.h', subdir: 'mosaik')

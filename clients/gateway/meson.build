@@ -35,12 +35,12 @@ organisms_heavy += {'gateway_news': files('test/live_news.py')}
 organisms_heavy += {'gateway_checkouts': files('test/live_checkouts.py')}
 organisms_heavy += {'gateway_workers': files('test/live_workers.py')}
 organisms_heavy += {'gateway_share': files('test/live_share.py')}
-organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
+organisms_generated += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
 organisms_src += files('tools/page_mail.c', 'tools/page_task.c')
 # The owners' page shares two files with the operators'.
-organisms_src += custom_target(output: 'door_page_files.c',
+organisms_generated += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',
                'page/api.js', 'page/editor.js', 'page/forms.js', 'page/markdown.js', 'page/needs.js',
                'page/team.js', '../../src/node/monitor/page/dom.js', '../../src/node/monitor/page/icon.svg'),

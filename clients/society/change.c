@@ -5,7 +5,7 @@
 #include "membership/advice.h"
 
 #define CATCH_UP_MS 2000u
-#define PAUSE_MS 20u
+#define CHANGE_PAUSE_MS 20u
 
 static bool change_has(struct coa_tool *t, const char *folder, const char *name)
 {
@@ -179,7 +179,7 @@ static void change_await_copy(struct coa_tool *t, const struct membership *m,
     while (mk_now(t->loop) < until_ns && society_copy_read(m, &list, &version, NULL) == 0 &&
            membership_decide(&list, &effect, c, &context, &list.arena, NULL) == 0 &&
            effect.changed.n > 0)
-        mk_loop_turn(t->loop, PAUSE_MS);
+        mk_loop_turn(t->loop, CHANGE_PAUSE_MS);
     membership_list_done(&list);
 }
 

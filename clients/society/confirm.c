@@ -7,7 +7,7 @@
 #include "web/json.h"
 
 #define ROUND_MS 3000u
-#define PAUSE_MS 50u
+#define CONFIRM_PAUSE_MS 50u
 
 struct confirmation {
     struct coa_tool *t;
@@ -65,7 +65,7 @@ static int confirm_founder(struct confirmation *c, uint64_t *ret_version)
             (!list.bars_keys ||
              mk_issuer_has_barred(c->net, &m->charter->ids.tickets_root, &c->removed->peer.v)))
             return 0;
-        mk_loop_turn(c->t->loop, PAUSE_MS);
+        mk_loop_turn(c->t->loop, CONFIRM_PAUSE_MS);
     } while (confirm_left_ms(c) > 0);
     return mk_fault(&c->fault, MK_EREFUSED,
                     "the host has not revoked its key; check that the host runs from this "
@@ -88,7 +88,7 @@ static int confirm_host(struct confirmation *c, const struct membership_host *h,
                           SOCIETY_STR(h->name));
         if (!list.answered || (list.stored && list.version >= version))
             return 0;
-        mk_loop_turn(c->t->loop, PAUSE_MS);
+        mk_loop_turn(c->t->loop, CONFIRM_PAUSE_MS);
     } while (confirm_left_ms(c) > 0);
     return mk_fault(&c->fault, MK_ETIMEDOUT,
                     "the host %.*s has not stored the revocation; ask its owner to check its disk "

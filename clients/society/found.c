@@ -21,7 +21,7 @@
 
 static const struct role {
     const char *name, *about, *body;
-} roles[] = {
+} found_roles[] = {
     {"board", "The tasks.", "[content]\ntype = \"board\"\n"},
     {"memory", "Notes that every member may read and write.",
      "[[surface]]\nkind = \"map\"\nname = \"notes\"\nlayout = \"str>str\"\n"},
@@ -185,7 +185,7 @@ static struct mk_str found_coalition(const struct founding *f)
                  "\n[ticket_issuer]\nname = \"%s.tickets\"\n"
                  "acl = [{ require = \"peers\", peers = [\"%s\"] }]\ncommittee = [\"%s\"]\n",
                  f->name.p, MK_HEX(&f->node.peer), f->contact);
-    for (const struct role *r = roles; r < roles + MK_COUNT(roles); r++) {
+    for (const struct role *r = found_roles; r < found_roles + MK_COUNT(found_roles); r++) {
         const struct mk_id id =
             coa_organism_stable_id(&(struct coa_organism_config){found_organism_name(f, r)});
 
@@ -215,7 +215,7 @@ static struct membership_file found_organism(const struct founding *f, const str
 static int found_charter(struct membership_charter **ret, const struct founding *f,
                          struct mk_fault *reterr)
 {
-    struct membership_file v[1 + MK_COUNT(roles)] = {
+    struct membership_file v[1 + MK_COUNT(found_roles)] = {
         {MK_STR(MEMBERSHIP_COALITION), found_coalition(f)}};
     struct coa_coalition_file parsed;
     struct mk_id root;
@@ -226,8 +226,8 @@ static int found_charter(struct membership_charter **ret, const struct founding 
         return rv;
     root = coa_tickets_root(&parsed.config);
     coa_coalition_file_done(&parsed);
-    for (size_t i = 0; i < MK_COUNT(roles); i++)
-        v[1 + i] = found_organism(f, &roles[i], &root);
+    for (size_t i = 0; i < MK_COUNT(found_roles); i++)
+        v[1 + i] = found_organism(f, &found_roles[i], &root);
     return membership_charter_parse(ret, &(struct membership_files){v, MK_COUNT(v)}, reterr);
 }
 

@@ -13,7 +13,7 @@
 #include <mosaik/map.h>
 #include <mosaik/member.h>
 
-#define RENEW_MS 10000u
+#define REPLICA_RENEW_MS 10000u
 #define RETRY_TICKS 5u
 
 struct society_replica {
@@ -265,7 +265,7 @@ int society_replica_open(struct society_replica **ret, const struct society_node
     r->s.o = *o;
     r->s.o.signer = NULL;
     r->s.renewer = (struct membership_renewer){.net = mk_node_network(o->node),
-                                               .every_ms = RENEW_MS,
+                                               .every_ms = REPLICA_RENEW_MS,
                                                .asked = replica_asked_cb,
                                                .key = o->key};
     r->tick.cb = replica_tick_cb;

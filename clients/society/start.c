@@ -15,7 +15,7 @@
 
 #define LOOK_MS 50u
 #define NOTE_AFTER_MS (60 * LOOK_MS)
-#define TIMEOUT_S 30u
+#define START_TIMEOUT_S 30u
 #define LOG_READ_MAX (2u << 20)
 #define LOG_LINES 4u
 
@@ -51,7 +51,7 @@ static struct starting start_of(struct coa_tool *t)
     const char *typed = coa_tool_word(t, "DIR", 0);
 
     return (struct starting){t, start_resolve(&t->arena, typed), society_quote(&t->arena, typed),
-                             .timeout_s = TIMEOUT_S,
+                             .timeout_s = START_TIMEOUT_S,
                              .manager = mk_os_is_linux() ? &society_systemd : &society_launchd};
 }
 

@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 #define LOG_BYTES_MAX (1u << 20)
-#define LOOK_MS 250
+#define SUPERVISOR_LOOK_MS 250
 #define PAUSE_MIN_MS 250u
 #define PAUSE_MAX_MS 30000u
 #define HEALTHY_MS 60000u /* a run of this length resets the backoff */
@@ -120,7 +120,7 @@ static bool supervisor_read(struct supervisor *s, int output)
     char bytes[4096];
     ssize_t n;
 
-    if (poll(&(struct pollfd){output, POLLIN}, 1, LOOK_MS) <= 0)
+    if (poll(&(struct pollfd){output, POLLIN}, 1, SUPERVISOR_LOOK_MS) <= 0)
         return true;
     n = mk_os_read(output, bytes, sizeof bytes);
     if (n > 0)
@@ -205,7 +205,7 @@ static void supervisor_loop(struct supervisor *s)
         supervisor_log_exit(s, status, pause_ms);
         supervisor_flag(s, AUTOSTART_FAILED, true);
         while (supervisor_now_ms() < ended_ms + pause_ms && !supervisor_should_stop(s))
-            poll(NULL, 0, LOOK_MS);
+            poll(NULL, 0, SUPERVISOR_LOOK_MS);
         pause_ms = pause_ms < PAUSE_MAX_MS / 2 ? 2 * pause_ms : PAUSE_MAX_MS;
     }
 }

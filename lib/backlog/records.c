@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #define ID_MAX 256u /* bytes */
-#define NESTING_MAX 64u
+#define RECORDS_NESTING_MAX 64u
 
 struct backlog backlog_new(void)
 {
@@ -232,7 +232,7 @@ static void records_check(struct backlog_reader *r, json_t *record)
         if (!json_is_string(json_object_get(json_array_get(comments, i), "text")))
             backlog_expected(r, "comments", "a list of objects, each with a text");
     }
-    if (!records_is_shallow(record, NESTING_MAX))
+    if (!records_is_shallow(record, RECORDS_NESTING_MAX))
         backlog_expected(r, "a record", "nested at most 64 levels deep");
 }
 

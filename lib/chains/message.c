@@ -27,7 +27,7 @@ static const struct message_field {
     const char *name;
     size_t size; /* of extra_data, the limit */
     bool number;
-} fields[FIELDS] = {
+} message_table[FIELDS] = {
     [FIELD_SLOT] = {"slot", 8, true},
     {"proposer_index", 8, true},
     {"parent_root", 32},
@@ -82,7 +82,8 @@ static void message_set(struct message_decoder *d, struct message_header *h, siz
 {
     bool list = i == FIELD_EXTRA_DATA;
 
-    message_expect(d, list ? value.n <= fields[i].size : value.n == fields[i].size, fields[i].name);
+    message_expect(d, list ? value.n <= message_table[i].size : value.n == message_table[i].size,
+                   message_table[i].name);
     if (d->bad != NULL)
         return;
     h->roots[i] = chains_merkleize(value.p, value.n);
@@ -194,12 +195,13 @@ static void message_json_header(struct message_decoder *d, struct chains_header 
     message_expect(d, json_is_object(header), key);
     for (size_t i = 0; i < message_fields(d->fork); i++) {
         const json_t *part = json_object_get(header, i < FIELD_PAYLOAD ? "beacon" : "execution");
-        const json_t *j = json_object_get(part, fields[i].name);
-        bool read = fields[i].number ? chains_decimal(mk_buf_grow(&value, fields[i].size),
-                                                      fields[i].size, json_string_value(j))
-                                     : evm_json_get_data(&value, j) == 0;
+        const json_t *j = json_object_get(part, message_table[i].name);
+        bool read = message_table[i].number
+                        ? chains_decimal(mk_buf_grow(&value, message_table[i].size),
+                                         message_table[i].size, json_string_value(j))
+                        : evm_json_get_data(&value, j) == 0;
 
-        message_expect(d, read, fields[i].name);
+        message_expect(d, read, message_table[i].name);
         message_set(d, &h, i, mk_buf_bytes(&value));
         mk_buf_clear(&value);
     }
@@ -298,7 +300,7 @@ static void message_ssz_header(struct message_decoder *d, struct chains_header *
     size_t payload_at, extra_at = 0;
 
     for (size_t i = 0; i < FIELD_PAYLOAD; i++)
-        message_set(d, &h, i, mk_read_bytes(&r, fields[i].size));
+        message_set(d, &h, i, mk_read_bytes(&r, message_table[i].size));
     payload_at = mk_read_u32le(&r);
     message_ssz_branch(&h.branch, chains_gindices_of(d->fork).payload, &r);
     message_expect(d, payload_at == ssz.n - r.n, "execution");
@@ -306,7 +308,7 @@ static void message_ssz_header(struct message_decoder *d, struct chains_header *
         if (i == FIELD_EXTRA_DATA)
             extra_at = payload_at + mk_read_u32le(&r);
         else
-            message_set(d, &h, i, mk_read_bytes(&r, fields[i].size));
+            message_set(d, &h, i, mk_read_bytes(&r, message_table[i].size));
     }
     message_expect(d, !r.failed && extra_at == ssz.n - r.n, "extra_data");
     message_set(d, &h, FIELD_EXTRA_DATA, MK_BYTES(r.p, r.n));

@@ -8,7 +8,7 @@
  * of its data, and attributes. */
 #define SECTION_TYPE 3u
 #define SECTION_OFFSET 20u
-#define SECTION_LEN 24u
+#define SECTIONS_SECTION_LEN 24u
 #define LZMA_SIZE 5u /* where its header has the unpacked size */
 #define LZMA_HEADER_LEN 13u
 #define UNPACKED_MAX (256u << 20) /* OVMF has about 16 MiB */
@@ -17,7 +17,7 @@ struct mk_bytes image_lzma_section(struct mk_bytes f, size_t at)
 {
     uint64_t size, offset;
 
-    if (!fields_fit(f, at, SECTION_LEN) ||
+    if (!fields_fit(f, at, SECTIONS_SECTION_LEN) ||
         memcmp(f.p + at + SECTION_TYPE, IMAGE_LZMA_SECTION, sizeof IMAGE_LZMA_SECTION - 1) != 0)
         return (struct mk_bytes){0};
     size = fields_get(f, at, 3);

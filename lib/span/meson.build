@@ -1,6 +1,6 @@
 organisms_src += files('backlog.c', 'cards.c', 'cases.c', 'clock.c', 'commands.c', 'driver.c', 'frame.c', 'gaps.c', 'machine.c',
   'members.c', 'missing.c', 'observe.c', 'page.c', 'report.c', 'runs.c', 'snapshot.c', 'source.c', 'vacancies.c')
-organisms_src += custom_target(output: 'page_files.c', input: files('page.html', 'page.js'),
+organisms_generated += custom_target(output: 'page_files.c', input: files('page.html', 'page.js'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'society_page_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('lattices.c', 'map.c', 'observer.c', 'publish.c', 'questions.c', 'ranks.c', 'reporter.c')
 organisms_headers += ['span/span.h', 'span/lattices.h', 'span/observer.h', 'span/publish.h', 'span/ranks.h']

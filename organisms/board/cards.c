@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-static const struct mk_peer nobody;
+static const struct mk_peer cards_nobody;
 
 struct board_card *board_card_of(const struct board_machine *b, const struct mk_id *task)
 {
@@ -101,9 +101,10 @@ void board_open_or_block(const struct board_machine *b, struct board_entry *e)
 {
     const struct board_card *card = board_card_of(b, &e->id);
 
-    e->task.state = card != NULL && card->waiting != 0
-                        ? (struct board_state){board_state_Held, .u.held = {nobody, UINT64_MAX}}
-                        : (struct board_state){board_state_Open};
+    e->task.state =
+        card != NULL && card->waiting != 0
+            ? (struct board_state){board_state_Held, .u.held = {cards_nobody, UINT64_MAX}}
+            : (struct board_state){board_state_Open};
 }
 
 /* A task is done, so nothing waits for it any more. */
@@ -255,7 +256,7 @@ static enum board_stage_tag cards_stage(const struct board_machine *b, const str
 {
     switch ((enum board_state_tag)e->task.state.tag) {
     case board_state_Held:
-        return card->waiting != 0 && mk_peer_eq(&e->task.state.u.held.by, &nobody)
+        return card->waiting != 0 && mk_peer_eq(&e->task.state.u.held.by, &cards_nobody)
                    ? board_stage_Blocked
                : board_is_submitted(b, &e->id) ? board_stage_Submitted
                                                : board_stage_Held;
@@ -297,7 +298,7 @@ static void cards_finish(struct board_machine *b, struct mk_apply *a, struct boa
     if (card->waiting != 0) /* it gained a blocker after it was taken, or was imported so */
         cards_remove_edges(b, card);
     card->waiting = card->stuck = 0;
-    card->older = cards_count(a, &nobody, &task);
+    card->older = cards_count(a, &cards_nobody, &task);
     card->older_own = cards_count(a, &card->author, &task);
     mk_apply_set(a, BOARD_FINISHED, &task, card);
     mk_apply_set(a, BOARD_BACKLOG, &task, NULL);
@@ -312,12 +313,12 @@ static void cards_unlink(struct mk_apply *a, const struct board_entry *e,
     struct board_tally tally = board_tally_of(mk_apply_surfaces(a), author);
     const struct board_entry *newer = coa_table_newer(e);
 
-    while (newer != NULL && author != &nobody && !mk_peer_eq(&newer->task.author, author))
+    while (newer != NULL && author != &cards_nobody && !mk_peer_eq(&newer->task.author, author))
         newer = coa_table_newer(newer);
     if (newer != NULL) {
         struct board_card *card = mk_apply_get(a, BOARD_FINISHED, &newer->id);
 
-        *(author == &nobody ? &card->older : &card->older_own) = older;
+        *(author == &cards_nobody ? &card->older : &card->older_own) = older;
         mk_apply_set(a, BOARD_FINISHED, &card->id, card);
     } else {
         tally.newest = older.v;
@@ -329,7 +330,7 @@ void board_card_unfinish(struct board_machine *b, struct mk_apply *a, const stru
 {
     struct board_card *card = board_card_copy(b, a, &e->id);
 
-    cards_unlink(a, e, &nobody, card->older);
+    cards_unlink(a, e, &cards_nobody, card->older);
     cards_unlink(a, e, &e->task.author, card->older_own);
     card->older.some = card->older_own.some = false;
     mk_apply_set(a, BOARD_FINISHED, &e->id, NULL);
@@ -371,7 +372,7 @@ void board_card_forget(struct board_machine *b, struct mk_apply *a, const struct
 
     if (card == NULL) {
         mk_apply_set(a, BOARD_FINISHED, &e->id, NULL);
-        cards_uncount(a, &nobody);
+        cards_uncount(a, &cards_nobody);
         cards_uncount(a, &e->task.author);
         return;
     }

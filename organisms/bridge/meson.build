@@ -3,7 +3,7 @@ organisms_src += files('attest.c', 'aws.c', 'azure.c', 'budget.c', 'caller.c', '
   'purse.c', 'redact.c', 'report.c', 'request.c', 'rules.c', 'runner.c', 'seller.c', 'service.c', 'settings.c',
   'standing.c', 'sweep.c', 'task.c', 'xml.c')
 foreach symbol, texts : {'bridge_embedded': ['page.html', 'page.js'], 'bridge_template': 'template.settings.toml'}
-  organisms_src += custom_target(output: symbol + '.c', input: texts,
+  organisms_generated += custom_target(output: symbol + '.c', input: texts,
     command: [python, files('../../tools/embed'), '@OUTPUT@', symbol, meson.current_source_dir(), '@INPUT@'])
 endforeach
 organisms_headers += 'bridge/bridge.h'

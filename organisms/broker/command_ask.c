@@ -7,7 +7,7 @@
 #include <mosaik/display.h>
 #include <mosaik/text.h>
 
-#define PATIENCE_S 120u
+#define ASK_PATIENCE_S 120u
 #define RECEIPT_MS 30000u
 
 MK_OPTION_DECLARE(broker_opt_text, mk_text)
@@ -46,7 +46,7 @@ static int ask_linger(struct broker_tool *b, const struct asking *a, uint64_t ro
     for (uint64_t seen = status->envelopes; rv == 0 && seen < rounds; seen = status->envelopes) {
         rv = ask_wait(b, a, status->why.text);
         if (status->envelopes > seen)
-            broker_tool_extend(b, PATIENCE_S);
+            broker_tool_extend(b, ASK_PATIENCE_S);
     }
     return rv;
 }
@@ -173,5 +173,5 @@ int broker_command_ask(struct coa_tool *t)
     }
     if (status == 0 && a.text.n == 0)
         status = coa_tool_misuse(t, "the text is empty");
-    return status != 0 ? status : broker_tool_run(t, PATIENCE_S, ask_run, &a);
+    return status != 0 ? status : broker_tool_run(t, ASK_PATIENCE_S, ask_run, &a);
 }

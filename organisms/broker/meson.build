@@ -1,7 +1,7 @@
 organisms_src += files('client.c', 'command_ask.c', 'command_new.c', 'command_smoke.c', 'commands.c', 'coupon.c',
   'dashboard.c', 'driver.c', 'endpoint.c', 'machine.c', 'model.c', 'os.c', 'parts.c', 'prompt.c', 'requests.c', 'sales.c',
   'service.c', 'settle.c', 'shop.c', 'types.c', 'wages.c', 'wallet.c')
-organisms_src += custom_target(output: 'broker_embedded.c', input: 'apertium.py',
+organisms_generated += custom_target(output: 'broker_embedded.c', input: 'apertium.py',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'broker_embedded', meson.current_source_dir(), '@INPUT@'])
 organisms_headers += ['broker/broker.h', 'broker/client.h', 'broker/coupon.h', 'broker/parts.h', 'broker/prompt.h',
   'broker/wallet.h']

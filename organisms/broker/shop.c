@@ -16,7 +16,7 @@
 
 #define COMMAND_MS 10000u
 #define RETRY_NS (200 * MK_MS)
-#define LOT_MS 30000u
+#define SHOP_LOT_MS 30000u
 #define SELL_S 60u
 #define BUY_S 86400u
 
@@ -498,7 +498,7 @@ static int shop_read_deal(struct coa_tool *t, struct deal *io)
 
 int broker_command_sell(struct coa_tool *t)
 {
-    struct deal d = {.entry.item = BROKER_BATCH_MAX, .open_ms = LOT_MS};
+    struct deal d = {.entry.item = BROKER_BATCH_MAX, .open_ms = SHOP_LOT_MS};
     int status = shop_read_deal(t, &d);
 
     if (status == 0)

@@ -15,7 +15,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define POLL_MS 300u
+#define TRACE_POLL_MS 300u
 #define PROPOSER_SLOTS 3u /* after so many more, a block that no proposer took is given up */
 
 struct tracer {
@@ -227,8 +227,8 @@ static int trace_follow_block(struct tracer *x, struct intents_outcome *io, uint
 
 static bool trace_pause(const struct tracer *x)
 {
-    return x->trace->waits && trace_left_ms(x) > 4 * POLL_MS &&
-           coa_tool_pause(x->trace->tool, POLL_MS);
+    return x->trace->waits && trace_left_ms(x) > 4 * TRACE_POLL_MS &&
+           coa_tool_pause(x->trace->tool, TRACE_POLL_MS);
 }
 
 static int trace_follow_leg(struct tracer *x, struct intents_outcome *io,

@@ -16,7 +16,7 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     return 0;
 }
 
-static const struct coa_command commands[] = {
+static const struct coa_command service_commands[] = {
     {"oracle read", "ORGANISM [--once] [--settings FILE] [--chain FILE] [--counts]",
      "Read a price oracle's sources and print their quotes.\n"
      "It prints one JSON object per line. Nodes run this command automatically.",
@@ -65,7 +65,7 @@ const struct coa_service price_oracle_service = {
     .driver = price_oracle_driver_new,
     .values = (const struct mk_type *const[]){&price_oracle_report_type, NULL},
     .signs = (const char *const[]){"oracle.", NULL},
-    .commands = commands,
+    .commands = service_commands,
     .metrics = price_oracle_metrics,
     .command = &price_oracle_command_type,
     .warning = price_oracle_warning,

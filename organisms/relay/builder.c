@@ -17,7 +17,7 @@
 #define CALLS_MAX 16u
 #define DUTIES_AHEAD 64u
 
-#define DRIVER_OF(s) mk_container_of(s, struct relay_driver, builder.server)
+#define BUILDER_DRIVER_OF(s) mk_container_of(s, struct relay_driver, builder.server)
 
 /** A slot's block as the API shows it. */
 struct builder_block {
@@ -355,7 +355,7 @@ const struct relay_proposal *relay_builder_proposal(struct relay_driver *d, uint
 static void builder_asked(struct mk_http_server *s, struct mk_http_asked *a,
                           const struct mk_http_message *m)
 {
-    struct relay_driver *d = DRIVER_OF(s);
+    struct relay_driver *d = BUILDER_DRIVER_OF(s);
     const bool post = mk_str_is(m->method, "POST");
     struct mk_arena arena = {0};
     struct mk_str path = mk_http_path(m, &arena);
@@ -383,7 +383,7 @@ static void builder_asked(struct mk_http_server *s, struct mk_http_asked *a,
 
 static void builder_gone(struct mk_http_server *s, struct mk_http_asked *a)
 {
-    struct relay_builder *b = &DRIVER_OF(s)->builder;
+    struct relay_builder *b = &BUILDER_DRIVER_OF(s)->builder;
 
     if (b->waiting == a)
         b->waiting = NULL;

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BOT_OF(d) mk_container_of(d, struct searcher_bot, base.driver)
+#define STATUS_BOT_OF(d) mk_container_of(d, struct searcher_bot, base.driver)
 
 static const char *const end_names[SEARCHER_ENDS] = {"no_view",    "late",    "no_trade",
                                                      "simulation", "refused", "bid"};
@@ -82,7 +82,7 @@ static unsigned status_machines(const struct searcher_bot *b)
 
 void searcher_status(const struct mk_driver *d, struct mk_buf *json)
 {
-    const struct searcher_bot *b = BOT_OF(d);
+    const struct searcher_bot *b = STATUS_BOT_OF(d);
     uint64_t remote_answers = 0;
 
     for (unsigned i = 0; i < SEARCHER_MACHINES_MAX; i++)
@@ -99,7 +99,7 @@ void searcher_status(const struct mk_driver *d, struct mk_buf *json)
 
 void searcher_put_metrics(const struct mk_driver *d, struct mk_metrics *m)
 {
-    const struct searcher_bot *b = BOT_OF(d);
+    const struct searcher_bot *b = STATUS_BOT_OF(d);
     const struct searcher_budget *budget = &b->machine->last.budget;
 
     for (unsigned i = 0; i < SEARCHER_ENDS; i++)

@@ -1,4 +1,5 @@
 # One binary; help/README.md says how to add a command.
+coalition_generated = []
 coalition_src = files('cli/entry.c', 'cli/self.c')
 coalition_src += files('audit/check_eventlog.c', 'audit/check_history.c', 'audit/check_jwt.c',
   'audit/check_conflict.c', 'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
@@ -45,7 +46,7 @@ foreach symbol, texts : {
                       'help/services.txt', 'help/ethereum.txt', 'help/general.txt'),
   'completion_files': files('help/completion.bash', 'help/completion.fish', 'help/completion.zsh'),
 }
-  coalition_src += custom_target(output: symbol + '.c', input: texts,
+  coalition_generated += custom_target(output: symbol + '.c', input: texts,
     command: [python, embed, '@OUTPUT@', symbol, meson.current_source_dir() / 'help', '@INPUT@'])
 endforeach
 # What `coalition new organism` writes.
@@ -54,7 +55,7 @@ foreach name : ['README.md', 'commands.c', 'driver.c', 'example.toml', 'machine.
                 'name.h', 'service.c', 'test/live.py', 'test/rules.c']
   starter_templates += files('files/starter' / name + '.in')
 endforeach
-coalition_src += custom_target(output: 'starter_files.c', input: starter_templates,
+coalition_generated += custom_target(output: 'starter_files.c', input: starter_templates,
   command: [python, embed, '@OUTPUT@', 'starter_files', meson.current_source_dir() / 'files/starter', '@INPUT@'])
 project_templates = []
 foreach folder : ['common', 'c', 'python', 'rust']
@@ -62,10 +63,17 @@ foreach folder : ['common', 'c', 'python', 'rust']
     subdir('files/projects' / folder)
   endif
 endforeach
-coalition_src += custom_target(output: 'project_files.c', input: project_templates,
+coalition_generated += custom_target(output: 'project_files.c', input: project_templates,
   command: [python, embed, '@OUTPUT@', 'project_files', meson.current_source_dir() / 'files/projects', '@INPUT@'])
 
-program_lib = static_library('program', coalition_src, include_directories: inc,
+if get_option('units')
+  names = []
+  foreach file : coalition_src
+    names += fs.parent(file) / fs.name(file)
+  endforeach
+  coalition_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+endif
+program_lib = static_library('program', coalition_src, coalition_generated, include_directories: [inc, units_inc],
                              dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 program_dep = declare_dependency(link_with: program_lib, dependencies: organisms_dep)
 coalition_exe = executable('coalition', 'main.c', objects: static_objects, dependencies: program_dep, install: true)

@@ -7,7 +7,7 @@
 
 const struct mk_id COA_ROOT_SEED = COA_ROOT_SEED_INIT;
 
-#define NONE ((struct mk_str){0})
+#define IDENTITY_NONE ((struct mk_str){0})
 
 int coa_name_check(struct mk_str name, struct mk_fault *reterr)
 {
@@ -42,7 +42,7 @@ struct mk_id coa_content_fp_x(struct mk_bytes content, struct mk_str of, struct 
 
 struct mk_id coa_content_fp(struct mk_bytes content)
 {
-    return coa_content_fp_x(content, NONE, NULL);
+    return coa_content_fp_x(content, IDENTITY_NONE, NULL);
 }
 
 struct mk_id coa_acl_fp_x(const struct mk_acl_composition *acl, struct mk_str of,
@@ -64,7 +64,7 @@ struct mk_id coa_acl_fp_x(const struct mk_acl_composition *acl, struct mk_str of
 
 struct mk_id coa_acl_fp(const struct mk_acl_composition *acl)
 {
-    return coa_acl_fp_x(acl, NONE, NULL);
+    return coa_acl_fp_x(acl, IDENTITY_NONE, NULL);
 }
 
 struct mk_id coa_content_hash_x(const struct mk_id *content_fp, const struct mk_id *acl_fp,
@@ -80,7 +80,7 @@ struct mk_id coa_content_hash_x(const struct mk_id *content_fp, const struct mk_
 
 struct mk_id coa_content_hash(const struct mk_id *content_fp, const struct mk_id *acl_fp)
 {
-    return coa_content_hash_x(content_fp, acl_fp, NONE, NULL);
+    return coa_content_hash_x(content_fp, acl_fp, IDENTITY_NONE, NULL);
 }
 
 struct mk_id coa_derive_x(const struct mk_id *id, struct mk_str segment, const char *what,
@@ -218,7 +218,7 @@ struct mk_id coa_targeted_draw(const uint8_t beacon_value[32], struct mk_bytes d
     coa_pre_begin(&p, NULL);
     coa_pre_put(&p, beacon_value, 32);
     coa_pre_put(&p, domain.p, domain.n);
-    return coa_pre_end(&p, "targeted draw", NONE);
+    return coa_pre_end(&p, "targeted draw", IDENTITY_NONE);
 }
 
 struct mk_id coa_draw(const uint8_t beacon_value[32], const struct mk_id *module_id, uint64_t round,

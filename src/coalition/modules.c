@@ -36,19 +36,19 @@ MK_SEQ_DEFINE(coa_oracle_sources, coa_oracle_source, COA_ORACLE_SOURCES_MAX,
               MK_SEQ_KEYED | MK_SEQ_NONEMPTY)
 MK_STRUCT_DEFINE(coa_oracle_content, "OracleContent", COA_ORACLE_CONTENT_TABLE)
 
-static const char *const names[COA_MODULE_KINDS] = {"atlas", "almanac", "chronicle", "compute",
-                                                    "randomness"};
+static const char *const modules_names[COA_MODULE_KINDS] = {"atlas", "almanac", "chronicle",
+                                                            "compute", "randomness"};
 
 const char *coa_module_name(enum coa_module_kind kind)
 {
     MK_ASSERT((unsigned)kind < COA_MODULE_KINDS);
-    return names[kind];
+    return modules_names[kind];
 }
 
 int coa_module_kind_of(enum coa_module_kind *ret, struct mk_str name)
 {
     for (unsigned i = 0; i < COA_MODULE_KINDS; i++) {
-        if (mk_str_is(name, names[i])) {
+        if (mk_str_is(name, modules_names[i])) {
             *ret = (enum coa_module_kind)i;
             return 0;
         }

@@ -15,8 +15,8 @@
 #include <string.h>
 
 #define MARK "# neutral-form: "
-#define NEUTRAL_MAX (1u << 20) /* bytes of the line */
-#define LAYOUT_MAX 65536u      /* as in [[surface]] */
+#define NEUTRAL_MAX (1u << 20)    /* bytes of the line */
+#define NEUTRAL_LAYOUT_MAX 65536u /* as in [[surface]] */
 
 struct neutral {
     struct coa_service service;
@@ -169,7 +169,7 @@ static bool neutral_read_surface(struct mk_surface_spec *ret, const json_t *o, s
                                   neutral_text(o, "layout")};
 
     return s.name.n <= MK_NAME_MAX && mk_text_rule(&mk_name_type, s.name) == NULL &&
-           s.layout.n <= LAYOUT_MAX && coa_surface_spec(ret, &s, a, NULL) == 0 &&
+           s.layout.n <= NEUTRAL_LAYOUT_MAX && coa_surface_spec(ret, &s, a, NULL) == 0 &&
            (ret->key != NULL) == (ret->kind == MK_SURFACE_MAP || ret->kind == MK_SURFACE_QUEUE);
 }
 

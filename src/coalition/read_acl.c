@@ -10,24 +10,24 @@
 #include <string.h>
 
 /* What the keys of a clause are read into. */
-struct input {
+struct acl_input {
     struct mk_acl_clause clause;
     struct coa_foreign_issuer foreign;
 };
 
-#define AT(member) offsetof(struct input, clause.u.member)
+#define ACL_AT(member) offsetof(struct acl_input, clause.u.member)
 #define REQUIRE                             \
     {                                       \
         "require", coa_read_ignore, 0, true \
     }
-#define REGISTER(of, name)                                       \
-    {                                                            \
-#name, coa_read_opt_b48, AT(of.measurements.name), false \
+#define REGISTER(of, name)                                           \
+    {                                                                \
+#name, coa_read_opt_b48, ACL_AT(of.measurements.name), false \
     }
-#define TDX(of)                                                                                    \
-    REQUIRE, {"mr_td", coa_read_b48, AT(of.measurements.mr_td), true}, REGISTER(of, mr_config_id), \
-        REGISTER(of, mr_owner), REGISTER(of, mr_owner_config), REGISTER(of, rtmr0),                \
-        REGISTER(of, rtmr1), REGISTER(of, rtmr2), REGISTER(of, rtmr3)
+#define TDX(of)                                                                            \
+    REQUIRE, {"mr_td", coa_read_b48, ACL_AT(of.measurements.mr_td), true},                 \
+        REGISTER(of, mr_config_id), REGISTER(of, mr_owner), REGISTER(of, mr_owner_config), \
+        REGISTER(of, rtmr0), REGISTER(of, rtmr1), REGISTER(of, rtmr2), REGISTER(of, rtmr3)
 
 static int acl_measurements_cmp(const void *a, const void *b)
 {
@@ -93,47 +93,47 @@ static int acl_read_peers(struct reader *r, const struct coa_tree *n, const stru
 static const struct field own_fields[] = {REQUIRE};
 static const struct field issuer_fields[] = {
     REQUIRE,
-    {"root", coa_read_id, AT(recognise_issuer.root), true},
-    {"operator", coa_read_opt_peer, offsetof(struct input, foreign.operator), false},
-    {"committee", coa_read_committee, offsetof(struct input, foreign.committee), false},
-    TRUST_FIELDS(offsetof(struct input, foreign.trust)),
+    {"root", coa_read_id, ACL_AT(recognise_issuer.root), true},
+    {"operator", coa_read_opt_peer, offsetof(struct acl_input, foreign.operator), false},
+    {"committee", coa_read_committee, offsetof(struct acl_input, foreign.committee), false},
+    TRUST_FIELDS(offsetof(struct acl_input, foreign.trust)),
 };
 static const struct field tdx_fields[] = {TDX(require_tdx)};
 static const struct field peer_tdx_fields[] = {TDX(verify_peer_tdx)};
 static const struct field tdx_in_fields[] = {REQUIRE,
-                                             {"set", acl_read_set, AT(tdx_in_set.set), true}};
+                                             {"set", acl_read_set, ACL_AT(tdx_in_set.set), true}};
 static const struct field peer_tdx_in_fields[] = {
-    REQUIRE, {"set", acl_read_set, AT(peer_tdx_in_set.set), true}};
+    REQUIRE, {"set", acl_read_set, ACL_AT(peer_tdx_in_set.set), true}};
 static const struct field jwt_fields[] = {
     REQUIRE,
-    {"issuer", coa_read_text, AT(require_jwt.issuer), true, 1, MK_JWT_ISSUER_MAX},
-    {"algorithm", coa_read_name, AT(require_jwt.algorithm), true},
-    {"key", coa_read_hex, AT(require_jwt.key), true, 32, 67},
+    {"issuer", coa_read_text, ACL_AT(require_jwt.issuer), true, 1, MK_JWT_ISSUER_MAX},
+    {"algorithm", coa_read_name, ACL_AT(require_jwt.algorithm), true},
+    {"key", coa_read_hex, ACL_AT(require_jwt.key), true, 32, 67},
 };
 static const struct field reputation_fields[] = {
     REQUIRE,
-    {"organism", coa_read_id, AT(reputation_floor.organism), true},
-    {"floor", coa_read_bps, AT(reputation_floor.floor_bps), true},
+    {"organism", coa_read_id, ACL_AT(reputation_floor.organism), true},
+    {"floor", coa_read_bps, ACL_AT(reputation_floor.floor_bps), true},
 };
 static const struct field settlement_fields[] = {
-    REQUIRE, {"organism", coa_read_id, AT(market_settlement.organism), true}};
+    REQUIRE, {"organism", coa_read_id, ACL_AT(market_settlement.organism), true}};
 static const struct field compute_fields[] = {
-    REQUIRE, {"module", coa_read_id, AT(compute_module_pin.module), true}};
+    REQUIRE, {"module", coa_read_id, ACL_AT(compute_module_pin.module), true}};
 static const struct field requester_fields[] = {
-    REQUIRE, {"module", coa_read_id, AT(requester_acl.module), true}};
+    REQUIRE, {"module", coa_read_id, ACL_AT(requester_acl.module), true}};
 static const struct field attestation_fields[] = {
-    REQUIRE, {"level", coa_read_u8, AT(attestation_floor.level), true, 0, 4}};
-static const struct field peers_fields[] = {REQUIRE,
-                                            {"peers", acl_read_peers, AT(peer_list.peers), true}};
+    REQUIRE, {"level", coa_read_u8, ACL_AT(attestation_floor.level), true, 0, 4}};
+static const struct field peers_fields[] = {
+    REQUIRE, {"peers", acl_read_peers, ACL_AT(peer_list.peers), true}};
 static const struct field any_fields[] = {
-    REQUIRE, {"roots", acl_read_roots, AT(recognise_any_issuer.roots), true}};
+    REQUIRE, {"roots", acl_read_roots, ACL_AT(recognise_any_issuer.roots), true}};
 
 static const struct clause_kind {
     const char *name;
     uint32_t tag;
     const struct field *fields;
     size_t n_fields;
-} kinds[] = {
+} acl_kinds[] = {
     {"issuer", mk_acl_clause_RecogniseIssuer, FIELDS(issuer_fields)},
     {"tdx", mk_acl_clause_RequireTdx, FIELDS(tdx_fields)},
     {"peer-tdx", mk_acl_clause_VerifyPeerTdx, FIELDS(peer_tdx_fields)},
@@ -164,9 +164,9 @@ static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struc
     rv = coa_read_expect(r, require, TOML_TEXT);
     if (rv != 0)
         return rv;
-    for (size_t i = 0; i < MK_COUNT(kinds); i++) {
-        if (mk_str_is(require->text, kinds[i].name)) {
-            *ret = &kinds[i];
+    for (size_t i = 0; i < MK_COUNT(acl_kinds); i++) {
+        if (mk_str_is(require->text, acl_kinds[i].name)) {
+            *ret = &acl_kinds[i];
             return 0;
         }
     }
@@ -180,7 +180,7 @@ static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struc
 
 static int acl_read_clause(struct reader *r, const struct coa_tree *n, struct mk_acl_clause *ret)
 {
-    struct input in = {0};
+    struct acl_input in = {0};
     struct mk_acl_composition alone = {{&in.clause, 1}};
     const struct clause_kind *kind = NULL;
     struct mk_fault rule;

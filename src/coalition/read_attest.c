@@ -6,7 +6,7 @@
 
 #define PUBLISHED_FILES_MAX 64u
 
-#define TEXT(name, member)                                                       \
+#define ATTEST_TEXT(name, member)                                                \
     {                                                                            \
         name, coa_read_text, offsetof(struct coa_attest, member), false, 1, 4096 \
     }
@@ -57,12 +57,12 @@ static int attest_read_statuses(struct reader *r, const struct coa_tree *n, cons
 }
 
 static const struct field attest_fields[] = {
-    TEXT("source", source),
-    TEXT("tsm", tsm),
-    TEXT("emulator", emulator),
-    TEXT("root", root),
-    TEXT("collateral", collateral),
-    TEXT("fetch", fetch),
+    ATTEST_TEXT("source", source),
+    ATTEST_TEXT("tsm", tsm),
+    ATTEST_TEXT("emulator", emulator),
+    ATTEST_TEXT("root", root),
+    ATTEST_TEXT("collateral", collateral),
+    ATTEST_TEXT("fetch", fetch),
     {"reload_s", coa_read_u32, offsetof(struct coa_attest, reload_s), false, 1, 86400},
     {"tcb", attest_read_statuses, 0, false, 1, 64},
     {"published", attest_read_published, 0, false, 1, 4096},

@@ -40,7 +40,7 @@ struct member_inputs {
     size_t n;
 };
 
-struct input {
+struct coalition_input {
     struct mk_str instance_name;
     enum coa_retirement_policy policy;
     struct mk_opt_peer operator;
@@ -171,9 +171,10 @@ static int coalition_read_names(struct reader *r, const struct coa_tree *n, cons
     return rv;
 }
 
-#define MODULE(kind, name)                                                                        \
-    {                                                                                             \
-        name, coalition_read_one_module, offsetof(struct input, modules[kind]), false, kind, kind \
+#define MODULE(kind, name)                                                                       \
+    {                                                                                            \
+        name, coalition_read_one_module, offsetof(struct coalition_input, modules[kind]), false, \
+            kind, kind                                                                           \
     }
 
 /* Early texts of the design use these words. */
@@ -198,27 +199,27 @@ static int coalition_refuse_old_word(struct reader *r, const struct coa_tree *ro
 static const struct field top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, true},
     {"kind", coalition_read_kind, 0, false},
-    {"instance_name", coa_read_name, offsetof(struct input, instance_name), true},
-    {"retirement_policy", coalition_read_policy, offsetof(struct input, policy), false},
-    {"operator", coa_read_opt_peer, offsetof(struct input, operator), false},
-    {"peers", coa_read_contacts, offsetof(struct input, peers), false},
-    {"lattice", coa_read_rows, offsetof(struct input, lattices), .max = COA_MEMBERS_MAX,
+    {"instance_name", coa_read_name, offsetof(struct coalition_input, instance_name), true},
+    {"retirement_policy", coalition_read_policy, offsetof(struct coalition_input, policy), false},
+    {"operator", coa_read_opt_peer, offsetof(struct coalition_input, operator), false},
+    {"peers", coa_read_contacts, offsetof(struct coalition_input, peers), false},
+    {"lattice", coa_read_rows, offsetof(struct coalition_input, lattices), .max = COA_MEMBERS_MAX,
      .rows = &lattice_rows},
-    {"organism", coa_read_rows, offsetof(struct input, organisms), .max = COA_MEMBERS_MAX,
+    {"organism", coa_read_rows, offsetof(struct coalition_input, organisms), .max = COA_MEMBERS_MAX,
      .rows = &organism_rows},
     MODULE(COA_ATLAS, "atlas"),
     MODULE(COA_ALMANAC, "almanac"),
     MODULE(COA_CHRONICLE, "chronicle"),
     MODULE(COA_COMPUTE, "compute"),
     MODULE(COA_RANDOMNESS, "randomness"),
-    {"ticket_issuer", coalition_read_issuer, offsetof(struct input, issuer), false},
-    {"publish", coa_read_publish, offsetof(struct input, publish), false},
-    {"spent_names", coalition_read_names, offsetof(struct input, spent_names), false},
+    {"ticket_issuer", coalition_read_issuer, offsetof(struct coalition_input, issuer), false},
+    {"publish", coa_read_publish, offsetof(struct coalition_input, publish), false},
+    {"spent_names", coalition_read_names, offsetof(struct coalition_input, spent_names), false},
 };
 
 /* --- from tables to the config ------------------------------------------------------ */
 
-static int coalition_check_duplicates(struct reader *r, const struct input *in)
+static int coalition_check_duplicates(struct reader *r, const struct coalition_input *in)
 {
     size_t n_lattices = in->lattices.n, n = n_lattices + in->organisms.n;
     struct placed_id *all = mk_alloc(n * sizeof *all);
@@ -249,7 +250,7 @@ static int coalition_check_duplicates(struct reader *r, const struct input *in)
     return rv;
 }
 
-static int coalition_take_members(struct reader *r, const struct input *in,
+static int coalition_take_members(struct reader *r, const struct coalition_input *in,
                                   struct coa_coalition_file *f)
 {
     size_t n_lattices = in->lattices.n, n_organisms = in->organisms.n;
@@ -296,7 +297,7 @@ static int coalition_take_members(struct reader *r, const struct input *in,
     return 0;
 }
 
-static int coalition_take_modules(struct reader *r, const struct input *in,
+static int coalition_take_modules(struct reader *r, const struct coalition_input *in,
                                   struct coa_coalition_file *f)
 {
     struct coa_atlas_members members = {0};
@@ -318,7 +319,7 @@ static int coalition_take_modules(struct reader *r, const struct input *in,
     return 0;
 }
 
-static int coalition_take_all(struct reader *r, const struct input *in,
+static int coalition_take_all(struct reader *r, const struct coalition_input *in,
                               struct coa_coalition_file *f)
 {
     int rv;
@@ -352,7 +353,7 @@ static int coalition_parse_toml(struct coa_coalition_file *f, const char *name,
                                 struct mk_fault *reterr)
 {
     struct reader r = {.file = name, .arena = &f->arena, .loader = loader, .reterr = reterr};
-    struct input *in = mk_arena_take(&f->arena, sizeof *in);
+    struct coalition_input *in = mk_arena_take(&f->arena, sizeof *in);
     struct coa_tree root;
     int rv;
 

@@ -11,7 +11,7 @@ struct path_input {
     struct mk_str path;
     struct toml_place at;
 };
-struct input {
+struct lattice_input {
     struct mk_str name;
     uint64_t chain_id;
     struct path_input paths[COA_LATTICE_ORGANISMS];
@@ -28,24 +28,24 @@ static int lattice_read_path(struct reader *r, const struct coa_tree *n, const s
     return coa_read_text(r, n, f, &p->path);
 }
 
-#define ORGANISM(i, name)                                                        \
-    {                                                                            \
-        name, lattice_read_path, offsetof(struct input, paths[i]), true, 1, 4096 \
+#define ORGANISM(i, name)                                                                \
+    {                                                                                    \
+        name, lattice_read_path, offsetof(struct lattice_input, paths[i]), true, 1, 4096 \
     }
 
-static const struct field top_fields[] = {
+static const struct field lattice_top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, true},
     {"kind", coa_read_kind, 0, true, COA_FILE_LATTICE},
-    {"name", coa_read_name, offsetof(struct input, name), true},
-    {"chain_id", coa_read_u64, offsetof(struct input, chain_id), true, 0, INT64_MAX},
+    {"name", coa_read_name, offsetof(struct lattice_input, name), true},
+    {"chain_id", coa_read_u64, offsetof(struct lattice_input, chain_id), true, 0, INT64_MAX},
     ORGANISM(0, "zipnet"),
     ORGANISM(1, "unseal"),
     ORGANISM(2, "offer"),
     ORGANISM(3, "atelier"),
     ORGANISM(4, "relay"),
     ORGANISM(5, "tally"),
-    {"publish", coa_read_publish, offsetof(struct input, publish), false},
-    NOTES_FIELDS(struct input),
+    {"publish", coa_read_publish, offsetof(struct lattice_input, publish), false},
+    NOTES_FIELDS(struct lattice_input),
 };
 
 void coa_lattice_take_ids(struct coa_lattice_file *f)
@@ -61,7 +61,8 @@ void coa_lattice_take_ids(struct coa_lattice_file *f)
     }
 }
 
-static int lattice_take_all(struct reader *r, const struct input *in, struct coa_lattice_file *f)
+static int lattice_take_all(struct reader *r, const struct lattice_input *in,
+                            struct coa_lattice_file *f)
 {
     int rv;
 
@@ -88,7 +89,7 @@ int coa_lattice_file_parse(struct coa_lattice_file *ret, const char *name, struc
     struct reader r = {.file = name, .loader = loader, .reterr = reterr};
     struct published handshake;
     struct coa_tree root;
-    struct input *in;
+    struct lattice_input *in;
     int rv;
 
     *ret = (struct coa_lattice_file){0};
@@ -100,7 +101,7 @@ int coa_lattice_file_parse(struct coa_lattice_file *ret, const char *name, struc
     if (rv == 0)
         rv = coa_reader_no_coalition(&r, &root, "lattice");
     if (rv == 0)
-        rv = coa_read_table(&r, &root, "the lattice file", FIELDS(top_fields), in);
+        rv = coa_read_table(&r, &root, "the lattice file", FIELDS(lattice_top_fields), in);
     if (rv == 0)
         rv = lattice_take_all(&r, in, ret);
     if (rv == 0) {

@@ -93,7 +93,7 @@ static const struct field chronicle_fields[] = {
     {"anchor_every", coa_read_u32, AT(chronicle.anchor_every), false, 1, UINT32_MAX},
     {"continues", module_read_continues, AT(chronicle.continues), false},
 };
-static const struct field compute_fields[] = {
+static const struct field module_compute_fields[] = {
     COMMON,
     {"clock", module_read_clock, AT(compute.clock), false},
     {"provider_reputation", coa_read_opt_id, AT(compute.provider_reputation), false},
@@ -117,7 +117,7 @@ static const struct {
     [COA_ATLAS] = {"[atlas]", FIELDS(atlas_fields)},
     [COA_ALMANAC] = {"[almanac]", FIELDS(almanac_fields)},
     [COA_CHRONICLE] = {"[chronicle]", FIELDS(chronicle_fields)},
-    [COA_COMPUTE] = {"[compute]", FIELDS(compute_fields)},
+    [COA_COMPUTE] = {"[compute]", FIELDS(module_compute_fields)},
     [COA_RANDOMNESS] = {"[randomness]", FIELDS(randomness_fields)},
 };
 

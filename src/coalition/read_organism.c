@@ -50,7 +50,7 @@ struct surface_inputs {
     size_t n;
 };
 
-struct input {
+struct organism_input {
     struct mk_bytes text;
     struct mk_str name;
     struct mk_opt_id network;
@@ -73,31 +73,31 @@ static int organism_read_span_id(struct reader *r, const struct coa_tree *n, con
     return coa_read_id(r, n, f, &s->stable_id);
 }
 
-static const struct field lattice_fields[] = {
+static const struct field organism_lattice_fields[] = {
     {"name", coa_read_name, offsetof(struct span_input, name), false},
     {"role", coa_read_name, offsetof(struct span_input, role), false},
     {"stable_id", organism_read_span_id, 0, true},
     {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false},
 };
-static const struct rows lattice_rows = {"[[span.lattice]]", sizeof(struct span_input),
-                                         FIELDS(lattice_fields)};
+static const struct rows organism_lattice_rows = {"[[span.lattice]]", sizeof(struct span_input),
+                                                  FIELDS(organism_lattice_fields)};
 
-static const struct field organism_fields[] = {
+static const struct field organism_file_fields[] = {
     {"role", coa_read_name, offsetof(struct span_input, role), true},
     {"stable_id", organism_read_span_id, 0, true},
     {"content_hash", coa_read_opt_id, offsetof(struct span_input, content_hash), false},
 };
-static const struct rows organism_rows = {"[[span.organism]]", sizeof(struct span_input),
-                                          FIELDS(organism_fields)};
+static const struct rows organism_file_rows = {"[[span.organism]]", sizeof(struct span_input),
+                                               FIELDS(organism_file_fields)};
 
 static int organism_read_span(struct reader *r, const struct coa_tree *n, const struct field *f,
                               void *ret)
 {
     static const struct field fields[] = {
         {"lattice", coa_read_rows, offsetof(struct span, lattices), .max = COA_MEMBERS_MAX,
-         .rows = &lattice_rows},
+         .rows = &organism_lattice_rows},
         {"organism", coa_read_rows, offsetof(struct span, organisms), .max = COA_MEMBERS_MAX,
-         .rows = &organism_rows},
+         .rows = &organism_file_rows},
     };
 
     (void)f;
@@ -222,7 +222,7 @@ static int organism_take_typed(struct reader *r, const struct content_input *in,
 }
 
 /* A type that this build has may still be unreadable, if a later release has added a key to it. */
-static int organism_take_content(struct reader *r, const struct input *in,
+static int organism_take_content(struct reader *r, const struct organism_input *in,
                                  struct coa_organism_file *f)
 {
     const int rv = organism_take_typed(r, &in->content, f);
@@ -371,17 +371,17 @@ static int organism_take_collections(struct reader *r, const struct content_inpu
 
 /* --- the file -------------------------------------------------------------------------- */
 
-static const struct field top_fields[] = {
+static const struct field organism_top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, false},
     {"kind", coa_read_kind, 0, false, COA_FILE_ORGANISM},
-    {"name", coa_read_name, offsetof(struct input, name), true},
-    {"network", coa_read_network, offsetof(struct input, network), false},
-    {"acl", coa_read_acl, offsetof(struct input, acl), false},
-    {"content", organism_read_content, offsetof(struct input, content), false},
-    {"span", organism_read_span, offsetof(struct input, span), false},
-    {"surface", organism_read_surfaces, offsetof(struct input, surfaces), false},
-    {"publish", coa_read_publish, offsetof(struct input, publish), false},
-    NOTES_FIELDS(struct input),
+    {"name", coa_read_name, offsetof(struct organism_input, name), true},
+    {"network", coa_read_network, offsetof(struct organism_input, network), false},
+    {"acl", coa_read_acl, offsetof(struct organism_input, acl), false},
+    {"content", organism_read_content, offsetof(struct organism_input, content), false},
+    {"span", organism_read_span, offsetof(struct organism_input, span), false},
+    {"surface", organism_read_surfaces, offsetof(struct organism_input, surfaces), false},
+    {"publish", coa_read_publish, offsetof(struct organism_input, publish), false},
+    NOTES_FIELDS(struct organism_input),
     {"life", coa_read_ignore, 0, false}, /* read by the process that runs an agent */
 };
 
@@ -433,7 +433,8 @@ static int organism_take_span(struct reader *r, const struct span *in,
     return 0;
 }
 
-static int organism_take_all(struct reader *r, const struct input *in, struct coa_organism_file *f)
+static int organism_take_all(struct reader *r, const struct organism_input *in,
+                             struct coa_organism_file *f)
 {
     int rv;
 
@@ -465,7 +466,7 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     struct reader r = {.file = name, .reterr = reterr, .own = COA_OWN_FORBIDDEN, .loader = loader};
     struct published handshake;
     struct coa_tree root;
-    struct input *in;
+    struct organism_input *in;
     int rv;
 
     *ret = (struct coa_organism_file){0};
@@ -478,7 +479,7 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     if (rv == 0)
         rv = coa_reader_no_coalition(&r, &root, "organism");
     if (rv == 0)
-        rv = coa_read_table(&r, &root, "the organism file", FIELDS(top_fields), in);
+        rv = coa_read_table(&r, &root, "the organism file", FIELDS(organism_top_fields), in);
     if (rv == 0)
         rv = organism_check_heading(&r, &root);
     if (rv == 0)

@@ -477,19 +477,19 @@ int coa_read_opt_b48(struct reader *r, const struct coa_tree *n, const struct fi
     return coa_read_b48(r, n, f, &b->v);
 }
 
-#define REGISTER(name)                                                         \
+#define READER_REGISTER(name)                                                  \
     {                                                                          \
 #name, coa_read_opt_b48, offsetof(struct mk_measurements, name), false \
     }
 const struct field coa_measurements_fields[] = {
     {"mr_td", coa_read_b48, offsetof(struct mk_measurements, mr_td), true},
-    REGISTER(mr_config_id),
-    REGISTER(mr_owner),
-    REGISTER(mr_owner_config),
-    REGISTER(rtmr0),
-    REGISTER(rtmr1),
-    REGISTER(rtmr2),
-    REGISTER(rtmr3),
+    READER_REGISTER(mr_config_id),
+    READER_REGISTER(mr_owner),
+    READER_REGISTER(mr_owner_config),
+    READER_REGISTER(rtmr0),
+    READER_REGISTER(rtmr1),
+    READER_REGISTER(rtmr2),
+    READER_REGISTER(rtmr3),
 };
 _Static_assert(MK_COUNT(coa_measurements_fields) == MEASUREMENTS_FIELDS, "all registers");
 

@@ -64,7 +64,7 @@ static const struct coa_surface compute[] = {
             "ClearingRecord{round:u64,request_id:id,winning_provider:[20]u8,"
             "clearing_rate_microusd:u64,region:str,tdx_required:bool,evidence:id}"),
 };
-static const struct coa_surface randomness[] = {
+static const struct coa_surface surfaces_of_randomness[] = {
     SURFACE("stream", "beacon",
             "BeaconTick{round:u64,provider:[20]u8,value:[32]u8,proof:bytes,committed_at:u64}"),
     SURFACE("map", "providers", PROVIDER_CARD),
@@ -78,9 +78,11 @@ static const struct coa_surface randomness[] = {
 struct coa_surfaces coa_module_surfaces(enum coa_module_kind kind)
 {
     static const struct coa_surfaces lists[COA_MODULE_KINDS] = {
-        [COA_ATLAS] = LIST(atlas),           [COA_ALMANAC] = LIST(almanac),
-        [COA_CHRONICLE] = LIST(chronicle),   [COA_COMPUTE] = LIST(compute),
-        [COA_RANDOMNESS] = LIST(randomness),
+        [COA_ATLAS] = LIST(atlas),
+        [COA_ALMANAC] = LIST(almanac),
+        [COA_CHRONICLE] = LIST(chronicle),
+        [COA_COMPUTE] = LIST(compute),
+        [COA_RANDOMNESS] = LIST(surfaces_of_randomness),
     };
 
     MK_ASSERT((unsigned)kind < COA_MODULE_KINDS);

@@ -23,7 +23,7 @@
 
 #include <string.h>
 
-#define ITEM_MAX (MK_PAYLOAD_MAX + MK_KEY_MAX + 256u) /* no item has more bytes */
+#define SNAPSHOT_ITEM_MAX (MK_PAYLOAD_MAX + MK_KEY_MAX + 256u) /* no item has more bytes */
 #define CARRY_STEP 4096u
 
 /* --- freezing -------------------------------------------------------------------------- */
@@ -371,7 +371,7 @@ static int snapshot_fill_items(struct mk_surfaces_filler *f, struct mk_bytes *b,
         struct mk_reader r = {.p = b->p, .n = b->n};
         const char *rule = snapshot_fill_item(f, &r);
 
-        if (rule == NULL && r.failed && b->n >= ITEM_MAX)
+        if (rule == NULL && r.failed && b->n >= SNAPSHOT_ITEM_MAX)
             rule = "an item that is none";
         if (rule != NULL)
             return snapshot_broken(f, rule, reterr);

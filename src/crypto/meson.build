@@ -3,7 +3,7 @@ mosaik_src += files('digest.c', 'ecdsa.c', 'edwards.c', 'hash.c', 'hash_long.c',
                     'suite.c', 'verified.c', 'vrf.c', 'box.c', 'x25519.c',
                     'comb.c', 'field25519.c', 'key_tables.c')
 
-bls_libs = [static_library('bls', 'bls.c', include_directories: [inc, blst_inc], c_args: '-fno-lto'), blst_lib]
+bls_libs = [static_library('bls', 'bls.c', include_directories: [inc, blst_inc], c_args: ['-fno-lto', visible]), blst_lib]
 bls_dep = declare_dependency(link_with: bls_libs)
 # With GNU binutils they become one object in which blst's names are local, so a program may link a blst of its own.
 gnu_ld = find_program('ld.bfd', required: false)
@@ -11,7 +11,7 @@ gnu_objcopy = find_program('objcopy', required: false)
 if host_machine.system() == 'linux' and not meson.is_cross_build() and gnu_ld.found() and gnu_objcopy.found()
   bls_joined = custom_target('bls_joined', input: bls_libs, output: 'bls_joined.o',
     command: [gnu_ld, '-r', '-d', '--force-group-allocation', '--whole-archive', '@INPUT@', '-o', '@OUTPUT@'])
-  mosaik_src += custom_target('bls_object', input: bls_joined, output: 'bls.o',
+  mosaik_generated += custom_target('bls_object', input: bls_joined, output: 'bls.o',
     command: [gnu_objcopy, '-w', '--keep-global-symbol=mk_*', '@INPUT@', '@OUTPUT@'])
   bls_dep = declare_dependency()
 endif

@@ -20,6 +20,6 @@ endif
 
 # One file sees llhttp's header; the rest of the library only links with it.
 http_parser_dep = declare_dependency(
-  link_with: static_library('http_parser', 'parser.c', include_directories: inc,
+  link_with: static_library('http_parser', 'parser.c', include_directories: inc, c_args: visible,
     dependencies: llhttp_dep.partial_dependency(compile_args: true, includes: true)),
   dependencies: llhttp_dep.partial_dependency(links: true, link_args: true))

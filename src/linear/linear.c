@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const names[] = {
+static const char *const linear_names[] = {
     [MK_LINEAR_CAS_REGISTER] = "cas-register",
     [MK_LINEAR_MULTI_REGISTER] = "multi-register",
     [MK_LINEAR_MUTEX] = "mutex",
@@ -19,8 +19,8 @@ static const char *const names[] = {
 
 int mk_linear_model_of(enum mk_linear_model *ret, struct mk_str name)
 {
-    for (unsigned i = 0; i < MK_COUNT(names); i++) {
-        if (mk_str_is(name, names[i])) {
+    for (unsigned i = 0; i < MK_COUNT(linear_names); i++) {
+        if (mk_str_is(name, linear_names[i])) {
             *ret = (enum mk_linear_model)i;
             return 0;
         }

@@ -17,7 +17,7 @@ mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/code.c', 'stat
   'status/survey.c', 'status/trace_client.c')
 mosaik_src += files('when/when.c', 'when/when_items.c', 'when/when_sources.c')
 # The operators' page.
-mosaik_src += custom_target(output: 'page_files.c',
+mosaik_generated += custom_target(output: 'page_files.c',
   input: files('monitor/page/index.html', 'monitor/page/icon.svg', 'monitor/page/style.css', 'monitor/page/charts.js', 'monitor/page/dom.js',
                'monitor/page/format.js', 'monitor/page/health.js', 'monitor/page/main.js', 'monitor/page/views.js'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'mk_page_files',

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define AGAIN_MS 50u /* "ask again": first after, doubling */
+#define ANSWERS_AGAIN_MS 50u /* "ask again": first after, doubling */
 #define AGAIN_MAX_MS 1000u
 #define MOVE_MS 1000u /* between two moves to whom a member calls the leader */
 
@@ -27,7 +27,7 @@ static struct mk_client_call *answers_call_find(struct mk_client *c, uint64_t id
 
 static void answers_call_again(struct mk_client_call *k, int status, struct mk_str said)
 {
-    uint64_t wait = AGAIN_MS << (k->tries < 5 ? k->tries : 5);
+    uint64_t wait = ANSWERS_AGAIN_MS << (k->tries < 5 ? k->tries : 5);
 
     k->last = status;
     k->tries++;

@@ -18,10 +18,10 @@
 #include <string.h>
 
 /* How long a member may be silent, or stale. Both double with each member that does no better. */
-#define SILENT_MS 1000u
+#define LOOKUP_SILENT_MS 1000u
 #define STALE_MS 500u
 #define DOUBLINGS 2u
-#define TRIPS 4u
+#define LOOKUP_TRIPS 4u
 #define AGAIN_MS 250u /* at most: a certificate that is on its way takes far less */
 #define AGAIN_MIN_MS 2u
 #define IDLE_MS 10000u
@@ -148,7 +148,7 @@ static void lookup_on_stale(struct mk_lookups *l, struct get *g)
     g->stale = true;
     if (g->stale_ns == 0)
         g->stale_ns = now;
-    if (now - g->stale_ns >= mk_chooser_patience_ns(&l->chooser, &l->peer, ms, TRIPS)
+    if (now - g->stale_ns >= mk_chooser_patience_ns(&l->chooser, &l->peer, ms, LOOKUP_TRIPS)
                                  << l->misses &&
         mk_chooser_has_other(&l->chooser, &l->peer)) {
         lookup_try_next_member(l, g->said.text);
@@ -386,12 +386,12 @@ static uint64_t lookups_silent_ns(struct mk_lookups *l)
 {
     const struct get *oldest = mk_container_of(l->gets.next, struct get, node);
     const uint64_t ms = mk_chooser_has_other(&l->chooser, &l->peer)
-                            ? mk_min(SILENT_MS, mk_max(oldest->timeout_ms / 2, AGAIN_MS))
+                            ? mk_min(LOOKUP_SILENT_MS, mk_max(oldest->timeout_ms / 2, AGAIN_MS))
                                   << l->misses
-                            : SILENT_MS << DOUBLINGS;
+                            : LOOKUP_SILENT_MS << DOUBLINGS;
 
     return mk_max(l->heard_ns, mk_link_transfer_ns(l->conv->link)) +
-           mk_chooser_patience_ns(&l->chooser, &l->peer, (uint32_t)ms, TRIPS);
+           mk_chooser_patience_ns(&l->chooser, &l->peer, (uint32_t)ms, LOOKUP_TRIPS);
 }
 
 static void lookups_arm(struct mk_lookups *l, bool waiting)

@@ -30,7 +30,7 @@
 #include <string.h>
 
 #define PATH "log/top"
-#define MAGIC "MKTOP001"
+#define TOP_MAGIC "MKTOP001"
 #define SECTOR 512u
 #define RECORD 40u
 #define FACT_NOTED "noted"
@@ -44,7 +44,7 @@ static void top_record_make(const struct mk_store *s, uint8_t out[SECTOR], uint6
     struct mk_hasher h;
     struct mk_id sum;
 
-    mk_buf_put_str(&b, MAGIC);
+    mk_buf_put_str(&b, TOP_MAGIC);
     mk_buf_put_u64le(&b, segment);
     mk_buf_put_u64le(&b, file);
     mk_hasher_init(&h);

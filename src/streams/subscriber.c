@@ -162,9 +162,9 @@ static void subscriber_on_closed(struct mk_conv *c, unsigned close, const char *
     subscriber_free(c->owner);
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = subscriber_on_message,
-                                            .writable = subscriber_on_writable,
-                                            .closed = subscriber_on_closed};
+static const struct mk_conv_cbs subscriber_conv_cbs = {.message = subscriber_on_message,
+                                                       .writable = subscriber_on_writable,
+                                                       .closed = subscriber_on_closed};
 
 /* --- admission -------------------------------------------------------------------------------- */
 
@@ -257,7 +257,7 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
     }
     s->stats.peer = *mk_link_peer(c->link);
     s->stats.since_ms = wall;
-    c->cbs = &conv_cbs;
+    c->cbs = &subscriber_conv_cbs;
     c->owner = s;
     subscriber_place(s, hello);
     mk_list_add_tail(&p->subscribers, &s->node);

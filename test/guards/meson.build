@@ -1,7 +1,7 @@
 # Refusals that honest parties never provoke. `make coverage` lists those that still lack a test.
 guards_lib = static_library('guards', 'signers.c', '../unit/reader_bed.c', '../unit/reader_bed_client.c',
                             include_directories: organisms_test_inc,
-                            dependencies: [mosaik_dep, cmocka_dep, sim_dep.partial_dependency(includes: true)])
+                            dependencies: [headers_dep, cmocka_dep, sim_dep.partial_dependency(includes: true)])
 guards_objects = {'files': program_lib.extract_objects('image/boot_input.c', 'operate/backup_manifest.c')}
 guards_link_args = {'coupons': '-Wl,--wrap=mk_execute_wait'}
 foreach name : ['barriers', 'coupons', 'files', 'keys', 'lookups', 'members', 'messages', 'proofs', 'quorums', 'reports',
@@ -10,7 +10,7 @@ foreach name : ['barriers', 'coupons', 'files', 'keys', 'lookups', 'members', 'm
        executable('test_' + name, 'test_' + name + '.c',
                   include_directories: [organisms_test_inc, include_directories('../../programs/coalition')],
                   objects: guards_objects.get(name, []), link_args: guards_link_args.get(name, []),
-                  link_with: guards_lib, dependencies: organisms_test_deps),
+                  link_with: guards_lib, dependencies: [name in guards_link_args ? organisms_dep : product_dep, organisms_beds]),
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
 

@@ -1,11 +1,11 @@
 # HTTP, processes and the real loop: in both worlds, and against programs that are not ours.
-io_bed = static_library('http_bed', 'http_bed.c', dependencies: mosaik_dep)
+io_bed = static_library('http_bed', 'http_bed.c', dependencies: headers_dep)
 io_link_args = {'loop': '-Wl,--wrap=pthread_create,--wrap=readdir64,--wrap=fstatfs64,--wrap=getaddrinfo'}
 foreach name : ['http_client', 'http_server', 'https', 'loop', 'process']
   test(name, executable('test_' + name, 'test_' + name + '.c', link_with: io_bed,
                         link_args: io_link_args.get(name, []),
                         include_directories: include_directories('../unit'),
-                        dependencies: [mosaik_dep, sim_dep, cmocka_dep]),
+                        dependencies: [name in io_link_args ? mosaik_dep : product_dep, sim_dep, cmocka_dep]),
        protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
 endforeach
 test_os = executable('test_os', 'test_os.c', dependencies: [mosaik_dep, cmocka_dep])

@@ -1,11 +1,11 @@
 # What every service is tested for, and the tests that the folders of organisms/ declare.
 organisms_test_inc = [inc, include_directories('.', '..', '../unit')]
 twins_lib = static_library('twins', 'probe.c', 'script.c', '../fuzz/datum.c', '../fuzz/random.c',
-                           include_directories: organisms_test_inc, link_with: twins_archive, dependencies: organisms_dep)
+                           include_directories: organisms_test_inc, link_with: twins_archive, dependencies: headers_dep)
 sim_committee_lib = static_library('sim_committee', 'sim_committee.c', include_directories: organisms_test_inc,
-                                   dependencies: [organisms_dep, sim_dep, cmocka_dep])
-organisms_test_deps = [declare_dependency(link_with: [twins_lib, sim_committee_lib]),
-                       organisms_dep, mosaik_dep, sim_dep, cmocka_dep]
+                                   dependencies: [headers_dep, sim_dep, cmocka_dep])
+organisms_beds = [declare_dependency(link_with: [twins_lib, sim_committee_lib]), sim_dep, cmocka_dep]
+organisms_test_deps = [organisms_dep, organisms_beds]
 organisms_env = ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors,
                  'MK_ORGANISMS=' + root / 'organisms']
 
@@ -28,8 +28,9 @@ organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until',
                        'signer': '-Wl,--wrap=mk_loop_run_until',
                        'chronicle_history': '-Wl,--wrap=mk_loop_run_until'}
 foreach name, sources : organisms_tests
+  replaces = name in organisms_link_args or name in ['services', 'starter']
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
-                   dependencies: organisms_test_deps, link_args: organisms_link_args.get(name, []))
+                   dependencies: [replaces ? organisms_dep : product_dep, organisms_beds], link_args: organisms_link_args.get(name, []))
   test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
   if name == 'issuer'
     test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'alone', timeout: 1800,

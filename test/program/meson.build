@@ -23,7 +23,8 @@ foreach name, programs : program_tests
        timeout: 300)
 endforeach
 # For the tests of state machines outside the tree.
-twins_archive = static_library('coalition_twins', '../organisms/twins.c', dependencies: organisms_dep, install: true)
+twins_archive = static_library('coalition_twins', '../organisms/twins.c', install: true,
+  dependencies: headers_dep.partial_dependency(includes: true, compile_args: true))
 install_headers('../organisms/twins.h', subdir: 'coalition/organisms')
 # `meson install --no-rebuild` fails unless all of these are built.
 installed_targets = [coalition_exe, run_exe, wire, mosaik_lib, organisms_lib, mosaik_ffi, program_archives, twins_archive]

@@ -46,7 +46,9 @@ def cplusplus(folder):
     names = sorted(glob.glob(prefix() + '/include/**/*.h', recursive=True))
     for name in names:
         with open(name, encoding='utf-8') as header:
-            assert 'extern "C" {' in header.read(), f'{name} lacks its extern "C" guards'
+            text = header.read()
+        forwards = all(line.startswith(('/*', '#include')) for line in text.splitlines())
+        assert forwards or 'extern "C" {' in text, f'{name} lacks its extern "C" guards'
     frame.write(folder, 'main.cc', ''.join(f'#include "{n}"\n' for n in names) + """
 int main()
 {

@@ -11,6 +11,7 @@ import functools
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -31,6 +32,8 @@ COMMITS = {'ecab3b9': {'cards': 'eb9d6ac3acd9ae42a613cf392c13e597469f28d422262fe
                        'EUR/USD': 'be50085500b9059d377d8b713f18599094b7224a28c89a4b707dc5d8f7d81502'}}
 # The warnings that the released programs were built with. Public structs grow at their end.
 WARNINGS = ('-Wall', '-Wextra', '-Wshadow', '-Werror')
+SCRATCH = tempfile.TemporaryDirectory(prefix='coalition-released-')
+PROGRAMS = {}
 
 
 def python(folder, *args):
@@ -38,9 +41,14 @@ def python(folder, *args):
 
 
 def compiled(folder, name):
-    must(*CC, *WARNINGS, '-I.', f'programs/{name}.c',
-         *flags('--cflags', '--libs'), '-o', name, cwd=folder)
-    return folder / name
+    """Several archives have the same program, which is compiled once."""
+    sources = tuple(path.read_bytes() for path in (folder / f'programs/{name}.c', *folder.glob('superchain.h')))
+    key = sources if b'superchain.h' in sources[0] else sources[0]
+    if key not in PROGRAMS:
+        program = Path(SCRATCH.name, f'{name}-{len(PROGRAMS)}')
+        must(*CC, *WARNINGS, '-I.', f'programs/{name}.c', *flags('--cflags', '--libs'), '-o', program, cwd=folder)
+        PROGRAMS[key] = program
+    return PROGRAMS[key]
 
 
 @contextlib.contextmanager
@@ -170,14 +178,22 @@ def covered(folder):
     assert names == {'agent.py', 'board.py', 'integrator.c', 'shelf.c', 'ticks.c'}, names
 
 
+@functools.cache
+def pristine(archive):
+    """Without stored/, which is most of an archive and which only the release's own check reads."""
+    folder = Path(SCRATCH.name, archive.name)
+    folder.mkdir()
+    must('tar', '--no-same-owner', '--anchored', '--exclude=./stored', '-xzf', archive, '-C', folder)
+    return folder
+
+
 def unpacked(archive, case):
     """The case, on a fresh copy of the archive."""
     @functools.wraps(case)
     def run():
         with tempfile.TemporaryDirectory(prefix='coalition-released-') as parent:
             folder = Path(parent, archive.name.removesuffix('.tar.gz'))
-            folder.mkdir()
-            must('tar', '--no-same-owner', '-xzf', archive, '-C', folder)
+            shutil.copytree(pristine(archive), folder, symlinks=True)
             case(folder)
     run.__doc__ = f'{archive.name}: {case.__doc__}'
     return run

@@ -1,7 +1,7 @@
 sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'hunt.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
 sim_lib = static_library('sim', sim_src, include_directories: [inc, include_directories('.')],
-                         dependencies: [mosaik_dep])
-seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: mosaik_dep)
+                         dependencies: headers_dep)
+seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: headers_dep)
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
 # What a program needs that links liars/signatures.c.
@@ -13,7 +13,7 @@ scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quot
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
-readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
+readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'ended', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
                 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'retirement', 'revocation', 'rosters', 'seals', 'shapes', 'slow',
@@ -21,7 +21,7 @@ foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clock
   test('scenario_' + name,
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),
                include_directories: inc, link_with: readers_lib,
-               dependencies: [mosaik_dep, sim_dep, cmocka_dep]),
+               dependencies: [product_dep, sim_dep, cmocka_dep]),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'] + scenario_env.get(name, []),
     timeout: 900, priority: name == 'many' ? 2 : 0,
     suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
@@ -50,7 +50,7 @@ test('scenario_crowd',
   executable('scenario_crowd', 'scenario_crowd.c', 'crowd.c', include_directories: inc,
              dependencies: [mosaik_dep, cmocka_dep]),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'] + crowd_peers, suite: ['sim', 'nightly'], timeout: 600)
-swarm = executable('swarm', 'swarm.c', 'attested.c', 'faults.c', 'liveness.c', 'watch.c', include_directories: inc, dependencies: [mosaik_dep, sim_dep])
+swarm = executable('swarm', 'swarm.c', 'attested.c', 'faults.c', 'liveness.c', 'watch.c', include_directories: inc, dependencies: [product_dep, sim_dep])
 # Two halves, so that two cores share them.
 foreach half : ['1', '2']
   test('swarm_' + half, swarm, protocol: 'tap', env: ['SIM_FROM=' + half, 'SIM_STEP=2'],

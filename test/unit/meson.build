@@ -104,11 +104,17 @@ idle_units = ['conversations', 'link', 'node', 'node_refusals', 'node_tickets', 
               'strangers_crowds', 'strangers_handshake', 'tsm']
 idle_clock_dep = declare_dependency(sources: 'idle_clock.c',
                                     link_args: '-Wl,--wrap=clock_gettime,--wrap=uv_hrtime,--wrap=uv_run')
+# Each fixture is compiled once. A test takes its objects and not the archive, since fixtures share names.
+unit_beds = []
+foreach name, extra : unit_tests
+  unit_beds += extra
+endforeach
+unit_beds = static_library('unit_beds', unit_beds, dependencies: [headers_dep, cmocka_dep], include_directories: '../sim',
+                           build_by_default: false)
 unit_exes = {}
 foreach name, extra : unit_tests
-  exe = executable('test_' + name, ['test_' + name + '.c'] + extra, include_directories: inc,
-                   dependencies: [organisms_dep, mosaik_dep, sim_dep, cmocka_dep,
-                                  name in idle_units ? idle_clock_dep : []])
+  exe = executable('test_' + name, 'test_' + name + '.c', objects: extra == [] ? [] : unit_beds.extract_objects(extra),
+                   dependencies: [name in idle_units ? [organisms_dep, idle_clock_dep] : product_dep, sim_dep, cmocka_dep])
   unit_exes += {name: exe}
   test(name, exe,
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], timeout: 300,

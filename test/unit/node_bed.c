@@ -3,7 +3,7 @@
 
 #include <ftw.h>
 
-const struct mk_surface_spec board_surfaces[] = {
+const struct mk_surface_spec bed_board_surfaces[] = {
     {.kind = MK_SURFACE_MAP, .name = "map", .key = &mk_u8_type, .value = &mk_u8_type},
     {.kind = MK_SURFACE_STREAM, .name = "log", .value = &mk_u8_type},
 };
@@ -69,7 +69,7 @@ static void board_free(struct mk_machine *m)
 
 const struct mk_machine_ops board_ops = {.name = "board",
                                          .version = 1,
-                                         .surfaces = board_surfaces,
+                                         .surfaces = bed_board_surfaces,
                                          .n_surfaces = 2,
                                          .apply = board_apply,
                                          .query = board_query,

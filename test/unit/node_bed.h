@@ -21,7 +21,7 @@
 #define WAIT_MS 60000u
 
 enum { BOARD_MAP, BOARD_LOG };
-extern const struct mk_surface_spec board_surfaces[];
+extern const struct mk_surface_spec bed_board_surfaces[];
 
 extern const struct mk_machine_ops board_ops;
 

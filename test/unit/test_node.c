@@ -14,7 +14,7 @@ static void test_a_machines_map(void **state)
     assert_int_equal(put(b, "=b-9", NULL), 1);
     put(b, "?", "no such command");
     holds(b, 2, "a2");
-    assert_int_equal(mk_map_open(b->bond, &m, &board_surfaces[BOARD_MAP], NULL, NULL), 0);
+    assert_int_equal(mk_map_open(b->bond, &m, &bed_board_surfaces[BOARD_MAP], NULL, NULL), 0);
     assert_int_equal(mk_map_size(m), 0); /* nothing is shown before it is verified */
     assert_int_equal(mk_map_wait(m, 0, WAIT_MS, NULL), 0);
     assert_int_equal(mk_map_size(m), 2);

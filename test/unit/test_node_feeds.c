@@ -24,8 +24,10 @@ static void test_a_paused_feed(void **state)
     uint64_t paused = 0, reads = 0;
     struct mk_feed *f, *g;
 
-    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], &o, &cbs, &paused), 0);
-    assert_int_equal(mk_feed_open(b->bond, &g, &board_surfaces[BOARD_LOG], &o, &cbs, &reads), 0);
+    assert_int_equal(mk_feed_open(b->bond, &f, &bed_board_surfaces[BOARD_LOG], &o, &cbs, &paused),
+                     0);
+    assert_int_equal(mk_feed_open(b->bond, &g, &bed_board_surfaces[BOARD_LOG], &o, &cbs, &reads),
+                     0);
     mk_feed_pause(f, true);
     for (unsigned i = 0; i < 6; i++)
         put(b, "+x", NULL);
@@ -79,8 +81,9 @@ static void test_a_feed_that_was_paused_early(void **state)
     mk_key_from_seed(&by, seed);
     r.operator_ = (struct mk_opt_peer){true, by.peer};
     assert_int_equal(mk_bond_open(b->net, &bond, &r, NULL), 0);
-    assert_int_equal(mk_feed_open(bond, &f, &board_surfaces[BOARD_LOG], NULL, &cbs, &paused), 0);
-    assert_int_equal(mk_feed_open(bond, &g, &board_surfaces[BOARD_LOG], NULL, &cbs, &reads), 0);
+    assert_int_equal(mk_feed_open(bond, &f, &bed_board_surfaces[BOARD_LOG], NULL, &cbs, &paused),
+                     0);
+    assert_int_equal(mk_feed_open(bond, &g, &bed_board_surfaces[BOARD_LOG], NULL, &cbs, &reads), 0);
     mk_feed_pause(f, true); /* nobody knows yet what runs */
     deploy_board(b, &by);
     assert_int_equal(mk_bond_wait(bond, WAIT_MS, NULL), 0);
@@ -122,7 +125,7 @@ static void test_a_feed_goes_on_at_a_cursor(void **state)
 
     put(b, "+x", NULL);
     put(b, "+x", NULL);
-    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], &o, NULL, NULL), 0);
+    assert_int_equal(mk_feed_open(b->bond, &f, &bed_board_surfaces[BOARD_LOG], &o, NULL, NULL), 0);
     assert_false(mk_feed_cursor(f, &begin)); /* nobody has served it */
     assert_int_equal(begin.index, 99);
     while (!mk_feed_cursor(f, &begin))
@@ -132,18 +135,20 @@ static void test_a_feed_goes_on_at_a_cursor(void **state)
     for (unsigned i = 0; i < 4; i++)
         put(b, "+x", NULL);
     after.after = begin;
-    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], &after, NULL, NULL), 0);
+    assert_int_equal(mk_feed_open(b->bond, &f, &bed_board_surfaces[BOARD_LOG], &after, NULL, NULL),
+                     0);
     take(b, f, 3);
     take(b, f, 4);
     assert_true(mk_feed_cursor(f, &after.after));
     mk_feed_close(f);
-    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], &after, &cbs, &last), 0);
+    assert_int_equal(mk_feed_open(b->bond, &f, &bed_board_surfaces[BOARD_LOG], &after, &cbs, &last),
+                     0);
     assert_true(mk_loop_run_until(b->loop, has_six, &last, WAIT_MS));
     assert_true(mk_feed_cursor(f, &begin));
     assert_int_equal(begin.index, 6);
     mk_feed_close(f);
     after.after.surface.b[0] ^= 1;
-    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], &after, NULL, NULL),
+    assert_int_equal(mk_feed_open(b->bond, &f, &bed_board_surfaces[BOARD_LOG], &after, NULL, NULL),
                      MK_EINVALID);
 }
 
@@ -156,12 +161,13 @@ static void test_a_cursor_of_another_history(void **state)
     struct mk_feed *f;
 
     put(b, "+x", NULL);
-    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], NULL, NULL, NULL), 0);
+    assert_int_equal(mk_feed_open(b->bond, &f, &bed_board_surfaces[BOARD_LOG], NULL, NULL, NULL),
+                     0);
     take(b, f, 1);
     assert_true(mk_feed_cursor(f, &o.after));
     mk_feed_close(f);
     o.after.index = 2; /* ahead of the log, and then with another hash than its item */
-    assert_int_equal(mk_feed_open(b->bond, &f, &board_surfaces[BOARD_LOG], &o, NULL, NULL), 0);
+    assert_int_equal(mk_feed_open(b->bond, &f, &bed_board_surfaces[BOARD_LOG], &o, NULL, NULL), 0);
     assert_int_equal(mk_feed_next_wait(f, &item, NULL, 10, &b->arena, &fault), MK_ETIMEDOUT);
     assert_non_null(strstr(fault.text, "the cursor (item 2)"));
     put(b, "+x", NULL);

@@ -14,7 +14,8 @@ SANITIZE = ['-Db_sanitize=address,undefined', '-Db_lundef=false']
 BUILDS: dict[str, list[str]] = {
     'build': [],
     'build-asan': SANITIZE + ['-Doptimization=g'],
-    'build-tsan': ['-Db_sanitize=thread', '-Db_lundef=false'],
+    # This one also shows that each file compiles by itself.
+    'build-tsan': ['-Db_sanitize=thread', '-Db_lundef=false', '-Dunits=false'],
     # An optimiser merges the `return` statements of a function, and gcov could no longer tell them apart.
     'build-coverage': ['-Db_coverage=true', '-Doptimization=0'],
     'build-release': ['--buildtype=release'],

@@ -16,7 +16,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define TRIES_MAX 3u /* doors that may end under one call */
+#define INVOKE_TRIES_MAX 3u /* doors that may end under one call */
 
 struct invocation {
     struct coa_tool *tool;
@@ -358,7 +358,7 @@ static int invoke_ask(struct door_link *l, struct coa_tool *t, json_t *hello, js
 {
     int status = 0;
 
-    for (unsigned tries = 0; status == 0 && tries < TRIES_MAX; tries++) {
+    for (unsigned tries = 0; status == 0 && tries < INVOKE_TRIES_MAX; tries++) {
         if (!door_link_is_up(l) || web_has(l->reply, "bye"))
             status = door_link_join(l, t, hello);
         if (status == 0)

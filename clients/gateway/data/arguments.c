@@ -12,7 +12,7 @@
 /* The bounds where a schema states none. */
 #define TEXT_MAX 4096u /* characters */
 #define ITEMS_MAX 64u
-#define NUMBER_MAX ((UINT64_C(1) << 53) - 1)
+#define ARGUMENTS_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
 
 #define BLANKS " \t\r\n"
 
@@ -137,7 +137,7 @@ static int arguments_check_number(json_t *rule, const char *name, json_t *v,
                                   struct mk_fault *reterr)
 {
     uint64_t least = web_get_number(rule, "minimum");
-    uint64_t most = arguments_bound(rule, "maximum", NUMBER_MAX);
+    uint64_t most = arguments_bound(rule, "maximum", ARGUMENTS_NUMBER_MAX);
     bool whole = web_is(rule, "type", "integer");
     const double n = json_number_value(v); /* tidy: ok, no machine sees it */
 

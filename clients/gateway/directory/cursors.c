@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#define FILE_NAME MK_STR("wait.json")
+#define CURSORS_FILE_NAME MK_STR("wait.json")
 #define FOLDER "cursors"
 #define RECENT MK_STR(FOLDER "/recent.json")
 #define OLDER MK_STR(FOLDER "/older.json")
@@ -23,7 +23,7 @@ struct cursor_keys {
 
 static const char *cursors_path(struct mk_arena *a, const char *home, const char *worker)
 {
-    return *worker == '\0' ? mk_files_join(a, home, FILE_NAME)
+    return *worker == '\0' ? mk_files_join(a, home, CURSORS_FILE_NAME)
                            : door_state_path(a, home, FOLDER, worker);
 }
 

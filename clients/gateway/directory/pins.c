@@ -7,7 +7,7 @@
 
 #include <ctype.h>
 
-#define FOLDER "private/pins"
+#define PINS_FOLDER "private/pins"
 
 /* Names match in any case, so another spelling must not get a pin of its own. */
 static const char *pins_fold(struct mk_arena *a, struct mk_str name)
@@ -26,7 +26,8 @@ int door_pin_replace(struct mk_env *loop, const char *home, struct mk_str name,
     struct mk_arena a = {0};
     const char *folded = pins_fold(&a, name);
     json_t *pin = json_pack("{s:s}", folded, MK_HEX(key));
-    const int rv = door_state_save(loop, door_state_path(&a, home, FOLDER, folded), pin, reterr);
+    const int rv =
+        door_state_save(loop, door_state_path(&a, home, PINS_FOLDER, folded), pin, reterr);
 
     json_decref(pin);
     mk_arena_done(&a);
@@ -37,7 +38,8 @@ int door_pin_check(struct mk_env *loop, const char *home, struct mk_str name,
                    const struct mk_peer *key, struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
-    const char *folded = pins_fold(&a, name), *path = door_state_path(&a, home, FOLDER, folded);
+    const char *folded = pins_fold(&a, name),
+               *path = door_state_path(&a, home, PINS_FOLDER, folded);
     json_t *pin = door_state_load(loop, path);
     int rv = 0;
 
@@ -53,7 +55,7 @@ int door_pin_check(struct mk_env *loop, const char *home, struct mk_str name,
 json_t *door_pins(struct mk_env *loop, const char *home)
 {
     struct mk_arena a = {0};
-    json_t *paths = door_folder_list(mk_files_join(&a, home, MK_STR(FOLDER)));
+    json_t *paths = door_folder_list(mk_files_join(&a, home, MK_STR(PINS_FOLDER)));
     json_t *pins = json_object();
 
     for (size_t i = 0; i < json_array_size(paths); i++)

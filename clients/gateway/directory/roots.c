@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_MAX 65536u
+#define ROOTS_FILE_MAX 65536u
 #define HASH_DIGITS 8u
 
 static void roots_put_variable(json_t *paths, const char *name, char separator, struct mk_arena *a)
@@ -55,7 +55,7 @@ int door_roots_read(struct mk_env *loop, json_t **ret, const char *dir, struct m
     struct mk_arena a = {0};
     const char *path = mk_files_join(&a, dir, MK_STR(DOOR_ROOTS_FILE));
     const bool stored = door_path_exists(path);
-    int rv = stored ? mk_files_read(loop, &text, path, 0, FILE_MAX, reterr) : 0;
+    int rv = stored ? mk_files_read(loop, &text, path, 0, ROOTS_FILE_MAX, reterr) : 0;
     json_t *all = stored && rv == 0 ? web_parse(mk_without_bom(mk_buf_bytes(&text)), NULL) : NULL;
     json_t *paths = json_object_get(all, "roots");
     bool valid = !stored || json_is_array(paths);

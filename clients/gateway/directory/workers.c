@@ -16,7 +16,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#define FILE_NAME MK_STR("workers.json")
+#define WORKERS_FILE_NAME MK_STR("workers.json")
 #define STEM_MAX 26u /* bytes of a label that leave room for a number */
 #define REUSE_MS \
     (7 * (uint64_t)COA_DAY_MS) /* by then nothing is left of a deleted worktree's work */
@@ -28,8 +28,8 @@ static void workers_save(struct door *d)
 {
     struct mk_arena arena = {0};
 
-    door_state_save(d->loop, mk_files_join(&arena, d->home.path, FILE_NAME), d->workers.worktrees,
-                    NULL);
+    door_state_save(d->loop, mk_files_join(&arena, d->home.path, WORKERS_FILE_NAME),
+                    d->workers.worktrees, NULL);
     mk_arena_done(&arena);
 }
 
@@ -37,7 +37,8 @@ void door_workers_open(struct door *d)
 {
     struct mk_arena arena = {0};
 
-    d->workers.worktrees = door_state_load(d->loop, mk_files_join(&arena, d->home.path, FILE_NAME));
+    d->workers.worktrees =
+        door_state_load(d->loop, mk_files_join(&arena, d->home.path, WORKERS_FILE_NAME));
     mk_arena_done(&arena);
 }
 

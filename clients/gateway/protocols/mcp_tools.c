@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define CONSENT_MS 600000u
-#define LIST_TTL_MS 60000
+#define TOOLS_LIST_TTL_MS 60000
 #define TRACEPARENT_BYTES 55u
 
 /* --- consent ---------------------------------------------------------------------------------- */
@@ -291,5 +291,5 @@ void door_mcp_list_tools(struct door_exchange *x)
         if (tools_offered(x->client, name))
             json_array_append_new(offered, tools_listed(x->client->door, name, tool));
     }
-    door_mcp_reply(x, json_pack("{s:o}", "tools", offered), LIST_TTL_MS);
+    door_mcp_reply(x, json_pack("{s:o}", "tools", offered), TOOLS_LIST_TTL_MS);
 }

@@ -15,7 +15,7 @@
 #define PAGE_USUAL 50u
 #define PAGE_MAX 100u
 
-static const char *const states[BOARD_STAGES] = {
+static const char *const a2a_states[BOARD_STAGES] = {
     "TASK_STATE_SUBMITTED", "TASK_STATE_SUBMITTED", "TASK_STATE_WORKING", "TASK_STATE_WORKING",
     "TASK_STATE_COMPLETED", "TASK_STATE_FAILED",    "TASK_STATE_CANCELED"};
 static const char *const unused_states[] = {"TASK_STATE_INPUT_REQUIRED", "TASK_STATE_REJECTED",
@@ -54,7 +54,7 @@ static json_t *a2a_task(const struct door_board *v, const struct board_card *car
     const struct mk_str context = a2a_context(card, id);
     json_t *task =
         json_pack("{s:s,s:s%,s:{s:s,s:o}}", "id", MK_HEX(&card->id), "contextId", context.p,
-                  context.n, "status", "state", states[board_stage_at(card, v->copy.now_ms)],
+                  context.n, "status", "state", a2a_states[board_stage_at(card, v->copy.now_ms)],
                   "timestamp", a2a_timestamp(card->at_ms));
 
     if (card->stage.tag > board_stage_Done && card->last.some && card->last.v.reason.n > 0)
@@ -175,7 +175,7 @@ static bool a2a_read_status(unsigned *ret, const json_t *params)
 
     *ret = known ? BOARD_ANY_STAGE : 0;
     for (unsigned i = 0; i < BOARD_STAGES; i++)
-        *ret |= web_is(params, "status", states[i]) ? 1u << i : 0;
+        *ret |= web_is(params, "status", a2a_states[i]) ? 1u << i : 0;
     for (size_t i = 0; i < MK_COUNT(unused_states); i++)
         known |= web_is(params, "status", unused_states[i]);
     return known || *ret != 0;

@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
-struct input {
+struct eventlog_input {
     const char *log, *quote;
     bool json;
 };
 
-static void eventlog_parse(struct input *in, int argc, char **argv)
+static void eventlog_parse(struct eventlog_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"quote", 'q', "QUOTE", "The quote whose registers the log must reproduce",
@@ -69,7 +69,7 @@ int check_eventlog(int argc, char **argv)
     struct mk_eventlog_result r = {0};
     struct mk_buf log = {0}, quote = {0};
     struct mk_fault fault = {{0}};
-    struct input in = {0};
+    struct eventlog_input in = {0};
     int status, rv;
 
     eventlog_parse(&in, argc, argv);

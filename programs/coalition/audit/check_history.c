@@ -8,9 +8,9 @@
 #include <string.h>
 #include <time.h>
 
-#define FILES_MAX 4096u
+#define HISTORY_FILES_MAX 4096u
 
-struct input {
+struct history_input {
     struct words words; /* FILE... */
     enum mk_linear_model model;
     uint32_t timeout_ms; /* 0: for ever */
@@ -19,7 +19,7 @@ struct input {
 static const char *const verdicts[] = {
     [MK_LINEAR_OK] = "ok", [MK_LINEAR_REFUSED] = "refused", [MK_LINEAR_UNKNOWN] = "unknown"};
 
-static void history_parse(struct input *in, int argc, char **argv)
+static void history_parse(struct history_input *in, int argc, char **argv)
 {
     const char *model = NULL;
     const struct cli_option options[] = {
@@ -34,7 +34,7 @@ static void history_parse(struct input *in, int argc, char **argv)
         .options = options,
         .json = "Print one JSON object per file",
         .least = 1,
-        .most = FILES_MAX,
+        .most = HISTORY_FILES_MAX,
     };
 
     parse_command(&in->words, &syntax, argc, argv);
@@ -56,7 +56,7 @@ static bool history_expired(void *arg)
     return history_now_s() > *(double *)arg;
 }
 
-static void history_print(const struct input *in, const char *file,
+static void history_print(const struct history_input *in, const char *file,
                           const struct mk_linear_result *r, double seconds)
 {
     if (in->words.json) {
@@ -75,7 +75,7 @@ static void history_print(const struct input *in, const char *file,
         printf("  %s\n", r->why);
 }
 
-static int history_judge(const struct input *in, const char *file)
+static int history_judge(const struct history_input *in, const char *file)
 {
     struct mk_linear *h = mk_linear_new(in->model);
     struct mk_buf text = {0};
@@ -113,7 +113,7 @@ static int history_worse(int a, int b)
 
 int check_history(int argc, char **argv)
 {
-    struct input in = {0};
+    struct history_input in = {0};
     int status = STATUS_DONE;
 
     history_parse(&in, argc, argv);

@@ -17,7 +17,7 @@
 #define TOKENS_MAX 256u
 #define BASE64URL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 
-struct input {
+struct jwt_input {
     struct words words; /* TOKEN... */
     const char *key;
     const char *algs;
@@ -28,7 +28,7 @@ struct input {
     bool any_audience;
 };
 
-static void jwt_parse(struct input *in, int argc, char **argv)
+static void jwt_parse(struct jwt_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"key", 'k', "JWK", "A JWK or a JWK set, as a file or as JSON", .text = &in->key,
@@ -105,7 +105,7 @@ static int jwt_allow_all(struct mk_jwt_keys *keys, const char *algs)
     return STATUS_DONE;
 }
 
-static int jwt_load_keys(struct mk_jwt_keys *keys, const struct input *in)
+static int jwt_load_keys(struct mk_jwt_keys *keys, const struct jwt_input *in)
 {
     struct mk_buf json = {0};
     struct mk_fault fault = {{0}};
@@ -150,8 +150,8 @@ static json_t *jwt_claims_of(struct mk_bytes payload, struct mk_fault *why)
 }
 
 /* 0, or the error with the reason; *claims is given, or NULL. */
-static int jwt_judge(const struct mk_jwt_keys *keys, const struct input *in, struct mk_bytes token,
-                     json_t **claims, struct mk_fault *why)
+static int jwt_judge(const struct mk_jwt_keys *keys, const struct jwt_input *in,
+                     struct mk_bytes token, json_t **claims, struct mk_fault *why)
 {
     struct mk_str audience = in->audience != NULL ? mk_str_of(in->audience) : MK_STR("");
     struct mk_jwt_policy policy = {.keys = keys,
@@ -175,7 +175,8 @@ static int jwt_judge(const struct mk_jwt_keys *keys, const struct input *in, str
                            : mk_jwt_judge(&policy, token, in->at * 1000, &expires, NULL, why);
 }
 
-static int jwt_check_one(const struct mk_jwt_keys *keys, const struct input *in, const char *arg)
+static int jwt_check_one(const struct mk_jwt_keys *keys, const struct jwt_input *in,
+                         const char *arg)
 {
     struct mk_fault why = {{0}};
     struct mk_buf token = {0};
@@ -203,7 +204,7 @@ static int jwt_check_one(const struct mk_jwt_keys *keys, const struct input *in,
 
 int check_jwt(int argc, char **argv)
 {
-    struct input in = {.at = unix_now()};
+    struct jwt_input in = {.at = unix_now()};
     struct mk_jwt_keys *keys = mk_jwt_keys_new();
     int status, worst = STATUS_DONE;
 

@@ -13,7 +13,7 @@
 
 #define FILES_MAX 64u
 
-struct input {
+struct tdx_input {
     struct words words; /* QUOTE... */
     const char *collateral[FILES_MAX];
     unsigned n_collateral;
@@ -21,7 +21,7 @@ struct input {
     uint64_t at;
 };
 
-static void tdx_parse(struct input *in, int argc, char **argv)
+static void tdx_parse(struct tdx_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"collateral", 'c', "FILE",
@@ -131,7 +131,7 @@ static int tdx_docs_check(struct mk_collateral *c, const struct docs *d, struct 
     return STATUS_DONE;
 }
 
-static int tdx_load_collateral(struct mk_collateral *c, const struct input *in,
+static int tdx_load_collateral(struct mk_collateral *c, const struct tdx_input *in,
                                struct mk_fault *why)
 {
     struct mk_bytes slices[FILES_MAX];
@@ -222,7 +222,7 @@ static void tdx_blame_collateral(struct mk_quote_verdict *v, const struct mk_fau
         memcpy(v->reason, why->text, sizeof v->reason);
 }
 
-static int tdx_judge(const struct input *in, const char *path, struct mk_quote_root *root,
+static int tdx_judge(const struct tdx_input *in, const char *path, struct mk_quote_root *root,
                      struct mk_collateral *c, const struct mk_fault *why)
 {
     struct mk_buf bytes = {0};
@@ -249,7 +249,7 @@ static int tdx_judge(const struct input *in, const char *path, struct mk_quote_r
 
 int check_tdx(int argc, char **argv)
 {
-    struct input in = {.at = unix_now()};
+    struct tdx_input in = {.at = unix_now()};
     struct mk_quote_root *root = NULL;
     struct mk_collateral *c = NULL;
     struct mk_fault why = {{0}};

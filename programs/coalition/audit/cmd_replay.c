@@ -31,7 +31,7 @@
 
 #define WITH_MAX 64u
 
-struct input {
+struct replay_input {
     struct words words;
     const char *with[WITH_MAX];
     unsigned n_with;
@@ -391,7 +391,7 @@ static int replay_report(struct replaying *all, const struct followed *f, json_t
     return STATUS_DONE;
 }
 
-static void replay_parse(struct input *in, int argc, char **argv)
+static void replay_parse(struct replay_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"with", 'w', "DIR",
@@ -420,7 +420,7 @@ static void replay_parse(struct input *in, int argc, char **argv)
 }
 
 /** DIR, then its siblings. */
-static int replay_dirs(struct replaying *all, const struct input *in, struct mk_fault *fault)
+static int replay_dirs(struct replaying *all, const struct replay_input *in, struct mk_fault *fault)
 {
     int rv = replay_all(all, in->words.v[0], fault);
 
@@ -435,7 +435,7 @@ static int replay_dirs(struct replaying *all, const struct input *in, struct mk_
 
 int cmd_replay(int argc, char **argv)
 {
-    struct input in = {.reach = {.timeout_ms = TIMEOUT_MS_DEFAULT}};
+    struct replay_input in = {.reach = {.timeout_ms = TIMEOUT_MS_DEFAULT}};
     struct followed f = {0};
     json_t *certified;
     struct replaying *all;

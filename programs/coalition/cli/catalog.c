@@ -11,10 +11,10 @@
 extern const char *const help_files[][2]; /* name and text, embedded by meson.build */
 
 static const struct catalog_group other = {"other", "Other"};
-static struct catalog_entry root = {
+static struct catalog_entry catalog_top = {
     "", "Coordinate agents without a central authority", "", "", "", &other};
 static struct catalog_entry placeholders = {""};
-static struct mk_arena arena;
+static struct mk_arena catalog_arena;
 
 const char *catalog_name_in(const struct catalog_entry *ancestor, const struct catalog_entry *e)
 {
@@ -53,9 +53,9 @@ static struct catalog_entry *catalog_add(struct catalog_entry *e, struct mk_str 
         while (*link != NULL && !mk_str_is(prefix, (*link)->name))
             link = &(*link)->sibling;
         if (*link == NULL) {
-            *link = mk_arena_take(&arena, sizeof **link);
+            *link = mk_arena_take(&catalog_arena, sizeof **link);
             **link = (struct catalog_entry){
-                mk_arena_str(&arena, prefix).p, "", "", "", "", e->group, .parent = e};
+                mk_arena_str(&catalog_arena, prefix).p, "", "", "", "", e->group, .parent = e};
         }
         e = *link;
     }
@@ -71,7 +71,7 @@ static void catalog_append(const char **io, const char *separator, struct mk_str
     mk_buf_put_str(&text, *io);
     mk_buf_put_str(&text, text.n > 0 ? separator : "");
     mk_buf_put(&text, more.p, more.n);
-    *io = mk_arena_keep(&arena, &text).p;
+    *io = mk_arena_keep(&catalog_arena, &text).p;
 }
 
 /** Adds a line of an entry's body, and returns whether the next line may continue its paragraph. */
@@ -92,19 +92,19 @@ static bool catalog_read_line(struct catalog_entry *e, struct mk_str line, bool 
 
 static void catalog_read_file(struct mk_str name, struct mk_str text)
 {
-    struct catalog_group *group = mk_arena_take(&arena, sizeof *group);
+    struct catalog_group *group = mk_arena_take(&catalog_arena, sizeof *group);
     struct mk_str heading = mk_str_cut(&text, '\n');
-    struct catalog_entry *e = &root;
+    struct catalog_entry *e = &catalog_top;
     bool in_paragraph = false;
 
-    group->id = mk_arena_str(&arena, mk_str_cut(&name, '.')).p;
-    group->title = mk_arena_str(&arena, mk_str_cut(&heading, ':')).p;
+    group->id = mk_arena_str(&catalog_arena, mk_str_cut(&name, '.')).p;
+    group->title = mk_arena_str(&catalog_arena, mk_str_cut(&heading, ':')).p;
     group->names_only = mk_str_is(heading, " names only");
     while (text.n > 0) {
         struct mk_str line = mk_str_cut(&text, '\n');
 
         if (mk_str_skip(&line, "# ")) {
-            e = catalog_add(&root, mk_str_cut(&line, ':'));
+            e = catalog_add(&catalog_top, mk_str_cut(&line, ':'));
             e->group = group;
             catalog_append(&e->summary, " ", mk_str_trim(line));
         } else if (mk_str_skip(&line, "@ ")) {
@@ -118,12 +118,12 @@ static void catalog_read_file(struct mk_str name, struct mk_str text)
 static const char *catalog_summary(struct mk_str sentence)
 {
     sentence.n -= sentence.n > 0 && sentence.p[sentence.n - 1] == '.';
-    return mk_arena_str(&arena, sentence).p;
+    return mk_arena_str(&catalog_arena, sentence).p;
 }
 
 static void catalog_attach(const struct coa_service *s, const struct coa_command *c)
 {
-    struct catalog_entry *e = catalog_add(&root, mk_str_of(c->name));
+    struct catalog_entry *e = catalog_add(&catalog_top, mk_str_of(c->name));
     const struct mk_str from_file = mk_str_of(e->text);
     struct mk_str about = mk_str_of(c->about);
 
@@ -137,7 +137,7 @@ static void catalog_attach(const struct coa_service *s, const struct coa_command
     catalog_append(&e->text, "\n", from_file);
     if (c->keys != NULL)
         catalog_append(&e->text, "\n",
-                       mk_str_of(mk_arena_printf(&arena, "Keys of --json: %s.", c->keys)));
+                       mk_str_of(mk_arena_printf(&catalog_arena, "Keys of --json: %s.", c->keys)));
     for (e = e->parent; e != NULL && *e->summary == '\0'; e = e->parent)
         e->summary = catalog_summary(mk_str_of(s->about));
 }
@@ -160,18 +160,18 @@ static void catalog_prune(struct catalog_entry *family)
 
 const struct catalog_entry *catalog_root(void)
 {
-    if (root.children != NULL)
-        return &root;
+    if (catalog_top.children != NULL)
+        return &catalog_top;
     for (size_t i = 0; help_files[i][0] != NULL; i++)
         catalog_read_file(mk_str_of(help_files[i][0]), mk_str_of(help_files[i][1]));
     for (const struct command *c = builtin_commands; c->name != NULL; c++)
-        catalog_add(&root, mk_str_of(c->name))->builtin = c;
+        catalog_add(&catalog_top, mk_str_of(c->name))->builtin = c;
     for (const struct coa_service *const *s = coa_known_services(); *s != NULL; s++) {
         for (const struct coa_command *c = (*s)->commands; c != NULL && c->name != NULL; c++)
             catalog_attach(*s, c);
     }
-    catalog_prune(&root);
-    return &root;
+    catalog_prune(&catalog_top);
+    return &catalog_top;
 }
 
 const struct catalog_entry *catalog_placeholders(void)

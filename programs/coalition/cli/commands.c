@@ -76,7 +76,7 @@ const struct command builtin_commands[] = {
 
 static enum purpose current_purpose;
 static const struct catalog_entry *current;
-static struct mk_arena arena; /* until the program ends */
+static struct mk_arena commands_arena; /* until the program ends */
 
 enum purpose commands_purpose(void)
 {
@@ -109,7 +109,7 @@ static int commands_find(bool *ret_help, int argc, char **argv)
         const struct catalog_entry *e = commands_verb(current, argv[n]);
 
         if (e != NULL) {
-            argv[n] = mk_arena_printf(&arena, "%s", catalog_name_in(current, e));
+            argv[n] = mk_arena_printf(&commands_arena, "%s", catalog_name_in(current, e));
             current = e;
         } else if (strcmp(argv[n], "--help") == 0 || strcmp(argv[n], "-h") == 0 ||
                    (strcmp(argv[n], "help") == 0 && commands_is_only_family(current))) {
@@ -133,7 +133,7 @@ static bool commands_has_service_parser(const struct catalog_entry *family)
 
 static int commands_unknown(const char *typed)
 {
-    const char *family = help_full_name(&arena, current);
+    const char *family = help_full_name(&commands_arena, current);
 
     if (typed == NULL)
         return complain(STATUS_USAGE, "%s: a command is missing; `%s --help` lists them", family,
@@ -142,7 +142,7 @@ static int commands_unknown(const char *typed)
         return complain(STATUS_USAGE, "%s: put a command before %s; `%s --help` lists them", family,
                         typed, family);
     return complain(STATUS_USAGE, "%s: no command \"%s\"%s; `%s --help` lists them", family, typed,
-                    suggest_command(&arena, current, typed), family);
+                    suggest_command(&commands_arena, current, typed), family);
 }
 
 static int commands_start(int argc, char **argv)
@@ -155,14 +155,14 @@ static int commands_start(int argc, char **argv)
         argc--;
         argv++;
     }
-    argv[0] = mk_arena_printf(&arena, "coalition %s", c->name);
+    argv[0] = mk_arena_printf(&commands_arena, "coalition %s", c->name);
     return c->run(argc, argv);
 }
 
 void commands_describe(enum purpose purpose, const struct catalog_entry *e)
 {
     struct mk_str rest = mk_str_of(e->name);
-    char **argv = mk_arena_take(&arena, (rest.n + 1) * sizeof *argv);
+    char **argv = mk_arena_take(&commands_arena, (rest.n + 1) * sizeof *argv);
     int argc = 0;
 
     if (commands_is_only_family(e))
@@ -170,7 +170,7 @@ void commands_describe(enum purpose purpose, const struct catalog_entry *e)
     while (rest.n > 0) {
         const struct mk_str word = mk_str_cut(&rest, ' ');
 
-        argv[argc++] = mk_arena_printf(&arena, "%.*s", (int)word.n, word.p);
+        argv[argc++] = mk_arena_printf(&commands_arena, "%.*s", (int)word.n, word.p);
     }
     current = e;
     current_purpose = purpose;

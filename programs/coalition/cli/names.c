@@ -19,15 +19,15 @@ static struct {
     size_t n;
     struct mk_arena arena;
     bool shown;
-} known;
+} names_known;
 
 void names_learn(const struct coa_coalition_file *f)
 {
-    mk_arena_done(&known.arena);
-    known.shown = isatty(STDOUT_FILENO);
-    known.n = coa_file_names(f, &known.v, &known.arena);
-    for (size_t i = 0; i < known.n; i++)
-        known.v[i].name = mk_arena_str(&known.arena, known.v[i].name);
+    mk_arena_done(&names_known.arena);
+    names_known.shown = isatty(STDOUT_FILENO);
+    names_known.n = coa_file_names(f, &names_known.v, &names_known.arena);
+    for (size_t i = 0; i < names_known.n; i++)
+        names_known.v[i].name = mk_arena_str(&names_known.arena, names_known.v[i].name);
 }
 
 const char *names_of(struct mk_str hex)
@@ -36,7 +36,7 @@ const char *names_of(struct mk_str hex)
     struct mk_id id;
 
     if (hex.n <= 2 * sizeof id && mk_unhex(id.b, hex.n / 2, hex.p, hex.n) == 0)
-        named = coa_named_by_id(known.v, known.n, MK_BYTES(id.b, hex.n / 2));
+        named = coa_named_by_id(names_known.v, names_known.n, MK_BYTES(id.b, hex.n / 2));
     return named != NULL ? named->name.p : NULL;
 }
 
@@ -45,7 +45,7 @@ void names_print(const char *before, struct mk_str text)
     const char *shown[NAMES_SHOWN_MAX];
     size_t n = 0;
 
-    if (!known.shown)
+    if (!names_known.shown)
         return;
     for (size_t at = 0, end = 0; at < text.n && n < NAMES_SHOWN_MAX; at = ++end) {
         size_t k = 0;
@@ -68,7 +68,7 @@ void names_print_of(const char *before, const struct mk_type *t, struct mk_bytes
     struct mk_buf text = {0};
     void *decoded = mk_arena_take(&arena, t->size);
 
-    if (known.shown && t->kind != mk_text_type.kind &&
+    if (names_known.shown && t->kind != mk_text_type.kind &&
         mk_decode(decoded, t, value, &arena, NULL) == 0)
         mk_print_json(&text, t, decoded);
     names_print(before, mk_buf_str(&text));
@@ -93,7 +93,7 @@ static bool names_put_ids(const struct mk_type *t, json_t *value)
         (t->kind != MK_KIND_ID &&
          (t->kind != MK_KIND_ARRAY || t->size != sizeof(struct mk_member_id))))
         return put;
-    named = coa_named_by_word(known.v, known.n, mk_str_of(json_string_value(value)));
+    named = coa_named_by_word(names_known.v, names_known.n, mk_str_of(json_string_value(value)));
     return named != NULL &&
            json_string_setn(value, mk_id_hex(&named->stable_id, hex), 2 * t->size) == 0;
 }

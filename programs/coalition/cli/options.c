@@ -16,12 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct catalog_entry *command; /* of the line that was parsed last */
-static struct mk_arena kept;                /* until the program ends */
+static const struct catalog_entry *options_entry; /* of the line that was parsed last */
+static struct mk_arena options_arena;             /* until the program ends */
 
 void wrong_usage(const char *fmt, ...)
 {
-    const char *name = help_full_name(&kept, command != NULL ? command : commands_current());
+    const char *name =
+        help_full_name(&options_arena, options_entry != NULL ? options_entry : commands_current());
     char text[800];
     va_list ap;
 
@@ -33,7 +34,7 @@ void wrong_usage(const char *fmt, ...)
 
 void wrong_verb(const char *typed, const char *expected)
 {
-    const char *suggestion = suggest_command(&kept, command, typed);
+    const char *suggestion = suggest_command(&options_arena, options_entry, typed);
 
     if (*suggestion != '\0')
         wrong_usage("no command \"%s\"%s", typed, suggestion);
@@ -59,7 +60,8 @@ int parse_duration(uint64_t *ret_ms, const char *text, uint64_t unit_ms)
     if (text[strspn(text, "0123456789mshd")] != '\0')
         return MK_EMALFORMED;
     return coa_read_json(ret_ms, &coa_ms_type, "duration",
-                         mk_str_of(mk_arena_printf(&kept, "\"%s\"", text)), &kept, NULL);
+                         mk_str_of(mk_arena_printf(&options_arena, "\"%s\"", text)), &options_arena,
+                         NULL);
 }
 
 const char *option_in_units(const char *name, const char *value, uint64_t unit_ms)
@@ -71,7 +73,7 @@ const char *option_in_units(const char *name, const char *value, uint64_t unit_m
                     name, value);
     if (unit_ms > SECOND_MS && ms % unit_ms != 0)
         wrong_usage("--%s is \"%s\"; it must be a whole number of %s", name, value, name);
-    return mk_arena_printf(&kept, "%" PRIu64, ms / unit_ms + (ms % unit_ms != 0));
+    return mk_arena_printf(&options_arena, "%" PRIu64, ms / unit_ms + (ms % unit_ms != 0));
 }
 
 static void options_store_number(const struct cli_option *o, const char *value)
@@ -139,7 +141,7 @@ void expect_words(const struct words *w, unsigned least, unsigned most, const ch
         else
             mk_buf_put_u8(&forms, (uint8_t)*c);
     }
-    usage = mk_arena_keep(&kept, &forms).p;
+    usage = mk_arena_keep(&options_arena, &forms).p;
     if (w->n < least)
         wrong_usage("an argument is missing: expected %s", usage);
     wrong_usage("too many arguments, from \"%s\" on: expected %s", w->v[most], usage);
@@ -154,7 +156,7 @@ static void options_check_verb(const char *word, const char *const *verbs)
             return;
     for (const char *const *v = verbs; *v != NULL; v++)
         mk_buf_printf(&list, "%s%s", v == verbs ? "" : v[1] != NULL ? ", " : " or ", *v);
-    wrong_verb(word, mk_arena_keep(&kept, &list).p);
+    wrong_verb(word, mk_arena_keep(&options_arena, &list).p);
 }
 
 static void options_check(const struct syntax *s, const struct words *w)
@@ -189,7 +191,7 @@ static const struct cli_option *options_table(const struct syntax *s, struct wor
 
     while (s->options != NULL && option_exists(&s->options[n]))
         n++;
-    table = mk_arena_take(&kept, (n + 3) * sizeof *table);
+    table = mk_arena_take(&options_arena, (n + 3) * sizeof *table);
     for (size_t i = 0; i < n; i++)
         table[i] = s->options[i];
     if (program != NULL)
@@ -225,8 +227,9 @@ static bool options_expand_released(char **io_word)
     const struct mk_str name = {*io_word, strcspn(*io_word, "=")};
 
     for (size_t i = 0; i < MK_COUNT(released); i++) {
-        if (strcmp(command->name, released[i].command) == 0 && mk_str_is(name, released[i].typed)) {
-            *io_word = mk_arena_printf(&kept, "%s%s", released[i].meant, name.p + name.n);
+        if (strcmp(options_entry->name, released[i].command) == 0 &&
+            mk_str_is(name, released[i].typed)) {
+            *io_word = mk_arena_printf(&options_arena, "%s%s", released[i].meant, name.p + name.n);
             return true;
         }
     }
@@ -240,38 +243,40 @@ static void options_first_pass(const struct syntax *s, char **argv)
     bool expects_verb = true, help = false;
     const char *unknown = NULL;
 
-    command = options_family(argv[0]);
+    options_entry = options_family(argv[0]);
     for (struct argument a; (a = arguments_next(&line)).kind != ARGUMENT_END;) {
         help |= a.kind == ARGUMENT_HELP;
         if (a.kind == ARGUMENT_POSITIONAL && expects_verb) {
-            const struct catalog_entry *verb = commands_verb(command, a.typed);
+            const struct catalog_entry *verb = commands_verb(options_entry, a.typed);
 
             expects_verb = verb != NULL;
-            unknown = verb == NULL && command->children != NULL ? a.typed : NULL;
+            unknown = verb == NULL && options_entry->children != NULL ? a.typed : NULL;
             if (verb != NULL) {
-                line.next[-1] = mk_arena_printf(&kept, "%s", catalog_name_in(command, verb));
-                command = verb;
+                line.next[-1] =
+                    mk_arena_printf(&options_arena, "%s", catalog_name_in(options_entry, verb));
+                options_entry = verb;
             }
         }
     }
     /* Unlike -h, these count even where an option expects its value. */
     for (char **word = argv + 1; *word != NULL && strcmp(*word, "--") != 0; word++) {
         if (strcmp(*word, "--usage") == 0)
-            commands_describe(PURPOSE_USAGE, command);
+            commands_describe(PURPOSE_USAGE, options_entry);
         help |= strcmp(*word, "--help") == 0 || strcmp(*word, "-?") == 0;
     }
     if (help)
-        commands_describe(PURPOSE_HELP, command);
+        commands_describe(PURPOSE_HELP, options_entry);
     /* In `society restore x --accept-loss` the mistake is the verb, not the option. */
-    if (unknown == argv[1] && unknown != NULL && command->builtin == NULL &&
-        command->service == NULL && *suggest_command(&kept, command, unknown) != '\0')
+    if (unknown == argv[1] && unknown != NULL && options_entry->builtin == NULL &&
+        options_entry->service == NULL &&
+        *suggest_command(&options_arena, options_entry, unknown) != '\0')
         wrong_verb(unknown, "");
 }
 
 static void options_report_mistake(const struct syntax *s, const struct argument *a)
 {
     const char *name = a->option != NULL && a->option->name != NULL
-                           ? mk_arena_printf(&kept, "--%s", a->option->name)
+                           ? mk_arena_printf(&options_arena, "--%s", a->option->name)
                            : a->typed;
 
     if (a->option != NULL)
@@ -280,7 +285,7 @@ static void options_report_mistake(const struct syntax *s, const struct argument
     wrong_usage("%s: %s%s", name,
                 a->kind == ARGUMENT_AMBIGUOUS ? "this abbreviation is ambiguous"
                                               : "there is no such option",
-                suggest_option(&kept, s->options, a->typed));
+                suggest_option(&options_arena, s->options, a->typed));
 }
 
 static void options_second_pass(const struct syntax *s, struct words *w, char **argv)
@@ -312,7 +317,8 @@ void parse_options(struct words *ret, const struct syntax *s, int argc, char **a
     const enum purpose purpose = commands_purpose();
     struct syntax whole = *s;
 
-    *ret = (struct words){.v = mk_arena_take(&kept, ((size_t)argc + WORDS_MAX) * sizeof *ret->v)};
+    *ret = (struct words){
+        .v = mk_arena_take(&options_arena, ((size_t)argc + WORDS_MAX) * sizeof *ret->v)};
     whole.options = options_table(s, ret);
     if (purpose != PURPOSE_RUN && purpose != PURPOSE_CHECK)
         help_print(purpose, commands_current(), &whole);

@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-static const char *const *words;
-static struct mk_arena arena; /* until the program ends */
+static const char *const *self_argv;
+static struct mk_arena self_arena; /* until the program ends */
 
 /* The path is read at the start, since a rebuild replaces the file while `up` runs. */
 void self_set_command(const char *const *command)
@@ -17,24 +17,24 @@ void self_set_command(const char *const *command)
 
     if (mk_os_program(path) != NULL)
         executable[0] = path;
-    words = command != NULL && command[0] != NULL ? command : executable;
+    self_argv = command != NULL && command[0] != NULL ? command : executable;
 }
 
 const char *const *self_command(void)
 {
-    return words;
+    return self_argv;
 }
 
 const char *self_beside(const char *name)
 {
-    const char *path = mk_files_beside(&arena, words[0], mk_str_of(name));
+    const char *path = mk_files_beside(&self_arena, self_argv[0], mk_str_of(name));
 
     return path[0] == '/' && path_exists(path) ? path : NULL;
 }
 
 const char *self_executable(void)
 {
-    return words[1] == NULL ? words[0] : self_beside("coalition");
+    return self_argv[1] == NULL ? self_argv[0] : self_beside("coalition");
 }
 
 size_t words_count(const char *const *list)

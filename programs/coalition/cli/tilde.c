@@ -16,7 +16,7 @@ static const char *const path_names[] = {
     "PATH",     "ORGANISM", "PEM",       "PROOF",  "QUOTE", "RECORD", "SHARE",
     "SOURCE",   "STORE",    "TICKET",    "TOKEN",  "TOML"};
 
-static struct mk_arena arena; /* of the few paths that a command line names */
+static struct mk_arena tilde_arena; /* of the few paths that a command line names */
 
 /** name may have brackets and dots: "[FILE...]". */
 static bool tilde_is_path(struct mk_str name)
@@ -52,7 +52,7 @@ static const char *tilde_expand_as(struct mk_str name, const char *value)
         !tilde_is_path(name) || access(value, F_OK) == 0)
         return value;
     home = tilde_home();
-    return home != NULL ? mk_arena_printf(&arena, "%s%s", home, value + 1) : value;
+    return home != NULL ? mk_arena_printf(&tilde_arena, "%s%s", home, value + 1) : value;
 }
 
 const char *tilde_expand(const char *name, const char *value)
@@ -62,7 +62,7 @@ const char *tilde_expand(const char *name, const char *value)
     if (path == NULL || !mk_str_is(mk_str_of(name), "NAME=SOURCE"))
         return tilde_expand_as(mk_str_of(name), value);
     path += strlen("=file:");
-    return mk_arena_printf(&arena, "%.*s%s", (int)(path - value), value,
+    return mk_arena_printf(&tilde_arena, "%.*s%s", (int)(path - value), value,
                            tilde_expand_as(MK_STR("FILE"), path));
 }
 

@@ -20,13 +20,13 @@ static uint32_t bind_read_ms(const struct mk_bond *bond)
     return mk_bond_patience_ms(bond, READ_MS, 4);
 }
 
-struct input {
+struct bind_input {
     struct words words; /* FILE... */
     struct reach reach;
     bool write;
 };
 
-static void bind_parse(struct input *in, int argc, char **argv)
+static void bind_parse(struct bind_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         OPTIONS_IDENTITY(&in->reach),
@@ -147,7 +147,7 @@ static json_t *bind_retention_json(struct mk_bond *bond, const struct mk_surface
 }
 
 static json_t *bind_surfaces_json(struct agent *a, struct mk_bond *bond, const struct component *c,
-                                  const struct input *in)
+                                  const struct bind_input *in)
 {
     json_t *list = json_array();
 
@@ -194,7 +194,7 @@ static bool bind_write_refused(const json_t *surfaces)
 
 /** *ret_status: 0, or the exit status that it deserves. */
 static json_t *bind_component_json(struct agent *a, const struct component *c,
-                                   const struct input *in, int *ret_status)
+                                   const struct bind_input *in, int *ret_status)
 {
     struct mk_fault fault = {{0}};
     struct mk_bond_status st = {0};
@@ -310,7 +310,8 @@ static int bind_worse_of(int a, int b)
 }
 
 /** Binds all of one file's components; the exit status of those that are not ready. */
-static int bind_file(struct agent *a, const char *path, const struct input *in, json_t *coalitions)
+static int bind_file(struct agent *a, const char *path, const struct bind_input *in,
+                     json_t *coalitions)
 {
     struct component *v;
     json_t *o = json_object(), *components = json_array(), *quotes;
@@ -352,7 +353,7 @@ static int bind_file(struct agent *a, const char *path, const struct input *in, 
 
 int cmd_bind(int argc, char **argv)
 {
-    struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct bind_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     json_t *o = json_object(), *coalitions = json_array();
     int all = STATUS_DONE;
     int rv = 0;

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct input {
+struct collection_input {
     struct words words; /* verb, FILE, COMPONENT, SHAPE, NAME, the rest */
     struct reach reach;
     struct surface_words surface;
@@ -24,7 +24,7 @@ struct input {
     uint64_t deadline;
 };
 
-enum { WORD_SHAPE = 3, WORD_NAME, WORD_REST };
+enum { WORD_SHAPE = 3, WORD_NAME, WORD_ARGUMENTS };
 
 /* These verbs have parsers of their own, which get the line only if the verb comes first. */
 static bool collection_has_own_parser(const char *verb)
@@ -32,7 +32,7 @@ static bool collection_has_own_parser(const char *verb)
     return strcmp(verb, "txn") == 0 || strcmp(verb, "lease") == 0 || strcmp(verb, "lock") == 0;
 }
 
-static void collection_parse(struct input *in, int argc, char **argv)
+static void collection_parse(struct collection_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         OPTIONS_TYPES(&in->surface),
@@ -70,12 +70,12 @@ static void collection_parse(struct input *in, int argc, char **argv)
                  "get, list, watch or write, then FILE COMPONENT SHAPE NAME");
 }
 
-static bool collection_verb_is(const struct input *in, const char *verb)
+static bool collection_verb_is(const struct collection_input *in, const char *verb)
 {
     return strcmp(in->words.v[0], verb) == 0;
 }
 
-static int collection_declare(const struct input *in, const struct component *c,
+static int collection_declare(const struct collection_input *in, const struct component *c,
                               struct mk_surface_spec *ret)
 {
     int status = surface_declare(ret, c, in->words.v + WORD_SHAPE, &in->surface);
@@ -164,7 +164,7 @@ static void collection_print_view(const struct mk_surface_spec *spec, const stru
 /* --- get ----------------------------------------------------------------------------------- */
 
 static int collection_get_at(struct mk_bond *bond, const struct mk_surface_spec *spec,
-                             const struct input *in)
+                             const struct collection_input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_collection *c;
@@ -172,8 +172,8 @@ static int collection_get_at(struct mk_bond *bond, const struct mk_surface_spec 
     uint64_t index;
     int rv;
 
-    if (parse_u64(&index, in->words.v[WORD_REST], UINT64_MAX) != 0)
-        return complain(STATUS_USAGE, "%s: no index", in->words.v[WORD_REST]);
+    if (parse_u64(&index, in->words.v[WORD_ARGUMENTS], UINT64_MAX) != 0)
+        return complain(STATUS_USAGE, "%s: no index", in->words.v[WORD_ARGUMENTS]);
     mk_collection_open(bond, &c, spec, NULL, NULL);
     rv = mk_collection_wait(c, in->reaches, left_until(in->deadline), &fault);
     if (rv == 0) {
@@ -210,7 +210,8 @@ int collection_lookup_status(int rv, const char *what, const struct mk_fault *fa
 }
 
 static int collection_get_proven(struct agent *a, struct mk_bond *bond,
-                                 const struct mk_surface_spec *spec, const struct input *in)
+                                 const struct mk_surface_spec *spec,
+                                 const struct collection_input *in)
 {
     struct mk_bytes key = {NULL, 0}, value;
     struct mk_fault fault = {{0}};
@@ -218,8 +219,8 @@ static int collection_get_proven(struct agent *a, struct mk_bond *bond,
     int rv = 0;
 
     if (!keyless)
-        rv = datum_parse(&key, spec->key != NULL ? spec->key : spec->value, in->words.v[WORD_REST],
-                         "KEY", &a->arena);
+        rv = datum_parse(&key, spec->key != NULL ? spec->key : spec->value,
+                         in->words.v[WORD_ARGUMENTS], "KEY", &a->arena);
     if (rv != 0)
         return rv;
     if (spec->kind == MK_SURFACE_QUEUE) /* with the priority, which comes before the value */
@@ -229,7 +230,8 @@ static int collection_get_proven(struct agent *a, struct mk_bond *bond,
         rv = mk_collection_lookup_wait(bond, spec, key, in->reach.max_age_ms,
                                        left_until(in->deadline), &value, &a->arena, &fault);
     if (rv != 0)
-        return collection_lookup_status(rv, keyless ? spec->name : in->words.v[WORD_REST], &fault);
+        return collection_lookup_status(rv, keyless ? spec->name : in->words.v[WORD_ARGUMENTS],
+                                        &fault);
     collection_print_entry(collection_proven_entry(spec, key, value), in->words.json, NULL);
     return 0;
 }
@@ -237,7 +239,7 @@ static int collection_get_proven(struct agent *a, struct mk_bond *bond,
 /* --- list and watch -------------------------------------------------------------------------- */
 
 static int collection_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
-                           const struct input *in)
+                           const struct collection_input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_collection *c;
@@ -313,7 +315,7 @@ static void collection_ended(struct mk_collection *c, int status, const struct m
 }
 
 static int collection_watch(struct agent *a, struct mk_bond *bond,
-                            const struct mk_surface_spec *spec, const struct input *in)
+                            const struct mk_surface_spec *spec, const struct collection_input *in)
 {
     static const struct mk_collection_cbs cbs = {
         .synced = collection_show, .updated = collection_updated, .ended = collection_ended};
@@ -331,13 +333,15 @@ static int collection_watch(struct agent *a, struct mk_bond *bond,
 /* --- write ----------------------------------------------------------------------------------- */
 
 static int collection_write_one(struct agent *a, struct mk_bond *bond,
-                                const struct mk_surface_spec *spec, const struct input *in)
+                                const struct mk_surface_spec *spec,
+                                const struct collection_input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_written written;
     json_t *course;
     struct mk_op op;
-    int rv = op_parse(&op, spec, in->words.v + WORD_REST, in->words.n - WORD_REST, &a->arena);
+    int rv =
+        op_parse(&op, spec, in->words.v + WORD_ARGUMENTS, in->words.n - WORD_ARGUMENTS, &a->arena);
 
     if (rv != 0)
         return rv;
@@ -359,10 +363,12 @@ static int collection_write_one(struct agent *a, struct mk_bond *bond,
 }
 
 /** Words that get takes beside the name. */
-static int collection_check_words(const struct input *in, const struct mk_surface_spec *spec)
+static int collection_check_words(const struct collection_input *in,
+                                  const struct mk_surface_spec *spec)
 {
     bool keyless = spec->kind == MK_SURFACE_CELL || spec->kind == MK_SURFACE_ONCE;
-    unsigned wanted = collection_verb_is(in, "get") && !keyless ? WORD_REST + 1 : WORD_REST;
+    unsigned wanted =
+        collection_verb_is(in, "get") && !keyless ? WORD_ARGUMENTS + 1 : WORD_ARGUMENTS;
 
     if (in->surface.lease != 0 && !collection_verb_is(in, "write"))
         return complain(STATUS_USAGE, "--lease is an option of write");
@@ -370,7 +376,7 @@ static int collection_check_words(const struct input *in, const struct mk_surfac
         return 0;
     return complain(STATUS_USAGE, "%s of a %s takes %s", in->words.v[0],
                     mk_surface_kind_name(spec->kind),
-                    wanted == WORD_REST            ? "nothing beside its name"
+                    wanted == WORD_ARGUMENTS       ? "nothing beside its name"
                     : spec->kind == MK_SURFACE_VEC ? "an index"
                     : spec->kind == MK_SURFACE_SET ? "an element"
                                                    : "a key");
@@ -378,7 +384,7 @@ static int collection_check_words(const struct input *in, const struct mk_surfac
 
 int cmd_collection(int argc, char **argv)
 {
-    struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct collection_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct mk_surface_spec spec;
     struct component c;
     struct mk_bond *bond;

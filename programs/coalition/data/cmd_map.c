@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct input {
+struct map_input {
     struct words words; /* get, list or watch; FILE, COMPONENT, MAP, KEY */
     struct reach reach;
     uint64_t count;
 };
 
-static void map_parse(struct input *in, int argc, char **argv)
+static void map_parse(struct map_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"count", 'n', "N", "watch: exit after N changes", .number = &in->count, .min = 1,
@@ -81,7 +81,7 @@ static void map_ended(struct mk_map *m, int status, const struct mk_fault *fault
 }
 
 static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-                     const struct input *in)
+                     const struct map_input *in)
 {
     static const struct mk_map_cbs cbs = {.changed = map_changed, .ended = map_ended};
     struct collection_watch w = {spec, a->loop, in->count, in->words.json};
@@ -96,7 +96,7 @@ static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surf
 }
 
 static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
-                    const struct input *in)
+                    const struct map_input *in)
 {
     struct mk_fault fault = {{0}};
     struct mk_id cursor = {{0}};
@@ -122,7 +122,7 @@ static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
 }
 
 static int map_get(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
-                   const struct input *in)
+                   const struct map_input *in)
 {
     uint8_t key[MK_KEY_MAX];
     struct mk_bytes value;
@@ -146,7 +146,7 @@ static int map_get(struct agent *a, struct mk_bond *bond, const struct mk_surfac
 
 int cmd_map(int argc, char **argv)
 {
-    struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct map_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     const struct mk_surface_spec *spec = NULL;
     struct component c;
     struct mk_bond *bond;

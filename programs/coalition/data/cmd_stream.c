@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct input {
+struct stream_input {
     struct words words;
     struct reach reach;
     const char *from, *surface, *listen;
@@ -27,7 +27,7 @@ struct input {
     bool oldest;
 };
 
-static void stream_parse(struct input *in, int argc, char **argv)
+static void stream_parse(struct stream_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"count", 'n', "N", "Exit after N items", .number = &in->count, .min = 1,
@@ -113,7 +113,7 @@ static void stream_print_item(const struct mk_surface_spec *spec, uint64_t index
 }
 
 /** One item, or none in time: *ret_n counts it. */
-static int stream_tail_one(const struct input *in, struct mk_feed *feed, uint32_t timeout_ms,
+static int stream_tail_one(const struct stream_input *in, struct mk_feed *feed, uint32_t timeout_ms,
                            const struct mk_surface_spec *spec, uint64_t *ret_n)
 {
     struct mk_arena arena = {0};
@@ -141,7 +141,7 @@ static int stream_tail_one(const struct input *in, struct mk_feed *feed, uint32_
 }
 
 /** Binds the component that was named, or the only one of the file. */
-static int stream_tail_bond(const struct input *in, struct agent *a, struct component *c,
+static int stream_tail_bond(const struct stream_input *in, struct agent *a, struct component *c,
                             struct mk_bond **ret)
 {
     const char *name = in->words.v[2];
@@ -157,7 +157,7 @@ static int stream_tail_bond(const struct input *in, struct agent *a, struct comp
     return agent_bond(a, name, in->reach.timeout_ms, c, ret);
 }
 
-static int stream_tail_committee(const struct input *in)
+static int stream_tail_committee(const struct stream_input *in)
 {
     const struct mk_surface_spec *spec = NULL;
     struct mk_feed_options o = {.from = in->oldest ? MK_FEED_OLDEST : MK_FEED_NEWEST};
@@ -184,7 +184,7 @@ static int stream_tail_committee(const struct input *in)
 /* --- a producer's ---------------------------------------------------------------------------- */
 
 struct direct {
-    const struct input *in;
+    const struct stream_input *in;
     struct mk_env *loop;
     struct mk_network *net;
     struct mk_key key;
@@ -316,7 +316,7 @@ static int stream_follow_direct(struct direct *d)
     return 0;
 }
 
-static int stream_tail_direct(const struct input *in)
+static int stream_tail_direct(const struct stream_input *in)
 {
     static const struct mk_consumer_cbs cbs = {.item = stream_consumer_item,
                                                .lost = stream_consumer_lost,
@@ -368,7 +368,7 @@ static void stream_publish_end(struct mk_input *input, int status)
     (void)status; /* subscribers may still be reading: Ctrl-C ends us */
 }
 
-static int stream_publish(const struct input *in)
+static int stream_publish(const struct stream_input *in)
 {
     struct publishing p = {.d = {.in = in},
                            .input = {.line = stream_publish_line, .end = stream_publish_end}};
@@ -397,7 +397,7 @@ static int stream_publish(const struct input *in)
 
 int cmd_stream(int argc, char **argv)
 {
-    struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct stream_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
 
     stream_parse(&in, argc, argv);
     if (strcmp(in.words.v[0], "tail") == 0)

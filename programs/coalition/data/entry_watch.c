@@ -34,7 +34,7 @@ static void watch_check_members(struct mk_timer *t)
     mk_timer_start(w->watch.loop, t, mk_now(w->watch.loop) + WATCH_CHECK_NS);
 }
 
-static int watch_run(struct entry_watcher *w, struct mk_bond *bond)
+static int entry_watch_run(struct entry_watcher *w, struct mk_bond *bond)
 {
     int status;
 
@@ -46,7 +46,7 @@ static int watch_run(struct entry_watcher *w, struct mk_bond *bond)
     return status;
 }
 
-static void watch_print_text(const struct entry_call *c, const struct entry *e)
+static void entry_watch_print_text(const struct entry_call *c, const struct entry *e)
 {
     const char between = c->null ? '\0' : '\t', end = c->null ? '\0' : '\n';
     const bool removed = e->value.p == NULL;
@@ -58,8 +58,8 @@ static void watch_print_text(const struct entry_call *c, const struct entry *e)
     mk_arena_done(&arena);
 }
 
-static void watch_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
-                          uint64_t version)
+static void entry_watch_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
+                                uint64_t version)
 {
     struct entry_watcher *w = mk_map_owner(m);
     const struct entry e = {.key = key, .value = value};
@@ -73,7 +73,7 @@ static void watch_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes
         json_object_set_new(o, "version", json_integer((json_int_t)version));
         print_json(o);
     } else {
-        watch_print_text(w->call, &e);
+        entry_watch_print_text(w->call, &e);
     }
     flush_output();
 }
@@ -86,7 +86,7 @@ static void watch_ended(struct mk_map *m, int status, const struct mk_fault *fau
 }
 
 /** The key or the prefix, as mosaik/watch.h takes it. A status. */
-static int watch_parse(struct entry_call *c, struct mk_bytes *ret)
+static int entry_watch_parse(struct entry_call *c, struct mk_bytes *ret)
 {
     const enum mk_kind kind = c->spec->key->kind;
     const char *prefix = c->prefix != NULL ? c->prefix : "";
@@ -111,7 +111,7 @@ static int watch_parse(struct entry_call *c, struct mk_bytes *ret)
 
 int entry_watch(struct entry_call *c)
 {
-    static const struct mk_map_cbs cbs = {.changed = watch_changed, .ended = watch_ended};
+    static const struct mk_map_cbs cbs = {.changed = entry_watch_changed, .ended = watch_ended};
     struct entry_watcher w = {{c->spec, c->agent.loop, c->count, c->words.json}, c};
     struct mk_fault fault = {{0}};
     struct mk_bytes selected;
@@ -122,7 +122,7 @@ int entry_watch(struct entry_call *c)
 
     if (c->proof != NULL || c->reach.max_age_ms > 0)
         return complain(STATUS_USAGE, "--watch takes neither --proof nor --max-age");
-    rv = watch_parse(c, &selected);
+    rv = entry_watch_parse(c, &selected);
     if (rv == 0)
         rv = entry_begin_read(c, NULL, &bond, &version);
     if (rv != 0)
@@ -132,7 +132,7 @@ int entry_watch(struct entry_call *c)
     if (rv != 0)
         return complain(STATUS_USAGE, "a key has at most %u bytes", MK_KEY_MAX);
     rv = mk_map_wait(map, 0, left_until(c->deadline), &fault);
-    rv = rv == 0 ? watch_run(&w, bond) : entry_complain(c, rv, &fault);
+    rv = rv == 0 ? entry_watch_run(&w, bond) : entry_complain(c, rv, &fault);
     mk_map_close(map);
     return rv;
 }

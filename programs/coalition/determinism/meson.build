@@ -5,7 +5,7 @@ if host_machine.system() == 'linux' and cc.get_define('__GLIBC__', prefix: '#inc
   false_clock = shared_module('false_clock', 'false_clock.c', link_args: '-s',
                               override_options: ['b_sanitize=none', 'b_coverage=false'])
 endif
-coalition_src += custom_target(output: 'false_clock_bytes.c', capture: true, command: [python, '-c', '''
+coalition_generated += custom_target(output: 'false_clock_bytes.c', capture: true, command: [python, '-c', '''
 import pathlib, sys
 data = b"".join(pathlib.Path(name).read_bytes() for name in sys.argv[1:])
 print("const unsigned char false_clock_bytes[] = {%s0};" % "".join("%d," % byte for byte in data))

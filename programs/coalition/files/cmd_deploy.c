@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-struct input {
+struct deploy_input {
     const char *file, *component, *out;
     struct signing signing;
     uint64_t version; /* 0: not given */
@@ -29,7 +29,7 @@ struct target {
     struct mk_trust trust;
 };
 
-static void deploy_parse(struct input *in, int argc, char **argv)
+static void deploy_parse(struct deploy_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"component", 'c', "C", "A module's kind, ticket_issuer, or an organism's name",
@@ -65,13 +65,13 @@ static void deploy_parse(struct input *in, int argc, char **argv)
 
 /* --- the component ------------------------------------------------------------------- */
 
-static int deploy_no_committee(const struct input *in)
+static int deploy_no_committee(const struct deploy_input *in)
 {
     return complain(STATUS_USAGE, "%s: %s has no committee; its first roster must be stated",
                     in->file, in->component);
 }
 
-static int deploy_target_issuer(struct target *t, const struct input *in,
+static int deploy_target_issuer(struct target *t, const struct deploy_input *in,
                                 const struct coa_coalition_file *f,
                                 const struct coa_coalition_ids *ids)
 {
@@ -89,7 +89,7 @@ static int deploy_target_issuer(struct target *t, const struct input *in,
     return 0;
 }
 
-static int deploy_target_module(struct target *t, const struct input *in,
+static int deploy_target_module(struct target *t, const struct deploy_input *in,
                                 const struct coa_coalition_file *f,
                                 const struct coa_coalition_ids *ids, enum coa_module_kind kind)
 {
@@ -108,7 +108,7 @@ static int deploy_target_module(struct target *t, const struct input *in,
     return 0;
 }
 
-static int deploy_target_of_coalition(struct target *t, const struct input *in,
+static int deploy_target_of_coalition(struct target *t, const struct deploy_input *in,
                                       const struct coa_coalition_file *f, struct mk_arena *arena)
 {
     struct coa_coalition_ids ids;
@@ -138,7 +138,7 @@ static int deploy_target_of_coalition(struct target *t, const struct input *in,
     return coa_first_roster(f, &ids, component, &t->roster, arena) ? 0 : deploy_no_committee(in);
 }
 
-static int deploy_target_of_organism(struct target *t, const struct input *in,
+static int deploy_target_of_organism(struct target *t, const struct deploy_input *in,
                                      const struct coa_organism_file *f, struct mk_arena *arena)
 {
     struct coa_organism_ids ids;
@@ -181,8 +181,8 @@ static struct mk_deployment deploy_unsigned(const struct target *t, uint64_t ver
 }
 
 /* Is there, at OUT, what this record must not replace? */
-static int deploy_check_earlier(const struct input *in, const struct target *t, uint64_t version,
-                                struct mk_bytes record)
+static int deploy_check_earlier(const struct deploy_input *in, const struct target *t,
+                                uint64_t version, struct mk_bytes record)
 {
     struct mk_deployment old;
     struct mk_trust earlier = {0};
@@ -210,7 +210,7 @@ static int deploy_check_earlier(const struct input *in, const struct target *t, 
     return status;
 }
 
-static int deploy_check_owner(const struct input *in, const struct target *t)
+static int deploy_check_owner(const struct deploy_input *in, const struct target *t)
 {
     const struct mk_key *key = &in->signing.keys[0];
 
@@ -241,7 +241,7 @@ static int deploy_sign(const struct signing *s, struct mk_deployment *d, struct 
     return STATUS_DONE;
 }
 
-static int deploy_run(struct input *in, const struct target *t, struct mk_arena *arena)
+static int deploy_run(struct deploy_input *in, const struct target *t, struct mk_arena *arena)
 {
     uint64_t version = in->version != 0 ? in->version : 1;
     struct mk_deployment d = deploy_unsigned(t, version, arena);
@@ -273,7 +273,7 @@ static int deploy_run(struct input *in, const struct target *t, struct mk_arena 
     return STATUS_DONE;
 }
 
-static int deploy_of_coalition(struct input *in, struct mk_arena *arena)
+static int deploy_of_coalition(struct deploy_input *in, struct mk_arena *arena)
 {
     struct coa_coalition_file f;
     struct target t = {0};
@@ -288,7 +288,7 @@ static int deploy_of_coalition(struct input *in, struct mk_arena *arena)
     return status;
 }
 
-static int deploy_of_organism(struct input *in, struct mk_arena *arena)
+static int deploy_of_organism(struct deploy_input *in, struct mk_arena *arena)
 {
     struct coa_organism_file f;
     struct target t = {0};
@@ -305,7 +305,7 @@ static int deploy_of_organism(struct input *in, struct mk_arena *arena)
 
 int cmd_deploy(int argc, char **argv)
 {
-    struct input in = {.signing.peer_known = true};
+    struct deploy_input in = {.signing.peer_known = true};
     struct mk_arena arena = {0};
     enum coa_file_kind kind;
     int status;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-struct input {
+struct emulator_input {
     struct words words;
     uint64_t seconds;
     struct mk_measurements measured;
@@ -17,7 +17,7 @@ static void emulator_take_register(const struct cli_option *o, const char *value
         wrong_usage("--%s: a register is 96 hex digits", o->name);
 }
 
-static void emulator_parse(struct input *in, int argc, char **argv)
+static void emulator_parse(struct emulator_input *in, int argc, char **argv)
 {
     struct mk_measurements *m = &in->measured;
     const struct cli_option options[] = {
@@ -53,7 +53,7 @@ static void emulator_parse(struct input *in, int argc, char **argv)
 
 int cmd_emulator(int argc, char **argv)
 {
-    struct input in = {.seconds = EMULATOR_DAYS * 86400u};
+    struct emulator_input in = {.seconds = EMULATOR_DAYS * 86400u};
     struct mk_fault fault = {{0}};
     struct mk_measurements m;
     int rv;

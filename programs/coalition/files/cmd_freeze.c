@@ -11,12 +11,12 @@
 #include <stdio.h>
 #include <string.h>
 
-struct input {
+struct freeze_input {
     struct words words; /* FILE */
     bool c, hex, explain;
 };
 
-static void freeze_parse(struct input *in, int argc, char **argv)
+static void freeze_parse(struct freeze_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"c", 'c', NULL, "Print a C header that declares the config", .given = &in->c},
@@ -248,7 +248,7 @@ static int freeze_check_rosters(const char *path, const struct coa_coalition_fil
 
 int cmd_freeze(int argc, char **argv)
 {
-    struct input in = {0};
+    struct freeze_input in = {0};
     struct coa_coalition_file f;
     struct coa_coalition_ids ids;
     struct mk_buf out = {0};

@@ -12,13 +12,13 @@
 
 #define PATH_BYTES 4096u
 
-struct input {
+struct handshake_input {
     struct words words; /* FILE */
     const char *dir;
     bool strict;
 };
 
-static void handshake_parse(struct input *in, int argc, char **argv)
+static void handshake_parse(struct handshake_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"output", 'o', "DIR", "Where to write both files (default: the current directory)",
@@ -71,7 +71,7 @@ static int handshake_put_entry(const char *dir, const struct coa_handshake *h)
     return status;
 }
 
-static int handshake_write_both(const struct input *in, const struct coa_handshake *h,
+static int handshake_write_both(const struct handshake_input *in, const struct coa_handshake *h,
                                 json_t *files)
 {
     const char *dir = in->dir != NULL ? in->dir : ".";
@@ -103,7 +103,7 @@ static void handshake_print_text(const json_t *files, const json_t *missing)
 
 int cmd_handshake(int argc, char **argv)
 {
-    struct input in = {0};
+    struct handshake_input in = {0};
     struct coa_handshake h;
     struct mk_fault fault = {{0}};
     const char *path;

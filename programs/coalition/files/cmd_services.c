@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-struct input {
+struct services_input {
     struct words words;
     bool example;
 };
 
-static void services_parse(struct input *in, int argc, char **argv)
+static void services_parse(struct services_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"example", 'e', NULL, "Print an example file for TYPE", .given = &in->example},
@@ -156,7 +156,7 @@ static int services_list(bool json)
 
 int cmd_services(int argc, char **argv)
 {
-    struct input in = {0};
+    struct services_input in = {0};
     const struct coa_service *s;
 
     services_parse(&in, argc, argv);

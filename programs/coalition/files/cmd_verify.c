@@ -13,7 +13,7 @@
 
 #define MEMBER_FILES_MAX 1024u
 
-struct input {
+struct verify_input {
     const char *file;
     struct mk_id published;
     struct mk_id anchors;
@@ -34,7 +34,7 @@ static void verify_take_id(struct mk_id *ret, const char *what, const char *arg)
         wrong_usage("%s is \"%s\"; it must be exactly 64 hex digits, without 0x", what, arg);
 }
 
-static void verify_parse(struct input *in, int argc, char **argv)
+static void verify_parse(struct verify_input *in, int argc, char **argv)
 {
     const char *anchors = NULL;
     const struct cli_option options[] = {
@@ -204,7 +204,7 @@ static void verify_check_member(struct check *c, const char *file, const struct 
 
 /* --- all of it --------------------------------------------------------------------------- */
 
-static const char *verify_check_anchors(struct check *c, const struct input *in,
+static const char *verify_check_anchors(struct check *c, const struct verify_input *in,
                                         const struct coa_coalition_ids *ids)
 {
     struct mk_id computed;
@@ -236,7 +236,7 @@ static void verify_print_text(const struct check *c, const char *anchors)
 
 int cmd_verify(int argc, char **argv)
 {
-    struct input in = {0};
+    struct verify_input in = {0};
     struct coa_coalition_file f;
     struct coa_coalition_ids ids;
     struct check c = {.f = &f, .differences = json_array()};

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define AGAIN_MS 100u
+#define STATES_AGAIN_MS 100u
 #define WAIT_MIN_MS 250u
 #define WAIT_MAX_MS 6000u
 
@@ -75,7 +75,7 @@ static size_t states_gather(const struct checking *k, struct taken *v, const cha
         have = states_ask_rest(k, v, nonce, left < wait_ms ? left : wait_ms);
         wait_ms = wait_ms < WAIT_MAX_MS ? 2 * wait_ms : wait_ms;
         if (have < n)
-            mk_loop_turn(k->agent->loop, AGAIN_MS);
+            mk_loop_turn(k->agent->loop, STATES_AGAIN_MS);
     } while (have < n && left_until(k->deadline) > 1);
     return have;
 }
@@ -134,7 +134,7 @@ int check_states(const struct checking *k, struct mk_str address)
         rv = mk_node_check(k->asker, address, &k->reference->deployment, nonce,
                            left_until(k->deadline), &fault);
         if (rv == MK_ENOTLEADER)
-            mk_loop_turn(k->agent->loop, AGAIN_MS);
+            mk_loop_turn(k->agent->loop, STATES_AGAIN_MS);
     } while (rv == MK_ENOTLEADER && left_until(k->deadline) > 1);
     if (rv != 0) {
         mk_free(v);

@@ -36,7 +36,7 @@
 #define WAIT_CHECK_MS 10000u
 #define ADVICE_FILE "give the file that its members run, or the directory of `coalition up`"
 
-struct input {
+struct committee_input {
     const char *file, *component;
     struct signing signing;
     struct mk_peer add[MK_ROSTER_MAX], leaving[MK_ROSTER_MAX], leader;
@@ -50,7 +50,7 @@ struct input {
     bool has_successor; /* of the committee at hand; it is shown too */
 };
 
-static bool committee_changes_roster(const struct input *in)
+static bool committee_changes_roster(const struct committee_input *in)
 {
     return in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL || in->force || in->cancel;
 }
@@ -77,7 +77,7 @@ static void committee_check_peer(const char *word)
         wrong_usage("\"%s\" is not a peer id: expected %u to 64 hex digits", word, PEER_PREFIX_MIN);
 }
 
-static void committee_check_input(const struct input *in)
+static void committee_check_input(const struct committee_input *in)
 {
     const struct signing *s = &in->signing;
     bool roster = committee_changes_roster(in);
@@ -105,7 +105,7 @@ static void committee_check_input(const struct input *in)
         wrong_usage("--accept-loss needs --recover and the operator's --key");
 }
 
-static void committee_parse(struct input *in, int argc, char **argv)
+static void committee_parse(struct committee_input *in, int argc, char **argv)
 {
     const char *quorum = NULL;
     bool trust = false;
@@ -269,7 +269,7 @@ static int committee_find_member(struct mk_peer *ret, const struct view *v, cons
                     found);
 }
 
-static int committee_next_roster(const struct input *in, const struct component *c,
+static int committee_next_roster(const struct committee_input *in, const struct component *c,
                                  const struct view *v, struct mk_roster *ret,
                                  struct mk_peer peers[2 * MK_ROSTER_MAX])
 {
@@ -289,7 +289,8 @@ static int committee_next_roster(const struct input *in, const struct component 
     return status;
 }
 
-static bool committee_is_done(const struct view *v, uint64_t epoch, const struct input *in)
+static bool committee_is_done(const struct view *v, uint64_t epoch,
+                              const struct committee_input *in)
 {
     const char *leader = text_at(v->component, "leader");
 
@@ -299,7 +300,7 @@ static bool committee_is_done(const struct view *v, uint64_t epoch, const struct
 }
 
 static int committee_wait_done(struct agent *a, const struct component *c, struct view *v,
-                               const struct input *in, const struct mk_roster *next,
+                               const struct committee_input *in, const struct mk_roster *next,
                                uint64_t deadline)
 {
     while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, next->epoch, in)) {
@@ -339,7 +340,8 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
 }
 
 /* A refusal that may pass by itself is asked again. */
-static bool committee_is_passing(const struct input *in, int rv, const struct mk_fault *why)
+static bool committee_is_passing(const struct committee_input *in, int rv,
+                                 const struct mk_fault *why)
 {
     if (rv == MK_EREFUSED && (in->wait || in->timeout_given))
         return strstr(why->text, MK_PHRASE_UNLINKED) != NULL ||
@@ -349,7 +351,7 @@ static bool committee_is_passing(const struct input *in, int rv, const struct mk
 
 /* asker is for a transfer alone. */
 static int committee_ask_once(struct agent *a, struct mk_network *asker, const struct component *c,
-                              const struct view *v, const struct input *in,
+                              const struct view *v, const struct committee_input *in,
                               const struct mk_roster *next, uint64_t deadline,
                               struct mk_fault *reterr)
 {
@@ -378,7 +380,7 @@ static bool committee_wait_epoch(struct agent *a, const struct component *c, str
  * peer is not linked yet, a replacement is under way) without anybody's hearing of it: so it is
  * asked again until the epoch begins. Asking twice does no harm. */
 static int committee_request(struct agent *a, struct mk_network *asker, const struct component *c,
-                             struct view *v, const struct input *in, uint64_t deadline)
+                             struct view *v, const struct committee_input *in, uint64_t deadline)
 {
     struct mk_peer peers[2 * MK_ROSTER_MAX];
     struct mk_fault fault = {{0}};
@@ -430,8 +432,9 @@ static bool committee_is_member(struct agent *a, const struct view *v, const str
     return false;
 }
 
-static int committee_open_asker(const struct input *in, struct agent *a, const struct view *v,
-                                const struct mk_key *key, struct mk_network **ret)
+static int committee_open_asker(const struct committee_input *in, struct agent *a,
+                                const struct view *v, const struct mk_key *key,
+                                struct mk_network **ret)
 {
     struct mk_status_answer *members;
     struct mk_fault fault = {{0}};
@@ -451,7 +454,8 @@ static int committee_open_asker(const struct input *in, struct agent *a, const s
 
 /* --- telling ------------------------------------------------------------------------------- */
 
-static void committee_print_view(const struct input *in, const struct view *v, const char *lines)
+static void committee_print_view(const struct committee_input *in, const struct view *v,
+                                 const char *lines)
 {
     const struct health *h = &v->health;
     const json_t *c = v->component, *m;
@@ -502,7 +506,7 @@ static void committee_print_view(const struct input *in, const struct view *v, c
                lines);
 }
 
-static int committee_print_message(const struct input *in, const struct component *c,
+static int committee_print_message(const struct committee_input *in, const struct component *c,
                                    const struct view *v)
 {
     struct mk_peer peers[2 * MK_ROSTER_MAX];
@@ -516,7 +520,7 @@ static int committee_print_message(const struct input *in, const struct componen
     return signing_print(&in->signing, &message, in->json);
 }
 
-static int committee_act(struct input *in, struct agent *a, const struct component *c,
+static int committee_act(struct committee_input *in, struct agent *a, const struct component *c,
                          struct view *v, uint64_t deadline)
 {
     const struct mk_trust stated = owners_trust(v->component);
@@ -553,8 +557,8 @@ static int committee_act(struct input *in, struct agent *a, const struct compone
 }
 
 /* A change that is done has succeeded, even if another member is away. */
-static int committee_report(const struct input *in, struct agent *a, const struct component *c,
-                            struct view *v, uint64_t deadline)
+static int committee_report(const struct committee_input *in, struct agent *a,
+                            const struct component *c, struct view *v, uint64_t deadline)
 {
     struct mk_buf lines = {0};
     bool changed = in->transfer || committee_changes_roster(in);
@@ -584,8 +588,8 @@ static int committee_report(const struct input *in, struct agent *a, const struc
 }
 
 /* Members that are only starting get the whole time-out, where one was asked for. */
-static int committee_reach(const struct input *in, struct agent *a, const struct component *c,
-                           struct view *v, uint64_t deadline)
+static int committee_reach(const struct committee_input *in, struct agent *a,
+                           const struct component *c, struct view *v, uint64_t deadline)
 {
     uint64_t until = in->wait || in->timeout_given ? deadline : deadline_in(FIRST_LOOK_MS);
 
@@ -601,7 +605,7 @@ static int committee_reach(const struct input *in, struct agent *a, const struct
     return 0;
 }
 
-static int committee_await_step_down(const struct input *in, struct agent *a,
+static int committee_await_step_down(const struct committee_input *in, struct agent *a,
                                      const struct component *c, struct view *v, uint64_t deadline)
 {
     int status = 0;
@@ -613,7 +617,8 @@ static int committee_await_step_down(const struct input *in, struct agent *a,
     return status;
 }
 
-static int committee_run(struct input *in, struct agent *a, struct component c, uint64_t deadline)
+static int committee_run(struct committee_input *in, struct agent *a, struct component c,
+                         uint64_t deadline)
 {
     struct view v = {.look_ms = LOOK_MS};
     char hex[MK_ID_HEX];
@@ -659,7 +664,7 @@ static int committee_run(struct input *in, struct agent *a, struct component c, 
 }
 
 /** The committee of --component, or each one that the file states or the node runs. */
-static int committee_run_chosen(struct input *in, struct examined *e)
+static int committee_run_chosen(struct committee_input *in, struct examined *e)
 {
     uint64_t deadline = deadline_in(in->timeout_ms);
     struct examined_committee named;
@@ -695,7 +700,7 @@ static int committee_run_chosen(struct input *in, struct examined *e)
 
 int cmd_committee(int argc, char **argv)
 {
-    struct input in = {0};
+    struct committee_input in = {0};
     struct examined e;
     int status;
 

@@ -14,7 +14,7 @@
 
 #include <stdio.h>
 
-struct input {
+struct handover_input {
     struct words words; /* FILE, COMPONENT */
     struct reach reach;
     struct signing signing;
@@ -22,7 +22,7 @@ struct input {
     const char *to, *out;
 };
 
-static void handover_parse(struct input *in, int argc, char **argv)
+static void handover_parse(struct handover_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"to", 0, "FILE",
@@ -52,7 +52,7 @@ static void handover_parse(struct input *in, int argc, char **argv)
         wrong_usage("only the operator signs: give one --key or one --signature");
 }
 
-static int handover_read_successor(struct mk_deployment *ret, const struct input *in,
+static int handover_read_successor(struct mk_deployment *ret, const struct handover_input *in,
                                    const struct mk_reference *r, struct mk_arena *arena)
 {
     struct mk_buf bytes = {0};
@@ -89,8 +89,8 @@ static int handover_sign(const struct signing *s, struct mk_deployment *io)
     return complain(STATUS_CHECK, "--signature is for another message, or by another key");
 }
 
-static int handover_deliver(const struct input *in, struct agent *a, const struct mk_reference *r,
-                            const struct mk_handover *h)
+static int handover_deliver(const struct handover_input *in, struct agent *a,
+                            const struct mk_reference *r, const struct mk_handover *h)
 {
     const struct rotation_options o = {a->loop, a->net, .timeout_ms = in->reach.timeout_ms};
     struct mk_buf record = {0};
@@ -102,7 +102,7 @@ static int handover_deliver(const struct input *in, struct agent *a, const struc
     return save_file(in->out, mk_arena_keep_bytes(&a->arena, &record), 0644);
 }
 
-static int handover_run(const struct input *in, struct agent *a)
+static int handover_run(const struct handover_input *in, struct agent *a)
 {
     struct mk_buf message = {0};
     struct mk_handover h = {0};
@@ -139,7 +139,7 @@ static int handover_run(const struct input *in, struct agent *a)
 
 int cmd_handover(int argc, char **argv)
 {
-    struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct handover_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct agent a;
     int status;
 

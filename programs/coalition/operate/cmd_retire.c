@@ -21,7 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
-struct input {
+struct retire_input {
     struct words words; /* FILE, COMPONENT */
     struct reach reach;
     struct signing signing;
@@ -74,7 +74,7 @@ static uint32_t retire_read_reason(const char *text)
     wrong_usage("--reason: expected rotation, retired, operator-exit or emergency");
 }
 
-static void retire_check_input(struct input *in)
+static void retire_check_input(struct retire_input *in)
 {
     in->marker.reason.tag = retire_read_reason(in->reason);
     in->marker.replacement.some = in->to != NULL;
@@ -86,7 +86,7 @@ static void retire_check_input(struct input *in)
         wrong_usage("--key or --signature is missing; --message prints what is to be signed");
 }
 
-static void retire_parse(struct input *in, int argc, char **argv)
+static void retire_parse(struct retire_input *in, int argc, char **argv)
 {
     const char *at = NULL;
     const struct cli_option options[] = {
@@ -179,7 +179,7 @@ static void retire_report(void *arg, const char *event, enum rotation_step step,
 }
 
 /** Which --key is the operator's, or -1. A member's key must not connect beside its node. */
-static int retire_operator_key(const struct input *in, const struct mk_reference *r)
+static int retire_operator_key(const struct retire_input *in, const struct mk_reference *r)
 {
     for (size_t i = 0; r->operator_.some && i < in->signing.by.n_keys; i++) {
         const struct mk_peer *peer = &in->signing.keys[i].peer;
@@ -191,7 +191,7 @@ static int retire_operator_key(const struct input *in, const struct mk_reference
 }
 
 /** Tells the Chronicle and Atlas as the operator. Modules gate nobody, so a failure only warns. */
-static void retire_record(const struct input *in, const struct mk_reference *r)
+static void retire_record(const struct retire_input *in, const struct mk_reference *r)
 {
     struct rotation_options o = {
         .before = in->words.v[0], .timeout_ms = in->reach.timeout_ms, .report = retire_report};
@@ -216,7 +216,8 @@ static void retire_record(const struct input *in, const struct mk_reference *r)
     agent_close(&a);
 }
 
-static int retire_commit(const struct input *in, struct agent *a, const struct mk_reference *r)
+static int retire_commit(const struct retire_input *in, struct agent *a,
+                         const struct mk_reference *r)
 {
     const struct rotation_options o = {a->loop, a->net, .timeout_ms = in->reach.timeout_ms};
     const char *name = in->words.v[1], *reason = reasons[in->marker.reason.tag];
@@ -237,7 +238,7 @@ static int retire_commit(const struct input *in, struct agent *a, const struct m
     return STATUS_DONE;
 }
 
-static int retire_run(struct input *in, struct agent *a)
+static int retire_run(struct retire_input *in, struct agent *a)
 {
     struct mk_component_ref *next = &in->marker.replacement.v;
     struct mk_buf message = {0};
@@ -266,7 +267,7 @@ static int retire_run(struct input *in, struct agent *a)
 
 int cmd_retire(int argc, char **argv)
 {
-    struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct retire_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct agent a;
     int status;
 

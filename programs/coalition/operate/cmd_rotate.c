@@ -25,7 +25,7 @@
 #define ROTATE_REPEATS_MAX 1024u
 #define ROTATE_CHILD_POLL_MS 20u
 
-struct input {
+struct rotate_input {
     struct words words;
     struct reach reach;
     struct signing operators, signers;
@@ -59,7 +59,7 @@ static void rotate_take_step(const struct cli_option *o, const char *value)
     wrong_usage("--until is \"%s\"; --dry-run lists the steps", value);
 }
 
-static void rotate_check_input(struct input *in)
+static void rotate_check_input(struct rotate_input *in)
 {
     if (in->end != (in->words.n == 1))
         wrong_usage("give either NEW or --end");
@@ -77,7 +77,7 @@ static void rotate_check_input(struct input *in)
     in->o.window_ms = in->has_window ? &in->window_ms : NULL;
 }
 
-static void rotate_parse(struct input *in, int argc, char **argv)
+static void rotate_parse(struct rotate_input *in, int argc, char **argv)
 {
     struct rotation_options *o = &in->o;
     const struct cli_option options[] = {
@@ -128,7 +128,7 @@ static void rotate_parse(struct input *in, int argc, char **argv)
 
 static void rotate_report(void *arg, const char *event, enum rotation_step step, const char *text)
 {
-    struct input *in = arg;
+    struct rotate_input *in = arg;
     const char *name = rotation_step_name(step);
 
     if (in->words.json)
@@ -147,7 +147,7 @@ static void rotate_report(void *arg, const char *event, enum rotation_step step,
 
 static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
 {
-    const struct input *in = arg;
+    const struct rotate_input *in = arg;
     struct mk_buf size = {0};
 
     if (l->has_entries)
@@ -169,7 +169,7 @@ static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
 }
 
 /** Warns of the data that stays behind, and asks on a terminal. */
-static int rotate_confirm(struct input *in)
+static int rotate_confirm(struct rotate_input *in)
 {
     struct mk_fault fault = {{0}};
     const int rv = rotation_list_losses(&in->o, rotate_warn_of_loss, &fault);
@@ -192,7 +192,7 @@ static int rotate_confirm(struct input *in)
 /* The command keeps the terminal, so ssh can ask for a passphrase. The loop keeps the links. */
 static int rotate_deliver(void *arg, struct mk_fault *reterr)
 {
-    const struct input *in = arg;
+    const struct rotate_input *in = arg;
     const char *argv[] = {"/bin/sh", "-ec", in->deliver, "deliver", in->o.folder, NULL};
     int rv, status = -1;
     pid_t child;
@@ -218,7 +218,7 @@ static int rotate_lock(const char *folder)
     return STATUS_DONE;
 }
 
-static int rotate_run(struct input *in)
+static int rotate_run(struct rotate_input *in)
 {
     struct mk_fault fault = {{0}};
     const int rv = rotation_run(&in->o, &fault);
@@ -228,7 +228,7 @@ static int rotate_run(struct input *in)
     return complain_of(rv, &fault);
 }
 
-static void rotate_resolve_paths(struct input *in, struct mk_arena *arena)
+static void rotate_resolve_paths(struct rotate_input *in, struct mk_arena *arena)
 {
     struct mk_str folder = mk_str_of(in->o.folder);
 
@@ -243,11 +243,11 @@ static void rotate_resolve_paths(struct input *in, struct mk_arena *arena)
 
 int cmd_rotate(int argc, char **argv)
 {
-    struct input in = {.o = {.grace_ms = ROTATION_DAY_MS,
-                             .timeout_ms = ROTATE_TIMEOUT_MS,
-                             .until = ROTATION_RECORD,
-                             .report = rotate_report,
-                             .arg = &in}};
+    struct rotate_input in = {.o = {.grace_ms = ROTATION_DAY_MS,
+                                    .timeout_ms = ROTATE_TIMEOUT_MS,
+                                    .until = ROTATION_RECORD,
+                                    .report = rotate_report,
+                                    .arg = &in}};
     struct mk_arena arena = {0};
     struct agent a = {0};
     int status;

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-struct input {
+struct status_input {
     const char *file, *node;
     uint32_t timeout_ms;
     bool json, verbose;
@@ -47,7 +47,7 @@ static bool status_needs_program(const char *path)
     return status_lacks_code;
 }
 
-static void status_parse(struct input *in, int argc, char **argv)
+static void status_parse(struct status_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"node", 'n', "NODE", "Ask only this node", .text = &in->node},
@@ -303,7 +303,7 @@ static bool status_none_answered(const json_t *nodes)
 }
 
 /** One node, named as a member of the file. */
-static int status_ask_member(const struct input *in, json_t *nodes)
+static int status_ask_member(const struct status_input *in, json_t *nodes)
 {
     struct mk_status_answer one = {0};
     struct agent a;
@@ -318,7 +318,7 @@ static int status_ask_member(const struct input *in, json_t *nodes)
 }
 
 /** Every member of what the file or directory spans. */
-static int status_ask_all(const struct input *in, const char *path, json_t *nodes,
+static int status_ask_all(const struct status_input *in, const char *path, json_t *nodes,
                           json_t **ret_spanned, const char **ret_advice)
 {
     struct examined e;
@@ -333,7 +333,7 @@ static int status_ask_all(const struct input *in, const char *path, json_t *node
 }
 
 /** The committees of a node that answered. Their other members are not listed. */
-static int status_ask_committees(const struct input *in, json_t **ret_spanned)
+static int status_ask_committees(const struct status_input *in, json_t **ret_spanned)
 {
     json_t *others = json_array();
     int rv = status_ask_all(in, in->directory, others, ret_spanned, NULL);
@@ -342,7 +342,7 @@ static int status_ask_committees(const struct input *in, json_t **ret_spanned)
     return rv;
 }
 
-static int status_ask_one(const struct input *in, json_t *nodes)
+static int status_ask_one(const struct status_input *in, json_t *nodes)
 {
     struct mk_status_answer answer = {0};
     struct mk_arena arena = {0};
@@ -367,7 +367,8 @@ static int status_ask_one(const struct input *in, json_t *nodes)
 }
 
 /** Prints them, unless the output is JSON. true: there is one. */
-static bool status_conflicts(const struct input *in, const json_t *spanned, const json_t *nodes)
+static bool status_conflicts(const struct status_input *in, const json_t *spanned,
+                             const json_t *nodes)
 {
     const json_t *all =
         spanned != NULL ? spanned : json_object_get(json_array_get(nodes, 0), "components");
@@ -387,7 +388,7 @@ static bool status_conflicts(const struct input *in, const json_t *spanned, cons
 }
 
 /** Likewise for members whose results differ. */
-static bool status_results_differ(const struct input *in, const json_t *spanned,
+static bool status_results_differ(const struct status_input *in, const json_t *spanned,
                                   const json_t *nodes)
 {
     const json_t *node = json_array_get(nodes, 0);
@@ -421,7 +422,7 @@ static bool status_spans(const json_t *spanned, const char *deployment)
 }
 
 /** The answer of the node whose directory was given as FILE; NULL: there is none. */
-static const json_t *status_own_node(const struct input *in, const json_t *nodes)
+static const json_t *status_own_node(const struct status_input *in, const json_t *nodes)
 {
     const json_t *own = in->directory != NULL ? json_array_get(nodes, 0) : NULL;
     struct generations g;
@@ -438,7 +439,8 @@ static const json_t *status_own_node(const struct input *in, const json_t *nodes
 }
 
 /** A node may run what no readable file describes, such as a release that was deleted. */
-static int status_own_verdict(const struct input *in, const json_t *spanned, const json_t *nodes)
+static int status_own_verdict(const struct status_input *in, const json_t *spanned,
+                              const json_t *nodes)
 {
     const json_t *c, *components = json_object_get(status_own_node(in, nodes), "components");
     size_t i;
@@ -456,7 +458,7 @@ static int status_own_verdict(const struct input *in, const json_t *spanned, con
 }
 
 /** Nodes answered: can clients use every committee that the file names? */
-static int status_verdict(const struct input *in, const json_t *spanned, const json_t *nodes)
+static int status_verdict(const struct status_input *in, const json_t *spanned, const json_t *nodes)
 {
     const json_t *s, *failed = NULL;
     long long answered = 0;
@@ -481,7 +483,8 @@ static int status_verdict(const struct input *in, const json_t *spanned, const j
 }
 
 /* Where a single node was asked for, it comes first. */
-static void status_print_all(const struct input *in, const json_t *spanned, const json_t *nodes)
+static void status_print_all(const struct status_input *in, const json_t *spanned,
+                             const json_t *nodes)
 {
     for (size_t i = 0; in->node == NULL && i < json_array_size(spanned); i++)
         status_print_spanned(json_array_get(spanned, i));
@@ -493,7 +496,7 @@ static void status_print_all(const struct input *in, const json_t *spanned, cons
 
 int cmd_status(int argc, char **argv)
 {
-    struct input in = {.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct status_input in = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     json_t *nodes = json_array(), *spanned = NULL;
     const char *advice = "check that the node runs and is reachable";
     int rv;

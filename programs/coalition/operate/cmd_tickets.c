@@ -26,7 +26,7 @@
 
 #define DAY_SECONDS 86400u
 
-struct input {
+struct tickets_input {
     const char *verb, *file; /* issue: the coalition file; show: the ticket */
     const char *keys[MK_ROSTER_MAX];
     unsigned n_keys;
@@ -42,12 +42,12 @@ struct input {
     bool json;
 };
 
-static bool tickets_is(const struct input *in, const char *verb)
+static bool tickets_is(const struct tickets_input *in, const char *verb)
 {
     return strcmp(in->verb, verb) == 0;
 }
 
-static void tickets_check_input(const struct input *in)
+static void tickets_check_input(const struct tickets_input *in)
 {
     const bool issues = tickets_is(in, "issue"), requests = tickets_is(in, "request");
     const bool revokes = tickets_is(in, "revoke");
@@ -83,7 +83,7 @@ static void tickets_take_jti(const struct cli_option *o, const char *value)
         wrong_usage("--jti is \"%s\"; it must be 32 hex digits", value);
 }
 
-static void tickets_parse(struct input *in, int argc, char **argv)
+static void tickets_parse(struct tickets_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"key", 'k', "FILE",
@@ -200,7 +200,7 @@ static int tickets_take_audience(struct mk_claims *c, const struct issuer *i, co
     return 0;
 }
 
-static int tickets_take_claims(struct mk_claims *ret, const struct input *in,
+static int tickets_take_claims(struct mk_claims *ret, const struct tickets_input *in,
                                const struct issuer *i)
 {
     struct mk_claims c = {.iss = i->ids.tickets_root, .iat = (uint64_t)time(NULL)};
@@ -259,7 +259,7 @@ static void tickets_print_claims(const struct mk_claims *c)
     printf("jti    %s\n", hex);
 }
 
-static int tickets_hand_out(const struct input *in, const struct mk_claims *c,
+static int tickets_hand_out(const struct tickets_input *in, const struct mk_claims *c,
                             struct mk_bytes ticket)
 {
     int status = in->out != NULL ? save_file(in->out, ticket, 0600) : 0;
@@ -278,7 +278,7 @@ static int tickets_hand_out(const struct input *in, const struct mk_claims *c,
     return STATUS_DONE;
 }
 
-static int tickets_issue_by(const struct input *in, const struct issuer *i)
+static int tickets_issue_by(const struct tickets_input *in, const struct issuer *i)
 {
     struct mk_buf ticket = {0};
     struct mk_fault fault = {{0}};
@@ -297,7 +297,7 @@ static int tickets_issue_by(const struct input *in, const struct issuer *i)
 
 /* --- a running issuer ------------------------------------------------------------------------- */
 
-static int tickets_request(const struct input *in, const struct issuer *i)
+static int tickets_request(const struct tickets_input *in, const struct issuer *i)
 {
     struct mk_buf ticket = {0};
     struct mk_claims c = {0};
@@ -314,7 +314,7 @@ static int tickets_request(const struct input *in, const struct issuer *i)
 }
 
 /** Is the only key the operator's, and not a majority by itself? Then running signers are asked. */
-static bool tickets_by_operator(const struct input *in, const struct issuer *i)
+static bool tickets_by_operator(const struct tickets_input *in, const struct issuer *i)
 {
     const struct mk_opt_peer *stated =
         i->f.issuer.operator.some ? &i->f.issuer.operator: & i->f.operator;
@@ -331,7 +331,7 @@ static bool tickets_by_operator(const struct input *in, const struct issuer *i)
 
 /* Would a society's hosts obey this revocation? MK_EREFUSED: no. Another error: they decide by
  * quorum, and none answered. It is 0 for any other issuer. */
-static int tickets_ask_hosts(const struct input *in, const struct issuer *i,
+static int tickets_ask_hosts(const struct tickets_input *in, const struct issuer *i,
                              struct membership_revocation what, struct mk_fault *reterr)
 {
     const struct membership_query q = {membership_query_CheckRevocation, .u.revocation = what};
@@ -363,7 +363,8 @@ static int tickets_ask_hosts(const struct input *in, const struct issuer *i,
 }
 
 /* Puts the ids of --file before those of --jti. */
-static int tickets_take_files(struct revoke *r, const struct input *in, const struct issuer *i)
+static int tickets_take_files(struct revoke *r, const struct tickets_input *in,
+                              const struct issuer *i)
 {
     struct mk_fault fault = {{0}};
     struct mk_arena a = {0};
@@ -396,7 +397,7 @@ static int tickets_take_files(struct revoke *r, const struct input *in, const st
 }
 
 /* Which of a bearer's tickets the signers had on record is known only afterwards. */
-static int tickets_ask_about_held(const struct input *in, const struct issuer *i,
+static int tickets_ask_about_held(const struct tickets_input *in, const struct issuer *i,
                                   const struct mk_buf *held, struct mk_fault *reterr)
 {
     const size_t n = mk_min(held->n / sizeof(struct mk_b16), MEMBERSHIP_JTIS_MAX);
@@ -405,7 +406,7 @@ static int tickets_ask_about_held(const struct input *in, const struct issuer *i
         in, i, (struct membership_revocation){.jtis = {(const void *)held->p, n}}, reterr);
 }
 
-static int tickets_revoke(const struct input *in, const struct issuer *i)
+static int tickets_revoke(const struct tickets_input *in, const struct issuer *i)
 {
     struct revoke r = in->revoke;
     const bool remote = !r.offline && !r.replace && r.list == NULL && tickets_by_operator(in, i);
@@ -445,7 +446,7 @@ static int tickets_revoke(const struct input *in, const struct issuer *i)
                     fault.text);
 }
 
-static int tickets_run(const struct input *in)
+static int tickets_run(const struct tickets_input *in)
 {
     struct issuer i;
     int status = issuer_open(&i, in->file);
@@ -492,8 +493,8 @@ static int tickets_read(struct shown *ret, struct mk_bytes bytes, struct mk_aren
 }
 
 /* why: empty when it holds, else the reason. */
-static int tickets_judged(const struct input *in, const struct shown *s, struct mk_bytes ticket,
-                          struct mk_fault *why)
+static int tickets_judged(const struct tickets_input *in, const struct shown *s,
+                          struct mk_bytes ticket, struct mk_fault *why)
 {
     struct issuer i;
     int status = issuer_open(&i, in->issuer);
@@ -535,7 +536,7 @@ static json_t *tickets_show_json(const struct shown *s, struct mk_bytes ticket,
                      why != NULL && why->text[0] != '\0' ? json_string(why->text) : json_null());
 }
 
-static int tickets_show_bytes(const struct input *in, struct mk_bytes ticket)
+static int tickets_show_bytes(const struct tickets_input *in, struct mk_bytes ticket)
 {
     struct mk_fault fault = {{0}};
     struct mk_arena arena = {0};
@@ -558,7 +559,7 @@ static int tickets_show_bytes(const struct input *in, struct mk_bytes ticket)
     return status;
 }
 
-static int tickets_show(const struct input *in)
+static int tickets_show(const struct tickets_input *in)
 {
     struct mk_buf b = {0};
     struct mk_fault fault = {{0}};
@@ -571,7 +572,7 @@ static int tickets_show(const struct input *in)
 
 int cmd_tickets(int argc, char **argv)
 {
-    struct input in = {.revoke.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct tickets_input in = {.revoke.timeout_ms = TIMEOUT_MS_DEFAULT};
 
     tickets_parse(&in, argc, argv);
     if (tickets_is(&in, "show"))

@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-#define AGAIN_MS 100u
-#define ASK_MS 3000u
+#define RECOVER_AGAIN_MS 100u
+#define RECOVER_ASK_MS 3000u
 
 #define RECOVER_LOSS                                                                               \
     "every write that this member had not received, even if it was acknowledged and certified. "   \
@@ -122,8 +122,8 @@ static int recover_ask(const struct recovering *r, const struct mk_recovery *sig
     struct mk_fault fault = {{0}};
     int rv;
 
-    for (;; agent_pause(r->agent, AGAIN_MS)) {
-        const uint32_t ms = ASK_MS + left_until(r->deadline);
+    for (;; agent_pause(r->agent, RECOVER_AGAIN_MS)) {
+        const uint32_t ms = RECOVER_ASK_MS + left_until(r->deadline);
 
         rv = r->by_owners
                  ? mk_node_recover_by(r->agent->net, m->address, signed_, &r->signing->by, ms,

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define AGAIN_MS 100u
+#define REMOVAL_AGAIN_MS 100u
 #define ANSWER_MS 10000u
 
 struct asking {
@@ -59,7 +59,7 @@ static int removal_ask(struct asking *a, enum mk_removal_action action)
                             "command again",
                             fault.text);
         removal_tell(a, "your member does not answer; asking again");
-        agent_pause(r->agent, AGAIN_MS);
+        agent_pause(r->agent, REMOVAL_AGAIN_MS);
     }
     removal_tell(a, mk_arena_str(&a->arena, a->progress.note).p);
     return 0;
@@ -218,7 +218,7 @@ static int removal_follow(struct asking *a)
             furthest = a->progress.step;
         if (left_until(a->deadline) <= 1)
             return removal_give_up(a);
-        agent_pause(a->r->agent, AGAIN_MS);
+        agent_pause(a->r->agent, REMOVAL_AGAIN_MS);
     }
     if (status == 0)
         removal_print_done(a);

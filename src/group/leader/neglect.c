@@ -5,8 +5,8 @@
  * it may still wait; but such a leader fills the log, so much growth counts for nothing. */
 #include "group/signed.h"
 
-#define TIMEOUT_MS 1000u
-#define TIMEOUT_TRIPS 4u
+#define NEGLECT_TIMEOUT_MS 1000u
+#define NEGLECT_TIMEOUT_TRIPS 4u
 #define PASSES 4u
 #define ENTRY_COST 1024u  /* bytes that an entry counts besides its own */
 #define LOADED (1u << 20) /* so many in one timeout: a full proposal, or four large commands */
@@ -22,7 +22,8 @@ void mk_neglect_sent(struct mk_group *g, struct mk_sent *io)
         io->passes = 0;
     io->leader = g->drive.leader;
     io->applied = g->neglect.applied;
-    io->due_ns = mk_now(g->env) + mk_members_patience_ns(g, TIMEOUT_MS, TIMEOUT_TRIPS);
+    io->due_ns =
+        mk_now(g->env) + mk_members_patience_ns(g, NEGLECT_TIMEOUT_MS, NEGLECT_TIMEOUT_TRIPS);
 }
 
 bool mk_neglect_due(struct mk_group *g, struct mk_sent *io, const char *what)

@@ -15,7 +15,7 @@
 #define FACTOR 4u
 #define INTERVAL_MS 1000u
 #define COMPARISONS 3u
-#define DOUBLINGS_MAX 8u
+#define SLOW_DISK_DOUBLINGS_MAX 8u
 #define FORGET_NS (3600 * MK_S)
 #define HANGS_NS (2 * MK_S)
 
@@ -61,7 +61,7 @@ void mk_slow_disk_turn(struct mk_group *g)
     if (!mk_slow_disk_persists(g))
         s->slow_sync_ns = 0;
     if (!mk_group_leads(g)) {
-        s->doublings += s->handing_over && s->doublings < DOUBLINGS_MAX;
+        s->doublings += s->handing_over && s->doublings < SLOW_DISK_DOUBLINGS_MAX;
         s->handing_over = false;
         s->streak = 0;
         return;

@@ -26,7 +26,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RAFT_HELD_MAX (2u << 20) /* bytes waiting for a member above which raft's are dropped */
+#define RAFT_HELD_MAX (2u << 20)    /* bytes waiting for a member above which raft's are dropped */
 #define NUDGE_NS (3 * MK_MS)        /* an idle leader announces a commit after this long */
 #define NUDGE_AGAIN_NS (12 * MK_MS) /* after a commit; later the next heartbeat tells of it */
 

@@ -16,7 +16,7 @@
 
 #include <string.h>
 
-#define AGAIN_MS 500u
+#define EPOCH_AGAIN_MS 500u
 #define NEWCOMERS_MS 5000u
 
 static bool epoch_is_concerned(const struct mk_group *g, const struct mk_peer *peer)
@@ -135,7 +135,7 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
         return;
     if (known == NULL && epoch_awaits_newcomers(g, draft))
         return;
-    g->epoch.change_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 2);
+    g->epoch.change_ns = mk_now(g->env) + mk_members_patience_ns(g, EPOCH_AGAIN_MS, 2);
     epoch_propose(g, &c);
 }
 

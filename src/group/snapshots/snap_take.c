@@ -30,10 +30,10 @@
 
 #include <string.h>
 
-#define SLICE (1u << 20)       /* bytes read of an image at a time */
-#define PENDING_MAX (6u << 20) /* bytes on their way to the disk above which reading waits */
-#define SMALL (16u << 20)      /* bytes of a state up to which entries alone count */
-#define ENTRIES_FACTOR 8u      /* so many times the entries are enough, whatever their bytes */
+#define SLICE (1u << 20)            /* bytes read of an image at a time */
+#define TAKE_PENDING_MAX (6u << 20) /* bytes on their way to the disk above which reading waits */
+#define SMALL (16u << 20)           /* bytes of a state up to which entries alone count */
+#define ENTRIES_FACTOR 8u           /* so many times the entries are enough, whatever their bytes */
 #define GIVING_FACTOR 4u
 #define REPLAY_NS (10 * MK_S)   /* of applying, which a restart would repeat */
 #define REPLAY_NS_PER_BYTE 100u /* of the state: a large one takes long to load as well */
@@ -203,7 +203,7 @@ static void take_slice_run(struct mk_work *w)
 
 static void take_slice_next(struct mk_snapping *s)
 {
-    if (s->working || s->finishing || mk_snap_pending(s->writer) > PENDING_MAX)
+    if (s->working || s->finishing || mk_snap_pending(s->writer) > TAKE_PENDING_MAX)
         return;
     s->working = true;
     mk_work_start(s->g->env, &s->work);

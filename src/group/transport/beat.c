@@ -38,8 +38,8 @@ static bool beat_send(struct mk_process *p, const struct mk_beat_message *m)
     return p->conv != NULL && mk_conv_send_datum(p->conv, &mk_beat_message_type, m) == 0;
 }
 
-static const struct mk_beat_message hello = {.tag = mk_beat_message_Hello,
-                                             .u.hello.version = BEAT_VERSION};
+static const struct mk_beat_message beat_hello = {.tag = mk_beat_message_Hello,
+                                                  .u.hello.version = BEAT_VERSION};
 
 /* --- conversations ------------------------------------------------------------------------- */
 
@@ -49,7 +49,8 @@ static void beat_process_open(struct mk_process *p)
 
     if (p->conv != NULL || l == NULL || mk_peer_cmp(mk_net_self(p->hub->net), &p->peer) > 0)
         return;
-    if (mk_conv_open_datum(l, &p->conv, "beat", &mk_beat_message_type, &hello, &conv_cbs, p) != 0)
+    if (mk_conv_open_datum(l, &p->conv, "beat", &mk_beat_message_type, &beat_hello, &conv_cbs, p) !=
+        0)
         p->conv = NULL;
 }
 
@@ -185,7 +186,7 @@ static unsigned beat_accept(struct mk_service *s, struct mk_conv *c, struct mk_b
     c->cbs = &conv_cbs;
     c->owner = p;
     p->heard_ns = mk_now(h->env);
-    beat_send(p, &hello);
+    beat_send(p, &beat_hello);
     beat_on_hello(p);
     return 0;
 }

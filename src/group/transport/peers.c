@@ -276,7 +276,7 @@ static void peers_on_closed(struct mk_conv *c, unsigned close, const char *detai
         mk_warning_copied_key(m, detail);
 }
 
-static const struct mk_conv_cbs conv_cbs = {
+static const struct mk_conv_cbs peers_conv_cbs = {
     .message = peers_on_message,
     .writable = peers_on_writable,
     .closed = peers_on_closed,
@@ -346,7 +346,7 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
         return close;
     mk_member_drop(m, MK_CLOSE_DUPLICATE, "greeted anew");
     m->conv = m->out.conv = c;
-    c->cbs = &conv_cbs;
+    c->cbs = &peers_conv_cbs;
     c->owner = m;
     m->up = true; /* so that the hello goes out first */
     peers_send_hello(m);
@@ -363,7 +363,8 @@ static void peers_member_open(struct mk_member *m, struct mk_link *l)
 
     peers_fill_hello(g, l, &msg, shown);
     peers_retry_later(m);
-    if (mk_conv_open_datum(l, &m->conv, "group", &mk_member_message_type, &msg, &conv_cbs, m) != 0)
+    if (mk_conv_open_datum(l, &m->conv, "group", &mk_member_message_type, &msg, &peers_conv_cbs,
+                           m) != 0)
         m->conv = NULL;
     m->out.conv = m->conv;
 }

@@ -175,10 +175,10 @@ static void map_follow_failed(struct mk_follow *f, int status, const struct mk_f
     map_end(mk_follow_owner(f), status, fault);
 }
 
-static const struct mk_follow_cbs follow_cbs = {.commit = map_follow_commit,
-                                                .snapshot = map_follow_snapshot,
-                                                .certified = map_follow_certified,
-                                                .failed = map_follow_failed};
+static const struct mk_follow_cbs map_follow_cbs = {.commit = map_follow_commit,
+                                                    .snapshot = map_follow_snapshot,
+                                                    .certified = map_follow_certified,
+                                                    .failed = map_follow_failed};
 
 static void map_part_rebind(struct mk_bond_part *p)
 {
@@ -189,7 +189,7 @@ static void map_part_rebind(struct mk_bond_part *p)
     if (m->ended != 0)
         return;
     m->synced = false;
-    rv = mk_bond_follow(m->bond, &m->follow, m->spec, o, &follow_cbs, m);
+    rv = mk_bond_follow(m->bond, &m->follow, m->spec, o, &map_follow_cbs, m);
     if (rv != 0)
         map_end(m, rv, NULL);
     else if (m->filter != NULL)

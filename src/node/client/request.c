@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-#define PAUSE_MIN_MS 20u
-#define PAUSE_MAX_MS 1000u
+#define REQUEST_PAUSE_MIN_MS 20u
+#define REQUEST_PAUSE_MAX_MS 1000u
 
 int mk_request_status(int status, struct mk_fault *fault)
 {
@@ -38,7 +38,8 @@ int mk_request_wait(struct mk_bond *b, struct mk_bytes command, enum mk_step ste
     struct mk_fault fault;
     int rv;
 
-    for (uint32_t pause = PAUSE_MIN_MS;; pause = pause < PAUSE_MAX_MS ? 2 * pause : pause) {
+    for (uint32_t pause = REQUEST_PAUSE_MIN_MS;;
+         pause = pause < REQUEST_PAUSE_MAX_MS ? 2 * pause : pause) {
         rv = mk_execute_wait(b, &outcome, command, step, timeout_ms, arena, &fault);
         rv = mk_request_status(rv, &fault);
         if (rv != MK_ENOTSUP || mk_request_left(e, deadline) < 2 * pause)

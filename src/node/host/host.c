@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RETRY_NS (50 * MK_MS)
+#define HOST_RETRY_NS (50 * MK_MS)
 #define BOND_TIMEOUT_MS 10000u
 #define READ_LEASE_MS 200u /* of the election's 300 ms: see consensus/lease.c */
 
@@ -36,7 +36,7 @@ static struct queued_exec *host_front(struct mk_host *h)
 
 static void host_retry_later(struct mk_host *h)
 {
-    mk_timer_start(h->of->env, &h->retry, mk_now(h->of->env) + RETRY_NS);
+    mk_timer_start(h->of->env, &h->retry, mk_now(h->of->env) + HOST_RETRY_NS);
 }
 
 static void host_retry_cb(struct mk_timer *t)

@@ -42,7 +42,7 @@ static void trace_on_message(struct mk_conv *c, struct mk_bytes m)
     mk_conv_close(c, MK_CLOSE_MALFORMED, "trace takes no messages");
 }
 
-static const struct mk_conv_cbs conv_cbs = {.message = trace_on_message};
+static const struct mk_conv_cbs trace_conv_cbs = {.message = trace_on_message};
 
 static unsigned trace_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                              char detail[MK_REASON_MAX])
@@ -65,7 +65,7 @@ static unsigned trace_accept(struct mk_service *s, struct mk_conv *c, struct mk_
     if (verb == 'A')
         mk_group_trace(h->group, mk_link_peer(c->link));
     o = verb == 'A' ? json_object() : trace_report(h, mk_link_peer(c->link));
-    c->cbs = &conv_cbs;
+    c->cbs = &trace_conv_cbs;
     mk_json_write(&text, o);
     rv = mk_conv_send(c, mk_buf_bytes(&text));
     mk_buf_done(&text);

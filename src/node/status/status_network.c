@@ -360,7 +360,7 @@ void mk_bond_describe(const struct mk_bond *b, struct mk_buf *json)
     mk_json_write(json, status_bond_of(b));
 }
 
-static json_t *status_bonds_of(const struct mk_network *n, unsigned *not_shown)
+static json_t *status_network_bonds_of(const struct mk_network *n, unsigned *not_shown)
 {
     json_t *list = json_array();
 
@@ -383,7 +383,7 @@ json_t *mk_network_json(struct mk_network *n)
     json_object_set_new(o, "peer", json_id(&n->key.peer));
     mk_json_u64(o, "unix_ms", mk_wall_ms(n->env));
     json_object_set_new(o, "links", status_links_of(n));
-    json_object_set_new(o, "bonds", status_bonds_of(n, &not_shown));
+    json_object_set_new(o, "bonds", status_network_bonds_of(n, &not_shown));
     json_object_set_new(o, "producers", status_producers_of(n, &not_shown));
     json_object_set_new(o, "consumers", status_consumers_of(n, &not_shown));
     mk_json_u64(o, "not_shown", not_shown);

@@ -11,7 +11,7 @@
 /* Some clients fill in the default of `minutes`, so it counts as asking for no certain time. */
 #define DEFAULT_CLAIM_MS (10 * COA_MINUTE_MS)
 #define RENEWALS_PER_LEASE 3u
-#define RETRY_MS 1000u /* until a waiting call tries again the tasks that it has lost */
+#define TAKE_RETRY_MS 1000u /* until a waiting call tries again the tasks that it has lost */
 
 struct take_state {
     struct mk_buf lost; /* the ids of the tasks that other agents claimed first */
@@ -147,7 +147,7 @@ static bool tasks_choose(struct door_board *v, const struct board_card **ret)
         return *ret != NULL;
     if (!door_before(c, tasks_wait_ms(c)))
         tasks_none_is_ready(v);
-    else if (door_every(c, RETRY_MS))
+    else if (door_every(c, TAKE_RETRY_MS))
         mk_buf_clear(&take_state(c)->lost);
     return false;
 }

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#define RETRY_MS 1000u      /* after a query that nobody answered */
+#define VIEW_RETRY_MS 1000u /* after a query that nobody answered */
 #define FAR_NS (40 * MK_MS) /* a query that takes this long is worth skipping */
 #define LIVE_NS (7 * MK_S)  /* members renew a followed head every 5 s */
 
@@ -132,7 +132,7 @@ static void view_ask(const struct door_board *v, struct door_board_state *s)
     int rv;
 
     if (v->quiet && !view_was_heard(s->status) &&
-        mk_now(c->door->loop) - s->asked_ns < RETRY_MS * MK_MS)
+        mk_now(c->door->loop) - s->asked_ns < VIEW_RETRY_MS * MK_MS)
         return;
     s->asked++;
     s->asked_v3 = s->heads.revision >= 3;
@@ -268,7 +268,7 @@ static bool view_has(const struct door_board *v, struct door_surface *s)
         return door_need(v->call, s);
     status = door_follow(v->call->door, s);
     if (status != NULL && status->error != 0 && status->error != MK_ERETIRED &&
-        door_every(v->call, RETRY_MS))
+        door_every(v->call, VIEW_RETRY_MS))
         view_unfollow(s); /* a refusal may pass */
     return view_newest(s) != NULL;
 }

@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""Compiling folders as units and sharing a library must not switch off what a test wraps or replaces. Speaks TAP.
+
+  test_linking.py BUILD
+"""
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+from tap import Missing, play
+
+os.chdir(sys.argv[1])
+LINKS = re.findall(r'(?m)^build (\S+): \w+_LINKER(?:_RSP)? ([^|\n]*).*\n LINK_ARGS = (.*)', Path('build.ninja').read_text())
+SHARED = 'test/libproduct.so'
+
+
+def defined(*files):
+    """Pairs of an object and a global symbol that it defines."""
+    listing = subprocess.check_output(['nm', '-A', '-g', '--defined-only', *files], text=True)
+    return re.findall(r'(?m)^(\S+):\w+ [BDRT] (?!__)(\w+)$', listing)
+
+
+def wrapped_are_separate():
+    """no wrapped function is in a unit, where the linker would miss calls"""
+    wrapped = {name for _, _, args in LINKS for name in re.findall(r'--wrap=(\w+)', args)}
+    found = [(where, name) for where, name in defined('libmosaik.a', 'organisms/libcoalition_organisms.a') if name in wrapped]
+    assert found, 'this check sees nothing'
+    assert not [x for x in found if '_units_' in x[0]], f'add their files to SEPARATE in tools/units: {found}'
+
+
+def shared_are_plain():
+    """no test that links the shared library wraps or replaces one of its symbols"""
+    users = [link for link in LINKS if SHARED in link[2].split()]
+    if not users:
+        raise Missing('this build links its tests statically')
+    assert not (wrapping := [name for name, _, args in users if '--wrap' in args]), f'these need the archives: {wrapping}'
+    product = {name for _, name in defined(SHARED)}
+    objects = {path for _, listed, _ in users for path in listed.split() if os.path.exists(path)}
+    assert product and objects, 'this check sees nothing'
+    assert not (twice := [x for x in defined(*objects) if x[1] in product]), f'these need the archives: {twice}'
+
+
+sys.exit(1 if play([wrapped_are_separate, shared_are_plain]) else 0)
