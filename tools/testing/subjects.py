@@ -12,7 +12,7 @@ Target = dict[str, Any]  # as meson describes it
 def source_of(test: Test, programs: dict[str, Target]) -> str:
     """The first source file of the test's program, or else the last script on its command line."""
     if test['cmd'][0] in programs:
-        return str(programs[test['cmd'][0]]['target_sources'][0]['sources'][0])
+        return next((path for part in programs[test['cmd'][0]]['target_sources'] for path in part.get('sources', ())), '')
     return next((word for word in reversed(test['cmd']) if word.endswith('.py')), '')
 
 
