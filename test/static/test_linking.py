@@ -31,12 +31,12 @@ def wrapped_are_separate():
 
 
 def shared_are_plain():
-    """no test that links the shared library wraps or replaces one of its symbols"""
+    """no test that links the shared library wraps or replaces a symbol that it defines or uses"""
     users = [link for link in LINKS if SHARED in link[2].split()]
     if not users:
         raise Missing('this build links its tests statically')
     assert not (wrapping := [name for name, _, args in users if '--wrap' in args]), f'these need the archives: {wrapping}'
-    product = {name for _, name in defined(SHARED)}
+    product = set(re.findall(r'(?m) [A-Z] (\w+)', subprocess.check_output(['nm', '-D', SHARED], text=True)))
     objects = {path for _, listed, _ in users for path in listed.split() if os.path.exists(path)}
     assert product and objects, 'this check sees nothing'
     assert not (twice := [x for x in defined(*objects) if x[1] in product]), f'these need the archives: {twice}'

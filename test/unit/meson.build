@@ -111,10 +111,13 @@ foreach name, extra : unit_tests
 endforeach
 unit_beds = static_library('unit_beds', unit_beds, dependencies: [headers_dep, cmocka_dep], include_directories: '../sim',
                            build_by_default: false)
+# These replace functions of the system, so they link the archives.
+static_units = idle_units + 'sync'
 unit_exes = {}
 foreach name, extra : unit_tests
   exe = executable('test_' + name, 'test_' + name + '.c', objects: extra == [] ? [] : unit_beds.extract_objects(extra),
-                   dependencies: [name in idle_units ? [organisms_dep, idle_clock_dep] : product_dep, sim_dep, cmocka_dep])
+                   dependencies: [name in static_units ? organisms_dep : product_dep, sim_dep, cmocka_dep,
+                                  name in idle_units ? idle_clock_dep : []])
   unit_exes += {name: exe}
   test(name, exe,
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], timeout: 300,
