@@ -12,7 +12,7 @@ def holder(folders: Iterable[str], path: str) -> str | None:
     parts = path.split('/')[:-1]
     fitting = [name for name in folders if name.count('/') < len(parts) and
                all(wanted in ('*', part) for wanted, part in zip(name.split('/'), parts))]
-    return max(fitting, key=lambda name: name.count('/'), default=None)
+    return max(fitting, key=lambda name: name.count('/')) if fitting else None
 
 
 class Layers:
