@@ -18,7 +18,9 @@ embed = files('../tools/embed')
 organisms_generated += custom_target(output: 'example_files.c', input: organisms_examples,
   command: [python, embed, '@OUTPUT@', 'coa_example_files', meson.current_source_dir(), '@INPUT@'])
 expat_dep = library_deps['expat']
-if get_option('units')
+# `make install` installs this archive. With units, a user's program would link more of it than before, and names such
+# as board_open might clash with the program's own.
+if get_option('units') and not (get_option('tests') and get_option('buildtype') in ['release', 'minsize'])
   names = []
   foreach file : organisms_src
     names += fs.parent(file) / fs.name(file)

@@ -49,5 +49,5 @@ subdir('hosts')
 subdir('rust')
 if host_machine.system() == 'linux'
   test('test_linking', python, args: [files('static/test_linking.py'), meson.project_build_root()], env: harness_env,
-       depends: unit_exes['base'], protocol: 'tap', suite: 'static', timeout: 300)
+       depends: [unit_exes['base'], coalition_exe], protocol: 'tap', suite: 'static', timeout: 300)
 endif

@@ -70,7 +70,7 @@ static int door_configure(int grace_s)
     return os_write("sshd_config", MK_BYTES(config, strlen(config)));
 }
 
-int door_open(const struct run *r, int *ret_listener, uint16_t *ret_port)
+int door_listen(const struct run *r, int *ret_listener, uint16_t *ret_port)
 {
     const struct compute_order *o = &r->order;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -167,7 +167,7 @@ void door_accept(int listener, const struct run *r, pid_t init)
     close(fd);
 }
 
-void door_close(void)
+void door_end_sessions(void)
 {
     for (size_t i = 0; i < DOOR_CONNECTIONS; i++)
         if (door_servers[i] > 0)

@@ -140,10 +140,10 @@ int quote_make(struct mk_buf *out, const char *dir, const uint8_t data[64]);
 int quote_print(const char *nonce_hex);
 
 /* door.c */
-int door_open(const struct run *r, int *ret_listener, uint16_t *ret_port);
+int door_listen(const struct run *r, int *ret_listener, uint16_t *ret_port);
 /** Starts an sshd, or for a vm a relay into the network of its process 1. */
 void door_accept(int listener, const struct run *r, pid_t init);
-void door_close(void);
+void door_end_sessions(void);
 
 /* supervisor.c */
 /** Enters the grant's folder, and returns when the workload runs or has failed. Nothing happens if

@@ -67,7 +67,7 @@ static int supervisor_build(struct supervisor *s)
 {
     struct run *r = s->run;
     const char *pid;
-    int rv = door_open(r, &s->listener, &s->status.port);
+    int rv = door_listen(r, &s->listener, &s->status.port);
 
     mk_wipe(&r->order.host, sizeof r->order.host);
     if (rv != 0 || supervisor_take_slot(r) != 0 || (!r->unlimited && cgroup_create(r) != 0) ||
@@ -146,7 +146,7 @@ static void supervisor_end(struct supervisor *s)
         /* Process 1 lasts until every shell is reaped, which a stalled connection can prevent. */
         kill(s->init, SIGKILL);
         if (poll(&gone, 1, SUPERVISOR_SAMPLE_MS) <= 0)
-            door_close();
+            door_end_sessions();
         os_wait(s->init);
     }
     s->status.state = MK_STR("ended");

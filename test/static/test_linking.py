@@ -13,6 +13,8 @@ from tap import Missing, play
 
 os.chdir(sys.argv[1])
 LINKS = re.findall(r'(?m)^build (\S+): \w+_LINKER(?:_RSP)? ([^|\n]*).*\n LINK_ARGS = (.*)', Path('build.ninja').read_text())
+ARCHIVES = 'libmosaik.a', 'organisms/libcoalition_organisms.a'
+CROWD = 'test/sim/scenario_crowd'  # replaces the whole of src/net
 SHARED = 'test/libproduct.so'
 
 
@@ -25,9 +27,19 @@ def defined(*files):
 def wrapped_are_separate():
     """no wrapped function is in a unit, where the linker would miss calls"""
     wrapped = {name for _, _, args in LINKS for name in re.findall(r'--wrap=(\w+)', args)}
-    found = [(where, name) for where, name in defined('libmosaik.a', 'organisms/libcoalition_organisms.a') if name in wrapped]
+    found = [(where, name) for where, name in defined(*ARCHIVES) if name in wrapped]
     assert found, 'this check sees nothing'
     assert not [x for x in found if '_units_' in x[0]], f'add their files to SEPARATE in tools/units: {found}'
+
+
+def replaced_are_separate():
+    """no program defines a symbol of a unit: mold would accept some of those, and GNU ld would not"""
+    for archive in ARCHIVES:
+        in_units = {name for where, name in defined(archive) if '_units_' in where}
+        objects = {path for name, listed, args in LINKS if archive in args and name != CROWD
+                   for path in listed.split() if os.path.exists(path)}
+        assert objects, 'this check sees nothing'
+        assert not (twice := [x for x in defined(*objects) if x[1] in in_units]), f'rename these, or see tools/units: {twice}'
 
 
 def shared_are_plain():
@@ -42,4 +54,4 @@ def shared_are_plain():
     assert not (twice := [x for x in defined(*objects) if x[1] in product]), f'these need the archives: {twice}'
 
 
-sys.exit(1 if play([wrapped_are_separate, shared_are_plain]) else 0)
+sys.exit(1 if play([wrapped_are_separate, replaced_are_separate, shared_are_plain]) else 0)
