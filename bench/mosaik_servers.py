@@ -11,12 +11,11 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import mosaik_bed
-from apart import leave
+from apart import leave, loopback_up
 from harness import Bench, Figures, Skip, figures
 from mosaik_bed import Relay, Talker
 from servers import BASE_PORT, MEMBERS, Committee, Servers, wait_for
 from tap import Missing
-from wire_bed import loopback_up
 
 TMPFS = Path('/dev/shm')
 PORTS = itertools.count(24000, 100)  # a mosaik peer's key follows from its port, and no key is used twice

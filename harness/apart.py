@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Runs a test in a network of its own: no port that it, or a program it starts, may choose is anybody
-else's, so tests run side by side. The test can import the modules of this folder.
+else's, so tests run side by side. The test can import the modules of this folder, and is told of no proxy.
 
   apart.py TEST.py ARGS...
 
@@ -8,13 +8,22 @@ Where this user may have no such namespace the test runs in the network of all. 
 choose are kept apart there by names (tap.free_ports).
 """
 import ctypes
+import fcntl
 import os
+import socket
+import struct
 import sys
 
-sys.dont_write_bytecode = True
-from wire_bed import CLONE_NEWNET, loopback_up
+CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
+SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
 
-CLONE_NEWUSER = 0x10000000
+
+def loopback_up() -> None:
+    """In a network namespace that is new, loopback is down."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
+        name = struct.pack('16sh22x', b'lo', 0)
+        flags = struct.unpack('16sh22x', fcntl.ioctl(s, SIOCGIFFLAGS, name))[1]
+        fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack('16sh22x', b'lo', flags | IFF_UP))
 
 
 def leave() -> bool:
@@ -36,4 +45,5 @@ if __name__ == '__main__':
         loopback_up()
     paths = os.path.dirname(os.path.abspath(__file__)), os.environ.get('PYTHONPATH')
     os.environ.update(PYTHONPATH=os.pathsep.join(filter(None, paths)), PYTHONDONTWRITEBYTECODE='1')
-    os.execv(sys.executable, [sys.executable, *sys.argv[1:]])
+    unproxied = {name: value for name, value in os.environ.items() if not name.lower().endswith('_proxy')}
+    os.execve(sys.executable, [sys.executable, *sys.argv[1:]], unproxied)

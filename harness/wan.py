@@ -25,7 +25,8 @@ from pathlib import Path
 from typing import Any, NamedTuple, Self
 
 from tap import PATIENCE, Missing
-from wire_bed import CLONE_NEWNET, Tool, Wire
+from apart import CLONE_NEWNET
+from wire_bed import Tool, Wire
 
 PROXY_PORT = 3128
 NAT = '''table ip nat {

@@ -6,21 +6,18 @@ Only processes that are children of the script are ever signalled; what it mount
 namespaces it made end with it.
 """
 import ctypes
-import fcntl
 import json
 import os
 import re
 import signal
-import socket
-import struct
 import subprocess
 import sys
 import tempfile
 
+from apart import CLONE_NEWNET, loopback_up
 from tap import PATIENCE, Missing, note, play, skip_all, until
 
-CLONE_NEWNET, PR_SET_PDEATHSIG = 0x40000000, 1
-SIOCGIFFLAGS, SIOCSIFFLAGS, IFF_UP = 0x8913, 0x8914, 1
+PR_SET_PDEATHSIG = 1
 
 
 def isolate():
@@ -40,14 +37,6 @@ def isolate():
     sys.stdout.flush()
     os.execvpe('unshare', how + [sys.executable] + sys.argv,
                dict(os.environ, WIRE_ISOLATED='1', PYTHONUNBUFFERED='1'))
-
-
-def loopback_up() -> None:
-    """In a network namespace that is new, loopback is down."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
-        name = struct.pack('16sh22x', b'lo', 0)
-        flags = struct.unpack('16sh22x', fcntl.ioctl(s, SIOCGIFFLAGS, name))[1]
-        fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack('16sh22x', b'lo', flags | IFF_UP))
 
 
 def dies_with_us():

@@ -11,12 +11,13 @@ headers_dep = declare_dependency(include_directories: [inc, organisms_inc], depe
 product_dep = organisms_dep
 if share_with_tests
   product_dep = declare_dependency(dependencies: headers_dep,
-    link_with: shared_library('product', link_whole: [mosaik_lib, organisms_lib], dependencies: expat_dep))
+    link_with: shared_library('product', link_whole: [mosaik_lib, organisms_lib], dependencies: expat_dep,
+                              link_args: '-Wl,-Bsymbolic-functions'))
 endif
 # Runs a test in a network of its own, so that tests may choose ports side by side. It puts harness/ on
 # PYTHONPATH; a test that runs without it takes harness_env.
 harness = root / 'harness'
-apart = files('../harness/apart.py')
+apart = ['-S', files('../harness/apart.py')] # it needs no packages, and looking for them takes most of its time
 harness_env = ['PYTHONPATH=' + harness, 'PYTHONDONTWRITEBYTECODE=1']
 # For tests that load the library into Python. Under ASan the interpreter must load the sanitizer's runtime first.
 python_env = ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'COALITION=' + coalition_exe.full_path(),

@@ -76,7 +76,10 @@ endif
 program_lib = static_library('program', coalition_src, coalition_generated, include_directories: [inc, units_inc],
                              dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 program_dep = declare_dependency(link_with: program_lib, dependencies: organisms_dep)
-coalition_exe = executable('coalition', 'main.c', objects: static_objects, dependencies: program_dep, install: true)
+# The tests start it thousands of times, and loading the C++ library takes a fifth of each start.
+quick_start = share_with_tests and get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-static-libstdc++') : []
+coalition_exe = executable('coalition', 'main.c', objects: static_objects, dependencies: program_dep, link_args: quick_start,
+                           install: true)
 program_objects = program_lib.extract_all_objects(recursive: false)
 coalition_objects = [coalition_exe.extract_objects('main.c'), program_objects] # for the variants that tests link
 

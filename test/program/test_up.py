@@ -18,7 +18,6 @@ import apart
 import frame
 from frame import PATIENCE, Missing, facts, refused, run, until, write
 from program import Up
-from wire_bed import loopback_up
 
 FILE = 'schema_version = 1\ninstance_name = "up"\n[atlas]\ninstance = "default"\nacl = []\n'
 
@@ -209,7 +208,7 @@ def stated(folder):
     """a port that a file states for one member is not drawn for another, even if only five are left"""
     if not apart.leave():  # for good, so this test is the last
         raise Missing('no network namespace')
-    loopback_up()
+    apart.loopback_up()
     try:
         Path('/proc/sys/net/ipv4/ip_local_port_range').write_text('10245 60999')  # `up` draws from 10240
     except OSError as e:

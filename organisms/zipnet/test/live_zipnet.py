@@ -18,12 +18,11 @@ from pathlib import Path
 from unittest.mock import patch
 
 import mosaik
-from apart import leave
+from apart import leave, loopback_up
 from frame import facts, main, refused, run, until
 from mosaik.zipnet import Client
 from service_bed import Running, shifted_clock, stored_bytes
 from tap import Missing
-from wire_bed import loopback_up
 
 PATIENCE = 200
 ORDER = b'a text that only the pool may show'
