@@ -24,8 +24,8 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple, Self
 
-from tap import PATIENCE, Missing
 from apart import CLONE_NEWNET
+from tap import PATIENCE, Missing
 from wire_bed import Tool, Wire
 
 PROXY_PORT = 3128
