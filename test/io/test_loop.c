@@ -14,15 +14,25 @@
 #include <semaphore.h>
 #include <sys/resource.h>
 #include <sys/vfs.h>
+#include <uv.h>
 
 #define WRAP(name) __typeof__(name) __real_##name, __wrap_##name
 WRAP(pthread_create);
 WRAP(readdir64);
 WRAP(fstatfs64);
 WRAP(getaddrinfo);
+WRAP(uv_run);
 
 static bool no_threads, bad_directory, on_nfs;
-static sem_t name_server; /* dead.test waits for it */
+static sem_t name_server;                  /* dead.test waits for it */
+static uint64_t run_began_ms, run_wait_ms; /* libuv's time and timeout when it was last entered */
+
+int __wrap_uv_run(uv_loop_t *loop, uv_run_mode mode)
+{
+    run_began_ms = uv_now(loop);
+    run_wait_ms = (uint64_t)uv_backend_timeout(loop);
+    return __real_uv_run(loop, mode);
+}
 
 int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *a, void *(*run)(void *), void *arg)
 {
@@ -82,24 +92,23 @@ static void another_thread_wakes_the_loop(void **state)
     mk_timer_stop(&patience);
 }
 
-/* A busy machine makes any try late; the fault makes each one late by the time spent away. */
+/* It checks what libuv is told and not how long the turn takes, which depends on the machine. */
 static void a_timer_counts_the_time_between_turns(void **state)
 {
-    enum { AWAY_MS = 200 };
+    enum { AWAY_MS = 200, LEFT_MS = 10, ROUNDING_MS = 2 };
     struct fixture *f = *state;
     struct mk_timer t = {.cb = nothing_cb};
+    uint64_t before_ms;
 
-    for (unsigned tries = 0; tries < 20; tries++) {
-        uint64_t due = mk_clock(f->a) + (AWAY_MS + 10) * MK_MS;
-
-        mk_timer_start(f->a, &t, due);
-        poll(NULL, 0, AWAY_MS);
-        while (t.armed)
-            mk_loop_turn(f->a, UINT32_MAX);
-        if (mk_clock(f->a) - due < AWAY_MS / 2 * MK_MS)
-            return;
-    }
-    fail();
+    mk_loop_turn(f->a, 0);
+    before_ms = run_began_ms;
+    mk_timer_start(f->a, &t, mk_clock(f->a) + (AWAY_MS + LEFT_MS) * MK_MS);
+    poll(NULL, 0, AWAY_MS);
+    mk_loop_turn(f->a, UINT32_MAX);
+    assert_true(run_began_ms + ROUNDING_MS >= before_ms + AWAY_MS);
+    assert_in_range(run_wait_ms, 0, LEFT_MS + ROUNDING_MS);
+    while (t.armed)
+        mk_loop_turn(f->a, UINT32_MAX);
 }
 
 struct job {
