@@ -52,7 +52,9 @@ endif
 if python_loads_library
   foreach commit : releases
     test('released_tests_' + commit, python, args: [apart, files('test_old_tests.py'), coalition_exe, commit],
-         env: python_env + ['MK_VECTORS=' + root / '../shared/vectors'], depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
+         env: python_env + ['MK_VECTORS=' + root / '../shared/vectors', 'MK_WIRE=' + wire.full_path(),
+                            'MK_CLOCK_SHIFT=' + clock_shift.full_path(), 'COUNTER=' + counter_exe.full_path()],
+         depends: [mosaik_ffi, wire, clock_shift, counter_exe], protocol: 'tap', suite: 'alone', timeout: 3600)
   endforeach
 endif
 test('released_upgrade_clocks', python, args: [apart, files('test_upgrade_clocks.py'), coalition_exe],
