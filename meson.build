@@ -70,10 +70,9 @@ if get_option('units')
   endforeach
   mosaik_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
 endif
-mosaik_lib = static_library('mosaik', mosaik_src, mosaik_generated, include_directories: inc, c_args: visible, install: true,
-  dependencies: [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, http_parser_dep, blake3_dep, thread_dep,
-                 bls_dep, toml_dep])
 mosaik_needs = [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep]
+mosaik_lib = static_library('mosaik', mosaik_src, mosaik_generated, include_directories: inc, c_args: visible, install: true,
+  dependencies: [mosaik_needs, http_parser_dep, bls_dep, toml_dep])
 mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc, dependencies: mosaik_needs)
 
 subdir('lib')
