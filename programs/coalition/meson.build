@@ -20,6 +20,7 @@ coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console
 coalition_src += files('image/assemble.c', 'image/build.c', 'image/contents.c',
   'image/debian.c', 'image/firmware.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
 coalition_src += files('node/cmd_relay.c')
+coalition_src += files('node/host_configure.c', 'node/host_dir.c', 'node/host_init.c')
 subdir('determinism')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
   'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')

@@ -28,6 +28,8 @@ def init(folder):
     assert address == 'a.example:7700'
     assert contact(folder, '[::1]') == f'{peer}@[::1]:7700'
     assert contact(folder, 'a.example:81') == f'{peer}@a.example:81'
+    assert facts('host', *HERE, '--http', 81, 'init', 'a.example', cwd=folder)['peer'] == peer
+    refused(2, 'did you mean', 'host', *HERE, 'int', 'a.example', cwd=folder)
     refused(2, 'a.example:http', 'host', 'init', 'a.example:http', *HERE, cwd=folder)
     refused(2, 'create the folder', 'host', 'init', 'a.example', '--dir', 'none', cwd=folder)
 

@@ -4,6 +4,7 @@
 #include "collection.h"
 #include "help.h"
 #include "image/commands.h"
+#include "node/host.h"
 #include "service_commands.h"
 #include "suggest.h"
 
@@ -43,6 +44,8 @@ const struct command builtin_commands[] = {
     {"handshake", cmd_handshake},
     {"help", cmd_help},
     {"host", cmd_host},
+    {"host configure", cmd_host_configure},
+    {"host init", cmd_host_init},
     {"id", cmd_id},
     {"image boot", image_boot},
     {"image build", image_build},

@@ -8,7 +8,42 @@
 #define HOST_PEER_PORT "7700"
 #define HOST_STATE "state"
 #define HOST_RELEASES "releases"
+#define HOST_KEY "node.key"
+#define HOST_CONFIG "node.toml"
 #define HOST_LIST_MAX 16u
+
+/* --- the verbs, each with a row in cli/commands.c and an entry in help/run.txt ---------------- */
+
+int cmd_host_init(int argc, char **argv);
+int cmd_host_configure(int argc, char **argv);
+
+/* clang-format off */
+#define HOST_OPTION_DIR(to) \
+    {"dir", 'd', "DIR", "The node's directory (default: " HOST_DIR ")", .text = (to)}
+#define HOST_OPTION_KEY(to) \
+    {"key", 'k', "FILE", "The node's key (default: " HOST_KEY " in DIR)", .text = (to)}
+/* The options of `configure` that scripts may also pass to `init`, where they have no effect. */
+#define HOST_OPTIONS_IGNORED \
+    {"join", 0, "C", .hidden = true}, {"role", 0, "ROLE", .hidden = true}, \
+    {"source", 0, "NAME=SOURCE", .hidden = true}, {"listen", 0, "HOST:PORT", .hidden = true}, \
+    {"http", 0, "PORT", .hidden = true}, {"force", .hidden = true}
+/* clang-format on */
+
+/* --- what they share. An int is a status, after a complaint; text is lent from the arena ------ */
+
+/** Checks that dir is writable. Root first becomes its owner. */
+int host_become_owner(const char *dir);
+/** Creates a folder of mode 0700, unless it exists. */
+int host_make_folder(const char *path);
+/** The peer of the key at path. With `create`, a missing key is made. */
+int host_load_peer(struct mk_peer *ret, const char *path, bool create);
+/** Links stay unresolved: those of a Kubernetes volume point into a folder that each update
+ * renames. */
+const char *host_absolute(struct mk_arena *arena, const char *path);
+/** dir/name, or name if that is absolute. */
+const char *host_path(struct mk_arena *arena, const char *dir, const char *name);
+/** An address as the user typed it, with the default port if it has none. */
+const char *host_address(struct mk_arena *arena, const char *typed);
 
 /** The path of a file in a node's `dir` that stands for --found until the node is first ready. It
  * lies with the data, so a node that has lost its disk never founds a committee again. */

@@ -49,7 +49,7 @@ static bool switch_needs_code(const char *command)
         if (strcmp(command, commands[i]) == 0)
             return true;
     }
-    return false;
+    return mk_str_starts(mk_str_of(command), "host ") && strcmp(command, "host stop") != 0;
 }
 
 const struct cli_option *project_option(const char *command)

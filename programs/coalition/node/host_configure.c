@@ -1,0 +1,136 @@
+/* host_configure.c - `coalition host configure`: writes a host's node file. */
+#include "host.h"
+#include "target.h"
+
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define HTTP_PORT "9464"
+
+struct input {
+    struct host_plan plan;
+    struct words words;
+    bool found, force;
+    const char *config; /* a path */
+    struct mk_arena arena;
+};
+
+static int host_write_config(const struct input *in, struct mk_bytes text)
+{
+    struct mk_buf old = {0};
+    bool differs =
+        read_file(in->config, &old, NULL) != MK_ENOTFOUND && !mk_bytes_eq(mk_buf_bytes(&old), text);
+
+    mk_buf_done(&old);
+    if (differs && !in->force)
+        return complain(STATUS_CHECK, "%s exists and differs; --force replaces it", in->config);
+    return save_file(in->config, text, 0644);
+}
+
+static int host_mark_founding(struct input *in)
+{
+    const char *state = mk_arena_printf(&in->arena, "%s/" HOST_STATE, in->plan.dir);
+    const char *mark = host_found_mark(&in->arena, state);
+
+    if (host_make_folder(state) != 0)
+        return STATUS_CHECK;
+    return save_file(mark, MK_BYTES("", 0), 0600);
+}
+
+static void host_report(const struct input *in, json_t *names)
+{
+    if (in->words.json) {
+        print_json(json_pack("{s:o, s:O, s:b}", "file", json_text(mk_str_of(in->config)),
+                             "components", names, "found", in->found));
+        return;
+    }
+    printf("%s:", in->config);
+    for (size_t i = 0; i < json_array_size(names); i++)
+        printf("%s %s", i > 0 ? "," : "", json_string_value(json_array_get(names, i)));
+    printf("%s%s\n", in->found ? "; the next start founds what is new" : "",
+           in->plan.n_joins > 0 ? "; start the node with --join" : "");
+}
+
+static int host_configure(struct input *in, const struct mk_peer *peer)
+{
+    json_t *names = json_array();
+    struct mk_buf text = {0};
+    int status;
+
+    for (unsigned i = 0; i < in->words.n; i++)
+        in->words.v[i] = host_absolute(&in->arena, target_file(in->words.v[i]));
+    in->plan.files = in->words.v;
+    in->plan.n_files = in->words.n;
+    status = host_node_file(&in->plan, peer, &text, names);
+    if (status == 0)
+        status = host_write_config(in, mk_buf_bytes(&text));
+    if (status == 0)
+        status = host_make_folder(mk_arena_printf(&in->arena, "%s/" HOST_RELEASES, in->plan.dir));
+    if (status == 0 && in->found)
+        status = host_mark_founding(in);
+    if (status == 0)
+        host_report(in, names);
+    json_decref(names);
+    mk_buf_done(&text);
+    return status;
+}
+
+static void host_parse(struct input *in, int argc, char **argv)
+{
+    struct host_plan *p = &in->plan;
+    const struct cli_option options[] = {
+        HOST_OPTION_DIR(&p->dir),
+        HOST_OPTION_KEY(&p->key),
+        {"found", 0, NULL, "The committees are new, and the next start creates them",
+         .given = &in->found},
+        {"join", 0, "C",
+         "Also run this component, whose first roster lacks the host; may be repeated",
+         .text = p->joins, .count = &p->n_joins, .max = HOST_LIST_MAX},
+        {"role", 0, "ROLE",
+         "Run beside zipnet's committee as aggregator or cover (default: the role that "
+         "the files give this key)",
+         .text = &p->role},
+        {"source", 0, "NAME=SOURCE", "A feed's input, file:PATH or exec:COMMAND",
+         .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
+        {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the contact's port)",
+         .text = &p->listen},
+        {"http", 0, "[HOST:]PORT",
+         "Serve the web page and metrics here (default: " HTTP_PORT " on loopback)",
+         .text = &p->http},
+        {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE...",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = HOST_LIST_MAX,
+    };
+
+    parse_command(&in->words, &syntax, argc, argv);
+    for (unsigned i = 0; i < p->n_sources; i++)
+        if (strchr(p->sources[i], '=') == NULL)
+            wrong_usage("--source %s: expected NAME=SOURCE", p->sources[i]);
+}
+
+int cmd_host_configure(int argc, char **argv)
+{
+    struct input in = {.plan = {.dir = HOST_DIR, .http = "127.0.0.1:" HTTP_PORT}};
+    struct mk_peer peer;
+    int status;
+
+    host_parse(&in, argc, argv);
+    in.plan.key = in.plan.key != NULL ? host_absolute(&in.arena, in.plan.key) : HOST_KEY;
+    in.config = host_path(&in.arena, in.plan.dir, HOST_CONFIG);
+    status = host_become_owner(in.plan.dir);
+    if (status == 0)
+        status = host_load_peer(&peer, host_path(&in.arena, in.plan.dir, in.plan.key),
+                                /* create= */ false);
+    if (status == 0)
+        status = host_configure(&in, &peer);
+    mk_arena_done(&in.arena);
+    return status;
+}
