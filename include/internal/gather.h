@@ -1,0 +1,40 @@
+/* gather.h - members send each other their signatures over a change, and whoever has a quorum
+ * submits it (spec/proposals.md). It is not installed.
+ *
+ * Each call is one attempt: it signs, sends the signature to the other members, and submits the
+ * change if a quorum has signed. Repeat it every second or two until the change is done. Nothing is
+ * stored, so a restart needs no recovery. A signature cannot be taken back: call only for a change
+ * that the node's owner has agreed to.
+ *
+ * All return 0 if the change was submitted; MK_ENOMAJORITY while signatures are missing;
+ * MK_ENOTFOUND if this node is not a member; or the committee's refusal, which may be temporary. */
+#ifndef INTERNAL_GATHER_H
+#define INTERNAL_GATHER_H
+
+#include <internal/proposals.h>
+
+/** takes is MK_TRUST_ALL, unless the committee is to take a trust with this roster. */
+int mk_gather_roster(struct mk_node *n, const struct mk_roster *next, enum mk_trust_rule takes,
+                     struct mk_fault *reterr);
+/** Also MK_EEXISTS: the marker is committed. */
+int mk_gather_retirement(struct mk_node *n, const struct mk_id *deployment,
+                         const struct mk_retirement_marker *marker, struct mk_fault *reterr);
+/** Takes a member's signature over the roster of that id, which arrived some other way. */
+void mk_gather_hear(struct mk_node *n, const struct mk_id *roster,
+                    const struct mk_peer_signature *signature);
+
+/** A change of one committee's hosts. */
+struct mk_seating {
+    struct mk_proposal_committee committee;
+    const struct mk_peer *joins, *leaves; /* either may be NULL */
+    bool takes_trust; /* with its third member, the committee takes trust = "majority" */
+};
+/** Has it happened, at any time since committee.epoch? Such a change is never made again, so old
+ * consent cannot undo a later change. False if the node does not run that committee. */
+bool mk_seating_is_done(struct mk_node *n, const struct mk_seating *s);
+/** mk_gather_roster() for the present roster with that change. It signs only while this member and
+ * a quorum agree to r, and the new host is linked. Also MK_EEXISTS: it is done; MK_ERETIRED. */
+int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
+                      const struct mk_proposal_record *r, struct mk_fault *reterr);
+
+#endif

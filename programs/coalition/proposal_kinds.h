@@ -1,0 +1,36 @@
+/* proposal_kinds.h - what the program does with each kind of proposal (internal/proposals.h).
+ * The table is in node/proposal_kinds.c. */
+#ifndef PROGRAMS_PROPOSAL_KINDS_H
+#define PROGRAMS_PROPOSAL_KINDS_H
+
+#include <internal/proposals.h>
+
+/** The node on which a proposal is examined; all borrowed. */
+struct proposal_site {
+    const char *config; /* the path of its node file */
+    const struct mk_peer *self;
+    struct mk_env *loop;
+    struct mk_node *node;           /* NULL in `host agree` */
+    struct mk_proposals *proposals; /* likewise */
+};
+
+struct proposal_kind {
+    const char *name;
+    bool from_strangers; /* anybody may propose it */
+    /** In the node, when a proposal arrives: appends one line, or refuses it. */
+    int (*summarise)(const struct proposal_site *s, struct mk_buf *out,
+                     const struct mk_proposal_header *h, struct mk_fault *reterr);
+    /** In `host agree`: appends whole lines that say what agreeing does. After an error the owner
+     * cannot agree. The caller indents the text, and escapes its control characters. */
+    int (*describe)(const struct proposal_site *s, struct mk_buf *out,
+                    const struct mk_proposal_view *v, struct mk_bytes content,
+                    struct mk_fault *reterr);
+    /** In the node, at least every two seconds until the proposal ends, whether or not the owner
+     * has agreed: see mk_proposal_agreed_by(). It must not run the loop. */
+    void (*work)(const struct proposal_site *s, const struct mk_proposal_view *v);
+};
+
+/** NULL: this program does not know it. */
+const struct proposal_kind *proposal_kind_of(struct mk_str name);
+
+#endif
