@@ -284,7 +284,7 @@ int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struc
         if (rv != 0)
             return rv;
         peers[i] = c.peer;
-        texts[i] = mk_arena_str(arena, mk_str_of(addresses[i]));
+        texts[i] = mk_arena_str(arena, c.address);
     }
     mk_sort(peers, n, sizeof *peers, network_by_peer);
     *ret = (struct mk_roster){.deployment = *deployment, .epoch = 1, .peers = {peers, n}};

@@ -24,10 +24,11 @@ struct coa_loader {
                 struct mk_fault *reterr);
 };
 
-/** A contact, "<peer hex>@host:port": the parsed peer and the full text. */
+/** A contact, "<peer hex>@host:port", optionally with "name=" before it. */
 struct coa_contact {
     struct mk_peer peer;
-    struct mk_str address; /* as written; terminated */
+    struct mk_str address; /* as written, without the name; terminated */
+    struct mk_str name;    /* for people, and part of no id; not terminated; n 0: none */
 };
 struct coa_contacts {
     const struct coa_contact *v;
@@ -144,6 +145,7 @@ struct coa_organism_file {
     /** Set if the file was read by its neutral form (docs/reference/calls.md): the name of its type
      * and its layouts, without code. `service`, `content` and `content_type` are then NULL. */
     const struct coa_service *published;
+    struct coa_contacts peers; /* further hosts to dial, such as later members; part of no id */
 };
 /** As coa_coalition_file_parse(): TOML bytes, name for messages, nothing borrowed. */
 int coa_organism_file_parse(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,
@@ -270,7 +272,7 @@ enum coa_file_kind { COA_FILE_COALITION, COA_FILE_ORGANISM, COA_FILE_LATTICE };
 int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes bytes,
                   struct mk_fault *reterr);
 
-/** A contact from text. MK_EMALFORMED with the rule. address is borrowed, not copied. */
+/** A contact from text. MK_EMALFORMED with the rule. address and name are borrowed, not copied. */
 int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fault *reterr);
 
 #ifdef __cplusplus

@@ -144,7 +144,7 @@ static struct coa_contacts fetch_committee(const struct mk_deployment *d, struct
 
             if (coa_contact_parse(&named, d->addresses.v[k], NULL) == 0 &&
                 mk_peer_eq(&named.peer, &v[i].peer))
-                v[i].address = mk_arena_str(arena, d->addresses.v[k]);
+                v[i].address = mk_arena_str(arena, named.address);
         }
     }
     return (struct coa_contacts){v, n};

@@ -9,5 +9,5 @@ mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 
 mosaik_src += files('changes.c', 'edit.c')
 mosaik_src += files('handshake_service.c')
 mosaik_src += files('fetch.c', 'members.c', 'published.c')
-mosaik_src += files('hosts.c', 'unpinned.c')
+mosaik_src += files('contacts.c', 'hosts.c', 'unpinned.c')
 mosaik_src += files('calls.c', 'call_values.c', 'neutral.c')

@@ -9,6 +9,7 @@
 #include <coalition/report.h>
 #include <internal/bond_hosts.h>
 #include <internal/calls.h>
+#include <internal/contacts.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -40,6 +41,8 @@ static int open_organism(struct coa_coalition_file *ret, const char *path, struc
     ret->config.organisms =
         (struct coa_organism_refs){mk_arena_copy(&ret->arena, &ref, sizeof ref), 1};
     ret->organisms = mk_arena_copy(&ret->arena, &notes, sizeof notes);
+    if (own->peers.n > 0)
+        ret->peers = coa_contacts_merge(own->peers, own->notes.committee, &ret->arena);
     return 0;
 }
 

@@ -60,6 +60,7 @@ struct organism_input {
     struct span span;
     struct surface_inputs surfaces;
     struct coa_publish publish;
+    struct coa_contacts peers;
 };
 
 /* --- values ---------------------------------------------------------------------- */
@@ -381,6 +382,7 @@ static const struct field organism_top_fields[] = {
     {"span", organism_read_span, offsetof(struct organism_input, span), false},
     {"surface", organism_read_surfaces, offsetof(struct organism_input, surfaces), false},
     {"publish", coa_read_publish, offsetof(struct organism_input, publish), false},
+    {"peers", coa_read_contacts, offsetof(struct organism_input, peers), false},
     NOTES_FIELDS(struct organism_input),
     {"life", coa_read_ignore, 0, false}, /* read by the process that runs an agent */
 };
@@ -444,6 +446,7 @@ static int organism_take_all(struct reader *r, const struct organism_input *in,
     f->config.acl = in->acl;
     f->notes = in->notes;
     f->publish = in->publish;
+    f->peers = in->peers;
     rv = organism_take_span(r, &in->span, &f->config);
     if (rv == 0)
         rv = organism_take_content(r, in, f);

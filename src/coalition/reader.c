@@ -8,6 +8,7 @@
 #include "coalition/unpinned.h"
 
 #include <internal/libc.h>
+#include <internal/contacts.h>
 #include <internal/reach.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -586,12 +587,28 @@ static const char *reader_address_rule(struct mk_str text)
     return reader_port_rule((struct mk_str){colon + 1, text.n - (size_t)(colon + 1 - text.p)});
 }
 
+/** Takes "name=" off the front of a contact. A URL may have an equals sign too, but after the @. */
+static int reader_cut_name(struct mk_str *ret, struct mk_str *io_text, struct mk_fault *reterr)
+{
+    size_t n = 0;
+
+    while (n < io_text->n && io_text->p[n] != '=' && io_text->p[n] != '@')
+        n++;
+    if (n == io_text->n || io_text->p[n] != '=')
+        return 0;
+    *ret = mk_str_cut(io_text, '=');
+    return coa_host_name_check(*ret, reterr);
+}
+
 int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fault *reterr)
 {
     static const char form[] = "a contact is <64 hex digits>@host:port";
     const char *rule;
+    struct mk_str name = {0};
     struct mk_peer peer;
 
+    if (reader_cut_name(&name, &text, reterr) != 0)
+        return MK_EMALFORMED;
     if (text.n < 65 || text.p[64] != '@' || mk_peer_unhex(&peer, (struct mk_str){text.p, 64}) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "%s", form);
     if (memcmp(peer.b, MK_ZERO_ID.b, 32) == 0)
@@ -601,7 +618,7 @@ int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fau
     rule = reader_address_rule((struct mk_str){text.p + 65, text.n - 65});
     if (rule != NULL)
         return mk_fault(reterr, MK_EMALFORMED, "%s; %s", rule, form);
-    *ret = (struct coa_contact){peer, text};
+    *ret = (struct coa_contact){peer, text, name};
     return 0;
 }
 
@@ -610,6 +627,7 @@ static int reader_read_contact_list(struct reader *r, const struct coa_tree *n, 
 {
     struct coa_contact *v;
     struct mk_fault rule;
+    size_t at;
     int rv;
 
     rv = coa_read_expect(r, n, TOML_ARRAY);
@@ -626,6 +644,8 @@ static int reader_read_contact_list(struct reader *r, const struct coa_tree *n, 
         if (coa_contact_parse(&v[i], n->children[i].text, &rule) != 0)
             return coa_reader_fail(r, n->children[i].at, "bad item of %s: %s", n->key.p, rule.text);
     }
+    if (coa_contacts_check((struct coa_contacts){v, n->n}, &at, &rule) != 0)
+        return coa_reader_fail(r, n->children[at].at, "bad item of %s: %s", n->key.p, rule.text);
     *ret = v;
     return 0;
 }

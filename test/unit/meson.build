@@ -72,6 +72,7 @@ unit_tests = {
   'proxy': [],
   'relay': ['net_bed.c'],
   'quiet': raft_world,
+  'contacts': [],
   'peers': ['stream_bed.c'],
   'node': ['node_bed.c'],
   'node_feeds': ['node_bed.c'],
