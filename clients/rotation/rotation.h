@@ -30,6 +30,14 @@ enum rotation_step {
 /** "check", "announce", and so on; static. */
 const char *rotation_step_name(enum rotation_step step);
 
+/** What becomes of the state of an organism that is deployed again. */
+enum rotation_state {
+    ROTATION_STATE_UNSTATED,  /* as the journal says, or else it starts empty */
+    ROTATION_STATE_EMPTY,     /* it starts empty */
+    ROTATION_STATE_KEEP,      /* it is kept; where that is impossible, the rotation is refused */
+    ROTATION_STATE_PREFERRED, /* as the journal says, or else it is kept wherever it can be */
+};
+
 struct rotation_keys {
     const struct mk_key *v;
     size_t n;
@@ -54,9 +62,10 @@ struct rotation_options {
     uint64_t grace_ms;         /* for which a retired deployment still answers look-ups */
     uint32_t timeout_ms;       /* of each wait */
     enum rotation_step until;  /* the last step to take */
-    bool dry_run;              /* report the steps; touch neither disk nor network */
-    bool force;                /* retire although clients are still connected */
-    bool supersede;            /* seal again, although the log is sealed for another successor */
+    enum rotation_state state;
+    bool dry_run;   /* report the steps; touch neither disk nor network */
+    bool force;     /* retire although clients are still connected */
+    bool supersede; /* seal again, although the log is sealed for another successor */
 
     /** event: "planned", "skipped" (done earlier), "started", "note", "paused" or "finished". */
     void (*report)(void *arg, const char *event, enum rotation_step step, const char *text);

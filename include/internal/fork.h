@@ -15,8 +15,9 @@ struct mk_fork_options {
 const struct mk_surfaces *mk_replay_content(struct mk_replay *r);
 
 /** Durably stores the replayed state below e's directory, as the first snapshot of a new deployment
- * of the same state machine. It blocks, and afterwards r can only be closed.
- * MK_ERETIRED; MK_EEXISTS: that deployment is stored there already; MK_EIO, MK_ENOSPACE. */
+ * of the same state machine. A retired log is continued from just before its marker. It blocks, and
+ * afterwards r can only be closed. MK_ERETIRED: a surface retains nothing but the marker;
+ * MK_EEXISTS: that deployment is stored there already; MK_EIO, MK_ENOSPACE. */
 int mk_replay_fork(struct mk_replay *r, struct mk_env *e, const struct mk_fork_options *o,
                    struct mk_fault *reterr);
 

@@ -151,7 +151,8 @@ static bool history_is_over(struct mk_history *h, size_t payload)
 void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_bytes payload,
                      bool marker)
 {
-    while (h->n > 0 && history_is_over(h, payload.n))
+    /* A marker displaces nothing, since a successor may go on from the commits before it. */
+    while (h->n > 0 && (marker ? h->n >= MK_RETAIN_COMMITS_MAX : history_is_over(h, payload.n)))
         history_drop_oldest(h);
     history_slide_window(h, payload.n);
     if (h->n == h->cap)

@@ -2,6 +2,28 @@
 #include "state/fork.h"
 #include "state/state_int.h"
 
+/* The index of the last commit that is not a retirement marker. */
+static uint64_t fork_last_index(const struct mk_surface *s)
+{
+    return s->index - (s->retired ? 1 : 0);
+}
+
+/* Releases up to 0.4.0 let the marker displace older commits, and a snapshot needs the last one. */
+static int fork_check_history(const struct mk_state *s, uint64_t emptied, struct mk_fault *reterr)
+{
+    for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
+        const struct mk_surface *x = &s->surfaces.v[i];
+
+        if ((emptied >> i & 1) == 0 && fork_last_index(x) > 0 &&
+            fork_last_index(x) < mk_surface_oldest(x))
+            return mk_fault(reterr, MK_ERETIRED,
+                            "this copy of %s retains only its retirement marker; use a backup from "
+                            "before the retirement",
+                            x->spec->name);
+    }
+    return 0;
+}
+
 /* The retained commits are chained again, since a chain starts from its deployment's id. */
 static void fork_move_surface(struct mk_surface *to, struct mk_surface *from)
 {
@@ -13,9 +35,9 @@ static void fork_move_surface(struct mk_surface *to, struct mk_surface *from)
     mk_view_rebuild(&to->view);
     to->versions_from = from->versions_from;
     to->index = mk_surface_oldest(from) - 1;
-    while (to->index < from->index && mk_surface_commit_at(from, to->index + 1, &c) == 0)
+    while (to->index < fork_last_index(from) && mk_surface_commit_at(from, to->index + 1, &c) == 0)
         mk_surface_commit(to, &c.digest, c.payload);
-    MK_ASSERT(to->index == from->index);
+    MK_ASSERT(to->index == fork_last_index(from));
 }
 
 static void fork_surfaces(struct mk_state *s, uint64_t emptied)
@@ -38,10 +60,12 @@ int mk_state_fork(struct mk_state *s, const struct mk_fork_options *o, struct mk
 {
     const uint64_t seed = s->sessions.table.seed;
     struct mk_buf founding = {0};
-    int rv;
+    int rv = fork_check_history(s, o->emptied, reterr);
 
-    if (s->retirement.marker.n > 0)
-        return mk_fault(reterr, MK_ERETIRED, "it is retired");
+    if (rv != 0)
+        return rv;
+    mk_buf_done(&s->retirement.marker);
+    s->retirement = (struct mk_retirement){0};
     s->deployment = o->founding.deployment;
     s->stable_id = o->stable_id;
     s->index = mk_max(s->index, 2); /* a log starts with its configuration and its Founding */

@@ -33,7 +33,7 @@ static const struct consequence {
 
 /* An interactive shell makes a typed command the leader of the foreground process group. A script's
  * commands stay in the script's group, and must not start to wait for an answer. */
-static bool confirm_is_interactive(void)
+bool confirm_is_interactive(void)
 {
     const pid_t foreground = tcgetpgrp(STDIN_FILENO);
 

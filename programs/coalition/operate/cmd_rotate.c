@@ -35,7 +35,7 @@ struct rotate_input {
     const char *reissue[ROTATE_REPEATS_MAX + 1], *retire[ROTATE_REPEATS_MAX + 1];
     unsigned n_reissue, n_retire;
     uint64_t window_ms;
-    bool has_window, end;
+    bool has_window, end, keep_state, empty;
     json_t *left_behind; /* for the first event; NULL once that is printed */
 };
 
@@ -67,6 +67,12 @@ static void rotate_check_input(struct rotate_input *in)
         wrong_usage("--key is missing");
     if (in->o.folder[strspn(in->o.folder, "./")] == '\0')
         wrong_usage("-o: name a folder for this rotation alone, since the hosts get all of it");
+    if (in->keep_state && in->empty)
+        wrong_usage("give either --keep-state or --empty");
+    in->o.state = in->keep_state             ? ROTATION_STATE_KEEP
+                  : in->empty                ? ROTATION_STATE_EMPTY
+                  : confirm_is_interactive() ? ROTATION_STATE_PREFERRED
+                                             : ROTATION_STATE_UNSTATED;
     in->reach.key = in->operators.files[0];
     in->o.before = in->words.v[0];
     in->o.after = in->words.v[1];
@@ -91,6 +97,10 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
         {"deliver", 0, "COMMAND",
          "A shell command that copies DIR, its $1, into `releases` of the nodes",
          .text = &in->deliver},
+        {"keep-state", 0, NULL,
+         "Organisms that are deployed again keep their data (the default on a terminal)",
+         .given = &in->keep_state},
+        {"empty", 0, NULL, "They start empty", .given = &in->empty},
         {"window", 0, "DURATION", "How long old and new run side by side (default: 24h)",
          .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
         {"grace", 0, "DURATION", "How long a retired deployment answers lookups (default: 24h)",
