@@ -3,6 +3,7 @@
 #include "gateway/directory/mandate.h"
 #include "fork.h"
 #include "internal.h"
+#include "supervisor/supervisor.h"
 #include "place.h"
 #include "toml_out.h"
 
@@ -12,9 +13,7 @@
 #include <coalition/bind.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #define LIFE_MIN_MS (3 * COA_SECOND_MS)
@@ -325,13 +324,7 @@ int society_new(struct coa_tool *t)
 
 bool society_is_running(struct coa_tool *t, const char *dir)
 {
-    const char *state = mk_files_join(&t->arena, dir, MK_STR("state"));
-    const int fd = open(state, O_RDONLY | O_CLOEXEC); /* tidy: ok, to test its lock */
-    const bool locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-
-    if (fd >= 0)
-        close(fd);
-    return locked;
+    return supervisor_data_in_use(mk_files_join(&t->arena, dir, MK_STR("state")));
 }
 
 int society_run(struct coa_tool *t)

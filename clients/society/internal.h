@@ -52,6 +52,11 @@ const char *society_addresses(const struct membership_charter *c, struct mk_aren
 /** --timeout. */
 int society_timeout(struct coa_tool *t, uint32_t *ret_ms);
 
+/* --- a host in the background (background.c) -------------------------------------------------- */
+
+int society_start(struct coa_tool *t);
+int society_stop(struct coa_tool *t);
+
 /* --- a host's folder (found.c) ---------------------------------------------------------------- */
 
 /** What invitations propose by default. */

@@ -2,7 +2,6 @@
 #include "fork.h"
 #include "gateway/directory/roots.h"
 #include "internal.h"
-#include "start.h"
 
 #include <stdlib.h>
 #include <string.h>

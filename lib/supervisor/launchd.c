@@ -1,7 +1,5 @@
 /* launchd.c - the launchd agent that runs a host's supervisor on macOS. */
-#include "gateway/directory/autostart.h"
 #include "internal.h"
-#include "start.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -11,48 +9,46 @@
 /* launchd repeats a failed start for ever, so a missing program or directory counts as success. */
 #define START_SCRIPT "test -x \"$0\" && test -e \"$3/node.toml\" || exit 0; exec \"$0\" \"$@\""
 
-static const char *launchd_label(struct coa_tool *t, const char *dir)
+static const char *launchd_label(const struct supervised *s)
 {
-    const struct mk_id id = mk_hash(mk_str_bytes(mk_str_of(dir)));
+    const struct mk_id id = mk_hash(mk_str_bytes(mk_str_of(s->dir)));
 
-    return mk_arena_printf(&t->arena, "coalition.society.%.16s", MK_HEX(&id));
+    return mk_arena_printf(s->arena, "coalition.%s.%.16s", s->kind->command, MK_HEX(&id));
 }
 
-static const char *launchd_path(struct coa_tool *t, const char *dir)
+static const char *launchd_path(const struct supervised *s)
 {
     const char *home = getenv("HOME"); /* tidy: ok, launchd finds agents there */
 
-    return mk_arena_printf(&t->arena, "%s/Library/LaunchAgents/%s.plist",
-                           home != NULL && home[0] == '/' ? home : "/dev/null",
-                           launchd_label(t, dir));
+    return mk_arena_printf(s->arena, "%s/Library/LaunchAgents/%s.plist",
+                           home != NULL && home[0] == '/' ? home : "/dev/null", launchd_label(s));
 }
 
-static const char *launchd_domain(struct coa_tool *t)
+static const char *launchd_domain(const struct supervised *s)
 {
-    return mk_arena_printf(&t->arena, "gui/%u", (unsigned)getuid());
+    return mk_arena_printf(s->arena, "gui/%u", (unsigned)getuid());
 }
 
-static void launchd_tell(struct coa_tool *t, const char *verb, const char *dir)
+static void launchd_tell(const struct supervised *s, const char *verb)
 {
-    const char *service =
-        mk_arena_printf(&t->arena, "%s/%s", launchd_domain(t), launchd_label(t, dir));
+    const char *service = mk_arena_printf(s->arena, "%s/%s", launchd_domain(s), launchd_label(s));
     const char *output;
 
-    society_manager_run(t, &output, (const char *[]){"launchctl", verb, service, NULL});
+    supervisor_ask_manager(s, &output, (const char *[]){"launchctl", verb, service, NULL});
 }
 
 /* The domain exists only while the user is logged in at the screen. */
-static bool launchd_is_possible(struct coa_tool *t)
+static bool launchd_is_possible(const struct supervised *s)
 {
     const char *output;
 
-    return society_manager_run(t, &output,
-                               (const char *[]){"launchctl", "print", launchd_domain(t), NULL});
+    return supervisor_ask_manager(s, &output,
+                                  (const char *[]){"launchctl", "print", launchd_domain(s), NULL});
 }
 
-static bool launchd_exists(struct coa_tool *t, const char *dir)
+static bool launchd_exists(const struct supervised *s)
 {
-    return door_path_exists(launchd_path(t, dir));
+    return access(launchd_path(s), F_OK) == 0;
 }
 
 static void launchd_put_argument(struct mk_buf *out, const char *text)
@@ -64,15 +60,15 @@ static void launchd_put_argument(struct mk_buf *out, const char *text)
 }
 
 /* Unless it is Interactive, launchd throttles the host's disk and timers. */
-static struct mk_bytes launchd_plist(struct coa_tool *t, const char *dir)
+static struct mk_bytes launchd_plist(const struct supervised *s)
 {
-    const char *const argv[] = {"/bin/sh", "-c",    START_SCRIPT, society_program(t),
-                                "society", "start", dir,          "--foreground"};
+    const char *const argv[] = {"/bin/sh",        "-c",    START_SCRIPT, s->program,
+                                s->kind->command, "start", s->dir,       "--foreground"};
     struct mk_buf out = {0};
 
     mk_buf_printf(&out,
                   "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-                  "<!-- Written by `coalition society start`. `society stop` deletes it. -->\n"
+                  "<!-- Written by `coalition %s start`. `%s stop` deletes it. -->\n"
                   "<plist version=\"1.0\"><dict>\n"
                   "  <key>Label</key><string>%s</string>\n"
                   "  <key>RunAtLoad</key><true/>\n"
@@ -80,43 +76,43 @@ static struct mk_bytes launchd_plist(struct coa_tool *t, const char *dir)
                   "  <key>ExitTimeOut</key><integer>%u</integer>\n"
                   "  <key>ProcessType</key><string>Interactive</string>\n"
                   "  <key>ProgramArguments</key><array>\n",
-                  launchd_label(t, dir), 2 * SOCIETY_STOP_GRACE_MS / 1000);
+                  s->kind->command, s->kind->command, launchd_label(s),
+                  2 * SUPERVISOR_STOP_GRACE_MS / 1000);
     for (size_t i = 0; i < MK_COUNT(argv); i++)
         launchd_put_argument(&out, argv[i]);
     mk_buf_put_str(&out, "  </array>\n</dict></plist>\n");
-    return mk_arena_keep_bytes(&t->arena, &out);
+    return mk_arena_keep_bytes(s->arena, &out);
 }
 
-static int launchd_install(struct coa_tool *t, const char *dir)
+static int launchd_install(const struct supervised *s, struct mk_fault *reterr)
 {
-    const char *path = launchd_path(t, dir), *output;
-    const char *const load[] = {"launchctl", "bootstrap", launchd_domain(t), path, NULL};
-    struct mk_fault fault;
-    const int rv = mk_files_write(t->loop, path, 0, launchd_plist(t, dir), &fault);
+    const char *path = launchd_path(s), *output;
+    const char *const load[] = {"launchctl", "bootstrap", launchd_domain(s), path, NULL};
+    const int rv = mk_files_write(s->loop, path, 0, launchd_plist(s), reterr);
 
-    if (rv != 0 || door_autostart_holder(dir, AUTOSTART_SUPERVISED) != 0)
-        return coa_tool_fail(t, rv, &fault);
-    launchd_tell(t, "bootout", dir); /* an agent that has ended stays loaded, with its old file */
-    launchd_tell(t, "enable", dir);
-    if (society_manager_run(t, &output, load))
+    if (rv != 0 || supervisor_holder(s->dir, SUPERVISOR_RUNS) != 0)
+        return rv;
+    launchd_tell(s, "bootout"); /* an agent that has ended stays loaded, with its old file */
+    launchd_tell(s, "enable");
+    if (supervisor_ask_manager(s, &output, load))
         return 0;
-    return coa_tool_error(t, MK_EIO, "launchd did not start %s; --no-systemd works without it: %s",
-                          launchd_label(t, dir), output);
+    return mk_fault(reterr, MK_EIO, "launchd did not start %s; --no-systemd works without it: %s",
+                    launchd_label(s), output);
 }
 
-static int launchd_remove(struct coa_tool *t, const char *dir)
+static int launchd_remove(const struct supervised *s, struct mk_fault *reterr)
 {
-    const char *path = launchd_path(t, dir);
+    const char *path = launchd_path(s);
 
-    if (!door_path_exists(path))
+    if (!launchd_exists(s))
         return 0;
-    launchd_tell(t, "bootout", dir);
+    launchd_tell(s, "bootout");
     if (unlink(path) != 0 && errno != ENOENT)
-        return coa_tool_error(t, MK_EIO, "cannot delete %s: %s", path, strerror(errno));
+        return mk_fault(reterr, MK_EIO, "cannot delete %s: %s", path, strerror(errno));
     return 0;
 }
 
-const struct society_manager society_launchd = {
+const struct supervisor_manager supervisor_launchd = {
     .title = "launchd",
     .until_logout = "It STOPS when you log out, and starts when you log in. Nobody can reach it "
                     "while this Mac sleeps.",

@@ -1,8 +1,6 @@
 /* program.c - the path by which MCP entries, hooks and services start this program. */
 #include "internal.h"
 
-#include <internal/os.h>
-#include <limits.h>
 #include <mosaik/files.h>
 #include <mosaik/node.h>
 #include <mosaik/version.h>
@@ -28,7 +26,7 @@ static bool program_is_cached(const char *path)
 }
 
 /* Each build has its own copy, so that trying another version changes no host or entry. */
-static int program_copy(struct coa_tool *t, const char **ret, const char *path,
+static int program_copy(const struct supervised *s, const char **ret, const char *path,
                         struct mk_fault *reterr)
 {
     const char *home = getenv("HOME"); /* tidy: ok, the copy is per user */
@@ -39,17 +37,19 @@ static int program_copy(struct coa_tool *t, const char **ret, const char *path,
 
     if (home == NULL || home[0] != '/')
         return mk_fault(reterr, MK_EINVALID, "HOME is not set");
-    copy = mk_arena_printf(&t->arena, "%s/.local/share/coalition/programs/%s-%s/coalition", home,
+    copy = mk_arena_printf(s->arena, "%s/.local/share/coalition/programs/%s-%s/coalition", home,
                            MK_RELEASE, mk_build_id(build));
     if (access(copy, X_OK) != 0) {
-        rv = mk_files_read(t->loop, &content, path, 0, PROGRAM_BYTES_MAX, reterr);
+        rv = mk_files_read(s->loop, &content, path, 0, PROGRAM_BYTES_MAX, reterr);
         if (rv == 0)
-            rv = mk_files_write(t->loop, copy, 0, mk_buf_bytes(&content), reterr);
+            rv = mk_files_write(s->loop, copy, 0, mk_buf_bytes(&content), reterr);
         if (rv == 0 && chmod(copy, 0755) != 0)
             rv = mk_fault(reterr, MK_EIO, "cannot make %s executable", copy);
         if (rv == 0)
-            coa_tool_note(t, "This program runs from a temporary cache, so it was copied to %s.",
-                          copy);
+            s->note(s->note_arg,
+                    mk_arena_printf(
+                        s->arena,
+                        "This program runs from a temporary cache, so it was copied to %s.", copy));
     }
     if (rv == 0)
         *ret = copy;
@@ -57,17 +57,16 @@ static int program_copy(struct coa_tool *t, const char **ret, const char *path,
     return rv;
 }
 
-const char *society_program(struct coa_tool *t)
+const char *supervisor_lasting_path(const struct supervised *s, const char *program)
 {
-    const char *path = mk_os_program(mk_arena_take(&t->arena, PATH_MAX));
     struct mk_fault fault;
 
-    if (path == NULL)
-        return "coalition";
-    if (program_is_cached(path) && program_copy(t, &path, path, &fault) != 0)
-        coa_tool_note(t,
-                      "warning: this program runs from a temporary cache and cannot be copied "
-                      "(%s); install it, and repeat this command",
-                      fault.text);
-    return path;
+    if (program_is_cached(program) && program_copy(s, &program, program, &fault) != 0)
+        s->note(s->note_arg,
+                mk_arena_printf(
+                    s->arena,
+                    "warning: this program runs from a temporary cache and cannot be copied "
+                    "(%s); install it, and repeat this command",
+                    fault.text));
+    return program;
 }

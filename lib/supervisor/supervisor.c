@@ -1,10 +1,8 @@
-/* supervisor.c - runs `society run`, restarts it with backoff, and keeps its log bounded.
+/* supervisor.c - runs a host, restarts it with backoff, and keeps its log bounded.
  *
  * The host writes to a pipe, so the log can be rotated under it, and a full disk loses only lines.
  * It runs the same way under systemd, which adds the start at boot. */
-#include "gateway/directory/autostart.h"
 #include "internal.h"
-#include "start.h"
 
 #include <internal/os.h>
 #include <internal/output.h>
@@ -25,12 +23,12 @@
 #define PAUSE_MIN_MS 250u
 #define PAUSE_MAX_MS 30000u
 #define HEALTHY_MS 60000u /* a run of this length resets the backoff */
-#define READY_LINE "\nready: "
 
 struct supervisor {
-    const char *dir, *program, *lock_path, *log, *old_log;
+    const struct supervised *host;
+    const char *lock_path, *log, *old_log;
     int lock;
-    size_t matched; /* bytes of READY_LINE at the end of the output */
+    size_t matched; /* bytes of `ready_text` at the end of the output */
 };
 
 static volatile sig_atomic_t supervisor_stopping;
@@ -54,7 +52,7 @@ static uint64_t supervisor_now_ms(void)
     return supervisor_clock_ms(CLOCK_MONOTONIC);
 }
 
-static bool supervisor_flag(const struct supervisor *s, enum autostart_flag flag, bool on)
+static bool supervisor_set(const struct supervisor *s, enum supervisor_flag flag, bool on)
 {
     struct flock lock = {.l_type = on ? F_WRLCK : F_UNLCK, .l_start = flag, .l_len = 1};
 
@@ -117,6 +115,7 @@ static void supervisor_log_exit(const struct supervisor *s, int status, uint32_t
 /* False: the host has closed its output. */
 static bool supervisor_read(struct supervisor *s, int output)
 {
+    const char *ready = s->host->kind->ready_text;
     char bytes[4096];
     ssize_t n;
 
@@ -126,11 +125,11 @@ static bool supervisor_read(struct supervisor *s, int output)
     if (n > 0)
         supervisor_log(s, bytes, (size_t)n);
     for (ssize_t i = 0; i < n; i++) {
-        s->matched = bytes[i] == READY_LINE[s->matched] ? s->matched + 1 : bytes[i] == '\n';
-        if (s->matched == strlen(READY_LINE)) {
+        s->matched = bytes[i] == ready[s->matched] ? s->matched + 1 : bytes[i] == ready[0];
+        if (s->matched == strlen(ready)) {
             s->matched = 0;
-            supervisor_flag(s, AUTOSTART_READY, true);
-            supervisor_flag(s, AUTOSTART_FAILED, false);
+            supervisor_set(s, SUPERVISOR_READY, true);
+            supervisor_set(s, SUPERVISOR_FAILED, false);
         }
     }
     return n > 0;
@@ -140,14 +139,15 @@ static bool supervisor_read(struct supervisor *s, int output)
 
 static _Noreturn void supervisor_exec(const struct supervisor *s, int output)
 {
-    const char *argv[] = {s->program, "society", "run", s->dir, NULL};
+    const struct supervised *h = s->host;
+    const char *argv[] = {h->program, h->kind->run[0], h->kind->run[1], h->dir, NULL};
 
     if (supervisor_stopping)
         _exit(0);
     dup2(output, STDOUT_FILENO);
     dup2(output, STDERR_FILENO);
-    execv(s->program, (char *const *)argv);
-    dprintf(STDERR_FILENO, "cannot run %s: %s\n", s->program, strerror(errno));
+    execv(h->program, (char *const *)argv);
+    dprintf(STDERR_FILENO, "cannot run %s: %s\n", h->program, strerror(errno));
     _exit(127);
 }
 
@@ -156,17 +156,17 @@ static int supervisor_watch(struct supervisor *s, pid_t host, int output)
     uint64_t kill_ms = 0;
     int status = 0;
 
-    s->matched = 1; /* the output begins a line */
+    s->matched = s->host->kind->ready_text[0] == '\n'; /* the output begins a line */
     while (supervisor_read(s, output)) {
         if (kill_ms == 0 && supervisor_should_stop(s)) {
             kill(host, SIGTERM);
-            kill_ms = supervisor_now_ms() + SOCIETY_STOP_GRACE_MS;
+            kill_ms = supervisor_now_ms() + SUPERVISOR_STOP_GRACE_MS;
         } else if (kill_ms != 0 && supervisor_now_ms() >= kill_ms) {
             kill(host, SIGKILL);
             break;
         }
     }
-    supervisor_flag(s, AUTOSTART_READY, false);
+    supervisor_set(s, SUPERVISOR_READY, false);
     status = mk_os_wait(host);
     return status >= 0 ? status : -errno;
 }
@@ -179,7 +179,7 @@ static int supervisor_run_once(struct supervisor *s)
 
     if (mk_os_pipe(ends) != 0)
         return -errno;
-    host = mk_os_fork_tied(SIGTERM); /* `society stop` finds only a supervised host */
+    host = mk_os_fork_tied(SIGTERM); /* `stop` finds only a supervised host */
     if (host == 0)
         supervisor_exec(s, ends[1]);
     status = -errno;
@@ -203,23 +203,22 @@ static void supervisor_loop(struct supervisor *s)
         if (ended_ms - started_ms >= HEALTHY_MS)
             pause_ms = PAUSE_MIN_MS;
         supervisor_log_exit(s, status, pause_ms);
-        supervisor_flag(s, AUTOSTART_FAILED, true);
+        supervisor_set(s, SUPERVISOR_FAILED, true);
         while (supervisor_now_ms() < ended_ms + pause_ms && !supervisor_should_stop(s))
             poll(NULL, 0, SUPERVISOR_LOOK_MS);
         pause_ms = pause_ms < PAUSE_MAX_MS / 2 ? 2 * pause_ms : PAUSE_MAX_MS;
     }
 }
 
-int society_supervise(struct coa_tool *t, const char *dir)
+int supervised_run(const struct supervised *host, struct mk_fault *reterr)
 {
-    struct mk_arena *a = &t->arena;
-    struct supervisor s = {.dir = dir,
-                           .program = society_program(t),
-                           .lock_path = mk_files_join(a, dir, MK_STR(AUTOSTART_LOCK)),
-                           .log = mk_files_join(a, dir, MK_STR(AUTOSTART_LOG)),
-                           .old_log = mk_files_join(a, dir, MK_STR(AUTOSTART_LOG ".1"))};
+    struct mk_arena *a = host->arena;
+    struct supervisor s = {.host = host,
+                           .lock_path = mk_files_join(a, host->dir, MK_STR(SUPERVISOR_LOCK)),
+                           .log = mk_files_join(a, host->dir, MK_STR(SUPERVISOR_LOG)),
+                           .old_log = mk_files_join(a, host->dir, MK_STR(SUPERVISOR_LOG ".1"))};
     const struct sigaction stop = {.sa_handler = supervisor_signalled};
-    int status = 0;
+    int rv = 0;
 
     sigaction(SIGTERM, &stop, NULL);
     sigaction(SIGINT, &stop, NULL);
@@ -227,22 +226,22 @@ int society_supervise(struct coa_tool *t, const char *dir)
     (void)signal(SIGCHLD, SIG_DFL);
     s.lock = open(s.lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600); /* tidy: ok, a lock */
     if (s.lock < 0)
-        return coa_tool_error(t, MK_EIO, "%s: %s", s.lock_path, strerror(errno));
-    if (supervisor_flag(&s, AUTOSTART_SUPERVISED, true))
+        return mk_fault(reterr, MK_EIO, "%s: %s", s.lock_path, strerror(errno));
+    if (supervisor_set(&s, SUPERVISOR_RUNS, true))
         supervisor_loop(&s);
     else
-        status = coa_tool_error(t, MK_EINUSE, "cannot lock %s; is its host started already?",
-                                s.lock_path);
+        rv = mk_fault(reterr, MK_EINUSE, "cannot lock %s; is its host started already?",
+                      s.lock_path);
     close(s.lock);
-    return status;
+    return rv;
 }
 
-int society_supervise_detached(struct coa_tool *t, const char *dir)
+int supervised_detach(const struct supervised *s, struct mk_fault *reterr)
 {
-    const char *argv[] = {society_program(t), "society", "start", dir, "--foreground", NULL};
+    const char *argv[] = {s->program, s->kind->command, "start", s->dir, "--foreground", NULL};
     const int error = mk_os_spawn_detached(argv);
 
     if (error != 0)
-        return coa_tool_error(t, MK_EIO, "cannot run %s: %s", argv[0], strerror(error));
+        return mk_fault(reterr, MK_EIO, "cannot run %s: %s", argv[0], strerror(error));
     return 0;
 }

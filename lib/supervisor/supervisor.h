@@ -1,45 +1,100 @@
-/* start.h - `society start` and `society stop` (docs/how-to/keep-running.md). Functions of a
- * coa_tool return an exit status. Every dir is absolute, and has no control characters. */
-#ifndef SOCIETY_START_H
-#define SOCIETY_START_H
+/* supervisor.h - keeps a host running without root (docs/how-to/keep-running.md).
+ *
+ * A supervisor is the process `coalition COMMAND start DIR --foreground`. It runs the node and
+ * restarts it. It runs as a unit of the user's service manager, or else in the background.
+ *
+ * It publishes its state as record locks on DIR/host.lock. They need no disk space, and cannot
+ * outlive it. Supervisors of all releases use the same locks, so each can stop the others. */
+#ifndef SUPERVISOR_SUPERVISOR_H
+#define SUPERVISOR_SUPERVISOR_H
 
-#include <coalition/tool.h>
+#include <mosaik/files.h>
 
-/** After SIGTERM, a host has this long before it is killed. */
-#define SOCIETY_STOP_GRACE_MS 20000u
+#include <sys/types.h>
 
-int society_start(struct coa_tool *t);
-int society_stop(struct coa_tool *t);
+#define SUPERVISOR_LOCK "host.lock"
+#define SUPERVISOR_LOG "host.log"
+#define SUPERVISOR_TIMEOUT_S 30u /* the default wait for a start */
 
-/* --- supervisor.c ----------------------------------------------------------------------------- */
+/* --- process.c -------------------------------------------------------------------------------- */
 
-/** Runs the host, and restarts it, until SIGINT or SIGTERM or until its directory is gone. */
-int society_supervise(struct coa_tool *t, const char *dir);
-/** Starts that in a session of its own, with none of this process's descriptors. */
-int society_supervise_detached(struct coa_tool *t, const char *dir);
+/** Each is the offset of a locked byte. */
+enum supervisor_flag {
+    SUPERVISOR_RUNS,
+    SUPERVISOR_READY,  /* the host has printed its kind's `ready_text` */
+    SUPERVISOR_FAILED, /* the host has exited, and has not been ready since */
+};
+/** The supervisor's process id if it has set the flag, else 0; -1: it is in another PID namespace.
+ * The supervisor itself must not call this, since closing the file drops its locks. */
+pid_t supervisor_holder(const char *dir, enum supervisor_flag flag);
+/** Does a node, supervised or not, use this data directory? */
+bool supervisor_data_in_use(const char *data);
+/** Runs a program of PATH without input, and appends its output and errors. True: it succeeded. */
+bool supervisor_command(struct mk_buf *out, const char *const *argv);
 
-/* --- unit.c and launchd.c --------------------------------------------------------------------- */
+/* --- a supervised host ------------------------------------------------------------------------ */
 
-/** A user's service manager, which runs the supervisor as a unit. */
-struct society_manager {
-    const char *title;
-    const char *until_logout; /* tells the user what a unit survives without lingering */
-    /** Does it answer? */
-    bool (*is_possible)(struct coa_tool *t);
-    /** The unit's; lent from t. */
-    const char *(*name)(struct coa_tool *t, const char *dir);
-    bool (*exists)(struct coa_tool *t, const char *dir);
-    /** Writes, enables and starts the unit. */
-    int (*install)(struct coa_tool *t, const char *dir);
-    /** Deletes the unit, even if the manager does not answer, and asks the manager to stop it. */
-    int (*remove)(struct coa_tool *t, const char *dir);
-    /** Turns lingering on if that needs no password. Is it on? NULL: there is no such thing. */
-    bool (*linger)(struct coa_tool *t);
+struct supervisor_kind {
+    const char *command;     /* "society", as in `coalition society start`; it names the unit */
+    const char *description; /* of the unit */
+    const char *run[2];      /* the arguments that run the host; DIR follows them */
+    const char *ready_text;  /* in the host's output; its first byte does not recur in it */
 };
 
-extern const struct society_manager society_systemd, society_launchd;
+/** Pointers are borrowed. Texts that the functions return are lent from the arena. */
+struct supervised {
+    const struct supervisor_kind *kind;
+    const char *dir;     /* from supervisor_resolve() */
+    const char *shown;   /* the directory as it was typed, quoted for a shell */
+    const char *program; /* from supervisor_lasting_path(); stopping does not need it */
+    struct mk_env *loop;
+    struct mk_arena *arena;
+    void (*note)(void *arg, const char *text); /* shows a line of progress or a warning */
+    void *note_arg;
+};
 
-/** Runs a manager's command. *ret_output is lent from t. True: it succeeded. */
-bool society_manager_run(struct coa_tool *t, const char **ret_output, const char *const *argv);
+/** An absolute path without links, which stays the same after the directory has been deleted. */
+const char *supervisor_resolve(struct mk_arena *a, const char *path);
+/** The path itself; or, if the program is in a cache such as npx's, that of a lasting copy. It uses
+ * only the loop, arena and note of s. */
+const char *supervisor_lasting_path(const struct supervised *s, const char *program);
+/** Can a unit state the paths of the directory and the program? */
+bool supervised_has_plain_paths(const struct supervised *s);
+bool supervised_has(const struct supervised *s, enum supervisor_flag flag);
+const char *supervised_log(const struct supervised *s);
+
+/** Runs the host, and restarts it, until SIGINT or SIGTERM or until its directory is gone.
+ * MK_EINUSE: it has a supervisor. MK_EIO. */
+int supervised_run(const struct supervised *s, struct mk_fault *reterr);
+/** Starts that in a session of its own, with none of this process's descriptors. MK_EIO. */
+int supervised_detach(const struct supervised *s, struct mk_fault *reterr);
+
+/** Should a unit be used? A host that runs stays as it was started. */
+bool supervised_wants_unit(const struct supervised *s, bool forbidden);
+bool supervised_has_unit(const struct supervised *s);
+/** Writes, enables and starts the unit. Repeating it records the program's present path, and leaves
+ * a running host alone. MK_EIO. */
+int supervised_install_unit(const struct supervised *s, struct mk_fault *reterr);
+/** Deletes the unit, if there is one, even if the manager does not answer. MK_EIO. */
+int supervised_remove_unit(const struct supervised *s, struct mk_fault *reterr);
+/** Removes the unit, ends the supervisor and waits for that. MK_EINUSE: it runs in another
+ * container. MK_ETIMEDOUT, MK_EIO. */
+int supervised_stop(const struct supervised *s, struct mk_fault *reterr);
+
+/** Returns whether the host became ready. With `is_new`, its first failure ends the wait. After a
+ * few seconds it shows `progress`, unless that is NULL. */
+bool supervised_wait(const struct supervised *s, uint32_t timeout_ms, bool is_new,
+                     const char *progress);
+/** Shows the last lines of the log as notes. */
+void supervised_show_log(const struct supervised *s);
+
+/** What a host survives besides a crash. */
+struct supervised_outlook {
+    const char *unit;      /* its name; NULL: there is none */
+    const char *starts_at; /* "boot" or "login"; NULL without a unit */
+    const char *text;      /* whole sentences for the user */
+};
+/** Turns lingering on first, if there is a unit and that needs no password. */
+struct supervised_outlook supervised_outlook(const struct supervised *s, bool has_unit);
 
 #endif

@@ -1,11 +1,8 @@
 /* autostart.c - see autostart.h. */
 #include "gateway/directory/autostart.h"
 #include "gateway/data/folder.h"
+#include "supervisor/supervisor.h"
 
-#include <internal/os.h>
-
-#include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,38 +10,6 @@
 #include <unistd.h>
 
 #define ENTRY_BYTES_MAX ((size_t)4 * PATH_MAX)
-
-pid_t door_autostart_holder(const char *dir, enum autostart_flag flag)
-{
-    struct mk_arena a = {0};
-    struct flock lock = {.l_type = F_WRLCK, .l_start = flag, .l_len = 1};
-    const char *path = mk_files_join(&a, dir, MK_STR(AUTOSTART_LOCK));
-    const int fd = open(path, O_RDONLY | O_CLOEXEC); /* tidy: ok, to test its lock */
-    const bool held = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-
-    if (fd >= 0)
-        close(fd);
-    mk_arena_done(&a);
-    return !held ? 0 : lock.l_pid > 0 ? lock.l_pid : -1;
-}
-
-bool door_autostart_run(struct mk_buf *out, const char *const *argv)
-{
-    int ends[2], error;
-    char bytes[512];
-    pid_t child;
-
-    if (mk_os_pipe(ends) != 0)
-        return false;
-    error = mk_os_spawn(&child, argv, (int[]){MK_OS_DEV_NULL, ends[1], ends[1]});
-    close(ends[1]);
-    for (ssize_t n; (n = mk_os_read(ends[0], bytes, sizeof bytes)) > 0;)
-        mk_buf_put(out, bytes, (size_t)n);
-    close(ends[0]);
-    if (error != 0)
-        mk_buf_printf(out, "cannot run %s: %s", argv[0], strerror(error));
-    return error == 0 && mk_os_wait(child) == 0;
-}
 
 /* Not $XDG_STATE_HOME, which MCP clients do not pass on to a gateway. NULL: there is no HOME. */
 static const char *autostart_directory(struct mk_arena *a)
@@ -103,8 +68,8 @@ static void autostart_resume_entry(json_t *entry)
 
     if (access(program, X_OK) != 0)
         argv[0] = "coalition"; /* an upgrade has moved it */
-    if (door_path_exists(dir) && door_autostart_holder(dir, AUTOSTART_SUPERVISED) == 0)
-        door_autostart_run(&ignored, argv);
+    if (door_path_exists(dir) && supervisor_holder(dir, SUPERVISOR_RUNS) == 0)
+        supervisor_command(&ignored, argv);
     mk_buf_done(&ignored);
 }
 

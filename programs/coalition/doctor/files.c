@@ -1,6 +1,6 @@
 /* files.c - the checks that need only the disk: permissions, space, a node's files and backups. */
 #include "doctor.h"
-#include "gateway/directory/autostart.h"
+#include "supervisor/supervisor.h"
 #include "operate/restore.h"
 
 #include <errno.h>
@@ -96,20 +96,9 @@ static void files_check_space(struct doctor *d, const char *dir)
 
 /* --- a node ----------------------------------------------------------------------------------- */
 
-/* A running node holds an exclusive lock on its data directory. */
-static bool files_is_locked(const char *dir)
-{
-    const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-
-    if (fd >= 0)
-        close(fd);
-    return locked;
-}
-
 static const char *files_supervision(const struct doctor *d)
 {
-    if (door_autostart_holder(target_directory(d->config), AUTOSTART_SUPERVISED) != 0)
+    if (supervisor_holder(target_directory(d->config), SUPERVISOR_RUNS) != 0)
         return ", and is restarted if it fails";
     return d->kind == TARGET_SOCIETY ? "; `coalition society start` would keep it running" : "";
 }
@@ -146,9 +135,9 @@ static void files_check_node(struct doctor *d, const char *config)
     dir = mk_files_beside(&d->arena, config, d->node.dir);
     files_check_space(d, path_exists(dir) ? dir : target_directory(config));
     files_check_diverged(d, dir);
-    d->running = files_is_locked(dir);
-    if (!d->running && door_autostart_holder(target_directory(config), AUTOSTART_FAILED) != 0)
-        doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "see @/" AUTOSTART_LOG,
+    d->running = supervisor_data_in_use(dir);
+    if (!d->running && supervisor_holder(target_directory(config), SUPERVISOR_FAILED) != 0)
+        doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "see @/" SUPERVISOR_LOG,
                     "the node has failed, and is waiting to be restarted");
     else if (d->running)
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_OK, NULL, "the node is running%s",

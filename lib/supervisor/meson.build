@@ -1,0 +1,1 @@
+organisms_src += files('launchd.c', 'process.c', 'program.c', 'start.c', 'supervisor.c', 'unit.c')
