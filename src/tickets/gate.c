@@ -7,6 +7,7 @@
  *
  * The gate fails closed: clauses for which this node has no evaluator refuse and say so. Nothing is
  * ever admitted because it was not understood. */
+#include "tickets/gate.h"
 #include "tickets/book.h"
 #include "tickets/standing.h"
 #include "tickets/times.h"
@@ -26,6 +27,7 @@ struct gate_case {
     uint64_t now_ms;
     bool pending; /* the refusal is for now: evidence is on its way */
     uint64_t again_ms;
+    bool member; /* of the component's committee */
 };
 
 /* A refusal that time may heal. */
@@ -328,7 +330,7 @@ static int gate_floor(struct gate_case *c, unsigned level, uint64_t *end, struct
 static int gate_peer_list(const struct gate_case *c, const struct mk_peer_list *peers,
                           struct mk_fault *reterr)
 {
-    if (mk_peer_among(&c->bearer->peer, peers->v, peers->n))
+    if (c->member || mk_peer_among(&c->bearer->peer, peers->v, peers->n))
         return 0;
     return mk_fault(reterr, MK_EREFUSED, "the peer is not listed");
 }
@@ -415,10 +417,10 @@ static bool gate_speaks_of(const struct mk_acl_clause *clause, enum mk_scope sco
     return scope == MK_SCOPE_COMMITTEE || of_servers == (scope == MK_SCOPE_HOST);
 }
 
-void mk_gate_judge(const struct mk_gate *g, struct mk_verdict *ret, const struct mk_bearer *bearer,
-                   enum mk_scope scope, uint64_t now_ms)
+static void gate_decide(struct gate_case c, struct mk_verdict *ret)
 {
-    struct gate_case c = {g, bearer, scope, now_ms, false, UINT64_MAX};
+    const struct mk_gate *g = c.gate;
+    const enum mk_scope scope = c.scope;
     struct mk_fault fault;
 
     *ret = (struct mk_verdict){.admitted = true, .expires_ms = UINT64_MAX, .again_ms = UINT64_MAX};
@@ -443,6 +445,31 @@ void mk_gate_judge(const struct mk_gate *g, struct mk_verdict *ret, const struct
         }
         ret->expires_ms = end < ret->expires_ms ? end : ret->expires_ms;
     }
+}
+
+void mk_gate_judge(const struct mk_gate *g, struct mk_verdict *ret, const struct mk_bearer *bearer,
+                   enum mk_scope scope, uint64_t now_ms)
+{
+    gate_decide((struct gate_case){g, bearer, scope, now_ms, .again_ms = UINT64_MAX}, ret);
+}
+
+void mk_gate_judge_member(const struct mk_gate *g, struct mk_verdict *ret,
+                          const struct mk_bearer *bearer, enum mk_scope scope, uint64_t now_ms)
+{
+    gate_decide(
+        (struct gate_case){g, bearer, scope, now_ms, .again_ms = UINT64_MAX, .member = true}, ret);
+}
+
+bool mk_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *peer)
+{
+    for (size_t i = 0; i < acl->clauses.n; i++) {
+        const struct mk_peer_list *list = &acl->clauses.v[i].u.peer_list.peers;
+
+        if (acl->clauses.v[i].tag == mk_acl_clause_PeerList &&
+            (peer == NULL || !mk_peer_among(peer, list->v, list->n)))
+            return true;
+    }
+    return false;
 }
 
 static bool gate_is_about_quotes(const struct mk_acl_clause *clause)

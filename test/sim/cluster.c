@@ -43,10 +43,12 @@ static int open_group(struct process *p, struct mk_fault *f)
     static const struct mk_acl_composition open_acl;
     struct cluster *c = p->c;
     struct mk_bytes tickets[MK_TICKETS_MAX];
+    struct mk_founding founding = {.default_operator.some = c->o.operator_ != NULL};
     struct mk_group_options o = {
         .deployment = c->deployment,
         .stable_id = c->stable_id,
         .roster = &c->roster,
+        .founding = &founding,
         .trust = cluster_trust(c),
         .key = &c->keys[p->i],
         .machine = c->o.machine != NULL ? c->o.machine()
@@ -68,6 +70,8 @@ static int open_group(struct process *p, struct mk_fault *f)
         .code = c->code,
     };
 
+    if (c->o.operator_ != NULL)
+        founding.default_operator.v = *c->o.operator_;
     if (c->o.tickets != NULL)
         o.n_tickets = c->o.tickets(c->o.tickets_arg, c, p->i, tickets);
     return mk_group_open(p->env, p->net, p->store, &p->group, &o, f);
@@ -106,10 +110,11 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
 {
     struct cluster_boot *b = arg;
     struct process *p = mk_alloc(sizeof *p);
+    const uint16_t old = (uint16_t)mk_max(b->c->o.old_protocol, 1);
     struct mk_net_options net = {.key = &b->c->keys[b->i],
                                  .network = MK_UNIVERSE,
                                  .vouched = !b->c->o.tls,
-                                 .newest_protocol = (b->c->old >> b->i & 1) != 0 ? 1 : 0};
+                                 .newest_protocol = (b->c->old >> b->i & 1) != 0 ? old : 0};
     struct mk_fault f = {{0}};
 
     p->c = b->c;

@@ -47,6 +47,8 @@ struct cluster_options {
     unsigned election_ms; /* 0: the default */
     uint32_t quiet_ms;    /* 0: the default */
     unsigned old; /* bits: members of the build before, that knows protocol 1 (c->old goes on) */
+    uint16_t old_protocol;           /* that those know instead; 0: 1 */
+    const struct mk_peer *operator_; /* borrowed; NULL: there is none */
     unsigned lease_ms; /* reads under a lease; 0: none. Three of four gets ask for one. */
     unsigned uncured;
     enum mk_trust_rule trust;             /* from the founding on */

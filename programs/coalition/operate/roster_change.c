@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define SAME_ROSTER "roster: it is the present one" /* as a member says it */
+#define UNLISTED_PROTOCOL 6
 
 static int change_cmp_peers(const void *a, const void *b)
 {
@@ -54,6 +55,33 @@ static const json_t *change_member(const json_t *component, const struct mk_peer
             return m;
     }
     return NULL;
+}
+
+/* A linked member that cannot admit an unlisted peer; NULL: none. */
+static const json_t *change_older_member(const json_t *component, const struct mk_roster *present)
+{
+    for (size_t i = 0; i < present->peers.n; i++) {
+        const json_t *m = change_member(component, &present->peers.v[i]);
+
+        if (flag_at(m, "linked") && number_of(m, "protocol") < UNLISTED_PROTOCOL)
+            return m;
+    }
+    return NULL;
+}
+
+int roster_change_check_unlisted(const struct roster_change *x, const struct component *c,
+                                 const json_t *component, const struct mk_roster *present)
+{
+    const json_t *older = change_older_member(component, present);
+
+    for (size_t i = 0; older != NULL && i < x->add.n; i++)
+        if (agent_excludes(c, &x->add.v[i]) &&
+            !mk_peer_among(&x->add.v[i], present->peers.v, present->peers.n))
+            return complain(STATUS_CHECK,
+                            "the ACL does not list %.16s, so the committee needs protocol %d to "
+                            "add it; member %.16s runs an older release: upgrade it first",
+                            MK_HEX(&x->add.v[i]), UNLISTED_PROTOCOL, text_at(older, "peer"));
+    return 0;
 }
 
 /* How many more of its members may fail; negative if too many are away already. */

@@ -227,8 +227,10 @@ static int group_recover(struct mk_group *g, struct mk_fault *reterr)
     struct mk_fault why = {{0}};
     int rv = mk_drive_recover(g, &why);
 
-    if (rv == 0)
+    if (rv == 0) {
+        mk_members_roster(g); /* with the configuration known, former members lose their slots */
         return 0;
+    }
     if (rv != MK_ECORRUPT || g->drive.raft != NULL || mk_state_index(g->st) != 0 ||
         mk_store_set_damage(g->disk, NULL, why.text) != 0)
         return mk_fault(reterr, rv, "%s", why.text);

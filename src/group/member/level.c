@@ -7,13 +7,15 @@
  *
  * Failure modes: a member of the old build that comes afterwards is refused at its hello, on
  * both sides, saying both numbers; one that finds the Level in its own log, or a snapshot of that
- * level, stops and says the same. A member that is away keeps its group at the level it has.
+ * level, stops and says the same. A member that is away keeps its group at the level it has,
+ * unless a quorum is replacing it by a peer that needs the next one (roster/unlisted.h).
  *
  * A check: every member takes the hash of its whole state at one entry of the log, on demand, since
  * it costs as much as a snapshot without the surfaces; operators compare what the members say
  * (`coalition committee --check`). */
 #include "group/certificates/results.h"
 #include "group/group_int.h"
+#include "group/roster/unlisted.h"
 
 #include <stdio.h>
 
@@ -45,7 +47,8 @@ static const struct mk_member *level_behind(const struct mk_group *g, uint16_t n
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
-        if (i != g->members.self && mk_level_takes_part(g, m) && (!m->up || m->newest < next))
+        if (i != g->members.self && mk_level_takes_part(g, m) && (!m->up || m->newest < next) &&
+            !mk_unlisted_replaces(m))
             return m;
     }
     return NULL;

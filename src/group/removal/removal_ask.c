@@ -4,6 +4,7 @@
  * earlier change had to be completed first. It is repeated until it is done, and each answer is
  * computed afresh: a crash of the member or of the command loses nothing. */
 #include "group/roster/prepare.h"
+#include "group/roster/unlisted.h"
 #include "group/removal/removal_int.h"
 
 #include <internal/libc.h>
@@ -59,7 +60,7 @@ static int ask_next_roster(const struct asking *a, struct mk_roster *ret,
                         "%zu members would stay, and the next roster needs %zu to sign: add fewer "
                         "now, and the rest afterwards",
                         staying, quorum);
-    return 0;
+    return mk_unlisted_check_order(a->r->g, roster, ret, reterr);
 }
 
 static bool ask_is_granted(const struct asking *a)

@@ -10,6 +10,7 @@
 #include "base/planted.h"
 #include "group/member/clocks.h"
 #include "group/byzantine/seals.h"
+#include "group/transport/admission.h"
 #include "state/admissions.h"
 
 #include <stdio.h>
@@ -62,7 +63,9 @@ static bool admit_verdict(struct mk_group *g, const struct mk_admit_judge *j, st
     }
     if (mk_gate_wants_quote(&g->acl, MK_SCOPE_WRITE) && mk_net_link(g->outer, &j->writer) == NULL)
         return false;
-    mk_group_judge(g, v, &bearer, MK_SCOPE_WRITE);
+    /* Not as a member: a member needs no admission, and this one would outlast its removal. */
+    mk_gate_judge(&g->gate, v, &bearer, MK_SCOPE_WRITE, now_ms);
+    mk_admission_note(g, v);
     if (v->admitted)
         ret->share =
             mk_admit_sign(g->key, &g->deployment, &j->writer,

@@ -36,8 +36,8 @@ static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
     struct mk_bearer b = {*mk_link_peer(x->conv->link), x->tickets, x->n_tickets};
     struct mk_verdict write, read;
 
-    mk_gate_judge(&g->gate, &write, &b, MK_SCOPE_WRITE, mk_wall_ms(g->env));
-    mk_gate_judge(&g->gate, &read, &b, MK_SCOPE_READ, mk_wall_ms(g->env));
+    mk_admission_verdict(g, &write, &b, MK_SCOPE_WRITE);
+    mk_admission_verdict(g, &read, &b, MK_SCOPE_READ);
     x->may_write = write.admitted;
     x->may_read = read.admitted;
     x->expires_ms = write.admitted ? write.expires_ms : write.again_ms;

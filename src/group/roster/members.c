@@ -186,8 +186,12 @@ static bool members_is_unaccounted(const struct mk_group *g)
     return !known;
 }
 
+/* A peer that leaves cannot keep its slot by naming the Raft id of one that stays. */
 static bool members_in_configuration(const struct mk_group *g, const struct mk_member *m)
 {
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
+        if (mk_state_seat(g->st, &g->reseat.roster.peers.v[i]) == m->raft_id)
+            return false;
     return g->drive.raft != NULL && m->raft_id != 0 &&
            mk_configuration_find(mk_consensus_configuration(g->drive.raft), m->raft_id) != NULL;
 }

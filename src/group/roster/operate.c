@@ -6,6 +6,7 @@
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
 #include "group/roster/standby.h"
+#include "group/roster/unlisted.h"
 #include "group/byzantine/seals.h"
 #include "state/retirement.h"
 
@@ -63,6 +64,9 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
 
     if (rv != 0)
         return mk_prepare_is_cancel(g, p) ? mk_prepare_cancel(g, reterr) : rv;
+    rv = mk_unlisted_check_proposal(g, p, reterr);
+    if (rv != 0)
+        return rv;
     if (!mk_group_leads(g)) {
         if (leader == NULL || !mk_member_send(leader, &msg))
             return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");

@@ -57,6 +57,11 @@ bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer)
            (g->prepare.change != NULL && mk_roster_has(&g->prepare.change->proposal.roster, peer));
 }
 
+const struct mk_roster *mk_prepare_roster(const struct mk_group *g)
+{
+    return g->prepare.change != NULL ? &g->prepare.change->proposal.roster : NULL;
+}
+
 /* --- whether it can finish -------------------------------------------------------------------- */
 
 /* A present member that is reachable, has its data, and has stored the log up to index. */

@@ -14,6 +14,8 @@ bool mk_prepare_is_cancel(const struct mk_group *g, const struct mk_proposal *p)
 int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr);
 /** Is the peer on the roster that is being prepared, or on standby for one? */
 bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer);
+/** The roster that is being prepared, lent until the next step; NULL: none. */
+const struct mk_roster *mk_prepare_roster(const struct mk_group *g);
 /** Logs the change once it can finish, or drops it. Returns whether one is still being prepared. */
 bool mk_prepare_step(struct mk_group *g);
 void mk_prepare_close(struct mk_group *g);

@@ -33,6 +33,7 @@
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
 #include "group/member/written.h"
+#include "group/transport/admission.h"
 
 #include <string.h>
 
@@ -157,6 +158,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
     reseat_store_roster(g, &g->reseat.ahead, NULL);
     mk_course_epoch(g, MK_COURSE_SHOWN, g->reseat.ahead.epoch);
     mk_members_roster(g);
+    mk_admission_roster_changed(g);
     mk_reseat_certified(g);
     mk_group_changed(g);
     return 0;
@@ -218,6 +220,7 @@ void mk_reseat_applied(struct mk_group *g)
     g->reseat.roster = *mk_state_roster(g->st);
     mk_trusted_store(g);
     mk_members_roster(g);
+    mk_admission_roster_changed(g);
     reseat_store_peers(g);
     g->reseat.notable = mk_state_index(g->st);
     mk_reseat_certified(g);

@@ -1,8 +1,15 @@
 /* admission.c - whom this member lets in: the gate's verdicts, and what is remembered of its
- * refusals, so that `status` can say which clause keeps whom out. */
+ * refusals, so that `status` can say which clause keeps whom out.
+ *
+ * An ACL's list of peers is part of the deployment's id, so it cannot follow the roster. Members
+ * therefore need no place in it (spec/committees.md, "Unlisted members"). Whether a peer may become
+ * one is decided before it gets onto a roster, in roster/unlisted.c. */
 #include "group/transport/admission.h"
 #include "group/group_int.h"
 #include "group/readers/serve.h"
+#include "group/roster/prepare.h"
+#include "group/roster/unlisted.h"
+#include "tickets/gate.h"
 
 #include <stdio.h>
 
@@ -25,10 +32,64 @@ void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
     snprintf(r->reason, sizeof r->reason, "%s", v->reason);
 }
 
+static bool admission_is_behind(const struct mk_group *g)
+{
+    return mk_reseat_epoch(g) > g->reseat.roster.epoch;
+}
+
+/* Below the level, a leader of an older release may have put an unlisted peer on the roster by the
+ * operator's key alone. A member that is behind cannot know the level. It relies on the certified
+ * roster until it has caught up, and then checks again. */
+static bool admission_roster_counts(const struct mk_group *g, const struct mk_peer *peer)
+{
+    return mk_state_level(g->st) >= MK_PROTOCOL_UNLISTED || admission_is_behind(g) ||
+           mk_roster_has(&g->plan.roster, peer);
+}
+
+/* Raft may need a former member's vote until its id is removed, so it counts as long as it has a
+ * slot (members.c). */
+static bool admission_takes_part(const struct mk_group *g, const struct mk_peer *peer)
+{
+    const struct mk_member *m = mk_members_find(g, peer);
+
+    if (mk_unlisted_is_proposed(g, peer))
+        return true;
+    return m != NULL && admission_roster_counts(g, peer) &&
+           (mk_lineage_was_member(g, peer) || (m->remembered && admission_is_behind(g)));
+}
+
+static bool admission_is_member(const struct mk_group *g, const struct mk_peer *peer,
+                                enum mk_scope scope)
+{
+    if (mk_roster_has(mk_reseat_newest(g), peer))
+        return admission_roster_counts(g, peer);
+    return scope == MK_SCOPE_COMMITTEE && admission_takes_part(g, peer);
+}
+
+void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
+                          const struct mk_bearer *b, enum mk_scope scope)
+{
+    if (admission_is_member(g, &b->peer, scope))
+        mk_gate_judge_member(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+    else
+        mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+}
+
+bool mk_admission_has_lapsed(const struct mk_member *m)
+{
+    return !mk_roster_has(mk_reseat_newest(m->g), &m->peer) && mk_acl_omits(&m->g->acl, &m->peer);
+}
+
+void mk_admission_roster_changed(struct mk_group *g)
+{
+    if (mk_acl_omits(&g->acl, NULL))
+        mk_group_rejudge(g);
+}
+
 void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,
                     enum mk_scope scope)
 {
-    mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+    mk_admission_verdict(g, ret, b, scope);
     mk_admission_note(g, ret);
 }
 

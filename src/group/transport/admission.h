@@ -1,11 +1,21 @@
-/* admission.h - the count of refusals that `status` shows. */
+/* admission.h - how membership and the ACL combine, and the count of refusals that `status` shows.
+ */
 #ifndef GROUP_ADMISSION_H
 #define GROUP_ADMISSION_H
 
+#include <mosaik/ticket.h>
+
 struct mk_group;
-struct mk_verdict;
+struct mk_member;
 
 /** Counts the verdict if it is a refusal. */
 void mk_admission_note(struct mk_group *g, const struct mk_verdict *v);
+/** As mk_group_judge(), without counting a refusal. */
+void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
+                          const struct mk_bearer *b, enum mk_scope scope);
+/** Has it left the roster, with no place in the ACL's list? Then it may no longer read or write. */
+bool mk_admission_has_lapsed(const struct mk_member *m);
+/** The newest known roster has changed: checks everybody again, if that can make a difference. */
+void mk_admission_roster_changed(struct mk_group *g);
 
 #endif

@@ -8,6 +8,7 @@
 #include "group/requests/ask.h"
 #include "group/signed.h"
 #include "group/roster/handover.h"
+#include "group/transport/admission.h"
 #include "state/retirement.h"
 
 static void dispatch_forwarded_in(struct mk_member *m, const struct mk_forward *f)
@@ -15,6 +16,8 @@ static void dispatch_forwarded_in(struct mk_member *m, const struct mk_forward *
     struct mk_group *g = m->g;
     struct mk_waiter *w;
 
+    if (mk_admission_has_lapsed(m))
+        return;
     if (f->query != 0) {
         mk_query_start(g, NULL, m, f->id,
                        f->query == MK_FORWARD_ASK ? MK_READ_WEAK : mk_read_of(f->query),

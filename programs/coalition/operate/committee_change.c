@@ -1,0 +1,291 @@
+/* committee_change.c - changes a committee's roster or leader, checks it, or recovers it.
+ *
+ * The present roster is what its members say (survey.h); the next one is signed over its hash. Then
+ * the command waits until the group says that the epoch is there and every peer of the roster
+ * votes.
+ *
+ * A roster is authorised by its signatures; leadership and checks are by the peer of the link, so
+ * for these alone there is a second network under --key. It never uses a member's key: of two links
+ * from one peer the newer one wins, so the request would disconnect the running member. */
+#include "check_states.h"
+#include "committee.h"
+#include "recover.h"
+#include "roster_change.h"
+
+#include <mosaik/node.h>
+#include <mosaik/records.h>
+
+#include <string.h>
+
+#define ASK_AGAIN_MS 2000u
+
+bool committee_changes_roster(const struct committee_input *in)
+{
+    return in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL || in->force || in->cancel;
+}
+
+/* Completes the start of a peer id from the present roster. */
+static int committee_find_member(struct mk_peer *ret, const struct committee_view *v,
+                                 const char *word)
+{
+    size_t i, n = strcspn(word, "@");
+    unsigned found = 0;
+    const json_t *member;
+
+    if (mk_peer_unhex(ret, (struct mk_str){word, n}) == 0)
+        return 0;
+    json_array_foreach(json_object_get(v->component, "roster"), i, member)
+    {
+        const char *hex = json_string_value(member);
+
+        if (hex != NULL && strncasecmp(hex, word, n) == 0)
+            found += mk_peer_unhex(ret, mk_str_of(hex)) == 0;
+    }
+    if (found == 1)
+        return 0;
+    return complain(STATUS_USAGE,
+                    "%s matches %u members; `coalition status -v` prints their full ids", word,
+                    found);
+}
+
+static int committee_next_roster(const struct committee_input *in, const struct component *c,
+                                 const struct committee_view *v, struct mk_roster *ret,
+                                 struct mk_peer peers[2 * MK_ROSTER_MAX])
+{
+    struct mk_peer members[MK_ROSTER_MAX];
+    struct mk_roster present;
+    struct mk_id id;
+    const struct roster_change change = {
+        {in->add, in->n_add}, {in->leaving, in->n_remove}, in->takes, in->cancel};
+    int status = owners_roster(&present, &id, members, v->component, &c->reference, v->address);
+
+    if (status != 0)
+        return status;
+    *ret = (struct mk_roster){present.deployment, present.epoch + 1, id};
+    status = roster_change_apply(&change, &ret->peers, peers, &present);
+    if (status == 0)
+        status = roster_change_check_unlisted(&change, c, v->component, &present);
+    if (status == 0 && !in->cancel)
+        roster_change_warn(&change, v->component, &present, ret);
+    return status;
+}
+
+static bool committee_is_done(const struct committee_view *v, uint64_t epoch,
+                              const struct committee_input *in)
+{
+    const char *leader = text_at(v->component, "leader");
+
+    if (in->transfer)
+        return in->to != NULL ? strcmp(leader, MK_HEX(&in->leader)) == 0 : leader[0] != '\0';
+    return (uint64_t)number_of(v->component, "epoch") >= epoch && flag_at(v->component, "settled");
+}
+
+static int committee_wait_done(struct agent *a, const struct component *c, struct committee_view *v,
+                               const struct committee_input *in, const struct mk_roster *next,
+                               uint64_t deadline)
+{
+    while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, next->epoch, in)) {
+        if (left_until(deadline) <= 1)
+            return complain(
+                STATUS_TIMEOUT,
+                "the change was accepted, but not done within %u ms: %s; follow it with --wait%s",
+                in->timeout_ms, v->health.verdict.why,
+                roster_change_advice(v->component, next).text);
+        agent_pause(a, COMMITTEE_AGAIN_MS);
+    }
+    return in->transfer ? 0 : roster_change_verify(v->component, next);
+}
+
+/* A refusal that may pass by itself is asked again. */
+static bool committee_is_passing(const struct committee_input *in, int rv,
+                                 const struct mk_fault *why)
+{
+    if (rv == MK_EREFUSED && (in->wait || in->timeout_given))
+        return strstr(why->text, MK_PHRASE_UNLINKED) != NULL ||
+               strstr(why->text, MK_PHRASE_REPLACING) != NULL;
+    return rv == MK_ENOTLEADER;
+}
+
+/* asker is for a transfer alone. */
+static int committee_ask_once(struct agent *a, struct mk_network *asker, const struct component *c,
+                              const struct committee_view *v, const struct committee_input *in,
+                              const struct mk_roster *next, uint64_t deadline,
+                              struct mk_fault *reterr)
+{
+    if (in->transfer)
+        return mk_node_transfer(asker, v->address, &c->reference.deployment,
+                                in->to != NULL ? &in->leader : NULL, left_until(deadline), reterr);
+    return mk_node_propose_trust(a->net, v->address, next, in->takes, &in->signing.by,
+                                 left_until(deadline), reterr);
+}
+
+/* Looks on until the epoch has begun, or it is time to ask again. */
+static bool committee_wait_epoch(struct agent *a, const struct component *c,
+                                 struct committee_view *v, uint64_t epoch, uint64_t again,
+                                 uint64_t deadline)
+{
+    do {
+        agent_pause(a, COMMITTEE_AGAIN_MS);
+        if (!committee_survey(c, v, left_until(deadline)))
+            return true; /* nobody is there to be asked */
+        if ((uint64_t)number_of(v->component, "epoch") >= epoch)
+            return true;
+    } while (left_until(again) > 1 && left_until(deadline) > 1);
+    return left_until(deadline) <= 1;
+}
+
+/* A member that does not lead passes a proposal on, and the leader may refuse it for what passes (a
+ * peer is not linked yet, a replacement is under way) without anybody's hearing of it: so it is
+ * asked again until the epoch begins. Asking twice does no harm. */
+static int committee_request(struct agent *a, struct mk_network *asker, const struct component *c,
+                             struct committee_view *v, const struct committee_input *in,
+                             uint64_t deadline)
+{
+    struct mk_peer peers[2 * MK_ROSTER_MAX];
+    struct mk_fault fault = {{0}};
+    struct mk_roster next = {0};
+    bool asked = false, told = false;
+    int rv, status = in->transfer ? 0 : committee_next_roster(in, c, v, &next, peers);
+
+    if (status != 0)
+        return status;
+    do {
+        rv = committee_ask_once(a, asker, c, v, in, &next, deadline, &fault);
+        if (in->cancel)
+            return roster_change_cancelled(rv, &fault);
+        if (rv != 0 && !committee_is_passing(in, rv, &fault))
+            break;
+        if (rv == MK_EREFUSED && !told) {
+            complain(STATUS_DONE, "warning: %s (retrying for up to %u ms)", fault.text,
+                     in->timeout_ms);
+            told = true;
+        }
+        asked = asked || rv == 0;
+    } while (!(in->transfer && asked) &&
+             !committee_wait_epoch(a, c, v, in->transfer ? UINT64_MAX : next.epoch,
+                                   deadline_in(rv == 0 ? ASK_AGAIN_MS : COMMITTEE_AGAIN_MS),
+                                   deadline));
+    if (!asked)
+        return complain_of(rv, &fault);
+    return committee_wait_done(a, c, v, in, &next, deadline);
+}
+
+/* Does the file name this peer as a member, or the present roster? */
+static bool committee_is_member(struct agent *a, const struct committee_view *v,
+                                const struct mk_peer *peer)
+{
+    char hex[MK_ID_HEX];
+    struct mk_status_answer *named;
+    size_t i, n = agent_members(a, &named);
+    const json_t *x;
+
+    mk_peer_hex(peer, hex);
+    for (i = 0; i < n; i++)
+        if (named[i].address.n >= 64 && memcmp(named[i].address.p, hex, 64) == 0)
+            return true;
+    json_array_foreach(json_object_get(v->component, "roster"), i, x)
+    {
+        if (json_is_string(x) && strcmp(json_string_value(x), hex) == 0)
+            return true;
+    }
+    return false;
+}
+
+static int committee_open_asker(const struct committee_input *in, struct agent *a,
+                                const struct committee_view *v, const struct mk_key *key,
+                                struct mk_network **ret)
+{
+    struct mk_status_answer *members;
+    struct mk_fault fault = {{0}};
+    int rv;
+
+    if (committee_is_member(a, v, &key->peer))
+        return complain(STATUS_USAGE,
+                        "%s: a running member's key must not be used from a second process, which "
+                        "would take over its links; give the operator's key",
+                        in->signing.files[0]);
+    rv = mk_network_open(a->loop, ret, &(struct mk_network_options){.key = key}, &fault);
+    /* A leader behind NAT is reached through the others. */
+    for (size_t i = 0, n = agent_members(a, &members); rv == 0 && i < n; i++)
+        rv = mk_network_hint(*ret, members[i].address, &fault);
+    return complain_of(rv, &fault);
+}
+
+static int committee_print_message(const struct committee_input *in, const struct component *c,
+                                   const struct committee_view *v)
+{
+    struct mk_peer peers[2 * MK_ROSTER_MAX];
+    struct mk_buf message = {0};
+    struct mk_roster next;
+    int status = committee_next_roster(in, c, v, &next, peers);
+
+    if (status != 0)
+        return status;
+    mk_trust_proposal_message(&message, &next, in->takes);
+    return signing_print(&in->signing, &message, in->json);
+}
+
+static int committee_act(struct committee_input *in, struct agent *a, const struct component *c,
+                         struct committee_view *v, uint64_t deadline)
+{
+    const struct mk_trust stated = owners_trust(v->component);
+    const bool trusts = c->reference.trust.rule != MK_TRUST_ALL || stated.rule != MK_TRUST_ALL;
+    struct mk_network *asker = NULL;
+    int status = in->takes != MK_TRUST_ALL ? owners_can_take(v->component, in->takes) : 0;
+
+    if (status != 0)
+        return status;
+    if (in->takes == stated.rule) /* it is done already, or not asked for */
+        in->takes = MK_TRUST_ALL;
+    if (in->recover && !trusts &&
+        (in->signing.message || (in->accept_loss && in->signing.by.n_keys != 1)))
+        return complain(STATUS_USAGE,
+                        "without a trust, --recover takes the operator's --key alone");
+    if (in->signing.message && !in->recover)
+        return committee_print_message(in, c, v);
+    if (in->check || in->transfer || (in->accept_loss && !trusts))
+        status = committee_open_asker(in, a, v, &in->signing.keys[0], &asker);
+    if (status != 0)
+        return status;
+    if (in->check)
+        status = check_states(
+            &(struct checking){a, v->survey, asker, &c->reference, &v->health, in->json, deadline},
+            v->address);
+    else if (in->recover)
+        status = recover_run(&(struct recovering){a, asker, &c->reference, &v->health, &in->signing,
+                                                  trusts, in->accept_loss, in->json, deadline},
+                             &v->recovery);
+    else if (in->transfer || committee_changes_roster(in))
+        status = committee_request(a, asker, c, v, in, deadline);
+    mk_network_close(asker);
+    return status;
+}
+
+static int committee_await_step_down(const struct committee_input *in, struct agent *a,
+                                     const struct component *c, struct committee_view *v,
+                                     uint64_t deadline)
+{
+    int status = 0;
+
+    while (status == 0 && recover_is_premature(&v->health) && left_until(deadline) > v->look_ms) {
+        agent_pause(a, COMMITTEE_AGAIN_MS);
+        status = committee_reach(in, a, c, v, deadline);
+    }
+    return status;
+}
+
+int committee_change(struct committee_input *in, struct agent *a, const struct component *c,
+                     struct committee_view *v, uint64_t deadline)
+{
+    int status = 0;
+
+    if (in->recover && !in->accept_loss)
+        status = committee_await_step_down(in, a, c, v, deadline);
+    if (status == 0 && in->to != NULL)
+        status = committee_find_member(&in->leader, v, in->to);
+    for (unsigned i = 0; status == 0 && i < in->n_remove; i++)
+        status = committee_find_member(&in->leaving[i], v, in->remove[i]);
+    if (status == 0)
+        status = committee_act(in, a, c, v, deadline);
+    return status;
+}

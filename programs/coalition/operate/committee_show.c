@@ -1,0 +1,188 @@
+/* committee_show.c - asks a committee's members for their status, and prints it. The command
+ * observes under a fresh key. */
+#include "committee.h"
+
+#include <stdio.h>
+
+#define LOOK_TRIPS 16u
+#define FIRST_LOOK_MS 10000u /* for any member to answer: a far one takes several round trips */
+
+void committee_view_done(struct committee_view *v)
+{
+    health_done(&v->health);
+    json_decref(v->course);
+    *v = (struct committee_view){
+        .survey = v->survey, .look_ms = v->look_ms, .recovery = v->recovery};
+}
+
+static void committee_add_course(json_t *all, const json_t *status, const json_t *component)
+{
+    json_t *step;
+    size_t i;
+
+    json_array_foreach(json_object_get(component, "course"), i, step)
+    {
+        json_object_set(step, "peer", json_object_get(status, "peer"));
+        json_array_append(all, step);
+    }
+}
+
+/* A member that does not answer at first may only be far: the time of LOOK_TRIPS over the longest
+ * link between members. */
+static uint64_t committee_trips_ms(const struct committee_view *v)
+{
+    uint64_t rtt_us = 0;
+    const json_t *m;
+    size_t i;
+
+    json_array_foreach(json_object_get(v->component, "members"), i, m) rtt_us =
+        mk_max(rtt_us, (uint32_t)number_of(m, "rtt_us"));
+    return LOOK_TRIPS * rtt_us / 1000;
+}
+
+bool committee_survey(const struct component *c, struct committee_view *v, uint32_t timeout_ms)
+{
+    committee_view_done(v);
+    mk_survey_ask(v->survey, (uint32_t)mk_min(timeout_ms, v->look_ms));
+    health_read(&v->health, v->survey, 0, &c->reference, /* any_deployment= */ false);
+    if (v->health.best == NULL)
+        return false;
+    v->component = v->health.best->component;
+    v->address = v->health.best->route;
+    v->look_ms = (uint32_t)mk_max(v->look_ms, mk_min(committee_trips_ms(v), COMMITTEE_WAIT_MS));
+    v->course = json_array();
+    for (unsigned i = 0; i < v->health.n; i++)
+        committee_add_course(v->course, v->health.members[i].node, v->health.members[i].component);
+    return true;
+}
+
+/* Members that are only starting get the whole time-out, where one was asked for. */
+int committee_reach(const struct committee_input *in, struct agent *a, const struct component *c,
+                    struct committee_view *v, uint64_t deadline)
+{
+    uint64_t until = in->wait || in->timeout_given ? deadline : deadline_in(FIRST_LOOK_MS);
+
+    while (!committee_survey(c, v, left_until(until))) {
+        if (left_until(until) <= 1)
+            return complain(STATUS_TIMEOUT, "no member of %s answers; %s", in->component,
+                            agent_silence_advice(a));
+        agent_pause(a, COMMITTEE_AGAIN_MS);
+    }
+    if (v->look_ms > COMMITTEE_LOOK_MS && v->health.verdict.voting < v->health.n &&
+        !committee_survey(c, v, left_until(deadline)))
+        return complain(STATUS_TIMEOUT, "no member of %s answers any more", in->component);
+    return 0;
+}
+
+/** It has a marker, though it may still answer look-ups. */
+static bool committee_is_retired(const struct committee_view *v)
+{
+    return json_is_object(json_object_get(v->component, "retired"));
+}
+
+/* Looks on until the committee is healthy, or the deadline has passed. Members answer at different
+ * moments while writes go on, so they are held to one fixed entry: what the leader had committed
+ * when all else was well. Unless patient, it waits for nothing but that entry. */
+static bool committee_healthy(struct agent *a, const struct component *c, struct committee_view *v,
+                              bool patient, uint64_t deadline)
+{
+    uint64_t entry = 0;
+
+    for (;;) {
+        bool well = v->health.verdict.why[0] == '\0';
+
+        if (!well)
+            entry = 0;
+        else if (entry == 0)
+            entry = v->health.verdict.commit;
+        if (well && mk_health_caught_up(&v->health.verdict, entry))
+            return true;
+        if ((!well && !patient) || left_until(deadline) <= 1)
+            return false;
+        agent_pause(a, COMMITTEE_AGAIN_MS);
+        committee_survey(c, v, v->look_ms);
+    }
+}
+
+static void committee_print_view(const struct committee_input *in, const struct committee_view *v,
+                                 const char *lines)
+{
+    const struct health *h = &v->health;
+    const json_t *c = v->component, *m;
+    size_t i;
+
+    if (in->json) {
+        json_t *o = json_pack("{s:s, s:I, s:b, s:O, s:O, s:s, s:O}", "component",
+                              text_at(c, "component"), "epoch", (json_int_t)number_of(c, "epoch"),
+                              "settled", flag_at(c, "settled"), "leader",
+                              json_object_get(c, "leader"), "roster", json_object_get(c, "roster"),
+                              "why", text_at(c, "why"), "members", json_object_get(c, "members"));
+
+        json_object_set_new(o, "healthy", json_boolean(h->verdict.why[0] == '\0'));
+        json_object_set_new(o, "retired", json_boolean(committee_is_retired(v)));
+        if (v->recovery != NULL)
+            json_object_set(o, "recovery", v->recovery);
+        if (json_object_get(c, "trust") != NULL)
+            json_object_set(o, "trust", json_object_get(c, "trust"));
+        if (lines[0] != '\0')
+            json_object_set_new(o, "file_lines", json_string(lines));
+        json_object_set_new(o, "voting", json_integer(h->verdict.voting));
+        json_object_set_new(o, "problems", json_string(h->verdict.why));
+        if (in->trace)
+            json_object_set(o, "trace", v->course);
+        print_json(o);
+        return;
+    }
+    printf("%s: epoch %lld, ", text_at(c, "component"), number_of(c, "epoch"));
+    if (committee_is_retired(v))
+        printf("retired; %u of %u members vote\n", h->verdict.voting, h->n);
+    else if (h->verdict.why[0] == '\0')
+        printf("every member votes\n");
+    else
+        printf("not healthy: %u of %u members vote; %s\n", h->verdict.voting, h->n, h->verdict.why);
+    if (text_at(c, "why")[0] != '\0')
+        printf("  %.16s says: %s\n", h->best->address.p, text_at(c, "why"));
+    json_array_foreach(json_object_get(c, "members"), i, m) committee_print_member(h, m);
+    if (h->n <= 2)
+        printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);
+    else if (h->verdict.why[0] == '\0' && !committee_is_retired(v))
+        printf("  it can spare any one member\n");
+    if (in->trace)
+        committee_print_course(v->course);
+    if (owners_trust(c).rule != MK_TRUST_ALL)
+        owners_print_trust("  ", c);
+    if (lines[0] != '\0')
+        printf("put these lines beside its `committee` in every file, the writers' first:\n%s",
+               lines);
+}
+
+/* A change that is done has succeeded, even if another member is away. */
+int committee_report(const struct committee_input *in, struct agent *a, const struct component *c,
+                     struct committee_view *v, uint64_t deadline)
+{
+    struct mk_buf lines = {0};
+    bool changed = in->transfer || committee_changes_roster(in);
+    bool acted = changed || in->recover;
+    bool patient = acted || (in->wait && !committee_is_retired(v));
+    bool healthy =
+        committee_healthy(a, c, v, patient, in->wait ? deadline : deadline_in(v->look_ms));
+
+    if (v->component == NULL)
+        return complain(STATUS_TIMEOUT,
+                        "no member answers any more; check the nodes with `coalition status`");
+    committee_print_view(in, v, owners_missing_lines(&lines, v->component, &c->reference));
+    mk_buf_done(&lines);
+    if (committee_is_retired(v) && !acted && in->has_successor)
+        return STATUS_DONE;
+    if (committee_is_retired(v) && !acted)
+        return complain(
+            STATUS_CHECK,
+            "%s is retired: give the file that replaced %s, or choose another --component",
+            in->component, in->file);
+    if (healthy || (changed && !in->wait))
+        return STATUS_DONE;
+    if (in->wait)
+        return complain(STATUS_TIMEOUT, "%s is not healthy within %u ms: stop no further member",
+                        in->component, in->timeout_ms);
+    return complain(STATUS_CHECK, "%s is not healthy: stop no further member", in->component);
+}
