@@ -32,6 +32,13 @@ struct mk_seating {
 /** Has it happened, at any time since committee.epoch? Such a change is never made again, so old
  * consent cannot undo a later change. False if the node does not run that committee. */
 bool mk_seating_is_done(struct mk_node *n, const struct mk_seating *s);
+/** Is it done, and did a quorum of the roster before it agree to r? */
+bool mk_seating_was_agreed(struct mk_node *n, const struct mk_seating *s,
+                           const struct mk_proposal_record *r);
+/** Does the node run a member of that deployment, which is not retired? Then *ret is the newest
+ * roster that it has applied, lent until the loop is entered again. */
+bool mk_seating_roster(struct mk_node *n, const struct mk_roster **ret,
+                       const struct mk_id *deployment);
 /** mk_gather_roster() for the present roster with that change. It signs only while this member and
  * a quorum agree to r, and the new host is linked. Also MK_EEXISTS: it is done; MK_ERETIRED. */
 int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,

@@ -24,6 +24,9 @@
 #define MK_PROPOSAL_SPONSORED_MAX 64u           /* unexpired proposals that one insider may bring */
 #define MK_PROPOSAL_SPONSORED_BYTES (32u << 20) /* of their content */
 
+/** Begins the outcome of a proposal that has ended without being carried out. */
+#define MK_PROPOSAL_NOT_DONE "not done: "
+
 /* --- what is signed and passed on ------------------------------------------------------------- */
 
 #define MK_PROPOSAL_COMMITTEE_TABLE(F, S) \

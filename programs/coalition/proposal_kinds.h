@@ -3,7 +3,15 @@
 #ifndef PROGRAMS_PROPOSAL_KINDS_H
 #define PROGRAMS_PROPOSAL_KINDS_H
 
+#include "present.h"
+
 #include <internal/proposals.h>
+
+/** The node's files, as they were last read. All zero is valid. */
+struct proposal_files {
+    struct present present;
+    uint64_t read_ns; /* 0: they must be read again */
+};
 
 /** The node on which a proposal is examined; all borrowed. */
 struct proposal_site {
@@ -12,7 +20,13 @@ struct proposal_site {
     struct mk_env *loop;
     struct mk_node *node;           /* NULL in `host agree` */
     struct mk_proposals *proposals; /* likewise */
+    struct proposal_files *files;
 };
+/** What the node's files said at most a few seconds ago; lent until the loop runs. */
+const struct present *proposal_site_present(const struct proposal_site *s);
+/** A host's name, or else the start of its key; lent from a. */
+const char *proposal_site_name(const struct proposal_site *s, const struct mk_peer *peer,
+                               struct mk_arena *a);
 
 struct proposal_kind {
     const char *name;
@@ -28,6 +42,8 @@ struct proposal_kind {
     /** In the node, at least every two seconds until the proposal ends, whether or not the owner
      * has agreed: see mk_proposal_agreed_by(). It must not run the loop. */
     void (*work)(const struct proposal_site *s, const struct mk_proposal_view *v);
+    /** What `host agree` says once a quorum has agreed. NULL: it waits for the outcome. */
+    const char *afterwards;
 };
 
 /** NULL: this program does not know it. */

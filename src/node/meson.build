@@ -12,6 +12,9 @@ mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'mo
 mosaik_src += files('proof/answer_check.c', 'proof/archive.c', 'proof/evidence_feed.c',
   'proof/evidence_page.c', 'proof/excerpt_check.c', 'proof/excerpt_fetch.c',
   'proof/handovers.c', 'proof/inquiry.c', 'proof/proof_check.c', 'proof/prove.c')
+mosaik_src += files('proposals/client.c', 'proposals/disk.c', 'proposals/gather.c', 'proposals/intake.c',
+  'proposals/record.c', 'proposals/seating.c', 'proposals/serve.c', 'proposals/spread.c', 'proposals/table.c',
+  'proposals/wire.c')
 mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/code.c', 'status/describe.c', 'status/forward.c', 'status/health.c',
   'status/operate_client.c', 'status/retention.c', 'status/status.c', 'status/status_client.c', 'status/status_network.c',
   'status/survey.c', 'status/trace_client.c')

@@ -28,6 +28,7 @@ live_tests = {
   'forks': [wire, clock_shift],
   'history': [kv_node, history_clients],
   'handover': [],
+  'host_changes': [],
   'install': [kv_node, kv_load],
   'kills': [],
   'lan': [],

@@ -5,6 +5,7 @@
 #include "issuer_remote.h"
 #include "node_log.h"
 #include "node_keys.h"
+#include "node_proposals.h"
 #include "program.h"
 #include "releases.h"
 
@@ -45,6 +46,7 @@ struct running {
     struct mk_fault failed; /* why the node ended by itself */
     struct component_use use;
     struct releases *releases;
+    struct node_proposals *proposals;
     struct stat tickets[MK_WALLET_MAX]; /* as they were when they were read */
     uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
@@ -101,7 +103,7 @@ static bool node_is_wanted(void *arg)
 {
     const struct running *r = arg;
 
-    return r->stop || society_node_is_due(r->society);
+    return r->stop || society_node_is_due(r->society) || node_proposals_are_due(r->proposals);
 }
 
 /* --- tickets, at the start and when their files change --------------------------------------- */
@@ -204,11 +206,13 @@ static void node_run_until_stopped(struct running *r)
 {
     r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
     node_take_releases(r);
+    r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key);
     for (;;) {
         mk_loop_run_until(r->loop, node_is_wanted, r,
                           node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS);
         if (r->stop)
             return;
+        node_proposals_work(r->proposals);
         node_take_releases(r);
         if (r->renew_tickets)
             node_request_tickets(r);
@@ -393,6 +397,8 @@ static void node_close_all(struct running *r)
 {
     while (r->n_signers > 0)
         mk_issuer_signer_close(r->signers[--r->n_signers]);
+    node_proposals_close(r->proposals);
+    r->proposals = NULL;
     society_node_close(r->society);
     r->society = NULL;
     society_replica_close(r->replica);
@@ -576,6 +582,7 @@ int cmd_node(int argc, char **argv)
     if (r.http != NULL)
         r.file.http = mk_str_of(r.http);
     node_read_found_mark(&r);
+    r.join |= node_has_beside(&r, HOST_JOIN_FILE);
     rv = node_run(&r);
     releases_free(r.releases);
     signer_node_keys_free(r.sealing);

@@ -10,12 +10,16 @@
 #define HOST_RELEASES "releases"
 #define HOST_KEY "node.key"
 #define HOST_CONFIG "node.toml"
+#define HOST_JOIN_FILE "join.proposal" /* of `host join`; it also stands for `node --join` */
 #define HOST_LIST_MAX 16u
 
 /* --- the verbs, each with a row in cli/commands.c and an entry in help/run.txt ---------------- */
 
 int cmd_host_init(int argc, char **argv);
 int cmd_host_configure(int argc, char **argv);
+int cmd_host_join(int argc, char **argv);
+int cmd_host_agree(int argc, char **argv);
+int cmd_host_remove(int argc, char **argv);
 
 /* clang-format off */
 #define HOST_OPTION_DIR(to) \
@@ -56,6 +60,7 @@ struct host_plan {
     unsigned n_joins, n_sources;
     const char *const *files;
     unsigned n_files;
+    const char *address; /* where others dial this host; NULL: the files say it */
 };
 
 /** The name of the key in seats/ beside a file that is this peer's, as "member-1"; NULL: none. */

@@ -338,7 +338,11 @@ static void file_put(struct draft *d, struct mk_buf *text)
 int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, struct mk_buf *text,
                    json_t *names)
 {
-    struct draft d = {.plan = plan, .peer = peer, .names = names, .peers = json_object()};
+    struct draft d = {.plan = plan,
+                      .peer = peer,
+                      .names = names,
+                      .peers = json_object(),
+                      .address = plan->address};
     int status = 0;
 
     for (unsigned i = 0; i < plan->n_files && status == 0; i++)

@@ -183,7 +183,8 @@ void project_switch(const char *command, const struct words *w)
         switch_execute(option_value, (const char *const[]){NULL});
     if (*coa_added_services() != NULL) /* the user has started an organism's program directly */
         return;
-    if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0)
+    if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0 ||
+        strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0)
         switch_by_node_file(file_in_folder(w->v[0], "node.toml"));
     switch_by_project(command, w);
 }

@@ -5,6 +5,7 @@
  * reverse: drivers and members first, so that nothing is proposed any more; then the
  * departure is announced; the log last. */
 #include "node/node.h"
+#include "node/proposals/parts.h"
 #include "node/status.h"
 
 #include "collections/certificate.h"
@@ -173,6 +174,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
         goto err_network;
     }
     mk_relaying_open(n);
+    mk_signature_pool_open(n);
     *ret = n;
     return 0;
 
@@ -205,6 +207,7 @@ void mk_node_close(struct mk_node *n)
     mk_net_unserve(&n->trace);
     mk_net_unserve(&n->describe);
     mk_net_unserve(&n->operate);
+    mk_signature_pool_close(n);
     mk_relaying_close(n);
     mk_network_close(n->network);
     mk_store_close(n->store, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "group/member/clocks.h"
 #include "group/member/full_disk.h"
 #include "group/certificates/conflicts.h"
+#include "node/proposals/parts.h"
 #include "node/caps.h"
 #include "node/code.h"
 #include "node/node.h"
@@ -402,6 +403,7 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     mk_list_each_of (struct mk_mirror, m, &n->mirrors, node)
         json_array_append_new(replicas, status_replica_of(m));
     json_object_set_new(o, "replicas", replicas);
+    json_object_set_new(o, "proposals", mk_proposals_json(n->proposals));
     mk_json_write(json, o);
 }
 

@@ -1,0 +1,401 @@
+/* host_agree.c - `coalition host agree NODE [HASH]`: shows proposals, and stores the owner's
+ * decision on its node.
+ *
+ * A decision is for one hash. It is confirmed by the whole hash, by an answer on the terminal, or
+ * by --yes if there is only one proposal that a member or an operator stands behind. */
+#include "agent.h"
+#include "confirm.h"
+#include "host.h"
+#include "host_owner.h"
+#include "prompt.h"
+#include "target.h"
+
+#include <mosaik/display.h>
+#include <mosaik/text.h>
+#include <mosaik/world.h>
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define AGREE_ARRIVAL_MS 10000u /* for a named proposal; a newcomer repeats its offer sooner */
+#define AGREE_GLANCE_MS 3000u   /* for any */
+#define AGREE_OUTCOME_MS 30000u
+#define AGREE_DIGITS_MIN 8u
+
+struct agreeing {
+    struct words words;
+    const char *digits; /* of HASH; NULL: none was given */
+    bool is_whole, yes, refuse, list;
+    struct mk_id hash; /* if is_whole */
+    uint32_t timeout_ms;
+    struct host_owner owner;
+    struct mk_proposal_view *v; /* those that the command is about */
+    size_t n;
+    struct mk_arena arena;
+};
+
+/* --- in words --------------------------------------------------------------------------------- */
+
+static const char *agree_decision(const struct agreeing *a, const struct mk_proposal_view *v)
+{
+    const struct mk_proposal_decision *d = mk_proposal_decision_of(&v->record, a->owner.site.self);
+
+    return d == NULL ? NULL : d->agrees ? "agreed" : "refused";
+}
+
+static int agree_describe(struct agreeing *a, struct mk_str *ret, const struct mk_proposal_view *v,
+                          struct mk_fault *reterr)
+{
+    const struct mk_proposal_header *h = &v->record.header;
+    const struct proposal_kind *kind = proposal_kind_of(h->kind);
+    struct mk_buf content = {0}, text = {0};
+    int rv;
+
+    if (kind == NULL)
+        return mk_fault(reterr, MK_ENOTSUP, "this program does not know its kind; upgrade it");
+    rv = v->ended ? 0
+                  : mk_proposals_fetch(&a->owner.client, &content, &v->hash, &h->content, reterr);
+    if (rv == 0 && !v->ended)
+        rv = kind->describe(&a->owner.site, &text, v, mk_buf_bytes(&content), reterr);
+    *ret = mk_display_text(&a->arena, mk_buf_str(&text));
+    mk_buf_done(&content);
+    mk_buf_done(&text);
+    return rv;
+}
+
+static const char *agree_names(struct agreeing *a, const struct mk_proposal_view *v, bool agrees)
+{
+    const struct mk_proposal_record *r = &v->record;
+    struct mk_buf names = {0};
+
+    for (size_t i = 0; i < r->decisions.n; i++) {
+        if (r->decisions.v[i].agrees == agrees)
+            mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "",
+                          proposal_site_name(&a->owner.site, &r->decisions.v[i].peer, &a->arena));
+    }
+    return mk_arena_keep(&a->arena, &names).p;
+}
+
+static void agree_print_standing(struct agreeing *a, const struct mk_proposal_view *v)
+{
+    const char *agreed = agree_names(a, v, true), *refused = agree_names(a, v, false);
+    char date[MK_DATE_TEXT];
+
+    printf("  proposer: %s\n",
+           proposal_site_name(&a->owner.site, &v->record.header.proposer, &a->arena));
+    printf("  agreed:   %s", agreed[0] != '\0' ? agreed : "nobody");
+    if (v->missing > 0)
+        printf("; it needs %u more", v->missing);
+    printf("\n");
+    if (refused[0] != '\0')
+        printf("  refused:  %s\n", refused);
+    printf("  expires:  %s\n", mk_date_text(v->record.header.expires_ms / 1000, date));
+    if (v->note.n > 0)
+        printf("  now:      %.*s\n", (int)v->note.n, v->note.p);
+    if (!v->backed)
+        printf("  Anybody can send such a proposal. Agree only if its owner has given you this "
+               "hash.\n");
+}
+
+/* Fails if the owner cannot agree to it. */
+static int agree_show(struct agreeing *a, const struct mk_proposal_view *v, struct mk_fault *reterr)
+{
+    struct mk_str text = {0};
+    const int rv = agree_describe(a, &text, v, reterr);
+
+    if (a->words.json)
+        return rv;
+    printf("Proposal %s\n  %.*s\n", MK_HEX(&v->hash), (int)v->summary.n, v->summary.p);
+    while (rv == 0 && text.n > 0) {
+        const struct mk_str line = mk_str_cut(&text, '\n');
+
+        printf("  %.*s\n", (int)line.n, line.p);
+    }
+    if (rv != 0)
+        printf("  You cannot agree to it: %s\n", reterr->text);
+    if (!v->ended)
+        agree_print_standing(a, v);
+    flush_output();
+    return rv;
+}
+
+static json_t *agree_json_of(struct agreeing *a, const struct mk_proposal_view *v)
+{
+    const struct mk_proposal_record *r = &v->record;
+    json_t *agreed = json_array();
+    struct mk_str text = {0};
+
+    agree_describe(a, &text, v, NULL);
+    for (size_t i = 0; i < r->decisions.n; i++) {
+        if (r->decisions.v[i].agrees)
+            json_array_append_new(agreed, json_string(MK_HEX(&r->decisions.v[i].peer)));
+    }
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:s?, s:o, s:I, s:b, s:b, s:o, s:I}", "hash", json_id(&v->hash),
+        "kind", json_text(r->header.kind), "summary", json_text(v->summary), "description",
+        json_text(text), "decision", agree_decision(a, v), "agreed", agreed, "needed",
+        (json_int_t)json_array_size(agreed) + (json_int_t)v->missing, "backed", v->backed, "ended",
+        v->ended, "note", json_text(v->note), "expires_ms", (json_int_t)r->header.expires_ms);
+}
+
+static void agree_print_json(struct agreeing *a)
+{
+    json_t *all = json_array();
+
+    for (size_t i = 0; i < a->n; i++)
+        json_array_append_new(all, agree_json_of(a, &a->v[i]));
+    print_json(json_pack("{s:o}", "proposals", all));
+}
+
+static void agree_say(const struct agreeing *a, const char *text)
+{
+    if (!a->words.json)
+        puts(text);
+    flush_output();
+}
+
+/* --- which proposals -------------------------------------------------------------------------- */
+
+static int agree_fetch_once(struct agreeing *a, struct mk_fault *reterr)
+{
+    const struct mk_proposals_client *c = &a->owner.client;
+    struct mk_proposal_views all = {0};
+    struct mk_proposal_view one;
+    const int rv = a->is_whole ? mk_proposals_show(c, &one, &a->hash, &a->arena, reterr)
+                               : mk_proposals_list(c, &all, &a->arena, reterr);
+
+    if (rv != 0)
+        return rv == MK_ENOTFOUND ? 0 : rv;
+    if (a->is_whole)
+        all = (struct mk_proposal_views){&one, 1};
+    a->v = mk_arena_take(&a->arena, (all.n + 1) * sizeof *a->v);
+    for (size_t i = 0; i < all.n; i++) {
+        if (a->digits != NULL
+                ? strncasecmp(MK_HEX(&all.v[i].hash), a->digits, strlen(a->digits)) == 0
+                : !all.v[i].ended)
+            a->v[a->n++] = all.v[i];
+    }
+    return 0;
+}
+
+/* The proposer may have started only a moment ago. */
+static int agree_fetch(struct agreeing *a)
+{
+    const uint64_t deadline = deadline_in(
+        (uint32_t)mk_min(a->timeout_ms, a->digits != NULL ? AGREE_ARRIVAL_MS : AGREE_GLANCE_MS));
+    struct mk_fault why = {{0}};
+    int rv;
+
+    while ((rv = agree_fetch_once(a, &why)) == 0 && a->n == 0 && !a->list &&
+           left_until(deadline) > 1)
+        host_owner_pause(&a->owner);
+    if (rv != 0)
+        return host_owner_complain(&a->owner, rv, &why);
+    if (a->digits != NULL && a->n == 0)
+        return complain(
+            STATUS_CHECK,
+            "your node has no proposal %s; check the hash, and that the proposer's node "
+            "runs and reaches yours (its log says why a proposal is refused)",
+            a->digits);
+    if (a->digits != NULL && a->n > 1)
+        return complain(STATUS_USAGE, "%zu proposals begin with %s; give the whole hash", a->n,
+                        a->digits);
+    return 0;
+}
+
+/* --- deciding --------------------------------------------------------------------------------- */
+
+static int agree_report_end(struct agreeing *a, const struct mk_proposal_view *v)
+{
+    const char *outcome = mk_arena_str(&a->arena, v->note).p;
+
+    if (mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE) && !a->refuse && !a->list)
+        return complain(STATUS_CHECK, "the proposal has ended, %s", outcome);
+    agree_say(a, mk_arena_printf(&a->arena, "The proposal has ended: %s.", outcome));
+    return 0;
+}
+
+static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
+{
+    const uint64_t deadline = deadline_in(a->timeout_ms);
+    const struct mk_id hash = io->hash;
+    struct mk_fault why = {{0}};
+    int rv = 0;
+
+    agree_say(a, "You agree, and that makes a quorum. Waiting for the change.");
+    while (rv == 0 && !io->ended && left_until(deadline) > 1) {
+        host_owner_pause(&a->owner);
+        rv = mk_proposals_show(&a->owner.client, io, &hash, &a->arena, &why);
+    }
+    if (rv != 0)
+        return host_owner_complain(&a->owner, rv, &why);
+    if (io->ended)
+        return agree_report_end(a, io);
+    agree_say(a, mk_arena_printf(&a->arena, "It is not done yet (%.*s).\n%s", (int)io->note.n,
+                                 io->note.p,
+                                 target_fill("Your node continues by itself; `coalition host agree "
+                                             "@ --list` shows how far it is.",
+                                             a->owner.dir)));
+    return 0;
+}
+
+static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
+{
+    const struct proposal_kind *kind = proposal_kind_of(io->record.header.kind);
+    const bool too_late =
+        mk_proposal_agreed_by(&io->record, a->owner.site.self) && io->missing == 0;
+    struct mk_proposal_record r = io->record;
+    struct mk_fault why = {{0}};
+    int rv;
+
+    mk_proposal_decide(&r, &a->owner.key, !a->refuse, mk_wall_ms(a->owner.site.loop), &a->arena);
+    rv = mk_proposals_hand(&a->owner.client, io, &r, (struct mk_bytes){0}, (struct mk_bytes){0},
+                           &a->arena, &why);
+    if (rv != 0)
+        return host_owner_complain(&a->owner, rv, &why);
+    if (a->refuse)
+        agree_say(a, too_late ? "You withdraw, and your node signs nothing more for it. A quorum "
+                                "had agreed, so what it has signed may still take effect."
+                              : "You refuse. A quorum of the other owners can still carry it.");
+    else if (io->missing > 0)
+        agree_say(
+            a, mk_arena_printf(&a->arena,
+                               "You agree. Once %u more of the owners %s too, your node "
+                               "continues by itself. They run:\n  coalition host agree NODE %s",
+                               io->missing, io->missing == 1 ? "does" : "do", MK_HEX(&io->hash)));
+    else if (kind != NULL && kind->afterwards != NULL)
+        agree_say(a, mk_arena_printf(&a->arena, "You agree, and that makes a quorum. %s",
+                                     kind->afterwards));
+    else
+        return agree_await(a, io);
+    return 0;
+}
+
+/* Shows it, and stores the decision if that is confirmed, or else the owner says so. */
+static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool confirmed)
+{
+    struct mk_fault why = {{0}};
+    const int rv = agree_show(a, io, &why);
+
+    if (io->ended)
+        return agree_report_end(a, io);
+    if (rv != 0 && !a->refuse)
+        return confirmed ? complain(STATUS_CHECK, "you cannot agree to it: %s", why.text) : 0;
+    if (confirmed || coa_prompt_ask(stdin, a->refuse ? "Refuse it?" : "Agree?"))
+        return agree_store(a, io);
+    agree_say(a, "Nothing was stored.");
+    return 0;
+}
+
+static bool agree_is_pending(const struct agreeing *a, const struct mk_proposal_view *v)
+{
+    const struct mk_proposal_decision *d = mk_proposal_decision_of(&v->record, a->owner.site.self);
+
+    return a->digits != NULL || d == NULL || (a->refuse && d->agrees);
+}
+
+static int agree_list(struct agreeing *a)
+{
+    struct mk_fault why = {{0}};
+
+    for (size_t i = 0; i < a->n; i++) {
+        agree_show(a, &a->v[i], &why);
+        if (a->v[i].ended)
+            agree_report_end(a, &a->v[i]);
+    }
+    if (a->n == 0)
+        agree_say(a, "No proposal is open.");
+    return 0;
+}
+
+static int agree_ask_each(struct agreeing *a)
+{
+    struct mk_fault why = {{0}};
+    int status = 0;
+
+    for (size_t i = 0; i < a->n && status == 0; i++) {
+        if (agree_is_pending(a, &a->v[i]))
+            status = agree_decide(a, &a->v[i], /* confirmed= */ false);
+        else
+            agree_show(a, &a->v[i], &why);
+    }
+    return status;
+}
+
+static int agree_run(struct agreeing *a)
+{
+    struct mk_proposal_view *backed = NULL;
+    size_t n_pending = 0, n_backed = 0;
+
+    if (a->is_whole && !a->list)
+        return agree_decide(a, a->v, /* confirmed= */ true);
+    for (size_t i = 0; i < a->n; i++) {
+        if (!agree_is_pending(a, &a->v[i]))
+            continue;
+        n_pending++;
+        n_backed += a->v[i].backed;
+        backed = a->v[i].backed ? &a->v[i] : backed;
+    }
+    if (a->list || n_pending == 0)
+        return agree_list(a);
+    if (a->yes && n_backed == 1)
+        return agree_decide(a, backed, /* confirmed= */ true);
+    if (!a->yes && !a->words.json && confirm_is_interactive())
+        return agree_ask_each(a);
+    agree_list(a);
+    return complain(
+        STATUS_USAGE, "nothing was stored: %s; %s",
+        !a->yes         ? "there is no terminal to ask on"
+        : n_backed == 0 ? "--yes never decides on a stranger's proposal"
+                        : "--yes does not choose among several proposals",
+        target_fill("give the whole hash, as in `coalition host agree @ HASH`", a->owner.dir));
+}
+
+static void agree_parse(struct agreeing *a, int argc, char **argv)
+{
+    const struct cli_option options[] = {
+        {"yes", 0, NULL,
+         "Do not ask, if exactly one undecided proposal is by a member or operator, or has another "
+         "owner's consent",
+         .given = &a->yes},
+        {"refuse", 0, NULL, "Refuse it, or withdraw your consent", .given = &a->refuse},
+        {"list", 'l', NULL, "Only show the proposals", .given = &a->list},
+        {"timeout", 't', "S", "How long to wait for the result (default: 30s)",
+         .ms = &a->timeout_ms},
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "NODE [HASH]", .options = options, .json = JSON_ONE, .least = 1, .most = 2};
+    size_t n;
+
+    parse_command(&a->words, &syntax, argc, argv);
+    if (a->list && (a->yes || a->refuse))
+        wrong_usage("--list decides nothing, so it takes neither --yes nor --refuse");
+    a->digits = a->words.v[1];
+    if (a->digits == NULL)
+        return;
+    n = strspn(a->digits, "0123456789abcdefABCDEF");
+    if (a->digits[n] != '\0' || n < AGREE_DIGITS_MIN || n >= MK_ID_HEX)
+        wrong_usage("\"%s\" is not a proposal's hash: expected %u to 64 hex digits", a->digits,
+                    AGREE_DIGITS_MIN);
+    a->is_whole = mk_id_unhex(&a->hash, mk_str_of(a->digits)) == 0;
+}
+
+int cmd_host_agree(int argc, char **argv)
+{
+    struct agreeing a = {.timeout_ms = AGREE_OUTCOME_MS};
+    int status;
+
+    agree_parse(&a, argc, argv);
+    status = host_owner_open(&a.owner, a.words.v[0]);
+    if (status == 0)
+        status = agree_fetch(&a);
+    if (status == 0)
+        status = agree_run(&a);
+    if (status == 0 && a.words.json)
+        agree_print_json(&a);
+    host_owner_close(&a.owner);
+    mk_arena_done(&a.arena);
+    return status;
+}

@@ -1,0 +1,366 @@
+/* host_change.c - see host_change.h. */
+#include "host_change.h"
+#include "later_hosts.h"
+#include "node_address.h"
+
+#include <internal/gather.h>
+#include <internal/hosted.h>
+#include <mosaik/text.h>
+
+#include <string.h>
+#include <strings.h>
+
+MK_STRUCT_DEFINE(host_change, "HostChange", HOST_CHANGE_TABLE)
+
+/** A proposal's body, checked; lent from the arena. */
+struct change {
+    const struct proposal_site *site;
+    const struct mk_proposal_header *header;
+    struct host_change body;
+    struct coa_contact joins; /* if body.joins is not empty */
+    struct mk_arena arena;
+};
+
+/* End with mk_arena_done(), also after a failure. */
+static int change_read(struct change *ret, const struct proposal_site *s,
+                       const struct mk_proposal_header *h, struct mk_fault *reterr)
+{
+    struct host_change *c = &ret->body;
+    int rv;
+
+    *ret = (struct change){s, h};
+    if (!mk_str_is(h->kind, host_change_kind.name) || h->content.size > 0)
+        return mk_fault(reterr, MK_EMALFORMED, "it is not a change of hosts");
+    rv = mk_decode(c, &host_change_type, h->body, &ret->arena, reterr);
+    if (rv != 0)
+        return rv;
+    if (c->joins.n == 0)
+        return c->leaves.some ? 0 : mk_fault(reterr, MK_EMALFORMED, "it changes nothing");
+    rv = coa_contact_parse(&ret->joins, mk_arena_str(&ret->arena, c->joins), reterr);
+    if (rv != 0)
+        return rv;
+    ret->joins.name = mk_arena_str(&ret->arena, ret->joins.name);
+    if (ret->joins.name.n == 0 || !mk_peer_eq(&ret->joins.peer, &h->proposer) ||
+        (c->leaves.some && mk_peer_eq(&c->leaves.v, &h->proposer)))
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "a new host must have a name, propose itself, and not replace itself");
+    return 0;
+}
+
+static bool change_has_newcomer(const struct change *c)
+{
+    return c->body.joins.n > 0;
+}
+
+static struct mk_seating change_seating(const struct change *c, size_t i)
+{
+    return (struct mk_seating){c->header->committees.v[i],
+                               change_has_newcomer(c) ? &c->joins.peer : NULL,
+                               c->body.leaves.some ? &c->body.leaves.v : NULL, c->body.takes_trust};
+}
+
+struct mk_proposal_record host_change_propose(const struct host_change *c,
+                                              struct mk_proposal_committees committees,
+                                              const struct mk_key *proposer, uint64_t now_ms,
+                                              struct mk_arena *a)
+{
+    const struct mk_proposal_header h = {.kind = mk_str_of(host_change_kind.name),
+                                         .expires_ms =
+                                             now_ms + HOST_CHANGE_DAYS * MK_PROPOSAL_DAY_MS,
+                                         .committees = committees,
+                                         .body = mk_encode_in(a, &host_change_type, c)};
+    struct mk_proposal_record r = mk_proposal_sign(&h, proposer);
+
+    mk_proposal_decide(&r, proposer, /* agrees= */ true, now_ms, a);
+    return r;
+}
+
+bool host_change_seats(const struct mk_proposal_header *h, const struct mk_peer *peer)
+{
+    struct change c;
+    const bool seats = change_read(&c, NULL, h, NULL) == 0 && change_has_newcomer(&c) &&
+                       mk_peer_eq(&c.joins.peer, peer);
+
+    mk_arena_done(&c.arena);
+    return seats;
+}
+
+int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts names,
+                     struct mk_peers members)
+{
+    const struct coa_contact *named = coa_contacts_named(names, mk_str_of(word));
+    const size_t digits = strlen(word);
+    const struct mk_peer *found = NULL;
+
+    for (const struct mk_peer *p = members.v; p < members.v + members.n; p++) {
+        if (named != NULL ? !mk_peer_eq(p, &named->peer)
+                          : digits < PEER_PREFIX_MIN || strncasecmp(MK_HEX(p), word, digits) != 0)
+            continue;
+        if (found != NULL && !mk_peer_eq(found, p))
+            return complain(STATUS_USAGE, "%s matches several members; give more digits", word);
+        found = p;
+    }
+    if (found == NULL)
+        return complain(STATUS_CHECK,
+                        "%s is not a present member of these committees; `coalition status` lists "
+                        "the members, and you can name one by the first %u digits of its key",
+                        word, PEER_PREFIX_MIN);
+    *ret = *found;
+    return 0;
+}
+
+/* --- in words --------------------------------------------------------------------------------- */
+
+/* NULL: the node does not run it, or a rotation has retired it. */
+static const char *change_label(const struct change *c, size_t i)
+{
+    const struct present *p = proposal_site_present(c->site);
+
+    for (size_t k = 0; k < p->n; k++) {
+        if (mk_id_eq(&p->v[k].deployment, &c->header->committees.v[i].deployment))
+            return p->v[k].name;
+    }
+    return NULL;
+}
+
+static void change_put_committees(struct mk_buf *out, const struct change *c)
+{
+    size_t known = 0;
+
+    for (size_t i = 0; i < c->header->committees.n; i++) {
+        const char *label = change_label(c, i);
+
+        if (label != NULL)
+            mk_buf_printf(out, "%s%s", known++ > 0 ? ", " : "", label);
+    }
+    if (known < c->header->committees.n)
+        mk_buf_printf(out, "%s%zu that this node does not run", known > 0 ? ", and " : "",
+                      c->header->committees.n - known);
+}
+
+static const char *change_leaver(struct change *c)
+{
+    return proposal_site_name(c->site, &c->body.leaves.v, &c->arena);
+}
+
+/* The contact that has the newcomer's name so far, unless it is the one that is replaced. */
+static const struct coa_contact *change_namesake(const struct change *c)
+{
+    const struct coa_contact *other =
+        change_has_newcomer(c)
+            ? coa_contacts_named(proposal_site_present(c->site)->hosts, c->joins.name)
+            : NULL;
+
+    if (other == NULL || mk_peer_eq(&other->peer, &c->joins.peer) ||
+        (c->body.leaves.some && mk_peer_eq(&other->peer, &c->body.leaves.v)))
+        return NULL;
+    return other;
+}
+
+static bool change_is_seated(const struct proposal_site *s, const struct mk_peer *peer)
+{
+    const struct present *p = proposal_site_present(s);
+    const struct mk_roster *roster;
+
+    for (size_t i = 0; i < p->n; i++) {
+        if (mk_seating_roster(s->node, &roster, &p->v[i].deployment) && mk_roster_has(roster, peer))
+            return true;
+    }
+    return false;
+}
+
+/* A newcomer knows only the first rosters, so it leaves this check to the members. */
+static int change_check_name(const struct change *c, struct mk_fault *reterr)
+{
+    const struct coa_contact *other = change_namesake(c);
+
+    if (other == NULL || mk_peer_eq(&c->joins.peer, c->site->self) ||
+        !change_is_seated(c->site, &other->peer))
+        return 0;
+    return mk_fault(reterr, MK_EEXISTS,
+                    "the present host %.16s is called %s; choose another --name, or replace that "
+                    "host",
+                    MK_HEX(&other->peer), c->joins.name.p);
+}
+
+static int change_summarise(const struct proposal_site *s, struct mk_buf *out,
+                            const struct mk_proposal_header *h, struct mk_fault *reterr)
+{
+    struct change c;
+    int rv = change_read(&c, s, h, reterr);
+
+    if (rv == 0)
+        rv = change_check_name(&c, reterr);
+    if (rv == 0 && !change_has_newcomer(&c))
+        mk_buf_printf(out, "remove the host %s from ", change_leaver(&c));
+    else if (rv == 0 && c.body.leaves.some)
+        mk_buf_printf(out, "replace the host %s by the new host %s in ", change_leaver(&c),
+                      c.joins.name.p);
+    else if (rv == 0)
+        mk_buf_printf(out, "add the new host %s to ", c.joins.name.p);
+    if (rv == 0)
+        change_put_committees(out, &c);
+    mk_arena_done(&c.arena);
+    return rv;
+}
+
+static void change_put_description(struct mk_buf *out, struct change *c)
+{
+    const struct coa_contact *namesake = change_namesake(c);
+
+    if (change_has_newcomer(c))
+        mk_buf_printf(out, "joins:    %s, key %s, at %s\n", c->joins.name.p, MK_HEX(&c->joins.peer),
+                      strchr(c->joins.address.p, '@') + 1);
+    if (c->body.leaves.some)
+        mk_buf_printf(out, "leaves:   %s, key %s%s\n", change_leaver(c), MK_HEX(&c->body.leaves.v),
+                      mk_peer_eq(&c->body.leaves.v, c->site->self) ? " (this is YOUR node)" : "");
+    if (change_has_newcomer(c))
+        mk_buf_put_str(out,
+                       "The new host gets a vote, and a copy of all data of those committees.\n");
+    if (namesake != NULL)
+        mk_buf_printf(out, "Its name has belonged to another key so far, %.16s.\n",
+                      MK_HEX(&namesake->peer));
+    if (c->body.takes_trust && change_has_newcomer(c))
+        mk_buf_put_str(out, "A committee that gets its third member takes trust = \"majority\" "
+                            "permanently: no host can\nthen forge alone, and its operator's key no "
+                            "longer changes its members.\n");
+}
+
+static int change_describe(const struct proposal_site *s, struct mk_buf *out,
+                           const struct mk_proposal_view *v, struct mk_bytes content,
+                           struct mk_fault *reterr)
+{
+    struct change c;
+    const int rv = change_read(&c, s, &v->record.header, reterr);
+
+    (void)content;
+    if (rv == 0)
+        change_put_description(out, &c);
+    mk_arena_done(&c.arena);
+    return rv;
+}
+
+/* --- carrying it out -------------------------------------------------------------------------- */
+
+struct change_progress {
+    size_t done, open;
+    bool agreed; /* it is done somewhere, and by this proposal's consent */
+};
+
+static bool change_is_open(const struct change *c, size_t i)
+{
+    const struct mk_seating s = change_seating(c, i);
+    const struct mk_roster *roster;
+
+    if (!mk_seating_roster(c->site->node, &roster, &s.committee.deployment) ||
+        mk_seating_is_done(c->site->node, &s))
+        return false;
+    /* There is nobody to remove, unless this member is still catching up. */
+    return s.joins != NULL || roster->epoch < s.committee.epoch || mk_roster_has(roster, s.leaves);
+}
+
+/* r may be NULL. */
+static struct change_progress change_progress_of(const struct change *c,
+                                                 const struct mk_proposal_record *r)
+{
+    struct change_progress x = {0};
+
+    for (size_t i = 0; i < c->header->committees.n; i++) {
+        const struct mk_seating s = change_seating(c, i);
+
+        x.done += mk_seating_is_done(c->site->node, &s);
+        x.open += change_is_open(c, i);
+        x.agreed |= r != NULL && mk_seating_was_agreed(c->site->node, &s, r);
+    }
+    return x;
+}
+
+bool host_change_is_done(const struct proposal_site *s, const struct mk_proposal_header *h)
+{
+    struct change c;
+    const bool done = change_read(&c, s, h, NULL) == 0 && change_progress_of(&c, NULL).open == 0;
+
+    mk_arena_done(&c.arena);
+    return done;
+}
+
+static int change_record_name(const struct change *c, struct mk_fault *reterr)
+{
+    const struct present *p = proposal_site_present(c->site);
+
+    if (!change_has_newcomer(c) || !change_is_seated(c->site, &c->joins.peer))
+        return 0;
+    c->site->files->read_ns = 0;
+    return later_hosts_put(p->dir, &c->joins, reterr);
+}
+
+/* The committees are independent, so one that cannot change holds up no other. */
+static void change_sign(const struct change *c, struct mk_buf *note,
+                        const struct mk_proposal_record *r)
+{
+    for (size_t i = 0; i < c->header->committees.n; i++) {
+        const struct mk_seating s = change_seating(c, i);
+        struct mk_fault why = {{0}};
+        const char *label;
+        int rv;
+
+        if (!change_is_open(c, i))
+            continue;
+        rv = mk_gather_seating(c->site->node, &s, r, &why);
+        label = change_label(c, i);
+        if (note->n == 0)
+            mk_buf_printf(note, "%s: %s", label != NULL ? label : "a committee",
+                          rv == 0 ? "the members have signed, and the change is under way"
+                                  : why.text);
+    }
+}
+
+static void change_advance(struct change *c, const struct mk_proposal_view *v)
+{
+    const struct proposal_site *s = c->site;
+    const struct change_progress x = change_progress_of(c, &v->record);
+    struct mk_buf text = {0};
+    struct mk_fault why = {{0}};
+
+    if (change_check_name(c, &why) != 0) {
+        mk_buf_printf(&text, MK_PROPOSAL_NOT_DONE "%s", why.text);
+        mk_proposals_end(s->proposals, &v->hash, mk_buf_text(&text));
+    } else if (x.agreed && change_record_name(c, &why) != 0) {
+        mk_buf_printf(&text, "the new host's name is not stored: %s", why.text);
+        mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&text));
+    } else if (x.open == 0) {
+        mk_proposals_end(s->proposals, &v->hash,
+                         x.done > 0 ? "done in every committee"
+                                    : MK_PROPOSAL_NOT_DONE "its committees are retired, or no "
+                                                           "longer have that host");
+    } else if (host_change_seats(c->header, s->self)) {
+        mk_proposals_note(s->proposals, &v->hash,
+                          v->missing > 0 ? "waits for the owners to run `coalition host agree`"
+                                         : "the owners have agreed; this host is catching up");
+    } else if (mk_proposal_agreed_by(&v->record, s->self)) {
+        change_sign(c, &text, &v->record);
+        mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&text));
+    } else {
+        mk_proposals_note(s->proposals, &v->hash,
+                          c->body.leaves.some &&
+                                  mk_network_reaches(mk_node_network(s->node), &c->body.leaves.v)
+                              ? "the host that would leave is still running"
+                              : "");
+    }
+    mk_buf_done(&text);
+}
+
+static void change_work(const struct proposal_site *s, const struct mk_proposal_view *v)
+{
+    struct change c;
+
+    if (change_read(&c, s, &v->record.header, NULL) == 0)
+        change_advance(&c, v);
+    mk_arena_done(&c.arena);
+}
+
+const struct proposal_kind host_change_kind = {.name = "host",
+                                               .from_strangers = true,
+                                               .summarise = change_summarise,
+                                               .describe = change_describe,
+                                               .work = change_work};

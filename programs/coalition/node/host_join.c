@@ -1,0 +1,319 @@
+/* host_join.c - `coalition host join`: makes the directory of a host that proposes itself to
+ * running committees.
+ *
+ * The node file is written last, so a directory that has one is complete. */
+#include "host.h"
+#include "host_change.h"
+#include "join_survey.h"
+#include "later_hosts.h"
+#include "target.h"
+
+#include <coalition/report.h>
+#include <mosaik/text.h>
+#include <mosaik/world.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define JOIN_HTTP "127.0.0.1:9464"
+
+struct joining {
+    struct words words;
+    struct join_wish wish;
+    struct host_plan plan;
+    const char *at, *name;
+    bool keep_trust, force;
+    struct join_survey survey;
+    struct mk_proposal_record proposal;
+    const char *file;   /* the copy of the handshake's first file */
+    json_t *names;      /* of the components that the node runs */
+    struct mk_buf text; /* of the node file */
+    struct mk_arena arena;
+};
+
+static const char *join_path(struct joining *j, const char *name)
+{
+    return host_path(&j->arena, j->plan.dir, name);
+}
+
+static int join_make_identity(struct joining *j)
+{
+    struct mk_fault why = {{0}};
+    struct mk_peer peer;
+    const char *contact;
+    int status = path_exists(j->plan.dir) ? 0 : host_make_folder(j->plan.dir);
+
+    if (status == 0)
+        status = host_become_owner(j->plan.dir);
+    if (status == 0 && !j->force && path_exists(join_path(j, HOST_CONFIG)) &&
+        !path_exists(join_path(j, HOST_JOIN_FILE)))
+        status = complain(STATUS_CHECK,
+                          "%s is another node's directory; name a new one with --dir, or replace "
+                          "its " HOST_CONFIG " with --force",
+                          j->plan.dir);
+    if (status == 0)
+        status = host_load_peer(&peer, join_path(j, j->plan.key), /* create= */ true);
+    if (status != 0)
+        return status;
+    contact = mk_arena_printf(&j->arena, "%s=%s@%s", j->name, MK_HEX(&peer), j->plan.address);
+    if (coa_contact_parse(&j->wish.self, mk_str_of(contact), &why) != 0)
+        return complain(STATUS_USAGE, "--at %s: %s", j->at, why.text);
+    return 0;
+}
+
+/* The folder is named by the handshake's hash, so the files of a running node are never changed. */
+static int join_copy_files(struct joining *j)
+{
+    struct mk_fault why = {{0}};
+    struct coa_handshake h;
+    const json_t *files;
+    const char *folder;
+    struct mk_id hash;
+    json_t *facts;
+    int status;
+
+    if (coa_handshake_make(&h, j->wish.handshake, disk_loader(), &why) != 0)
+        return complain(STATUS_USAGE, "%s", why.text);
+    hash = mk_hash(mk_str_bytes(h.json));
+    folder = host_absolute(&j->arena,
+                           join_path(j, mk_arena_printf(&j->arena, "files-%.8s", MK_HEX(&hash))));
+    facts = json_loadb(h.json.p, h.json.n, 0, NULL);
+    files = json_object_get(facts, "files");
+    status = host_make_folder(folder);
+    for (size_t i = json_array_size(files); status == 0 && i-- > 0;) {
+        const json_t *f = json_array_get(files, i);
+
+        j->file = host_path(&j->arena, folder, text_at(f, "name"));
+        status = save_file(j->file, mk_str_bytes(mk_str_of(text_at(f, "text"))), 0644);
+    }
+    json_decref(facts);
+    coa_handshake_done(&h);
+    return status;
+}
+
+static int join_draft_node_file(struct joining *j)
+{
+    struct mk_buf old = {0};
+    bool differs;
+    int status;
+
+    for (const struct join_committee *c = j->survey.v; c < j->survey.v + j->survey.n; c++) {
+        if (c->chosen && j->plan.n_joins == HOST_LIST_MAX)
+            return complain(STATUS_USAGE,
+                            "a host joins at most %u committees at once; choose them "
+                            "with --component",
+                            HOST_LIST_MAX);
+        if (c->chosen)
+            j->plan.joins[j->plan.n_joins++] = c->name;
+    }
+    j->plan.files = &j->file;
+    j->plan.n_files = 1;
+    status = host_node_file(&j->plan, &j->wish.self.peer, &j->text, j->names);
+    differs = read_file(join_path(j, HOST_CONFIG), &old, NULL) != MK_ENOTFOUND &&
+              !mk_bytes_eq(mk_buf_bytes(&old), mk_buf_bytes(&j->text));
+    mk_buf_done(&old);
+    if (status == 0 && differs && !j->force)
+        return complain(STATUS_CHECK,
+                        "%s exists and differs; replace it with --force, then restart the node",
+                        join_path(j, HOST_CONFIG));
+    return status;
+}
+
+/* Running the command again keeps the hash that the owners were given, while that is useful. */
+static bool join_keeps_proposal(struct joining *j, uint64_t now_ms)
+{
+    const struct mk_proposal_header *next = &j->proposal.header;
+    struct mk_proposal_record old;
+    struct mk_proposal_header same;
+    struct mk_bytes file;
+    struct mk_id a, b;
+
+    if (load_kept(&j->arena, join_path(j, HOST_JOIN_FILE), &file, NULL) != 0 ||
+        mk_decode(&old, &mk_proposal_record_type, file, &j->arena, NULL) != 0 ||
+        old.header.expires_ms < now_ms + MK_PROPOSAL_DAY_MS || j->force)
+        return false;
+    same = *next;
+    same.expires_ms = old.header.expires_ms;
+    a = mk_proposal_hash(&same);
+    b = mk_proposal_hash(&old.header);
+    if (mk_id_eq(&a, &b))
+        j->proposal = old;
+    return mk_id_eq(&a, &b);
+}
+
+static int join_write_proposal(struct joining *j)
+{
+    const struct join_survey *s = &j->survey;
+    const uint64_t now_ms = mk_wall_ms(s->examined.agents->loop);
+    struct mk_proposal_committee *v = mk_arena_take(&j->arena, s->n * sizeof *v);
+    struct host_change change = {mk_str_of(coa_contact_text(&j->wish.self, &j->arena)), s->leaves};
+    struct mk_fault why = {{0}};
+    struct mk_key key;
+    size_t n = 0;
+    const int rv = load_key(&key, join_path(j, j->plan.key), &why);
+
+    if (rv != 0)
+        return complain_of(rv, &why);
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        if (!c->chosen || c->seated)
+            continue;
+        v[n++] = (struct mk_proposal_committee){c->component.reference.deployment, c->epoch};
+        change.takes_trust |= !j->keep_trust && !s->leaves.some && c->trust.rule == MK_TRUST_ALL &&
+                              c->roster.n < MK_TRUST_MEMBERS_MIN;
+    }
+    j->proposal = host_change_propose(&change, (struct mk_proposal_committees){v, n}, &key, now_ms,
+                                      &j->arena);
+    mk_key_done(&key);
+    if (join_keeps_proposal(j, now_ms))
+        return 0;
+    return save_file(join_path(j, HOST_JOIN_FILE),
+                     mk_encode_in(&j->arena, &mk_proposal_record_type, &j->proposal), 0644);
+}
+
+static int join_write(struct joining *j)
+{
+    struct mk_fault why = {{0}};
+    int rv = 0, status;
+
+    for (size_t i = 0; rv == 0 && i < j->survey.members.n; i++)
+        rv = later_hosts_put(j->plan.dir, &j->survey.members.v[i], &why);
+    if (rv == 0)
+        rv = later_hosts_put(j->plan.dir, &j->wish.self, &why);
+    status = complain_of(rv, &why);
+    if (status == 0)
+        status = host_make_folder(join_path(j, HOST_RELEASES));
+    if (status == 0)
+        status = join_write_proposal(j);
+    return status != 0 ? status
+                       : save_file(join_path(j, HOST_CONFIG), mk_buf_bytes(&j->text), 0644);
+}
+
+static void join_report(struct joining *j)
+{
+    const struct mk_id hash = mk_proposal_hash(&j->proposal.header);
+    const char *separator = "";
+
+    if (j->words.json) {
+        print_json(json_pack("{s:s, s:s, s:o, s:O, s:o}", "peer", MK_HEX(&j->wish.self.peer),
+                             "contact", coa_contact_text(&j->wish.self, &j->arena), "hash",
+                             json_id(&hash), "components", j->names, "file",
+                             json_text(mk_str_of(join_path(j, HOST_CONFIG)))));
+        return;
+    }
+    printf("%s will propose to ", j->name);
+    if (j->survey.leaves.some)
+        printf("replace %s (key %.16s) in ", j->wish.replaces, MK_HEX(&j->survey.leaves.v));
+    else
+        printf("join ");
+    for (const struct join_committee *c = j->survey.v; c < j->survey.v + j->survey.n; c++) {
+        if (c->chosen && !c->seated) {
+            printf("%s%s", separator, c->name);
+            separator = ", ";
+        }
+    }
+    printf(
+        ".\nStart this host:\n  %s\nThen send the owners this command. A quorum of them must run "
+        "it within %u days:\n  coalition host agree NODE %s\n",
+        target_fill("coalition host start @", j->plan.dir), HOST_CHANGE_DAYS, MK_HEX(&hash));
+}
+
+/* An issuer's signers are fixed by the coalition's file, and have no roster that could change. */
+static void join_warn_of_issuer(const struct joining *j)
+{
+    const struct join_survey *s = &j->survey;
+
+    if (s->leaves.some &&
+        coa_contacts_find(s->examined.agents->file.issuer.committee, &s->leaves.v) != NULL)
+        complain(STATUS_DONE,
+                 "warning: %s is also a signer of the ticket issuer, which this does not change; "
+                 "see docs/how-to/tickets.md",
+                 j->wish.replaces);
+}
+
+static void join_parse(struct joining *j, int argc, char **argv)
+{
+    struct host_plan *p = &j->plan;
+    struct join_wish *w = &j->wish;
+    const struct cli_option options[] = {
+        {"at", 'a', "HOST[:PORT]",
+         "Where the others reach this host (default port: " HOST_PEER_PORT ")", .text = &j->at,
+         .required = true},
+        {"name", 'n', "NAME", "This host's name", .text = &j->name, .required = true},
+        {"replaces", 'r', "HOST",
+         "The member that leaves: its name, or its peer id or 8 digits of it",
+         .text = &w->replaces},
+        {"component", 'c', "C", "Join only this committee; may be repeated", .text = w->components,
+         .count = &w->n_components, .max = HOST_LIST_MAX},
+        HOST_OPTION_DIR(&p->dir),
+        HOST_OPTION_KEY(&p->key),
+        {"keep-trust", 0, NULL,
+         "Do not switch a committee to trust = \"majority\" when this is its third member",
+         .given = &j->keep_trust},
+        {"source", 0, "NAME=SOURCE", "A feed's input, file:PATH or exec:COMMAND",
+         .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
+        {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the port of --at)",
+         .text = &p->listen},
+        {"http", 0, "[HOST:]PORT", "Serve the web page and metrics here (default: " JOIN_HTTP ")",
+         .text = &p->http},
+        {"force", 0, NULL, "Replace the directory's node file and proposal", .given = &j->force},
+        {"timeout", 't', "S", "How long to wait for the members (default: 10s)",
+         .ms = &w->timeout_ms},
+        {0},
+    };
+    const struct syntax syntax = {.usage = "HANDSHAKE --at HOST[:PORT] --name NAME",
+                                  .options = options,
+                                  .json = JSON_ONE,
+                                  .least = 1,
+                                  .most = 1};
+    struct mk_fault why;
+
+    parse_command(&j->words, &syntax, argc, argv);
+    if (coa_host_name_check(mk_str_of(j->name), &why) != 0)
+        wrong_usage("--name %s: %s", j->name, why.text);
+    for (unsigned i = 0; i < p->n_sources; i++) {
+        if (strchr(p->sources[i], '=') == NULL)
+            wrong_usage("--source %s: expected NAME=SOURCE", p->sources[i]);
+    }
+    w->handshake = target_file(j->words.v[0]);
+    p->address = host_address(&j->arena, j->at);
+    p->key = p->key != NULL ? host_absolute(&j->arena, p->key) : HOST_KEY;
+}
+
+static int join_run(struct joining *j)
+{
+    int status = join_survey(&j->survey, &j->wish);
+
+    if (status == 0)
+        status = join_check_acls(&j->survey, &j->wish.self.peer, j->plan.dir);
+    if (status == 0)
+        status = join_copy_files(j);
+    if (status == 0)
+        status = join_draft_node_file(j);
+    if (status == 0)
+        status = join_write(j);
+    if (status == 0) {
+        join_warn_of_issuer(j);
+        join_report(j);
+    }
+    join_survey_done(&j->survey);
+    return status;
+}
+
+int cmd_host_join(int argc, char **argv)
+{
+    struct joining j = {.plan = {.dir = HOST_DIR, .http = JOIN_HTTP},
+                        .wish = {.timeout_ms = TIMEOUT_MS_DEFAULT}};
+    int status;
+
+    join_parse(&j, argc, argv);
+    j.names = json_array();
+    status = target_need_file(j.wish.handshake);
+    if (status == 0)
+        status = join_make_identity(&j);
+    if (status == 0)
+        status = join_run(&j);
+    json_decref(j.names);
+    mk_buf_done(&j.text);
+    mk_arena_done(&j.arena);
+    return status;
+}

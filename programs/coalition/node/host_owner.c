@@ -1,0 +1,96 @@
+/* host_owner.c - see host_owner.h. */
+#include "host_owner.h"
+#include "host.h"
+#include "node_address.h"
+#include "target.h"
+
+#include <mosaik/loop.h>
+#include <mosaik/text.h>
+
+#include <string.h>
+
+#define OWNER_ASK_MS 5000u
+#define OWNER_PAUSE_MS 100u
+
+/* The advertised address may be a NAT's or a proxy's, which this machine need not reach. */
+static const char *owner_address(const struct coa_node_file *f, struct mk_arena *a)
+{
+    const char *port = strrchr(f->listen.p, ':');
+
+    if (port == NULL || (strcmp(port, ":0") == 0 && f->advertise.p != NULL))
+        return f->advertise.p != NULL ? f->advertise.p : f->listen.p;
+    if (mk_str_starts(f->listen, "0.0.0.0:"))
+        return mk_arena_printf(a, "127.0.0.1%s", port);
+    return mk_str_starts(f->listen, "[::]:") ? mk_arena_printf(a, "[::1]%s", port) : f->listen.p;
+}
+
+static int owner_load(struct host_owner *o)
+{
+    struct coa_node_file f = {0};
+    struct mk_fault why = {{0}};
+    const int rv = node_load(&o->arena, o->site.config, &f, &o->key, &why);
+    int status = 0;
+
+    if (rv == 0)
+        o->client.address = mk_str_of(mk_arena_printf(&o->arena, "%s@%s", MK_HEX(&o->key.peer),
+                                                      owner_address(&f, &o->arena)));
+    else if (f.sealing != NULL)
+        status =
+            complain(STATUS_USAGE,
+                     "%s: a node with a sealed key cannot decide on proposals; the other "
+                     "owners, or the operator with `coalition committee`, must make the change",
+                     o->dir);
+    else
+        status = complain(STATUS_USAGE, "%s", why.text);
+    coa_node_file_done(&f);
+    return status;
+}
+
+int host_owner_open(struct host_owner *ret, const char *dir)
+{
+    struct mk_fault why = {{0}};
+    int rv;
+
+    *ret = (struct host_owner){
+        .dir = dir,
+        .site = {file_in_folder(dir, HOST_CONFIG), &ret->key.peer, .files = &ret->files},
+        .client = {.as = &ret->key, .timeout_ms = OWNER_ASK_MS}};
+    if (target_kind_of(ret->site.config) != TARGET_FILE)
+        return target_refuse(dir, "a node file");
+    rv = owner_load(ret);
+    if (rv != 0)
+        return rv;
+    rv = mk_loop_open(&ret->site.loop, NULL, &why);
+    if (rv == 0)
+        rv = mk_network_open(ret->site.loop, &ret->client.network, &(struct mk_network_options){0},
+                             &why);
+    return complain_of(rv, &why);
+}
+
+void host_owner_close(struct host_owner *o)
+{
+    mk_network_close(o->client.network);
+    mk_loop_free(o->site.loop);
+    present_done(&o->files.present);
+    mk_key_done(&o->key);
+    mk_arena_done(&o->arena);
+}
+
+int host_owner_complain(const struct host_owner *o, int error, const struct mk_fault *why)
+{
+    if (error != MK_EUNREACHABLE)
+        return complain_of(error, why);
+    return complain(STATUS_TIMEOUT, "your node does not answer (%s); %s", why->text,
+                    target_fill("start it with `coalition host start @`", o->dir));
+}
+
+static bool owner_never(void *arg)
+{
+    (void)arg;
+    return false;
+}
+
+void host_owner_pause(struct host_owner *o)
+{
+    mk_loop_run_until(o->site.loop, owner_never, NULL, OWNER_PAUSE_MS);
+}

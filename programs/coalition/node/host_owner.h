@@ -1,0 +1,25 @@
+/* host_owner.h - an owner's connection to its own running node, for `host agree` and `host remove`.
+ * Functions return a status, after a complaint. */
+#ifndef PROGRAMS_HOST_OWNER_H
+#define PROGRAMS_HOST_OWNER_H
+
+#include "proposal_kinds.h"
+
+struct host_owner {
+    const char *dir;   /* as the user named it */
+    struct mk_key key; /* the node's; it only signs, and the link has a temporary key */
+    struct proposal_site site;
+    struct proposal_files files;
+    struct mk_proposals_client client;
+    struct mk_arena arena;
+};
+
+/** Always end with host_owner_close(). */
+int host_owner_open(struct host_owner *ret, const char *dir);
+void host_owner_close(struct host_owner *o);
+/** The status for an error of a request to the node; 0 for none. */
+int host_owner_complain(const struct host_owner *o, int error, const struct mk_fault *why);
+/** Runs the loop for a moment, between two requests. */
+void host_owner_pause(struct host_owner *o);
+
+#endif

@@ -1,0 +1,179 @@
+/* host_remove.c - `coalition host remove NODE HOST`: proposes to remove a host from the committees
+ * that it shares with the owner's node. */
+#include "confirm.h"
+#include "host.h"
+#include "host_change.h"
+#include "host_owner.h"
+#include "operate/owners.h"
+
+#include <mosaik/text.h>
+#include <mosaik/world.h>
+
+#include <stdio.h>
+#include <string.h>
+
+struct removing {
+    struct words words;
+    const char *components[HOST_LIST_MAX];
+    unsigned n_components;
+    bool yes;
+    struct host_owner owner;
+    json_t *status, *labels;
+    struct mk_peer leaves;
+    struct mk_proposal_committee committees[MK_PROPOSAL_COMMITTEES_MAX];
+    size_t n;
+};
+
+static bool remove_is_chosen(const struct removing *r, const json_t *component)
+{
+    bool named = r->n_components == 0;
+
+    for (unsigned i = 0; i < r->n_components; i++)
+        named |= strcmp(r->components[i], text_at(component, "component")) == 0;
+    return named && !json_is_object(json_object_get(component, "retired"));
+}
+
+/* Appends the peers of a component's roster, and returns all of the buffer's. */
+static struct mk_peers remove_add_roster(struct mk_buf *io, const json_t *component)
+{
+    const json_t *roster = json_object_get(component, "roster");
+    struct mk_peer peer;
+
+    for (size_t i = 0; i < json_array_size(roster); i++) {
+        const char *hex = json_string_value(json_array_get(roster, i));
+
+        if (hex != NULL && mk_peer_unhex(&peer, mk_str_of(hex)) == 0)
+            mk_buf_put(io, &peer, sizeof peer);
+    }
+    return (struct mk_peers){(const void *)io->p, io->n / sizeof peer};
+}
+
+static int remove_find_host(struct removing *r)
+{
+    const json_t *all = json_object_get(r->status, "components");
+    struct mk_peers members = {0};
+    struct mk_buf peers = {0};
+    int status;
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        if (remove_is_chosen(r, json_array_get(all, i)))
+            members = remove_add_roster(&peers, json_array_get(all, i));
+    }
+    status = host_change_find(&r->leaves, r->words.v[1],
+                              proposal_site_present(&r->owner.site)->hosts, members);
+    mk_buf_done(&peers);
+    return status;
+}
+
+static int remove_add_committee(struct removing *r, const json_t *component)
+{
+    const size_t least = owners_trust(component).rule != MK_TRUST_ALL ? MK_TRUST_MEMBERS_MIN : 1;
+    struct mk_proposal_committee c = {.epoch = (uint64_t)number_of(component, "epoch")};
+    struct mk_buf peers = {0};
+    const struct mk_peers roster = remove_add_roster(&peers, component);
+    const bool has_host = mk_peer_among(&r->leaves, roster.v, roster.n);
+
+    mk_buf_done(&peers);
+    if (!has_host || mk_id_unhex(&c.deployment, mk_str_of(text_at(component, "deployment"))) != 0)
+        return 0;
+    if (roster.n <= least)
+        return complain(STATUS_CHECK,
+                        "%s needs at least %zu members; a new host can take this one's place with "
+                        "`coalition host join --replaces`",
+                        text_at(component, "component"), least);
+    if (r->n == MK_PROPOSAL_COMMITTEES_MAX)
+        return complain(STATUS_USAGE, "a proposal names at most %u committees; use --component",
+                        MK_PROPOSAL_COMMITTEES_MAX);
+    r->committees[r->n++] = c;
+    json_array_append(r->labels, json_object_get(component, "component"));
+    return 0;
+}
+
+static int remove_check_named(const struct removing *r, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(r->labels); i++) {
+        if (strcmp(json_string_value(json_array_get(r->labels, i)), name) == 0)
+            return 0;
+    }
+    return complain(STATUS_USAGE,
+                    "--component %s: your node shares no such committee with that host; `coalition "
+                    "status` lists them",
+                    name);
+}
+
+static int remove_plan(struct removing *r)
+{
+    const struct mk_proposals_client *c = &r->owner.client;
+    struct mk_fault why = {{0}};
+    struct mk_buf text = {0};
+    const int rv = mk_node_ask_status(c->network, c->address, c->timeout_ms, &text, &why);
+    const json_t *all;
+    int status;
+
+    r->status = rv == 0 ? json_loadb((const char *)text.p, text.n, 0, NULL) : NULL;
+    mk_buf_done(&text);
+    status = rv != 0 ? host_owner_complain(&r->owner, rv, &why) : remove_find_host(r);
+    all = json_object_get(r->status, "components");
+    for (size_t i = 0; status == 0 && i < json_array_size(all); i++) {
+        if (remove_is_chosen(r, json_array_get(all, i)))
+            status = remove_add_committee(r, json_array_get(all, i));
+    }
+    for (unsigned i = 0; status == 0 && i < r->n_components; i++)
+        status = remove_check_named(r, r->components[i]);
+    return status;
+}
+
+static int remove_propose(struct removing *r)
+{
+    struct host_owner *o = &r->owner;
+    const struct mk_proposal_record record =
+        host_change_propose(&(struct host_change){.leaves = {true, r->leaves}},
+                            (struct mk_proposal_committees){r->committees, r->n}, &o->key,
+                            mk_wall_ms(o->site.loop), &o->arena);
+    struct mk_proposal_view v;
+    struct mk_fault why = {{0}};
+    const int rv = mk_proposals_hand(&o->client, &v, &record, (struct mk_bytes){0},
+                                     (struct mk_bytes){0}, &o->arena, &why);
+
+    if (rv != 0)
+        return host_owner_complain(o, rv, &why);
+    if (r->words.json)
+        print_json(json_pack("{s:o, s:O, s:I}", "hash", json_id(&v.hash), "components", r->labels,
+                             "needed", (json_int_t)v.missing + 1));
+    else
+        printf("You propose to %.*s.\nWithin %u days, %u more of the owners must run:\n"
+               "  coalition host agree NODE %s\n",
+               (int)v.summary.n, v.summary.p, HOST_CHANGE_DAYS, v.missing, MK_HEX(&v.hash));
+    return 0;
+}
+
+int cmd_host_remove(int argc, char **argv)
+{
+    struct removing r = {0};
+    const struct cli_option options[] = {
+        {"component", 'c', "C",
+         "Only from this committee; may be repeated (default: all that your node shares with it)",
+         .text = r.components, .count = &r.n_components, .max = HOST_LIST_MAX},
+        OPTION_YES(&r.yes),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "NODE HOST", .options = options, .json = JSON_ONE, .least = 2, .most = 2};
+    int status;
+
+    parse_command(&r.words, &syntax, argc, argv);
+    r.labels = json_array();
+    status = host_owner_open(&r.owner, r.words.v[0]);
+    if (status == 0)
+        status = remove_plan(&r);
+    if (status == 0)
+        status =
+            confirm(r.yes, "This proposes and agrees to remove %s from %zu of your committees.",
+                    r.words.v[1], r.n);
+    if (status == 0)
+        status = remove_propose(&r);
+    json_decref(r.status);
+    json_decref(r.labels);
+    host_owner_close(&r.owner);
+    return status;
+}

@@ -1,0 +1,353 @@
+/* join_survey.c - see join_survey.h. */
+#include "join_survey.h"
+#include "host_change.h"
+#include "operate/owners.h"
+
+#include <mosaik/text.h>
+#include <mosaik/wallet.h>
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SURVEY_LOOK_MS 1000u /* it doubles; a dead member makes every look take its full time */
+#define SURVEY_ADVICE "get a new handshake, made with `coalition handshake NODE` on a present host"
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+static void survey_note_member(struct join_survey *s, const struct health_member *m)
+{
+    struct coa_contact c;
+    const struct coa_contact *known;
+
+    if (m->component == NULL ||
+        coa_contact_parse(&c, mk_arena_str(&s->arena, m->address), NULL) != 0)
+        return;
+    known = coa_contacts_find(s->names, &c.peer);
+    if (known != NULL)
+        c.name = known->name;
+    s->members = coa_contacts_merge(s->members, (struct coa_contacts){&c, 1}, &s->arena);
+}
+
+static int survey_read(struct join_survey *s, struct join_committee *c, const struct health *h)
+{
+    struct mk_peer *peers = mk_arena_take(&s->arena, MK_ROSTER_MAX * sizeof *peers);
+    const json_t *status = h->best->component;
+    struct mk_roster roster;
+    struct mk_id id;
+    const int rv =
+        owners_roster(&roster, &id, peers, status, &c->component.reference, h->best->address);
+
+    if (rv != 0)
+        return rv;
+    c->answered = true;
+    c->retired = health_is_retired(h);
+    c->has_leader = text_at(status, "leader")[0] != '\0';
+    c->epoch = roster.epoch;
+    c->roster = roster.peers;
+    c->trust = owners_trust(status);
+    for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
+        survey_note_member(s, m);
+        c->outdated |= m->component != NULL && json_object_get(m->node, "through") == NULL &&
+                       json_object_get(m->node, "proposals") == NULL;
+    }
+    return 0;
+}
+
+static bool survey_can_run(const struct join_committee *c)
+{
+    const struct component *x = &c->component;
+
+    return x->reference.has_version0 &&
+           (x->is_module || (x->organism != NULL && x->organism->notes.committee.n > 0));
+}
+
+static int survey_ask(struct join_survey *s, uint32_t timeout_ms)
+{
+    const uint64_t deadline = deadline_in(timeout_ms);
+    struct mk_survey *asked = examined_survey(&s->examined, 0);
+    bool all = false;
+    int status = 0;
+
+    for (uint32_t ms = SURVEY_LOOK_MS; status == 0 && !all && left_until(deadline) > 1; ms *= 2) {
+        mk_survey_ask(asked, (uint32_t)mk_min(ms, left_until(deadline)));
+        all = true;
+        for (size_t i = 0; status == 0 && i < s->n; i++) {
+            struct health h;
+
+            health_read(&h, asked, i, &s->v[i].component.reference, /* any_deployment= */ false);
+            if (h.best != NULL && survey_can_run(&s->v[i]))
+                status = survey_read(s, &s->v[i], &h);
+            all &= s->v[i].answered || !survey_can_run(&s->v[i]);
+            health_done(&h);
+        }
+    }
+    mk_survey_free(asked);
+    return status;
+}
+
+/* --- choosing --------------------------------------------------------------------------------- */
+
+static bool survey_has(const struct join_committee *c, const struct mk_peer *peer)
+{
+    return mk_peer_among(peer, c->roster.v, c->roster.n);
+}
+
+static bool survey_is_named(const struct join_committee *c, const struct join_wish *w)
+{
+    for (unsigned i = 0; i < w->n_components; i++) {
+        if (agent_is_named(&c->component, w->components[i]))
+            return true;
+    }
+    return false;
+}
+
+/* Another operator's organism on hosts of its own is not what a new host of the coalition means. */
+static bool survey_is_on_common_hosts(const struct join_survey *s, const struct join_committee *c)
+{
+    bool has_modules = false;
+
+    for (const struct join_committee *m = s->v; m < s->v + s->n; m++) {
+        has_modules |= m->component.is_module && m->answered;
+        for (size_t i = 0; m->component.is_module && i < m->roster.n; i++) {
+            if (survey_has(c, &m->roster.v[i]))
+                return true;
+        }
+    }
+    return !has_modules;
+}
+
+static int survey_check_answers(const struct join_survey *s, const struct join_wish *w)
+{
+    bool any = false;
+
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        const bool needed = w->n_components > 0 ? survey_is_named(c, w)
+                                                : survey_can_run(c) && c->component.is_module;
+
+        any |= c->answered;
+        if (needed && !survey_can_run(c))
+            return complain(STATUS_USAGE,
+                            "%s has no file with a `committee` for %s; use that organism's own "
+                            "handshake",
+                            w->handshake, c->name);
+        if (needed && !c->answered)
+            return complain(STATUS_TIMEOUT,
+                            "no member of %s answers; check the network, or " SURVEY_ADVICE,
+                            c->name);
+        if (w->n_components == 0 && survey_can_run(c) && !c->answered && s->n > 1)
+            complain(STATUS_DONE, "warning: no member of %s answers, so it is left out", c->name);
+    }
+    return any ? 0
+               : complain(STATUS_TIMEOUT,
+                          "no committee of %s answers; check the network, or " SURVEY_ADVICE,
+                          w->handshake);
+}
+
+static int survey_find_leaver(struct join_survey *s, const struct join_wish *w)
+{
+    struct mk_buf all = {0};
+    int status;
+
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        if (c->answered)
+            mk_buf_put(&all, c->roster.v, c->roster.n * sizeof *c->roster.v);
+    }
+    status = host_change_find(&s->leaves.v, w->replaces, s->names,
+                              (struct mk_peers){(const void *)all.p, all.n / sizeof s->leaves.v});
+    s->leaves.some = status == 0;
+    mk_buf_done(&all);
+    if (status == 0 && mk_peer_eq(&s->leaves.v, &w->self.peer))
+        return complain(STATUS_USAGE,
+                        "--replaces names this host's own key; a member that has only "
+                        "lost its data or moved needs no proposal, so just start it");
+    return status;
+}
+
+static int survey_check_name(const struct join_survey *s, const struct join_wish *w)
+{
+    const struct coa_contact *other = coa_contacts_named(s->names, w->self.name);
+
+    if (other == NULL || mk_peer_eq(&other->peer, &w->self.peer) ||
+        (s->leaves.some && mk_peer_eq(&other->peer, &s->leaves.v)))
+        return 0;
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        if (!c->retired && survey_has(c, &other->peer))
+            return complain(STATUS_CHECK,
+                            "a member of %s is called %.*s; choose another --name, or add "
+                            "--replaces %.*s",
+                            c->name, (int)other->name.n, other->name.p, (int)other->name.n,
+                            other->name.p);
+    }
+    return 0;
+}
+
+static int survey_check_chosen(const struct join_committee *c, const struct join_wish *w)
+{
+    const struct coa_organism_file *own = c->component.organism;
+
+    if (c->retired)
+        return complain(STATUS_CHECK, "%s of %s is retired; " SURVEY_ADVICE, c->name, w->handshake);
+    if (own != NULL && own->published != NULL)
+        return complain(STATUS_USAGE,
+                        "this program lacks the code of %s; get it from its author and add "
+                        "--program FILE, or choose the other committees with --component",
+                        c->name);
+    if (c->seated)
+        return 0;
+    if (!c->has_leader)
+        complain(STATUS_DONE,
+                 "warning: %s has no leader, and cannot change its members until a majority runs",
+                 c->name);
+    if (c->outdated)
+        complain(STATUS_DONE,
+                 "warning: a member of %s runs an older release, whose owner must upgrade to agree",
+                 c->name);
+    return 0;
+}
+
+static int survey_choose(struct join_survey *s, const struct join_wish *w)
+{
+    bool any = false;
+    int status = 0;
+
+    for (struct join_committee *c = s->v; status == 0 && c < s->v + s->n; c++) {
+        c->seated = survey_has(c, &w->self.peer);
+        if (w->n_components > 0)
+            c->chosen = survey_is_named(c, w);
+        else if (c->answered)
+            c->chosen =
+                s->leaves.some ? survey_has(c, &s->leaves.v) : survey_is_on_common_hosts(s, c);
+        c->chosen |= c->seated;
+        any |= c->chosen && !c->seated;
+        status = c->chosen ? survey_check_chosen(c, w) : 0;
+    }
+    if (status == 0 && !any)
+        return complain(STATUS_CHECK, "this host's key is a member already; just start the node");
+    return status;
+}
+
+static int survey_list(struct join_survey *s, const struct join_wish *w)
+{
+    struct examined_committee named;
+    int status = 0;
+
+    s->n = s->examined.n;
+    s->v = mk_arena_take(&s->arena, (s->n + 1) * sizeof *s->v);
+    for (size_t i = 0; i < s->n; i++) {
+        const struct component *c = &s->examined.v[i].component;
+
+        s->v[i].component = *c;
+        s->v[i].name = mk_arena_str(&s->arena, c->organism != NULL ? c->organism->config.name
+                                                                   : c->reference.label)
+                           .p;
+    }
+    s->names = coa_file_contacts(&s->examined.agents->file, &s->arena);
+    for (unsigned i = 0; status == 0 && i < w->n_components; i++)
+        status = examined_find(&s->examined, w->components[i], &named);
+    return status;
+}
+
+int join_survey(struct join_survey *ret, const struct join_wish *w)
+{
+    int status;
+
+    *ret = (struct join_survey){0};
+    status = examined_open(&ret->examined, w->handshake, NULL, 0);
+    if (status == 0)
+        status = survey_list(ret, w);
+    if (status == 0)
+        status = survey_ask(ret, w->timeout_ms);
+    if (status == 0)
+        status = survey_check_answers(ret, w);
+    if (status == 0 && w->replaces != NULL)
+        status = survey_find_leaver(ret, w);
+    if (status == 0)
+        status = survey_check_name(ret, w);
+    return status != 0 ? status : survey_choose(ret, w);
+}
+
+void join_survey_done(struct join_survey *s)
+{
+    examined_close(&s->examined);
+    mk_arena_done(&s->arena);
+}
+
+/* --- what a member must show ------------------------------------------------------------------ */
+
+static bool survey_has_ticket(const char *dir, const struct mk_peer *self, const struct mk_id *aud)
+{
+    struct dirent **entries = NULL;
+    struct mk_arena a = {0};
+    const int n = scandir(dir, &entries, NULL, NULL);
+    bool found = false;
+
+    for (int i = 0; i < n; i++) {
+        const char *dot = strrchr(entries[i]->d_name, '.');
+        struct mk_claims claims;
+        struct mk_bytes ticket;
+
+        found |= dot != NULL && strcmp(dot, ".ticket") == 0 &&
+                 load_kept(&a, host_path(&a, dir, entries[i]->d_name), &ticket, NULL) == 0 &&
+                 mk_ticket_claims(&claims, ticket) && mk_peer_eq(&claims.sub, self) &&
+                 mk_id_eq(&claims.aud, aud);
+        free(entries[i]);
+    }
+    free(entries);
+    mk_arena_done(&a);
+    return found;
+}
+
+static const struct mk_acl_clauses *survey_clauses(const struct join_survey *s,
+                                                   const struct component *c)
+{
+    return c->is_module ? &coa_module_body(&s->examined.agents->file.config, c->kind)->acl.clauses
+                        : &c->organism->config.acl.clauses;
+}
+
+static bool survey_wants_ticket(const struct mk_acl_clause *c)
+{
+    return c->tag == mk_acl_clause_RecogniseOwnIssuer || c->tag == mk_acl_clause_RecogniseIssuer ||
+           c->tag == mk_acl_clause_RecogniseAnyIssuer;
+}
+
+static bool survey_wants_quote(const struct mk_acl_clause *c)
+{
+    return c->tag == mk_acl_clause_RequireTdx || c->tag == mk_acl_clause_VerifyPeerTdx ||
+           c->tag == mk_acl_clause_TdxInSet || c->tag == mk_acl_clause_AttestationFloor;
+}
+
+int join_check_acls(const struct join_survey *s, const struct mk_peer *self, const char *dir)
+{
+    struct mk_buf missing = {0};
+    int status = 0;
+
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        const struct mk_acl_clauses *all = c->chosen ? survey_clauses(s, &c->component) : NULL;
+        const struct mk_id *aud = &c->component.reference.stable_id;
+        bool ticket = false, quote = false;
+
+        for (size_t i = 0; all != NULL && i < all->n; i++) {
+            ticket |= survey_wants_ticket(&all->v[i]);
+            quote |= survey_wants_quote(&all->v[i]);
+        }
+        if (quote)
+            complain(STATUS_DONE,
+                     "warning: %s requires TDX quotes; add [attest] to the node file before you "
+                     "start it (docs/attestation.md)",
+                     c->name);
+        if (ticket && !survey_has_ticket(dir, self, aud))
+            mk_buf_printf(
+                &missing,
+                "\n  %s: coalition tickets issue FILE --key KEY --sub %s --aud %s -o %.8s.ticket",
+                c->name, MK_HEX(self), MK_HEX(aud), MK_HEX(aud));
+    }
+    if (missing.n > 0)
+        status =
+            complain(STATUS_CHECK,
+                     "members need tickets. Ask the issuer's operator for these, put them into "
+                     "%s, and run this command again:%s",
+                     dir, mk_buf_text(&missing));
+    mk_buf_done(&missing);
+    return status;
+}

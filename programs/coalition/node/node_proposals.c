@@ -1,0 +1,168 @@
+/* node_proposals.c - see node_proposals.h. */
+#include "node_proposals.h"
+#include "host.h"
+#include "host_change.h"
+#include "later_hosts.h"
+#include "node_log.h"
+#include "target.h"
+
+#include <mosaik/world.h>
+
+#define PROPOSALS_PAUSE_NS (100 * MK_MS) /* at least, between two rounds */
+#define PROPOSALS_BUSY_NS (500 * MK_MS)  /* between rounds, soon after any news */
+#define PROPOSALS_BUSY_ROUNDS 60u
+
+struct node_proposals {
+    struct proposal_site site;
+    struct proposal_files files;
+    const struct mk_key *key;
+    struct mk_id joining; /* the hash of HOST_JOIN_FILE, when it was last read */
+    struct mk_id own;     /* of the proposal in it */
+    struct mk_timer timer;
+    unsigned busy_rounds;
+    bool rested, due;
+    uint64_t worked_ns;
+};
+
+static void proposals_warn(const char *what, const char *why)
+{
+    struct mk_fault text;
+
+    mk_fault(&text, 0, "%s: %s", what, why);
+    node_log_line(NULL, &(struct mk_log_line){"proposal", .warning = true, .text = text.text});
+}
+
+static int proposals_admit_cb(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
+                              bool by_stranger, struct mk_fault *reterr)
+{
+    const struct node_proposals *p = arg;
+    const struct proposal_kind *kind = proposal_kind_of(h->kind);
+
+    if (kind == NULL)
+        return mk_fault(reterr, MK_ENOTSUP, "the node does not know this kind; upgrade it first");
+    if (by_stranger && !kind->from_strangers)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "only a member or the operator of a committee may propose a %s",
+                        kind->name);
+    return kind->summarise(&p->site, summary, h, reterr);
+}
+
+/* Once every first host has been replaced, the node's files name nobody who still runs. */
+static void proposals_hint_later_hosts(const struct node_proposals *p)
+{
+    struct coa_contacts hosts = {0};
+    struct mk_arena a = {0};
+    struct mk_fault why;
+
+    if (later_hosts_read(&hosts, target_directory(p->site.config), &a, &why) != 0)
+        proposals_warn("the later hosts are not dialed", why.text);
+    for (size_t i = hosts.n; i-- > 0;) {
+        if (!mk_peer_eq(&hosts.v[i].peer, p->site.self))
+            mk_network_hint(mk_node_network(p->site.node), hosts.v[i].address, NULL);
+    }
+    mk_arena_done(&a);
+}
+
+static void proposals_timer_cb(struct mk_timer *t)
+{
+    struct node_proposals *p = mk_container_of(t, struct node_proposals, timer);
+
+    p->due = p->rested;
+    if (!p->rested && p->busy_rounds > 0)
+        mk_timer_start(p->site.loop, t, p->worked_ns + PROPOSALS_BUSY_NS);
+    p->rested = true;
+}
+
+struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *node,
+                                           const char *config, const struct mk_key *key)
+{
+    struct node_proposals *p = mk_alloc(sizeof *p);
+
+    p->site = (struct proposal_site){config, &key->peer, loop, node, .files = &p->files};
+    p->site.proposals =
+        mk_proposals_open(node, &(struct mk_proposals_options){proposals_admit_cb, p});
+    p->key = key;
+    p->timer.cb = proposals_timer_cb;
+    p->due = true;
+    proposals_hint_later_hosts(p);
+    return p;
+}
+
+void node_proposals_close(struct node_proposals *p)
+{
+    if (p == NULL)
+        return;
+    mk_timer_stop(&p->timer);
+    mk_proposals_close(p->site.proposals);
+    present_done(&p->files.present);
+    mk_free(p);
+}
+
+bool node_proposals_are_due(const struct node_proposals *p)
+{
+    return p->due || (p->rested && mk_proposals_changed(p->site.proposals));
+}
+
+/* A node that was seated long ago still has the file, and its proposal has expired. */
+static void proposals_offer_own(struct node_proposals *p, struct mk_bytes file, struct mk_arena *a)
+{
+    struct mk_proposal_record r;
+    struct mk_fault why = {{0}};
+    int rv = mk_decode(&r, &mk_proposal_record_type, file, a, &why);
+
+    if (rv == 0) {
+        p->own = mk_proposal_hash(&r.header);
+        rv = mk_proposals_add(p->site.proposals, &r, &why);
+    }
+    if (rv != 0 && !(rv == MK_ESTALE && host_change_is_done(&p->site, &r.header)))
+        proposals_warn(HOST_JOIN_FILE " is not offered; if this host still lacks a seat, run "
+                                      "`coalition host join` again",
+                       why.text);
+}
+
+static void proposals_read_own(struct node_proposals *p)
+{
+    struct mk_arena a = {0};
+    const char *path = mk_files_beside(&a, p->site.config, MK_STR(HOST_JOIN_FILE));
+    struct mk_bytes file;
+
+    if (path_exists(path) && load_kept(&a, path, &file, NULL) == 0) {
+        const struct mk_id hash = mk_hash(file);
+
+        if (!mk_id_eq(&hash, &p->joining))
+            proposals_offer_own(p, file, &a);
+        p->joining = hash;
+    }
+    mk_arena_done(&a);
+}
+
+static void proposals_work_cb(void *arg, const struct mk_proposal_view *v)
+{
+    struct node_proposals *p = arg;
+    const struct proposal_kind *kind = proposal_kind_of(v->record.header.kind);
+    struct mk_proposal_record r = v->record;
+
+    /* `host join` was run again, and owners should not be asked twice. */
+    if (!mk_id_is_zero(&p->own) && !mk_id_eq(&p->own, &v->hash) &&
+        host_change_seats(&r.header, p->site.self)) {
+        mk_proposal_sign_update(&r, (struct mk_proposal_update){1, .cancels = true}, p->key);
+        mk_proposals_add(p->site.proposals, &r, NULL);
+    } else if (kind != NULL) {
+        kind->work(&p->site, v);
+    }
+}
+
+void node_proposals_work(struct node_proposals *p)
+{
+    proposals_read_own(p);
+    if (mk_proposals_changed(p->site.proposals))
+        p->busy_rounds = PROPOSALS_BUSY_ROUNDS;
+    else if (p->busy_rounds > 0)
+        p->busy_rounds--;
+    mk_proposals_each(p->site.proposals, proposals_work_cb, p);
+    p->worked_ns = mk_now(p->site.loop);
+    p->due = false;
+    p->rested = p->busy_rounds == 0;
+    if (!p->rested)
+        mk_timer_start(p->site.loop, &p->timer, p->worked_ns + PROPOSALS_PAUSE_NS);
+}

@@ -1,0 +1,18 @@
+/* node_proposals.h - a running node's side of proposals: it hands each to its kind, and offers the
+ * proposal that `host join` has left in its directory. */
+#ifndef PROGRAMS_NODE_PROPOSALS_H
+#define PROGRAMS_NODE_PROPOSALS_H
+
+#include <mosaik/node.h>
+
+struct node_proposals;
+
+/** Everything is borrowed; config is the path of the node file. Close it before the node. */
+struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *node,
+                                           const char *config, const struct mk_key *key);
+void node_proposals_close(struct node_proposals *p); /* NULL is fine */
+/** Should node_proposals_work() run now? Call that also every two seconds. */
+bool node_proposals_are_due(const struct node_proposals *p);
+void node_proposals_work(struct node_proposals *p);
+
+#endif

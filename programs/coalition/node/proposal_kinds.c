@@ -1,0 +1,43 @@
+/* proposal_kinds.c - see proposal_kinds.h. */
+#include "proposal_kinds.h"
+#include "host_change.h"
+
+#include <mosaik/text.h>
+#include <mosaik/world.h>
+
+#define KINDS_FILES_NS (5 * MK_S) /* strangers must not make a node parse its files at will */
+
+static const struct proposal_kind *const proposal_kinds[] = {
+    &host_change_kind,
+};
+
+const struct proposal_kind *proposal_kind_of(struct mk_str name)
+{
+    for (size_t i = 0; i < MK_COUNT(proposal_kinds); i++) {
+        if (mk_str_is(name, proposal_kinds[i]->name))
+            return proposal_kinds[i];
+    }
+    return NULL;
+}
+
+const struct present *proposal_site_present(const struct proposal_site *s)
+{
+    struct proposal_files *f = s->files;
+
+    if (f->read_ns == 0 || mk_now(s->loop) >= f->read_ns + KINDS_FILES_NS) {
+        present_done(&f->present);
+        present_read(&f->present, s->config, NULL); /* it lists whatever it can read */
+        f->read_ns = mk_max(mk_now(s->loop), 1);
+    }
+    return &f->present;
+}
+
+const char *proposal_site_name(const struct proposal_site *s, const struct mk_peer *peer,
+                               struct mk_arena *a)
+{
+    const struct coa_contact *c = coa_contacts_find(proposal_site_present(s)->hosts, peer);
+
+    if (c != NULL && c->name.n > 0)
+        return mk_arena_str(a, c->name).p;
+    return mk_arena_printf(a, "%.16s", MK_HEX(peer));
+}
