@@ -9,6 +9,7 @@
 #include <mosaik/evidence.h>
 
 #define COMMITTEES_ASK_MS 2000u /* for members to answer */
+#define COMMITTEES_QUORUM_PROTOCOL 6u
 #define COMMITTEES_AGAIN_MIN_MS 100u
 #define COMMITTEES_AGAIN_MAX_MS 800u
 
@@ -62,6 +63,15 @@ static void committees_hear(struct rotation_view *v, const struct mk_status_answ
     json_decref(node);
 }
 
+static bool committees_is_recent(const struct mk_status_answer *a)
+{
+    json_t *node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
+    const bool recent = web_get_number(node, "newest_protocol") >= COMMITTEES_QUORUM_PROTOCOL;
+
+    json_decref(node);
+    return recent;
+}
+
 static void committees_look(struct rotation_view *v, struct mk_survey *survey, uint32_t left_ms)
 {
     mk_survey_ask(survey, (uint32_t)mk_min(left_ms / 2, COMMITTEES_ASK_MS));
@@ -71,6 +81,8 @@ static void committees_look(struct rotation_view *v, struct mk_survey *survey, u
 
         if (a->status != 0)
             v->silent = a->address;
+        else
+            v->n_recent += committees_is_recent(a);
         if ((int)i == v->health.best)
             v->best = mk_survey_route(survey, 0, i);
         if (v->health.members[i].component >= 0)

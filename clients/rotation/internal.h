@@ -124,6 +124,7 @@ struct rotation_view {
     uint64_t readers, clients;  /* connected, at all members together */
     uint64_t clocks_ms[MK_ROSTER_MAX]; /* the wall clocks of those that answered, ascending */
     unsigned n_clocks;
+    unsigned n_recent; /* nodes that answered, and whose program can found with a quorum */
     uint32_t left_ms;
 };
 /** This host's wall clock, unless most of that committee's members have another time. */

@@ -5,4 +5,5 @@ organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_year': files('test/test_year.c', 'test/hosts.c')}
 organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('test/live_standalone.py'),
                    'rotation_health': files('test/live_health.py')}
-organisms_heavy += {'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
+organisms_heavy += {'absent': files('test/live_absent.py'),
+                    'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}

@@ -30,6 +30,11 @@ static int steps_answers(struct rotation *r, const struct rotation_view *v, void
         return steps_is_spent(r, v);
     if (v->silent.n == 0)
         return 0;
+    if (v->n_recent >= mk_trust_quorum(&v->of->trust, &v->of->roster)) {
+        rotation_note(r, "%s of the new %s does not answer; a quorum is enough, and it can follow",
+                      v->silent.p, v->of->label.p);
+        return 0;
+    }
     return mk_fault(
         r->fault, MK_ETIMEDOUT,
         "%s of the new %s does not answer; start that node, or name the present members "
@@ -37,7 +42,17 @@ static int steps_answers(struct rotation *r, const struct rotation_view *v, void
         v->silent.p, v->of->label.p);
 }
 
-/* A founding needs every member. Afterwards a majority will do. */
+/* A quorum will do. A member that runs the release and does not vote yet gets half of the time. */
+static bool steps_is_founded(const struct rotation *r, const struct rotation_view *v)
+{
+    bool joins = false;
+
+    for (unsigned i = 0; i < v->health.n; i++)
+        joins |= v->health.members[i].component >= 0 && !v->health.members[i].votes;
+    return v->health.majority && !v->health.edited && !v->health.writes_blocked &&
+           (!joins || v->left_ms <= r->o->timeout_ms / 2);
+}
+
 static int steps_runs(struct rotation *r, const struct rotation_view *v, void *unused)
 {
     (void)unused;
@@ -45,6 +60,11 @@ static int steps_runs(struct rotation *r, const struct rotation_view *v, void *u
         return steps_is_spent(r, v);
     if (r->step == ROTATION_DEPLOY ? v->health.why[0] == '\0' : v->health.majority)
         return 0;
+    if (r->step == ROTATION_DEPLOY && steps_is_founded(r, v)) {
+        rotation_note(r, "the new %s runs with %u of %u members; the others join once they have %s",
+                      v->of->label.p, v->health.voting, v->health.n, r->o->folder);
+        return 0;
+    }
     return mk_fault(r->fault, MK_ETIMEDOUT,
                     "the new %s is not ready (%.200s); is %s in `releases` of each member's node?",
                     v->of->label.p, v->best.n > 0 ? v->health.why : "no member runs it",

@@ -22,7 +22,7 @@
  *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress;
  *      credit grows, and snapshots have a conversation of their own; Handover
  *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
- *   6  members compare their results before they sign them */
+ *   6  results are compared before they are signed; unlisted members; reserved seats */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 

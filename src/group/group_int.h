@@ -107,6 +107,7 @@ struct mk_member {
     uint64_t seat_signed; /* reseat.c: the Raft id that it has signed */
     uint64_t ask_seat_ns; /* when it may be asked for that again */
     struct mk_signature seat_signature;
+    enum mk_seat_answer seat_told, seat_heard; /* reserved.c: on this conversation */
 
     struct mk_member_results results; /* results.c */
     struct mk_disk_report report;     /* reports.c: its last one */

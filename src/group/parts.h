@@ -58,6 +58,7 @@ struct mk_admission_part {
 struct mk_found_part {
     uint64_t raft_id;
     bool named;     /* the Raft id is durable: it may be named on links */
+    bool undecided; /* it may still take its reserved seat, and names Raft id 0 until then */
     bool known;     /* the Founding is durable here, or being made so */
     bool sign_wait; /* the member came with an empty disk, and signs nothing yet */
     struct mk_founding founding;
@@ -65,6 +66,14 @@ struct mk_found_part {
     struct mk_arena mem;
     struct mk_store_wait wait;
 };
+
+/** Founding with a quorum. */
+struct mk_reserved_part {
+    uint64_t begin_ns; /* when it stops waiting for the rest; 0: no quorum is there */
+};
+
+/** Whether a peer may take its reserved seat. */
+enum mk_seat_answer { MK_SEAT_UNANSWERED, MK_SEAT_AGREED, MK_SEAT_REFUSED };
 
 /** Rosters and seats. */
 struct mk_reseat_part {
@@ -579,6 +588,7 @@ struct mk_group {
     struct mk_members_part members;
     struct mk_admission_part admission;
     struct mk_found_part found;
+    struct mk_reserved_part reserved;
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;
     struct mk_ended_part ended;

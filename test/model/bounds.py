@@ -32,6 +32,7 @@ EVIDENCE = 'honest_clear liar_named'
 REMOVAL = 'one_change nothing_lost goes_on'
 ROSTER = 'one_history nothing_lost'
 WRITES = 'authentic at_most_once sessions_end admitted timely answered fresh'
+FOUNDING = 'one_founding one_disk'
 
 
 def each(clauses: str, broken: str) -> dict[str, str]:
@@ -98,6 +99,16 @@ BOUNDS = [
           without=each('no_ticket_bound', 'admitted')),
     Bound('writes', THREE + 'liars=2 life=1 horizon=1 commands=1 gated=1', fails='admitted timely'),
 
+    Bound('founding', THREE + 'young=3', FOUNDING + ' completes', reaches='late_seat fell_back',
+          without=each('no_hidden_id no_patience', 'completes')),
+    Bound('founding', THREE + 'young=1 wipes=1', FOUNDING, without=each('no_old_disk', 'one_disk')),
+    Bound('founding', THREE + 'wipes=1 misjudged', 'one_holder', fails='one_disk',
+          without=each('no_witnesses no_memory', 'one_holder')),
+    Bound('founding', FOUR + 'liars=1', FOUNDING + ' completes'),
+    Bound('founding', FOUR + 'liars=1 wipes=1', FOUNDING),
+
+    Bound('founding', FOUR + 'young=4', FOUNDING + ' completes', nightly=True),
+    Bound('founding', FOUR + 'wipes=2', FOUNDING, nightly=True),
     Bound('log', FOUR + DEEPER + 'liars=1 wipes=1', LOG, nightly=True),
     Bound('log', FOUR + BINARY + 'liars=1 wipes=2', LOG, nightly=True),
     Bound('log', FOUR + BINARY + 'restores=1', LOG, nightly=True),

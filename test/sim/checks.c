@@ -303,7 +303,7 @@ static bool excused(const struct cluster *c, const char *why)
 
 static void check_opened(struct cluster *c, struct process *p)
 {
-    if (p->group == NULL && !excused(c, p->failed))
+    if (p->group == NULL && (c->unaccepted >> p->i & 1) == 0 && !excused(c, p->failed))
         cluster_violation("member %u does not open: %s", p->i, p->failed);
 }
 

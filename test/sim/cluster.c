@@ -5,6 +5,7 @@
 #include "checks.h"
 #include "toy.h"
 #include "collections/certificate.h"
+#include "group/roster/reserved.h"
 #include "state/state.h"
 
 #include "base/assert.h"
@@ -77,6 +78,19 @@ static int open_group(struct process *p, struct mk_fault *f)
     return mk_group_open(p->env, p->net, p->store, &p->group, &o, f);
 }
 
+static int open_member(struct process *p, struct mk_fault *f)
+{
+    const struct cluster *c = p->c;
+
+    if (c->o.release && (c->old >> p->i & 1) == 0)
+        mk_reserved_date_store(p->env, p->store);
+    if ((c->unaccepted >> p->i & 1) != 0)
+        return 0;
+    if (c->release_ms != 0)
+        mk_reserved_allow(p->env, p->store, &c->deployment, c->release_ms);
+    return open_group(p, f);
+}
+
 static int open_witness(struct process *p, struct mk_fault *f)
 {
     struct mk_witness_options o = {0};
@@ -130,7 +144,7 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
     p->c->restored &= ~(1u << p->i);
     if (mk_store_open(e, &p->store, &(struct mk_store_options){0}, &f) != 0 ||
         mk_net_open(e, &p->net, &net) != 0 || mk_net_listen(p->net, own_address(node), &f) != 0 ||
-        open_witness(p, &f) != 0 || open_group(p, &f) != 0) {
+        open_witness(p, &f) != 0 || open_member(p, &f) != 0) {
         snprintf(p->failed, sizeof p->failed, "%s", f.text);
         return p;
     }
@@ -185,6 +199,7 @@ struct cluster *cluster_new(const struct cluster_options *o)
 
     c->o = *o;
     c->old = o->old;
+    c->unaccepted = o->release ? ~0u : 0;
     c->n = (o->n == 0 ? 3 : o->n) + o->spares;
     make_keys(c);
     c->stable_id = mk_id_of_text(MK_STR("a simulated component"));

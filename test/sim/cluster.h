@@ -52,6 +52,7 @@ struct cluster_options {
     unsigned lease_ms; /* reads under a lease; 0: none. Three of four gets ask for one. */
     unsigned uncured;
     enum mk_trust_rule trust;             /* from the founding on */
+    bool release;                         /* nodes date their logs, and all begin as `unaccepted` */
     bool unfounded;                       /* nobody is started with --found */
     const struct mk_acl_composition *acl; /* NULL: OPEN */
     struct mk_id own_issuer;
@@ -116,10 +117,13 @@ struct cluster {
     unsigned snatches;     /* each has a key of its own: histories of one key stay short */
     unsigned old, foreign; /* bits: at their next boot of an older build, with another machine */
     struct mk_code code;   /* that the next member to boot says it runs */
-    unsigned rogues;       /* bit i: another program runs on member i's node */
-    unsigned aside;        /* bits: at its next boot puts its log away as damaged */
-    unsigned wiped;        /* bits: lost the disk in this swarm */
-    unsigned restored;     /* bits: at its next boot its log is marked as `restore` does */
+    /* Not 0: members start as those of a release that began at this unix time. */
+    uint64_t release_ms;
+    unsigned unaccepted; /* bits: at its next boot its node runs without the member */
+    unsigned rogues;     /* bit i: another program runs on member i's node */
+    unsigned aside;      /* bits: at its next boot puts its log away as damaged */
+    unsigned wiped;      /* bits: lost the disk in this swarm */
+    unsigned restored;   /* bits: at its next boot its log is marked as `restore` does */
     unsigned strangers[CLUSTER_MEMBERS_MAX]; /* bits: whose addresses it lacks at its next boot */
     struct cluster_view {
         unsigned strangers; /* bits: members that the client does not ask */

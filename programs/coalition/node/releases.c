@@ -5,6 +5,7 @@
 #include "rotation/release.h"
 
 #include <coalition/bind.h>
+#include <internal/reserved.h>
 #include <mosaik/redeploy.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -359,6 +360,17 @@ void releases_mark_founded(struct releases *r)
     }
 }
 
+/* Only for a deployment that starts empty. At any stage, so that a member that comes late takes its
+ * seat even if the others have no leader. */
+static void releases_reserve_seat(struct releases *r, const struct release *x,
+                                  const struct rotation_component *c, struct mk_node *node)
+{
+    const bool ran_before = path_exists(releases_mark_path(r, &c->deployment));
+
+    if (node != NULL)
+        mk_node_reserve_seat(node, &c->deployment, ran_before ? 0 : x->manifest.started_ms);
+}
+
 static int releases_start_one(struct releases *r, const struct release *x,
                               const struct rotation_component *c, struct component_use use,
                               struct mk_fault *reterr)
@@ -382,6 +394,7 @@ static int releases_start_one(struct releases *r, const struct release *x,
     if (new.mark != NULL && path_exists(new.mark))
         new.mark = NULL;
     use.found = new.mark != NULL;
+    releases_reserve_seat(r, x, c, use.node);
     rv = each_component(r->config, &only, use, &r->arena, reterr);
     if (rv == 0)
         r->hosted = mk_arena_copy(&r->arena, &new, sizeof new);
@@ -404,6 +417,8 @@ int releases_start(struct releases *r, struct component_use use, struct mk_fault
 {
     int last = 0;
 
+    if (use.node != NULL && r->file.releases.p != NULL)
+        mk_node_date_log(use.node);
     for (struct release *x = r->all; x != NULL; x = x->next) {
         for (size_t i = 0; x->pending && i < x->manifest.components.n; i++) {
             const struct rotation_component *c = &x->manifest.components.v[i];

@@ -8,13 +8,15 @@
  * Failure modes: a member of the old build that comes afterwards is refused at its hello, on
  * both sides, saying both numbers; one that finds the Level in its own log, or a snapshot of that
  * level, stops and says the same. A member that is away keeps its group at the level it has,
- * unless a quorum is replacing it by a peer that needs the next one (roster/unlisted.h).
+ * unless a quorum is replacing it by a peer that needs the next one (roster/unlisted.h), or it has
+ * never taken its reserved seat (roster/reserved.h).
  *
  * A check: every member takes the hash of its whole state at one entry of the log, on demand, since
  * it costs as much as a snapshot without the surfaces; operators compare what the members say
  * (`coalition committee --check`). */
 #include "group/certificates/results.h"
 #include "group/group_int.h"
+#include "group/roster/reserved.h"
 #include "group/roster/unlisted.h"
 
 #include <stdio.h>
@@ -35,7 +37,7 @@ bool mk_level_takes_part(const struct mk_group *g, const struct mk_member *m)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
 
-    return m->used &&
+    return m->used && !mk_reserved_is_vacant(m) &&
            (m->in_roster || (m->raft_id != 0 && mk_configuration_find(c, m->raft_id) != NULL));
 }
 

@@ -6,6 +6,7 @@
 #include "group/member/full_disk.h"
 #include "group/member/replaying.h"
 #include "group/roster/prepare.h"
+#include "group/roster/reserved.h"
 #include "group/roster/standby.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
@@ -56,6 +57,10 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
     if (g->reseat.ahead.epoch > g->reseat.roster.epoch) {
         snprintf(out, n, "waits for the founding from any member of the roster of epoch %llu",
                  (unsigned long long)g->reseat.ahead.epoch);
+        return;
+    }
+    if (g->found.undecided) {
+        mk_reserved_explain(g, out, n);
         return;
     }
     if (!g->options.found || g->members.self != 0) {

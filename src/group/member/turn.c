@@ -11,6 +11,7 @@
 #include "group/recovery/restored.h"
 #include "group/roster/ended.h"
 #include "group/group_int.h"
+#include "group/roster/reserved.h"
 #include "group/member/full_disk.h"
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
@@ -84,6 +85,7 @@ static void turn_rearm(struct mk_group *g)
     at = mk_min(at, mk_min(mk_pending_deadline(g), mk_query_deadline(g)));
     at = mk_min(at, mk_mend_deadline(g));
     at = mk_min(at, mk_lineage_deadline(g));
+    at = mk_min(at, mk_reserved_deadline(g));
     at = mk_min(at, mk_full_disk_deadline(g));
     at = mk_min(at, mk_restored_deadline(g));
     if (turn_runs_consensus(g))
@@ -150,6 +152,7 @@ static void turn_run(struct mk_task *t)
         mk_exec_turn(g);
         mk_lineage_turn(g);
         mk_peers_turn(g);
+        mk_reserved_turn(g);
         mk_found_turn(g);
         mk_mend_turn(g);
         if (turn_runs_consensus(g))

@@ -5,6 +5,8 @@
  *   blank --(shown one with another id for it, or none)--> it keeps the Founding and starts
  *            with an empty log; it waits until it is given a seat (reseat.c)
  *
+ * The member of a release may first be undecided, and found with a quorum instead (reserved.c).
+ *
  * Storing: index 1 the configuration of the Raft ids, index 2 the Founding, both of
  * term 1, and the Founding as a fact, so that it can be given to a member that asks when the log's
  * beginning has gone into a snapshot. Consensus starts when that is durable; only then does the
@@ -20,6 +22,7 @@
 #include "group/group_int.h"
 #include "group/byzantine/seals.h"
 #include "group/member/written.h"
+#include "group/roster/reserved.h"
 
 #include <mosaik/wallet.h>
 
@@ -52,18 +55,24 @@ static void found_raft_id_stored(struct mk_store_wait *w, int status)
     mk_group_wake(g);
 }
 
-static void found_draw_raft_id(struct mk_group *g)
+/* Returns the lsn. */
+static uint64_t found_put_raft_id(struct mk_group *g)
 {
     struct mk_buf b = {0};
     uint64_t lsn = 0;
 
-    while (g->found.raft_id == 0)
-        mk_entropy(g->env, &g->found.raft_id, sizeof g->found.raft_id);
     mk_buf_put_u64le(&b, g->found.raft_id);
     mk_store_put(g->disk, &lsn, FACT_RAFT_ID, mk_buf_bytes(&b));
     mk_buf_done(&b);
+    return lsn;
+}
+
+static void found_draw_raft_id(struct mk_group *g)
+{
+    while (g->found.raft_id == 0)
+        mk_entropy(g->env, &g->found.raft_id, sizeof g->found.raft_id);
     g->found.wait.cb = found_raft_id_stored;
-    mk_store_wait(g->store, &g->found.wait, lsn);
+    mk_store_wait(g->store, &g->found.wait, found_put_raft_id(g));
 }
 
 /* Copies the Founding's bytes into the group and decodes them there. */
@@ -80,7 +89,10 @@ void mk_found_open(struct mk_group *g)
     struct mk_bytes pc;
 
     g->found.named = found_read_raft_id(g);
-    if (!g->found.named)
+    g->found.undecided = !g->found.named && mk_reserved_is_allowed(g);
+    if (g->found.undecided)
+        g->found.named = true;
+    else if (!g->found.named)
         found_draw_raft_id(g);
     if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && found_keep_founding(g, pc) == 0)
         g->found.known = true;
@@ -94,7 +106,7 @@ void mk_found_withdraw(struct mk_group *g)
 
 void mk_found_forget(struct mk_group *g)
 {
-    g->found.named = g->found.known = false;
+    g->found.named = g->found.known = g->found.undecided = false;
     g->found.raft_id = 0;
     g->found.offer = MK_ZERO_ID;
 }
@@ -184,6 +196,7 @@ static void found_founding_stored(struct mk_store_wait *w, int status)
         mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
         return;
     }
+    g->found.named = true;
     found_tell_founded(g);
 }
 
@@ -210,6 +223,38 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
     mk_buf_done(&pc);
     mk_buf_done(&one);
     mk_buf_done(&two);
+}
+
+/* --- reserved seats -------------------------------------------------------------------------- */
+
+/* The id and the Founding go into one write, and no hello is sent until it is durable. So nobody
+ * ever sees a blank member with a reserved id. */
+void mk_found_take_reserved(struct mk_group *g, size_t position)
+{
+    struct mk_founding f = g->plan;
+    uint64_t ids[MK_ROSTER_MAX];
+
+    MK_ASSERT(g->found.undecided && !g->found.known && position < f.roster.peers.n);
+    for (size_t i = 0; i < f.roster.peers.n; i++)
+        ids[i] = mk_reserved_id(i);
+    f.raft_ids = (struct mk_raft_ids){ids, f.roster.peers.n};
+    g->found.undecided = g->found.named = false;
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (!g->members.v[i]->up) /* it would get no second hello, and keep our id 0 */
+            mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member only starts");
+    g->found.raft_id = mk_reserved_id(position);
+    found_put_raft_id(g);
+    found_store_founding(g, &f);
+}
+
+/* New conversations name the new id, and bring the Founding again if there is one. */
+void mk_found_decline_reserved(struct mk_group *g)
+{
+    MK_ASSERT(g->found.undecided && !g->found.known);
+    mk_found_forget(g);
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member starts with an empty log");
+    found_draw_raft_id(g);
 }
 
 /* --- the founder ----------------------------------------------------------------------------- */
@@ -409,7 +454,7 @@ static void found_keep_offer(struct mk_group *g, struct mk_member *m, const stru
 
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
 {
-    if (g->found.known || g->life.state == MK_GROUP_DAMAGED)
+    if (g->found.known || g->found.undecided || g->life.state == MK_GROUP_DAMAGED)
         return;
     m->founded = true;
     if (!found_as_planned(g, f)) {

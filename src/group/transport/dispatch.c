@@ -8,6 +8,7 @@
 #include "group/requests/ask.h"
 #include "group/signed.h"
 #include "group/roster/handover.h"
+#include "group/roster/reserved.h"
 #include "group/transport/admission.h"
 #include "state/retirement.h"
 
@@ -71,6 +72,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Founding:
         mk_found_received(g, m, &msg->u.founding);
+        break;
+    case mk_member_message_SeatIsFree:
+        mk_reserved_received(m, msg->u.seat_is_free);
         break;
     case mk_member_message_Raft:
         mk_drive_received(g, m, msg->u.raft);

@@ -20,6 +20,7 @@
 #include "group/member/full_disk.h"
 #include "group/byzantine/seals.h"
 #include "group/member/written.h"
+#include "group/roster/reserved.h"
 #include "net/bulk.h"
 #include "tickets/copy.h"
 
@@ -108,6 +109,7 @@ static void peers_take_hello(struct mk_member *m, const struct mk_member_hello *
     m->raft_id = h->raft_id;
     m->highest_signed = h->highest_signed;
     m->reported = true;
+    mk_reserved_hello(m);
 }
 
 static void peers_member_up(struct mk_member *m)
@@ -133,6 +135,7 @@ static void peers_member_up(struct mk_member *m)
     mk_epoch_greet(g, m);
     mk_seals_greet(g, m);
     mk_rejoin_greet(m);
+    mk_reserved_greet(m);
     mk_pending_routes_changed(g);
     mk_group_changed(g);
     mk_group_wake(g);

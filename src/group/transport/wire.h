@@ -163,7 +163,8 @@ MK_STRUCT_DECLARE(mk_result_report, MK_RESULT_REPORT_TABLE)
 MK_STRUCT_DECLARE(mk_wire_code, MK_WIRE_CODE_TABLE)
 
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
- * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now. */
+ * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
+ * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat. */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
     F(S, Hello, 0, mk_member_hello, hello)                \
     F(S, Founding, 1, mk_founding, founding)              \
@@ -202,7 +203,8 @@ MK_STRUCT_DECLARE(mk_wire_code, MK_WIRE_CODE_TABLE)
     F(S, Overdue, 34, mk_wire_raft, overdue)              \
     F(S, Complaint, 35, mk_peer, complaint)               \
     F(S, Result, 36, mk_result_report, result)            \
-    F(S, Code, 37, mk_wire_code, code)
+    F(S, Code, 37, mk_wire_code, code)                    \
+    F(S, SeatIsFree, 38, mk_bool, seat_is_free)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

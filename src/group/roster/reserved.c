@@ -1,0 +1,273 @@
+/* reserved.c - see reserved.h (spec/committees.md, "Reserved seats"; test/model/founding.pml).
+ *
+ * Each peer of the first roster has a reserved Raft id, so there is only one Founding with them and
+ * every member can compute it. Nobody draws it up, so there is no contest between founders and
+ * nothing to forge. A member that comes weeks later is just a follower that is far behind.
+ *
+ * That is safe as long as no second disk takes the same seat. Two independent checks see to it:
+ *
+ *   the log is older than the release, so no earlier disk can have run this deployment
+ *   enough members to make a quorum agree, and none agrees that has met the holder of that seat
+ *
+ *   undecided --(a quorum agrees)-----------------> stores that Founding
+ *   undecided --(too many refuse for a quorum)----> draws a random id: an ordinary blank member
+ *
+ * An undecided member names Raft id 0. An ordinary founder of any release needs an id of everybody,
+ * so it cannot found while anybody may still take a reserved seat. */
+#include "group/roster/reserved.h"
+
+#include "group/byzantine/seals.h"
+#include "group/group_int.h"
+#include "group/member/written.h"
+#include "group/roster/prepare.h"
+
+#include <stdio.h>
+
+#define FACT_LOG_SINCE "since"       /* u64le unix ms, in a part of the store that has no group */
+#define FACT_SEAT_ALLOWED "reserved" /* u64le 1 */
+#define FACT_SEATS_MET "met"         /* u64le: bit i, the holder of the i-th reserved id was seen */
+
+#define RESERVED_FIRST_ID UINT64_C(0x7265736572766500)
+#define RESERVED_GRACE_MS 3000u /* for the others, once a quorum is there */
+#define RESERVED_SKEW_MS 30000u /* by which the operator's clock may be ahead */
+/* A host that starts before its clock is set would make a new log look older than any release. */
+#define RESERVED_EARLIEST_MS UINT64_C(1600000000000)
+
+/* --- the age of the log ----------------------------------------------------------------------- */
+
+static uint64_t reserved_get(const struct mk_store_group *part, const char *key)
+{
+    struct mk_bytes v;
+
+    if (part == NULL || mk_store_damage(part)[0] != '\0' || mk_store_get(part, &v, key) != 0)
+        return 0;
+    return mk_read_u64le(&(struct mk_reader){v.p, v.n, false});
+}
+
+/* 0 removes the fact. */
+static void reserved_put(struct mk_store_group *part, const char *key, uint64_t value)
+{
+    struct mk_buf b = {0};
+
+    if (value != 0)
+        mk_buf_put_u64le(&b, value);
+    mk_store_put(part, NULL, key, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+/* The date is kept in the log itself, so that it cannot outlive it. `restore` removes it. */
+static struct mk_store_group *reserved_dated_part(struct mk_store *s)
+{
+    const struct mk_id id = mk_id_of_text(MK_STR("mosaik.log.since"));
+
+    return mk_store_group(s, &id);
+}
+
+void mk_reserved_date_store(struct mk_env *e, struct mk_store *s)
+{
+    struct mk_store_group *part = reserved_dated_part(s);
+
+    if (mk_store_damage(part)[0] != '\0')
+        mk_store_remove(part, NULL);
+    if (reserved_get(part, FACT_LOG_SINCE) == 0 && mk_wall_ms(e) >= RESERVED_EARLIEST_MS)
+        reserved_put(part, FACT_LOG_SINCE, mk_wall_ms(e));
+}
+
+/* A release that is dated in the future would be newer than disks that replace this one. */
+void mk_reserved_allow(struct mk_env *e, struct mk_store *s, const struct mk_id *deployment,
+                       uint64_t started_ms)
+{
+    struct mk_store_group *part = mk_store_group(s, deployment);
+    const uint64_t since_ms = reserved_get(reserved_dated_part(s), FACT_LOG_SINCE);
+    struct mk_bytes id;
+    const bool allowed = since_ms != 0 && since_ms < started_ms &&
+                         started_ms <= mk_wall_ms(e) + RESERVED_SKEW_MS &&
+                         mk_store_get(part, &id, FACT_RAFT_ID) != 0;
+
+    if (mk_store_damage(part)[0] == '\0' && allowed != (reserved_get(part, FACT_SEAT_ALLOWED) != 0))
+        reserved_put(part, FACT_SEAT_ALLOWED, allowed);
+}
+
+/* --- seats ------------------------------------------------------------------------------------ */
+
+uint64_t mk_reserved_id(size_t position)
+{
+    return RESERVED_FIRST_ID + position;
+}
+
+/* In the first roster; MK_ROSTER_MAX: it is not on it. */
+static size_t reserved_position(const struct mk_group *g, const struct mk_peer *peer)
+{
+    for (size_t i = 0; i < g->plan.roster.peers.n; i++)
+        if (mk_peer_eq(&g->plan.roster.peers.v[i], peer))
+            return i;
+    return MK_ROSTER_MAX;
+}
+
+bool mk_reserved_is_allowed(const struct mk_group *g)
+{
+    return reserved_get(g->disk, FACT_SEAT_ALLOWED) != 0 &&
+           mk_roster_has(&g->plan.roster, mk_net_self(g->net));
+}
+
+/* Was the group founded with a seat for m, of whose use this member has no sign? A clock reading in
+ * the log is one, since every member proposes one as soon as it has a leader. */
+static bool reserved_is_unused(const struct mk_member *m)
+{
+    const struct mk_group *g = m->g;
+    const size_t at = reserved_position(g, &m->peer);
+
+    return g->found.known && at < g->found.founding.raft_ids.n &&
+           g->found.founding.raft_ids.v[at] == mk_reserved_id(at) &&
+           (reserved_get(g->disk, FACT_SEATS_MET) >> at & 1) == 0 &&
+           mk_state_last_ms(g->st, &m->peer) == 0 &&
+           (mk_state_founding(g->st) == NULL ||
+            mk_state_seat(g->st, &m->peer) == mk_reserved_id(at));
+}
+
+/* The fact precedes, in the log, anything that this member acknowledges together with m. */
+void mk_reserved_hello(struct mk_member *m)
+{
+    struct mk_group *g = m->g;
+    const size_t at = reserved_position(g, &m->peer);
+    const uint64_t met = reserved_get(g->disk, FACT_SEATS_MET);
+
+    if (at < MK_ROSTER_MAX && m->raft_id == mk_reserved_id(at) && (met >> at & 1) == 0 &&
+        g->life.state != MK_GROUP_DAMAGED)
+        reserved_put(g->disk, FACT_SEATS_MET, met | UINT64_C(1) << at);
+}
+
+/* Its node runs, with a program that could not join once the level has risen without it. */
+static bool reserved_is_older(const struct mk_member *m)
+{
+    const struct mk_link *l = mk_net_link(m->g->outer, &m->peer);
+
+    return l != NULL && mk_link_protocols(l).newest < MK_PROTOCOL_RESERVED;
+}
+
+bool mk_reserved_is_vacant(const struct mk_member *m)
+{
+    return !m->up && reserved_is_unused(m) && !reserved_is_older(m);
+}
+
+/* --- answers ---------------------------------------------------------------------------------- */
+
+void mk_reserved_greet(struct mk_member *m)
+{
+    m->seat_told = MK_SEAT_UNANSWERED;
+    m->seat_heard = m->newest >= MK_PROTOCOL_RESERVED ? MK_SEAT_UNANSWERED : MK_SEAT_REFUSED;
+}
+
+void mk_reserved_received(struct mk_member *m, bool agrees)
+{
+    m->seat_heard = agrees ? MK_SEAT_AGREED : MK_SEAT_REFUSED;
+    mk_group_wake(m->g);
+}
+
+static bool reserved_is_first_epoch(const struct mk_group *g)
+{
+    return mk_reseat_epoch(g) == g->plan.roster.epoch;
+}
+
+/* A member that has just come with an empty disk cannot know who has been here. */
+static bool reserved_agrees(const struct mk_member *m)
+{
+    const struct mk_group *g = m->g;
+
+    return reserved_is_first_epoch(g) &&
+           (g->found.undecided || (!g->found.sign_wait && reserved_is_unused(m)));
+}
+
+static void reserved_answer(struct mk_member *m)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_SeatIsFree};
+    enum mk_seat_answer answer;
+
+    if (!m->up || m->founded || m->raft_id != 0 ||
+        mk_min(m->newest, mk_net_protocols(m->g->net).newest) < MK_PROTOCOL_RESERVED)
+        return;
+    msg.u.seat_is_free = reserved_agrees(m);
+    answer = msg.u.seat_is_free ? MK_SEAT_AGREED : MK_SEAT_REFUSED;
+    if (answer != m->seat_told && mk_member_send(m, &msg))
+        m->seat_told = answer;
+}
+
+/* --- deciding --------------------------------------------------------------------------------- */
+
+struct reserved_tally {
+    size_t agreed, refused;        /* this member agrees */
+    bool founded;                  /* by one that agrees */
+    const struct mk_member *older; /* away, and of an older release; NULL: none */
+};
+
+static struct reserved_tally reserved_count(const struct mk_group *g)
+{
+    struct reserved_tally t = {.agreed = 1};
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self || !m->used || !mk_roster_has(&g->plan.roster, &m->peer))
+            continue;
+        if (!m->up && reserved_is_older(m))
+            t.older = m;
+        t.agreed += m->up && m->seat_heard == MK_SEAT_AGREED;
+        t.refused += m->up && m->seat_heard == MK_SEAT_REFUSED;
+        t.founded |= m->up && m->seat_heard == MK_SEAT_AGREED && m->founded;
+    }
+    return t;
+}
+
+static size_t reserved_quorum(const struct mk_group *g)
+{
+    return mk_trust_quorum(mk_seals_trust(g), &g->plan.roster);
+}
+
+/* The first to store the Founding needs the permission to found, and gives the rest a moment. */
+static void reserved_decide(struct mk_group *g)
+{
+    const struct reserved_tally t = reserved_count(g);
+    const size_t n = g->plan.roster.peers.n, quorum = reserved_quorum(g);
+    const bool may_begin = t.agreed >= quorum && g->options.found && t.older == NULL;
+
+    if (!may_begin)
+        g->reserved.begin_ns = 0;
+    else if (g->reserved.begin_ns == 0)
+        g->reserved.begin_ns = mk_now(g->env) + mk_members_patience_ns(g, RESERVED_GRACE_MS, 10);
+    if (!reserved_is_first_epoch(g) || t.refused > n - quorum)
+        mk_found_decline_reserved(g);
+    else if ((t.agreed >= quorum && t.founded) ||
+             (may_begin && (t.agreed + t.refused == n || mk_now(g->env) >= g->reserved.begin_ns)))
+        mk_found_take_reserved(g, reserved_position(g, mk_net_self(g->net)));
+}
+
+void mk_reserved_turn(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self)
+            reserved_answer(g->members.v[i]);
+    if (g->found.undecided)
+        reserved_decide(g);
+}
+
+uint64_t mk_reserved_deadline(const struct mk_group *g)
+{
+    return g->found.undecided && g->reserved.begin_ns != 0 ? g->reserved.begin_ns : UINT64_MAX;
+}
+
+void mk_reserved_explain(const struct mk_group *g, char *out, size_t n)
+{
+    const struct reserved_tally t = reserved_count(g);
+
+    if (t.agreed >= reserved_quorum(g) && t.older != NULL)
+        snprintf(out, n,
+                 "waits for %.16s, whose older program could not join later: its owner must accept "
+                 "the release, upgrade, or stop the node",
+                 MK_HEX(&t.older->peer));
+    else if (t.agreed >= reserved_quorum(g))
+        snprintf(out, n, "waits for the founding");
+    else
+        snprintf(out, n, "waits for %zu of the %zu members to run the release; %zu can found it%s",
+                 reserved_quorum(g), g->plan.roster.peers.n, t.agreed,
+                 t.refused > 0 ? ", and a member with a new disk or an older program cannot" : "");
+}
