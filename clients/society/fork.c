@@ -2,6 +2,7 @@
  *
  * The source is only read. node.toml is written last, so an interrupted fork cannot be started. */
 #include "fork.h"
+#include "kit/forking.h"
 
 #include <internal/fork.h>
 #include <mosaik/loop.h>
@@ -12,7 +13,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define REPLAY_TRIES 3u /* a running host may compact its log while it is read */
 #define WALK_DESCRIPTORS 8
 
 struct forking {
@@ -44,56 +44,25 @@ static bool fork_discard(const char *dir)
 
 /* --- the committees --------------------------------------------------------------------------- */
 
-static int fork_replay(struct forking *f, struct mk_replay **ret, size_t i, struct mk_fault *reterr)
+/* Authors sign a message for one society, and the first run imports the members. */
+static int fork_organism(struct forking *f, size_t i, struct mk_fault *reterr)
 {
-    const struct coa_organism_file *file = &f->old.charter->organisms[i];
-    struct mk_roster roster;
-    struct mk_replay_options o = {.roster = &roster};
-    struct coa_start start = {0};
-    int rv;
-
-    coa_organism_start(&start, file);
-    coa_organism_first_roster(file, &start.deployment, &roster, &f->t->arena);
-    o.stable_id = start.stable_id;
-    o.deployment = start.deployment;
-    rv = file->service->machine(&o.machine, &start, reterr);
-    return rv != 0 ? rv : mk_replay_open(f->from, ret, &o, reterr);
-}
-
-static int fork_store(struct forking *f, struct mk_replay *replay, size_t i,
-                      struct mk_fault *reterr)
-{
-    const struct coa_organism_file *file = &f->next.charter->organisms[i];
-    const struct mk_surfaces *content = mk_replay_content(replay);
-    struct mk_fork_options o = {
-        coa_organism_stable_id(&file->config),
-        {f->next.charter->deployments[i], .default_operator = file->notes.operator} };
-    int rv = 0;
-
-    coa_organism_first_roster(file, &o.founding.deployment, &o.founding.roster, &f->t->arena);
-    if (file->service == &workspace_service) {
-        /* Authors sign a message for one society. The first run imports the members. */
-        o.emptied = 1u << WORKSPACE_MAIL | 1u << WORKSPACE_MEMBERS;
-        rv = society_fork_read_members(&f->old, &f->members, content, reterr);
-    }
-    return rv != 0 ? rv : mk_replay_fork(replay, f->to, &o, reterr);
-}
-
-static int fork_committee(struct forking *f, size_t i, struct mk_fault *reterr)
-{
-    struct mk_replay *replay = NULL;
+    const struct coa_organism_file *old = &f->old.charter->organisms[i];
+    const bool is_workspace = old->service == &workspace_service;
+    const uint64_t emptied = is_workspace ? 1u << WORKSPACE_MAIL | 1u << WORKSPACE_MEMBERS : 0;
+    struct coa_copy copy = {0};
     struct mk_fault why = {{0}};
-    int rv = fork_replay(f, &replay, i, &why);
+    int rv = coa_copy_open_organism(f->from, &copy, old, &why);
 
-    for (unsigned tries = 1; rv != 0 && tries < REPLAY_TRIES; tries++)
-        rv = fork_replay(f, &replay, i, &why);
+    if (rv == 0 && is_workspace)
+        rv = society_fork_read_members(&f->old, &f->members, mk_replay_content(copy.replay), &why);
     if (rv == 0)
-        rv = fork_store(f, replay, i, &why);
-    mk_replay_close(replay);
+        rv = coa_copy_continue(&copy, f->to, &f->next.charter->organisms[i], emptied, &why);
+    coa_copy_close(&copy);
     if (rv == 0)
         return 0;
-    return mk_fault(reterr, rv, "cannot fork %.*s from %s: %s",
-                    SOCIETY_STR(f->old.charter->organisms[i].config.name), f->old.folder, why.text);
+    return mk_fault(reterr, rv, "cannot fork %.*s from %s: %s", SOCIETY_STR(old->config.name),
+                    f->old.folder, why.text);
 }
 
 /* A snapshot fits only a state machine with the same parameters. */
@@ -181,7 +150,7 @@ static int fork_fill(struct forking *f, struct mk_fault *reterr)
     if (rv == 0)
         rv = mk_loop_open(&f->to, fork_path(f, &f->next, "state"), reterr);
     for (size_t i = 0; rv == 0 && i < f->old.charter->n_organisms; i++)
-        rv = fork_committee(f, i, reterr);
+        rv = fork_organism(f, i, reterr);
     for (size_t i = 0; rv == 0 && i < MK_COUNT(archived); i++)
         rv = fork_copy_archive(f, archived[i], reterr);
     if (rv == 0)

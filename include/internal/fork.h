@@ -14,6 +14,9 @@ struct mk_fork_options {
 /** As the last entry left them; lent from r. */
 const struct mk_surfaces *mk_replay_content(struct mk_replay *r);
 
+/** The index of the last entry, and the hash of the whole state after it. */
+void mk_replay_position(struct mk_replay *r, uint64_t *ret_index, struct mk_id *ret_state);
+
 /** Durably stores the replayed state below e's directory, as the first snapshot of a new deployment
  * of the same state machine. A retired log is continued from just before its marker. It blocks, and
  * afterwards r can only be closed. MK_ERETIRED: a surface retains nothing but the marker;

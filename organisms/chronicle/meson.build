@@ -2,7 +2,7 @@ organisms_src += files('anchor.c', 'anchoring.c', 'archive.c', 'checkpoint.c', '
                        'driver.c', 'duty.c', 'entry.c', 'log.c', 'machine.c', 'proof.c', 'service.c',
                        'source.c', 'types.c', 'verify.c')
 organisms_src += files('announce.c', 'channel.c', 'feed.c', 'notice.c', 'recorder.c', 'writer.c')
-organisms_src += files('batch.c', 'envelope.c', 'fetching.c', 'history.c', 'nonces.c', 'window.c')
+organisms_src += files('batch.c', 'envelope.c', 'export.c', 'fetching.c', 'history.c', 'nonces.c', 'window.c')
 organisms_headers += ['chronicle/chronicle.h', 'chronicle/audit.h', 'chronicle/batch.h', 'chronicle/notice.h']
 organisms_tests += {'chronicle': files('test/test_chronicle.c'),
                     'chronicle_history': files('test/test_history.c'),

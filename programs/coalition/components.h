@@ -18,6 +18,8 @@ struct component_use {
     int (*sign)(void *arg, struct mk_issuer_options *o, struct mk_fault *fault);
     bool found;           /* blank committees may be founded */
     struct mk_node *node; /* gives out the organisms' configs; NULL: nobody does */
+    /** If set, nothing is opened, and this gets each entry of the node file instead; c is lent. */
+    int (*list)(void *arg, const struct coa_node_component *c, struct mk_fault *fault);
 };
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What

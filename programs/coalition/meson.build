@@ -24,6 +24,8 @@ coalition_src += files('node/host_configure.c', 'node/host_dir.c', 'node/host_in
 subdir('determinism')
 coalition_src += files('node/host_agree.c', 'node/host_change.c', 'node/host_owner.c', 'node/host_remove.c',
   'node/host_join.c', 'node/join_survey.c', 'node/node_proposals.c', 'node/proposal_kinds.c')
+coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',
+  'fork/source.c', 'fork/stage.c', 'fork/state.c', 'fork/survey.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
   'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
 coalition_src += files('operate/backup_directory.c', 'operate/backup_store.c', 'operate/backup_writer.c',

@@ -62,3 +62,8 @@ foreach name, programs : live_tests
        protocol: 'tap', suite: ['live'] + stage, timeout: 600,
        priority: name in long_live ? 2 : 1)
 endforeach
+if python_loads_library
+  test('live_lost_majority', python, args: [apart, files('live_lost_majority.py'), coalition_exe],
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: [mosaik_ffi],
+       protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+endif

@@ -38,6 +38,7 @@ const struct command builtin_commands[] = {
     {"diff", cmd_diff},
     {"doctor", cmd_doctor},
     {"emulator", cmd_emulator},
+    {"fork", cmd_fork},
     {"freeze", cmd_freeze},
     {"get", cmd_get},
     {"handover", cmd_handover},

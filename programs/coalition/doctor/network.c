@@ -323,6 +323,18 @@ static void network_check_unlisted(struct doctor *d, const struct round *r, cons
     }
 }
 
+/* A society has a fork of its own, which the advice about its silent hosts names. */
+static const char *network_committee_advice(const struct doctor *d, const struct health *h)
+{
+    unsigned answered = 0;
+
+    for (unsigned i = 0; i < h->n; i++)
+        answered += h->members[i].component != NULL;
+    return 2 * answered <= h->n && answered > 0 && d->membership.charter == NULL
+               ? "see `coalition status @`; " HEALTH_FORK_ADVICE
+               : "see `coalition status @`";
+}
+
 static void network_check_committee(struct doctor *d, struct round *r, const struct health *h,
                                     const struct examined_committee *c)
 {
@@ -348,7 +360,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
         doctor_note(d, DOCTOR_COMMITTEES,
                     v->majority && !v->edited && !v->writes_blocked ? DOCTOR_WARNING
                                                                     : DOCTOR_PROBLEM,
-                    "see `coalition status @`", "%s: %s", name, v->why);
+                    network_committee_advice(d, h), "%s: %s", name, v->why);
     if (h->best != NULL && !retired)
         network_check_component(d, h->best->component);
     json_decref(conflict);

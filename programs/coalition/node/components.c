@@ -435,6 +435,10 @@ int each_component(const char *config, const struct coa_node_file *file, struct 
         struct mk_component_options o = {
             .replica = a.c->replica, .read_leases = a.c->read_leases, .found = u.found};
 
+        if (u.list != NULL) {
+            rv = u.list(u.arg, a.c, fault);
+            continue;
+        }
         if (a.c->deployment.p != NULL)
             rv =
                 load_kept(arena, mk_files_beside(arena, config, a.c->deployment), &o.record, fault);

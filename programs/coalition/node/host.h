@@ -48,6 +48,8 @@ const char *host_absolute(struct mk_arena *arena, const char *path);
 const char *host_path(struct mk_arena *arena, const char *dir, const char *name);
 /** An address as the user typed it, with the default port if it has none. */
 const char *host_address(struct mk_arena *arena, const char *typed);
+/** Where a node listens by default if others dial it at this address, which has a port. */
+const char *host_listen_address(struct mk_arena *arena, const char *address);
 
 /** The path of a file in a node's `dir` that stands for --found until the node is first ready. It
  * lies with the data, so a node that has lost its disk never founds a committee again. */

@@ -311,15 +311,19 @@ static void file_put_tickets(const struct draft *d, struct mk_buf *text)
     free(entries);
 }
 
+/* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
+const char *host_listen_address(struct mk_arena *arena, const char *address)
+{
+    if (mk_address_is_url(mk_str_of(address)))
+        return "127.0.0.1:" HOST_PEER_PORT;
+    return mk_arena_printf(arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0",
+                           strrchr(address, ':'));
+}
+
 static void file_put(struct draft *d, struct mk_buf *text)
 {
-    /* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
-    const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
     const char *wildcard =
-        mk_address_is_url(mk_str_of(address))
-            ? "127.0.0.1:" HOST_PEER_PORT
-            : mk_arena_printf(&d->arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0",
-                              strrchr(address, ':'));
+        host_listen_address(&d->arena, d->address != NULL ? d->address : ":" HOST_PEER_PORT);
 
     mk_buf_put_str(text, "# Written by `coalition host configure`.");
     file_put_key(text, "\nkey        = ", d->plan->key);

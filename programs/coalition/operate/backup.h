@@ -82,6 +82,9 @@ struct backup_node {
 /** Reads a node file and all that it names. End with _close(), also after a failure. */
 int backup_node_open(struct backup_node *ret, const char *path);
 void backup_node_close(struct backup_node *n);
+/** Visits each text in a value, such as a service's settings. */
+void backup_each_text(const struct mk_type *t, const void *value,
+                      void (*visit)(void *arg, const struct mk_str *text), void *arg);
 /** {component, type, deployment, entries, members}; given. The first two are null if the node file
  * does not name that deployment. */
 json_t *backup_describe(const struct backup_node *n, const struct mk_stored_log *log);

@@ -80,25 +80,24 @@ static void backup_note_setting(struct backup_node *n, const char *base, struct 
                                     json_true());
 }
 
-/* Settings do not declare which of their texts are paths, so each text is a candidate. */
-static void backup_note_texts(struct backup_node *n, const char *base, const struct mk_type *t,
-                              const void *value)
+void backup_each_text(const struct mk_type *t, const void *value,
+                      void (*visit)(void *arg, const struct mk_str *text), void *arg)
 {
     const uint8_t *bytes = value;
 
     if (t->kind == MK_KIND_STR) {
-        backup_note_setting(n, base, *(const struct mk_str *)value);
+        visit(arg, value);
     } else if (t->kind == MK_KIND_OPTION && *(const bool *)value) {
-        backup_note_texts(n, base, t->inner, bytes + t->offset);
+        backup_each_text(t->inner, bytes + t->offset, visit, arg);
     } else if (t->kind == MK_KIND_SEQ) {
         const struct mk_ids *seq = value;
 
         for (size_t i = 0; i < seq->n; i++)
-            backup_note_texts(n, base, t->inner, (const uint8_t *)seq->v + i * t->inner->size);
+            backup_each_text(t->inner, (const uint8_t *)seq->v + i * t->inner->size, visit, arg);
     } else if (t->kind == MK_KIND_STRUCT || t->kind == MK_KIND_ENUM) {
         for (const struct mk_field *f = t->fields; f < t->fields + t->n_fields; f++) {
             if (t->kind == MK_KIND_STRUCT || f->tag == *(const uint32_t *)value)
-                backup_note_texts(n, base, f->type, bytes + f->offset);
+                backup_each_text(f->type, bytes + f->offset, visit, arg);
         }
     }
 }
@@ -107,6 +106,17 @@ struct noting {
     struct backup_node *node;
     const struct coa_node_component *component;
 };
+
+/* Settings do not declare which of their texts are paths, so each text is a candidate. */
+static void backup_note_text(void *arg, const struct mk_str *text)
+{
+    const struct noting *x = arg;
+    struct backup_node *n = x->node;
+    const struct mk_str file = x->component->settings;
+
+    backup_note_setting(n, file.p != NULL ? mk_files_beside(&n->arena, n->path, file) : n->path,
+                        *text);
+}
 
 /* `restore` comes here too, before the user has put a settings file from elsewhere in place. */
 static int backup_note_with_settings(void *arg, struct mk_component_options *o,
@@ -121,8 +131,7 @@ static int backup_note_with_settings(void *arg, struct mk_component_options *o,
     if (service != NULL && service->settings.type != NULL &&
         (file.p != NULL || x->component->settings_table != NULL || !o->replica) &&
         load_settings(&start, service, n->path, x->component, &n->arena, &n->bad_settings) == 0)
-        backup_note_texts(n, file.p != NULL ? mk_files_beside(&n->arena, n->path, file) : n->path,
-                          service->settings.type, start.settings);
+        backup_each_text(service->settings.type, start.settings, backup_note_text, arg);
     return backup_note_component(n, o, fault);
 }
 

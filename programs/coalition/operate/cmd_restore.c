@@ -428,6 +428,31 @@ int restore_inspect(json_t **ret_manifest, const char *backup)
     return status;
 }
 
+int restore_unpack(json_t **ret_manifest, struct store_key *ret_key, const char *backup,
+                   const char *key_path, const char *folder)
+{
+    struct restore r = {.words = {&backup, 1}, .key_path = key_path};
+    int status;
+
+    r.folder = backup_join(&r.arena, folder, "files");
+    status = restore_verify(&r);
+    if (status == 0 && backup_is_of_directory(r.manifest))
+        status = complain(STATUS_USAGE,
+                          "%s is not the backup of one node; restore it, and name a node's "
+                          "directory in it",
+                          backup);
+    if (status == 0)
+        status = restore_tree(&r);
+    if (status == 0)
+        status = restore_outside(&r, folder);
+    if (status == 0) {
+        *ret_manifest = json_incref(r.manifest);
+        *ret_key = r.store;
+    }
+    restore_done(&r);
+    return status;
+}
+
 int cmd_restore(int argc, char **argv)
 {
     struct restore r = {0};

@@ -478,8 +478,11 @@ static int status_verdict(const struct status_input *in, const json_t *spanned, 
     if (answered == 0)
         return complain(STATUS_CHECK, "no node that answered runs a component of %s",
                         in->file != NULL ? in->file : in->directory);
-    return complain(STATUS_CHECK, "%s is not available: %s", text_at(failed, "component"),
-                    text_at(failed, "why"));
+    return complain(STATUS_CHECK, "%s is not available: %s%s", text_at(failed, "component"),
+                    text_at(failed, "why"),
+                    2 * number_of(failed, "answered") <= number_of(failed, "members")
+                        ? "; " HEALTH_FORK_ADVICE
+                        : "");
 }
 
 /* Where a single node was asked for, it comes first. */

@@ -68,7 +68,8 @@ static int recover_choose(const struct recovering *r, const struct health_member
         if (m->component == NULL)
             return complain(STATUS_TIMEOUT,
                             "%.16s does not answer, and may still have its log: start every member "
-                            "with its own key, on an empty directory where the data is lost",
+                            "with its own key, on an empty directory where the data is lost. If "
+                            "a key is lost too, see `coalition fork --help`",
                             m->address.p);
         if (has_log == NULL)
             return complain(STATUS_CHECK, "%.16s runs a build without recovery: upgrade it first",

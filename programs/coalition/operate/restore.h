@@ -27,6 +27,11 @@ struct restore {
  * *ret_manifest is given. */
 int restore_inspect(json_t **ret_manifest, const char *backup);
 
+/** Verifies a node's backup, and writes its `files` and `outside`, decrypted, below folder. The
+ * logs stay in the backup. key_path may be NULL. *ret_manifest and *ret_key are given. */
+int restore_unpack(json_t **ret_manifest, struct store_key *ret_key, const char *backup,
+                   const char *key_path, const char *folder);
+
 /* --- restore_files.c -------------------------------------------------------------------------- */
 
 /** The path of a file of the backup. */
@@ -39,6 +44,8 @@ int restore_make_folder(struct restore *r);
 void restore_undo(struct restore *r);
 /** Writes all below BACKUP/files into r->folder, with empty folders and execute permissions. */
 int restore_tree(struct restore *r);
+/** Writes all below BACKUP/outside into folder/outside. */
+int restore_outside(struct restore *r, const char *folder);
 /** Writes the logs and snapshots of the store at `prefix` in the backup into dir, or all else. */
 int restore_store_part(struct restore *r, const char *prefix, bool logs, const char *dir);
 /** Marks r->logs and the components of r->node as restored, in dir. */

@@ -192,6 +192,20 @@ int restore_tree(struct restore *r)
     return status;
 }
 
+int restore_outside(struct restore *r, const char *folder)
+{
+    const char *path;
+    json_t *hash;
+    int status = 0;
+
+    json_object_foreach(r->files, path, hash)
+    {
+        if (status == 0 && backup_below(path, BACKUP_OUTSIDE) != NULL)
+            status = restore_file(r, path, backup_join(&r->arena, folder, path));
+    }
+    return status;
+}
+
 /* The committee may resume from another member's older backup. The node would then refuse its own
  * committee as rolled back. */
 static bool restore_is_memory_of_own(const struct restore *r, const char *name)

@@ -43,7 +43,7 @@ static bool switch_needs_code(const char *command)
 {
     static const char *const commands[] = {"backup",  "check organism", "compose",  "handshake",
                                            "host",    "node",           "organism", "replay",
-                                           "restore", "services",       "up"};
+                                           "restore", "services",       "up",       "fork"};
 
     for (size_t i = 0; i < MK_COUNT(commands); i++) {
         if (strcmp(command, commands[i]) == 0)
@@ -184,7 +184,8 @@ void project_switch(const char *command, const struct words *w)
     if (*coa_added_services() != NULL) /* the user has started an organism's program directly */
         return;
     if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0 ||
-        strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0)
+        strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0 ||
+        strcmp(command, "fork") == 0)
         switch_by_node_file(file_in_folder(w->v[0], "node.toml"));
     switch_by_project(command, w);
 }

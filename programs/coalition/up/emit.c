@@ -4,6 +4,7 @@
 #include "toml_out.h"
 
 #include <coalition/service.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
@@ -140,12 +141,41 @@ static void emit_clause(struct mk_buf *out, const struct mk_acl_clause *c)
     }
 }
 
-static void emit_acl(struct mk_buf *out, const struct mk_acl_composition *acl)
+/** The keys of an `issuer` clause that say who signs for its root, if that is known. */
+static void emit_issuer(struct mk_buf *out, const struct mk_id *root,
+                        struct coa_foreign_issuers issuers)
+{
+    const struct coa_foreign_issuer *x = issuers.v;
+    struct mk_buf trust = {0};
+    size_t left = issuers.n;
+
+    for (; left > 0 && !mk_id_eq(&x->root, root); left--)
+        x++;
+    if (left == 0)
+        return;
+    if (x->operator.some)
+        mk_buf_printf(out, ", operator = \"%s\"", MK_HEX(&x->operator.v));
+    for (size_t i = 0; i < x->committee.n; i++)
+        coa_toml_put(out, "%s\"%s\"%s", i == 0 ? ", committee = [" : "",
+                     x->committee.v[i].address.p, i + 1 == x->committee.n ? "]" : ", ");
+    mk_trust_put_toml(&trust, &x->trust);
+    for (struct mk_str lines = mk_buf_str(&trust); lines.n > 0;) {
+        const struct mk_str line = mk_str_cut(&lines, '\n');
+
+        mk_buf_printf(out, ", %.*s", (int)line.n, line.p);
+    }
+    mk_buf_done(&trust);
+}
+
+void emit_acl(struct mk_buf *out, const struct mk_acl_composition *acl,
+              struct coa_foreign_issuers issuers)
 {
     mk_buf_put_str(out, "acl = [");
     for (size_t i = 0; i < acl->clauses.n; i++) {
         mk_buf_put_str(out, i > 0 ? ", { " : "{ ");
         emit_clause(out, &acl->clauses.v[i]);
+        if (acl->clauses.v[i].tag == mk_acl_clause_RecogniseIssuer)
+            emit_issuer(out, &acl->clauses.v[i].u.recognise_issuer.root, issuers);
         mk_buf_put_str(out, " }");
     }
     mk_buf_put_str(out, "]\n");
@@ -221,7 +251,7 @@ static void emit_module(struct mk_buf *out, const struct emit_coalition *e,
         coa_toml_text(out, "instance", body->instance);
         for (size_t i = 0; i < type->n_fields; i++)
             emit_module_field(out, type->fields[i], s.content);
-        emit_acl(out, &body->acl);
+        emit_acl(out, &body->acl, e->modules[kind].issuers);
         emit_anchors(out, &e->modules[kind]);
         emit_notes(out, &e->source->modules[kind]);
     }
@@ -274,7 +304,7 @@ void emit_coalition(struct mk_buf *out, const struct emit_coalition *e)
     if (c->ticket_issuer != NULL) {
         mk_buf_put_str(out, "\n[ticket_issuer]\n");
         coa_toml_text(out, "name", c->ticket_issuer->name);
-        emit_acl(out, &c->ticket_issuer->acl);
+        emit_acl(out, &c->ticket_issuer->acl, e->issuer.issuers);
         emit_anchors(out, &e->issuer);
     }
 }
@@ -324,7 +354,7 @@ void emit_organism(struct mk_buf *out, const struct coa_organism_file *f,
     emit_anchors(out, anchors);
     emit_notes(out, &f->notes);
     emit_publish(out, &f->publish);
-    emit_acl(out, &o->acl);
+    emit_acl(out, &o->acl, anchors != NULL ? anchors->issuers : (struct coa_foreign_issuers){0});
     if (f->config.content.n > 0 || f->content != NULL)
         emit_content(out, f);
     emit_span(out, o);

@@ -13,6 +13,7 @@ struct emit_component {
         *config; /* organisms: path of the organism file, relative to the coalition file; NULL */
     struct mk_trust trust;
     bool config_optional;
+    struct coa_foreign_issuers issuers; /* whose rosters its `issuer` clauses state */
 };
 
 struct emit_coalition {
@@ -25,6 +26,10 @@ struct emit_coalition {
     const struct emit_component *lattices;  /* the same of config->lattices */
     struct emit_component modules[COA_MODULE_KINDS], issuer;
 };
+
+/** The line `acl = [...]`. */
+void emit_acl(struct mk_buf *out, const struct mk_acl_composition *acl,
+              struct coa_foreign_issuers issuers);
 
 void emit_coalition(struct mk_buf *out, const struct emit_coalition *e);
 

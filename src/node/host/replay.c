@@ -293,6 +293,12 @@ const struct mk_surfaces *mk_replay_content(struct mk_replay *r)
     return mk_state_surfaces(r->state);
 }
 
+void mk_replay_position(struct mk_replay *r, uint64_t *ret_index, struct mk_id *ret_state)
+{
+    *ret_index = mk_state_index(r->state);
+    *ret_state = mk_image_hash(r->state, &r->state_bytes);
+}
+
 int mk_replay_fork(struct mk_replay *r, struct mk_env *e, const struct mk_fork_options *o,
                    struct mk_fault *reterr)
 {
