@@ -102,7 +102,8 @@ static void advice_note_part(struct diff *d, const struct coa_change *c)
     if (d->folded && coa_acl_names_issuer(c->after->component.reference.acl, root, false))
         advice_about(d, "the operator", c->after,
                      "its ACL names the old TICKETS_ROOT; keep the old "
-                     "signers until it is rotated to the new one");
+                     "signers until it is rotated to the new one, since it refuses the new "
+                     "tickets; `coalition rotate --keep-state` keeps its data");
 }
 
 /* --- the steps -------------------------------------------------------------------------------- */

@@ -142,10 +142,11 @@ int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_iss
         return mk_fault(reterr, MK_EREFUSED, "longer than %u bytes", MK_TICKET_MAX);
     rv = mk_decode(&t, &mk_ticket_type, ticket, &arena, reterr);
     if (rv == 0 && !mk_id_eq(&t.class, root))
-        rv = mk_fault(reterr, MK_EREFUSED,
-                      "it is from issuer %s; tickets of an earlier issuer end when the issuer is "
-                      "rotated: ask for a new one",
-                      MK_HEX(&t.class));
+        rv = mk_fault(
+            reterr, MK_EREFUSED,
+            "it is from issuer %.16s, but this ACL names issuer %.16s; show a ticket of that one, "
+            "or have the operator rotate the component to the other",
+            MK_HEX(&t.class), MK_HEX(root));
     if (rv == 0)
         rv = ticket_body(&claims, t.data, &arena, issuers, root, reterr);
     if (rv == 0)

@@ -211,8 +211,7 @@ static void test_refused_foreign_class(void **state)
 
     clause(s, own_issuer());
     issue(s, &c, (struct forge){.class = &s->other_root});
-    refused(s, 0, "RecogniseOwnIssuer",
-            "tickets of an earlier issuer end when the issuer is rotated");
+    refused(s, 0, "RecogniseOwnIssuer", "but this ACL names issuer");
     issue(s, &c, (struct forge){.flip = true}); /* the right class: its reason is told */
     refused(s, 0, "RecogniseOwnIssuer", "does not verify");
     s->gate.own_issuer = MK_ZERO_ID;
