@@ -112,14 +112,6 @@ int society_consent(struct coa_tool *t, const struct membership *m, struct mk_st
 
 /* --- the running node (node.c, registrar.c, evict.c, seats.c) --------------------------------- */
 
-/** What this host last heard from another host's node. */
-struct society_heard {
-    struct mk_peer peer;
-    uint64_t at_ns;
-    struct membership_consents consents;
-    struct mk_arena arena;
-};
-
 /** A key whose membership is over. */
 struct society_gone {
     struct mk_peer peer;
@@ -149,9 +141,8 @@ struct society_node {
     struct society_settings settings; /* the founder's */
     struct society_duty duties[SOCIETY_ROLES];
     struct society_names names;
-    uint64_t unrefused_ns; /* when no roster change was last refused */
-    struct society_heard heard[MEMBERSHIP_HOSTS_MAX];
-    struct society_gone *gone; /* likewise replaced whenever the loop runs */
+    uint64_t unrefused_ns;     /* when no roster change was last refused */
+    struct society_gone *gone; /* replaced whenever the loop runs */
     size_t n_gone;
 };
 
@@ -176,8 +167,6 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr);
 void society_rosters_configure(struct society_node *s);
 /** Updates the public files. */
 int society_seats_work(struct society_node *s, struct mk_fault *reterr);
-void society_seats_hear(struct society_node *s, const struct mk_peer *host,
-                        const struct membership_consents *consents);
 /** consent.c: signs those of the proposals to which its owner has agreed. */
 void society_seats_sign(struct society_node *s, const struct membership_proposals *proposals);
 

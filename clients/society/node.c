@@ -183,8 +183,6 @@ void society_node_close(struct society_node *s)
     society_view_close(s);
     if (s->applications != NULL)
         mk_issuer_signer_close(s->applications);
-    for (size_t i = 0; i < MK_COUNT(s->heard); i++)
-        mk_arena_done(&s->heard[i].arena);
     mk_arena_done(&s->seats_arena);
     mk_free(s->gone);
     mk_buf_done(&s->news);

@@ -2,6 +2,8 @@
 #include "internal.h"
 #include "tickets.h"
 
+#include <internal/gather.h>
+
 struct deciding {
     struct society_node *s;
     const struct mk_peer *applicant;
@@ -66,7 +68,10 @@ static int registrar_renew(struct deciding *d, const struct membership_renew *ha
     if (!mk_id_eq(&has->files, &c->digest))
         answer->files = c->files;
     if (x->host) {
-        society_seats_hear(s, &x->peer.v, &has->consents);
+        /* Hosts up to release 0.4.0, and consent.c, send roster signatures this way. */
+        for (size_t i = 0; i < has->consents.n; i++)
+            mk_gather_hear(s->o.node, &has->consents.v[i].roster,
+                           &(struct mk_peer_signature){x->peer.v, has->consents.v[i].signature});
         answer->proposals = s->proposals;
     }
     return 0;

@@ -2,10 +2,11 @@
  *
  * With fewer than three hosts the founder alone votes, and the others copy its log. It seats them
  * and takes majority trust in one change. From then on hosts come and go one at a time: each host
- * signs the changes that its own list calls for and sends the signatures with its renewal, and
- * whoever has a quorum of them proposes the change. */
+ * signs the changes that its own list calls for, and the node gathers the signatures
+ * (internal/gather.h). */
 #include "internal.h"
 
+#include <internal/gather.h>
 #include <internal/libc.h>
 
 #include <stdlib.h>
@@ -13,68 +14,6 @@
 #define NOBODY SIZE_MAX
 #define CHANGES_MAX MEMBERSHIP_HOSTS_MAX /* per committee */
 #define PATIENCE_NS (10 * MK_S)          /* refusals are normal while a change is under way */
-
-/* --- signatures ------------------------------------------------------------------------------- */
-
-void society_seats_hear(struct society_node *s, const struct mk_peer *host,
-                        const struct membership_consents *consents)
-{
-    struct society_heard *h = s->heard;
-
-    for (size_t i = 1; i < MK_COUNT(s->heard) && !mk_peer_eq(&h->peer, host); i++) {
-        if (mk_peer_eq(&s->heard[i].peer, host) || s->heard[i].at_ns < h->at_ns)
-            h = &s->heard[i];
-    }
-    mk_arena_done(&h->arena);
-    *h = (struct society_heard){*host, mk_now(s->o.loop)};
-    mk_datum_copy(&h->consents, &membership_consents_type, consents, &h->arena);
-    s->due |= consents->n > 0;
-}
-
-static struct mk_peer_signature rosters_sign(const struct mk_key *key, const struct mk_roster *next,
-                                             enum mk_trust_rule takes)
-{
-    struct mk_peer_signature made = {key->peer};
-    struct mk_buf message = {0};
-
-    mk_trust_proposal_message(&message, next, takes);
-    mk_sign(key, mk_buf_bytes(&message), &made.signature);
-    mk_buf_done(&message);
-    return made;
-}
-
-static bool rosters_has_signed(const struct society_node *s, struct mk_peer_signature *io,
-                               const struct mk_id *roster, struct mk_bytes message)
-{
-    for (const struct society_heard *h = s->heard; h < s->heard + MK_COUNT(s->heard); h++) {
-        for (size_t i = 0; mk_peer_eq(&h->peer, &io->peer) && i < h->consents.n; i++) {
-            io->signature = h->consents.v[i].signature;
-            if (mk_id_eq(&h->consents.v[i].roster, roster))
-                return mk_verify(&io->peer, message, &io->signature) == 0;
-        }
-    }
-    return false;
-}
-
-/* The valid signatures of the present members, in their order. */
-static size_t rosters_gather(const struct society_node *s, struct mk_peer_signature *ret,
-                             const struct membership_proposal *p)
-{
-    const struct mk_id id = mk_roster_id(&p->next);
-    struct mk_buf message = {0};
-    size_t n = 0;
-
-    mk_proposal_message(&message, &p->next);
-    for (size_t i = 0; i < p->present.peers.n; i++) {
-        ret[n].peer = p->present.peers.v[i];
-        if (mk_peer_eq(&ret[n].peer, &s->o.key->peer))
-            ret[n++] = rosters_sign(s->o.key, &p->next, MK_TRUST_ALL);
-        else
-            n += rosters_has_signed(s, &ret[n], &id, mk_buf_bytes(&message));
-    }
-    mk_buf_done(&message);
-    return n;
-}
 
 /* --- planning --------------------------------------------------------------------------------- */
 
@@ -175,15 +114,22 @@ static size_t rosters_plan(struct society_node *s, struct membership_proposal *r
 static int rosters_propose_first(struct society_node *s, const struct membership_proposal *p,
                                  struct mk_fault *reterr)
 {
-    const bool alone = p->present.peers.n == 1;
+    const enum mk_trust_rule takes =
+        p->next.peers.n >= MK_TRUST_MEMBERS_MIN ? MK_TRUST_MAJORITY : MK_TRUST_ALL;
     struct mk_peer_signature made;
+    struct mk_buf message = {0};
     struct mk_key operator_;
-    const int rv = alone ? 0 : society_operator_key(s, &operator_, reterr);
+    int rv;
 
+    if (p->present.peers.n == 1)
+        return mk_gather_roster(s->o.node, &p->next, takes, reterr);
+    rv = society_operator_key(s, &operator_, reterr);
     if (rv != 0)
         return rv;
-    made = rosters_sign(alone ? s->o.key : &operator_, &p->next,
-                        p->next.peers.n >= MK_TRUST_MEMBERS_MIN ? MK_TRUST_MAJORITY : MK_TRUST_ALL);
+    made.peer = operator_.peer;
+    mk_trust_proposal_message(&message, &p->next, takes);
+    mk_sign(&operator_, mk_buf_bytes(&message), &made.signature);
+    mk_buf_done(&message);
     mk_key_done(&operator_);
     return mk_hosted_propose(s->o.node, &p->next, (struct mk_peer_signatures){&made, 1}, reterr);
 }
@@ -197,32 +143,15 @@ static int rosters_propose(struct society_node *s, const struct mk_trust *trust,
     if (trust->rule == MK_TRUST_ALL)
         return n > 0 ? rosters_propose_first(s, v, reterr) : 0;
     for (size_t i = 0; i < n; i++) {
-        struct mk_peer_signature made[MK_ROSTER_MAX];
-        const struct mk_peer_signatures all = {made, rosters_gather(s, made, &v[i])};
+        struct mk_fault why = {{0}};
+        const int tried = mk_gather_roster(s->o.node, &v[i].next, MK_TRUST_ALL, &why);
 
-        if (all.n < mk_trust_quorum(trust, &v[i].present))
-            continue;
-        rv = mk_hosted_propose(s->o.node, &v[i].next, all, reterr);
-        if (rv == 0)
-            break;
+        if (tried == 0)
+            return 0;
+        if (tried != MK_ENOMAJORITY)
+            rv = mk_fault(reterr, tried, "%s", why.text);
     }
     return rv;
-}
-
-/* Has the next renewal carry this host's signatures, or the next answer the proposals. */
-static void rosters_publish(struct society_node *s, const struct membership_proposal *v, size_t n)
-{
-    struct membership_consent *consents =
-        mk_arena_take(&s->seats_arena, (n + 1) * sizeof *consents);
-    const bool news = n > s->renewer.consents.n;
-
-    for (size_t i = 0; i < n; i++)
-        consents[i] = (struct membership_consent){
-            mk_roster_id(&v[i].next), rosters_sign(s->o.key, &v[i].next, MK_TRUST_ALL).signature};
-    s->proposals = (struct membership_proposals){v, s->view.in_files ? n : 0};
-    s->renewer.consents = (struct membership_consents){consents, n};
-    if (news)
-        membership_renewer_poll(&s->renewer, UINT64_MAX);
 }
 
 int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
@@ -235,6 +164,7 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
 
     if (!s->view.from_log && !s->view.in_files)
         return 0;
+    s->renewer.consents = (struct membership_consents){0}; /* consent.c had them in that arena */
     mk_arena_done(&s->seats_arena);
     all = mk_arena_take(&s->seats_arena, charter->n_organisms * CHANGES_MAX * sizeof *all);
     for (size_t i = 0; i < charter->n_organisms; i++) {
@@ -250,7 +180,7 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
         failed |= rosters_propose(s, &c.trust, all + count, n, &why) != 0;
         count += c.trust.rule != MK_TRUST_ALL ? n : 0;
     }
-    rosters_publish(s, all, count);
+    s->proposals = (struct membership_proposals){all, s->view.in_files ? count : 0};
     if (!failed || s->unrefused_ns == 0)
         s->unrefused_ns = mk_now(s->o.loop);
     if (mk_now(s->o.loop) < s->unrefused_ns + PATIENCE_NS)

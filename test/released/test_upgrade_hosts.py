@@ -31,7 +31,7 @@ class Society:
 
     def start(self, program, name):
         self.stop(name)
-        kind, ready = ('society', 'ready:') if name in HOSTS else ('agent', 'running')
+        kind, ready = ('society', 'ready:') if name in (*HOSTS, 'erin') else ('agent', 'running')
         with open(f'{name}.log', 'w') as log:
             self.processes[name] = subprocess.Popen([program, kind, 'run', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.programs[name] = program
@@ -81,6 +81,32 @@ def founded(s):
     s.work('Before the upgrade')
 
 
+def seats(s):
+    """an upgraded host and hosts of the release seat a fourth host together, and remove it again"""
+    def state(host, name='erin'):
+        return next(m['state'] for m in s.members(host)['members'] if m['name'] == name)
+
+    def sizes():
+        views = must(NEW, 'committee', 'team/coalition.toml', '--json', '--wait', *WAIT).splitlines()
+        return {len(json.loads(view)['roster']) for view in views}
+
+    old = built(RELEASE)
+    s.start(NEW, 'carol')
+    must(old, 'society', 'add-host', 'team', '--name', 'erin')
+    must(NEW, 'society', 'host', 'erin.invite', '--at', f'127.0.0.1:{free_port()}', '-o', 'erin', '--yes', *WAIT)
+    s.stop('dave')  # so the quorum needs a signature of each release
+    until(lambda: state('carol'), 'Carol to hear of Erin')
+    must(NEW, 'society', 'add-host', 'carol', '--name', 'erin')
+    s.start(NEW, 'erin')
+    s.start(old, 'dave')
+    until(lambda: sizes() == {4}, 'four hosts')
+    for host in HOSTS:
+        must(s.programs[host], 'society', 'remove', host, 'erin', '--host')
+    until(lambda: sizes() == {3}, 'three hosts')
+    s.stop('erin')
+    s.work('After two changes of hosts')
+
+
 def hosts(s):
     """work continues after each host's upgrade, and after the first one goes back to the release"""
     for step, (name, program) in enumerate([(HOSTS[0], NEW), (HOSTS[0], built(RELEASE)), *((name, NEW) for name in HOSTS)]):
@@ -108,7 +134,7 @@ def gateway(s):
 with tempfile.TemporaryDirectory(prefix='coalition-upgrade-') as folder, contextlib.chdir(folder):
     society = Society()
     try:
-        if failed := play([founded, hosts, gateway], society, go_on=False):
+        if failed := play([founded, seats, hosts, gateway], society, go_on=False):
             for member in society.processes:
                 for line in Path(f'{member}.log').read_text().splitlines()[-8:]:
                     note(f'{member}: {line}')
