@@ -33,7 +33,7 @@
     F(S, mk_id, deployment)               \
     F(S, mk_u64, epoch) /* the newest that the proposer knew; may be 0 */
 MK_STRUCT_DECLARE(mk_proposal_committee, MK_PROPOSAL_COMMITTEE_TABLE)
-MK_SEQ_DECLARE(mk_proposal_committees, mk_proposal_committee) /* not empty; any order */
+MK_SEQ_DECLARE(mk_proposal_committees, mk_proposal_committee) /* not empty; distinct */
 
 /** All zero: none. */
 #define MK_PROPOSAL_CONTENT_TABLE(F, S) \

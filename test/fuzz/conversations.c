@@ -3,8 +3,8 @@
  *
  * Four nodes found a committee in which a minority may lie. The input then speaks in the place of
  * the last one, with its key or with a stranger's: seals, evidence, removals, signed commands, an
- * operator's requests, relays and call backs. A liar may stop the committee while it is there. Once
- * it has gone, none of the other three may have failed, and they must commit again.
+ * operator's requests, proposals, relays and call backs. A liar may stop the committee while it is
+ * there. Once it has gone, none of the other three may have failed, and they must commit again.
  *
  * The first byte chooses the key and the listener. Each step is a byte that names a protocol, or a
  * pause, and a message with its length before it. Raft's messages have targets of their own. */
@@ -14,7 +14,7 @@
 #include "group/removal/ballot.h"
 #include "group/group_int.h"
 #include "net/frame.h"
-#include "node/node.h"
+#include "node/proposals/parts.h"
 #include "state/writes.h"
 #include "toy.h"
 
@@ -50,6 +50,8 @@ static const struct protocol {
     {"callback", OPEN_MESSAGE, NULL},
     {"relay", OPEN_RELAY, NULL},
     {"relayed", OPEN_PEER, NULL},
+    {MK_PROPOSALS_PROTOCOL, OPEN_MESSAGE, &mk_proposal_request_type},
+    {"signatures", OPEN_MESSAGE, &mk_gathered_type},
 };
 #define PROTOCOLS MK_COUNT(protocols)
 
@@ -99,6 +101,14 @@ static void committee_failed(void *arg, const char *why)
     fuzz_broken(why, __FILE__, __LINE__);
 }
 
+static int committee_admit(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
+                           bool by_stranger, struct mk_fault *reterr)
+{
+    (void)arg, (void)by_stranger, (void)reterr;
+    mk_buf_put(summary, h->body.p, h->body.n);
+    return 0;
+}
+
 static void *committee_boot(struct mk_env *e, unsigned i, void *arg)
 {
     static const struct mk_acl_composition open_to_all;
@@ -122,11 +132,13 @@ static void *committee_boot(struct mk_env *e, unsigned i, void *arg)
     FUZZ_CHECK(mk_node_open(e, &node, &options, NULL) == 0);
     FUZZ_CHECK(mk_node_add(node, &component, NULL) == 0);
     mk_node_describe(node, &c->ids[0], MK_BYTES("config", 6));
+    mk_proposals_open(node, &(struct mk_proposals_options){committee_admit});
     return node;
 }
 
 static void committee_destroy(void *node)
 {
+    mk_proposals_close(((struct mk_node *)node)->proposals);
     mk_node_close(node);
 }
 
@@ -173,6 +185,7 @@ struct speaker {
     const struct mk_key *key;
     unsigned listener;
     uint64_t raft_id; /* of the member whose place it takes */
+    uint64_t started_ms;
     struct mk_net *net;
     struct mk_dial dial;
     struct mk_conv *convs[PROTOCOLS];
@@ -184,6 +197,7 @@ static void *speaker_boot(struct mk_env *e, unsigned node, void *arg)
     const struct committee *c = committee();
 
     (void)node;
+    s->started_ms = mk_wall_ms(e);
     mk_env_vouch(e, &s->key->peer);
     FUZZ_CHECK(mk_net_open(e, &s->net, &(struct mk_net_options){s->key, MK_UNIVERSE, true}) == 0);
     mk_net_dial(s->net, &s->dial, &c->peers[s->listener], &c->texts[s->listener][MK_ID_HEX]);
@@ -281,6 +295,32 @@ static struct mk_bytes speaker_sign(const struct speaker *s, struct mk_bytes mes
     return mk_encode_in(a, &mk_member_message_type, &m);
 }
 
+/** An offer gets valid signatures and a time that is accepted, and its chunk becomes its content.
+ */
+static struct mk_bytes speaker_propose(const struct speaker *s, struct mk_bytes message,
+                                       struct mk_arena *a)
+{
+    struct mk_proposal_request q;
+    struct mk_proposal_offer *offer = &q.question.u.offer;
+    struct mk_proposal_record r;
+
+    if (mk_decode(&q, &mk_proposal_request_type, message, a, NULL) != 0 ||
+        q.question.tag != mk_proposal_question_Offer)
+        return message;
+    r = offer->record;
+    r.header.expires_ms = s->started_ms + 1 + r.header.expires_ms % PATIENCE_MS;
+    r.header.content = r.update.v.content = mk_proposal_content_of(offer->chunk);
+    r.header.committees.n = 1;
+    offer->place = (struct mk_proposal_place){r.header.content.hash};
+    offer->record = mk_proposal_sign(&r.header, s->key);
+    if (r.update.some)
+        mk_proposal_sign_update(&offer->record, r.update.v, s->key);
+    if (r.decisions.n > 0)
+        mk_proposal_decide(&offer->record, s->key, r.decisions.v->agrees, r.decisions.v->number, a);
+    q.caller.some = false;
+    return mk_encode_in(a, &mk_proposal_request_type, &q);
+}
+
 static void speaker_say(struct speaker *s, size_t which, struct mk_bytes message)
 {
     static const struct mk_conv_cbs cbs = {.message = speaker_heard, .closed = speaker_closed};
@@ -290,6 +330,8 @@ static void speaker_say(struct speaker *s, size_t which, struct mk_bytes message
 
     if (p->opening == OPEN_HELLO)
         message = speaker_sign(s, message, &arena);
+    if (p->type == &mk_proposal_request_type)
+        message = speaker_propose(s, message, &arena);
     if (speaker_is_linked(s) && (*conv == NULL || p->opening == OPEN_MESSAGE))
         mk_conv_open(speaker_link(s), conv, p->name,
                      speaker_opening(s, p->opening, message, &arena), &cbs, conv);

@@ -27,6 +27,10 @@ foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clock
     timeout: 900, priority: name == 'many' ? 2 : 0,
     suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
 endforeach
+test('scenario_proposals',
+  executable('scenario_proposals', 'scenario_proposals.c', include_directories: inc,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_loop_run_until'),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),

@@ -6,6 +6,7 @@
 #include <internal/gather.h>
 #include <internal/hosted.h>
 #include <mosaik/text.h>
+#include <mosaik/world.h>
 
 #include <string.h>
 #include <strings.h>
@@ -20,6 +21,16 @@ struct change {
     struct coa_contact joins; /* if body.joins is not empty */
     struct mk_arena arena;
 };
+
+/* The contact becomes a line of a file, and of a description that an owner relies on. */
+static bool change_is_one_word(struct mk_str text)
+{
+    for (size_t i = 0; i < text.n; i++) {
+        if ((unsigned char)text.p[i] <= ' ' || (unsigned char)text.p[i] > '~')
+            return false;
+    }
+    return true;
+}
 
 /* End with mk_arena_done(), also after a failure. */
 static int change_read(struct change *ret, const struct proposal_site *s,
@@ -36,6 +47,8 @@ static int change_read(struct change *ret, const struct proposal_site *s,
         return rv;
     if (c->joins.n == 0)
         return c->leaves.some ? 0 : mk_fault(reterr, MK_EMALFORMED, "it changes nothing");
+    if (!change_is_one_word(c->joins))
+        return mk_fault(reterr, MK_EMALFORMED, "a new host's contact is one word in ASCII");
     rv = coa_contact_parse(&ret->joins, mk_arena_str(&ret->arena, c->joins), reterr);
     if (rv != 0)
         return rv;
@@ -183,12 +196,34 @@ static int change_check_name(const struct change *c, struct mk_fault *reterr)
                     MK_HEX(&other->peer), c->joins.name.p);
 }
 
+/* Consent to a change that begins at a later epoch could undo whatever happens before then. */
+static int change_check_time(const struct change *c, struct mk_fault *reterr)
+{
+    const struct mk_proposal_committees *all = &c->header->committees;
+    const struct mk_roster *roster;
+
+    if (c->header->expires_ms >
+        mk_wall_ms(c->site->loop) + (HOST_CHANGE_DAYS + 1) * MK_PROPOSAL_DAY_MS)
+        return mk_fault(
+            reterr, MK_ELIMIT,
+            "a change of hosts lasts at most %u days; check the clocks of both machines",
+            HOST_CHANGE_DAYS);
+    for (size_t i = 0; !mk_peer_eq(&c->header->proposer, c->site->self) && i < all->n; i++) {
+        if (mk_seating_roster(c->site->node, &roster, &all->v[i].deployment) &&
+            roster->epoch < all->v[i].epoch)
+            return mk_fault(reterr, MK_ESTALE, "the node has not reached the proposal's epoch yet");
+    }
+    return 0;
+}
+
 static int change_summarise(const struct proposal_site *s, struct mk_buf *out,
                             const struct mk_proposal_header *h, struct mk_fault *reterr)
 {
     struct change c;
     int rv = change_read(&c, s, h, reterr);
 
+    if (rv == 0)
+        rv = change_check_time(&c, reterr);
     if (rv == 0)
         rv = change_check_name(&c, reterr);
     if (rv == 0 && !change_has_newcomer(&c))
@@ -245,6 +280,7 @@ static int change_describe(const struct proposal_site *s, struct mk_buf *out,
 struct change_progress {
     size_t done, open;
     bool agreed; /* it is done somewhere, and by this proposal's consent */
+    bool undone; /* the newcomer has been removed again somewhere */
 };
 
 static bool change_is_open(const struct change *c, size_t i)
@@ -267,8 +303,13 @@ static struct change_progress change_progress_of(const struct change *c,
 
     for (size_t i = 0; i < c->header->committees.n; i++) {
         const struct mk_seating s = change_seating(c, i);
+        const bool done = mk_seating_is_done(c->site->node, &s);
+        const struct mk_roster *roster;
 
-        x.done += mk_seating_is_done(c->site->node, &s);
+        x.done += done;
+        x.undone |= done && s.joins != NULL &&
+                    mk_seating_roster(c->site->node, &roster, &s.committee.deployment) &&
+                    !mk_roster_has(roster, s.joins);
         x.open += change_is_open(c, i);
         x.agreed |= r != NULL && mk_seating_was_agreed(c->site->node, &s, r);
     }
@@ -333,6 +374,9 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
                          x.done > 0 ? "done in every committee"
                                     : MK_PROPOSAL_NOT_DONE "its committees are retired, or no "
                                                            "longer have that host");
+    } else if (x.undone) {
+        mk_proposals_end(s->proposals, &v->hash,
+                         MK_PROPOSAL_NOT_DONE "the new host has been removed again");
     } else if (host_change_seats(c->header, s->self)) {
         mk_proposals_note(s->proposals, &v->hash,
                           v->missing > 0 ? "waits for the owners to run `coalition host agree`"

@@ -4,9 +4,6 @@
 
 #include <string.h>
 
-/* Content, update, and each again if a second client's upload displaces ours. */
-#define CLIENT_OFFERS_MAX (4 * (MK_PROPOSAL_CONTENT_MAX / MK_PROPOSAL_CHUNK_MAX + 1))
-
 static struct mk_proposal_caller client_caller(const struct mk_proposals_client *c,
                                                const struct mk_peer *server)
 {
@@ -78,7 +75,7 @@ int mk_proposals_hand(const struct mk_proposals_client *c, struct mk_proposal_vi
     const struct mk_id hash = mk_proposal_hash(&r->header);
     int rv = mk_proposal_verify(r, reterr);
 
-    for (unsigned i = 0; rv == 0 && i < CLIENT_OFFERS_MAX; i++) {
+    for (unsigned i = 0; rv == 0 && i < MK_PROPOSAL_OFFERS_MAX; i++) {
         rv = client_ask(c, &answer, &q, a, reterr);
         if (rv != 0 || answer.tag != mk_proposal_answer_Want)
             break;

@@ -61,6 +61,7 @@ static struct intake_upload *intake_upload_of(struct intake *x, const struct mk_
         u = mk_alloc(sizeof *u);
         u->caller = *x->caller;
         mk_list_add_tail(&x->p->uploads, &u->node);
+        mk_proposals_spread(x->p, &x->hash); /* its timer also drops a stalled upload */
     }
     if (!mk_id_eq(&u->content, content))
         mk_buf_clear(&u->bytes);

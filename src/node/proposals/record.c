@@ -153,6 +153,19 @@ static int record_check_update(const struct mk_proposal_record *r, struct mk_fau
     return record_check_content(&u->content, reterr);
 }
 
+/* Named twice, with two epochs, a committee could be changed twice by one consent. */
+static int record_check_committees(const struct mk_proposal_committees *all,
+                                   struct mk_fault *reterr)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        for (size_t k = 0; k < i; k++) {
+            if (mk_id_eq(&all->v[i].deployment, &all->v[k].deployment))
+                return mk_fault(reterr, MK_EMALFORMED, "a proposal names each committee once");
+        }
+    }
+    return 0;
+}
+
 static bool record_is_signed(const struct mk_proposal_record *r)
 {
     const struct mk_id hash = mk_proposal_hash(&r->header);
@@ -175,6 +188,8 @@ int mk_proposal_verify(const struct mk_proposal_record *r, struct mk_fault *rete
 {
     int rv = mk_validate(&mk_proposal_record_type, r, reterr);
 
+    if (rv == 0)
+        rv = record_check_committees(&r->header.committees, reterr);
     if (rv == 0)
         rv = record_check_content(&r->header.content, reterr);
     if (rv == 0 && r->update.some)

@@ -21,6 +21,7 @@ struct spread_delivery {
     struct mk_peer peer;
     struct mk_conv *conv;
     uint64_t due_ns, pause_ns, sent_ns;
+    unsigned offers;      /* of this attempt */
     bool needed;          /* in the last round */
     bool dials;           /* this delivery keeps the link */
     struct mk_id refusal; /* the hash of the last that was logged */
@@ -132,7 +133,8 @@ static void spread_on_answer(struct mk_conv *c, struct mk_bytes m)
     spread_hang_up(d);
     if (e != NULL && rv != 0 && e->is.outcome.n == 0)
         spread_log_refusal(d, why.text);
-    else if (e != NULL && rv == 0 && answer.tag == mk_proposal_answer_Want)
+    else if (e != NULL && rv == 0 && answer.tag == mk_proposal_answer_Want &&
+             d->offers++ < MK_PROPOSAL_OFFERS_MAX)
         spread_send(d, e, &answer.u.want);
     else if (e != NULL && rv == 0 && answer.tag == mk_proposal_answer_View)
         spread_take_decisions(d, &answer.u.view);
@@ -222,6 +224,7 @@ static void spread_advance(struct spread_delivery *d, const struct mk_proposal_e
     d->pause_ns = mk_min(mk_max(2 * d->pause_ns, SPREAD_FIRST_NS),
                          newcomer ? SPREAD_NEWCOMER_NS : SPREAD_LONGEST_NS);
     d->due_ns = now + d->pause_ns;
+    d->offers = 0;
     spread_send(d, e, NULL);
 }
 

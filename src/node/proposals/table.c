@@ -1,6 +1,7 @@
 /* table.c - the proposals that a node has, and who counts as an insider of each. */
 #include "node/proposals/parts.h"
 
+#include <internal/gather.h>
 #include <string.h>
 
 #define TABLE_STRANGER_NS (60 * MK_S) /* a newcomer repeats its offer every few seconds */
@@ -38,14 +39,26 @@ bool mk_proposals_may_access(const struct mk_proposals *p, const struct mk_propo
            mk_proposals_is_insider(p, h, peer);
 }
 
+/* A retired committee keeps its last roster, whose members may since have been removed from its
+ * successor. So it counts only for a proposal that names no live committee of this node. */
 bool mk_proposals_is_backed(const struct mk_proposals *p, const struct mk_proposal_record *r)
 {
+    struct mk_proposal_committee live[MK_PROPOSAL_COMMITTEES_MAX];
+    struct mk_proposal_header h = r->header;
+    const struct mk_roster *unused;
+    size_t n = 0;
+
+    for (size_t i = 0; i < h.committees.n; i++) {
+        if (mk_seating_roster(p->node, &unused, &h.committees.v[i].deployment))
+            live[n++] = h.committees.v[i];
+    }
+    if (n > 0)
+        h.committees = (struct mk_proposal_committees){live, n};
     for (size_t i = 0; i < r->decisions.n; i++) {
-        if (r->decisions.v[i].agrees &&
-            mk_proposals_is_member(p, &r->header, &r->decisions.v[i].peer))
+        if (r->decisions.v[i].agrees && mk_proposals_is_member(p, &h, &r->decisions.v[i].peer))
             return true;
     }
-    return mk_proposals_is_insider(p, &r->header, &r->header.proposer);
+    return mk_proposals_is_insider(p, &h, &h.proposer);
 }
 
 bool mk_proposal_is_cancelled(const struct mk_proposal_record *r)

@@ -9,6 +9,8 @@
 
 #define MK_PROPOSALS_PROTOCOL "proposals"
 #define MK_PROPOSAL_CHUNK_MAX (512u << 10)
+/* Of one attempt: the content and the update, and each again if an upload was interrupted. */
+#define MK_PROPOSAL_OFFERS_MAX (4 * (MK_PROPOSAL_CONTENT_MAX / MK_PROPOSAL_CHUNK_MAX + 1))
 
 #define MK_PROPOSAL_PLACE_TABLE(F, S) \
     F(S, mk_id, content)              \
