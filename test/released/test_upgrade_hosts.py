@@ -13,6 +13,7 @@ from pathlib import Path
 
 from builds import built, date_of, must
 from program import PROGRAM as NEW
+from program import run
 from tap import PATIENCE, free_port, note, play, until
 
 RELEASE = Path('12b695db')
@@ -83,23 +84,20 @@ def founded(s):
 
 def seats(s):
     """an upgraded host and hosts of the release seat a fourth host together, and remove it again"""
-    def state(host, name='erin'):
-        return next(m['state'] for m in s.members(host)['members'] if m['name'] == name)
-
     def sizes():
-        views = must(NEW, 'committee', 'team/coalition.toml', '--json', '--wait', *WAIT).splitlines()
-        return {len(json.loads(view)['roster']) for view in views}
+        status = json.loads(run('status', 'carol', '--json').out)
+        return {len(c['roster']) for node in status['nodes'] for c in node.get('components', [])}
 
     old = built(RELEASE)
     s.start(NEW, 'carol')
     must(old, 'society', 'add-host', 'team', '--name', 'erin')
     must(NEW, 'society', 'host', 'erin.invite', '--at', f'127.0.0.1:{free_port()}', '-o', 'erin', '--yes', *WAIT)
     s.stop('dave')  # so the quorum needs a signature of each release
-    until(lambda: state('carol'), 'Carol to hear of Erin')
+    until(lambda: 'erin' in [m['name'] for m in s.members('carol')['members']], 'Carol to hear of Erin')
     must(NEW, 'society', 'add-host', 'carol', '--name', 'erin')
     s.start(NEW, 'erin')
-    s.start(old, 'dave')
     until(lambda: sizes() == {4}, 'four hosts')
+    s.start(old, 'dave')
     for host in HOSTS:
         must(s.programs[host], 'society', 'remove', host, 'erin', '--host')
     until(lambda: sizes() == {3}, 'three hosts')
