@@ -33,6 +33,7 @@ struct cli_option {
     bool hidden;   /* from the help */
     /** Makes the value optional: it follows "=", or is the next word if this accepts that. */
     bool (*is_value)(const char *word);
+    bool takes_list; /* with count: the words that follow are further values, as from `*.host` */
 };
 
 /** The positional arguments, and --json. Valid until the program ends. */

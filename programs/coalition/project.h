@@ -23,6 +23,10 @@ const char *project_advice(void);
 void project_switch(const char *command, const struct words *w);
 /** Makes child processes stay the program that they are started as. */
 void project_pin_children(void);
+/** Did the command line have --program, or was an organism's program started directly? */
+bool project_was_named(void);
+/** The executable that the user started, before any switch; NULL if that was a script. */
+const char *project_origin(void);
 /** The interpreter for a project in Python. */
 const char *project_python(void);
 

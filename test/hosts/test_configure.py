@@ -31,7 +31,12 @@ def init(folder):
     assert facts('host', *HERE, '--http', 81, 'init', 'a.example', cwd=folder)['peer'] == peer
     refused(2, 'did you mean', 'host', *HERE, 'int', 'a.example', cwd=folder)
     refused(2, 'a.example:http', 'host', 'init', 'a.example:http', *HERE, cwd=folder)
-    refused(2, 'create the folder', 'host', 'init', 'a.example', '--dir', 'none', cwd=folder)
+    refused(2, '--name', 'host', 'init', 'a.example', '--name', 'a=b', '--dir', 'new', cwd=folder)
+    assert not Path(folder, 'new').exists()
+    named = facts('host', 'init', 'wss://a.example/link', '--name', 'north', '--dir', 'new', cwd=folder)
+    assert named['contact'] == f'north={named["peer"]}@wss://a.example/link', named
+    assert Path(folder, 'new').stat().st_mode & 0o777 == 0o700
+    refused(2, 'cannot create', 'host', 'init', 'a.example', '--dir', 'none/below', cwd=folder)
 
 
 def configure(parent):

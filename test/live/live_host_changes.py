@@ -194,7 +194,7 @@ def removing():
     kill(*list(nodes))
     for folder in 'east2', 'west':
         start(folder)
-    file = next(Path('west').glob('files-*/organism-1.toml'))
+    file = next(Path('west').glob('public/*/organism-1.toml'))
     Path('later.toml').write_text(f'peers = {json.dumps(Path("west/hosts").read_text(encoding="utf-8").split())}\n'
                                   + file.read_text(encoding='utf-8'), encoding='utf-8')
     must('put', 'later.toml', 8, 'Petrel', '--key', 'writer.key', '--timeout', PATIENCE)

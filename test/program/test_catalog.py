@@ -117,7 +117,7 @@ def suggestions(_):
     """a mistyped or misplaced word gets a suggestion, and an error names the verb's own help"""
     for line, part in {
             'stauts': '`coalition status`?', 'STATUS': '`coalition status`?', 'help socety': '`coalition society`?',
-            'join': '`coalition agent join` or', 'txn': '`coalition collection txn`?',
+            'join': '`coalition agent join`,', 'txn': '`coalition collection txn`?',
             'society nwe team --at x': '`coalition society new`?', 'society serve x': '`coalition society run`?',
             'society restore x --accept-loss': '`coalition restore`?', 'society join x': '`coalition agent join`?',
             'tickets isue x': '`coalition tickets issue`?', 'check prof': '`coalition check proof`?',

@@ -96,6 +96,38 @@ def handshakes(folder):
     refused(2, 'carries no files', 'freeze', write(folder, 'x.json', json.dumps({**json.loads(text), 'files': []})))
 
 
+def for_hosts(folder):
+    """--hosts writes the committee, the trust that so many allow, and a closed ACL; mistakes name the remedy"""
+    hosts = [write(folder, f'{name}.host', run('host', 'init', f'{name}.example', '--name', name, '--dir', name, cwd=folder)[1]) for name in 'abc']
+    ours = facts('key', 'new', 'our.key', cwd=folder)['peer']
+    head = 'schema_version = 1\nkind = "organism"\nname = "x"\ntrust = "majority" # why\n'
+    write(folder, 'map.toml', head + 'surface = [{ kind = "map", name = "m", layout = "str>str" }]\n')
+    organism = 'organism', 'notes', 'map.toml', '--key', 'our.key'
+    for n, trust in (1, None), (2, None), (3, 'majority'):
+        made = composed(folder, *organism, '--hosts', *hosts[:n], '--admit', PEER)
+        assert (made['name'], made['operator'], len(made['committee']), made.get('trust')) == ('notes', ours, n, trust)
+        assert made['acl'] == [{'require': 'peers', 'peers': [ours, PEER]}] and made['committee'][0].startswith('a=')
+    assert composed(folder, *organism, '--hosts', *hosts, '--admit', 'all')['acl'] == []
+    said = [run('compose', *organism[:3], '--operator', peer, '--admit', 'all', '--hosts', *hosts[:2], '-o', f'{peer}.toml', cwd=folder)[1]
+            for peer in (ours, PEER)]
+    assert 'stops while either host is down' in said[0] and said[0].splitlines()[1] != said[1].splitlines()[1], said
+    own = write(folder, 'own.toml', 'acl = [{ require = "readers" }]\n' + Path(folder, 'map.toml').read_text())
+    assert composed(folder, 'organism', 'n', own, '--key', 'our.key', '--hosts', *hosts)['acl'] == [{'require': 'readers'}]
+    made = composed(folder, 'coalition', 'c', '--module', 'almanac', '--module', 'chronicle', '--set', 'almanac.cadence_ms = 500',
+                    '--key', 'our.key', '--hosts', *hosts)
+    assert made['almanac']['cadence_ms'] == 500 and made['chronicle']['acl'] == [{'require': 'peers', 'peers': [ours]}]
+    for part, words in (('`acl` of its own', ('organism', 'n', own, '--admit', PEER)),
+                        ('--key FILE', ('coalition', 'c', '--module', 'atlas', '--hosts', *hosts)),
+                        ('expected atlas', ('coalition', 'c', '--module', 'atlass', '--key', 'our.key')),
+                        ('named twice', (*organism, '--hosts', hosts[0], hosts[0])),
+                        ('another port', (*organism, '--hosts', hosts[0], f'{PEER}@a.example:7700')),
+                        ('is empty', (*organism, '--hosts', write(folder, 'empty.host', ''))),
+                        ('takes no members', (*organism[:3], own))):
+        refused(2, part, 'compose', *words, cwd=folder)
+    status, _, lines = run('compose', *organism, '--hosts', 'our.key', cwd=folder)
+    assert status == 2 and Path(folder, 'our.key').read_text().split()[-1] not in lines[0]
+
+
 def old_words(folder):
     """the tables [[confluence]] and [[citizen]] are mapped to ours"""
     for word in ('confluence', 'citizens'):
@@ -103,4 +135,4 @@ def old_words(folder):
 
 
 if __name__ == '__main__':
-    main(of_lattices, of_organisms, operators, handshakes, old_words)
+    main(of_lattices, of_organisms, operators, handshakes, for_hosts, old_words)

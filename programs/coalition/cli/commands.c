@@ -50,6 +50,8 @@ const struct command builtin_commands[] = {
     {"host init", cmd_host_init},
     {"host join", cmd_host_join},
     {"host remove", cmd_host_remove},
+    {"host start", cmd_host_start},
+    {"host stop", cmd_host_stop},
     {"id", cmd_id},
     {"image boot", image_boot},
     {"image build", image_build},

@@ -303,7 +303,7 @@ static void options_second_pass(const struct syntax *s, struct words *w, char **
             options_report_mistake(s, &a);
         } else if (s->is_complete != NULL && s->is_complete(w)) {
             w->rest = line.next - 1;
-        } else if (repeatable != NULL && w->n >= s->most) {
+        } else if (repeatable != NULL && (repeatable->takes_list || w->n >= s->most)) {
             option_store(repeatable, a.typed);
         } else {
             repeatable = NULL;

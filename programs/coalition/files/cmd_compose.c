@@ -1,13 +1,17 @@
 /* cmd_compose.c - `coalition compose TYPE NAME MEMBER...`: the file of a composite organism, or of
- * a coalition, from its members' files.
+ * a coalition, from its members' files; or an author's organism file, completed for real hosts.
  *
  * The text is parsed before it is written, so the service's own rules say what is still missing. */
-#include "program.h"
+#include "compose.h"
+#include "digests.h"
 #include "target.h"
 #include "toml_out.h"
 #include "known_services.h"
 
 #include <coalition/bind.h>
+#include <coalition/changes.h>
+#include <coalition/report.h>
+#include <internal/calls.h>
 #include <mosaik/text.h>
 
 #include <limits.h>
@@ -20,9 +24,14 @@
 
 struct composing {
     struct words words; /* TYPE NAME MEMBER... */
-    const char *output, *operator_, *sets[COMPOSE_SETS_MAX];
-    unsigned n_sets;
-    const struct coa_service *service; /* NULL: a coalition */
+    const char *output, *operator_, *key, *sets[COMPOSE_SETS_MAX], *modules[COA_MODULE_KINDS];
+    unsigned n_sets, n_modules;
+    struct compose_hosts hosts;
+    bool is_coalition;
+    const struct coa_service *service; /* of an organism; NULL if it is not known */
+    const char *base;                  /* the file that TYPE `organism` completes; else NULL */
+    bool base_has_acl;
+    struct mk_buf text; /* of the new file */
     struct mk_buf keys, lattices, members, span;
     struct mk_arena arena;
 };
@@ -44,16 +53,61 @@ static void compose_parse(struct composing *c, int argc, char **argv)
          .text = c->sets, .count = &c->n_sets, .max = COMPOSE_SETS_MAX},
         {"operator", 0, "PEER", "The operator of the new file, and of members that state none",
          .text = &c->operator_},
+        {"key", 'k', "FILE", "The same, by the operator's key file; only its peer id is written",
+         .text = &c->key},
+        {"hosts", 0, "FILE...", "The hosts that run it: the contacts that `host init` printed",
+         .text = c->hosts.words, .count = &c->hosts.n_words, .max = MK_ROSTER_MAX,
+         .takes_list = true},
+        {"module", 'm', "KIND", "Ship this module, such as atlas or chronicle; may be repeated",
+         .text = c->modules, .count = &c->n_modules, .max = COA_MODULE_KINDS},
+        {"admit", 'a', "PEER", "Let this key write too, or everybody with `all`; may be repeated",
+         .text = c->hosts.admits, .count = &c->hosts.n_admits, .max = COMPOSE_ADMITS_MAX},
         {0},
     };
     const struct syntax syntax = {
-        .usage = "TYPE NAME [ROLE=]FILE[:PART]...",
+        .usage = "TYPE NAME [ROLE=]FILE[:PART]...\norganism NAME FILE [[ROLE=]FILE[:PART]...]",
         .options = options,
-        .least = 3,
+        .least = 2,
         .most = WORDS_MAX - 1,
     };
 
     parse_command(&c->words, &syntax, argc, argv);
+    c->is_coalition = strcmp(c->words.v[0], "coalition") == 0;
+    if (c->n_modules > 0 && !c->is_coalition)
+        wrong_usage("--module needs the TYPE `coalition`");
+    if (c->n_modules == 0)
+        expect_words(&c->words, 3, syntax.most, syntax.usage);
+    if (c->is_coalition && c->n_modules == 0 && c->hosts.n_admits > 0)
+        wrong_usage("--admit names a coalition's writers only for a --module; each organism has "
+                    "its own list");
+    if (c->key != NULL && c->operator_ != NULL)
+        wrong_usage("--key and --operator exclude each other");
+}
+
+/** Do the options say who runs it or who may write? */
+static bool compose_is_for_hosts(const struct composing *c)
+{
+    return c->hosts.n_words > 0 || c->hosts.n_admits > 0 || c->n_modules > 0;
+}
+
+static int compose_read_operator(struct composing *c)
+{
+    struct mk_fault fault;
+    struct mk_peer peer;
+    struct mk_key key;
+
+    if (c->key != NULL) {
+        if (load_key(&key, c->key, &fault) != 0)
+            return complain(STATUS_USAGE, "%s", fault.text);
+        c->operator_ = mk_arena_printf(&c->arena, "%s", MK_HEX(&key.peer));
+        mk_key_done(&key);
+    }
+    if (c->operator_ != NULL && mk_peer_unhex(&peer, mk_str_of(c->operator_)) == 0)
+        compose_hosts_admit(&c->hosts, &peer);
+    if (c->operator_ == NULL &&
+        (c->hosts.n_words > 0 || (c->n_modules > 0 && c->hosts.n_admits == 0)))
+        wrong_usage("name the operator with --key FILE, after `coalition key new FILE`");
+    return 0;
 }
 
 static bool compose_has_field(const struct coa_service *s, const char *name)
@@ -65,17 +119,56 @@ static bool compose_has_field(const struct coa_service *s, const char *name)
     return false;
 }
 
+/** Is it one of an author's, with sources? */
+static bool compose_is_own_composite(const struct coa_service *s)
+{
+    return compose_has_field(s, "members") && compose_has_field(s, "enrol");
+}
+
+static bool compose_observes(const struct coa_service *s)
+{
+    return compose_has_field(s, "frame") || compose_is_own_composite(s);
+}
+
+static int compose_read_base(struct composing *c)
+{
+    struct coa_organism_file f = {0};
+    struct mk_fault fault;
+    int status;
+
+    c->base = file_in_folder(c->words.v[2], "example.toml");
+    status = complain_of(read_named(c->base, &c->text, &fault), &fault);
+    if (status == 0 &&
+        coa_organism_file_read(&f, c->base, mk_buf_bytes(&c->text), disk_loader(), &fault) != 0)
+        status = complain(STATUS_USAGE, "%s", fault.text);
+    c->service = f.service;
+    c->base_has_acl = f.config.acl.clauses.n > 0;
+    if (c->operator_ == NULL && c->key == NULL && f.notes.operator.some)
+        c->operator_ = mk_arena_printf(&c->arena, "%s", MK_HEX(&f.notes.operator.v));
+    coa_organism_file_done(&f);
+    if (status == 0 && c->words.n > 3 && !compose_is_own_composite(c->service))
+        return complain(STATUS_USAGE,
+                        "%s: %s is not an author's organism with sources, so it takes no members",
+                        c->words.v[3], c->base);
+    if (status == 0 && c->base_has_acl && c->hosts.n_admits > 0)
+        return complain(STATUS_USAGE, "--admit: %s has an `acl` of its own; change that instead",
+                        c->base);
+    return status;
+}
+
 static int compose_choose_service(struct composing *c)
 {
-    const char *known = "coalition";
+    const char *known = "coalition, organism";
 
-    if (strcmp(c->words.v[0], known) == 0)
+    if (c->is_coalition)
         return 0;
+    if (strcmp(c->words.v[0], "organism") == 0)
+        return compose_read_base(c);
     c->service = coa_service_of(coa_known_services(), mk_str_of(c->words.v[0]));
-    if (compose_has_field(c->service, "frame"))
+    if (compose_observes(c->service))
         return 0;
     for (const struct coa_service *const *s = coa_known_services(); *s != NULL; s++) {
-        if (compose_has_field(*s, "frame"))
+        if (compose_observes(*s))
             known = mk_arena_printf(&c->arena, "%s, %s", known, (*s)->type);
     }
     return complain(STATUS_USAGE,
@@ -147,9 +240,52 @@ static int compose_list(struct composing *c, const struct member *m)
         own = &m->file.alone->notes;
     }
     /* The modules do not read `config`: without this line the member's card is the coalition's. */
-    if (own->operator.some)
+    if (own->operator.some) {
         coa_toml_put(&c->span, "operator = \"%s\"\n", MK_HEX(&own->operator.v));
+        compose_hosts_admit(&c->hosts, &own->operator.v);
+    }
+    if (c->hosts.n > 0 && m->file.alone != NULL && own->committee.n == 0)
+        complain(
+            STATUS_DONE,
+            "warning: %s has no `committee`, so these hosts will not run it; its operator adds "
+            "one with `coalition compose organism --hosts`",
+            m->path);
     return 0;
+}
+
+/** Of a line such as "almanac.cadence_ms = 500", the part after that module's name; else NULL. */
+static const char *compose_set_of(const char *line, const char *module)
+{
+    struct mk_str rest = mk_str_of(line);
+
+    return mk_str_skip(&rest, module) && mk_str_skip(&rest, ".") ? rest.p : NULL;
+}
+
+static bool compose_set_is_for_module(const struct composing *c, const char *line)
+{
+    for (unsigned i = 0; i < c->n_modules; i++) {
+        if (compose_set_of(line, c->modules[i]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+static void compose_put_module(struct composing *c, const char *name)
+{
+    enum coa_module_kind kind;
+
+    if (coa_module_kind_of(&kind, mk_str_of(name)) != 0)
+        wrong_usage("--module %s: expected atlas, almanac, chronicle, compute or randomness", name);
+    mk_buf_printf(&c->text, "\n[%s]\ninstance = \"default\"\n", name);
+    for (unsigned i = 0; i < c->n_sets; i++) {
+        if (compose_set_of(c->sets[i], name) != NULL)
+            mk_buf_printf(&c->text, "%s\n", compose_set_of(c->sets[i], name));
+    }
+    mk_buf_printf(&c->text, "acl = %s\n", compose_hosts_acl(&c->hosts));
+    if (c->hosts.n > 0)
+        mk_buf_printf(&c->text, "committee = %s\n", compose_hosts_committee(&c->hosts));
+    if (compose_hosts_distrust(&c->hosts))
+        mk_buf_put_str(&c->text, "trust = \"majority\"\n");
 }
 
 /* --- a composite ------------------------------------------------------------------------------ */
@@ -220,66 +356,214 @@ static int compose_observe(struct composing *c, const struct member *m)
 
 /* --- the file --------------------------------------------------------------------------------- */
 
-static struct mk_bytes compose_text(struct composing *c)
+static void compose_begin(struct composing *c)
 {
-    struct mk_buf out = {0};
+    struct mk_buf *out = &c->text;
 
-    coa_toml_head(&out, c->service != NULL ? "organism" : NULL, mk_str_of(c->words.v[1]), NULL);
+    coa_toml_head(out, c->is_coalition ? NULL : "organism", mk_str_of(c->words.v[1]), NULL);
     if (c->operator_ != NULL)
-        coa_toml_text(&out, "operator", mk_str_of(c->operator_));
-    if (c->service != NULL)
-        coa_toml_content(&out, c->service->type, NULL, NULL);
-    for (unsigned i = 0; i < c->n_sets; i++)
-        mk_buf_printf(&out, "%s\n", c->sets[i]);
-    mk_buf_put(&out, c->keys.p, c->keys.n);
+        coa_toml_text(out, "operator", mk_str_of(c->operator_));
+    if (c->is_coalition && c->hosts.n > 0)
+        mk_buf_printf(out, "peers = %s\n", compose_hosts_committee(&c->hosts));
+    if (!c->is_coalition)
+        coa_toml_content(out, c->service->type, NULL, NULL);
+    for (unsigned i = 0; i < c->n_sets; i++) {
+        if (!compose_set_is_for_module(c, c->sets[i]))
+            mk_buf_printf(out, "%s\n", c->sets[i]);
+    }
+    mk_buf_put(out, c->keys.p, c->keys.n);
     if (c->lattices.n > 0)
-        mk_buf_printf(&out, "lattices = [\n%s]\n", mk_buf_text(&c->lattices));
-    mk_buf_put(&out, c->members.p, c->members.n);
-    mk_buf_put(&out, c->span.p, c->span.n);
-    return mk_str_bytes(mk_arena_keep(&c->arena, &out));
+        mk_buf_printf(out, "lattices = [\n%s]\n", mk_buf_text(&c->lattices));
 }
 
-static int compose_finish(struct composing *c)
+static int compose_set_text(struct composing *c, const char *key, const char *text,
+                            struct mk_fault *reterr)
+{
+    struct mk_buf quoted = {0};
+
+    coa_toml_put(&quoted, "\"%s\"", text);
+    return coa_text_set(&c->text, key, mk_arena_keep(&c->arena, &quoted).p, reterr);
+}
+
+/** The author's comments and other keys stay as they are. */
+static int compose_edit_base(struct composing *c)
+{
+    struct mk_fault fault;
+    int rv = compose_set_text(c, "name", c->words.v[1], &fault);
+
+    if (rv == 0 && c->operator_ != NULL)
+        rv = compose_set_text(c, "operator", c->operator_, &fault);
+    for (unsigned i = 0; rv == 0 && i < c->n_sets; i++) {
+        struct mk_str value = mk_str_of(c->sets[i]);
+        const struct mk_str key = mk_str_trim(mk_str_cut(&value, '='));
+
+        rv = coa_text_set(&c->text, mk_arena_printf(&c->arena, "content.%.*s", (int)key.n, key.p),
+                          mk_arena_str(&c->arena, mk_str_trim(value)).p, &fault);
+    }
+    return rv != 0 ? complain(STATUS_USAGE, "%s: %s", c->base, fault.text) : 0;
+}
+
+static int compose_text(struct composing *c)
+{
+    struct mk_fault fault;
+    int status = 0;
+
+    if (c->base != NULL)
+        status = compose_edit_base(c);
+    else
+        compose_begin(c);
+    if (status == 0 && !c->is_coalition)
+        status = compose_hosts_apply(&c->hosts, &c->text);
+    if (status == 0 && !c->is_coalition && compose_is_for_hosts(c) && !c->base_has_acl)
+        status = complain_of(coa_text_set(&c->text, "acl", compose_hosts_acl(&c->hosts), &fault),
+                             &fault);
+    mk_buf_put(&c->text, c->members.p, c->members.n);
+    mk_buf_put(&c->text, c->span.p, c->span.n);
+    for (unsigned i = 0; i < c->n_modules; i++)
+        compose_put_module(c, c->modules[i]);
+    return status;
+}
+
+/* The neutral form lets a program without the author's code read the file. */
+static int compose_check(struct composing *c)
 {
     const char *name = c->output != NULL ? c->output : "the new file";
-    const struct mk_bytes text = compose_text(c);
+    const struct mk_bytes text = mk_buf_bytes(&c->text);
     struct coa_coalition_file coalition = {0};
     struct coa_organism_file organism = {0};
     struct mk_fault fault;
-    int rv = c->service != NULL
-                 ? coa_organism_file_read(&organism, name, text, disk_loader(), &fault)
-                 : coa_coalition_file_parse(&coalition, name, text, disk_loader(), &fault);
+    const int rv = c->is_coalition
+                       ? coa_coalition_file_parse(&coalition, name, text, disk_loader(), &fault)
+                       : coa_organism_file_read(&organism, name, text, disk_loader(), &fault);
 
+    if (rv == 0 && organism.service != NULL &&
+        coa_service_of(coa_added_services(), mk_str_of(organism.service->type)) != NULL)
+        coa_neutral_put(&c->text, &organism, COA_FILE_MAX);
     coa_organism_file_done(&organism);
     coa_coalition_file_done(&coalition);
     if (rv != 0)
         return complain(STATUS_USAGE,
                         "%s; nothing was written. Keys are given as --set 'KEY = \"VALUE\"'",
                         fault.text);
-    if (c->output == NULL)
-        return fwrite(text.p, 1, text.n, stdout) == text.n ? STATUS_DONE : STATUS_CHECK;
+    return 0;
+}
+
+/** Reads the new file as if it had been written. */
+struct compose_loader {
+    struct coa_service_loader base;
+    const struct composing *c;
+};
+
+static int compose_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                        struct mk_fault *reterr)
+{
+    const struct composing *c = mk_container_of(l, struct compose_loader, base.loader)->c;
+
+    if (strcmp(path, c->output) != 0)
+        return disk_loader()->load(disk_loader(), path, ret, reterr);
+    mk_buf_put(ret, c->text.p, c->text.n);
+    return 0;
+}
+
+static bool compose_writes_handshake(const struct composing *c)
+{
+    const char *dot = strrchr(c->output, '.');
+
+    return compose_is_for_hosts(c) && dot != NULL && strcmp(dot, ".json") == 0;
+}
+
+static int compose_save(const struct composing *c)
+{
+    struct compose_loader loader = {COA_SERVICE_LOADER(compose_load, coa_known_services()), c};
+    struct coa_handshake handshake;
+    struct mk_fault fault;
+    int status;
+
     if (path_exists(c->output))
         return complain(STATUS_CHECK, "%s exists; remove it, or choose another name", c->output);
-    return save_file(c->output, text, 0644);
+    if (!compose_writes_handshake(c))
+        return save_file(c->output, mk_buf_bytes(&c->text), 0644);
+    if (coa_handshake_make(&handshake, c->output, &loader.base.loader, &fault) != 0)
+        return complain(STATUS_USAGE, "%s", fault.text);
+    status = save_file(c->output, mk_str_bytes(handshake.json), 0644);
+    coa_handshake_done(&handshake);
+    return status;
+}
+
+static void compose_explain_writers(const struct composing *c)
+{
+    const char *what = c->is_coalition ? "its modules" : "it";
+
+    if (c->base_has_acl)
+        printf("The `acl` of %s says who may write to it.\n", c->base);
+    else if (c->hosts.open)
+        printf("Everybody who reaches a host may read and write %s.\n", what);
+    else
+        printf("Everybody may read %s. Only %s%s may write.\n", what,
+               c->is_coalition ? "its hosts, its operator and its members' operators"
+                               : "its hosts and its operator",
+               c->hosts.n_admits > 0 ? ", and the keys of --admit," : "");
+}
+
+static int compose_report(const struct composing *c)
+{
+    struct coa_coalition_file written = {0};
+    struct mk_fault fault;
+    json_t *digests;
+
+    if (coa_file_open(&written, c->output, disk_loader(), &fault) != 0)
+        return complain(STATUS_CHECK, "%s", fault.text);
+    printf("Wrote %s, which has no secret. `host start` must show each owner the same:\n",
+           c->output);
+    digests = digests_of(&written);
+    digests_print(digests);
+    json_decref(digests);
+    coa_coalition_file_done(&written);
+    if (!c->is_coalition || c->n_modules > 0) {
+        compose_hosts_explain(&c->hosts);
+        compose_explain_writers(c);
+    }
+    if (c->is_coalition && c->words.n > 2 && !compose_writes_handshake(c))
+        puts("The hosts also need its members' files. With `-o NAME.json`, one file has them all.");
+    return 0;
+}
+
+static int compose_finish(struct composing *c)
+{
+    int status = compose_text(c);
+
+    if (status == 0)
+        status = compose_check(c);
+    if (status == 0 && c->output == NULL)
+        return fwrite(c->text.p, 1, c->text.n, stdout) == c->text.n ? STATUS_DONE : STATUS_CHECK;
+    if (status == 0)
+        status = compose_save(c);
+    return status == 0 && compose_is_for_hosts(c) ? compose_report(c) : status;
 }
 
 int cmd_compose(int argc, char **argv)
 {
-    struct composing c = {0};
+    struct composing c = {.hosts.arena = &c.arena};
     int status;
 
     compose_parse(&c, argc, argv);
     status = compose_choose_service(&c);
-    for (unsigned i = 2; status == 0 && i < c.words.n; i++) {
+    if (status == 0)
+        status = compose_read_operator(&c);
+    if (status == 0)
+        status = compose_hosts_read(&c.hosts);
+    for (unsigned i = c.base != NULL ? 3 : 2; status == 0 && i < c.words.n; i++) {
         struct member m = compose_split(&c, c.words.v[i]);
 
         status = load_bindable(&m.file, m.path);
         if (status == 0)
-            status = c.service != NULL ? compose_observe(&c, &m) : compose_list(&c, &m);
+            status = c.is_coalition ? compose_list(&c, &m) : compose_observe(&c, &m);
         coa_coalition_file_done(&m.file);
     }
     if (status == 0)
         status = compose_finish(&c);
+    mk_buf_done(&c.text);
+    mk_buf_done(&c.hosts.writers);
     mk_buf_done(&c.keys);
     mk_buf_done(&c.lattices);
     mk_buf_done(&c.members);

@@ -20,6 +20,8 @@ int cmd_host_configure(int argc, char **argv);
 int cmd_host_join(int argc, char **argv);
 int cmd_host_agree(int argc, char **argv);
 int cmd_host_remove(int argc, char **argv);
+int cmd_host_start(int argc, char **argv);
+int cmd_host_stop(int argc, char **argv);
 
 /* clang-format off */
 #define HOST_OPTION_DIR(to) \
@@ -54,8 +56,33 @@ const char *host_listen_address(struct mk_arena *arena, const char *address);
 /** The path of a file in a node's `dir` that stands for --found until the node is first ready. It
  * lies with the data, so a node that has lost its disk never founds a committee again. */
 const char *host_found_mark(struct mk_arena *arena, const char *dir);
+/** Writes that file, for the node whose directory is dir. */
+int host_allow_founding(const char *dir);
+/** Records that the key in dir was just created; says whether that record still holds; and removes
+ * it, which must happen before the node first runs. */
+int host_mark_new_key(const char *dir);
+bool host_key_is_new(const char *dir);
+int host_unmark_key(const char *dir);
 
-/** What `host configure` was given. */
+/** Is "HOST:PORT" a numeric address of this machine alone? */
+bool host_is_loopback(const char *address);
+/** HOST:PORT for the web page of the node in dir: that of its node file, or a free one on loopback.
+ */
+const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen);
+
+/** The public files that a file or a handshake consists of, and where their copies go. */
+struct host_public {
+    const char *source, *dir; /* borrowed */
+    const char *folder;       /* relative to dir */
+    const char *first;        /* the path of the copy that names the others */
+    json_t *files;            /* [{name, text}]; given */
+};
+/** dir is the node's, and absolute. Nothing is written yet. */
+int host_public_read(struct host_public *ret, const char *source, const char *dir,
+                     struct mk_arena *arena);
+int host_public_write(const struct host_public *p, struct mk_arena *arena);
+
+/** What a node file is made from. */
 struct host_plan {
     const char *dir, *key, *listen, *http, *role;
     const char *joins[HOST_LIST_MAX], *sources[HOST_LIST_MAX];
@@ -63,7 +90,12 @@ struct host_plan {
     const char *const *files;
     unsigned n_files;
     const char *address; /* where others dial this host; NULL: the files say it */
+    /** The files are those of host_public_write() in dir, and are named relative to it. An `http`
+     * of NULL is chosen, and a host on loopback listens only there. */
+    bool self_contained;
 };
+/** wrong_usage() unless each source is NAME=SOURCE. */
+void host_check_sources(const struct host_plan *plan);
 
 /** The name of the key in seats/ beside a file that is this peer's, as "member-1"; NULL: none. */
 const char *host_seat(struct mk_arena *arena, const char *file, const struct mk_peer *peer);

@@ -29,16 +29,6 @@ static int host_write_config(const struct input *in, struct mk_bytes text)
     return save_file(in->config, text, 0644);
 }
 
-static int host_mark_founding(struct input *in)
-{
-    const char *state = mk_arena_printf(&in->arena, "%s/" HOST_STATE, in->plan.dir);
-    const char *mark = host_found_mark(&in->arena, state);
-
-    if (host_make_folder(state) != 0)
-        return STATUS_CHECK;
-    return save_file(mark, MK_BYTES("", 0), 0600);
-}
-
 static void host_report(const struct input *in, json_t *names)
 {
     if (in->words.json) {
@@ -69,12 +59,21 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     if (status == 0)
         status = host_make_folder(mk_arena_printf(&in->arena, "%s/" HOST_RELEASES, in->plan.dir));
     if (status == 0 && in->found)
-        status = host_mark_founding(in);
+        status = host_allow_founding(in->plan.dir);
+    if (status == 0)
+        status = host_unmark_key(in->plan.dir);
     if (status == 0)
         host_report(in, names);
     json_decref(names);
     mk_buf_done(&text);
     return status;
+}
+
+void host_check_sources(const struct host_plan *plan)
+{
+    for (unsigned i = 0; i < plan->n_sources; i++)
+        if (strchr(plan->sources[i], '=') == NULL)
+            wrong_usage("--source %s: expected NAME=SOURCE", plan->sources[i]);
 }
 
 static void host_parse(struct input *in, int argc, char **argv)
@@ -111,9 +110,7 @@ static void host_parse(struct input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
-    for (unsigned i = 0; i < p->n_sources; i++)
-        if (strchr(p->sources[i], '=') == NULL)
-            wrong_usage("--source %s: expected NAME=SOURCE", p->sources[i]);
+    host_check_sources(p);
 }
 
 int cmd_host_configure(int argc, char **argv)

@@ -20,7 +20,7 @@ int host_become_owner(const char *dir)
         return complain(STATUS_USAGE, "%s: %s; %s", dir, strerror(errno),
                         strcmp(dir, HOST_DIR) == 0
                             ? "install the service, or name a folder with --dir"
-                            : "create the folder that --dir names");
+                            : "run `coalition host init` first");
     if (geteuid() == 0 && st.st_uid != 0 &&
         (setgroups(0, NULL) != 0 || setgid(st.st_gid) != 0 || setuid(st.st_uid) != 0))
         return complain(STATUS_CHECK, "%s: cannot become its owner: %s", dir, strerror(errno));
@@ -67,9 +67,4 @@ int host_make_folder(const char *path)
     if (mkdir_durably(path, 0700) != 0 && errno != EEXIST)
         return complain(STATUS_CHECK, "%s: %s", path, strerror(errno));
     return 0;
-}
-
-const char *host_found_mark(struct mk_arena *arena, const char *dir)
-{
-    return mk_arena_printf(arena, "%s/found-once", dir);
 }

@@ -27,12 +27,14 @@ struct draft {
     struct mk_arena arena;
     struct mk_buf components;
     json_t *names;
-    const char *address;      /* host:port, from the first contact that has this peer */
-    const char *elsewhere;    /* a later one with another port */
-    const char *coalition;    /* the last coalition file so far */
-    json_t *peers;            /* addresses of the lattices' committees, by peer */
-    struct mk_buf contents;   /* of all organisms, one after the other */
-    struct mk_buf undeployed; /* struct undeployed */
+    const char *address;       /* host:port, from the first contact that has this peer */
+    const char *elsewhere;     /* a later one with another port */
+    const char *coalition;     /* the last coalition file so far */
+    json_t *peers;             /* addresses of the lattices' committees, by peer */
+    struct mk_buf contents;    /* of all organisms, one after the other */
+    struct mk_buf undeployed;  /* struct undeployed */
+    struct mk_buf added;       /* struct mk_id: what identifies each component so far */
+    struct mk_id coalition_id; /* of `coalition` */
     bool has_role;
     int status;
 };
@@ -102,16 +104,65 @@ static void file_add_peers(struct draft *d, const struct coa_contacts *committee
     }
 }
 
+/** A path as the node file states it; path may be NULL. */
+static const char *file_stated(struct draft *d, const char *path)
+{
+    struct mk_str rest = mk_str_of(path != NULL ? path : "");
+
+    if (d->plan->self_contained && mk_str_skip(&rest, host_absolute(&d->arena, d->plan->dir)) &&
+        mk_str_skip(&rest, "/"))
+        return rest.p;
+    return path;
+}
+
+/** A component may be named twice, as by a coalition's `config` and on the command line. */
+static bool file_is_first(struct draft *d, const char *name, const struct coa_organism_file *own)
+{
+    struct coa_organism_ids ids = {.organism_id = mk_derive(&d->coalition_id, mk_str_of(name))};
+
+    if (own != NULL)
+        coa_organism_file_ids(own, &ids);
+    for (size_t at = 0; at < d->added.n; at += sizeof ids.organism_id) {
+        if (memcmp(d->added.p + at, &ids.organism_id, sizeof ids.organism_id) == 0)
+            return false;
+    }
+    mk_buf_put(&d->added, &ids.organism_id, sizeof ids.organism_id);
+    return true;
+}
+
+static int file_check_runnable(const char *path, const char *name,
+                               const struct coa_organism_file *own)
+{
+    if (own != NULL && own->published != NULL)
+        return complain(STATUS_USAGE,
+                        "%s is of the type %s, which is not built in; get its program from its "
+                        "author, and if you trust it, add --program FILE",
+                        name, own->published->type);
+    if (!path_exists(path))
+        return complain(STATUS_USAGE,
+                        "the file of %s is inside a handshake, where a node cannot read it; "
+                        "`coalition host start` unpacks it",
+                        name);
+    return 0;
+}
+
+/** The copies' own names mean nothing to an owner, so their settings are named after the organism.
+ */
+static const char *file_settings_stem(struct draft *d, const char *path, const char *name)
+{
+    return d->plan->self_contained && strchr(name, '/') == NULL ? name : file_stem(d, path);
+}
+
 /** own is NULL for a module. */
 static void file_add(struct draft *d, const char *path, const char *name,
                      const struct coa_organism_file *own, const struct coa_notes *notes)
 {
     const struct host_plan *plan = d->plan;
-    struct host_wish w = {path, own != NULL ? file_stem(d, path) : name,
+    struct host_wish w = {path, own != NULL ? file_settings_stem(d, path, name) : name,
                           host_seat(&d->arena, path, d->peer), own != NULL ? own->service : NULL};
     const char *role = NULL, *settings = NULL;
     const char *deployment = file_beside(d, path, name, ".deployment");
-    struct mk_buf line = {0};
+    struct mk_buf *line = &d->components;
 
     if (deployment == NULL)
         deployment = file_beside(d, path, w.stem, ".deployment");
@@ -119,27 +170,25 @@ static void file_add(struct draft *d, const char *path, const char *name,
                file_option_for(plan->joins, plan->n_joins, name) != NULL;
     if (!w.member && own != NULL)
         role = host_role(plan, own, w.seat, d->peer);
-    if (d->status != 0 || (!w.member && role == NULL))
+    if (d->status != 0 || (!w.member && role == NULL) || !file_is_first(d, name, own))
         return;
-    file_put_key(&line, "    { file = ", path);
-    file_put_key(&line, ", component = ", own == NULL ? name : NULL);
-    /* An organism may be named twice: by a coalition's `config`, and on the command line. */
-    if (d->components.n == 0 || memmem(d->components.p, d->components.n, line.p, line.n) == NULL) {
+    d->status = file_check_runnable(path, name, own);
+    if (d->status == 0)
         d->status = host_settings(&settings, plan, &w, &d->arena);
-        d->has_role |= role != NULL;
-        file_put_key(&line, ", replica = true, role = ", role);
-        file_put_key(&line, ", coalition = ", own == NULL ? NULL : d->coalition);
-        file_put_key(&line, ", deployment = ", deployment);
-        file_put_key(&line, ", settings = ", settings);
-        file_put_key(&line, ", source = ", file_option_for(plan->sources, plan->n_sources, name));
-        mk_buf_printf(&d->components, "%.*s },\n", (int)line.n, (const char *)line.p);
-        json_array_append_new(d->names, json_string(name));
-        if (own != NULL && w.member && deployment == NULL)
-            mk_buf_put(&d->undeployed,
-                       &(struct undeployed){path, name, coa_organism_stable_id(&own->config)},
-                       sizeof(struct undeployed));
-    }
-    mk_buf_done(&line);
+    d->has_role |= role != NULL;
+    file_put_key(line, "    { file = ", file_stated(d, path));
+    file_put_key(line, ", component = ", own == NULL ? name : NULL);
+    file_put_key(line, ", replica = true, role = ", role);
+    file_put_key(line, ", coalition = ", own == NULL ? NULL : file_stated(d, d->coalition));
+    file_put_key(line, ", deployment = ", file_stated(d, deployment));
+    file_put_key(line, ", settings = ", file_stated(d, settings));
+    file_put_key(line, ", source = ", file_option_for(plan->sources, plan->n_sources, name));
+    mk_buf_put_str(line, " },\n");
+    json_array_append_new(d->names, json_string(name));
+    if (own != NULL && w.member && deployment == NULL)
+        mk_buf_put(&d->undeployed,
+                   &(struct undeployed){path, name, coa_organism_stable_id(&own->config)},
+                   sizeof(struct undeployed));
 }
 
 static void file_add_organism(struct draft *d, const char *path, const struct coa_organism_file *f)
@@ -162,9 +211,13 @@ static void file_add_lattice(struct draft *d, const char *path, const struct coa
 static void file_add_coalition(struct draft *d, const char *path,
                                const struct coa_coalition_file *f)
 {
+    struct coa_coalition_ids ids;
+
     if (f->serialised)
         return; /* it has no committees */
+    coa_coalition_derive(&f->config, &ids, NULL);
     d->coalition = path;
+    d->coalition_id = ids.coalition_id;
     file_find_host(d, &f->peers);
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
         if (f->modules[kind].committee.n > 0)
@@ -246,6 +299,13 @@ static int file_check(const struct draft *d)
                         "--role %s: no organism of these files has that role for this host; zipnet "
                         "has aggregator and cover, for hosts outside its committee",
                         d->plan->role);
+    if (d->plan->self_contained && d->plan->n_joins == 0 && d->components.n == 0)
+        return complain(
+            STATUS_CHECK,
+            "no committee of this file has this host's key, %s. If the coalition is new, "
+            "send the line that `coalition host init` prints to whoever composes the "
+            "file. If it runs, use `coalition host join`",
+            MK_HEX(d->peer));
     if ((d->address == NULL && !d->has_role) || d->components.n == 0)
         return complain(
             STATUS_CHECK,
@@ -322,16 +382,22 @@ const char *host_listen_address(struct mk_arena *arena, const char *address)
 
 static void file_put(struct draft *d, struct mk_buf *text)
 {
-    const char *wildcard =
-        host_listen_address(&d->arena, d->address != NULL ? d->address : ":" HOST_PEER_PORT);
+    const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
+    const char *listen = d->plan->listen != NULL ? d->plan->listen
+                         : d->plan->self_contained && host_is_loopback(address)
+                             ? address
+                             : host_listen_address(&d->arena, address);
 
-    mk_buf_put_str(text, "# Written by `coalition host configure`.");
+    mk_buf_put_str(text, d->plan->self_contained ? "# Written by `coalition host`."
+                                                 : "# Written by `coalition host configure`.");
     file_put_key(text, "\nkey        = ", d->plan->key);
     file_put_key(text, "\ndir        = ", HOST_STATE);
     file_put_key(text, "\nreleases   = ", HOST_RELEASES);
-    file_put_key(text, "\nlisten     = ", d->plan->listen != NULL ? d->plan->listen : wildcard);
+    file_put_key(text, "\nlisten     = ", listen);
     file_put_key(text, "\nadvertise  = ", d->address);
-    file_put_key(text, "\nhttp       = ", d->plan->http);
+    file_put_key(text, "\nhttp       = ",
+                 d->plan->http != NULL ? d->plan->http
+                                       : host_choose_http(&d->arena, d->plan->dir, listen));
     file_put_tickets(d, text);
     file_put_peers(d, text);
     mk_buf_printf(text, "\ncomponents = [\n%.*s]\n", (int)d->components.n,
@@ -358,6 +424,7 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
         file_put(&d, text);
     }
     json_decref(d.peers);
+    mk_buf_done(&d.added);
     mk_buf_done(&d.contents);
     mk_buf_done(&d.undeployed);
     mk_buf_done(&d.components);

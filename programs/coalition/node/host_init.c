@@ -1,8 +1,11 @@
 /* host_init.c - `coalition host init`: a node's directory, its key and its contact. */
 #include "host.h"
 
+#include <internal/contacts.h>
+#include <mosaik/gitignore.h>
 #include <mosaik/text.h>
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,28 +17,55 @@ const char *host_address(struct mk_arena *arena, const char *typed)
     return has_port ? typed : mk_arena_printf(arena, "%s:" HOST_PEER_PORT, typed);
 }
 
-static int host_print_contact(struct mk_arena *arena, const struct words *w,
-                              const struct mk_peer *peer)
+/* Checked before anything is created, with any valid peer in the place of the new one. */
+static int host_check_contact(struct mk_arena *arena, const char *name, const char *address)
 {
-    const char *text = mk_arena_printf(arena, "%s@%s", MK_HEX(peer), host_address(arena, w->v[0]));
     struct mk_fault fault = {{0}};
     struct coa_contact contact;
+    struct mk_key any;
+    const char *text;
 
+    draw_key(&any);
+    text = mk_arena_printf(arena, "%s@%s", MK_HEX(&any.peer), host_address(arena, address));
+    mk_key_done(&any);
+    if (name != NULL && coa_host_name_check(mk_str_of(name), &fault) != 0)
+        return complain(STATUS_USAGE, "--name %s: %s", name, fault.text);
     if (coa_contact_parse(&contact, mk_str_of(text), &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s", w->v[0], fault.text);
+        return complain(STATUS_USAGE, "%s: %s", address, fault.text);
+    return 0;
+}
+
+/* The default directory must belong to the service's user, so only its package creates it. */
+static int host_create_directory(const char *dir)
+{
+    if (path_exists(dir) || strcmp(dir, HOST_DIR) == 0)
+        return 0;
+    if (mkdir_durably(dir, 0700) != 0 || !mk_gitignore_new_directory(dir))
+        return complain(STATUS_USAGE, "cannot create %s: %s", dir, strerror(errno));
+    return 0;
+}
+
+static void host_print_contact(struct mk_arena *arena, const struct words *w, const char *name,
+                               const struct mk_peer *peer)
+{
+    const char *text =
+        mk_arena_printf(arena, "%s%s%s@%s", name != NULL ? name : "", name != NULL ? "=" : "",
+                        MK_HEX(peer), host_address(arena, w->v[0]));
+
     if (w->json)
         print_json(json_pack("{s:s, s:s}", "peer", MK_HEX(peer), "contact", text));
     else
         puts(text);
-    return STATUS_DONE;
 }
 
 int cmd_host_init(int argc, char **argv)
 {
-    const char *dir = HOST_DIR, *key = NULL;
-    bool found = false;
+    const char *dir = HOST_DIR, *key = NULL, *name = NULL;
+    bool found = false, is_new;
     const struct cli_option options[] = {
         HOST_OPTION_DIR(&dir),
+        {"name", 'n', "NAME", "What the other owners see this host as, such as north",
+         .text = &name},
         HOST_OPTION_KEY(&key),
         {"found", .given = &found, .hidden = true},
         HOST_OPTIONS_IGNORED,
@@ -51,12 +81,19 @@ int cmd_host_init(int argc, char **argv)
     parse_command(&w, &syntax, argc, argv);
     if (found)
         wrong_usage("--found goes with `configure`");
+    is_new = key == NULL && !path_exists(host_path(&arena, dir, HOST_KEY));
     key = key != NULL ? host_absolute(&arena, key) : host_path(&arena, dir, HOST_KEY);
-    status = host_become_owner(dir);
+    status = host_check_contact(&arena, name, w.v[0]);
+    if (status == 0)
+        status = host_create_directory(dir);
+    if (status == 0)
+        status = host_become_owner(dir);
     if (status == 0)
         status = host_load_peer(&peer, key, /* create= */ true);
+    if (status == 0 && is_new)
+        status = host_mark_new_key(dir);
     if (status == 0)
-        status = host_print_contact(&arena, &w, &peer);
+        host_print_contact(&arena, &w, name, &peer);
     mk_arena_done(&arena);
     return status;
 }

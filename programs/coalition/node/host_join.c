@@ -8,14 +8,11 @@
 #include "later_hosts.h"
 #include "target.h"
 
-#include <coalition/report.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
 #include <stdio.h>
 #include <string.h>
-
-#define JOIN_HTTP "127.0.0.1:9464"
 
 struct joining {
     struct words words;
@@ -61,33 +58,16 @@ static int join_make_identity(struct joining *j)
     return 0;
 }
 
-/* The folder is named by the handshake's hash, so the files of a running node are never changed. */
 static int join_copy_files(struct joining *j)
 {
-    struct mk_fault why = {{0}};
-    struct coa_handshake h;
-    const json_t *files;
-    const char *folder;
-    struct mk_id hash;
-    json_t *facts;
-    int status;
+    struct host_public copies = {0};
+    int status = host_public_read(&copies, j->wish.handshake, host_absolute(&j->arena, j->plan.dir),
+                                  &j->arena);
 
-    if (coa_handshake_make(&h, j->wish.handshake, disk_loader(), &why) != 0)
-        return complain(STATUS_USAGE, "%s", why.text);
-    hash = mk_hash(mk_str_bytes(h.json));
-    folder = host_absolute(&j->arena,
-                           join_path(j, mk_arena_printf(&j->arena, "files-%.8s", MK_HEX(&hash))));
-    facts = json_loadb(h.json.p, h.json.n, 0, NULL);
-    files = json_object_get(facts, "files");
-    status = host_make_folder(folder);
-    for (size_t i = json_array_size(files); status == 0 && i-- > 0;) {
-        const json_t *f = json_array_get(files, i);
-
-        j->file = host_path(&j->arena, folder, text_at(f, "name"));
-        status = save_file(j->file, mk_str_bytes(mk_str_of(text_at(f, "text"))), 0644);
-    }
-    json_decref(facts);
-    coa_handshake_done(&h);
+    if (status == 0)
+        status = host_public_write(&copies, &j->arena);
+    j->file = copies.first;
+    json_decref(copies.files);
     return status;
 }
 
@@ -253,7 +233,8 @@ static void join_parse(struct joining *j, int argc, char **argv)
          .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
         {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the port of --at)",
          .text = &p->listen},
-        {"http", 0, "[HOST:]PORT", "Serve the web page and metrics here (default: " JOIN_HTTP ")",
+        {"http", 0, "[HOST:]PORT",
+         "Serve the web page and metrics here (default: a free port on loopback)",
          .text = &p->http},
         {"force", 0, NULL, "Replace the directory's node file and proposal", .given = &j->force},
         {"timeout", 't', "S", "How long to wait for the members (default: 10s)",
@@ -270,10 +251,7 @@ static void join_parse(struct joining *j, int argc, char **argv)
     parse_command(&j->words, &syntax, argc, argv);
     if (coa_host_name_check(mk_str_of(j->name), &why) != 0)
         wrong_usage("--name %s: %s", j->name, why.text);
-    for (unsigned i = 0; i < p->n_sources; i++) {
-        if (strchr(p->sources[i], '=') == NULL)
-            wrong_usage("--source %s: expected NAME=SOURCE", p->sources[i]);
-    }
+    host_check_sources(p);
     w->handshake = target_file(j->words.v[0]);
     p->address = host_address(&j->arena, j->at);
     p->key = p->key != NULL ? host_absolute(&j->arena, p->key) : HOST_KEY;
@@ -301,7 +279,7 @@ static int join_run(struct joining *j)
 
 int cmd_host_join(int argc, char **argv)
 {
-    struct joining j = {.plan = {.dir = HOST_DIR, .http = JOIN_HTTP},
+    struct joining j = {.plan = {.dir = HOST_DIR, .self_contained = true},
                         .wish = {.timeout_ms = TIMEOUT_MS_DEFAULT}};
     int status;
 

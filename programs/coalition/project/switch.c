@@ -13,7 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Set for a process whose program was already chosen, so that it does not switch again. */
+/* Set for a process whose program was already chosen, so that it does not switch again. Its
+ * value is the path of the executable that chose it, if that is known. */
 #define CHOSEN "COALITION_PROGRAM_CHOSEN"
 #define ADVICE "; for an organism with its own program, "
 #define ADVICE_HANDSHAKE                                                      \
@@ -24,18 +25,33 @@ static const char *const *arguments;
 static const char *option_value;
 static const char *running = ""; /* the command's name */
 static bool chosen;
+static const char *chooser;
 static struct mk_arena arena; /* until the program ends */
 
 void project_note_arguments(char **argv)
 {
+    const char *value = getenv(CHOSEN);
+
     arguments = words_join(&arena, (const char *const *)argv + 1, (const char *const[]){NULL});
-    chosen = getenv(CHOSEN) != NULL;
+    chosen = value != NULL;
+    if (chosen && value[0] == '/')
+        chooser = mk_arena_printf(&arena, "%s", value);
     unsetenv(CHOSEN);
+}
+
+const char *project_origin(void)
+{
+    return chooser != NULL ? chooser : self_executable();
+}
+
+bool project_was_named(void)
+{
+    return option_value != NULL || (!chosen && *coa_added_services() != NULL);
 }
 
 void project_pin_children(void)
 {
-    if (setenv(CHOSEN, "1", 1) != 0)
+    if (setenv(CHOSEN, project_origin() != NULL ? project_origin() : "1", 1) != 0)
         exit(complain(STATUS_CHECK, "cannot set " CHOSEN ": %s", strerror(errno)));
 }
 
@@ -183,6 +199,8 @@ void project_switch(const char *command, const struct words *w)
         switch_execute(option_value, (const char *const[]){NULL});
     if (*coa_added_services() != NULL) /* the user has started an organism's program directly */
         return;
+    if (strcmp(command, "host start") == 0 && target_has(w->v[0], "node.toml"))
+        return; /* the node switches by itself */
     if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0 ||
         strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0 ||
         strcmp(command, "fork") == 0)

@@ -1,0 +1,36 @@
+/* compose.h - the part of `compose` that says who runs a component, and who may write to it. An int
+ * is a status, after a complaint. */
+#ifndef PROGRAMS_COMPOSE_H
+#define PROGRAMS_COMPOSE_H
+
+#include "program.h"
+
+#define COMPOSE_ADMITS_MAX 64u
+
+struct compose_hosts {
+    const char *words[MK_ROSTER_MAX]; /* of --hosts */
+    unsigned n_words;
+    const char *admits[COMPOSE_ADMITS_MAX]; /* of --admit */
+    unsigned n_admits;
+
+    struct coa_contact v[MK_ROSTER_MAX];
+    size_t n;
+    struct mk_buf writers; /* struct mk_peer, each once */
+    bool open;             /* `--admit all` */
+    struct mk_arena *arena;
+};
+
+/** Reads the words and admits. */
+int compose_hosts_read(struct compose_hosts *h);
+void compose_hosts_admit(struct compose_hosts *h, const struct mk_peer *writer);
+/** The values of `committee` and `acl`, as TOML; lent from the arena. */
+const char *compose_hosts_committee(const struct compose_hosts *h);
+const char *compose_hosts_acl(const struct compose_hosts *h);
+/** Are they enough for trust = "majority"? */
+bool compose_hosts_distrust(const struct compose_hosts *h);
+/** Says what so many hosts survive. */
+void compose_hosts_explain(const struct compose_hosts *h);
+/** Sets `committee` and `trust` in the text of an organism file. */
+int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text);
+
+#endif

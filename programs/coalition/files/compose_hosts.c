@@ -1,0 +1,169 @@
+/* compose_hosts.c - see compose.h. */
+#include "compose.h"
+#include "toml_out.h"
+
+#include <coalition/changes.h>
+#include <internal/contacts.h>
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+
+static int compose_add_host(struct compose_hosts *h, const char *origin, struct mk_str text)
+{
+    struct coa_contact contact;
+    struct mk_fault fault;
+
+    /* The line is not quoted, since a mistaken path may name a secret. */
+    if (coa_contact_parse(&contact, mk_arena_str(h->arena, text), &fault) != 0)
+        return complain(STATUS_USAGE,
+                        "--hosts %s: expected the line that `coalition host init` prints, "
+                        "NAME=PEER@HOST:PORT; members' files go before --hosts",
+                        origin);
+    for (size_t i = 0; i < h->n; i++) {
+        if (mk_peer_eq(&h->v[i].peer, &contact.peer))
+            return complain(STATUS_USAGE, "--hosts %s: this host is named twice", origin);
+        if (strcmp(strchr(h->v[i].address.p, '@'), strchr(contact.address.p, '@')) == 0)
+            return complain(STATUS_USAGE,
+                            "--hosts %s: another host has the address %s; on one machine, repeat "
+                            "`coalition host init` with another port",
+                            origin, strchr(contact.address.p, '@') + 1);
+    }
+    if (h->n == MK_ROSTER_MAX)
+        return complain(STATUS_USAGE, "--hosts: a committee has at most %u members", MK_ROSTER_MAX);
+    h->v[h->n++] = contact;
+    return 0;
+}
+
+static int compose_read_hosts(struct compose_hosts *h, const char *word)
+{
+    const size_t before = h->n;
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int status = 0;
+
+    if (strchr(word, '@') != NULL && !path_exists(word))
+        return compose_add_host(h, word, mk_str_of(word));
+    if (load_kept(h->arena, word, &text, &fault) != 0)
+        return complain(STATUS_USAGE, "--hosts: %s", fault.text);
+    for (struct mk_str rest = mk_bytes_str(text); status == 0 && rest.n > 0;) {
+        const struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
+
+        if (line.n > 0 && line.p[0] != '#')
+            status = compose_add_host(h, word, line);
+    }
+    if (status == 0 && h->n == before)
+        return complain(STATUS_USAGE,
+                        "--hosts %s: it is empty; its owner should repeat `coalition host init`",
+                        word);
+    return status;
+}
+
+void compose_hosts_admit(struct compose_hosts *h, const struct mk_peer *writer)
+{
+    if (!mk_peer_among(writer, (const void *)h->writers.p, h->writers.n / sizeof *writer))
+        mk_buf_put(&h->writers, writer, sizeof *writer);
+}
+
+int compose_hosts_read(struct compose_hosts *h)
+{
+    struct mk_fault fault;
+    size_t second;
+    int status = 0;
+
+    for (unsigned i = 0; status == 0 && i < h->n_words; i++)
+        status = compose_read_hosts(h, h->words[i]);
+    if (status == 0 && coa_contacts_check((struct coa_contacts){h->v, h->n}, &second, &fault) != 0)
+        status = complain(STATUS_USAGE, "--hosts: %s", fault.text);
+    for (unsigned i = 0; status == 0 && i < h->n_admits; i++) {
+        struct mk_peer writer;
+
+        if (strcmp(h->admits[i], "all") == 0)
+            h->open = true;
+        else if (mk_peer_unhex(&writer, mk_str_of(h->admits[i])) == 0)
+            compose_hosts_admit(h, &writer);
+        else
+            wrong_usage(
+                "--admit %s: expected `all`, or a peer id as `coalition key show` prints it",
+                h->admits[i]);
+    }
+    return status;
+}
+
+const char *compose_hosts_committee(const struct compose_hosts *h)
+{
+    struct mk_buf out = {0};
+
+    mk_buf_put_str(&out, "[\n");
+    for (size_t i = 0; i < h->n; i++)
+        coa_toml_put(&out, "    \"%s\",\n", coa_contact_text(&h->v[i], h->arena));
+    mk_buf_put_str(&out, "]");
+    return mk_arena_keep(h->arena, &out).p;
+}
+
+const char *compose_hosts_acl(const struct compose_hosts *h)
+{
+    const struct mk_peer *writers = (const void *)h->writers.p;
+    struct mk_buf out = {0};
+
+    if (h->open)
+        return "[]";
+    mk_buf_put_str(&out, "[{ require = \"peers\", peers = [\n");
+    for (size_t i = 0; i < h->writers.n / sizeof *writers; i++)
+        mk_buf_printf(&out, "    \"%s\",\n", MK_HEX(&writers[i]));
+    mk_buf_put_str(&out, "] }]");
+    return mk_arena_keep(h->arena, &out).p;
+}
+
+bool compose_hosts_distrust(const struct compose_hosts *h)
+{
+    return h->n >= MK_TRUST_MEMBERS_MIN;
+}
+
+void compose_hosts_explain(const struct compose_hosts *h)
+{
+    if (h->n == 1)
+        puts("One host runs it. You must trust its owner, and its disk has the only copy.");
+    else if (h->n == 2)
+        puts("Two hosts run it. You must trust both owners, and it stops while either host is "
+             "down. Three would survive the loss of one.");
+    else if (h->n == 3)
+        puts("Three hosts run it. One may be down, and none can forge data alone. One dishonest "
+             "host could still show two histories; a fourth host prevents that.");
+    else if (h->n > 3)
+        printf("%zu hosts run it. %zu may be down, and it takes a majority to forge data.\n", h->n,
+               (h->n - 1) / 2);
+}
+
+/* The key cannot be unset, and has no other value. The parser checks the result. */
+static void compose_drop_trust(struct mk_buf *io_text)
+{
+    struct mk_buf out = {0};
+    bool at_top = true;
+
+    for (struct mk_str rest = mk_buf_str(io_text); rest.n > 0;) {
+        const struct mk_str line = mk_str_cut(&rest, '\n');
+        struct mk_str value = line;
+
+        at_top = at_top && !mk_str_starts(line, "[");
+        if (!at_top || !mk_str_is(mk_str_trim(mk_str_cut(&value, '=')), "trust"))
+            mk_buf_printf(&out, "%.*s\n", (int)line.n, line.p);
+    }
+    mk_buf_done(io_text);
+    *io_text = out;
+}
+
+int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)
+{
+    struct mk_fault fault;
+    int rv;
+
+    if (h->n == 0)
+        return 0;
+    rv = coa_text_set(io_text, "committee", compose_hosts_committee(h), &fault);
+    if (rv == 0 && compose_hosts_distrust(h))
+        rv = coa_text_set(io_text, "trust", "\"majority\"", &fault);
+    else if (rv == 0)
+        compose_drop_trust(io_text);
+    return complain_of(rv, &fault);
+}

@@ -1,0 +1,209 @@
+/* host_progress.c - asks a node that was just started whether it works, and whom it waits for.
+ *
+ * It uses the node's status, which every release serves: the node may be an organism's program that
+ * was built with an older one. */
+#include "agent.h"
+#include "host_start.h"
+#include "node_address.h"
+#include "present.h"
+#include "supervisor/supervisor.h"
+
+#include <mosaik/loop.h>
+#include <mosaik/node.h>
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define PROGRESS_ASK_MS 2000u
+#define PROGRESS_PAUSE_MS 200u
+#define PROGRESS_LINK_MS 3000u /* for the hosts that run to link with this one */
+
+struct progress_view {
+    struct mk_peer self;
+    struct coa_contacts hosts;
+    struct mk_arena arena;
+};
+
+/* The advertised address may be unreachable from here, as behind NAT. NULL: it cannot be asked. */
+static const char *progress_address(struct progress_view *v, const char *config)
+{
+    struct coa_node_file file = {0};
+    struct mk_key key = {0};
+    struct mk_fault fault;
+    const char *address = NULL;
+
+    if (node_load(&v->arena, config, &file, &key, &fault) == 0) {
+        struct mk_str rest = file.listen;
+        const char *host = mk_str_skip(&rest, "0.0.0.0:") ? "127.0.0.1:"
+                           : mk_str_skip(&rest, "[::]:")  ? "[::1]:"
+                                                          : "";
+
+        v->self = key.peer;
+        if (strcmp(strrchr(file.listen.p, ':'), ":0") != 0)
+            address = mk_arena_printf(&v->arena, "%s@%s%s", MK_HEX(&key.peer), host, rest.p);
+    }
+    mk_key_done(&key);
+    coa_node_file_done(&file);
+    return address;
+}
+
+static bool progress_lists(const json_t *peers, const struct mk_peer *peer)
+{
+    for (size_t i = 0; i < json_array_size(peers); i++) {
+        const char *hex = json_string_value(json_array_get(peers, i));
+
+        if (hex != NULL && strcmp(hex, MK_HEX(peer)) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void progress_add_absent(struct host_progress *p, const struct progress_view *v,
+                                const json_t *member)
+{
+    const char *peer = text_at(member, "peer");
+    json_t *entry;
+
+    for (size_t i = 0; i < json_array_size(p->absent); i++) {
+        if (strcmp(text_at(json_array_get(p->absent, i), "peer"), peer) == 0)
+            return;
+    }
+    entry = json_pack("{s:s, s:n, s:n, s:s}", "peer", peer, "name", "address", "detail",
+                      text_at(member, "detail"));
+    for (const struct coa_contact *c = v->hosts.v; c < v->hosts.v + v->hosts.n; c++) {
+        if (strcmp(MK_HEX(&c->peer), peer) != 0)
+            continue;
+        json_object_set_new(entry, "address", mk_json_string(strchr(c->address.p, '@') + 1));
+        if (c->name.n > 0)
+            json_object_set_new(entry, "name", json_text(c->name));
+    }
+    json_array_append_new(p->absent, entry);
+}
+
+static void progress_add_component(struct host_progress *p, const struct progress_view *v,
+                                   const json_t *c)
+{
+    const json_t *members = json_object_get(c, "members");
+    const char *state = text_at(c, "state"), *why = text_at(c, "why");
+    const bool ready = (strcmp(state, "leading") == 0 || strcmp(state, "following") == 0) &&
+                       json_is_string(json_object_get(c, "leader")) && why[0] == '\0';
+
+    p->ready = p->ready && ready;
+    p->unseated = p->unseated || !progress_lists(json_object_get(c, "roster"), &v->self);
+    p->unfounded = p->unfounded && (strcmp(state, "blank") == 0 &&
+                                    progress_lists(json_object_get(c, "first_roster"), &v->self));
+    json_array_append_new(p->components,
+                          json_pack("{s:s, s:b, s:s}", "component", text_at(c, "component"),
+                                    "ready", ready, "why", ready || why[0] != '\0' ? why : state));
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *m = json_array_get(members, i);
+
+        if (!json_is_true(json_object_get(m, "linked")) &&
+            strcmp(text_at(m, "peer"), MK_HEX(&v->self)) != 0)
+            progress_add_absent(p, v, m);
+    }
+}
+
+static void progress_ask(struct host_progress *io, const struct progress_view *v,
+                         struct mk_network *net, const char *address)
+{
+    struct mk_buf text = {0};
+    struct mk_fault fault;
+    json_t *status = NULL, *components;
+
+    if (mk_node_ask_status(net, mk_str_of(address), PROGRESS_ASK_MS, &text, &fault) == 0)
+        status = json_loads(mk_buf_text(&text), 0, NULL);
+    mk_buf_done(&text);
+    if (status == NULL)
+        return;
+    host_progress_done(io);
+    *io = (struct host_progress){true, true, .components = json_array(), .absent = json_array()};
+    components = json_object_get(status, "components");
+    io->unfounded = json_array_size(components) > 0;
+    for (size_t i = 0; i < json_array_size(components); i++) {
+        const json_t *c = json_array_get(components, i);
+
+        if (!json_is_object(json_object_get(c, "retired")))
+            progress_add_component(io, v, c);
+    }
+    io->unfounded = io->unfounded && !io->ready;
+    json_decref(status);
+}
+
+static bool progress_never(void *arg)
+{
+    (void)arg;
+    return false;
+}
+
+void host_progress_await(struct host_progress *ret, struct mk_env *loop, const char *dir,
+                         uint32_t timeout_ms, bool patient)
+{
+    const uint64_t deadline = deadline_in(timeout_ms), linked_by = deadline_in(PROGRESS_LINK_MS);
+    struct progress_view v = {0};
+    const char *address = progress_address(&v, host_path(&v.arena, dir, HOST_CONFIG));
+    struct mk_network *net = NULL;
+    struct present present;
+    struct mk_fault fault;
+
+    *ret = (struct host_progress){.components = json_array(), .absent = json_array()};
+    (void)present_read(&present, dir, &fault); /* only for names, and it lists what it can */
+    v.hosts = present.hosts;
+    if (address != NULL)
+        (void)mk_network_open(loop, &net, &(struct mk_network_options){0}, &fault);
+    while (net != NULL && supervisor_holder(dir, SUPERVISOR_READY) != 0) {
+        bool needs_others;
+
+        progress_ask(ret, &v, net, address);
+        needs_others = ret->unseated || json_array_size(ret->absent) > 0;
+        if (ret->ready || left_until(deadline) <= 1 ||
+            (!patient && needs_others && left_until(linked_by) <= 1))
+            break;
+        mk_loop_run_until(loop, progress_never, NULL, PROGRESS_PAUSE_MS);
+    }
+    mk_network_close(net);
+    present_done(&present);
+    mk_arena_done(&v.arena);
+}
+
+static void progress_print_absent(const json_t *host)
+{
+    const char *name = text_at(host, "name"), *address = text_at(host, "address");
+    const char *detail = text_at(host, "detail");
+
+    if (name[0] != '\0')
+        printf("  %s", name);
+    else
+        printf("  %.16s", text_at(host, "peer"));
+    printf("%s%s%s%s\n", address[0] != '\0' ? " at " : "", address, detail[0] != '\0' ? ": " : "",
+           detail);
+}
+
+void host_progress_print(const struct host_progress *p)
+{
+    const size_t n_absent = json_array_size(p->absent);
+
+    for (size_t i = 0; i < json_array_size(p->components); i++) {
+        const json_t *c = json_array_get(p->components, i);
+
+        printf("  %s: %s\n", text_at(c, "component"),
+               json_is_true(json_object_get(c, "ready")) ? "ready"
+               : p->unfounded && n_absent > 0            ? "waiting"
+                                                         : text_at(c, "why"));
+    }
+    if (n_absent > 0)
+        puts(p->ready ? "It has no link to:" : "It waits for:");
+    for (size_t i = 0; i < n_absent; i++)
+        progress_print_absent(json_array_get(p->absent, i));
+    if (n_absent > 0 && !p->ready)
+        puts("It continues by itself when they start. If they run already, check that their ports "
+             "are open, and that they have the same files.");
+}
+
+void host_progress_done(struct host_progress *p)
+{
+    json_decref(p->components);
+    json_decref(p->absent);
+    *p = (struct host_progress){0};
+}

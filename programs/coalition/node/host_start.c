@@ -1,0 +1,390 @@
+/* host_start.c - `coalition host start` and `host stop`: any node in the background, without root.
+ *
+ * The supervisor runs `coalition node`, which decides whether to trust the node file's `program`.
+ */
+#include "host_start.h"
+#include "cli/commands.h"
+#include "digests.h"
+#include "project.h"
+#include "supervisor/supervisor.h"
+#include "target.h"
+
+#include <mosaik/loop.h>
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* --join only permits what a roster lacks; `host start` reports such a node as waiting. */
+static const struct supervisor_kind start_kind = {.command = "host",
+                                                  .description = "Coalition node",
+                                                  .run = {"node", "--join"},
+                                                  .ready_text = "listens on "};
+
+struct start {
+    struct words words;
+    struct host_setup setup; /* its file is NULL if a node's directory was named */
+    struct supervised host;
+    struct mk_arena arena;
+    const char *config;
+    uint32_t timeout_ms;
+    bool wait, no_unit, foreground, resume;
+    bool has_unit;
+    json_t *digests; /* NULL without a file */
+};
+
+static void start_note(void *arg, const char *text)
+{
+    (void)arg;
+    complain(STATUS_DONE, "%s", text);
+}
+
+static int start_open(struct start *s, const char *dir)
+{
+    struct mk_fault fault;
+    struct stat st;
+
+    s->host = (struct supervised){&start_kind, supervisor_resolve(&s->arena, dir),
+                                  target_fill("@", dir), .arena = &s->arena, .note = start_note};
+    s->config = host_path(&s->arena, s->host.dir, HOST_CONFIG);
+    /* A node file can start commands, and root would leave files that the owner cannot read. */
+    if ((stat(s->config, &st) == 0 ||
+         stat(host_path(&s->arena, s->host.dir, HOST_KEY), &st) == 0) &&
+        st.st_uid != geteuid() && st.st_uid != 0)
+        return complain(STATUS_USAGE, "%s belongs to another user (uid %u); run this as that user",
+                        s->host.shown, (unsigned)st.st_uid);
+    return complain_of(mk_loop_open(&s->host.loop, NULL, &fault), &fault);
+}
+
+static int start_close(struct start *s, int status)
+{
+    mk_loop_free(s->host.loop);
+    json_decref(s->digests);
+    mk_arena_done(&s->arena);
+    return status;
+}
+
+/** The path of the node's data; NULL if its node file cannot be read. */
+static const char *start_data(struct start *s)
+{
+    struct coa_node_file file = {0};
+    const char *data = NULL;
+
+    if (load_node(&file, s->config, NULL) == 0)
+        data = host_path(&s->arena, s->host.dir, mk_arena_str(&s->arena, file.dir).p);
+    coa_node_file_done(&file);
+    return data;
+}
+
+static int start_check_unsupervised(struct start *s)
+{
+    const char *data = start_data(s);
+
+    if (data == NULL || !supervisor_data_in_use(data) || supervised_has(&s->host, SUPERVISOR_RUNS))
+        return 0;
+    return complain(STATUS_CHECK,
+                    "the node in %s was not started by `host start`; stop that process with Ctrl-C "
+                    "or SIGTERM, or through the service that runs it",
+                    s->host.shown);
+}
+
+static int start_stop(const struct start *s)
+{
+    struct mk_fault fault;
+
+    return complain_of(supervised_stop(&s->host, &fault), &fault);
+}
+
+/* A society's host has further duties, and its own unit. */
+static int start_as_society(struct start *s, const char *verb)
+{
+    const char *timeout = mk_arena_printf(&s->arena, "--timeout=%u", (s->timeout_ms + 999) / 1000);
+    const char *const words[] = {"society",
+                                 verb,
+                                 s->words.json ? "--json" : NULL,
+                                 s->no_unit ? "--no-systemd" : NULL,
+                                 s->foreground ? "--foreground" : NULL,
+                                 s->resume ? "--resume" : NULL,
+                                 timeout_was_given() ? timeout : NULL,
+                                 "--",
+                                 s->words.v[0]};
+    char *line[MK_COUNT(words) + 1] = {0};
+    int n = 0;
+
+    for (size_t i = 0; i < MK_COUNT(words); i++) {
+        if (words[i] != NULL)
+            line[n++] = mk_arena_printf(&s->arena, "%s", words[i]);
+    }
+    return start_close(s, commands_run(PURPOSE_RUN, n, line));
+}
+
+int cmd_host_stop(int argc, char **argv)
+{
+    const struct syntax syntax = {.usage = "DIR", .least = 1, .most = 1};
+    struct start s = {0};
+    bool started;
+    int status;
+
+    parse_command(&s.words, &syntax, argc, argv);
+    if (target_kind_of(s.words.v[0]) == TARGET_SOCIETY)
+        return start_as_society(&s, "stop");
+    status = start_open(&s, s.words.v[0]);
+    started = supervised_has_unit(&s.host) || supervised_has(&s.host, SUPERVISOR_RUNS);
+    if (status == 0 && started)
+        status = start_stop(&s);
+    else if (status == 0 && !path_exists(s.config))
+        status = complain(STATUS_USAGE, "%s has no " HOST_CONFIG "; name a node's directory",
+                          s.host.shown);
+    if (status == 0)
+        status = start_check_unsupervised(&s);
+    if (status == 0)
+        printf("The node in %s %s, and will not start by itself. Its data is kept.\n", s.host.shown,
+               started ? "is stopped" : "was not running");
+    return start_close(&s, status);
+}
+
+/* --- the report ------------------------------------------------------------------------------- */
+
+static void start_print_json(const struct start *s, const struct host_progress *p,
+                             const struct supervised_outlook *o)
+{
+    print_json(json_pack("{s:b, s:O, s:O, s:O?, s:i, s:s?, s:s?, s:s}", "ready", p->ready,
+                         "components", p->components, "absent", p->absent, "digests", s->digests,
+                         "pid", (int)supervisor_holder(s->host.dir, SUPERVISOR_RUNS), "unit",
+                         o->unit, "starts_at", o->starts_at, "log", supervised_log(&s->host)));
+}
+
+static bool start_may_found(struct start *s)
+{
+    const char *data = start_data(s);
+
+    return data != NULL && path_exists(host_found_mark(&s->arena, data));
+}
+
+static void start_print(struct start *s, const struct host_progress *p,
+                        const struct supervised_outlook *o)
+{
+    if (s->digests != NULL) {
+        puts("Compare these with the other owners, and with what `compose` printed:");
+        digests_print(s->digests);
+    }
+    printf("The node in %s %s\n", s->host.shown,
+           p->ready      ? "is ready."
+           : p->answered ? "runs, but is not ready yet."
+                         : "runs. Its log says whether it is ready.");
+    host_progress_print(p);
+    if (p->unfounded && !start_may_found(s))
+        puts(
+            "It has no data, and founds no committee, because its key may have run before. It "
+            "copies the data from the other hosts. Only if these committees have never run, repeat "
+            "the first start with --found.");
+    printf("\nIt restarts after a crash.\n%s\n", o->text);
+    if (o->unit == NULL)
+        printf("For that, add this line with `crontab -e`:\n  @reboot %s host start %s --resume\n",
+               target_fill("@", s->host.program), target_fill("@", s->host.dir));
+    else
+        printf("  unit    %s\n", o->unit);
+    printf("  log     %s\n  status  coalition status %s\n  stop    coalition host stop %s\n",
+           supervised_log(&s->host), s->host.shown, s->host.shown);
+}
+
+/* At boot nobody is watching, and a supervisor that ran before was wanted: those keep trying. */
+static int start_report_failure(const struct start *s, bool is_new)
+{
+    const bool failed =
+        supervised_has(&s->host, SUPERVISOR_FAILED) || !supervised_has(&s->host, SUPERVISOR_RUNS);
+
+    supervised_show_log(&s->host);
+    if (!failed || !is_new || s->resume)
+        return complain(STATUS_TIMEOUT, "the node %s, and keeps trying; run `coalition doctor %s`",
+                        failed ? "has failed" : "is not listening yet", s->host.shown);
+    start_stop(s);
+    return complain(STATUS_CHECK,
+                    "the node did not start, and will not be restarted; fix what its log says, and "
+                    "run `coalition host start %s`",
+                    s->host.shown);
+}
+
+static int start_report(struct start *s, bool is_new)
+{
+    struct host_progress p = {0};
+    struct supervised_outlook o;
+    int status = 0;
+
+    if (supervised_wait(&s->host, s->timeout_ms, is_new, "waiting for the node to open its data"))
+        host_progress_await(&p, s->host.loop, s->host.dir, s->timeout_ms, s->wait);
+    if (p.components == NULL || !supervised_has(&s->host, SUPERVISOR_READY)) {
+        host_progress_done(&p);
+        /* The supervisor logs an exit before it sets the flag for it. */
+        if (supervised_has(&s->host, SUPERVISOR_RUNS))
+            (void)supervised_wait(&s->host, SECOND_MS, is_new, NULL);
+        return start_report_failure(s, is_new);
+    }
+    o = supervised_outlook(&s->host, s->has_unit);
+    if (s->words.json)
+        start_print_json(s, &p, &o);
+    else
+        start_print(s, &p, &o);
+    if (s->wait && !p.ready)
+        status = complain(STATUS_TIMEOUT, "the node is not ready, and keeps trying");
+    host_progress_done(&p);
+    return status;
+}
+
+/* --- starting --------------------------------------------------------------------------------- */
+
+static int start_find_program(struct start *s)
+{
+    const char *program = project_origin();
+
+    if (program == NULL || program[0] != '/')
+        return complain(STATUS_USAGE, "run this with `coalition`, and name the organism's program "
+                                      "with --program");
+    s->host.program = supervisor_lasting_path(&s->host, program);
+    if (supervised_has_plain_paths(&s->host))
+        return 0;
+    return complain(STATUS_USAGE,
+                    "the paths of the directory and of this program must be UTF-8 "
+                    "without control characters; rename them, or use `coalition node`");
+}
+
+static int start_configure(struct start *s)
+{
+    int status = 0;
+
+    s->setup.plan.dir = s->host.dir;
+    s->setup.shown = s->host.shown;
+    if (s->setup.file != NULL)
+        status = host_set_up(&s->digests, &s->setup, &s->arena);
+    if (status == 0)
+        status = host_unmark_key(s->host.dir);
+    return status == 0 && project_was_named() ? project_update_node_file(s->config) : status;
+}
+
+/* A node reads its file and its permission to found only when it starts. */
+static int start_prepare(struct start *s)
+{
+    struct mk_bytes before = {0}, after = {0};
+    int status;
+
+    (void)load_kept(&s->arena, s->config, &before, NULL);
+    status = start_configure(s);
+    (void)load_kept(&s->arena, s->config, &after, NULL);
+    if (status == 0 && (s->setup.found || !mk_bytes_eq(before, after)) &&
+        supervised_has(&s->host, SUPERVISOR_RUNS)) {
+        s->no_unit = s->no_unit || !supervised_has_unit(&s->host);
+        status = start_stop(s);
+    }
+    return status;
+}
+
+static int start_launch(struct start *s)
+{
+    const bool running = supervised_has(&s->host, SUPERVISOR_RUNS);
+    struct mk_fault fault;
+    int rv = 0;
+
+    s->has_unit = !s->resume && supervised_wants_unit(&s->host, s->no_unit);
+    if (s->has_unit)
+        rv = supervised_install_unit(&s->host, &fault);
+    else if (!s->resume)
+        rv = supervised_remove_unit(&s->host, &fault);
+    if (rv == 0 && !s->has_unit && !running)
+        rv = supervised_detach(&s->host, &fault);
+    if (rv != 0 && !running)
+        start_stop(s);
+    return rv != 0 ? complain_of(rv, &fault) : start_report(s, !running);
+}
+
+static void start_parse(struct start *s, int argc, char **argv)
+{
+    struct host_plan *p = &s->setup.plan;
+    const struct cli_option options[] = {
+        {"dir", 'd', "DIR", "With FILE: the directory that `host init` made", .text = &p->dir},
+        {"wait", 'w', NULL, "Wait until every committee works, or exit with status 3",
+         .given = &s->wait},
+        {"timeout", 't', "S", "How long to wait for the node (default: 30s)", .ms = &s->timeout_ms},
+        {"listen", 0, "HOST:PORT", "With FILE: listen here (default: at the contact's port)",
+         .text = &p->listen},
+        {"http", 0, "[HOST:]PORT",
+         "With FILE: serve the web page and metrics here (default: a free port on loopback)",
+         .text = &p->http},
+        {"role", 0, "ROLE", "With FILE: as for `host configure`", .text = &p->role},
+        {"source", 0, "NAME=SOURCE", "With FILE: a feed's input, file:PATH or exec:COMMAND",
+         .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
+        {"force", 0, NULL, "With FILE: replace a node.toml that differs", .given = &s->setup.force},
+        {"found", 0, NULL,
+         "With FILE: found the committees although the key is not new; only if they have never run",
+         .given = &s->setup.found},
+        {"no-systemd", 0, NULL, "Use a background process even if systemd or launchd is available",
+         .given = &s->no_unit},
+        {"foreground", 0, NULL, "Install nothing, and supervise the node in this process",
+         .given = &s->foreground},
+        {"resume", 0, NULL,
+         "Install nothing, and keep retrying in the background; for boot scripts",
+         .given = &s->resume},
+        {0},
+    };
+    const struct syntax syntax = {.usage = "FILE --dir DIR\nDIR",
+                                  .options = options,
+                                  .json = JSON_ONE,
+                                  .least = 1,
+                                  .most = 1};
+
+    parse_command(&s->words, &syntax, argc, argv);
+    host_check_sources(p);
+    if (p->dir != NULL)
+        s->setup.file = s->words.v[0];
+    else if (p->listen != NULL || p->http != NULL || p->role != NULL || p->n_sources > 0 ||
+             s->setup.force || s->setup.found)
+        wrong_usage("these options set a node up, and need FILE and --dir");
+}
+
+static int start_check_directory(const char *dir, bool has_file)
+{
+    const enum target_kind kind = target_kind_of(dir);
+
+    if (has_file && (kind == TARGET_SOCIETY || kind == TARGET_BACKUP))
+        return target_refuse(dir, "the directory that `coalition host init` made");
+    if (has_file || kind == TARGET_NODE)
+        return 0;
+    if (kind == TARGET_FILE && !path_exists(dir))
+        return complain(STATUS_USAGE, "%s does not exist; name a node's directory", dir);
+    if (kind == TARGET_FILE || kind == TARGET_HANDSHAKE || kind == TARGET_NEW_HOST)
+        wrong_usage("the first start needs the coalition's file and the directory of `host init`, "
+                    "as in `coalition host start harbour.json --dir node`; later ones name only "
+                    "the directory");
+    return target_refuse(dir, "a node's directory");
+}
+
+int cmd_host_start(int argc, char **argv)
+{
+    struct start s = {.timeout_ms = SUPERVISOR_TIMEOUT_S * SECOND_MS};
+    struct mk_fault fault;
+    const char *dir;
+    int status;
+
+    start_parse(&s, argc, argv);
+    dir = s.setup.file != NULL ? s.setup.plan.dir : s.words.v[0];
+    if (s.setup.file == NULL && target_kind_of(dir) == TARGET_SOCIETY)
+        return start_as_society(&s, "start");
+    status = start_check_directory(dir, s.setup.file != NULL);
+    if (status == 0)
+        status = start_open(&s, dir);
+    if (status == 0)
+        status = start_find_program(&s);
+    if (status == 0 && !s.foreground)
+        status = start_check_unsupervised(&s);
+    if (status == 0)
+        status = start_prepare(&s);
+    if (status == 0 && s.foreground && s.digests != NULL) {
+        digests_print(s.digests);
+        flush_output();
+    }
+    if (status == 0)
+        status =
+            s.foreground ? complain_of(supervised_run(&s.host, &fault), &fault) : start_launch(&s);
+    return start_close(&s, status);
+}

@@ -1,0 +1,37 @@
+/* host_start.h - the parts of `host start`. An int is a status, after a complaint. */
+#ifndef PROGRAMS_HOST_START_H
+#define PROGRAMS_HOST_START_H
+
+#include "host.h"
+
+/* --- host_setup.c ----------------------------------------------------------------------------- */
+
+/** What `host start FILE` was given. plan.dir is absolute, and plan.http may be NULL. */
+struct host_setup {
+    const char *file;
+    const char *shown; /* the directory as it was typed, quoted for a shell */
+    struct host_plan plan;
+    bool found, force;
+};
+/** Copies the public files into the directory and writes its node file, unless that was done
+ * before. *ret_digests is that of digests_of(); given. */
+int host_set_up(json_t **ret_digests, const struct host_setup *s, struct mk_arena *arena);
+
+/* --- host_progress.c -------------------------------------------------------------------------- */
+
+/** How far a running node is. */
+struct host_progress {
+    bool answered, ready;
+    bool unfounded;     /* it is a first member of each of its committees, and has no data */
+    bool unseated;      /* a roster lacks it */
+    json_t *components; /* [{component, ready, why}]; `why` may quote other peers */
+    json_t *absent;     /* members without a link: [{peer, name, address, detail}] */
+};
+/** Asks the node in dir until it is ready, its process fails, or the time is over. Unless
+ * `patient`, it also gives up soon if only other owners can help. End with host_progress_done(). */
+void host_progress_await(struct host_progress *ret, struct mk_env *loop, const char *dir,
+                         uint32_t timeout_ms, bool patient);
+void host_progress_print(const struct host_progress *p);
+void host_progress_done(struct host_progress *p);
+
+#endif

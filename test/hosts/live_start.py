@@ -1,0 +1,292 @@
+#!/usr/bin/env python3
+"""Three operators start a coalition without an editor, and `host start` keeps their nodes running. Speaks TAP.
+
+  live_start.py PROGRAM
+
+Each owner has a folder and a HOME. `systemctl` and `loginctl` are scripts, so no service manager is ever reached.
+"""
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import tomllib
+from pathlib import Path
+
+from frame import PATIENCE, PROGRAM, Missing, free_port, main, until, write
+
+SCRATCH = tempfile.TemporaryDirectory(prefix='with space ')
+TOP = Path(SCRATCH.name).resolve()
+WAIT = '--timeout', PATIENCE
+SYSTEMCTL = r'''#!/bin/sh
+test -e "$HOME/has-systemd" || exit 1
+if test "$2" = start; then
+    eval "set -- $(sed -n 's/^ExecStart=://p' "$HOME/.config/systemd/user/$3")"
+    setsid "$@" >/dev/null 2>&1 &
+fi
+'''
+MIRROR = '''from coalition.organism import Map, Organism, observe, u64
+
+
+class Mirror(Organism):
+    seen: Map[str, u64]
+
+    @observe('books', 'totals')
+    def total(self, name: str, total: u64) -> None:
+        self.seen[name] = total
+
+
+Mirror.main()
+'''
+commands = []
+
+
+class Owner:
+    def __init__(self, name):
+        self.name, self.folder = name, TOP / name
+        self.node = self.folder / 'node'
+        (self.folder / 'home').mkdir(parents=True)
+        self.env = {key: value for key, value in os.environ.items() if not key.startswith('XDG_')}
+        self.env.update(HOME=str(self.folder / 'home'), PATH=f'{TOP}/bin:{os.environ["PATH"]}')
+
+    def run(self, *words):
+        commands.append(words)
+        return subprocess.run([PROGRAM, *map(str, words)], cwd=self.folder, env=self.env, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True)
+
+    def does(self, *words, status=0):
+        ran = self.run(*words)
+        assert ran.returncode == status, ran
+        return ran.stdout + (ran.stderr if status else '')
+
+    def facts(self, *words):
+        return json.loads(self.does(*words, '--json'))
+
+    def init(self):
+        self.port = free_port()
+        write(self.folder, f'{self.name}.host', self.does('host', 'init', f'127.0.0.1:{self.port}', '--name', self.name, '--dir', 'node'))
+
+    def send(self, name, *others):
+        for other in others:
+            shutil.copy(self.folder / name, other.folder)
+
+    def processes(self):
+        """The node's, without its supervisor."""
+        found = []
+        for path in Path('/proc').glob('[0-9]*/cmdline'):
+            with contextlib.suppress(OSError):
+                if path.read_bytes().endswith(b'\0node\0--join\0' + bytes(self.node) + b'\0'):
+                    found.append(int(path.parent.name))
+        return found
+
+
+@contextlib.contextmanager
+def alone(name):
+    """An owner with one host, and the file notes.toml of a map on it."""
+    owner = Owner(name)
+    owner.init()
+    owner.does('key', 'new', 'own.key')
+    write(owner.folder, 'map.toml', 'schema_version = 1\nkind = "organism"\nname = "map"\n'
+          'surface = [{ kind = "map", name = "notes", layout = "str>str" }]\n')
+    owner.does('compose', 'organism', 'notes', 'map.toml', '--key', 'own.key', '--hosts', f'{name}.host', '-o', 'notes.toml')
+    try:
+        yield owner
+    finally:
+        owner.run('host', 'stop', 'node')
+
+
+north, south, east = owners = [Owner(name) for name in ('north', 'south', 'east')]
+HOSTS = '--hosts', 'east.host', 'north.host', 'south.host'
+START = 'host', 'start', 'harbour.json', '--dir', 'node'
+NOTES = 'host', 'start', 'notes.toml', '--dir', 'node'
+ADD = 'call', 'site', 'pledges', 'add', '{"name": "ann", "amount": 5}', *WAIT
+
+
+def digests(text):
+    return re.findall(r'^  ([0-9a-f]{64})  (.*)$', text, re.M)
+
+
+def founding(_):
+    """three operators start an Atlas and a closed Python organism in 12 commands, on one machine"""
+    for owner in owners:
+        owner.init()
+        owner.send(f'{owner.name}.host', *(other for other in owners if other is not owner))
+    south.does('key', 'new', 'south.key')
+    south.does('new', 'organism', 'pledges', '--lang', 'python')
+    organism = south.does('compose', 'organism', 'pledges', './pledges', '--key', 'south.key', *HOSTS, '-o', 'pledges.toml')
+    south.send('pledges.toml', north)
+    south.send('pledges/pledges.py', north, east)
+    north.does('key', 'new', 'north.key')
+    composed = north.does('compose', 'coalition', 'harbour', 'pledges.toml', '--module', 'atlas', '--key', 'north.key', *HOSTS,
+                          '-o', 'harbour.json')
+    north.send('harbour.json', south, east)
+    said = [north.does(*START, '--program', 'pledges.py'), south.does(*START, '--program', 'pledges/pledges.py'),
+            east.does(*START, '--program', 'pledges.py', '--wait', *WAIT)]
+    north.does('handshake', 'node', '-o', 'site')
+    assert len(commands) == 12
+    assert all(digests(text) == digests(composed) for text in said) and digests(composed)[2:] == digests(organism) != []
+    assert f'south at 127.0.0.1:{south.port}' in said[0] and f'east at 127.0.0.1:{east.port}' in said[1], said
+    assert 'is ready' in said[2] and 'does NOT start at boot' in said[2] and str(east.node / 'host.log') in said[2], said
+
+
+def closed(_):
+    """of the operators, only South writes to the organism, and both to the Atlas"""
+    shutil.copytree(north.folder / 'site', south.folder / 'site')
+    until(lambda: south.run(*ADD, '--key', 'south.key').returncode == 0, "South's write")
+    for key in (), ('--key', 'north.key'):
+        ran = north.run(*ADD, *key)
+        assert ran.returncode == 1 and 'not listed' in ran.stderr, ran
+    south.does('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example', *WAIT)
+    assert 'south.example' in north.does('atlas', 'list', 'site', *WAIT)
+    atlas = tomllib.loads(json.loads((north.folder / 'harbour.json').read_text())['files'][0]['text'])['atlas']
+    assert atlas['trust'] == 'majority'
+    assert set(atlas['acl'][0]['peers']) == {o.does('key', 'show', f'{o.name}.key').strip() for o in (north, south)}
+
+
+def crash(_):
+    """a killed node returns, and repeating the first command changes nothing"""
+    first, = east.processes()
+    before = (east.node / 'node.toml').read_text()
+    supervisor = east.facts(*START)['pid']
+    assert east.processes() == [first] and (east.node / 'node.toml').read_text() == before
+    assert Path(f'/proc/{supervisor}/exe').resolve() == Path(PROGRAM).resolve()
+    os.kill(first, signal.SIGKILL)
+    until(lambda: 'killed by signal 9' in (east.node / 'host.log').read_text(), 'the supervisor to notice')
+    again = east.facts('host', 'start', 'node', '--wait', *WAIT)
+    assert again['ready'] and again['pid'] == supervisor and east.processes() not in ([], [first])
+
+
+def moved(_):
+    """a stopped directory needs no file beside it, and can be moved or restored from a backup"""
+    east.does('backup', 'node', '-o', 'saved', '--with-key')
+    assert 'is stopped' in east.does('host', 'stop', 'node') and not east.processes()
+    assert 'was not running' in east.does('host', 'stop', 'node')
+    (east.folder / 'harbour.json').unlink()
+    east.node.rename(east.folder / 'moved')
+    east.does('host', 'start', 'moved', '--wait', *WAIT)
+    east.does('host', 'stop', 'moved')
+    shutil.rmtree(east.folder / 'moved')
+    east.does('restore', 'saved', 'node', '--program', 'pledges.py')
+    east.does('host', 'start', 'node', '--wait', *WAIT)
+
+
+def joined(_):
+    """a directory of `host join` starts with no further option, beside the other nodes"""
+    late = Owner('late')
+    north.send('harbour.json', late)
+    north.send('pledges.py', late)
+    late.does('host', 'join', 'harbour.json', '--at', f'127.0.0.1:{free_port()}', '--name', 'late', '--dir', 'node',
+              '--program', 'pledges.py', *WAIT)
+    try:
+        said = late.does('host', 'start', 'node')
+        assert 'not ready yet' in said and '--found' not in said and late.processes(), said
+    finally:
+        late.does('host', 'stop', 'node')
+
+
+def composite(_):
+    """compose gives an author's composite its sources, by its file or by its type"""
+    write(south.folder, 'mirror.py', MIRROR)
+    write(south.folder, 'mirror.toml', 'schema_version = 1\nkind = "organism"\nname = "m"\n[content]\ntype = "mirror"\n')
+    options = 'books=pledges.toml', '--key', 'south.key', *HOSTS, '--program', 'mirror.py'
+    texts = [south.does('compose', *form, *options) for form in (('organism', 'x', 'mirror.toml'), ('mirror', 'x'))]
+    by_file, by_type = map(tomllib.loads, texts)
+    member, = by_file['content']['members']
+    assert by_file == by_type and member['role'] == 'books' and member['stable_id'] == by_file['span']['organism'][0]['stable_id']
+    north.does('compose', 'coalition', 'c', write(north.folder, 'x.toml', texts[0]))
+
+
+def programs(_):
+    """a file never chooses the program, and an organism is configured once and only with its code"""
+    north.does('host', 'stop', 'node')
+    assert '--program' in north.does(*START, '--force', status=2)
+    configure = 'host', 'configure', '--dir', 'node', '--force'
+    assert '--program' in north.does(*configure, 'pledges.toml', status=2)
+    assert 'inside a handshake' in north.does(*configure, 'harbour.json', '--program', 'pledges.py', status=2)
+    shutil.copy(north.folder / 'pledges.toml', north.folder / 'copy.toml')
+    assert north.facts(*configure, 'pledges.toml', 'copy.toml', '--program', 'pledges.py')['components'] == ['pledges']
+    (north.node / 'node.toml').chmod(0o666)
+    assert 'writable by everybody' in north.does('host', 'start', 'node', status=1)
+
+
+def founds_once(_):
+    """a restored key founds nothing, even from a copy that was made before the first start"""
+    with alone('west') as west:
+        shutil.copytree(west.node, west.folder / 'saved')
+        west.does(*NOTES, '--wait', *WAIT)
+        until(lambda: not (west.node / 'state/found-once').exists(), 'the permission to be used up')
+        west.does('host', 'stop', 'node')
+        shutil.rmtree(west.node / 'state')
+        (west.node / 'node.toml').unlink()
+        for restore in False, True:
+            if restore:
+                west.does('host', 'stop', 'node')
+                west.node.rename(west.folder / 'lost')
+                (west.folder / 'saved').rename(west.node)
+            west.init()
+            until(lambda: 'founds no committee' in west.run(*NOTES, '--timeout', 1).stdout, 'the node to answer')
+            assert not (west.node / 'state/found-once').exists()
+        assert west.facts(*NOTES, '--found', '--wait', *WAIT)['ready']
+
+
+def refusals(_):
+    """a failed start says why and leaves nothing running; other files and a stranger's settings are not taken"""
+    with alone('busy') as busy:
+        write(busy.folder, 'notes.settings.toml', 'a_stranger = "wrote this"')
+        assert '--dir' in busy.does('host', 'start', 'notes.toml', status=2)
+        with socket.create_server(('127.0.0.1', busy.port)):
+            said = busy.does(*NOTES, status=1)
+        assert 'in use' in said and 'will not be restarted' in said and not busy.processes(), said
+        assert busy.facts('host', 'start', 'node', '--wait', *WAIT)['ready']
+        north.send('harbour.json', busy)
+        assert 'other files' in busy.does(*START, status=1)
+        assert 'host join' in busy.does(*START, '--force', status=1)
+        assert '--force' in busy.does(*NOTES, '--http', free_port(), status=1)
+        first = busy.processes()
+        assert busy.facts(*NOTES, '--http', free_port(), '--force', '--wait', *WAIT)['ready'] and busy.processes() != first
+
+
+def other_user(_):
+    """another user's directory is not started"""
+    with alone('guest') as guest:
+        try:
+            os.chown(guest.node / 'node.key', 12345, -1)
+        except OSError as e:
+            raise Missing('needs root') from e
+        assert 'another user (uid 12345)' in guest.does(*NOTES, status=2)
+
+
+def unit(_):
+    """with systemd the node gets a unit of its own, which `stop` deletes"""
+    with alone('managed') as owner:
+        write(owner.folder, 'home/has-systemd', '')
+        started = owner.facts(*NOTES, '--wait', *WAIT)
+        path = owner.folder / 'home/.config/systemd/user' / started['unit']
+        assert started['ready'] and started['starts_at'] == 'login' and path.name.startswith('coalition-host-') and path.exists()
+        assert 'STOPS when you log out' in owner.does('host', 'start', 'node')
+        owner.does('host', 'stop', 'node')
+        assert not path.exists() and not owner.processes()
+
+
+def society(_):
+    """a society's directory is started as by `society start`"""
+    owner = Owner('team')
+    owner.does('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}', '-o', 'node')
+    try:
+        assert owner.facts('host', 'start', 'node', *WAIT)['starts_at'] == 'gateway'
+    finally:
+        assert 'The host of node is stopped' in owner.does('host', 'stop', 'node')
+
+
+(TOP / 'bin').mkdir()
+write(TOP, 'bin/systemctl', SYSTEMCTL, 0o755)
+write(TOP, 'bin/loginctl', '#!/bin/sh\nexit 1\n', 0o755)
+try:
+    main(founding, closed, crash, moved, joined, composite, programs, founds_once, refusals, other_user, unit, society)
+finally:
+    for each in owners:
+        each.run('host', 'stop', 'node')
