@@ -155,7 +155,11 @@ def replacing():
     assert 'Nothing was stored' in on_terminal('n', 'host', 'agree', 'north')
     assert proposals('north')[false]['decision'] is None
 
-    real = join('east2', 'east', '--replaces', 'east')
+    words = join_words('east2', 'east', '--replaces', 'east')
+    made = ask(*words)
+    real, peers['east2'] = made['hash'], made['peer']
+    assert ask(*words) == made
+    must('host', 'start', 'east2', '--no-systemd')
     assert 'Once 1 more' in must('host', 'agree', 'north', real)
     kill('north')
     start('north')
@@ -166,6 +170,9 @@ def replacing():
     until(lambda: false not in proposals('south'), "the impostor's proposal to be outdated")
     refused(1, 'is called east', 'host', 'agree', 'south', false)
     kill('impostor')
+    refused(1, 'a member already', *words)
+    must('host', 'stop', 'east2')
+    start('east2')
 
 
 def adding():
@@ -227,11 +234,12 @@ surface = [{{ kind = "map", name = "ships", layout = "u16>str" }}]
 def main():
     with tempfile.TemporaryDirectory(prefix='coalition-hosts-') as folder:
         os.chdir(folder)
-        os.environ['HOME'] = folder
+        os.environ['HOME'] = os.environ['XDG_CONFIG_HOME'] = folder
         try:
             failed = play([founding, mistakes, replacing, adding, removing, growing], go_on=False)
         finally:
             kill(*list(nodes))
+            run('host', 'stop', 'east2')
         for log in sorted(Path().glob('*.log')):
             text = log.read_text(encoding='utf-8')
             if failed:

@@ -28,8 +28,10 @@ foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clock
     suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
 endforeach
 test('scenario_proposals',
-  executable('scenario_proposals', 'scenario_proposals.c', include_directories: inc,
-             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_loop_run_until'),
+  executable('scenario_proposals', 'scenario_proposals.c',
+             include_directories: [inc, include_directories('../../programs/coalition')],
+             dependencies: [program_dep, mosaik_dep, sim_dep, cmocka_dep],
+             link_args: '-Wl,--wrap=mk_loop_run_until'),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,

@@ -6,10 +6,12 @@
  *   n5         a client, whose blocking calls run the world */
 #include "toy.h"
 
+#include "node/host_change.h"
 #include "node/proposals/parts.h"
 
 #include <internal/gather.h>
 #include <mosaik/loop.h>
+#include <mosaik/text.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -625,6 +627,88 @@ static void a_quorum_retires_a_committee_whose_members_then_back_nothing(void **
     assert_false(view(0, &x).backed);
 }
 
+/* --- the kind "host" -------------------------------------------------------------------------- */
+
+static struct mk_proposal_record host_proposal(unsigned by, unsigned joins, const char *address)
+{
+    const struct host_change c = {
+        mk_str_of(mk_arena_printf(&s.arena, "new=%s@%s", MK_HEX(&s.keys[joins].peer), address))};
+
+    return host_change_propose(&c, (struct mk_proposal_committees){s.committees, COMMITTEES},
+                               &s.keys[by], now_ms(), &s.arena);
+}
+
+/* The node has no files, so it knows no names. */
+static struct proposal_site site_of(unsigned node)
+{
+    static struct proposal_files none;
+
+    none.read_ns = mk_now(world_node(s.w, node));
+    return (struct proposal_site){"",
+                                  &s.keys[node].peer,
+                                  world_node(s.w, node),
+                                  host_at(node)->node,
+                                  host_at(node)->proposals,
+                                  &none};
+}
+
+static int summarise(struct mk_proposal_header h)
+{
+    const struct proposal_site site = site_of(0);
+    struct mk_buf line = {0};
+    const int rv = host_change_kind.summarise(&site, &line, &h, NULL);
+
+    mk_buf_done(&line);
+    return rv;
+}
+
+static void a_new_host_proposes_only_itself_and_only_for_now(void **state)
+{
+    struct mk_proposal_header h = host_proposal(3, 3, "n3:7000").header;
+
+    (void)state;
+    assert_int_equal(summarise(h), 0);
+    assert_int_equal(summarise(host_proposal(3, 4, "n3:7000").header), MK_EMALFORMED);
+    assert_int_equal(summarise(host_proposal(3, 3, "wss://n3/\xe2\x80\xae").header), MK_EMALFORMED);
+    h.committees = (struct mk_proposal_committees){
+        &(struct mk_proposal_committee){s.committees[0].deployment, 2}, 1};
+    assert_int_equal(summarise(h), MK_ESTALE);
+    h.expires_ms += 2 * MK_PROPOSAL_DAY_MS;
+    assert_int_equal(summarise(h), MK_ELIMIT);
+}
+
+static void work_cb(void *site, const struct mk_proposal_view *v)
+{
+    host_change_kind.work(site, v);
+}
+
+static void a_host_that_was_removed_from_one_committee_gets_no_seat_in_another(void **state)
+{
+    const struct mk_proposal_record r = host_proposal(3, 3, "n3:7000");
+    const struct mk_proposal_record removal = proposal(&s.keys[0], NOTHING);
+
+    (void)state;
+    world_boot(s.w, 3, &host_program, NULL);
+    assert_int_equal(mk_proposals_add(host_at(3)->proposals, &r, NULL), 0);
+    assert_int_equal(hand(0, &s.keys[0], &removal, NOTHING, NOTHING), 0);
+    world_run(s.w, 5000);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        decide(i, &r, true);
+        decide(i, &removal, true);
+    }
+    work(&r, &s.keys[3].peer, NULL);
+    assert_true(is_seated(3, 0));
+    work(&removal, NULL, &s.keys[3].peer);
+    for (unsigned round = 0; round < 10 * MEMBERS; round++) {
+        struct proposal_site site = site_of(round % MEMBERS);
+
+        mk_proposals_each(site.proposals, work_cb, &site);
+        world_run(s.w, 400);
+    }
+    assert_false(is_seated(3, 0) || is_seated(3, 1));
+    assert_true(view(0, &r).ended);
+}
+
 #define IN_A_SCENE(f) cmocka_unit_test_setup_teardown(f, scene_up, scene_down)
 
 int main(void)
@@ -640,6 +724,8 @@ int main(void)
         IN_A_SCENE(old_consent_does_not_seat_a_removed_host_again),
         IN_A_SCENE(two_changes_at_once_both_finish_despite_a_crash),
         IN_A_SCENE(a_quorum_retires_a_committee_whose_members_then_back_nothing),
+        IN_A_SCENE(a_new_host_proposes_only_itself_and_only_for_now),
+        IN_A_SCENE(a_host_that_was_removed_from_one_committee_gets_no_seat_in_another),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,6 +12,7 @@
 
 #define SURVEY_LOOK_MS 1000u /* it doubles; a dead member makes every look take its full time */
 #define SURVEY_ADVICE "get a new handshake, made with `coalition handshake NODE` on a present host"
+#define SURVEY_SEATED "this host's key is a member already; just start the node"
 
 /* --- asking ----------------------------------------------------------------------------------- */
 
@@ -146,9 +147,17 @@ static int survey_check_answers(const struct join_survey *s, const struct join_w
 
 static int survey_find_leaver(struct join_survey *s, const struct join_wish *w)
 {
+    const struct coa_contact *named = coa_contacts_named(s->names, mk_str_of(w->replaces));
     struct mk_buf all = {0};
+    bool has_self = false, has_named = false;
     int status;
 
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        has_self |= survey_has(c, &w->self.peer);
+        has_named |= named == NULL || survey_has(c, &named->peer);
+    }
+    if (has_self && !has_named) /* the replacement is done */
+        return complain(STATUS_CHECK, SURVEY_SEATED);
     for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
         if (c->answered)
             mk_buf_put(&all, c->roster.v, c->roster.n * sizeof *c->roster.v);
@@ -223,7 +232,7 @@ static int survey_choose(struct join_survey *s, const struct join_wish *w)
         status = c->chosen ? survey_check_chosen(c, w) : 0;
     }
     if (status == 0 && !any)
-        return complain(STATUS_CHECK, "this host's key is a member already; just start the node");
+        return complain(STATUS_CHECK, SURVEY_SEATED);
     return status;
 }
 

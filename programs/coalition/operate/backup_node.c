@@ -1,5 +1,6 @@
 /* backup_node.c - what a node file says about its node: files, components, peers (backup.h). */
 #include "backup.h"
+#include "node/host.h"
 #include "releases.h"
 #include "known_services.h"
 
@@ -218,6 +219,8 @@ int backup_node_open(struct backup_node *ret, const char *path)
                                 .named = json_object(), .in_settings = json_object()};
     if (load_node(&ret->file, path, &fault) != 0 || backup_note_all(ret, &fault) != 0)
         return complain_of(MK_EINVALID, &fault);
+    if (path_exists(mk_files_beside(&ret->arena, path, MK_STR(HOST_JOIN_FILE))))
+        backup_note_file(ret, MK_STR(HOST_JOIN_FILE));
     ret->dir = mk_files_beside(&ret->arena, path, ret->file.dir);
     ret->key = mk_files_beside(&ret->arena, path, ret->file.key);
     if (node_key_fetch(&key, path, &ret->file, ret->file.key, &fault) != 0)

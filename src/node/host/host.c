@@ -196,7 +196,7 @@ void mk_host_log(struct mk_host *h, const char *fmt, ...)
 #define REFUSED_EVERY_NS (10 * MK_S)
 #define WHY_OUTSIDE                                                                           \
     "this node's key is not on the roster. A new member waits until it is added (`coalition " \
-    "society add-host` or `committee --add`); a removed one can be stopped. "                 \
+    "host agree`, `society add-host` or `committee --add`); a removed one can be stopped. "   \
     "If the key file was replaced, put the old one back, or start with --join "               \
     "and an empty `dir`"
 
