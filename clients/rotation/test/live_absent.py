@@ -1,9 +1,11 @@
 """Four hosts whose modules list only the operator: a rotation while an owner is absent, and a new host."""
 import json
 import shutil
+import signal
+import subprocess
 from pathlib import Path
 
-from live_bed import ask, checked
+from live_bed import PROGRAM, ask, checked, run
 from rotation_bed import WAIT, Harbour, Host, edit, entries, fails, main, member, rotation
 from tap import until
 
@@ -20,6 +22,19 @@ def note(text):
     checked('chronicle', 'append', '1.toml', 'other:note', text, '--key', 'operator.key', *WAIT)
 
 
+def read_while_only_the_absent_answers(h, present):
+    """That node says that it does not run the deployment. The client must still ask the others."""
+    for host in present:
+        host.process.send_signal(signal.SIGSTOP)
+    reader = subprocess.Popen([PROGRAM, 'atlas', 'list', '1.toml', *WAIT], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+    h.others.append(reader)
+    run('atlas', 'list', '1.toml', '--timeout', '300ms')  # the reader has got at least as far as this one
+    for host in present:
+        host.process.send_signal(signal.SIGCONT)
+    said = reader.communicate()[1]
+    assert reader.returncode == 0, said
+
+
 def absent_owner(h):
     """the founder's host is off at first, then runs without the release; it joins from the last copy"""
     absent, *present = h.hosts
@@ -31,6 +46,7 @@ def absent_owner(h):
     absent.start()
     assert 'runs with 3 of 4 members' in checked(*args)
     note('three')
+    read_while_only_the_absent_answers(h, present)
     assert 'Complete' in Path('to-1/release.json').read_text()
     present[0].stop()  # so the late members get their seats without a leader
     shutil.copytree('to-1', absent.folder / 'releases/to-1')

@@ -128,6 +128,8 @@ static bool bond_is_elsewhere(const struct mk_bond *b)
 {
     if (!b->bound || !b->probe.elsewhere || b->probe.asking)
         return false;
+    if (b->probe.n_asked < mk_bond_linked(b)) /* one was linked after its turn */
+        return false;
     for (size_t i = 0; i < b->n_members; i++) {
         if (mk_net_first_dial(b->network->net, &b->members[i]))
             return false;

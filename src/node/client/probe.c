@@ -95,6 +95,7 @@ static void probe_ask_next(struct mk_bond *b)
 
         if (link == NULL)
             continue;
+        p->n_asked++;
         if (probe_greet(b, link) == 0)
             return;
         mk_bond_probe_end(b); /* the link is full, or going: nothing is known */
@@ -116,7 +117,7 @@ void mk_bond_probe_begin(struct mk_bond *b)
         return;
     }
     p->asking = true;
-    p->next = 0;
+    p->next = p->n_asked = 0;
     p->close = MK_CLOSE_NONE;
     probe_ask_next(b);
 }
