@@ -10,7 +10,6 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -303,11 +302,8 @@ static void play(uint64_t seed)
 
 static void test_crashes_at_any_step(void **state)
 {
-    const char *asked = getenv("RESERVED_SEEDS");
-    const uint64_t seeds = asked != NULL ? strtoull(asked, NULL, 10) : SEEDS;
-
     (void)state;
-    for (uint64_t seed = 0; seed < seeds; seed++)
+    for (uint64_t seed = 0; seed < SEEDS; seed++)
         play(seed);
 }
 

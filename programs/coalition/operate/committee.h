@@ -2,6 +2,7 @@
 #ifndef PROGRAMS_COMMITTEE_H
 #define PROGRAMS_COMMITTEE_H
 
+#include "agent.h"
 #include "committee_print.h"
 #include "owners.h"
 #include "signing.h"
