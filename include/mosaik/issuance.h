@@ -71,13 +71,15 @@ int mk_issuer_list_wait(struct mk_network *n, struct mk_issued_list *ret, const 
 /* --- signing ---------------------------------------------------------------------------------- */
 
 MK_SEQ_DECLARE(mk_denied_peers, mk_peer)
+MK_SEQ_DECLARE(mk_transferable_peers, mk_peer)
 /** One signer's rules beside the ACL. The operator is exempt from the first four. */
-#define MK_ISSUER_POLICY_TABLE(F, S)                           \
-    F(S, mk_u64, max_life_s)                                   \
-    F(S, mk_bool, read_only)                                   \
-    F(S, mk_ids, audiences)     /* stable ids; empty: any */   \
-    F(S, mk_denied_peers, deny) /* peers that get no ticket */ \
-    F(S, mk_u32, renew_list_ms) /* the age at which the revocation list is signed again */
+#define MK_ISSUER_POLICY_TABLE(F, S)                                                       \
+    F(S, mk_u64, max_life_s)                                                               \
+    F(S, mk_bool, read_only)                                                               \
+    F(S, mk_ids, audiences)     /* stable ids; empty: any */                               \
+    F(S, mk_denied_peers, deny) /* peers that get no ticket */                             \
+    F(S, mk_u32, renew_list_ms) /* the age at which the revocation list is signed again */ \
+    F(S, mk_transferable_peers, transferable) /* peers whose tickets may pass to a successor */
 MK_STRUCT_DECLARE(mk_issuer_policy, MK_ISSUER_POLICY_TABLE)
 extern const struct mk_issuer_policy MK_ISSUER_POLICY_DEFAULT;
 

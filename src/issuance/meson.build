@@ -1,1 +1,2 @@
-mosaik_src += files('client.c', 'ledger.c', 'poll.c', 'registrar.c', 'renewal.c', 'rules.c', 'signer.c', 'wire.c')
+mosaik_src += files('client.c', 'holders.c', 'ledger.c', 'poll.c', 'registrar.c', 'renewal.c', 'rules.c', 'signer.c', 'transfer.c',
+  'wire.c')

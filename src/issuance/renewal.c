@@ -3,12 +3,16 @@
  * Any signer that finds the list old asks the others. A renewal names the same tickets as the list
  * before it, so two at once do no harm. It is dated back a little: a revocation that was just
  * signed with key files, and has not arrived here yet, then still has the higher version. Signers
- * never start a list on their own, since an empty one could supersede one that they have missed. */
+ * never start an empty list, since it could supersede one that they have missed.
+ *
+ * They also add the former holders of transferred tickets (holders.c). That list takes the next
+ * version, so any other supersedes it. The entry is then missing, and is added again. */
 #include "issuance/signer.h"
 
 #define LOOK_MS 60000u
 #define FIRST_LOOK_MS 2000u /* gossip gets this long to bring a newer list */
 #define BACKDATE_MS 600000u
+#define HASTE_MS 400u
 #define POLL_MS 10000u
 
 /** That time, or less where the list is renewed often. */
@@ -59,6 +63,7 @@ static void renewal_look_in(struct mk_issuer_signer *s, uint64_t ms)
 
     mk_entropy(e, &chance, sizeof chance);
     mk_timer_start(e, &s->renewal_timer, mk_now(e) + half_ns + chance % half_ns);
+    s->hastened = ms == HASTE_MS;
 }
 
 static void renewal_polled_cb(struct mk_poll *p)
@@ -75,7 +80,7 @@ static void renewal_polled_cb(struct mk_poll *p)
         rv = mk_network_revoke(s->network, mk_buf_bytes(&list), &p->result.fault);
     if (rv == 0)
         mk_signer_log(s, false, "renewed the revocation list; tickets on it: %zu", s->list.jti.n);
-    else if (rv != MK_ESTALE)
+    else if (rv != MK_ESTALE && !s->hastened) /* a holder could fill the log */
         mk_signer_log(s, true, "the revocation list was not renewed: %s", p->result.fault.text);
     mk_buf_done(&list);
     mk_buf_done(&s->renewed);
@@ -88,11 +93,15 @@ static void renewal_look_cb(struct mk_timer *t)
     struct mk_issuer_signer *s = mk_container_of(t, struct mk_issuer_signer, renewal_timer);
     const uint64_t now_ms = mk_wall_ms(s->network->env);
     struct mk_issuer_extend x = {.version = now_ms - mk_signer_backdate_ms(s)};
+    struct mk_b16 former;
 
     mk_signer_refresh_list(s);
     if (s->list.version == 0 || now_ms < s->list.version + s->options.policy.renew_list_ms) {
-        renewal_look_in(s, LOOK_MS);
-        return;
+        if (!mk_signer_next_unrevoked(s, &former)) {
+            renewal_look_in(s, LOOK_MS);
+            return;
+        }
+        x = (struct mk_issuer_extend){.version = s->list.version + 1, .added = {&former, 1}};
     }
     x.base = s->signed_list;
     mk_issuer_next_list(&s->renewed, &s->list, s->roster.epoch, &x);
@@ -103,9 +112,17 @@ static void renewal_look_cb(struct mk_timer *t)
 
 void mk_signer_renewal_start(struct mk_issuer_signer *s)
 {
+    s->list.root = s->options.root;
     mk_signer_refresh_list(s);
     s->renewal_timer.cb = renewal_look_cb;
     renewal_look_in(s, FIRST_LOOK_MS);
+}
+
+void mk_signer_renewal_hasten(struct mk_issuer_signer *s)
+{
+    if (s->hastened || s->renewed.n > 0)
+        return;
+    renewal_look_in(s, HASTE_MS);
 }
 
 void mk_signer_renewal_stop(struct mk_issuer_signer *s)

@@ -23,7 +23,7 @@ int mk_signer_judge_operator(const struct mk_issuer_signer *s, const struct mk_p
 }
 
 /** A signer that lost its list would forget earlier revocations in whatever it signs. */
-static int rules_list_known(const struct mk_issuer_signer *s, struct mk_fault *reterr)
+int mk_signer_judge_list_known(const struct mk_issuer_signer *s, struct mk_fault *reterr)
 {
     if (!mk_issuer_book_is_damaged(s->network->issuers, &s->options.root))
         return 0;
@@ -94,24 +94,51 @@ static int rules_not_revoked(struct mk_issuer_signer *s, const struct mk_peer *b
     return rv;
 }
 
+static int rules_bearer(struct mk_issuer_signer *s, const struct mk_bearer *bearer,
+                        const struct mk_claims *c, uint64_t now_s, struct mk_fault *reterr)
+{
+    int rv = rules_acl(s, bearer, reterr);
+
+    if (rv == 0)
+        rv = mk_signer_judge_denied(s, &bearer->peer, reterr);
+    if (rv == 0)
+        rv = rules_policy(&s->options.policy, c, reterr);
+    if (rv == 0)
+        rv = mk_signer_judge_list_known(s, reterr);
+    return rv != 0 ? rv : rules_not_revoked(s, &bearer->peer, now_s, reterr);
+}
+
 static int rules_applicant(struct mk_issuer_signer *s, const struct mk_bearer *asker,
                            const struct mk_claims *c, uint64_t now_s, struct mk_fault *reterr)
 {
-    int rv;
+    const struct mk_b16 entry = mk_revocation_of_bearer(&c->sub);
 
     if (mk_signer_judge_operator(s, &asker->peer, NULL) == 0)
         return 0;
     if (!mk_peer_eq(&c->sub, &asker->peer))
         return mk_fault(reterr, MK_EREFUSED,
                         "sub: only the issuer's operator may ask for another peer");
-    rv = rules_acl(s, asker, reterr);
-    if (rv == 0)
-        rv = mk_signer_judge_denied(s, &c->sub, reterr);
-    if (rv == 0)
-        rv = rules_policy(&s->options.policy, c, reterr);
-    if (rv == 0)
-        rv = rules_list_known(s, reterr);
-    return rv != 0 ? rv : rules_not_revoked(s, &c->sub, now_s, reterr);
+    if (mk_issuer_list_has(&s->list, &entry))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "sub: this key was revoked, or has passed its tickets on; use another");
+    return rules_bearer(s, asker, c, now_s, reterr);
+}
+
+static int rules_clock(const struct mk_claims *c, uint64_t now_s, struct mk_fault *reterr)
+{
+    if (c->iat <= now_s + CLOCKS_APART_S && c->iat + CLOCKS_APART_S >= now_s)
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED,
+                    "iat: your clock and the signer's are more than %u s apart", CLOCKS_APART_S);
+}
+
+int mk_signer_judge_renewal(struct mk_issuer_signer *s, const struct mk_peer *origin,
+                            const struct mk_claims *c, struct mk_fault *reterr)
+{
+    const uint64_t now_s = mk_wall_ms(s->network->env) / 1000;
+    const int rv = rules_clock(c, now_s, reterr);
+
+    return rv != 0 ? rv : rules_bearer(s, &(struct mk_bearer){.peer = *origin}, c, now_s, reterr);
 }
 
 int mk_signer_judge_issue(struct mk_issuer_signer *s, struct mk_issued *ret,
@@ -131,11 +158,9 @@ int mk_signer_judge_issue(struct mk_issuer_signer *s, struct mk_issued *ret,
         return mk_fault(reterr, MK_EREFUSED, "iss: it names another issuer");
     if (memcmp(jti.b, c.jti, sizeof jti.b) != 0)
         return mk_fault(reterr, MK_EREFUSED, "jti: it does not follow from sub and the nonce");
-    if (c.iat > now_s + CLOCKS_APART_S || c.iat + CLOCKS_APART_S < now_s)
-        return mk_fault(reterr, MK_EREFUSED,
-                        "iat: your clock and the signer's are more than %u s apart",
-                        CLOCKS_APART_S);
-    rv = rules_applicant(s, &bearer, &c, now_s, reterr);
+    rv = rules_clock(&c, now_s, reterr);
+    if (rv == 0)
+        rv = rules_applicant(s, &bearer, &c, now_s, reterr);
     if (rv == 0)
         *ret = (struct mk_issued){jti, c.sub, c.aud, c.read, c.write, c.iat, c.exp};
     return rv;
@@ -175,11 +200,21 @@ static int rules_backdated(struct mk_issuer_signer *s, uint64_t version, struct 
         "version: a renewal must be dated back; compare the signers' clocks and their renew_list");
 }
 
+/** A list that revokes a former holder has the lowest version possible, so it cannot supersede one
+ * of the operator's. */
+static bool rules_ends_transfer(const struct mk_issuer_signer *s, const struct mk_peer *asker,
+                                const struct mk_issuer_extend *x)
+{
+    return x->added.n == 1 && mk_roster_has(&s->roster, asker) &&
+           x->version == s->list.version + 1 && mk_signer_is_former_holder(s, &x->added.v[0]);
+}
+
 int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
                            const struct mk_peer *asker, const struct mk_issuer_extend *x,
                            struct mk_fault *reterr)
 {
-    const bool renews = x->added.n == 0 && x->base.n > 0 && mk_roster_has(&s->roster, asker);
+    const bool renews = (x->added.n == 0 && x->base.n > 0 && mk_roster_has(&s->roster, asker)) ||
+                        rules_ends_transfer(s, asker, x);
     struct mk_ticket_revocations base = {0};
     struct mk_arena arena = {0};
     int rv = renews ? 0 : mk_signer_judge_operator(s, asker, reterr);
@@ -187,7 +222,7 @@ int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
     if (rv == 0)
         rv = mk_issuer_read_list(s->network, &base, &s->options.root, x->base, &arena, reterr);
     if (rv == 0 && base.version == 0)
-        rv = rules_list_known(s, reterr);
+        rv = mk_signer_judge_list_known(s, reterr);
     if (rv == 0)
         rv = rules_version(s, base.version, x->version, renews, reterr);
     if (rv == 0 && renews)

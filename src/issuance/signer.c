@@ -3,6 +3,7 @@
  * The signature for a ticket leaves only after its record is durable. So the operator can find, and
  * revoke, every ticket that a majority signed. */
 #include "issuance/signer.h"
+#include "issuance/transfer.h"
 
 #include "collections/certificate.h"
 #include "tickets/times.h"
@@ -11,6 +12,7 @@
 #include <mosaik/text.h>
 
 #include <stdio.h>
+#include <string.h>
 
 #define CALLS_MAX 256u
 #define LIFE_MAX_S (MK_TICKET_DAYS_MAX * 86400u)
@@ -31,6 +33,7 @@ struct call {
     struct mk_note note;
     struct mk_issued tickets[MK_TICKETS_MAX];
     size_t n_tickets;
+    struct mk_transfer transfer; /* of an Accept */
     struct mk_buf answer;
     struct mk_fault fault;
 };
@@ -111,6 +114,66 @@ static int signer_issue(struct mk_issuer_signer *s, struct call *c, const struct
         return rv;
     c->n_tickets = 1;
     mk_ticket_sign(&s->network->key, &s->options.root, s->roster.epoch, x->claims, &signature);
+    mk_encode(&c->answer, &mk_signature_type, &signature);
+    return signer_record(s, c);
+}
+
+static void signer_accepted_cb(struct mk_note *note, int status)
+{
+    struct call *c = mk_container_of(note, struct call, note);
+
+    if (status == 0) {
+        mk_signer_log(c->signer, false, "the tickets of %s pass to %s", MK_HEX(&c->transfer.origin),
+                      MK_HEX(&c->transfer.to));
+    } else {
+        mk_fault(&c->fault, status, "it cannot record the transfer: %s", mk_strerror(status));
+        mk_signer_log(c->signer, true, "%s", c->fault.text);
+    }
+    signer_answer(c, status);
+}
+
+static int signer_accept_offer(struct mk_issuer_signer *s, struct call *c,
+                               const struct mk_issuer_accept *x)
+{
+    struct mk_signature signature;
+    struct mk_buf message = {0};
+    const int rv = mk_signer_judge_accept(s, &c->asker, x, &c->fault);
+
+    if (rv != 0)
+        return rv;
+    mk_transfer_message(&message, MK_TRANSFER_TAG, &s->options.root, s->roster.epoch, &x->transfer);
+    mk_sign(&s->network->key, mk_buf_bytes(&message), &signature);
+    mk_buf_done(&message);
+    mk_encode(&c->answer, &mk_signature_type, &signature);
+    c->transfer = x->transfer;
+    c->note.cb = signer_accepted_cb;
+    mk_signer_holders_store(s, &c->note, &x->transfer);
+    return ANSWERS_LATER;
+}
+
+static int signer_reissue(struct mk_issuer_signer *s, struct call *c,
+                          const struct mk_issuer_reissue *x)
+{
+    struct mk_signature signature;
+    struct mk_buf text = {0};
+    struct mk_claims claims;
+    const int rv = mk_signer_judge_reissue(s, &claims, &c->asker, x, &c->fault);
+
+    if (rv != 0 || x->check)
+        return rv;
+    c->n_tickets = 1;
+    c->tickets[0] = (struct mk_issued){.sub = x->certificate.v.transfer.origin,
+                                       .aud = claims.aud,
+                                       .read = claims.read,
+                                       .write = claims.write,
+                                       .iat = claims.iat,
+                                       .exp = claims.exp};
+    memcpy(c->tickets[0].jti.b, claims.jti, sizeof claims.jti);
+    claims.sub = c->asker;
+    mk_claims_format(&claims, &text);
+    mk_ticket_sign(&s->network->key, &s->options.root, s->roster.epoch, mk_buf_bytes(&text),
+                   &signature);
+    mk_buf_done(&text);
     mk_encode(&c->answer, &mk_signature_type, &signature);
     return signer_record(s, c);
 }
@@ -208,6 +271,10 @@ static int signer_dispatch(struct mk_issuer_signer *s, struct call *c,
         return signer_exchange(s, c, r->u.exchange.list);
     case mk_issuer_request_Apply:
         return signer_apply(s, c, r->u.apply.application);
+    case mk_issuer_request_Accept:
+        return signer_accept_offer(s, c, &r->u.accept);
+    case mk_issuer_request_Reissue:
+        return signer_reissue(s, c, &r->u.reissue);
     case mk_issuer_request_Records:
         break;
     }
@@ -336,6 +403,7 @@ int mk_issuer_signer_open(struct mk_network *n, struct mk_issuer_signer **ret,
     mk_datum_copy(&s->options.policy, &mk_issuer_policy_type, &o->policy, &s->arena);
     mk_datum_copy(&s->roster, &mk_roster_type, roster, &s->arena);
     s->ledger.notes = mk_notes_open(n->env, &o->root);
+    mk_signer_holders_load(s);
     mk_list_init(&s->calls);
     s->capped = (struct mk_capped){.label = "issuer", .id = &s->options.root, .caps = signer_caps};
     mk_list_add_tail(&n->capped, &s->capped.node);

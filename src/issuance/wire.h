@@ -32,13 +32,45 @@ MK_STRUCT_DECLARE(mk_issuer_exchange, MK_ISSUER_EXCHANGE_TABLE)
 #define MK_ISSUER_APPLY_TABLE(F, S) F(S, mk_blob, application)
 MK_STRUCT_DECLARE(mk_issuer_applied, MK_ISSUER_APPLY_TABLE)
 
+/** The number-th change of the key that holds the tickets of `origin` (internal/transfer.h). */
+#define MK_TRANSFER_TABLE(F, S) \
+    F(S, mk_peer, origin)       \
+    F(S, mk_u64, number)        \
+    F(S, mk_peer, from)         \
+    F(S, mk_peer, to)
+MK_STRUCT_DECLARE(mk_transfer, MK_TRANSFER_TABLE)
+MK_OPTION_DECLARE(mk_opt_transfer, mk_transfer)
+
+#define MK_TRANSFER_CERTIFICATE_TABLE(F, S) \
+    F(S, mk_transfer, transfer)             \
+    F(S, mk_peer_signatures, signatures)
+MK_STRUCT_DECLARE(mk_transfer_certificate, MK_TRANSFER_CERTIFICATE_TABLE)
+MK_OPTION_DECLARE(mk_opt_transfer_certificate, mk_transfer_certificate)
+
+/** An offer. Answered with a signature for the transfer's certificate. */
+#define MK_ISSUER_ACCEPT_TABLE(F, S)              \
+    F(S, mk_transfer, transfer)                   \
+    F(S, mk_signature, signature) /* of `from` */ \
+    F(S, mk_opt_transfer_certificate, previous)
+MK_STRUCT_DECLARE(mk_issuer_accept, MK_ISSUER_ACCEPT_TABLE)
+
+/** Answered with a signature over that ticket's claims for the asker; a check, with nothing. */
+#define MK_ISSUER_REISSUE_TABLE(F, S)                              \
+    F(S, mk_opt_transfer_certificate, certificate)                 \
+    F(S, mk_blob, ticket)                                          \
+    F(S, mk_u64, renewed_s) /* the new `iat`; 0: the times stay */ \
+    F(S, mk_bool, check)
+MK_STRUCT_DECLARE(mk_issuer_reissue, MK_ISSUER_REISSUE_TABLE)
+
 /** Records is answered with pc(mk_issued_list). */
 #define MK_ISSUER_REQUEST_TABLE(F, S)               \
     F(S, Issue, 0, mk_issuer_issue, issue)          \
     F(S, Extend, 1, mk_issuer_extend, extend)       \
     F(S, Exchange, 2, mk_issuer_exchange, exchange) \
     F(S, Records, 3, mk_unit, records)              \
-    F(S, Apply, 4, mk_issuer_applied, apply)
+    F(S, Apply, 4, mk_issuer_applied, apply)        \
+    F(S, Accept, 5, mk_issuer_accept, accept)       \
+    F(S, Reissue, 6, mk_issuer_reissue, reissue)
 MK_ENUM_DECLARE(mk_issuer_request, MK_ISSUER_REQUEST_TABLE)
 
 /** Returns out. */
