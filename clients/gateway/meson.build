@@ -63,3 +63,4 @@ organisms_vectors += files('test/vectors.c')
 organisms_live += {'gateway_approvals': files('../../test/page/test_approvals.py'),
                    'gateway_page_server': files('../../test/page/test_owner_server.py')}
 organisms_src += files('calls/member_list.c')
+organisms_src += files('directory/floor.c', 'tools/handover.c')

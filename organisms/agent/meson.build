@@ -4,6 +4,7 @@ organisms_live += {'prophet': files('test/live_prophet.py'), 'life': files('test
 organisms_heavy += {'move': files('test/live_move.py'), 'trials': files('test/live_trials.py')}
 organisms_interop += {'move_tdx': files('test/interop_move.py')}
 organisms_heavy += {'move_society': files('test/live_move_society.py')}
+organisms_heavy += {'move_gated': files('test/live_move_gated.py')}
 organisms_heavy += {'wallet': files('test/live_wallet.py')}
 organisms_heavy += {'earning': files('test/live_earning.py')}
 organisms_long += {'earning_killed': files('test/long_earning.py')}

@@ -19,6 +19,8 @@ static const char *move_broken_rule(const struct agent_move *m, const struct age
         return "run must be the command that starts the successor in the image";
     if (m->store.n > 0 && (!compute_is_url(m->store) || m->store.n > COMPUTE_TEXT_MAX))
         return "store must be a short http(s) URL";
+    if (m->issuers.n > 0 && !m->keep_name)
+        return "issuers needs keep_name = true, since another agent gets no tickets";
     if (m->boot == 0 || m->boot >= life->grant)
         return "boot must be above 0, and shorter than `grant` of [life]";
     if (m->lead >= life->grant - m->boot)

@@ -19,14 +19,15 @@ extern "C" {
 MK_CHOICE_DECLARE(agent_move_when, AGENT_MOVE_WHEN_TABLE)
 
 MK_SEQ_DECLARE(agent_move_paths, mk_text)
-#define AGENT_MOVE_TABLE(F, S)                                                                  \
-    F(S, mk_text, run) /* a command for the image's /bin/sh */                                  \
-    F(S, agent_move_when, when)                                                                 \
-    F(S, mk_bool, keep_name)      /* the successor gets the stable id and the operator key */   \
-    F(S, coa_ms, boot)            /* from the grant to the candidate's first commit, at most */ \
-    F(S, coa_ms, lead)            /* before the end of its own grant, the agent moves on */     \
-    F(S, mk_text, store)          /* the URL of a store that has the image; may be empty */     \
-    F(S, agent_move_paths, carry) /* what the successor gets of HOME */
+#define AGENT_MOVE_TABLE(F, S)                                                                    \
+    F(S, mk_text, run) /* a command for the image's /bin/sh */                                    \
+    F(S, agent_move_when, when)                                                                   \
+    F(S, mk_bool, keep_name)        /* the successor gets the stable id and the operator key */   \
+    F(S, coa_ms, boot)              /* from the grant to the candidate's first commit, at most */ \
+    F(S, coa_ms, lead)              /* before the end of its own grant, the agent moves on */     \
+    F(S, mk_text, store)            /* the URL of a store that has the image; may be empty */     \
+    F(S, agent_move_paths, carry)   /* what the successor gets of HOME */                         \
+    F(S, agent_move_paths, issuers) /* coalition files whose issuers' tickets it gets */
 MK_STRUCT_DECLARE(agent_move, AGENT_MOVE_TABLE)
 
 /** Reads the file for an agent with that [life], whose `grant` gives `boot` and `lead` their

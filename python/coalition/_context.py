@@ -35,6 +35,7 @@ class Context:
                          for values in itertools.product(*axes.values()) if axes]
         self.memory = m = Memory(home, about['origin'], variant_of(first), self.life['staged'])
         self.senses = Senses(me, m, self.life, overview)
+        self.senses.scored_key = self.arrival.get('scored_key')
         strange = [name for name in axes if name not in first or name == GENERATION]
         require(not strange, f'life.variants may only vary what `params` has, not {strange}')
         self.policies = {v: policy_of(factory, v, seed) for v in [*self.variants, m.variant, m.shadow] if v}

@@ -17,7 +17,7 @@ class Handover(Part):
         super().__init__(ctx)
         require('acts' in ctx.about['content']['speaks'] and ctx.about['members'] <= 1,
                 f'{SETTINGS} needs a committee of one, with "acts" in `speaks`')
-        heir = Heir(self.me, ctx.home, self.life['workload'], settings)
+        heir = Heir(self.me, ctx.home, self.life['workload'], settings, [*self.senses.judges, *ctx.follows])
         self.mover = Mover(self.senses, self.life, settings, heir, heir.own['name'], ctx.arrival,
                            lambda: getattr(ctx.policy, 'successor', lambda: None)(), Trials(ctx, heir))
 

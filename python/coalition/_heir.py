@@ -4,20 +4,23 @@ HOME/move/ has the candidate's agent.toml and the coalition's handshake, as they
 """
 from __future__ import annotations
 
+import dataclasses
 import importlib
 import json
 import os
 import pathlib
 import re
-from typing import Any, Mapping, Optional
+from typing import Any, Mapping, Optional, Sequence
 
 from ._carry import Carry
 from ._client import Client
 from ._door import Setup
+from ._floor import scored_key
 from ._invitation import Access, modules_file
-from ._library import MosaikError, Unreachable
+from ._library import MosaikError, Refused, Unreachable
 from ._machine import Failed, Machine, program, shown
 from ._memory import GENERATION, Json
+from ._transfer import Transfer
 from ._wallet_files import WalletFiles
 from .agent import hash_of
 
@@ -25,6 +28,7 @@ ARRIVAL = 'arrival.json'
 CASES = 'cases.json'
 SETTINGS = 'move.toml'
 _PINS = '/etc/coalition/successor.json'
+_GRANTS = 'compute:grants'
 _COALITION, _WORKLOAD, _RENTER = 'coalition.json', 'workload.toml', 'renter.key'
 
 
@@ -62,7 +66,9 @@ def arrival_of(home: pathlib.Path) -> Json:
 
 
 class Heir:
-    def __init__(self, me: Client, home: pathlib.Path, workload: str, settings: Json) -> None:
+    def __init__(self, me: Client, home: pathlib.Path, workload: str, settings: Json, inputs: Sequence[str] = ()) -> None:
+        """inputs: the surfaces that the agent must read."""
+        self.me, self.inputs, self.transfer = me, inputs, Transfer(me, home, settings['issuers'])
         self.home, self.folder, self.settings, self.setup = home, home / 'move', settings, me._door._setup
         self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
         self.access = Access(home, self.own.get('acl', []), (home / ARRIVAL).exists())
@@ -77,6 +83,41 @@ class Heir:
         self.folder.mkdir(exist_ok=True)
         if not (self.home / _RENTER).exists():
             await program('key', 'new', self.home / _RENTER)
+
+    async def check(self, plan: Json, is_urgent: bool) -> Json:
+        """Failed unless the successor would be admitted where this agent is. Returns what the plan keeps of that."""
+        terms: Json = {}
+        if self.access.has_floor:
+            terms['scored_key'] = await scored_key(self.me, plan, arrival_of(self.home).get('scored_key'))
+        if self.transfer.files and plan['keeps_name']:
+            terms.update(tickets=await self.transfer.check(is_urgent), is_urgent=is_urgent)
+            if terms['tickets'] and 'operator' in plan and 'peer' not in plan:
+                raise Failed(f'`issuers` came into {SETTINGS} after the candidate had started')
+        is_same_policy = plan['keeps_name'] or plan['run'] == self.settings['run']
+        if is_same_policy and not is_urgent and 'request' not in plan:
+            await self.check_inputs({**plan, **terms})
+        return terms
+
+    async def check_inputs(self, plan: Json) -> None:
+        """An agent with tickets or a card may read what a new key cannot, so it tries with a key that has neither."""
+        if (self.access.is_member or _read_toml(self.home / SETTINGS).get('issuers') == []
+                or not (self.access.has_floor or await self.transfer.shown())):
+            return
+        ticketed = {ticket.get('component') for tickets in plan.get('tickets', {}).values() for ticket in tickets
+                    if not ticket['needs_more']}
+        others = [f'{name}={file}' for name, file in self._other_files().items()]
+        async with Client(dataclasses.replace(self.setup, home=None, tickets=(), others=others, key=self.home / _RENTER)) as new:
+            for surface in *self.inputs, _GRANTS:
+                try:
+                    await new.read(surface, limit=1)
+                except Refused:
+                    if surface == _GRANTS:
+                        raise Failed(f'Compute does not let {_RENTER} read its grants, so no login would work') from None
+                    if surface.partition(':')[0] not in ticketed:
+                        raise Failed(f'a successor could not read {surface}; if a ticket alone admits to it, name its '
+                                     f"issuer's coalition file in `issuers` of {SETTINGS}") from None
+                    if plan.get('trial') == 'forecasts':
+                        raise Failed(f'a candidate has no ticket for {surface}; try it on cases() instead') from None
 
     def workload_of(self, plan: Json) -> pathlib.Path:
         return self.home / str(plan['workload']) if 'workload' in plan else self.workload
@@ -130,12 +171,13 @@ class Heir:
 
     async def draw_keys(self, machine: Machine, plan: Json) -> Json:
         """For the plan: the candidate's operator, and its `acl` with the ids that follow from that."""
-        made = await machine.make_home(plan['name'], private=self.access.key is not None)
+        made = await machine.make_home(plan['name'], private=self.access.is_private)
         found = re.search(r'^operator *= *"([0-9a-f]{64})"', made, re.M)
         if found is None or found[1] == self.own['operator']:
             raise Failed('the machine made no agent.toml with a new operator')
         acl = await self.access.acl(made)
-        return {'operator': found[1], **acl, **(acl and await self.ids({**plan, **acl}))}
+        peer = {'peer': await machine.peer()} if self.transfer.files else {}
+        return {'operator': found[1], **peer, **acl, **(acl and await self.ids({**plan, **acl}))}
 
     async def _shared(self, plan: Json, operator: str, arrival: Json) -> dict[str, bytes]:
         await program('handshake', self.setup.file, '-o', self.folder / 'handshake')
@@ -146,21 +188,27 @@ class Heir:
                 'home/' + ARRIVAL: json.dumps({**arrival, 'society': self.access.is_member}).encode(),
                 **self.access.public_files()}
 
-    def _others(self) -> dict[str, bytes]:
+    def _other_files(self) -> dict[str, pathlib.Path]:
         files = {path.stem: path for path in self.home.glob('with/*.toml')}
         for other in map(os.fsdecode, self.setup.others):
             name, _, path = ('', '', other) if os.path.exists(other) else other.partition('=')
             file = pathlib.Path(path, 'agent.toml') if os.path.isdir(path) else pathlib.Path(path)
             files[name or _read_toml(file)['name']] = file
-        return {f'home/with/{name.replace("/", "_")}.toml': file.read_bytes() for name, file in files.items()}
+        return files
+
+    def _others(self) -> dict[str, bytes]:
+        return {f'home/with/{name.replace("/", "_")}.toml': file.read_bytes() for name, file in self._other_files().items()}
 
     async def start(self, machine: Machine, plan: Json, arrival: Json) -> None:
         """The candidate gets no secret and no money."""
         arrival = {**arrival, 'rail_node': self.wallet.node()} if self.wallet else arrival
+        arrival = {**arrival, **await self.access.reader(), 'tickets': plan.get('tickets', {}), 'is_urgent': plan.get('is_urgent')}
+        issuers = await self.transfer.public_files()
         files = await self._shared(plan, plan['operator'], arrival)
+        files.update({'home/' + name: handshake for name, handshake in issuers.items()})
         (self.folder / _COALITION).write_bytes(files[_COALITION])
         await self.ids(plan, plan['operator'])
-        settings = toml_of({**_read_toml(self.home / SETTINGS), 'run': plan['run']})
+        settings = toml_of({**_read_toml(self.home / SETTINGS), 'run': plan['run'], **({'issuers': list(issuers)} if issuers else {})})
         if plan.get('trial') == 'cases':
             files['home/' + CASES] = (self.folder / CASES).read_bytes()
         await machine.start({**files, **self._others(), 'run': plan['run'].encode() + b'\n',
@@ -192,6 +240,7 @@ class Heir:
         files = await self._shared(plan, self.own['operator'] if plan['keeps_name'] else plan['operator'], arrival)
         files.update(self.wallet.read() if self.wallet else {})
         files.update(await self.access.invitation())
+        files.update(await self.transfer.offers(plan))
         names = ['operator.key', 'agent.deployment', 'shadow.deployment'] if plan['keeps_name'] else []
         names += [_RENTER] if self.is_attested(plan) else []  # a guest lets in only the keys that its archive names
         files.update({'home/' + name: (self.home / name).read_bytes() for name in names if (self.home / name).exists()})

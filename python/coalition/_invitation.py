@@ -26,25 +26,33 @@ def modules_file(home: Path, coalition: Optional[Path]) -> Optional[Path]:
 
 class Access:
     def __init__(self, home: pathlib.Path, acl: list[Json], has_moved: bool) -> None:
-        if acl and [clause.get('require') for clause in acl] != ['peers', 'readers']:
-            raise ValueError('live(): an agent with an `acl` cannot move, unless that has the form that `agent join` '
-                             'writes; remove that or move.toml')
+        kinds = [clause.get('require') for clause in acl if clause.get('require') != 'reputation']
+        self.clauses, self.has_floor, self.is_private = acl, len(kinds) < len(acl), kinds == ['peers', 'readers']
+        if kinds and not self.is_private and not (self.has_floor and kinds == ['readers']):
+            raise ValueError('live(): an agent with an `acl` cannot move, unless that has only a reputation floor, the '
+                             'clauses that `agent join` writes, or both; remove the other clauses or move.toml')
         self.home, self.is_member = home, (home / _MEMBERSHIP).exists()
-        self.key = home / 'move/reader.key' if acl else None  # with which the agent reads its candidate
+        self.key = home / 'move/reader.key' if kinds else None  # with which the agent reads its candidate
         # Those that the owner added. After a move, the predecessor's reader comes before them.
-        self.readers: list[str] = acl[0]['peers'][_OWN_PEERS + has_moved:] if acl else []
+        self.readers: list[str] = [peer for clause in acl for peer in clause.get('peers', [])[_OWN_PEERS + has_moved:]]
+
+    async def reader(self) -> Json:
+        """For the candidate's arrival.json: the key that may read it."""
+        if self.key is None:
+            return {}
+        if not self.key.exists():
+            await program('key', 'new', self.key)
+        return {'reader': peer_of(bytes.fromhex(self.key.read_text().split()[-1]))}
 
     async def acl(self, made: str) -> Json:
         """For the plan of a move. made: the agent.toml that the machine wrote."""
-        if self.key is None:
+        if not self.is_private:
             return {}
         found = re.search(r'^acl = .*?peers = \["([0-9a-f]{64})", "([0-9a-f]{64})"\]', made, re.M)
         if found is None:
             raise Failed('the machine made no agent.toml with an `acl`')
-        if not self.key.exists():
-            await program('key', 'new', self.key)
-        reader = peer_of(bytes.fromhex(self.key.read_text().split()[-1]))
-        return {'acl': [{'require': 'peers', 'peers': [*found.groups(), reader, *self.readers]}, {'require': 'readers'}]}
+        peers = [*found.groups(), (await self.reader())['reader'], *self.readers]
+        return {'acl': [{**clause, 'peers': peers} if 'peers' in clause else clause for clause in self.clauses]}
 
     def public_files(self) -> dict[str, bytes]:
         path = self.home / _MODULES

@@ -182,6 +182,7 @@ class Life(Part):
             jobs.append(ctx.chore('heartbeat', lambda: heartbeat(self.senses, self.life)))
         if handover:
             jobs += [handover.mover.run(ctx.complain), handover.mover.eviction()]
+            jobs.append(ctx.chore('tickets', handover.mover.heir.transfer.keep))
         elif self.life['workload']:
             if self.me.wallet:
                 log.warning('without a %s the agent rents machines for life.workload but starts nothing on them, '
@@ -197,13 +198,18 @@ class Life(Part):
 
     async def arrive(self) -> None:
         """A candidate shows that it can read what it needs, run its policy and commit. Its inheritance starts it anew."""
+        promised = self.ctx.arrival.get('tickets', {})  # it gets them only as the successor
+        ticketed = {ticket.get('component') for tickets in promised.values() for ticket in tickets}
         if self.ctx.awaits_membership:
             with contextlib.suppress(Refused):  # which shows that it reaches the hosts
                 await self.me.read('names:names', limit=1)
         else:
             for surface in *self.senses.judges, *self.ctx.follows:
-                await self.me.read(surface, limit=1)
+                with contextlib.suppress(*[Refused] if surface.partition(':')[0] in ticketed else []):
+                    await self.me.read(surface, limit=1)
             await self.read()
+        if self.handover and not self.ctx.arrival.get('is_urgent'):
+            await self.handover.mover.heir.transfer.reach(promised)
         body = f'arrived: after {self.ctx.arrival["predecessor"]}'.encode()
         if await self.ctx.say(self.ctx.once('arrived'), body, [], **await answer_cases(self.ctx)) is None:
             raise ValueError('live(): a candidate must be allowed to `say` that it has arrived')

@@ -10,6 +10,7 @@ import contextlib
 import io
 import os
 import pathlib
+import re
 import shlex
 import signal
 import tarfile
@@ -128,6 +129,13 @@ class Machine:
         option = '--private' if private else ''
         return (await self._sh(f'{_FOLDER}[ -e home ] || {{ coalition agent new {option} -o new.$$ -- {shlex.quote(name)} '
                                '>/dev/null; mv -T new.$$ home; }\ncat home/agent.toml')).decode(errors='replace')
+
+    async def peer(self) -> str:
+        """The peer id of the key that make_home() drew, as the machine states it."""
+        found = re.match(rb'[0-9a-f]{64}', await self._sh(f'{_FOLDER}coalition key show home/peer.key'))
+        if found is None:
+            raise Failed('the machine shows no peer id')
+        return found[0].decode()
 
     async def start(self, files: Mapping[str, bytes]) -> None:
         """Unpacks the files in /agent and runs the one named `run`, once."""

@@ -29,6 +29,7 @@ _LOOK_S = 3, 30  # a look for the candidate's commit takes as long as all before
 _RETIRING_MS = 5000  # that an agent keeps of its grant for the marker
 _ATTEMPTS = 3  # grants for a candidate that comes to no verdict, since the provider may be at fault
 _BACKOFF_MAX = 6  # doublings
+_CHECK_AFTER_MS = 60_000  # a refused move is checked again after this, or after a window if that is shorter
 _ASK_AFTER_MS = 5000  # a login costs more than a look, so the pauses between logins begin here and double
 
 
@@ -43,7 +44,7 @@ class Mover:
         self.commit: Optional[str] = None  # of the candidate, once it is verified
         self.is_ready = False
         self.trouble = ''  # of the last step that failed
-        self.ask_at_ms = 0
+        self.ask_at_ms = self.check_at_ms = 0
 
     def left_ms(self) -> float:
         """Of the grant that this agent runs on."""
@@ -123,8 +124,12 @@ class Mover:
         reason = self.reason()
         if reason and not can_pay:
             raise Failed('it waits until its budget covers a grant')
+        if now_ms() < self.check_at_ms:
+            return
         if plan := self.plan(*reason) if reason else await self.plan_trial():
-            self.memory.commit('move', **plan)
+            self.check_at_ms = now_ms() + min(_CHECK_AFTER_MS, self.life['window'])
+            self.memory.commit('move', **plan, **await self.heir.check(plan, self.is_urgent()))
+            self.check_at_ms = 0
             log.info('%s, since %s', 'moving' if reason else 'renting a machine', plan['why'])
 
     # --- one attempt
@@ -234,6 +239,18 @@ class Mover:
             self.commit = None
         return failure
 
+    async def check_again(self, plan: Json) -> Optional[str]:
+        """Just before the marker, since a score can fall and a ticket can be revoked while the candidate starts."""
+        if self.commit is None:
+            return None
+        try:
+            terms = await self.heir.check(plan, self.is_urgent())
+        except Failed as e:
+            return str(e)
+        if any(plan.get(key) != value for key, value in terms.items()):
+            self.memory.commit('move', **terms)
+        return None
+
     def is_late(self, plan: Json) -> bool:
         return bool(plan['ends_ms'] - self.senses.time_ms('compute') <= self.settings['lead'])
 
@@ -264,7 +281,7 @@ class Mover:
             await self.begin(can_pay)
         if m.move is None:
             return False
-        if failure := m.move.get('failure') or await self.advance(m.move, now):
+        if failure := m.move.get('failure') or await self.advance(m.move, now) or await self.check_again(m.move):
             await self.give_up(failure)
         is_renewing = m.trial is not None and m.trial.report is not None  # that ends first, or one marker is missing
         return m.move is not None and self.commit is not None and not is_renewing and not self.is_late(m.move)
@@ -294,7 +311,7 @@ class Mover:
         """The candidate's arrival.json. `purse` makes it the successor."""
         tried = {**self.tried(), plan['candidate']: _ATTEMPTS} if 'trial' in plan else self.tried()
         return {**plan['lineage'], 'predecessor': self.name, 'tried': tried,
-                **{key: plan[key] for key in ('provider', 'ends_ms', 'purse', 'trial') if key in plan}}
+                **{key: plan[key] for key in ('provider', 'ends_ms', 'purse', 'trial', 'scored_key') if key in plan}}
 
     async def name_successor(self, deployment: str) -> None:
         plan = self.memory.move or {}

@@ -31,6 +31,7 @@ class Senses:
         self.clock = self._choose('clock', life['clock'], [life['clock']])
         self.partner = self._choose('partner', life['partner'], [
             s for s, holds in self.holds.items() if s.startswith(life['partner'] + ':') and holds in _WORDS])
+        self.scored_key: Optional[str] = None  # a predecessor's, whose card counts until this key has one
         self.missing: set[str] = set()  # surfaces that could not be read last time
         self._cursors: dict[str, _Cursor] = {}
         self._ahead_of: dict[str, int] = {}  # ms by which this host's clock is far off, by component
@@ -119,6 +120,8 @@ class Senses:
 
     async def score(self) -> Optional[int]:
         card = await self.newest(self.reputation, self.peer)
+        if card is None and self.scored_key:
+            card = await self.newest(self.reputation, self.scored_key)
         return card.value['score_bps'] if card and card.value['valid_until_ms'] > self.time_ms(self.reputation) else None
 
     async def partner_age(self) -> Optional[int]:

@@ -102,6 +102,7 @@ class World:
     moments, just before and after each effect, at which the agent dies."""
 
     wallet = None
+    refuses = staticmethod(lambda plan: False)  # to admit a successor
 
     def __init__(self, folder, faults=(), crashes=(), down_ms=0, capital=CAPITAL, may=99, arrival=None, wish=None,
                  verdicts=(), experiment=7, **settings):
@@ -165,6 +166,11 @@ class World:
 
     async def contradiction(self, machine, plan):
         pass
+
+    async def check(self, plan, is_urgent):
+        if self.refuses(plan):
+            raise Failed('no ticket')
+        return {'scored_key': 'first'}
 
     async def ids(self, plan):
         return {'stable_id': plan['name'], 'deployment': str(plan['content'])}
@@ -284,6 +290,20 @@ class Moving(unittest.TestCase):
         times = [at for at, _ in lived(faults=['no grant'] * 4).requests.values()]
         pauses = [(b - a) // WINDOW_MS for a, b in zip(times, times[1:])]
         self.assertEqual([pause - pauses[0] + 1 for pause in pauses], [1, 2, 4, 8])
+
+    def test_a_successor_that_would_not_be_admitted_costs_nothing(self):
+        with mock.patch.object(World, 'refuses', staticmethod(lambda plan: True)):
+            world = lived(50)
+        self.assertEqual((world.requests, world.allowed, world.marker), ({}, set(), None))
+
+    def test_a_refusal_while_the_candidate_starts_prevents_the_marker(self):
+        def refuses(plan):
+            return plan['number'] == 1 and 'started_ms' in plan
+        with mock.patch.object(World, 'refuses', staticmethod(refuses)):
+            for moment in range(lived().moments + 1):
+                world = lived(crashes=[moment])
+                self.check_one_successor(world)
+                self.assertEqual((len(world.requests), *(a['scored_key'] for a in world.heirs().values())), (2, 'first'))
 
     def test_purse_and_mandate_bound_the_attempts(self):
         for limit, requests in ({'capital': PRICE - 1}, 0), ({'capital': 2 * PRICE}, 2), ({'may': 3}, 3):

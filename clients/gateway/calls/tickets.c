@@ -95,6 +95,16 @@ int door_tickets_read(struct door *d, struct mk_network_options *io, struct mk_f
     return rv;
 }
 
+size_t door_tickets_list(struct door *d, struct mk_bytes ret[MK_TICKETS_MAX], struct mk_arena *a)
+{
+    struct wallet w;
+
+    tickets_gather(d, &w, false, a, NULL);
+    for (size_t i = 0; i < w.n; i++)
+        ret[i] = w.v[i];
+    return w.n;
+}
+
 /* What was refused with other tickets is asked for again when it is next needed. */
 static void tickets_forget_refusals(struct door *d)
 {

@@ -4,6 +4,7 @@
 #include "gateway/calls/tickets.h"
 #include "gateway/daemon/share.h"
 #include "gateway/daemon/upkeep.h"
+#include "gateway/directory/floor.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/proxy.h"
 #include "gateway/directory/served.h"
@@ -68,8 +69,10 @@ int door_add(struct door *d, const char *with, struct mk_fault *reterr)
 {
     int rv = door_catalog_add(&d->catalog, NULL, with, reterr);
 
-    if (rv == 0)
+    if (rv == 0) {
         door_hint(d);
+        door_floor_follow(d);
+    }
     return rv;
 }
 
@@ -96,6 +99,7 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
     if (rv != 0)
         return rv;
     door_hint(d);
+    door_floor_open(d);
     door_bid_extend(d);
     door_broker_open(d, net.n_tickets > 0 || net.witness != NULL);
     return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);

@@ -6,6 +6,7 @@
 #include "gateway/calls/acts.h"
 #include "gateway/calls/call.h"
 #include "gateway/directory/home.h"
+#include "gateway/tools/handover.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/wallet.h"
 
@@ -286,4 +287,9 @@ const struct door_tool door_life_tools[] = {{"self", life_self},
                                             {"moving", life_moving},
                                             {"move", life_move, life_acts},
                                             {"is_retired", life_is_retired},
+                                            {"floor", door_handover_floor},
+                                            {"tickets", door_handover_tickets},
+                                            {"issuer", door_handover_issuer},
+                                            {"offer_tickets", door_handover_offer},
+                                            {"ask_issuer", door_handover_ask},
                                             {0}};

@@ -8,6 +8,7 @@
 #include "env/env.h"
 #include "node/network.h"
 
+#include <internal/standing.h>
 #include <mosaik/map.h>
 #include <mosaik/standing.h>
 #include <stdio.h>
@@ -32,6 +33,10 @@ struct mk_standings {
     struct mk_standing standing;
     struct organism v[ORGANISMS_MAX];
     unsigned n;
+    struct standing_substitute {
+        struct mk_peer peer, other;
+    } substitutes[MK_SUBSTITUTES_MAX];
+    unsigned n_substitutes;
 };
 
 static struct organism *standing_find(struct mk_standings *s, const struct mk_id *stable_id)
@@ -71,6 +76,7 @@ static int standing_card(struct mk_standing *base, const struct mk_id *stable_id
     struct mk_standings *s = mk_container_of(base, struct mk_standings, standing);
     struct organism *o = standing_find(s, stable_id);
     struct cards *c;
+    int rv;
 
     if (o == NULL)
         return mk_fault(reterr, MK_EREFUSED, "the organism %.16s is not followed by this node",
@@ -83,7 +89,23 @@ static int standing_card(struct mk_standing *base, const struct mk_id *stable_id
     if (!mk_map_synced(c->map))
         return mk_fault(reterr, MK_EUNREACHABLE, "nothing that %.*s certified has arrived yet%s",
                         (int)o->bond->reference.label.n, o->bond->reference.label.p, c->why);
-    return mk_map_read(c->map, MK_BYTES(peer->b, sizeof peer->b), ret);
+    rv = mk_map_read(c->map, MK_BYTES(peer->b, sizeof peer->b), ret);
+    for (unsigned i = 0; rv == MK_ENOTFOUND && kind == MK_CARD_SCORE && i < s->n_substitutes; i++) {
+        if (!mk_peer_eq(peer, &s->substitutes[i].peer))
+            continue;
+        peer = &s->substitutes[i].other;
+        rv = mk_map_read(c->map, MK_BYTES(peer->b, sizeof peer->b), ret);
+    }
+    return rv;
+}
+
+void mk_network_substitute_score(struct mk_network *n, const struct mk_peer *peer,
+                                 const struct mk_peer *other)
+{
+    struct mk_standings *s = n->standings;
+
+    MK_ASSERT(s->n_substitutes < MK_SUBSTITUTES_MAX);
+    s->substitutes[s->n_substitutes++] = (struct standing_substitute){*peer, *other};
 }
 
 struct mk_standings *mk_standings_new(void)
