@@ -181,7 +181,7 @@ static struct mk_bytes ask(unsigned who, struct mk_transfer_request r, const cha
     struct mk_buf out = {0};
     int rv;
 
-    assert_true(world_run_until(t.w, is_done, call, 2 * ASK_MS));
+    assert_true(world_run_until(t.w, is_done, call, 2ull * ASK_MS));
     rv = mk_transfer_result(call, &out, &fault);
     mk_transfer_free(call);
     expect(rv, &fault, refusal);
@@ -231,7 +231,7 @@ static void poll_signers(unsigned who, struct mk_issuer_request r, const char *r
     struct mk_wait result;
 
     mk_poll_start(&poll, t.parties[who].network, &ROOT, &t.roster, &r, ASK_MS);
-    assert_true(world_run_until(t.w, mk_wait_done, &poll.result, 2 * ASK_MS));
+    assert_true(world_run_until(t.w, mk_wait_done, &poll.result, 2ull * ASK_MS));
     result = poll.result;
     mk_poll_done(&poll);
     expect(result.status, &result.fault, refusal);
@@ -303,7 +303,7 @@ static void test_the_operator_keeps_control(void **state)
     struct mk_bytes renewed, third, to_third;
 
     (void)state;
-    world_run(t.w, LIFE_S * 1000);
+    world_run(t.w, LIFE_S * 1000ull);
     ASK(SECOND, "expired", .certificate = certificate, .ticket = first);
     t.options.policy.max_life_s = LIFE_S - 1;
     cut_power();
