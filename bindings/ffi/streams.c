@@ -2,6 +2,7 @@
  * they are taken; above ITEMS_MAX of them it is paused, and the producer keeps its place. */
 #include "ffi/private.h"
 
+#include <internal/carry.h>
 #include <mosaik/bytes.h>
 
 #include <stdio.h>
@@ -86,8 +87,9 @@ int mkf_feed_next(struct mkf_agent *a, struct mk_feed *f, uint32_t timeout_ms, u
     if (rv == 0) {
         mkf_lend(a, item, ret);
         *ret_lost = mk_feed_lost(f);
-        *ret_anew =
-            had && mk_feed_cursor(f, &here) && !mk_id_eq(&before.deployment, &here.deployment);
+        *ret_anew = had && mk_feed_cursor(f, &here) &&
+                    !mk_id_eq(&before.deployment, &here.deployment) &&
+                    !mk_feed_continues(f, &before.deployment);
     }
     mk_arena_done(&arena);
     return rv;

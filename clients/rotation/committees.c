@@ -3,6 +3,7 @@
 #include "rotation/internal.h"
 #include "web/json.h"
 
+#include <internal/carry.h>
 #include <mosaik/handover.h>
 
 #include <mosaik/clock.h>
@@ -190,6 +191,9 @@ static int committees_mark(struct rotation *r, const struct rotation_view *v, vo
 
     if (v->best.n == 0)
         return MK_ETIMEDOUT; /* the fault keeps what a member said last */
+    if (mk_carry_is_marker(m->marker) &&
+        rotation_successor_is_ready(v, &m->marker->replacement.v.deployment.v, r->fault) != 0)
+        return MK_ETIMEDOUT;
     m->changed |= !v->marked;
     rv = mk_node_retire(r->o->network, v->best, &v->of->deployment, m->marker, m->by, v->left_ms,
                         r->fault);

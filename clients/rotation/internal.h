@@ -33,8 +33,9 @@ struct rotation_side {
 /** A part of the files, and what the rotation does to it. */
 struct rotation_move {
     struct coa_change change;
-    bool starts; /* `after` is deployed */
-    bool ends;   /* `before` is retired */
+    bool starts;  /* `after` is deployed */
+    bool ends;    /* `before` is retired */
+    bool carries; /* and `after` starts from its state */
 };
 
 #define ROTATION_JOURNAL_TABLE(F, S)                                        \
@@ -58,6 +59,7 @@ struct rotation {
 
     /* The plan. */
     struct rotation_move *moves, *moves_end;
+    bool keeps;                    /* states are carried where they can be */
     bool republishes;              /* the coalition's fingerprint changes, or the coalition ends */
     bool renames;                  /* its name is spent */
     bool starts, ends, newsworthy; /* of any move */
@@ -146,6 +148,31 @@ int rotation_gossip(struct rotation *r, const struct mk_reference *with);
 /** The certified marker of a retired part. */
 int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
                          const struct coa_part *of);
+
+/* --- carry.c ---------------------------------------------------------------------------------- */
+
+/** Why the state of an organism that is deployed again cannot be kept; NULL: it can. Static. */
+const char *rotation_carry_obstacle(const struct coa_change *c);
+/** Sets m->carries, or refuses --keep-state. */
+int rotation_plan_carry(struct rotation *r, struct rotation_move *m);
+/** Do the old committee's protocol, roster and trust allow it? */
+int rotation_check_carry(struct rotation *r, const struct rotation_move *m);
+/** Could a quorum of the old members start that successor now? 0, also after the marker;
+ * MK_ETIMEDOUT with what a member lacks. */
+int rotation_successor_is_ready(const struct rotation_view *old, const struct mk_id *successor,
+                                struct mk_fault *reterr);
+/** Wait for that, and after the marker for the successor to work. */
+int rotation_await_ready(struct rotation *r, const struct rotation_move *m);
+int rotation_await_carried(struct rotation *r, const struct rotation_move *m);
+
+/* --- markers.c -------------------------------------------------------------------------------- */
+
+/** The marker that ends m's old deployment. One that keeps the state follows from the files alone;
+ * any other takes effect at effective_ms. */
+struct mk_retirement_marker rotation_marker(const struct rotation_move *m, uint64_t effective_ms);
+/** Has it committed, unless there is a marker already. */
+int rotation_mark(struct rotation *r, const struct rotation_move *m);
+int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of);
 
 /* --- tickets.c -------------------------------------------------------------------------------- */
 

@@ -7,7 +7,7 @@
 /* The Chronicle is continued, or else archived. */
 bool rotation_loses(const struct rotation_move *m)
 {
-    const struct coa_component *c = m->ends ? &m->change.before->component : NULL;
+    const struct coa_component *c = m->ends && !m->carries ? &m->change.before->component : NULL;
 
     return c != NULL && !(c->is_module && c->kind == COA_CHRONICLE);
 }
@@ -38,6 +38,10 @@ static struct rotation_loss losses_describe(const struct rotation_move *m,
     struct mk_health health;
     json_t *node;
 
+    if (m->starts && !p->component.is_module) {
+        loss.obstacle = rotation_carry_obstacle(&m->change);
+        loss.can_be_kept = loss.obstacle == NULL;
+    }
     mk_survey_health(survey, &health, committee, &p->component.reference,
                      /* any_deployment= */ false);
     if (health.best < 0)

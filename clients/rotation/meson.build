@@ -1,9 +1,11 @@
 organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
                        'steps.c', 'story.c', 'tickets.c')
+organisms_src += files('carry.c', 'markers.c')
 organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_year': files('test/test_year.c', 'test/hosts.c')}
 organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('test/live_standalone.py'),
                    'rotation_health': files('test/live_health.py')}
+organisms_heavy += {'carry': files('test/live_carry.py')}
 organisms_heavy += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}

@@ -169,6 +169,18 @@ static void package_component(struct package *p, const struct mk_reference *of,
     mk_buf_put(&p->components, &c, sizeof c);
 }
 
+static int package_predecessor(struct package *p, const struct coa_change *c)
+{
+    struct rotation *r = p->r;
+    const char *name =
+        rotation_predecessor_name(&r->arena, &c->after->component.reference.deployment);
+    const struct mk_bytes id = mk_str_bytes(mk_str_of(
+        mk_arena_printf(&r->arena, "%s\n", MK_HEX(&c->before->component.reference.deployment))));
+
+    package_list(p, name, id);
+    return rotation_write(r, name, id);
+}
+
 static int package_manifest(struct package *p, enum rotation_stage_tag stage)
 {
     struct rotation *r = p->r;
@@ -178,7 +190,10 @@ static int package_manifest(struct package *p, enum rotation_stage_tag stage)
         package_component(p, &r->after.issuer, NULL, NULL);
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         const struct coa_change *c = &m->change;
+        const int rv = m->carries ? package_predecessor(p, c) : 0;
 
+        if (rv != 0)
+            return rv;
         if (m->starts && stage != rotation_stage_Signing)
             package_component(p, &c->after->component.reference, c->after->component.organism,
                               c->before);

@@ -165,8 +165,10 @@ static int plan_moves(struct rotation *r)
         *r->moves_end++ = plan_move(r, &changes.v[i]);
     for (const char *const *name = r->o->retire; rv == 0 && name != NULL && *name != NULL; name++)
         rv = plan_retire(r, *name);
-    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+    for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         rv = plan_check_move(r, m);
+        if (rv == 0)
+            rv = rotation_plan_carry(r, m);
         if (rv == 0 && m->starts)
             rv = plan_check_wallets(r, &m->change.after->component.reference.roster.peers);
     }
@@ -258,7 +260,7 @@ static struct mk_id plan_id(const struct rotation *r)
         mk_buf_put_str(&all, r->after.issuer.addresses[i].p);
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         mk_buf_put_u8(&all, m->starts);
-        mk_buf_put_u8(&all, m->ends);
+        mk_buf_put_u8(&all, m->carries ? 2 : m->ends);
         plan_put_part(&all, m->change.before);
         plan_put_part(&all, m->change.after);
     }
@@ -304,7 +306,10 @@ static const char *plan_naming(struct rotation *r, const char *text, bool starti
         const struct coa_part *p = starting ? m->change.after : m->change.before;
 
         if (starting ? m->starts : m->ends)
-            mk_buf_printf(&names, "%s %s", names.n > 0 ? "," : text, p->ref.role.p);
+            mk_buf_printf(&names, "%s %s%s", names.n > 0 ? "," : text, p->ref.role.p,
+                          !m->carries ? ""
+                          : starting  ? " (it waits for the old state)"
+                                      : " (its state is kept)");
     }
     return names.n > 0 ? mk_arena_keep(&r->arena, &names).p : NULL;
 }

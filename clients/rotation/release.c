@@ -68,6 +68,31 @@ int rotation_release_check(struct mk_env *e, const struct rotation_release *r, c
     return rv;
 }
 
+const char *rotation_predecessor_name(struct mk_arena *a, const struct mk_id *deployment)
+{
+    return mk_arena_printf(a, "%.16s.continues", MK_HEX(deployment));
+}
+
+int rotation_release_predecessor(struct mk_env *e, struct mk_opt_id *ret,
+                                 const struct rotation_release *r, const char *folder,
+                                 const struct mk_id *deployment, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    const struct mk_str name = mk_str_of(rotation_predecessor_name(&arena, deployment));
+    const char *path = mk_files_join(&arena, folder, name);
+    struct mk_bytes text = {0};
+    int rv;
+
+    *ret = (struct mk_opt_id){rotation_release_has(r, name)};
+    rv = ret->some ? rotation_read(e, &text, path, &arena, reterr) : 0;
+    if (rv == 0 && ret->some &&
+        (text.n != MK_ID_HEX ||
+         mk_id_unhex(&ret->v, (struct mk_str){(const char *)text.p, MK_ID_HEX - 1}) != 0))
+        rv = mk_fault(reterr, MK_EMALFORMED, "%s holds no deployment id; copy it again", path);
+    mk_arena_done(&arena);
+    return rv;
+}
+
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id)
 {

@@ -53,6 +53,14 @@ int rotation_release_read(struct mk_env *e, struct rotation_release *ret, const 
 int rotation_release_check(struct mk_env *e, const struct rotation_release *r, const char *folder,
                            struct mk_fault *reterr);
 bool rotation_release_has(const struct rotation_release *r, struct mk_str file);
+/** The file that names the deployment whose state `deployment` keeps; lent from a. It is no field
+ * of the manifest, since nodes of earlier releases must still read that. */
+const char *rotation_predecessor_name(struct mk_arena *a, const struct mk_id *deployment);
+/** Reads that file of a checked release. *ret is none if the deployment starts empty. Fails as
+ * rotation_release_read() does. */
+int rotation_release_predecessor(struct mk_env *e, struct mk_opt_id *ret,
+                                 const struct rotation_release *r, const char *folder,
+                                 const struct mk_id *deployment, struct mk_fault *reterr);
 /** Where a bearer's ticket for a component is, if it has one; lent from a. */
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id);

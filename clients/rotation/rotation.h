@@ -58,7 +58,8 @@ struct rotation_options {
     const char *const *retire;        /* names of departing members that end too; likewise */
     const char *notes;                /* for the announcement; may be NULL */
 
-    const uint64_t *window_ms; /* from publication to retirement; NULL: as before, or a day */
+    const uint64_t *window_ms; /* from publication to retirement; NULL: as before, or else a day, or
+                                * 0 if every state is kept */
     uint64_t grace_ms;         /* for which a retired deployment still answers look-ups */
     uint32_t timeout_ms;       /* of each wait */
     enum rotation_step until;  /* the last step to take */
@@ -88,6 +89,8 @@ struct rotation_loss {
     bool measured;        /* a member answered, so the rest is known */
     bool has_entries;     /* it has a map, and its nodes count the entries */
     uint64_t commits, entries;
+    bool can_be_kept;     /* with ROTATION_STATE_KEEP */
+    const char *obstacle; /* why an organism's cannot; else NULL */
 };
 typedef void rotation_loss_cb(void *arg, const struct rotation_loss *loss);
 /** Calls cb with o->arg for each of them, unless they are retired already. It changes nothing, and

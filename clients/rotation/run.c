@@ -40,6 +40,7 @@ static int run_open(struct rotation *r, const struct rotation_options *o)
 
     *r = (struct rotation){o, .before.path = o->before, .after.path = o->after,
                            .coalition.path = o->coalition};
+    r->keeps = o->state == ROTATION_STATE_KEEP || o->state == ROTATION_STATE_PREFERRED;
     r->fault = mk_arena_take(&r->arena, sizeof *r->fault);
     if (o->keys.n == 0)
         return mk_fault(r->fault, MK_EINVALID, "it needs an operator's key");
@@ -67,6 +68,26 @@ static int run_close(struct rotation *r, int rv, struct mk_fault *reterr)
     return rv;
 }
 
+/* Clients follow a state that is kept by themselves, and cannot use the successor any earlier. */
+static uint64_t run_default_window_ms(const struct rotation *r)
+{
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->ends && !m->carries)
+            return ROTATION_DAY_MS;
+    }
+    return r->ends ? 0 : ROTATION_DAY_MS;
+}
+
+/* Without --keep-state or --empty, a rotation goes on as it began. */
+static int run_plan_as_begun(struct rotation *r)
+{
+    if (mk_id_eq(&r->journal.plan, &r->plan) || r->o->state == ROTATION_STATE_KEEP ||
+        r->o->state == ROTATION_STATE_EMPTY)
+        return 0;
+    r->keeps = !r->keeps;
+    return rotation_plan(r);
+}
+
 static int run_read_journal(struct rotation *r)
 {
     struct rotation_journal *j = &r->journal;
@@ -75,18 +96,19 @@ static int run_read_journal(struct rotation *r)
 
     if (rv == MK_ENOTFOUND)
         *j = (struct rotation_journal){r->plan, .started_ms = mk_wall_ms(r->o->loop),
-                                       .window_ms = ROTATION_DAY_MS};
-    else if (rv != 0)
+                                       .window_ms = run_default_window_ms(r)};
+    else if (rv != 0 || (rv = run_plan_as_begun(r)) != 0)
         return rv;
     if (r->o->window_ms != NULL)
         j->window_ms = *r->o->window_ms;
     if (mk_id_eq(&j->plan, &r->plan) &&
         (!j->fingerprint.some || mk_id_eq(&j->fingerprint.v, &r->after.ids.coalition_id)))
         return 0;
-    return mk_fault(r->fault, MK_EINVALID,
-                    "%s belongs to another rotation; to go on with that one, give the same files, "
-                    "keys and --retire as before, and for a new one, another folder",
-                    r->o->folder);
+    return mk_fault(
+        r->fault, MK_EINVALID,
+        "%s belongs to another rotation; to go on with that one, give the same files, "
+        "keys, --retire and --keep-state or --empty as before, and for a new one, another folder",
+        r->o->folder);
 }
 
 /** Says what the operator must see to, while the rotation can still be abandoned. */
@@ -96,9 +118,12 @@ static void run_warn(struct rotation *r)
         rotation_note(r, "there is no Chronicle to announce it in%s: tell integrators yourself",
                       r->o->notes != NULL ? ", so --notes reach nobody" : "");
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (m->starts && m->ends && !m->change.after->component.is_module)
-            rotation_note(r, "the new %s starts empty; rotation.md shows how to carry keys over",
+        if (m->carries)
+            rotation_note(r,
+                          "the new %s keeps the state; writes pause briefly at the step `retire`",
                           m->change.after->ref.role.p);
+        else if (m->starts && m->ends && !m->change.after->component.is_module)
+            rotation_note(r, "the new %s starts empty", m->change.after->ref.role.p);
         else if (rotation_loses(m))
             rotation_note(r, "the old %s ends, and its data is left behind",
                           m->change.before->ref.role.p);

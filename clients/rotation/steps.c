@@ -1,7 +1,6 @@
 /* steps.c - the steps of a rotation. Each may find any part of its work done already. */
 #include "rotation/internal.h"
 
-#include <coalition/retirement.h>
 #include <mosaik/redeploy.h>
 
 /* --- what the committees must show ------------------------------------------------------------ */
@@ -94,11 +93,20 @@ static int steps_is_read_out(struct rotation *r, const struct rotation_view *v, 
                     v->of->label.p, v->readers);
 }
 
-static int steps_read_mark(struct rotation *r, const struct rotation_view *v, void *marked)
+static int steps_is_unspent(struct rotation *r, const struct rotation_view *v, void *unused)
 {
-    (void)r;
-    *(bool *)marked = v->marked;
-    return 0;
+    (void)unused;
+    return v->marked ? steps_is_spent(r, v) : 0;
+}
+
+/* One that inherits a state has the old members, and cannot run before the old one is retired. */
+static int steps_await_successor(struct rotation *r, const struct rotation_move *m)
+{
+    const int rv = rotation_await(r, &m->change.after->component.reference, steps_is_unspent, NULL);
+
+    if (rv != 0)
+        return rv;
+    return r->step == ROTATION_CHECK ? rotation_check_carry(r, m) : rotation_await_ready(r, m);
 }
 
 static int steps_await_new(struct rotation *r, rotation_judge *judge)
@@ -106,7 +114,9 @@ static int steps_await_new(struct rotation *r, rotation_judge *judge)
     int rv = 0;
 
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
-        if (m->starts)
+        if (m->carries)
+            rv = steps_await_successor(r, m);
+        else if (m->starts)
             rv = rotation_await(r, &m->change.after->component.reference, judge, NULL);
     }
     return rv;
@@ -203,33 +213,15 @@ static int steps_drain(struct rotation *r)
     return rv;
 }
 
-/* A marker that is there stands, be it of an earlier run or of `coalition retire`. */
-static int steps_mark(struct rotation *r, const struct coa_change *c)
-{
-    const struct mk_reference *old = &c->before->component.reference;
-    const struct mk_signers by = {rotation_authority(r, c->before), 1};
-    struct mk_retirement_instant at = coa_at_timestamp(rotation_time_ms(r, old) + r->o->grace_ms);
-    struct mk_retirement_marker marker =
-        c->after != NULL ? coa_rotation(at, c->after->ref) : coa_retired(at);
-    bool changed, marked = false;
-    int rv = rotation_commit_marker(r->o, &changed, old, &marker, &by, r->fault);
-
-    if (rv == MK_EREFUSED)
-        rotation_await(r, old, steps_read_mark, &marked);
-    if (rv == MK_EREFUSED && !marked && old->trust.rule != MK_TRUST_ALL)
-        rv = mk_fault(r->fault, MK_ETIMEDOUT,
-                      "under its trust only its members retire it: collect their signatures for "
-                      "`coalition retire`, with an --at that leaves a grace, then go on");
-    return marked ? 0 : rotation_blame(r, rv, old->label.p);
-}
-
 /** Moves the followers of a stable id to its new deployment. */
-static int steps_spread(struct rotation *r, const struct coa_change *c)
+static int steps_spread(struct rotation *r, const struct rotation_move *m)
 {
-    const struct mk_reference *old = &c->before->component.reference,
-                              *new = &c->after->component.reference;
+    const struct mk_reference *old = &m->change.before->component.reference,
+                              *new = &m->change.after->component.reference;
     struct mk_bytes record = {0};
-    int rv = r->o->force ? 0 : rotation_await(r, old, steps_is_read_out, NULL);
+    int rv = m->carries    ? rotation_await_carried(r, m)
+             : r->o->force ? 0
+                           : rotation_await(r, old, steps_is_read_out, NULL);
 
     if (rv == 0)
         rv = rotation_gossip(r, old);
@@ -242,25 +234,26 @@ static int steps_spread(struct rotation *r, const struct coa_change *c)
     return rv != 0 ? rv : rotation_gossip(r, old);
 }
 
-static int steps_retire_organism(struct rotation *r, const struct coa_change *c)
+static int steps_retire_organism(struct rotation *r, const struct rotation_move *m)
 {
-    int rv = steps_mark(r, c);
+    const struct coa_change *c = &m->change;
+    int rv = rotation_mark(r, m);
 
     if (rv != 0)
         return rv;
-    return coa_change_stays(c) ? steps_spread(r, c) : rotation_mark_card(r, c, /* retired= */ true);
+    return coa_change_stays(c) ? steps_spread(r, m) : rotation_mark_card(r, c, /* retired= */ true);
 }
 
 /* Only a log that still answers can be copied, and only a retired one cannot grow any more. */
-static int steps_retire_chronicle(struct rotation *r, const struct coa_change *c)
+static int steps_retire_chronicle(struct rotation *r, const struct rotation_move *m)
 {
     bool marked = false;
-    int rv = rotation_await(r, &c->before->component.reference, steps_read_mark, &marked);
+    int rv = rotation_is_marked(r, &marked, &m->change.before->component.reference);
 
     if (rv == 0 && !marked)
         rv = rotation_archive(r);
     if (rv == 0)
-        rv = steps_mark(r, c);
+        rv = rotation_mark(r, m);
     if (rv != 0)
         return rv;
     if (rotation_archive(r) != 0)
@@ -283,15 +276,15 @@ static int steps_retire(struct rotation *r)
 
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (m->ends && !m->change.before->component.is_module)
-            rv = steps_retire_organism(r, &m->change);
+            rv = steps_retire_organism(r, m);
     }
     if (rv == 0)
         rv = rotation_carry_cards(r); /* those that changed during the window */
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (steps_ends_chronicle(m))
-            rv = m->starts ? steps_retire_chronicle(r, &m->change) : 0;
+            rv = m->starts ? steps_retire_chronicle(r, m) : 0;
         else if (m->ends && m->change.before->component.is_module)
-            rv = steps_mark(r, &m->change);
+            rv = rotation_mark(r, m);
     }
     return rv == 0 && r->starts ? rotation_deliver(r, rotation_stage_Complete) : rv;
 }
@@ -315,7 +308,7 @@ static int steps_record(struct rotation *r)
             rv = rotation_tell_cutover(r, home, m);
     }
     if (last_log != NULL && (rv == 0 || rv == MK_ERETIRED))
-        rv = steps_retire_chronicle(r, &last_log->change);
+        rv = steps_retire_chronicle(r, last_log);
     return rv;
 }
 

@@ -74,6 +74,25 @@ struct mk_surfaces_frozen *mk_surfaces_freeze(struct mk_surfaces *s)
     return f;
 }
 
+struct mk_surfaces_frozen *mk_surfaces_freeze_unmarked(struct mk_surfaces *s)
+{
+    struct mk_surfaces_frozen *f = mk_surfaces_freeze(s);
+
+    for (unsigned i = 0; i < f->n; i++) {
+        struct frozen *z = &f->v[i];
+        struct mk_history_copy *h = &z->history;
+
+        z->head_index = z->head_time_ms = 0;
+        if (!s->v[i].retired)
+            continue;
+        MK_ASSERT(h->n > 0 && h->v[h->n - 1].marker);
+        h->n--;
+        z->index--;
+        z->commit = h->n > 0 ? h->v[h->n - 1].hash : h->before;
+    }
+    return f;
+}
+
 void mk_surfaces_thaw(struct mk_surfaces_frozen *f)
 {
     if (f == NULL)
@@ -304,7 +323,7 @@ static const char *snapshot_fill_past(struct mk_surfaces_filler *f, struct mk_su
         return "more commits are retained than there can be";
     if ((n == 0) != (s->index == 0))
         return "the last commit is not retained";
-    if (n == s->index && !mk_id_eq(&hash, &f->first))
+    if (n == s->index && !f->s->carried && !mk_id_eq(&hash, &f->first))
         return "the first commit hash is another one";
     mk_history_reset(s->history, &hash);
     s->history->filling = true; /* a member that promises more made it; ours goes with time */

@@ -41,6 +41,7 @@ struct mk_surfaces {
     unsigned n;
     struct mk_surface *v;
     bool versioned; /* the versions of keys are replicated state, and in snapshots */
+    bool carried;   /* their commit chains began in an earlier deployment */
     /* How many of the last ones belong to a revision that is not in force. They are empty, and are
      * in no snapshot and no hash, since members of an earlier build do not have them. */
     unsigned dormant;
@@ -114,6 +115,8 @@ int mk_surfaces_restore(struct mk_surfaces *s, struct mk_bytes snapshot, struct 
  * surfaces may change at once, and the frozen ones be read on another thread. */
 struct mk_surfaces_frozen;
 struct mk_surfaces_frozen *mk_surfaces_freeze(struct mk_surfaces *s);
+/** The same, as they were before a retirement marker, and with no head signed yet. */
+struct mk_surfaces_frozen *mk_surfaces_freeze_unmarked(struct mk_surfaces *s);
 /** Appends the next bytes to out until it holds `full` at least. false: that was the last. */
 bool mk_surfaces_frozen_read(struct mk_surfaces_frozen *f, struct mk_buf *out, size_t full);
 /** Before s is freed. NULL is fine. */

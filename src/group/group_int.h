@@ -454,6 +454,12 @@ void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_
 bool mk_found_is_stored(const struct mk_group *g, struct mk_bytes founding);
 /** The state has its Founding: the member fails unless it is the stored one. */
 void mk_found_compare(struct mk_group *g);
+/** For carry.c. _join keeps the Founding and starts with an empty log. _inherit stores it with the
+ * Raft id that it lists for this member, and _tell tells the others once consensus runs. */
+bool mk_found_as_planned(const struct mk_group *g, const struct mk_founding *f);
+void mk_found_join(struct mk_group *g, const struct mk_founding *f);
+void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t raft_id);
+void mk_found_tell(struct mk_group *g);
 void mk_found_close(struct mk_group *g);
 void mk_found_withdraw(struct mk_group *g); /* the Raft id is named to nobody from now on */
 void mk_found_forget(struct mk_group *g);   /* what was read from the disk does not count */

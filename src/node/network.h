@@ -64,8 +64,12 @@ struct mk_bond_part {
     void (*rebind)(struct mk_bond_part *p);
     /** The bond closes or failed: end, and let go of the bond. */
     void (*end)(struct mk_bond_part *p, int status, const struct mk_fault *fault);
+    /** mk_carried_trace() has its answer. May be NULL. */
+    void (*traced)(struct mk_bond_part *p);
     struct mk_list node;
-    bool is_copy; /* it can start again at any time, and does when its data may be false */
+    bool follows_state; /* it can go on in a successor that keeps the state (client/carried.h) */
+    bool is_lease;      /* it ends in any other */
+    bool is_copy;       /* it can start again at any time, and does when its data may be false */
 };
 
 /** Whether members run the bond's deployment (probe.c). */
@@ -124,6 +128,7 @@ struct mk_bond {
     uint64_t records_due_ns; /* mk_bond_wait() expects Deployments until then; 0: not yet */
     struct mk_bond_probe probe;
     struct mk_succession *succession; /* while it is bound */
+    struct mk_bond_carried *carried;  /* client/carried.c; NULL until it is needed */
 
     struct mk_list parts;
     struct mk_bond_watch *watches;

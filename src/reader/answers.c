@@ -5,6 +5,7 @@
  * signed (signing.c). */
 #include "reader/client_int.h"
 #include "reader/proof.h"
+#include "state/carry.h"
 #include "state/writes.h"
 
 #include "base/planted.h"
@@ -53,6 +54,14 @@ static void answers_call_answer(struct mk_client_call *k, const struct mk_outcom
 
     if (status == 0) {
         mk_client_call_end(k, 0, o, NULL);
+        return;
+    }
+    if (status == MK_ERETIRED && mk_str_starts(o->rule, MK_CARRY_RULE) &&
+        mk_chooser_carried(&k->client->chooser)) {
+        k->retired = true;
+        if (k->is_signed)
+            k->id = ++k->client->ids;
+        answers_call_again(k, status, o->rule);
         return;
     }
     mk_fault(&fault, status, "%.*s", (int)o->rule.n, o->rule.p);

@@ -338,6 +338,11 @@ struct mk_fault mk_chooser_advice(const struct mk_chooser *c)
                                                           : (struct mk_fault){{0}};
 }
 
+bool mk_chooser_carried(const struct mk_chooser *c)
+{
+    return c->report != NULL && c->report->carried != NULL && c->report->carried(c->report);
+}
+
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);

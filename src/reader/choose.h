@@ -43,6 +43,8 @@ void mk_chooser_init(struct mk_chooser *c, struct mk_env *e, struct mk_net *net,
                      struct mk_client_report *report, struct mk_task *task);
 /** Chooses among the component's replicas, when it names any. */
 void mk_chooser_through(struct mk_chooser *c, struct mk_peers *replicas);
+/** Tells the owner that the state goes to a successor; see mk_client_report.carried. */
+bool mk_chooser_carried(const struct mk_chooser *c);
 void mk_chooser_done(struct mk_chooser *c);
 /** Members that refused are retried at once; those that lied are not. */
 void mk_chooser_forgive(struct mk_chooser *c);

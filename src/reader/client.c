@@ -69,9 +69,17 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
 {
     struct mk_client *c = k->client;
     struct mk_call *user = k->user;
+    struct mk_fault unknown;
     bool known = status == 0 || (status == MK_EREFUSED && !client_is_clause(fault)) ||
                  status == MK_ESTALE || status == MK_ERETIRED;
 
+    /* The successor's ACL refuses a writer before its session could tell what became of it. */
+    if (k->inherited && status == MK_EREFUSED && (!known || k->session == NULL)) {
+        status =
+            mk_fault(&unknown, MK_EUNKNOWN,
+                     "%.300s; unknown whether the previous deployment committed it", fault->text);
+        fault = &unknown;
+    }
     for (size_t i = 0; outcome != NULL && i < outcome->commits.n; i++)
         client_record(k, &outcome->commits.v[i]);
     if (c->calls.next == &k->node)
@@ -536,6 +544,41 @@ int mk_client_open(struct mk_env *e, struct mk_net *net, struct mk_client **ret,
     mk_net_watch(net, &c->watch);
     *ret = c;
     return 0;
+}
+
+void mk_client_inherit(struct mk_client *c, const struct mk_component *component,
+                       struct mk_reader_memory *memory)
+{
+    struct mk_client_report *report = c->chooser.report;
+
+    if (c->conv != NULL)
+        mk_conv_close(c->conv, MK_CLOSE_NONE, NULL);
+    client_leave_member(c);
+    mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        k->inherited = (k->inherited || k->sent) && !k->query && !k->barrier && !k->retired;
+        k->retired = k->asks_time = false;
+        k->tries = k->overdue = 0;
+        k->said[0] = '\0';
+        mk_buf_clear(&k->turned);
+    }
+    mk_buf_clear(&c->receipts);
+    mk_buf_clear(&c->proven);
+    c->stuck = 0;
+    c->memory = memory;
+    mk_chooser_done(&c->chooser);
+    mk_arena_done(&c->arena);
+    mk_component_copy(&c->component, component, &c->arena);
+    mk_chooser_init(&c->chooser, c->env, c->net, memory, &c->component, report, &c->task);
+    mk_lookups_inherit(c);
+}
+
+bool mk_client_is_busy(const struct mk_client *c)
+{
+    mk_list_each_of (const struct mk_lookups, l, &c->lookups, node) {
+        if (l->n_gets > 0)
+            return true;
+    }
+    return c->n_calls > 0;
 }
 
 void mk_client_trust(struct mk_client *c, const struct mk_trust *trust)

@@ -43,6 +43,9 @@ struct mk_client_report {
                  const char *text);
     /** A text, possibly empty, to put before the reason for a failure; may be NULL. */
     struct mk_fault (*advice)(struct mk_client_report *r);
+    /** A member says that the state goes to a successor. True: the owner will move there, so calls
+     * and followers wait instead of ending. May be NULL. */
+    bool (*carried)(struct mk_client_report *r);
 };
 
 /* --- execute and query -------------------------------------------------------------------- */
@@ -53,6 +56,13 @@ int mk_client_open(
     struct mk_reader_memory *memory /* borrowed, shared by readers of this deployment */,
     struct mk_client_report *report /* borrowed, may be NULL */);
 void mk_client_close(struct mk_client *c);
+/** Goes on at a deployment that has inherited the present one's state. Open calls and look-ups are
+ * sent there. Commands keep their sessions and numbers, so none is applied twice. Not from a
+ * callback of c. */
+void mk_client_inherit(struct mk_client *c, const struct mk_component *component,
+                       struct mk_reader_memory *memory);
+/** Is a call or a look-up open? */
+bool mk_client_is_busy(const struct mk_client *c);
 /** The committee has taken a trust since: commands are signed from now on. */
 void mk_client_trust(struct mk_client *c, const struct mk_trust *trust);
 

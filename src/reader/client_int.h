@@ -85,6 +85,8 @@ struct mk_client_call {
     unsigned overdue; /* times that it took too long as the oldest call */
     bool with_member; /* sent on the present conversation, not answered */
     bool sent;        /* ever */
+    bool retired;     /* the present deployment has said that it did not apply it */
+    bool inherited;   /* an earlier deployment may have applied it */
     int last;         /* status of the last "ask again" */
     char said[MK_CALL_SAID_MAX];
     /* signing.c */
@@ -136,6 +138,8 @@ void mk_client_enter(struct mk_client *c);
 void mk_client_leave(struct mk_client *c);
 /** Ends all gets with MK_ECANCELED and frees the conversations. */
 void mk_lookups_close(struct mk_client *c);
+/** The client has another deployment: all gets are asked again there. */
+void mk_lookups_inherit(struct mk_client *c);
 void mk_lookups_link_up(struct mk_client *c);
 
 #endif

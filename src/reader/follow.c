@@ -20,6 +20,7 @@
  * The owner's callbacks may close the follow: it is then taken apart at once, and the
  * struct itself is freed when the event that called back is over (mk_follow_leave). */
 #include "reader/follow_int.h"
+#include "state/carry.h"
 #include "state/retirement.h"
 
 #include "base/assert.h"
@@ -101,13 +102,27 @@ void mk_follow_reject_liar(struct mk_follow *f, const char *detail)
 
 /* --- showing ----------------------------------------------------------------------------- */
 
-/* Where the same stable id goes on, the owner opens another follow once the Deployment is known. */
+static bool follow_is_carried(const struct mk_follow *f, struct mk_bytes marker)
+{
+    return mk_marker_carries(marker) && mk_chooser_carried(&f->chooser);
+}
+
+/* A map that ends in such a marker is not shown, since its successor may have changed it. */
+static bool follow_snapshot_is_outdated(const struct mk_follow *f)
+{
+    const struct mk_chain_commit *c = f->chain.n_verified > 0 ? &f->chain.v[f->chain.first] : NULL;
+
+    return c != NULL && c->marker && follow_is_carried(f, MK_BYTES(c->payload, c->n_payload));
+}
+
+/* Where the same stable id goes on, the owner opens another follow once it knows the successor. */
 static void follow_retired(struct mk_follow *f, struct mk_bytes marker)
 {
     struct mk_fault fault;
     int status = mk_retired_fault(&fault, marker);
 
-    if (!f->component.rebinds || !mk_marker_continues(marker, &f->component.stable_id)) {
+    if (!follow_is_carried(f, marker) &&
+        (!f->component.rebinds || !mk_marker_continues(marker, &f->component.stable_id))) {
         mk_follow_fail(f, status, &fault);
         return;
     }
@@ -135,7 +150,7 @@ void mk_follow_deliver(struct mk_follow *f)
     }
     if (f->state != FOLLOW_FAILED && f->due_snapshot && !f->paused) {
         f->due_snapshot = false;
-        if (f->cbs->snapshot != NULL)
+        if (f->cbs->snapshot != NULL && !follow_snapshot_is_outdated(f))
             f->cbs->snapshot(f, f->certificate.head.index - f->chain.n_verified);
     }
     while (f->state != FOLLOW_FAILED && !f->paused && mk_chain_take(&f->chain, &c)) {

@@ -9,6 +9,7 @@
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "reader/rollback.h"
+#include "state/carry.h"
 #include "state/retirement.h"
 
 #include "base/assert.h"
@@ -212,6 +213,15 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
     rv = lookups_believe(l, &m->certificate, &fault);
     if (rv == 0 && !mk_id_eq(&commit, &head->commit))
         rv = mk_fault(&fault, MK_ESIGNATURE, "a retirement marker that is not certified");
+    if (rv == 0 && mk_marker_carries(m->marker) && mk_chooser_carried(&l->chooser)) {
+        mk_fault(&g->said, MK_ESTALE,
+                 "the deployment is retired, and its successor has not started");
+        g->stale = true;
+        g->with_member = false;
+        g->again_ns = g->deadline_ns;
+        lookups_wake(l);
+        return;
+    }
     if (rv == 0)
         rv = mk_retired_fault(&fault, m->marker);
     lookups_reject(l, g, rv, &fault);
@@ -467,6 +477,27 @@ void mk_lookups_link_up(struct mk_client *c)
 {
     mk_list_each_of (struct mk_lookups, l, &c->lookups, node)
         lookups_wake(l);
+}
+
+void mk_lookups_inherit(struct mk_client *c)
+{
+    mk_list_each_of (struct mk_lookups, l, &c->lookups, node) {
+        if (l->conv != NULL)
+            mk_conv_close(l->conv, MK_CLOSE_NONE, NULL);
+        l->conv = NULL;
+        l->blocked = false;
+        l->misses = 0;
+        mk_list_each_of (struct get, g, &l->gets, node) {
+            g->with_member = g->stale = false;
+            g->again_ns = g->stale_ns = 0;
+            g->ack = mk_acks_newest(c->component.acks, &l->surface);
+        }
+        mk_chooser_done(&l->chooser);
+        mk_chooser_init(&l->chooser, c->env, c->net, c->memory, &c->component, c->chooser.report,
+                        &l->task);
+        mk_chooser_through(&l->chooser, &l->through);
+        lookups_wake(l);
+    }
 }
 
 void mk_lookups_close(struct mk_client *c)

@@ -1,6 +1,7 @@
 /* wire.c - the descriptors of the messages of wire.h. The limits are what a receiver accepts;
  * a sender cuts batches and proofs so that no message passes MK_NET_MESSAGE_MAX. */
 #include "reader/wire.h"
+#include "reader/carried.h"
 
 #include <mosaik/ticket.h>
 
@@ -34,3 +35,6 @@ MK_STRUCT_DEFINE(mk_snap_begin, "SnapBegin", MK_SNAP_BEGIN_TABLE)
 MK_STRUCT_DEFINE(mk_found, "Found", MK_FOUND_TABLE)
 MK_STRUCT_DEFINE(mk_gone, "Gone", MK_GONE_TABLE)
 MK_ENUM_DEFINE(mk_surface_message, "SurfaceMessage", MK_SURFACE_MESSAGE_TABLE)
+
+MK_STRUCT_DEFINE(mk_carried_question, "CarriedQuestion", MK_CARRIED_QUESTION_TABLE)
+MK_STRUCT_DEFINE(mk_carried_answer, "CarriedAnswer", MK_CARRIED_ANSWER_TABLE)

@@ -7,6 +7,7 @@
 #include <mosaik/machine.h>
 #include <mosaik/outcome.h>
 #include <mosaik/records.h>
+#include <mosaik/trust.h>
 
 #define MK_WIRE_BATCH_MAX 4096u /* commits in one outcome, items in one message */
 
@@ -101,6 +102,23 @@ MK_SEQ_DECLARE(mk_admit_shares, mk_admit_share) /* sorted by member, distinct */
     F(S, mk_admit_shares, shares)
 MK_STRUCT_DECLARE(mk_admit, MK_ADMIT_TABLE)
 
+/* What a member of a deployment's last roster signs once it has derived the successor's first
+ * state (carry.h). With a quorum of signatures it founds the successor, and moves readers. */
+MK_SEQ_DECLARE(mk_carry_earlier, mk_id)
+#define MK_CARRY_TABLE(F, S)                                                        \
+    F(S, mk_id, from)                                                               \
+    F(S, mk_id, last_roster)        /* its roster id at the marker */               \
+    F(S, mk_carry_earlier, earlier) /* its own latest predecessors, oldest first */ \
+    F(S, mk_id, content_hash)       /* this and the rest are the successor's */     \
+    F(S, mk_founding, founding)                                                     \
+    F(S, mk_trust, trust)                                                           \
+    F(S, mk_id, state)
+MK_STRUCT_DECLARE(mk_carry, MK_CARRY_TABLE)
+#define MK_CARRIED_TABLE(F, S) \
+    F(S, mk_carry, carry)      \
+    F(S, mk_peer_signatures, signatures)
+MK_STRUCT_DECLARE(mk_carried, MK_CARRIED_TABLE)
+
 #define MK_LOGGED_TABLE(F, S)                         \
     F(S, Genesis, 0, mk_founding, genesis)            \
     F(S, Advance, 1, mk_advance, advance)             \
@@ -115,7 +133,8 @@ MK_STRUCT_DECLARE(mk_admit, MK_ADMIT_TABLE)
     F(S, SignedSeat, 10, mk_signed_seat, signed_seat) \
     F(S, Write, 11, mk_signed_write, write)           \
     F(S, Admit, 12, mk_admit, admit)                  \
-    F(S, Handover, 13, mk_handover, handover)
+    F(S, Handover, 13, mk_handover, handover)         \
+    F(S, Carried, 14, mk_carried, carried)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

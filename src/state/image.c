@@ -6,6 +6,7 @@
  * machine could write must be read again, and memory is only taken for bytes that have come. */
 #include "state/image.h"
 #include "base/protocol.h"
+#include "collections/versions.h"
 #include "state/readings.h"
 #include "state/revision.h"
 #include "state/state_int.h"
@@ -27,7 +28,12 @@
 #define IMAGE_HANDED (1u << 17)
 /* Set there once a member has corrected its clock. The counts follow the hand-overs. */
 #define IMAGE_CORRECTED (1u << 19)
-#define IMAGE_FLAGS ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED)
+/* Set there in a state that was carried from another deployment. Its ancestry follows. */
+#define IMAGE_CARRIED (1u << 20)
+/* Set there after a marker that carries the state. What that has fixed follows. */
+#define IMAGE_FIXED (1u << 21)
+#define IMAGE_FLAGS \
+    ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -51,7 +57,9 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     if (s->level > 1)
         mk_buf_put_u64le(out, s->level | (sealed ? IMAGE_SEALED : 0) |
                                   (s->corrections.n > 0 ? IMAGE_CORRECTED : 0) |
-                                  (s->n_handovers > 0 ? IMAGE_HANDED : 0));
+                                  (s->n_handovers > 0 ? IMAGE_HANDED : 0) |
+                                  (s->ancestry.steps.n > 0 ? IMAGE_CARRIED : 0) |
+                                  (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0));
     mk_revisions_snapshot(s, out);
     if (sealed) {
         mk_buf_put_u8(out, s->trust.rule);
@@ -70,6 +78,12 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     }
     if (s->corrections.n > 0)
         image_put_part(out, mk_buf_bytes(&s->corrections));
+    if (s->ancestry.steps.n > 0) {
+        mk_buf_put_u64le(out, mk_encoded_len(&mk_carry_steps_type, &s->ancestry.steps));
+        mk_encode(out, &mk_carry_steps_type, &s->ancestry.steps);
+    }
+    if (s->retirement.fixed.n > 0)
+        image_put_part(out, mk_buf_bytes(&s->retirement.fixed));
     mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_buf_put_u64le(out, s->surfaces.v[i].head_index);
@@ -123,13 +137,18 @@ static void image_put_first_part(const struct mk_state *s, struct mk_blocks *ret
         ret->v[0]->bytes.p[IMAGE_MAGIC_N + k] = (uint8_t)(length >> (8 * k));
 }
 
-struct mk_image *mk_state_freeze(struct mk_state *s)
+struct mk_image *mk_state_freeze_with(const struct mk_state *s, struct mk_surfaces_frozen *surfaces)
 {
     struct mk_image *i = mk_alloc(sizeof *i);
 
     image_put_first_part(s, &i->first);
-    i->surfaces = mk_surfaces_freeze(&s->surfaces);
+    i->surfaces = surfaces;
     return i;
+}
+
+struct mk_image *mk_state_freeze(struct mk_state *s)
+{
+    return mk_state_freeze_with(s, mk_surfaces_freeze(&s->surfaces));
 }
 
 bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full)
@@ -313,6 +332,13 @@ static bool image_may_be_sealed(const struct mk_filling *f)
     return (image_peek_level(f, &in) & IMAGE_SEALED) != 0 || in.failed;
 }
 
+static bool image_is_carried(const struct mk_filling *f)
+{
+    struct mk_reader in;
+
+    return (image_peek_level(f, &in) & IMAGE_CARRIED) != 0;
+}
+
 /* A snapshot of a later revision may have surfaces that are not known here. It is refused as soon
  * as its first part is whole, so that the reason is the revision and not those surfaces. */
 static int image_check_revisions(const struct mk_filling *f, struct mk_fault *reterr)
@@ -335,7 +361,7 @@ static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct 
         uint64_t n = mk_min((f->whole > 0 ? f->whole : IMAGE_HEAD) - f->seen, piece->n);
 
         mk_buf_put(&f->first, piece->p, mk_min(n, kept - f->first.n));
-        if (image_may_be_sealed(f))
+        if (image_may_be_sealed(f) || image_is_carried(f))
             mk_hasher_put(&f->hasher, piece->p, n);
         f->seen += n;
         *piece = MK_BYTES(piece->p + n, piece->n - n);
@@ -352,6 +378,7 @@ static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct 
             return mk_fault(reterr, rv, "snapshot: not a state of this component");
         f->have_first = f->seen == f->whole;
         f->surfaces.versioned = f->have_first && image_is_versioned(f->first.p);
+        f->surfaces.carried = f->have_first && image_is_carried(f);
     }
     return f->have_first ? image_check_revisions(f, reterr) : 0;
 }
@@ -376,6 +403,19 @@ bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret)
     struct mk_id first;
 
     if (!f->have_first || !image_may_be_sealed(f))
+        return false;
+    first = mk_hasher_end(&h);
+    *ret = image_sealed_hash(&first, &f->surfaces);
+    return true;
+}
+
+bool mk_filling_hash_carried(struct mk_filling *f, struct mk_id *ret, size_t keys)
+{
+    struct mk_hasher h = f->hasher;
+    struct mk_id first;
+
+    MK_ASSERT(f->surfaces.carried);
+    if (!mk_versions_prepare(&f->surfaces, keys))
         return false;
     first = mk_hasher_end(&h);
     *ret = image_sealed_hash(&first, &f->surfaces);
@@ -440,6 +480,22 @@ static int image_get_level(struct mk_state *s, struct mk_reader *in, bool levele
     return 0;
 }
 
+static bool image_get_carry(struct mk_state *s, struct mk_reader *in, uint64_t flags)
+{
+    struct mk_bytes ancestry = {0}, fixed = {0};
+
+    if ((flags & (IMAGE_CARRIED | IMAGE_FIXED)) != 0 && s->level < MK_PROTOCOL_CARRY)
+        return false;
+    if ((flags & IMAGE_CARRIED) != 0 && (ancestry = image_get_part(in)).n == 0)
+        return false;
+    if ((flags & IMAGE_FIXED) != 0 && (fixed = image_get_part(in)).n == 0)
+        return false;
+    mk_buf_clear(&s->retirement.fixed);
+    if (fixed.n > 0)
+        mk_buf_put(&s->retirement.fixed, fixed.p, fixed.n);
+    return mk_ancestry_restore(s, ancestry) == 0;
+}
+
 static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t flags,
                              struct heads *heads)
 {
@@ -464,7 +520,8 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
         return MK_EMALFORMED;
     if ((flags & IMAGE_CORRECTED) != 0 && (corrections = image_get_part(in)).n == 0)
         return MK_EMALFORMED;
-    if (mk_handovers_restore(s, handovers) != 0 || !mk_readings_restore(s, corrections))
+    if (mk_handovers_restore(s, handovers) != 0 || !mk_readings_restore(s, corrections) ||
+        !image_get_carry(s, in, flags))
         return MK_EMALFORMED;
     heads->n = mk_revision_surfaces(s->machine);
     if (mk_read_u64le(in) != heads->n)

@@ -12,6 +12,9 @@
 
 struct mk_image;
 struct mk_image *mk_state_freeze(struct mk_state *s);
+/** The same with other surfaces (taken), of which s has only the numbers. */
+struct mk_image *mk_state_freeze_with(const struct mk_state *s,
+                                      struct mk_surfaces_frozen *surfaces);
 /** Appends the next bytes to out until it holds `full` at least. false: that was the last. May be
  * called on another thread: it touches nothing that the state changes. */
 bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full);
@@ -30,6 +33,9 @@ const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f);
 bool mk_filling_is_whole(const struct mk_filling *f);
 /** It is whole: the hash that the state would have. false: it is of the default trust. */
 bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret);
+/** It is whole, and of a carried state: a hash over all that a machine can read of it, under any
+ * trust. Each call walks so many keys; false: call it again. */
+bool mk_filling_hash_carried(struct mk_filling *f, struct mk_id *ret, size_t keys);
 /** Its pc(Founding), lent from f. false: it need have none yet, or f has not kept that part. */
 bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret);
 /** All pieces were put: s becomes that state; on error it must not be used any more. Takes f.

@@ -38,6 +38,15 @@ int mk_retired_fault(struct mk_fault *reterr, struct mk_bytes marker)
                     next->role.p, MK_HEX(&next->stable_id));
 }
 
+int mk_state_retired_fault(const struct mk_state *s, struct mk_fault *reterr)
+{
+    struct mk_id successor;
+
+    if (!mk_state_carries(s, &successor))
+        return mk_retired_fault(reterr, mk_state_marker(s));
+    return mk_fault(reterr, MK_ERETIRED, MK_CARRY_RULE ": deployment %s", MK_HEX(&successor));
+}
+
 bool mk_marker_continues(struct mk_bytes marker, const struct mk_id *stable_id)
 {
     struct mk_retirement_marker m;
@@ -84,7 +93,7 @@ int mk_retire_check(const struct mk_state *s, const struct mk_retire *r, struct 
                         "retire: the group works at protocol %u, and retiring needs %u; upgrade "
                         "and start every member first",
                         s->level, MK_PROTOCOL_RETIRE);
-    return 0;
+    return mk_carry_check_marker(s, &r->marker, reterr);
 }
 
 void mk_apply_retire(struct mk_state *s, const struct mk_retire *r, struct mk_applied *ret)
@@ -97,6 +106,7 @@ void mk_apply_retire(struct mk_state *s, const struct mk_retire *r, struct mk_ap
     s->retirement.index = s->index;
     s->retirement.effective_at = r->marker.effective_at;
     mk_encode(&s->retirement.marker, &mk_retirement_marker_type, &r->marker);
+    mk_carry_fix(s, &r->marker);
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_surface_commit(&s->surfaces.v[i], &digest, mk_state_marker(s));
         ret->changed |= 1ull << i;

@@ -15,6 +15,7 @@ struct mk_retirement {
     uint64_t index;       /* of the log entry */
     struct mk_buf marker; /* pc */
     struct mk_retirement_instant effective_at;
+    struct mk_buf fixed; /* carry.c; empty unless the marker carries the state */
 };
 
 /** Would it be taken now? 0; MK_EEXISTS: this very marker is committed; MK_EREFUSED, MK_EMALFORMED,
@@ -35,6 +36,8 @@ int mk_retirement_restore(struct mk_state *s, struct mk_reader *in);
 /** MK_ERETIRED, and "retired" with the replacement that the marker names. Outcomes in the
  * replicated state hold this text. */
 int mk_retired_fault(struct mk_fault *reterr, struct mk_bytes marker);
+/** The same for s's own marker, and with MK_CARRY_RULE if that carries the state. */
+int mk_state_retired_fault(const struct mk_state *s, struct mk_fault *reterr);
 /** Does the marker name another deployment of this stable id? */
 bool mk_marker_continues(struct mk_bytes marker, const struct mk_id *stable_id);
 

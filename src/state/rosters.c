@@ -207,6 +207,10 @@ static int roster_check_proposal(const struct mk_state *s, const struct mk_propo
 
     if (!s->founded)
         return mk_fault(reterr, MK_EREFUSED, "roster: the group is not founded yet");
+    if (mk_state_carries(s, NULL)) /* readers take the successor from the newest roster only */
+        return mk_fault(reterr, MK_EREFUSED,
+                        "roster: this deployment has handed its state to a successor; change that "
+                        "one's roster, with the new file");
     if (s->n_changes + 2 >= MK_READER_EPOCHS_MAX)
         return mk_fault(reterr, MK_EREFUSED, "roster: no reader follows so many epochs");
     if (s->changing)

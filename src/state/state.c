@@ -63,6 +63,8 @@ void mk_state_free(struct mk_state *s)
     mk_free(s->apply.cited);
     mk_buf_done(&s->founding_pc);
     mk_buf_done(&s->retirement.marker);
+    mk_buf_done(&s->retirement.fixed);
+    mk_arena_done(&s->ancestry.mem);
     mk_arena_done(&s->handovers_mem);
     mk_rosters_done(s);
     mk_arena_done(&s->rosters);
@@ -186,7 +188,7 @@ static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
 static int state_refuse_retired(struct mk_apply *a)
 {
     struct mk_fault fault;
-    int rv = mk_retired_fault(&fault, mk_state_marker(a->s));
+    int rv = mk_state_retired_fault(a->s, &fault);
 
     mk_refuse(a, "%s", fault.text);
     return rv;
@@ -349,6 +351,9 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
     case mk_logged_Handover:
         mk_apply_handover(s, &e->u.handover, ret);
         break;
+    case mk_logged_Carried:
+        mk_apply_carried(s, &e->u.carried, ret);
+        break;
     case mk_logged_Check:
         state_apply_check(s, e->u.check.nonce, ret);
         break;
@@ -487,7 +492,7 @@ int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *ans
                    struct mk_fault *reterr)
 {
     if (mk_state_over(s))
-        return mk_retired_fault(reterr, mk_state_marker(s));
+        return mk_state_retired_fault(s, reterr);
     if (s->machine->ops->query == NULL)
         return mk_fault(reterr, MK_EREFUSED,
                         "this component answers no queries; read its surfaces");

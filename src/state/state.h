@@ -13,6 +13,7 @@
  *                     Write     signed commands, each with a receipt (writes.h)
  *                     Admit     who may write them (admissions.h)
  *                     Handover  the next operator (handover.h)
+ *                     Carried   the certificate of an inherited state (carry.h)
  *
  * An entry that is malformed or refused changes nothing but, for a command, its
  * session. */

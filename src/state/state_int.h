@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "state/admissions.h"
+#include "state/carry.h"
 #include "state/handover.h"
 #include "state/retirement.h"
 #include "state/state.h"
@@ -72,6 +73,7 @@ struct mk_state {
     size_t n_handovers;
     struct mk_arena handovers_mem;
     struct mk_retirement retirement;
+    struct mk_ancestry ancestry;
     struct mk_surfaces surfaces;
     struct mk_sessions sessions;
     struct mk_writes writes;

@@ -149,6 +149,14 @@ static bool writes_turn_away(struct mk_state *s, int err, const char *rule)
  */
 static bool writes_barrier(struct mk_state *s, struct mk_bytes surface)
 {
+    struct mk_fault retired;
+
+    /* The successor may have later commits. */
+    if (mk_state_carries(s, NULL)) {
+        mk_state_retired_fault(s, &retired);
+        mk_outcome_plain(&s->outcome, MK_ERETIRED, retired.text);
+        return true;
+    }
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         struct mk_surface *x = &s->surfaces.v[i];
         const struct mk_commit_ref last = {x->id, x->index, x->commit};

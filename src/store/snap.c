@@ -368,3 +368,11 @@ void mk_snap_cancel(struct mk_snap_writer *w)
     if (!w->writing || dead)
         snap_writer_free(w);
 }
+
+void mk_snap_remove(struct mk_store_group *g, uint64_t index)
+{
+    char path[128];
+
+    mk_snap_path(path, &g->id, index, "snap");
+    (void)mk_unlink(g->store->env, path);
+}

@@ -253,6 +253,9 @@ void mk_snap_finish(struct mk_snap_writer *w, const struct mk_snap_info *expect,
  * Not after mk_snap_finish(). */
 void mk_snap_cancel(struct mk_snap_writer *w);
 
+/** Deletes a finished file that was never referenced. */
+void mk_snap_remove(struct mk_store_group *g, uint64_t index);
+
 struct mk_snap_reader;
 
 /** For serving it in pieces; its table is checked. MK_ENOTFOUND; MK_ECORRUPT, with file and

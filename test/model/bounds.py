@@ -31,6 +31,7 @@ LOG = 'one_history nothing_lost order_exists'
 EVIDENCE = 'honest_clear liar_named'
 REMOVAL = 'one_change nothing_lost goes_on'
 ROSTER = 'one_history nothing_lost'
+CARRY = 'true_state true_successor one_life never_empty'
 WRITES = 'authentic at_most_once sessions_end admitted timely answered fresh'
 FOUNDING = 'one_founding one_disk'
 
@@ -87,6 +88,13 @@ BOUNDS = [
     Bound('state', THREE + 'liars=1', 'nothing_forged', reaches='installed'),
     Bound('state', SEVEN + 'liars=3', 'nothing_forged'),
     Bound('state', FOUR + 'liars=2', fails='nothing_forged'),
+
+    Bound('carry', FOUR + 'liars=1 wipes=1', CARRY, reaches='voted joined moved',
+          without=each('no_sealed_marker no_equal_hash no_joining_quorum', 'true_state')
+          | each('no_reader_quorum', 'true_successor') | each('no_disk_id no_used_fact', 'one_life')
+          | each('no_signed_fact', 'never_empty')),
+    Bound('carry', THREE + 'liars=1 wipes=2', CARRY, reaches='voted moved'),
+    Bound('carry', FOUR + 'liars=3', fails='true_state'),
 
     Bound('writes', FOUR + 'liars=1 life=1 horizon=1 commands=2 reads=1', WRITES, reaches='acknowledged read_done',
           without=each('no_signature no_deployment no_session no_command', 'authentic')

@@ -7,6 +7,7 @@
 #include "names.h"
 #include "known_services.h"
 
+#include <internal/carry.h>
 #include <mosaik/address.h>
 #include <coalition/service.h>
 #include <mosaik/feed.h>
@@ -124,7 +125,8 @@ static int stream_tail_one(const struct stream_input *in, struct mk_feed *feed, 
     bool placed = mk_feed_cursor(feed, &before);
     int rv = mk_feed_next_wait(feed, &item, &index, timeout_ms, &arena, &fault);
 
-    if (placed && mk_feed_cursor(feed, &here) && !mk_id_eq(&before.deployment, &here.deployment))
+    if (placed && mk_feed_cursor(feed, &here) && !mk_id_eq(&before.deployment, &here.deployment) &&
+        !mk_feed_continues(feed, &before.deployment))
         fprintf(stderr, "new deployment: the old one was read up to item %" PRIu64 "\n",
                 before.index);
     if (rv == 0 && mk_feed_lost(feed) > 0)

@@ -10,6 +10,7 @@
 #include "atlas/atlas.h"
 #include "chronicle/notice.h"
 
+#include <internal/carry.h>
 #include <mosaik/archive.h>
 #include <mosaik/issuance.h>
 #include <mosaik/text.h>
@@ -22,8 +23,9 @@
 #define TICKET_WARNING_S (3u * 86400u)
 
 #define ACTION_ASK "Ask its operator, or see the change channel, for a newer file."
-#define ACTION_EMPTY \
-    "Its collections began empty: check that your keys were carried over. " ACTION_ASK
+#define ACTION_EMPTY                                                               \
+    "Its collections began empty, unless its operator kept the state: check your " \
+    "keys. " ACTION_ASK
 
 struct watched {
     const char *name;
@@ -210,7 +212,7 @@ static void watch_deployment(struct watch *w, struct watched *x, const struct mk
         watch_say(
             w, "moved", x->name,
             watch_with_id(w, "Bonds follow by themselves to the new deployment", &st->deployment),
-            keyed ? ACTION_EMPTY : NULL);
+            keyed && !mk_bond_continues(x->bond, &x->deployment) ? ACTION_EMPTY : NULL);
     x->deployment = st->deployment;
     x->epoch = x->read = 0;
     x->ended = false;

@@ -5,6 +5,7 @@
 #include "rotation/release.h"
 
 #include <coalition/bind.h>
+#include <internal/carry.h>
 #include <internal/reserved.h>
 #include <mosaik/redeploy.h>
 #include <mosaik/roster.h>
@@ -377,25 +378,34 @@ static int releases_start_one(struct releases *r, const struct release *x,
 {
     struct hosted new = {r->hosted, releases_inherit(r, c), c->stable_id, c->deployment};
     const struct coa_node_file only = {.components = &new.entry, .n_components = 1};
+    struct mk_opt_id from;
     int rv;
 
     for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
         if (mk_id_eq(&h->deployment, &c->deployment))
             return 0;
     }
+    rv = rotation_release_predecessor(r->loop, &from, &x->manifest,
+                                      mk_files_beside(&r->arena, r->config, mk_str_of(x->folder)),
+                                      &c->deployment, reterr);
+    if (rv != 0)
+        return rv;
     new.entry.file = releases_path(r, x, c->file);
     new.entry.component =
         c->component.some ? mk_arena_str(&r->arena, c->component.v) : (struct mk_str){0};
     new.entry.deployment = (struct mk_str){0};
     if (rotation_release_has(&x->manifest, MK_STR(ROTATION_COALITION)))
         new.entry.coalition = releases_path(r, x, MK_STR(ROTATION_COALITION));
-    if (x->manifest.stage.tag == rotation_stage_Founding)
+    if (x->manifest.stage.tag == rotation_stage_Founding && !from.some)
         new.mark = releases_mark_path(r, &c->deployment);
     if (new.mark != NULL && path_exists(new.mark))
         new.mark = NULL;
     use.found = new.mark != NULL;
-    releases_reserve_seat(r, x, c, use.node);
+    if (!from.some)
+        releases_reserve_seat(r, x, c, use.node);
     rv = each_component(r->config, &only, use, &r->arena, reterr);
+    if (rv == 0 && from.some && use.node != NULL)
+        mk_node_carry(use.node, &c->deployment, &from.v);
     if (rv == 0)
         r->hosted = mk_arena_copy(&r->arena, &new, sizeof new);
     return rv;

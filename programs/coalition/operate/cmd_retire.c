@@ -12,6 +12,7 @@
 #include "target.h"
 
 #include <coalition/retirement.h>
+#include <internal/carry.h>
 #include <internal/libc.h>
 #include <mosaik/roster.h>
 
@@ -25,7 +26,7 @@ struct retire_input {
     struct words words; /* FILE, COMPONENT */
     struct reach reach;
     struct signing signing;
-    bool yes;
+    bool yes, keep_state;
     const char *reason, *to;
     struct mk_retirement_marker marker;
 };
@@ -99,6 +100,10 @@ static void retire_parse(struct retire_input *in, int argc, char **argv)
         {"to", 0, "REF",
          "The replacement: a component of FILE, OTHER-FILE:COMPONENT, or an organism's stable id",
          .text = &in->to},
+        {"keep-state", 0, NULL,
+         "The replacement takes over the data. `rotate --keep-state` prepares it, and prints this "
+         "command",
+         .given = &in->keep_state},
         OPTION_SIGNING_KEY(&in->signing,
                            "The operator's key, or the keys of a majority of the members, one "
                            "--key each; with trust = \"majority\" only those of a quorum"),
@@ -118,6 +123,10 @@ static void retire_parse(struct retire_input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
+    if (in->keep_state && (at != NULL || in->to == NULL || strchr(in->to, ':') == NULL ||
+                           retire_read_reason(in->reason) != mk_retirement_reason_Rotation))
+        wrong_usage("--keep-state goes with --reason rotation and --to NEW-FILE:COMPONENT, and "
+                    "without --at");
     if (at != NULL && !retire_read_instant(&in->marker.effective_at, at))
         wrong_usage("--at is \"%s\"; it must be now, a time with its zone as 2030-01-31T12:00:00Z, "
                     "seq:N or tick:ALMANAC:N",
@@ -128,12 +137,17 @@ static void retire_parse(struct retire_input *in, int argc, char **argv)
 /* --- the replacement -------------------------------------------------------------------------- */
 
 static int retire_name_component(struct mk_component_ref *ret, struct agent *of, const char *name,
-                                 struct mk_arena *arena)
+                                 bool keep_state, struct mk_arena *arena)
 {
     struct component c;
     int status = agent_find(of, name, &c);
 
-    if (status == 0)
+    if (status == 0 && keep_state && !c.reference.has_version0)
+        return complain(STATUS_USAGE, "--to: the file states no committee for %s", name);
+    if (status == 0 && keep_state) {
+        c.reference.label = mk_arena_str(arena, c.reference.label);
+        *ret = mk_carry_marker(&c.reference).replacement.v;
+    } else if (status == 0)
         *ret = (struct mk_component_ref){
             .kind = c.is_module ? MK_COMPONENT_MODULE : MK_COMPONENT_ORGANISM,
             .role = mk_arena_str(arena, c.reference.label),
@@ -146,7 +160,8 @@ static int retire_name_component(struct mk_component_ref *ret, struct agent *of,
 }
 
 static int retire_name_replacement(struct mk_component_ref *ret, struct agent *a,
-                                   const struct component *retiring, const char *to)
+                                   const struct component *retiring, const char *to,
+                                   bool keep_state)
 {
     const char *colon = strrchr(to, ':');
     struct agent other;
@@ -159,11 +174,11 @@ static int retire_name_replacement(struct mk_component_ref *ret, struct agent *a
     if (colon == NULL && path_exists(to) && strstr(to, ".toml") != NULL)
         return complain(STATUS_USAGE, "--to: name the component too, as %s:COMPONENT", to);
     if (colon == NULL)
-        return retire_name_component(ret, a, to, &a->arena);
+        return retire_name_component(ret, a, to, keep_state, &a->arena);
     status = agent_open(&other,
                         mk_arena_str(&a->arena, (struct mk_str){to, (size_t)(colon - to)}).p, NULL);
     if (status == 0)
-        status = retire_name_component(ret, &other, colon + 1, &a->arena);
+        status = retire_name_component(ret, &other, colon + 1, keep_state, &a->arena);
     agent_close(&other);
     return status;
 }
@@ -246,7 +261,7 @@ static int retire_run(struct retire_input *in, struct agent *a)
     int status = agent_find(a, in->words.v[1], &c);
 
     if (status == 0 && in->to != NULL)
-        status = retire_name_replacement(next, a, &c, in->to);
+        status = retire_name_replacement(next, a, &c, in->to, in->keep_state);
     if (status != 0)
         return status;
     if (!c.reference.has_version0)

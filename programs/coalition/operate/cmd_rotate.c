@@ -101,7 +101,8 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          "Organisms that are deployed again keep their data (the default on a terminal)",
          .given = &in->keep_state},
         {"empty", 0, NULL, "They start empty", .given = &in->empty},
-        {"window", 0, "DURATION", "How long old and new run side by side (default: 24h)",
+        {"window", 0, "DURATION",
+         "How long old and new run side by side (default: 24h, or 0 if all data is kept)",
          .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
         {"grace", 0, "DURATION", "How long a retired deployment answers lookups (default: 24h)",
          .take = rotate_take_duration, .to = &o->grace_ms},
@@ -169,6 +170,12 @@ static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
              l->keeps_own_cards ? ", except the cards that your keys can sign"
              : l->replaced      ? ", so its successor starts empty"
                                 : ", since it ends without a successor");
+    if (l->can_be_kept && in->o.state == ROTATION_STATE_UNSTATED)
+        complain(STATUS_DONE,
+                 "warning: give --keep-state to keep the data of %s, or --empty to confirm this",
+                 l->name);
+    if (l->obstacle != NULL && in->o.state != ROTATION_STATE_EMPTY)
+        complain(STATUS_DONE, "warning: it cannot be kept: %s", l->obstacle);
     json_array_append_new(
         in->left_behind,
         json_pack("{s:s, s:o, s:b, s:o?, s:o?}", "component", l->name, "deployment",
@@ -188,10 +195,9 @@ static int rotate_confirm(struct rotate_input *in)
     if (rv != 0)
         return complain_of(rv, &fault);
     if (loses)
-        complain(
-            STATUS_DONE,
-            "To keep a copy, add `--until drain`, and then run `coalition backup NODE -o DIR` "
-            "on a member's host. docs/how-to/rotation.md shows how to copy a map's keys over.");
+        complain(STATUS_DONE,
+                 "To keep a copy, add `--until drain`, and then run `coalition backup NODE -o DIR` "
+                 "on a member's host.");
     if (in->o.dry_run || in->o.until < ROTATION_SEAL)
         return STATUS_DONE;
     return confirm(in->yes,

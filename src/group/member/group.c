@@ -1,5 +1,6 @@
 /* group.c - opening and closing a member, and connecting it to net, store, witness and readers. */
 #include "group/recovery/diverged.h"
+#include "group/roster/carry.h"
 #include "group/recovery/restored.h"
 #include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
@@ -298,6 +299,7 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
         return rv;
     mk_ended_open(g);
     mk_diverged_open(g);
+    mk_carry_open(g);
     mk_conflicts_open(g);
     mk_removal_open(g);
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
@@ -386,6 +388,7 @@ static void group_close_parts(struct mk_group *g)
     mk_exec_close(g);
     mk_admit_close(g);
     mk_serve_close(g->serve);
+    mk_carry_stop(g);
     mk_snap_take_stop(g);
     mk_snap_fetch_stop(g);
     mk_lineage_close(g);
@@ -445,6 +448,7 @@ void mk_group_close(struct mk_group *g)
     mk_removal_close(g);
     group_close_parts(g);
     mk_diverged_close(g);
+    mk_carry_close(g);
     mk_turn_close(g);
     mk_state_free(g->st);
     mk_arena_done(&g->mem);

@@ -1,5 +1,6 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/certificates/results.h"
+#include "group/roster/carry.h"
 #include "group/recovery/diverged.h"
 #include "group/recovery/restored.h"
 #include "group/group_int.h"
@@ -52,8 +53,13 @@ static bool status_hears(const struct mk_member *m)
 static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 {
     char peer[17];
+    struct mk_carry_status carry;
     size_t at;
 
+    if (mk_group_carry_status(g, &carry)) {
+        snprintf(out, n, "%s", carry.why);
+        return;
+    }
     if (g->reseat.ahead.epoch > g->reseat.roster.epoch) {
         snprintf(out, n, "waits for the founding from any member of the roster of epoch %llu",
                  (unsigned long long)g->reseat.ahead.epoch);

@@ -7,6 +7,7 @@
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
 #include "group/certificates/results.h"
+#include "group/roster/carry.h"
 #include "group/recovery/diverged.h"
 #include "group/recovery/restored.h"
 #include "group/roster/ended.h"
@@ -88,6 +89,7 @@ static void turn_rearm(struct mk_group *g)
     at = mk_min(at, mk_reserved_deadline(g));
     at = mk_min(at, mk_full_disk_deadline(g));
     at = mk_min(at, mk_restored_deadline(g));
+    at = mk_min(at, mk_carry_deadline(g));
     if (turn_runs_consensus(g))
         at = mk_min(at, turn_founded_deadline(g));
     if (at == g->turn.timer_ns && g->turn.timer.armed)
@@ -152,6 +154,7 @@ static void turn_run(struct mk_task *t)
         mk_exec_turn(g);
         mk_lineage_turn(g);
         mk_peers_turn(g);
+        mk_carry_turn(g);
         mk_reserved_turn(g);
         mk_found_turn(g);
         mk_mend_turn(g);

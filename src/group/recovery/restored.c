@@ -7,6 +7,7 @@
 #include "group/recovery/restored.h"
 
 #include "group/byzantine/seals.h"
+#include "group/roster/carry.h"
 #include "group/roster/ended.h"
 
 #include <internal/code.h>
@@ -60,6 +61,7 @@ void mk_restored_open(struct mk_group *g)
     if (g->drive.raft == NULL)
         return;
     g->restored.listens = true;
+    mk_carry_restored(g);
     g->restored.epoch = mk_ended_logged_epoch(g);
     g->restored.lsn = mk_seals_put(g, FACT_RESTORED, &mk_u64_type, &g->restored.epoch);
     mk_group_changed(g);

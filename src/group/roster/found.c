@@ -23,6 +23,7 @@
 #include "group/byzantine/seals.h"
 #include "group/member/written.h"
 #include "group/roster/reserved.h"
+#include "group/roster/carry.h"
 
 #include <mosaik/wallet.h>
 
@@ -166,7 +167,7 @@ static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
 }
 
 /* Updates the peers that still know us as blank. */
-static void found_tell_founded(struct mk_group *g)
+void mk_found_tell(struct mk_group *g)
 {
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_bytes shown[MK_TICKETS_MAX];
@@ -197,7 +198,7 @@ static void found_founding_stored(struct mk_store_wait *w, int status)
         return;
     }
     g->found.named = true;
-    found_tell_founded(g);
+    mk_found_tell(g);
 }
 
 static void found_store_founding(struct mk_group *g, const struct mk_founding *f)
@@ -305,6 +306,7 @@ static void found_give(struct mk_group *g, struct mk_member *m)
     struct mk_member_message msg = {.tag = mk_member_message_Founding,
                                     .u.founding = g->found.founding};
 
+    mk_carry_give(g, m);
     m->given = mk_member_send(m, &msg);
 }
 
@@ -339,6 +341,8 @@ static bool found_offer_is_backed(struct mk_group *g)
 
 void mk_found_turn(struct mk_group *g)
 {
+    if (mk_carry_waits(g))
+        return;
     if (found_is_possible(g))
         found_committee(g);
     if (found_offer_is_backed(g))
@@ -356,7 +360,7 @@ void mk_found_turn(struct mk_group *g)
 /* --- the others ------------------------------------------------------------------------------ */
 
 /* Everything but the raft_ids must equal our own files. */
-static bool found_as_planned(const struct mk_group *g, const struct mk_founding *f)
+bool mk_found_as_planned(const struct mk_group *g, const struct mk_founding *f)
 {
     struct mk_founding bare = *f;
     struct mk_buf ours = {0}, theirs = {0};
@@ -382,11 +386,11 @@ static void found_join_stored(struct mk_store_wait *w, int status)
         mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
         return;
     }
-    found_tell_founded(g);
+    mk_found_tell(g);
 }
 
 /* Nothing is ours in this log: it comes from the others, from its beginning. */
-static void found_join(struct mk_group *g, const struct mk_founding *f)
+void mk_found_join(struct mk_group *g, const struct mk_founding *f)
 {
     struct mk_buf pc = {0};
     uint8_t yes = 1;
@@ -406,6 +410,25 @@ static void found_join(struct mk_group *g, const struct mk_founding *f)
     mk_store_wait(g->store, &g->found.wait, lsn);
     mk_buf_done(&pc);
     mk_group_changed(g);
+}
+
+void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t raft_id)
+{
+    struct mk_buf pc = {0}, id = {0};
+    int rv;
+
+    MK_ASSERT(g->found.named && !g->found.known);
+    mk_encode(&pc, &mk_founding_type, f);
+    rv = found_keep_founding(g, mk_buf_bytes(&pc));
+    MK_ASSERT(rv == 0);
+    g->found.known = true;
+    g->found.raft_id = raft_id;
+    mk_buf_put_u64le(&id, raft_id);
+    mk_store_put(g->disk, NULL, FACT_RAFT_ID, mk_buf_bytes(&id));
+    mk_written_put(g->disk, mk_state_machine(g->st)->ops);
+    mk_store_put(g->disk, NULL, FACT_FOUNDING, mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+    mk_buf_done(&id);
 }
 
 void mk_found_joined(struct mk_group *g)
@@ -457,14 +480,16 @@ void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_
     if (g->found.known || g->found.undecided || g->life.state == MK_GROUP_DAMAGED)
         return;
     m->founded = true;
-    if (!found_as_planned(g, f)) {
+    if (mk_carry_waits(g)) /* only a certificate shows that it has the old state */
+        return;
+    if (!mk_found_as_planned(g, f)) {
         snprintf(m->detail, sizeof m->detail,
                  "offered a founding that does not match this node's files (roster or operators "
                  "differ)");
         return;
     }
     if (!found_is_seated(g, f))
-        found_join(g, f);
+        mk_found_join(g, f);
     else if (mk_trusted_doubts(g))
         found_keep_offer(g, m, f);
     else

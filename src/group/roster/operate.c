@@ -8,7 +8,10 @@
 #include "group/roster/standby.h"
 #include "group/roster/unlisted.h"
 #include "group/byzantine/seals.h"
+#include "state/carry.h"
 #include "state/retirement.h"
+
+#include <internal/carry.h>
 
 #include <string.h>
 
@@ -98,6 +101,12 @@ int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fau
         return MK_ENOTLEADER; /* the caller asks again */
     if (rv != 0)
         return rv;
+    /* Below the level the log takes it for an ordinary marker, as earlier releases do. */
+    if (mk_carry_is_marker(&r->marker) && mk_state_level(g->st) < MK_PROTOCOL_CARRY)
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "retire: the group works at protocol %u, and keeping the state needs %u; "
+                        "upgrade and start every member first",
+                        mk_state_level(g->st), MK_PROTOCOL_CARRY);
     if (mk_group_leads(g))
         operate_propose(g, &(struct mk_logged){.tag = mk_logged_Retire, .u.retire = *r});
     else if (leader == NULL || !mk_member_send(leader, &msg))

@@ -20,6 +20,7 @@
 #include "group/group_int.h"
 #include "group/member/written.h"
 #include "group/roster/prepare.h"
+#include "state/carry.h"
 
 #include <stdio.h>
 
@@ -117,7 +118,7 @@ static bool reserved_is_unused(const struct mk_member *m)
     const struct mk_group *g = m->g;
     const size_t at = reserved_position(g, &m->peer);
 
-    return g->found.known && at < g->found.founding.raft_ids.n &&
+    return g->found.known && mk_state_ancestry(g->st).n == 0 && at < g->found.founding.raft_ids.n &&
            g->found.founding.raft_ids.v[at] == mk_reserved_id(at) &&
            (reserved_get(g->disk, FACT_SEATS_MET) >> at & 1) == 0 &&
            mk_state_last_ms(g->st, &m->peer) == 0 &&

@@ -23,6 +23,7 @@
  *
  * A snapshot for which the disk has no room is deleted, and taken again after a pause. */
 #include "group/certificates/results.h"
+#include "group/roster/carry.h"
 #include "group/group_int.h"
 #include "group/member/full_disk.h"
 #include "group/byzantine/seals.h"
@@ -455,6 +456,7 @@ void mk_snap_take_stop(struct mk_group *g)
     struct mk_snapping *s = g->snap_take.running;
 
     mk_snap_check_stop(g);
+    mk_carry_release(g);
     if (s == NULL)
         return;
     g->snap_take.running = NULL;

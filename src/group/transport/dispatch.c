@@ -7,6 +7,7 @@
 #include "group/leader/leader_checks.h"
 #include "group/requests/ask.h"
 #include "group/signed.h"
+#include "group/roster/carry.h"
 #include "group/roster/handover.h"
 #include "group/roster/reserved.h"
 #include "group/transport/admission.h"
@@ -75,6 +76,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_SeatIsFree:
         mk_reserved_received(m, msg->u.seat_is_free);
+        break;
+    case mk_member_message_Carried:
+        mk_carry_received(m, &msg->u.carried);
         break;
     case mk_member_message_Raft:
         mk_drive_received(g, m, msg->u.raft);

@@ -12,6 +12,7 @@
  * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
  * commands are routed again. */
 #include "group/certificates/conflicts.h"
+#include "group/roster/carry.h"
 #include "group/certificates/results.h"
 #include "group/leader/leader_checks.h"
 #include "group/transport/beat.h"
@@ -301,7 +302,8 @@ static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
         .machine_name = mk_str_of(mk_state_machine(g->st)->ops->name),
         .machine_version = mk_state_machine(g->st)->ops->version,
         .level = mk_state_level(g->st),
-        .raft_id = g->found.raft_id,
+        /* Or a leader would take a member that is still copying its state for a lost disk. */
+        .raft_id = mk_carry_waits(g) ? 0 : g->found.raft_id,
         .founded = g->drive.raft != NULL,
         .epoch = mk_reseat_epoch(g),
         .highest_signed = g->heads.highest_signed > g->heads.caught_up ? g->heads.highest_signed

@@ -204,7 +204,8 @@ MK_STRUCT_DECLARE(mk_wire_code, MK_WIRE_CODE_TABLE)
     F(S, Complaint, 35, mk_peer, complaint)               \
     F(S, Result, 36, mk_result_report, result)            \
     F(S, Code, 37, mk_wire_code, code)                    \
-    F(S, SeatIsFree, 38, mk_bool, seat_is_free)
+    F(S, SeatIsFree, 38, mk_bool, seat_is_free)           \
+    F(S, Carried, 39, mk_carried, carried)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -8,13 +8,15 @@
  * version is remembered durably and never goes back. When a newer one names another
  * deployment, everything on the bond is opened again on that one, from a fresh
  * snapshot; the old certificates stay on disk. No Deployment lowers the trust, and none
- * replaces a roster that the file names together with a trust. The operator is the key at the end
+ * replaces a roster that the file names together with a trust; only that committee's certificate
+ * of a successor does (carried.c). The operator is the key at the end
  * of the hand-overs from the one in the file, and is remembered too.
  *
  * Every decision is in mk_bond_advance(), called whenever a link, a Deployment or
  * a certificate came or went. */
 #include "collections/hosts.h"
 #include "env/shared.h"
+#include "node/client/carried.h"
 #include "node/network.h"
 #include "node/request.h"
 
@@ -42,6 +44,8 @@ static void bond_report_said(struct mk_client_report *r, const struct mk_peer *p
 
     mk_bond_note(b, peer, close, text);
     mk_succession_doubt(b);
+    if (close == MK_CLOSE_OTHER_DEPLOYMENT)
+        mk_carried_doubt(b);
     if (close == MK_CLOSE_OTHER_DEPLOYMENT && !b->probe.elsewhere && !b->probe.asking)
         mk_timer_start(b->network->env, &b->probe.again, mk_now(b->network->env));
 }
@@ -49,6 +53,11 @@ static void bond_report_said(struct mk_client_report *r, const struct mk_peer *p
 static struct mk_fault bond_report_advice(struct mk_client_report *r)
 {
     return mk_bond_advice(mk_container_of(r, struct mk_bond, report));
+}
+
+static bool bond_report_carried(struct mk_client_report *r)
+{
+    return mk_carried_expect(mk_container_of(r, struct mk_bond, report));
 }
 
 static void bond_tell_watches(struct mk_task *t)
@@ -251,13 +260,17 @@ static bool bond_memory_holds(struct mk_bond *b, const struct mk_roster *first,
     return (!doubted || mk_id_eq(&ours, &remembered)) && mk_reader_raise_trust(b->memory, trust);
 }
 
-/** Moves the bond to a deployment. d is NULL for version 0 (the component's own file). */
+/** Moves the bond to a deployment. d is NULL for version 0 (the component's own file). If the
+ * deployment has inherited the present one's state, the client and its calls are kept. */
 static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
-                       const struct mk_roster *roster, const struct mk_trust *trust)
+                       const struct mk_roster *roster, const struct mk_trust *trust, bool inherited)
 {
     const bool handed_over = d != NULL && !mk_peer_eq(&b->operator_, &b->reference.operator_.v);
+    struct mk_client *kept = inherited ? b->client : NULL;
     struct mk_network *n = b->network;
 
+    if (inherited)
+        b->client = NULL;
     bond_leave(b);
     b->bound = true;
     b->version = d != NULL ? d->version : 0;
@@ -275,7 +288,7 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
     b->memory = mk_bond_recall(n->env, &b->component.deployment);
     if (b->memory == NULL ||
         !bond_memory_holds(b, &b->component.roster, trust,
-                           bond_is_anchored(b) || handed_over || b->hosts.n > 0)) {
+                           bond_is_anchored(b) || handed_over || inherited || b->hosts.n > 0)) {
         mk_reader_memory_free(b->memory);
         b->memory = mk_reader_memory_new(&b->component.roster);
         mk_reader_raise_trust(b->memory, trust);
@@ -291,12 +304,29 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
     bond_want_through(b);
     mk_bond_follow_roster(b);
     mk_succession_open(b);
-    mk_client_open(n->env, n->net, &b->client, &b->component, b->memory, &b->report);
+    if (inherited)
+        mk_client_inherit(b->client = kept, &b->component, b->memory);
+    else
+        mk_client_open(n->env, n->net, &b->client, &b->component, b->memory, &b->report);
+    mk_carried_bound(b, inherited);
     if (b->version > 0)
         mk_bond_remember_version(b);
     bond_set_state(b, MK_BOND_CONNECTING);
     mk_list_each_of (struct mk_bond_part, part, &b->parts, node)
         part->rebind(part);
+}
+
+/* The version stays, so that no earlier Deployment moves the bond back. */
+void mk_bond_inherit(struct mk_bond *b, const struct mk_carry *c)
+{
+    const uint8_t rule = (uint8_t)mk_max(c->trust.rule, mk_reader_trust(b->memory)->rule);
+    const struct mk_deployment d = {.deployment = c->founding.deployment,
+                                    .content_hash = c->content_hash,
+                                    .version = b->version};
+
+    bond_adopt(b, &d, &c->founding.roster, &(struct mk_trust){rule, rule != MK_TRUST_ALL},
+               /* inherited= */ true);
+    mk_bond_advance(b);
 }
 
 int mk_bond_follow(struct mk_bond *b, struct mk_follow **io, const struct mk_surface_spec *spec,
@@ -378,6 +408,15 @@ static bool bond_pin_holds(struct mk_bond *b, const struct mk_id *content, uint6
     return false;
 }
 
+/* A Deployment may name a deployment that the bond has left for its successor, or may overtake the
+ * certificate with which calls and leases would go on. */
+static bool bond_passes_over(struct mk_bond *b, const struct mk_deployment *d)
+{
+    if (!b->bound || mk_id_eq(&d->deployment, &b->component.deployment))
+        return false;
+    return mk_bond_continues(b, &d->deployment) || mk_carried_defers(b, d->version);
+}
+
 static void bond_resolve(struct mk_bond *b)
 {
     const struct mk_roster *first;
@@ -403,7 +442,8 @@ static void bond_resolve(struct mk_bond *b)
     }
     if (rv == 0 && bond_takes(b, &d, &first, &trust) &&
         (!b->bound || b->superseded || d.version > b->version ||
-         mk_trust_lowers(&trust, &b->component.trust))) {
+         mk_trust_lowers(&trust, &b->component.trust)) &&
+        !bond_passes_over(b, &d)) {
         const bool doubted = b->superseded;
 
         b->superseded = false;
@@ -415,7 +455,7 @@ static void bond_resolve(struct mk_bond *b)
                  bond_memory_holds(b, first, &trust, doubted))
             bond_renew(b, &d);
         else
-            bond_adopt(b, &d, first, &trust);
+            bond_adopt(b, &d, first, &trust, /* inherited= */ false);
         return;
     }
     if (b->bound || !b->reference.has_version0)
@@ -423,7 +463,7 @@ static void bond_resolve(struct mk_bond *b)
     if (!bond_pin_holds(b, &b->reference.deployed_content, 0))
         bond_fail(b, MK_EREFUSED);
     else
-        bond_adopt(b, NULL, &b->reference.roster, &b->reference.trust);
+        bond_adopt(b, NULL, &b->reference.roster, &b->reference.trust, /* inherited= */ false);
 }
 
 void mk_bond_advance(struct mk_bond *b)
@@ -434,6 +474,7 @@ void mk_bond_advance(struct mk_bond *b)
     if (b->state == MK_BOND_FAILED || !b->bound)
         return;
     mk_succession_advance(b);
+    mk_carried_advance(b);
     bond_set_state(b,
                    mk_bond_through_linked(b) > 0 || (mk_bond_linked(b) > 0 && !b->probe.elsewhere)
                        ? MK_BOND_READY
@@ -497,7 +538,8 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     b = mk_alloc(sizeof *b);
     b->network = n;
     b->state = MK_BOND_RESOLVING;
-    b->report = (struct mk_client_report){bond_report_said, bond_report_advice};
+    b->report =
+        (struct mk_client_report){bond_report_said, bond_report_advice, bond_report_carried};
     b->hosts = mk_reader_hosts_of(r->hosts);
     b->tell.cb = bond_tell_watches;
     mk_bond_probe_init(b);
@@ -531,6 +573,7 @@ void mk_bond_close(struct mk_bond *b)
     mk_signal_close(&b->signal);
     bond_end_parts(b);
     bond_leave(b);
+    mk_carried_close(b);
     mk_later_cancel(&b->tell);
     mk_list_del(&b->node);
     mk_arena_done(&b->arena);

@@ -1,6 +1,7 @@
 /* bond_status.c - what a bond's owner learns of it: its state, why it is not ready, and waiting
  * until it is. */
 #include "node/network.h"
+#include "node/client/carried.h"
 #include "node/request.h"
 
 #include <internal/bond_hosts.h>
@@ -142,6 +143,8 @@ static bool bond_settled(void *arg)
 {
     struct mk_bond *b = arg;
 
+    if (mk_carried_is_asking(b) && b->state != MK_BOND_READY && b->state != MK_BOND_FAILED)
+        return false;
     if (bond_is_elsewhere(b))
         return true;
     if (b->state == MK_BOND_READY && !b->probe.known && mk_bond_through_linked(b) == 0)

@@ -9,6 +9,7 @@
  * reported with the next item, so a cursor saved earlier lies before the loss, and a feed that
  * resumes there reports it again. */
 #include "node/feed.h"
+#include "node/client/carried.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -50,7 +51,11 @@ struct mk_feed {
     bool placed;   /* cursor means something */
     uint64_t lost; /* not told yet; and before the last one taken: */
     uint64_t lost_before;
-    bool unsure; /* the cursor's deployment may be newer than the bond's */
+    struct mk_feed_cursor reached; /* behind the last item that came, also if it still waits */
+    bool has_reached;
+    bool began;   /* a follower was opened before */
+    bool tracing; /* it has no follower until the bond knows where `reached` belongs */
+    bool unsure;  /* the cursor's deployment may be newer than the bond's */
     struct inquiry inquiries[MK_ROSTER_MAX];
     size_t n_inquiries;
     int ended;
@@ -158,6 +163,8 @@ static void feed_follow_commit(struct mk_follow *fo, uint64_t index, struct mk_b
 
     if (marker)
         return;
+    f->reached = here;
+    f->has_reached = true;
     f->came++;
     mk_signal_raise(&f->signal, &payload);
     if (f->blocking) {
@@ -178,8 +185,11 @@ static void feed_follow_certified(struct mk_follow *fo, const struct mk_certific
     mk_bond_remember(f->bond, false);
     if (f->unsure)
         feed_inquire(f);
-    if (!f->placed && mk_follow_position(fo, &begin.index, &begin.commit))
-        feed_place(f, &begin);
+    if (f->placed || !mk_follow_position(fo, &begin.index, &begin.commit))
+        return;
+    feed_place(f, &begin);
+    f->reached = begin;
+    f->has_reached = true;
 }
 
 static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
@@ -193,7 +203,7 @@ static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
 
 static bool feed_resumes_here(const struct mk_feed *f)
 {
-    return mk_id_eq(&f->options.after.deployment, &f->bond->component.deployment);
+    return mk_bond_continues(f->bond, &f->options.after.deployment);
 }
 
 /** Has no member yet served the feed from the cursor that it was opened with? */
@@ -222,37 +232,57 @@ static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
                                                 .gap = feed_follow_gap,
                                                 .failed = feed_follow_failed};
 
-/** A new deployment starts at index 1: nothing to resume after. */
-static enum mk_from_tag feed_from_tag(const struct mk_feed *f)
+/** A deployment that began empty starts at index 1, so there is nothing to resume after. */
+static struct mk_follow_options feed_starting_point(const struct mk_feed *f)
 {
-    switch (f->options.from) {
-    case MK_FEED_OLDEST:
-        return mk_from_Oldest;
-    case MK_FEED_NEWEST:
-        return f->follow != NULL ? mk_from_Oldest : mk_from_Newest;
-    case MK_FEED_AFTER:
-        return f->options.after.index > 0 && feed_resumes_here(f) ? mk_from_After : mk_from_Oldest;
-    }
-    return mk_from_Newest;
+    const bool resumes = f->has_reached && mk_bond_continues(f->bond, &f->reached.deployment);
+
+    if (resumes && f->reached.index > 0)
+        return (struct mk_follow_options){.from = mk_from_After,
+                                          .after = {f->reached.index, f->reached.commit}};
+    if (f->options.from == MK_FEED_NEWEST && !f->has_reached &&
+        (!f->began || mk_bond_continues(f->bond, &f->reached.deployment)))
+        return (struct mk_follow_options){.from = mk_from_Newest};
+    return (struct mk_follow_options){.from = mk_from_Oldest};
 }
 
 static void feed_part_rebind(struct mk_bond_part *p)
 {
     struct mk_feed *f = mk_container_of(p, struct mk_feed, part);
-    struct mk_follow_options o = {.from = feed_from_tag(f),
-                                  .after = {f->options.after.index, f->options.after.commit}};
     int rv;
 
     if (f->ended != 0)
         return;
     feed_stop_inquiries(f);
+    /* A position in another deployment is valid here if the state was carried between the two. */
+    f->tracing = (f->began || f->has_reached) && f->bond->hosts.n == 0 &&
+                 !mk_bond_continues(f->bond, &f->reached.deployment) && !mk_carried_trace(f->bond);
+    if (f->tracing) {
+        mk_follow_close(f->follow);
+        f->follow = NULL;
+        return;
+    }
     f->unsure = f->options.from == MK_FEED_AFTER && f->came == 0 && f->bond->component.rebinds &&
                 !feed_resumes_here(f);
-    rv = mk_bond_follow(f->bond, &f->follow, f->spec, o, &follow_cbs, f);
+    rv = mk_bond_follow(f->bond, &f->follow, f->spec, feed_starting_point(f), &follow_cbs, f);
+    if (!f->has_reached && !f->began)
+        f->reached.deployment = f->bond->component.deployment;
+    f->began = true;
     if (rv != 0)
         feed_end(f, rv, NULL);
     else
         feed_set_pause(f);
+}
+
+static void feed_part_traced(struct mk_bond_part *p)
+{
+    if (mk_container_of(p, struct mk_feed, part)->tracing)
+        feed_part_rebind(p);
+}
+
+bool mk_feed_continues(const struct mk_feed *f, const struct mk_id *deployment)
+{
+    return f->bond != NULL && mk_bond_continues(f->bond, deployment);
 }
 
 static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
@@ -273,14 +303,20 @@ int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surfac
     if (o != NULL && o->from == MK_FEED_AFTER && !mk_id_eq(&o->after.surface, &surface))
         return MK_EINVALID;
     f = mk_alloc(sizeof *f);
-    f->part = (struct mk_bond_part){.rebind = feed_part_rebind, .end = feed_part_end};
+    f->part = (struct mk_bond_part){.rebind = feed_part_rebind,
+                                    .end = feed_part_end,
+                                    .traced = feed_part_traced,
+                                    .follows_state = true};
     f->bond = b;
     f->env = b->network->env;
     f->spec = spec;
     if (o != NULL)
         f->options = *o;
-    if (f->options.from == MK_FEED_AFTER)
+    f->has_reached = f->options.from == MK_FEED_AFTER;
+    if (f->has_reached) {
         feed_place(f, &f->options.after);
+        f->reached = f->options.after;
+    }
     f->blocking = cbs == NULL;
     if (cbs != NULL)
         f->cbs = *cbs;

@@ -6,6 +6,7 @@
  *
  * A call in flight cannot be taken back, so a closed lease is freed when its last call returns. */
 #include "node/network.h"
+#include "node/client/carried.h"
 #include "node/request.h"
 
 #include <mosaik/distance.h>
@@ -18,6 +19,7 @@ struct mk_lease {
     struct mk_bond *bond; /* NULL once that is gone */
     struct mk_env *env;
     struct mk_bond_part part;
+    struct mk_id deployment; /* that confirmed it last */
     struct mk_lease_options o;
     struct mk_exec call;
     bool calling, closed, ended;
@@ -95,6 +97,7 @@ static void lease_confirmed(struct mk_lease *l, const struct mk_lease_info *info
 {
     l->error = 0;
     l->o.id = info->id;
+    l->deployment = l->bond->component.deployment;
     l->until_ns = l->sent_ns + info->ttl_ms * MK_MS;
     mk_timer_start(l->env, &l->renew, l->sent_ns + info->ttl_ms * MK_MS / 3);
     mk_timer_start(l->env, &l->doubt, l->until_ns);
@@ -147,7 +150,7 @@ static void lease_rebind(struct mk_bond_part *p)
 {
     struct mk_lease *l = mk_container_of(p, struct mk_lease, part);
 
-    if (l->until_ns != 0)
+    if (l->until_ns != 0 && !mk_bond_continues(l->bond, &l->deployment))
         lease_end(l, MK_ENOTFOUND, "the component was deployed anew, without its leases");
 }
 
@@ -166,7 +169,10 @@ struct mk_lease *mk_lease_open(struct mk_bond *b, const struct mk_lease_options 
 
     *l = (struct mk_lease){.bond = b,
                            .env = b->network->env,
-                           .part = {.rebind = lease_rebind, .end = lease_unbind},
+                           .part = {.rebind = lease_rebind,
+                                    .end = lease_unbind,
+                                    .follows_state = true,
+                                    .is_lease = true},
                            .o = *o,
                            .call.cb = lease_answered,
                            .renew.cb = lease_renew,

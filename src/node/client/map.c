@@ -5,6 +5,7 @@
  * another deployment the follower is opened again there, from a fresh snapshot. */
 #include "node/client/interrupt.h"
 #include "node/map.h"
+#include "state/carry.h"
 
 #include <internal/bond_hosts.h>
 #include <mosaik/consistency.h>
@@ -120,6 +121,8 @@ static void map_follow_commit(struct mk_follow *f, uint64_t index, struct mk_byt
     struct mk_map_op op;
     bool gone = false;
 
+    if (marker && mk_marker_carries(payload))
+        return; /* the successor's next commit has this index */
     m->gone = &gone;
     m->version = index;
     if (!marker && (m->cbs.changed != NULL || m->shape != NULL) &&
@@ -210,8 +213,8 @@ int mk_map_open(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_
     struct mk_map *m = mk_alloc(sizeof *m);
 
     MK_ASSERT(mk_surface_keyed(spec->kind));
-    m->part =
-        (struct mk_bond_part){.rebind = map_part_rebind, .end = map_part_end, .is_copy = true};
+    m->part = (struct mk_bond_part){
+        .rebind = map_part_rebind, .end = map_part_end, .follows_state = true, .is_copy = true};
     m->bond = b;
     m->env = b->network->env;
     m->spec = spec;

@@ -4,12 +4,14 @@
  *     readers/<deployment>      pc of the reader's memory
  *     versions/<id>             of a stable id and an operator: u64le
  *     operators/<id>            of a stable id and its pinned operator: the present one
+ *     successors/<deployment>   pc(Carried): where its state has gone
  *     trusts/<stable id>        a deployment, and the u8 rule that no later one may go below
  *
  * Kept in the loop's directory; a reader without one keeps only the rosters (rosters.c). A file is
  * replaced durably, which blocks for one sync, so a busy reader writes four times a second at most:
  * after a crash it may be up to a quarter of a second behind what it showed. */
 #include "node/network.h"
+#include "node/client/carried.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -167,4 +169,20 @@ void mk_bond_remember_operator(struct mk_env *e, const struct mk_reference *r,
 
     mk_buf_put(&b, present->b, sizeof present->b);
     memory_store(e, "operators", &pin, &b);
+}
+
+bool mk_bond_recall_successor(const struct mk_bond *b, struct mk_buf *ret)
+{
+    char path[96];
+
+    memory_path_of(path, "successors", &b->component.deployment);
+    return mk_file_load(b->network->env, path, MEMORY_FILE_MAX, ret) == 0;
+}
+
+void mk_bond_remember_successor(const struct mk_bond *b, const struct mk_carried *c)
+{
+    struct mk_buf pc = {0};
+
+    mk_encode(&pc, &mk_carried_type, c);
+    memory_store(b->network->env, "successors", &b->component.deployment, &pc);
 }

@@ -7,6 +7,7 @@
  * refuses the first by name, and the next one is asked. When all that are linked said so, the bond
  * is not ready, and they are asked again every second: the component may be on its way. */
 #include "reader/client_int.h"
+#include "node/client/carried.h"
 #include "node/network.h"
 
 #include <stdio.h>
@@ -31,6 +32,8 @@ static void probe_ended(struct mk_bond *b, bool elsewhere)
     p->elsewhere = elsewhere;
     if (elsewhere)
         mk_timer_start(b->network->env, &p->again, mk_now(b->network->env) + AGAIN_MS * MK_MS);
+    if (elsewhere)
+        mk_carried_doubt(b);
     if (news)
         mk_bond_note(b, &p->peer, p->close, p->detail);
     mk_bond_advance(b);

@@ -9,6 +9,7 @@
 #include "group/roster/handover.h"
 #include "group/roster/standby.h"
 #include "group/certificates/conflicts.h"
+#include "node/host/carry.h"
 #include "node/host/countdown.h"
 #include "node/page.h"
 
@@ -448,6 +449,7 @@ static void host_group_changed(struct mk_group_watch *w)
     host_log_changes(h, &s);
     host_log_estranged(h);
     host_spread_handovers(h);
+    mk_host_find_successor(h);
     if (s.epoch != h->epoch || s.state != h->state) {
         h->epoch = s.epoch;
         h->state = s.state;

@@ -6,6 +6,8 @@
  * departure is announced; the log last. */
 #include "node/node.h"
 #include "node/proposals/parts.h"
+#include "group/roster/carry.h"
+#include "node/host/carry.h"
 #include "node/status.h"
 
 #include "collections/certificate.h"
@@ -164,6 +166,8 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     MK_ASSERT(rv == 0); /* nobody else serves it */
     rv = mk_describe_serve(n);
     MK_ASSERT(rv == 0);
+    rv = mk_carried_serve(n);
+    MK_ASSERT(rv == 0);
     rv = mk_operate_serve(n);
     MK_ASSERT(rv == 0);
     n->records.changed = node_records_changed;
@@ -183,6 +187,7 @@ err_network:
     mk_status_forward_close(n);
     mk_net_unserve(&n->trace);
     mk_net_unserve(&n->describe);
+    mk_net_unserve(&n->carried);
     mk_network_close(n->network);
 err_store:
     mk_store_close(n->store, NULL, NULL);
@@ -206,6 +211,7 @@ void mk_node_close(struct mk_node *n)
     mk_discovery_unwatch(&n->records);
     mk_net_unserve(&n->trace);
     mk_net_unserve(&n->describe);
+    mk_net_unserve(&n->carried);
     mk_net_unserve(&n->operate);
     mk_signature_pool_close(n);
     mk_relaying_close(n);
@@ -265,7 +271,7 @@ static void node_warn_of_unused_state(struct mk_node *n)
         return;
     mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
         mk_group_glance(h->group, &s);
-        if (s.state == MK_GROUP_BLANK)
+        if (s.state == MK_GROUP_BLANK && !mk_carry_waits(h->group))
             mk_node_log(n, h, "mismatch", /* warning= */ true,
                         "the directory holds state of another deployment (%.16s), which is kept "
                         "but not run, and none of this one (%.16s). If the file was edited, "
@@ -281,8 +287,10 @@ static void node_offer(struct mk_task *t)
     struct mk_id *deployments = mk_alloc((n->labels.n + 1) * sizeof *deployments), *surfaces;
     size_t n_surfaces = 0, n_deployments = 0;
 
-    mk_list_each_of (struct mk_host, host, &n->hosts, node)
+    mk_list_each_of (struct mk_host, host, &n->hosts, node) {
         n_surfaces += host->machine->ops->n_surfaces;
+        mk_host_find_successor(host);
+    }
     surfaces = mk_alloc((n_surfaces + 1) * sizeof *surfaces);
     n_surfaces = 0;
 

@@ -5,6 +5,7 @@
  * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
  * is not ready should get no traffic; one that is not alive should be started again. */
 #include "group/roster/standby.h"
+#include "node/host/carry.h"
 #include "node/caps.h"
 #include "node/page.h"
 
@@ -162,7 +163,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
 
         if (mk_host_marker(h).n > 0)
             continue; /* the other members of a retired component may leave */
-        if (mk_standby_is_current(h->group))
+        if (mk_standby_is_current(h->group) || mk_host_awaits_marker(h))
             continue;
         mk_group_status(h->group, &st);
         runs = (st.state == MK_GROUP_LEADING || st.state == MK_GROUP_FOLLOWING) && st.has_leader;

@@ -204,15 +204,17 @@ struct mk_archive *mk_archive_open(struct mk_bond *b, const struct mk_surface_sp
 {
     struct mk_archive *a = mk_alloc(sizeof *a);
 
-    *a = (struct mk_archive){
-        .part = {.rebind = archive_rebind, .end = archive_unbound, .is_copy = true},
-        .bond = b,
-        .spec = spec,
-        .schema = mk_surface_schema(spec),
-        .status.first = 1,
-        .tell.cb = archive_tell,
-        .changed = changed,
-        .arg = arg};
+    *a = (struct mk_archive){.part = {.rebind = archive_rebind,
+                                      .end = archive_unbound,
+                                      .follows_state = true,
+                                      .is_copy = true},
+                             .bond = b,
+                             .spec = spec,
+                             .schema = mk_surface_schema(spec),
+                             .status.first = 1,
+                             .tell.cb = archive_tell,
+                             .changed = changed,
+                             .arg = arg};
     if (!mk_surface_keyed(spec->kind)) /* not zeroed, so a short stream touches few pages */
         a->items = mk_realloc(NULL, MK_ARCHIVE_ITEMS_MAX * sizeof *a->items);
     mk_list_add_tail(&b->parts, &a->part.node);

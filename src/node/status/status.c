@@ -1,6 +1,7 @@
 /* status.c - what a node says of itself, as one JSON object: what its network handle says
  * (status_network.c), and each component as it runs here. */
 #include "collections/certificate.h"
+#include "node/host/carry.h"
 #include "collections/surface.h"
 #include "group/member/clocks.h"
 #include "group/member/full_disk.h"
@@ -317,6 +318,7 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "caps", mk_caps_json(h));
     json_object_set_new(o, "check", status_check_of(h));
     json_object_set_new(o, "retired", status_retirement(h));
+    mk_host_put_carry(o, h);
     mk_json_u64(o, "leased", st.leased);
     mk_json_u64(o, "commits", st.commits);
     mk_json_u64(o, "certificates", st.certificates);

@@ -1,0 +1,245 @@
+/* carry.c - a rotation that keeps an organism's state: whether it can, and what the members must
+ * report before and after the marker. The members do the carrying (spec/committees.md).
+ *
+ * The marker cannot be undone, so everything that could stop the successor is checked before it. */
+#include "rotation/internal.h"
+#include "web/json.h"
+
+#include <mosaik/text.h>
+
+#define CARRY_PROTOCOL 6u
+
+/* --- the plan --------------------------------------------------------------------------------- */
+
+static bool carry_same_surfaces(const struct coa_surfaces *a, const struct coa_surfaces *b)
+{
+    bool same = a->n == b->n;
+
+    for (size_t i = 0; same && i < a->n; i++)
+        same = mk_str_eq(a->v[i].kind, b->v[i].kind) && mk_str_eq(a->v[i].name, b->v[i].name) &&
+               mk_str_eq(a->v[i].layout, b->v[i].layout);
+    return same;
+}
+
+const char *rotation_carry_obstacle(const struct coa_change *c)
+{
+    const struct coa_organism_file *old = c->before->component.organism,
+                                   *new = c->after->component.organism;
+
+    if (!coa_change_stays(c))
+        return "its stable id changes, which makes it another organism";
+    if (old == NULL || new == NULL)
+        return "both of its own files must be at hand (`config`)";
+    if (!mk_bytes_eq(old->config.content, new->config.content) ||
+        !carry_same_surfaces(&old->surfaces, &new->surfaces))
+        return "its content or its surfaces change, so the old state would not fit";
+    if (new->service != NULL && (new->service->signs != NULL || new->service->succeeds_itself))
+        return "its members hold keys or sign records that are bound to the deployment";
+    return NULL;
+}
+
+static int carry_check_trust(struct rotation *r, const struct coa_change *c)
+{
+    const struct mk_reference *old = &c->before->component.reference,
+                              *new = &c->after->component.reference;
+
+    if (new->trust.since <= 1 && new->trust.rule >= old->trust.rule)
+        return 0;
+    return mk_fault(r->fault, MK_EINVALID,
+                    "%s: to keep the state of %s, give it the old `trust` and `quorum`, without "
+                    "`trust_since`",
+                    r->after.path, new->label.p);
+}
+
+int rotation_plan_carry(struct rotation *r, struct rotation_move *m)
+{
+    const struct coa_change *c = &m->change;
+    const char *obstacle;
+
+    if (!r->keeps || !m->starts || c->before == NULL || c->after->component.is_module)
+        return 0;
+    obstacle = rotation_carry_obstacle(c);
+    m->carries = obstacle == NULL && m->ends;
+    if (obstacle != NULL && r->o->state == ROTATION_STATE_KEEP)
+        return mk_fault(r->fault, MK_EREFUSED,
+                        "--keep-state: the state of %s cannot be kept: %s; give --empty to start "
+                        "it without its data",
+                        c->after->ref.role.p, obstacle);
+    return m->carries ? carry_check_trust(r, c) : 0;
+}
+
+/* --- what members say ------------------------------------------------------------------------- */
+
+/* The status of that deployment at the i-th member's node; given, or NULL. */
+static json_t *carry_status_at(const struct rotation_view *v, size_t i, const struct mk_id *of)
+{
+    const struct mk_status_answer *a = mk_survey_member(v->survey, 0, i);
+    json_t *node = a->status == 0 ? web_parse(mk_buf_bytes(&a->json), NULL) : NULL;
+    const json_t *all = json_object_get(node, "components");
+    json_t *found = NULL;
+
+    for (size_t k = 0; k < json_array_size(all) && found == NULL; k++) {
+        if (strcmp(web_get_text(json_array_get(all, k), "deployment"), MK_HEX(of)) == 0)
+            found = json_incref(json_array_get(all, k));
+    }
+    json_decref(node);
+    return found;
+}
+
+static bool carry_lists(const json_t *list, const char *hex)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *item = json_string_value(json_array_get(list, i));
+
+        if (item != NULL && strcmp(item, hex) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool carry_is_roster(const json_t *status, const struct mk_peers *peers)
+{
+    const json_t *present = json_object_get(status, "roster");
+    bool same = json_array_size(present) == peers->n;
+
+    for (size_t i = 0; i < peers->n; i++)
+        same &= carry_lists(present, MK_HEX(&peers->v[i]));
+    return same;
+}
+
+static const char *carry_old_lacks(const json_t *old, const struct mk_reference *new)
+{
+    if (web_get_number(old, "protocol") < CARRY_PROTOCOL)
+        return "every member must first run this release, and all must be up together once";
+    if (!carry_is_roster(old, &new->roster.peers))
+        return "the new `committee` must be the present members, as `coalition committee` lists "
+               "them; change hosts before or after this rotation";
+    if (strcmp(web_get_text(json_object_get(old, "trust"), "rule"), mk_trust_name(&new->trust)) !=
+        0)
+        return "the new file must have the committee's present `trust` and `quorum`";
+    if (carry_lists(json_object_get(old, "carried_from"), MK_HEX(&new->deployment)))
+        return "the new file must differ from all earlier ones, which are retired for good; list "
+               "one more key in its `acl`, even an unused one from `coalition key new`";
+    return NULL;
+}
+
+static int carry_verify_old(struct rotation *r, const struct rotation_view *v, void *change)
+{
+    const struct mk_reference *new =
+        &((const struct coa_change *)change)->after->component.reference;
+    const char *lack;
+    json_t *old;
+
+    if (v->marked)
+        return 0;
+    if (v->health.best < 0)
+        return mk_fault(r->fault, MK_ETIMEDOUT, "no member of the old %s answers", v->of->label.p);
+    old = carry_status_at(v, (size_t)v->health.best, &v->of->deployment);
+    lack = carry_old_lacks(old, new);
+    json_decref(old);
+    return lack == NULL
+               ? 0
+               : mk_fault(r->fault, MK_EREFUSED, "to keep the state of %s, %s", new->label.p, lack);
+}
+
+int rotation_check_carry(struct rotation *r, const struct rotation_move *m)
+{
+    struct coa_change c = m->change;
+
+    return rotation_await(r, &c.before->component.reference, carry_verify_old, &c);
+}
+
+struct carry_count {
+    size_t ready, running, quorum;
+    struct mk_fault lack; /* what the last of the others said */
+};
+
+static void carry_count_member(struct carry_count *io, const struct rotation_view *v, size_t i,
+                               const struct mk_id *from, const struct mk_id *successor)
+{
+    const struct mk_status_answer *a = mk_survey_member(v->survey, 0, i);
+    json_t *status = carry_status_at(v, i, successor);
+    const json_t *carry = json_object_get(status, "carry");
+    const char *why = web_get_text(status, "why");
+
+    if (json_is_true(json_object_get(carry, "ready")) &&
+        strcmp(web_get_text(carry, "from"), MK_HEX(from)) == 0)
+        io->ready++;
+    else if (carry_lists(json_object_get(status, "carried_from"), MK_HEX(from)) && why[0] == '\0')
+        io->running++;
+    else if (status != NULL)
+        mk_fault(&io->lack, 0, "%.16s says: %.250s", a->address.p,
+                 carry != NULL || web_has(status, "carried_from")
+                     ? why
+                     : "another release has started that deployment without the old state; change "
+                       "the `acl` once more");
+    else if (io->lack.text[0] == '\0')
+        mk_fault(&io->lack, 0, "%.16s %s", a->address.p,
+                 a->status != 0 ? "does not answer"
+                                : "does not run it: is the rotation's folder in its `releases`, "
+                                  "and what does its log say");
+    json_decref(status);
+}
+
+static struct carry_count carry_count(const struct rotation_view *v, const struct mk_id *from,
+                                      const struct mk_id *successor)
+{
+    struct carry_count n = {.quorum = v->health.n / 2 + 1};
+
+    for (size_t i = 0; i < v->health.n; i++)
+        carry_count_member(&n, v, i, from, successor);
+    if (v->health.best >= 0) {
+        json_t *best = carry_status_at(v, (size_t)v->health.best, &v->of->deployment);
+
+        n.quorum = mk_max(n.quorum, web_get_number(json_object_get(best, "trust"), "quorum"));
+        json_decref(best);
+    }
+    return n;
+}
+
+int rotation_successor_is_ready(const struct rotation_view *old, const struct mk_id *successor,
+                                struct mk_fault *reterr)
+{
+    struct carry_count n;
+
+    if (old->marked)
+        return 0;
+    n = carry_count(old, &old->of->deployment, successor);
+    if (n.ready >= n.quorum)
+        return 0;
+    return mk_fault(reterr, MK_ETIMEDOUT,
+                    "%zu members are ready to take over the state of %s, and %zu must be; %s",
+                    n.ready, old->of->label.p, n.quorum, n.lack.text);
+}
+
+static int carry_verify_ready(struct rotation *r, const struct rotation_view *v, void *successor)
+{
+    return rotation_successor_is_ready(v, successor, r->fault);
+}
+
+int rotation_await_ready(struct rotation *r, const struct rotation_move *m)
+{
+    struct mk_id successor = m->change.after->component.reference.deployment;
+
+    return rotation_await(r, &m->change.before->component.reference, carry_verify_ready,
+                          &successor);
+}
+
+static int carry_verify_running(struct rotation *r, const struct rotation_view *v, void *from)
+{
+    const struct carry_count n = carry_count(v, from, &v->of->deployment);
+
+    if (n.running >= n.quorum)
+        return 0;
+    return mk_fault(r->fault, MK_ETIMEDOUT,
+                    "the old %s is retired, and the new one has not started yet; its members go on "
+                    "by themselves; %s",
+                    v->of->label.p, n.lack.text);
+}
+
+int rotation_await_carried(struct rotation *r, const struct rotation_move *m)
+{
+    struct mk_id from = m->change.before->component.reference.deployment;
+
+    return rotation_await(r, &m->change.after->component.reference, carry_verify_running, &from);
+}

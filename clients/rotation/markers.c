@@ -1,0 +1,71 @@
+/* markers.c - the marker by which a rotation ends a deployment, and who signs it. */
+#include "rotation/internal.h"
+
+#include <coalition/retirement.h>
+#include <internal/carry.h>
+#include <mosaik/text.h>
+
+struct mk_retirement_marker rotation_marker(const struct rotation_move *m, uint64_t effective_ms)
+{
+    const struct coa_part *next = m->change.after;
+
+    if (m->carries)
+        return mk_carry_marker(&next->component.reference);
+    return next != NULL ? coa_rotation(coa_at_timestamp(effective_ms), next->ref)
+                        : coa_retired(coa_at_timestamp(effective_ms));
+}
+
+static int markers_read(struct rotation *r, const struct rotation_view *v, void *marked)
+{
+    (void)r;
+    *(bool *)marked = v->marked;
+    return 0;
+}
+
+int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of)
+{
+    return rotation_await(r, of, markers_read, ret);
+}
+
+/* Where the members must sign, each owner runs the same command. */
+static int markers_ask_owners(struct rotation *r, const struct rotation_move *m, uint64_t at_ms)
+{
+    const struct coa_change *c = &m->change;
+    struct mk_buf command = {0};
+    char date[MK_DATE_TEXT];
+
+    mk_buf_printf(&command, "coalition retire %s %s --reason %s", r->before.path,
+                  c->before->ref.role.p, c->after != NULL ? "rotation" : "retired");
+    if (c->after != NULL)
+        mk_buf_printf(&command, " --to %s:%s", r->after.path, c->after->ref.role.p);
+    if (m->carries)
+        mk_buf_put_str(&command, " --keep-state");
+    else
+        mk_buf_printf(&command, " --at %s", mk_date_text(at_ms / 1000, date));
+    rotation_note(r,
+                  "each owner signs, with these files: %s --message --key NODE/node.key >OWNER.sig",
+                  mk_buf_text(&command));
+    rotation_note(r, "then, with one --signature for each: %s --signature OWNER.sig",
+                  mk_buf_text(&command));
+    mk_buf_done(&command);
+    return mk_fault(r->fault, MK_ETIMEDOUT,
+                    "under its trust only its members retire it: collect their signatures for "
+                    "`coalition retire`, as shown above, then go on");
+}
+
+/* A marker that is there stands, be it of an earlier run or of `coalition retire`. */
+int rotation_mark(struct rotation *r, const struct rotation_move *m)
+{
+    const struct mk_reference *old = &m->change.before->component.reference;
+    const uint64_t at_ms = rotation_time_ms(r, old) + r->o->grace_ms;
+    const struct mk_retirement_marker marker = rotation_marker(m, at_ms);
+    const struct mk_signers by = {rotation_authority(r, m->change.before), 1};
+    bool changed, marked = false;
+    int rv = rotation_commit_marker(r->o, &changed, old, &marker, &by, r->fault);
+
+    if (rv == MK_EREFUSED)
+        rotation_is_marked(r, &marked, old);
+    if (rv == MK_EREFUSED && !marked && old->trust.rule != MK_TRUST_ALL)
+        rv = markers_ask_owners(r, m, at_ms);
+    return marked ? 0 : rotation_blame(r, rv, old->label.p);
+}

@@ -1,0 +1,126 @@
+/* carry_status.c - whether a blank member could take over its predecessor's state, and what it
+ * waits for. The marker cannot be undone, so `coalition rotate` asks for this before it. */
+#include "group/roster/carry_int.h"
+
+#include "group/byzantine/seals.h"
+#include "state/retirement.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static const char *carry_status_mismatch(const struct mk_group *g, const struct mk_group *old)
+{
+    const struct mk_peers *ours = &g->plan.roster.peers, *theirs = &mk_state_roster(old->st)->peers;
+    const struct mk_trust *trust = mk_seals_trust(g);
+
+    if (!mk_id_eq(&g->machine_id, &old->machine_id) || !mk_id_eq(&g->stable_id, &old->stable_id))
+        return "the two deployments run different state machines";
+    if (ours->n != theirs->n || memcmp(ours->v, theirs->v, ours->n * sizeof *ours->v) != 0)
+        return "its `committee` is not the old deployment's present roster";
+    if (trust->rule != mk_state_trust(old->st)->rule || trust->since > 1)
+        return "its `trust` must be the old deployment's, without `trust_since`";
+    return NULL;
+}
+
+/* Links count, since the new ACL may want tickets or quotes that a member lacks. */
+static bool carry_status_is_linked(const struct mk_group *g, char why[256])
+{
+    const size_t quorum = mk_trust_quorum(mk_seals_trust(g), &g->plan.roster);
+    const char *detail = "they do not run it";
+    size_t linked = 1;
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self)
+            continue;
+        linked += m->up && !m->founded;
+        if (m->up && m->founded)
+            detail = "one has founded it empty";
+        else if (!m->up && m->detail[0] != '\0')
+            detail = m->detail;
+    }
+    if (linked < quorum)
+        snprintf(why, 256,
+                 "%zu members are linked in the new deployment, and %zu are needed: %.150s", linked,
+                 quorum, detail);
+    return linked >= quorum;
+}
+
+static bool carry_status_is_ready(const struct mk_carrying *x, char why[256])
+{
+    const struct mk_group *g = x->g, *old = x->old;
+    const char *lack = NULL;
+
+    if (old->life.state != MK_GROUP_FOLLOWING && old->life.state != MK_GROUP_LEADING)
+        lack = "this member has no vote in the old deployment";
+    else if (mk_state_founding(old->st) == NULL || !mk_carry_id_is_unused(old))
+        lack = "this member has not caught up in the old deployment";
+    if (lack == NULL && carry_status_mismatch(g, old) != NULL) {
+        snprintf(why, 256, "%s; to replace this release, remove its folder and restart the node",
+                 carry_status_mismatch(g, old));
+        return false;
+    }
+    if (lack == NULL && mk_state_level(old->st) < MK_PROTOCOL_CARRY)
+        lack = "the old committee works at an earlier protocol: upgrade and start every member";
+    if (lack == NULL && !x->p.has_room)
+        lack = "it is checking that its disk has room for a copy of the state";
+    if (lack == NULL && mk_store_is_full(g->store))
+        lack = "its disk is full";
+    if (lack == NULL)
+        return carry_status_is_linked(g, why);
+    snprintf(why, 256, "%s", lack);
+    return false;
+}
+
+static void carry_status_after_marker(const struct mk_carrying *x, char why[256])
+{
+    const struct mk_carry_progress *p = &x->p;
+    const struct mk_carry_vote *own = &p->votes[x->g->members.self];
+    size_t same = 0, other = 0;
+
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        same += mk_id_eq(&p->votes[i].carry, &own->carry);
+        other += !mk_id_eq(&p->votes[i].carry, &own->carry) && !mk_id_is_zero(&p->votes[i].carry);
+    }
+    if (p->has_signed)
+        snprintf(why, 256,
+                 "%zu members have derived the same first state as this one, %zu another; %zu are "
+                 "needed",
+                 same, other, mk_trust_quorum(mk_seals_trust(x->g), &x->g->plan.roster));
+    else if (p->copy != NULL)
+        snprintf(why, 256, "it is copying the old deployment's state: %" PRIu64 " MiB so far",
+                 p->copy->bytes >> 20);
+    else if (mk_state_carries(x->old->st, NULL))
+        snprintf(why, 256, "it waits for a quorum's seals on the old deployment's marker");
+    else
+        snprintf(why, 256,
+                 "the old deployment was retired without --keep-state; `coalition fork` can still "
+                 "continue its data");
+}
+
+bool mk_group_carry_status(const struct mk_group *g, struct mk_carry_status *ret)
+{
+    const struct mk_carrying *x = g->carry;
+
+    if (!mk_carry_waits(g))
+        return false;
+    *ret = (struct mk_carry_status){.from = x->from};
+    ret->before_marker = x->old != NULL && !mk_state_retired(x->old->st) && !x->p.certified;
+    if (x->old == NULL)
+        snprintf(ret->why, sizeof ret->why,
+                 "this node does not run the old deployment, so it waits for the other members");
+    else if (x->p.failure.text[0] != '\0')
+        snprintf(ret->why, sizeof ret->why, "%.255s", x->p.failure.text);
+    else if (mk_state_retired(x->old->st))
+        carry_status_after_marker(x, ret->why);
+    else if (x->p.certified)
+        snprintf(ret->why, sizeof ret->why, "it is catching up in the old deployment");
+    else
+        ret->ready = carry_status_is_ready(x, ret->why);
+    if (ret->ready)
+        snprintf(ret->why, sizeof ret->why,
+                 "it is ready, and takes over the state when the old deployment is retired");
+    return true;
+}

@@ -1,0 +1,80 @@
+/* carry_bed.h - nodes that run successive deployments of the toy machine, and a client that keeps
+ * the first deployment's file while it writes and follows a feed. */
+#ifndef SIM_CARRY_BED_H
+#define SIM_CARRY_BED_H
+
+#include "toy.h"
+
+#include "group/roster/carry_int.h"
+#include "node/node.h"
+
+#include <mosaik/feed.h>
+
+#define BED_MEMBERS_MAX 4u
+#define BED_DEPLOYMENTS 4u
+#define BED_CLIENT 10u /* the node of the first client */
+
+struct bed_member {
+    struct bed *bed;
+    unsigned i;
+    struct mk_node *node;    /* NULL while it is down */
+    unsigned oldest, newest; /* the deployments that it runs */
+    bool founds_empty;       /* its release does not say that the state is kept */
+    bool loses_newest;       /* at its next start, that deployment's records are gone */
+};
+
+/** It counts with "add 0" and appends each count, so a lost or repeated command shows in both. */
+struct bed_client {
+    struct mk_network *network;
+    struct mk_bond *bond;
+    struct mk_feed *feed;
+    struct mk_exec exec;
+    bool writes, busy, appending;
+    uint64_t count; /* acknowledged */
+    uint64_t items; /* the last one that the feed gave */
+};
+
+struct bed {
+    struct world *w;
+    unsigned n;
+    struct mk_trust trust;
+    struct mk_key keys[BED_MEMBERS_MAX], operator_;
+    struct mk_peer peers[BED_MEMBERS_MAX];
+    char address[BED_MEMBERS_MAX][100];
+    struct mk_str addresses[BED_MEMBERS_MAX];
+    struct bed_member members[BED_MEMBERS_MAX];
+    struct bed_client client;
+};
+
+/** Deployment 0 runs, and the client has written and goes on. */
+struct bed *bed_new(uint64_t seed, unsigned n, bool majority);
+void bed_free(struct bed *b);
+struct mk_reference bed_reference(const struct bed *b, unsigned deployment);
+/** NULL: that member is down, or does not run it. */
+struct mk_group *bed_group(struct bed *b, unsigned member, unsigned deployment);
+
+/** A member gets the release of the next deployment. */
+void bed_release(struct bed *b, unsigned member);
+/** Those whose bit is set get it, and become ready. */
+void bed_prepare(struct bed *b, unsigned members);
+/** Gives member 0 the marker, signed by the first `signers` members, or by the operator if 0. */
+int bed_retire(struct bed *b, unsigned deployment, const struct mk_retirement_marker *m,
+               unsigned signers);
+/** The same with the marker that carries it to the next one, and a quorum. */
+void bed_carry(struct bed *b, unsigned deployment);
+
+/** Runs until that member votes in the deployment, and has caught up. */
+void bed_await_voter(struct bed *b, unsigned member, unsigned deployment);
+/** Runs until the client has moved there, and has written and read some more. */
+void bed_await_client(struct bed *b, unsigned deployment);
+/** Stops the writer. Then all members that run the deployment have its count, and one state. */
+void bed_check(struct bed *b, unsigned deployment);
+
+/** from: NULL, or the cursor to resume after. */
+void bed_client_open(struct bed *b, struct bed_client *c, unsigned node, struct mk_reference r,
+                     const struct mk_feed_cursor *from);
+void bed_client_close(struct bed_client *c);
+/** The toy's counters, which no surface shows. */
+uint64_t *bed_counters(struct mk_group *g);
+
+#endif
