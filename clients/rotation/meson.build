@@ -9,3 +9,4 @@ organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('
 organisms_heavy += {'carry': files('test/live_carry.py')}
 organisms_heavy += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
+organisms_heavy += {'present_hosts': files('test/live_present_hosts.py')}

@@ -1,5 +1,6 @@
 /* package.c - writes the release: copies of the new files, the Deployments, and last of all the
  * manifest that lists them. */
+#include "handshake_folder.h"
 #include "rotation/internal.h"
 
 #include <coalition/report.h>
@@ -232,11 +233,8 @@ int rotation_write_handshake(struct rotation *r)
     int rv = coa_handshake_make(&h, r->after.path, &r->files.base.loader, r->fault);
 
     if (rv == 0)
-        rv = rotation_write(r, mk_arena_printf(&r->arena, "handshake/%s.json", h.name.p),
-                            MK_BYTES(h.json.p, h.json.n));
-    if (rv == 0)
-        rv = rotation_write(r, mk_arena_printf(&r->arena, "handshake/%s.html", h.name.p),
-                            MK_BYTES(h.page.p, h.page.n));
+        rv = coa_handshake_save(r->o->loop, rotation_path(r, "handshake"), &h, /* as_entry= */ true,
+                                r->fault);
     if (rv == 0)
         rotation_note(r, "give integrators %s and the page in %s", r->after.path,
                       rotation_path(r, "handshake"));

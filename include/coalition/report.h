@@ -43,6 +43,9 @@ struct coa_handshake {
  * The errors are those of the loader and of the file's parser. */
 int coa_handshake_make(struct coa_handshake *ret, const char *path, struct coa_loader *loader,
                        struct mk_fault *reterr);
+/** May h replace that text as a folder's COA_HANDSHAKE_ENTRY? A coalition's replaces any handshake,
+ * and any other only one of its own kind and name. */
+bool coa_handshake_supersedes(const struct coa_handshake *h, struct mk_bytes old);
 /** Frees it; a zeroed one is fine. */
 void coa_handshake_done(struct coa_handshake *h);
 

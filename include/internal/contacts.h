@@ -4,7 +4,12 @@
 #ifndef INTERNAL_CONTACTS_H
 #define INTERNAL_CONTACTS_H
 
-#include <coalition/file.h>
+#include <mosaik/error.h>
+#include <mosaik/id.h>
+
+struct coa_coalition_file; /* these three are in coalition/file.h */
+struct coa_contact;
+struct coa_contacts;
 
 #define COA_HOST_NAME_MAX 32u
 

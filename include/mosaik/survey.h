@@ -34,6 +34,10 @@ const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_
 /** Where to send a request for the i-th member's committee: the address at which it answered, or
  * that of the member through which it did. Lent like the answer; empty past the last. */
 struct mk_str mk_survey_route(const struct mk_survey *s, size_t committee, size_t i);
+/** The first `max` addresses ("host:port") of a peer's signed entry, and their number; 0 if no
+ * entry is known. Lent until the loop is entered again. */
+size_t mk_survey_advertised(const struct mk_survey *s, struct mk_str *ret, size_t max,
+                            const struct mk_peer *peer);
 
 #ifdef __cplusplus
 }

@@ -2,12 +2,15 @@
  * program that only reads and writes files, such as coalition-run, links no service. */
 #include "disk.h"
 #include "known_services.h"
+#include "overlay.h"
 
 static int disk_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
                      struct mk_fault *reterr)
 {
     struct mk_env *e = mk_container_of(l, struct coa_disk_loader, base.loader)->loop;
 
+    if (coa_overlay_read(path, ret))
+        return 0;
     return mk_files_read(e, ret, path, 0, COA_FILE_MAX, reterr) == 0 ? 0 : MK_EINVALID;
 }
 

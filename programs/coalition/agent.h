@@ -85,6 +85,7 @@ int agent_bond_by(struct agent *a, const char *name, uint64_t *deadline,
 uint32_t agent_patience_ms(const struct mk_bond *bond, uint32_t timeout_ms);
 /** What to do when no member answered. It may ask the file's `peers` for a second. */
 const char *agent_silence_advice(struct agent *a);
+const char *agent_silence_advice_within(struct agent *a, uint32_t timeout_ms);
 /** A surface of a component by name. */
 int agent_surface(const struct component *c, const char *name, enum mk_surface_kind kind,
                   const struct mk_surface_spec **ret);

@@ -1,24 +1,24 @@
 /* examined.h - the committees that a command about health examines for a path.
  *
- * For a file, they are its components. For a node, they are those of all its files, followed by
- * what its releases have started on it or in place of one of them. */
+ * For a file, they are its components. For a node, they are those of its present file, whatever
+ * else it runs, and the successors of a rotation that is under way. What a complete rotation has
+ * retired is left out, since its hosts may be gone. */
 #ifndef PROGRAMS_EXAMINED_H
 #define PROGRAMS_EXAMINED_H
 
 #include "agent.h"
-#include "generations.h"
 #include "health.h"
+#include "present.h"
 
 struct examined_committee {
     struct agent *agent; /* of its file */
     struct component component;
     bool of_release;    /* its deployment is known exactly */
     bool has_successor; /* a later one of the list replaces it */
-    bool ended;         /* a complete rotation has retired it */
 };
 
 struct examined {
-    struct generations generations;
+    struct present node;  /* of the directory of `up`, only the releases */
     struct agent *agents; /* the first one's network reaches the members of all */
     const char **files;   /* of the agents */
     size_t n_agents;
@@ -31,7 +31,7 @@ struct examined {
  * examined_close(). */
 int examined_open(struct examined *ret, const char *path, const struct reach *r, uint32_t fetch_ms);
 void examined_close(struct examined *e);
-/** agent_find() among all files. Of several generations, it takes the oldest that has not ended. */
+/** agent_find() among all files. Of several generations, it takes the oldest. */
 int examined_find(struct examined *e, const char *name, struct examined_committee *ret);
 
 /** Asks the members of all committees at once; given. NULL if no file has opened. */

@@ -33,6 +33,8 @@ bool generations_runs(const struct generations *g, const struct rotation_compone
 /** Has a complete rotation retired it? deployment may be NULL: then all of that stable id. */
 bool generations_has_ended(const struct generations *g, const struct mk_id *stable_id,
                            const struct mk_id *deployment);
+/** The one file that all components of the node file name; lent from g. NULL: there is none. */
+const char *generations_stated_file(struct generations *g);
 /** The file that complete rotations have put in the place of `file`, or else `file`. That is NULL
  * if no single file describes the node. The release whose folder is named `except` (may be NULL)
  * does not count. Lent from g. */

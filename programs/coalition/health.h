@@ -35,6 +35,8 @@ bool health_is_retired(const struct health *h);
  * if it is retired. Lent from it. */
 const char *health_own_problem(const json_t *component);
 
+/** Sets "host_name" in an object with a "peer" to the user's name for that host, or deletes it. */
+void health_put_name(json_t *o);
 /** A node's status with its "address", or an object with "peer", "address" and "error"; given. */
 json_t *health_node(const struct mk_status_answer *a);
 

@@ -5,6 +5,7 @@
 #ifndef PROGRAMS_LATER_HOSTS_H
 #define PROGRAMS_LATER_HOSTS_H
 
+#include <coalition/file.h>
 #include <internal/contacts.h>
 
 #define LATER_HOSTS_FILE "hosts"

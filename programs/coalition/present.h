@@ -26,13 +26,15 @@ struct present {
     const char *dir;                /* the node's directory */
     struct present_component *v;    /* those of the node file first, then oldest first */
     size_t n;
-    /** The coalition file, or else organism file, after all complete rotations. NULL: no single
-     * file describes the node. Read it with read_file() or disk_loader(). */
+    /** The coalition file, or else organism file, after all complete rotations of it. NULL: no
+     * single file describes the node. See also present_view(). */
     const char *file;
+    const struct coa_coalition_file *opened_file; /* NULL if there is none, or it cannot be read */
     /** Every host that the directory knows, former ones included, each with its newest name and
      * address. No name appears twice. */
     struct coa_contacts hosts;
-    struct mk_buf opened; /* the parsed files */
+    struct coa_contacts later; /* those of the file `hosts`, newest first, and of the node file */
+    struct mk_buf opened;      /* the parsed files */
 };
 
 /** path: a node's directory or its node file. It prints nothing. MK_EINVALID: it is neither. If a
@@ -40,5 +42,17 @@ struct present {
  * present_done(), until which everything is lent. */
 int present_read(struct present *ret, const char *path, struct mk_fault *reterr);
 void present_done(struct present *p);
+
+/** Could that file of the node file be read? */
+bool present_has_read(const struct present *p, const char *file);
+/** Has a complete rotation retired that deployment? */
+bool present_has_ended(const struct present *p, const struct mk_id *stable_id,
+                       const struct mk_id *deployment);
+/** If the i-th organism of f was rotated by itself, and that is complete: its present file. Else
+ * NULL. */
+const char *present_member_file(struct present *p, const struct coa_coalition_file *f, size_t i);
+/** p->file as commands read it: with the present file of each such member, and with the later hosts
+ * and the node itself in `peers`. The edits exist only in this process (overlay.h). */
+const char *present_view(struct present *p);
 
 #endif

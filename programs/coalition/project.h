@@ -3,11 +3,20 @@
  * A command that needs such an organism's code replaces this process with that program. Three
  * things can name it, in this order: --program, the node's own file, and the record that `new
  * organism` leaves in a project. Nothing that other people supply can: see
- * docs/reference/projects.md. */
+ * docs/reference/projects.md.
+ *
+ * A node's directory may have come from somebody else. So only the commands that act as the node,
+ * such as `node` and `backup`, run its program unasked. `node` then leaves a record, by which other
+ * commands know that the user trusts it. */
 #ifndef PROGRAMS_PROJECT_H
 #define PROGRAMS_PROJECT_H
 
 #include "program.h"
+
+struct coa_node_program;
+
+/** Part of the complaint about an organism of which this program knows only the layouts. */
+#define PROJECT_PHRASE_LAYOUTS_ONLY "this program lacks the code for its type"
 
 /* --- project/switch.c ------------------------------------------------------------------------- */
 
@@ -21,6 +30,8 @@ bool project_lacks_code(const char *complaint);
 const char *project_advice(void);
 /** Returns only if this process is the one to run the parsed command. */
 void project_switch(const char *command, const struct words *w);
+/** The same for a service's command, which has no --program. */
+void project_switch_by_node(const char *command);
 /** Makes child processes stay the program that they are started as. */
 void project_pin_children(void);
 /** Did the command line have --program, or was an organism's program started directly? */
@@ -39,6 +50,12 @@ int project_record(const char *folder, const char *program, struct mk_fault *ret
 /** The program of this user's project that contains path; lent from a. NULL: there is none. */
 const char *project_find(struct mk_arena *a, const char *path);
 
+#define PROJECT_NODE_RECORD ".coalition-node-program"
+
+/** Records that this user runs the node in that folder with this command. Failing is harmless. */
+void project_record_node(const char *folder, const char *const *command);
+bool project_is_node_recorded(const char *folder, const char *const *command);
+
 /* --- project/node_file.c ---------------------------------------------------------------------- */
 
 /** Appends a node file's line that names this program, unless it has only built-in services. */
@@ -46,6 +63,8 @@ void project_put_program(struct mk_buf *out);
 /** The program that a node file names, quoted for a shell, only to be shown; lent from a. NULL if
  * it names none, or if this is an organism's program already. */
 const char *project_of_node(struct mk_arena *a, const char *config);
+/** Does a node file's `program` name this program? */
+bool project_is_self(const struct coa_node_program *p);
 /** Makes a node file name this program, unless it has only built-in services. A status. */
 int project_update_node_file(const char *path);
 /** If a file from a backup is a node file that names a program, makes it name this one instead.

@@ -39,9 +39,12 @@ const char *target_directory(const char *path);
 const char *target_default_agent(void);
 
 /** The coalition, lattice or organism file that a directory stands for; else path itself. For a
- * node that is the file of its last complete rotation, if it has had one. */
+ * node that is present_view(). */
 const char *target_file(const char *path);
-/** The same, as if the node had no release of that name; NULL: all of them count. */
+/** For a node that runs one organism, the present file of that; else path itself. */
+const char *target_organism_file(const char *path);
+/** target_file() without the edits of present_view(), and as if the node had no release of that
+ * name; NULL: all of them count. */
 const char *target_file_without(const char *path, const char *release);
 /** The same, as if the node had no releases. */
 const char *target_stated_file(const char *path);

@@ -1,4 +1,5 @@
 /* contacts.c - see internal/contacts.h. */
+#include <coalition/file.h>
 #include <internal/contacts.h>
 #include <mosaik/text.h>
 

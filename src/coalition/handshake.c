@@ -35,6 +35,7 @@ struct part {
     json_t *o;
     char where[WHERE_MAX];       /* its table in the file; "" for the file itself */
     char role[MK_NAME_MAX + 32]; /* in the roll call; "" when it takes no part */
+    struct mk_id stable_id;
     struct coa_notes notes;
     const struct mk_peer *owner;          /* when the notes state no operator; may be NULL */
     const struct mk_acl_composition *acl; /* NULL: not known here */
@@ -212,6 +213,8 @@ static void handshake_describe(struct part *p)
     handshake_describe_tdx(p);
     handshake_state(p, "committee", committee->n > 0 ? handshake_contacts(committee) : NULL,
                     p->needs & NEED_COMMITTEE);
+    coa_handshake_enlist_hosts(p->h, &p->stable_id, *committee,
+                               p->role[0] != '\0' ? p->role : "organism");
     if (committee->n > 0 || n->trust.rule != MK_TRUST_ALL)
         json_object_set_new(p->o, "trust", handshake_trust(n));
     handshake_state(p, "state_machine", handshake_stated(n->state_machine),
@@ -323,7 +326,10 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
     handshake_begin(ret, "organism", f->config.name);
     p.o = ret->facts;
     handshake_organism_ids(p.o, f);
+    p.stable_id = coa_organism_stable_id(&f->config);
     handshake_set_id(p.o, "network", &f->network);
+    if (f->peers.n > 0)
+        json_object_set_new(p.o, "peers", handshake_contacts(&f->peers));
     handshake_state(&p, "content_type",
                     f->published != NULL ? json_string(f->published->type)
                                          : handshake_stated(f->content_type),
@@ -351,6 +357,7 @@ static void handshake_lattice_organism(struct handshake *h, const struct coa_lat
     json_object_set_new(p.o, "role", json_string(COA_LATTICE_ORGANISM_NAMES[i]));
     json_object_set_new(p.o, "organism", json_text(organism->config.name));
     handshake_organism_ids(p.o, organism);
+    p.stable_id = coa_organism_stable_id(&organism->config);
     handshake_describe(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
 }
@@ -418,6 +425,7 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
     struct mk_id fp = coa_organism_ref_fp(r);
     struct part p = {.h = h,
                      .o = json_object(),
+                     .stable_id = r->stable_id,
                      .notes = coa_notes_resolve(notes, NULL),
                      .acl = own != NULL ? &own->config.acl : NULL,
                      .needs = NEED_OPERATOR | NEED_HANDSHAKE | NEED_FAILURE_POLICY};
@@ -464,6 +472,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     const char *name = coa_module_name(kind);
     struct part p = {.h = h,
                      .o = json_pack("{s:s, s:b}", "kind", name, "shipped", body != NULL),
+                     .stable_id = ids->modules[kind].module_root,
                      .notes = f->modules[kind],
                      .owner = f->operator.some ? &f->operator.v : NULL,
                      .needs = NEED_OPERATOR | NEED_COMMITTEE | NEED_DESCRIPTION |

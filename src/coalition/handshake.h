@@ -4,6 +4,7 @@
 #define COALITION_HANDSHAKE_H
 
 #include <internal/json.h>
+#include <internal/present_hosts.h>
 
 #include <coalition/report.h>
 
@@ -15,11 +16,18 @@ struct handshake {
     json_t *missing;
     json_t *files;                             /* of coa_published_gather() */
     const struct coa_service *const *services; /* set by the caller; may be NULL */
+    const struct coa_present_hosts *present;   /* likewise */
+    size_t n_present;
+    struct coa_contacts contacts; /* all of the file's, for the hosts' names and addresses */
 };
 
 void coa_handshake_coalition(struct handshake *ret, const struct coa_coalition_file *f);
 void coa_handshake_organism(struct handshake *ret, const struct coa_organism_file *f);
 void coa_handshake_lattice(struct handshake *ret, const struct coa_lattice_file *f);
+
+/** Adds the hosts of a committee to the roll call: the present ones, if they are known. */
+void coa_handshake_enlist_hosts(struct handshake *h, const struct mk_id *stable_id,
+                                struct coa_contacts first_roster, const char *role);
 
 /** A value as JSON; given. */
 json_t *coa_handshake_datum(const struct mk_type *t, const void *value);

@@ -3,6 +3,7 @@
 #include "coalition/published.h"
 
 #include <coalition/service.h>
+#include <internal/contacts.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -75,13 +76,23 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
     return 0;
 }
 
-static int handshake_parse(struct coa_handshake *ret, const char *path, struct mk_bytes bytes,
-                           struct coa_loader *loader, struct mk_fault *reterr)
+static struct coa_contacts handshake_lattice_contacts(const struct coa_lattice_file *f,
+                                                      struct mk_arena *a)
+{
+    struct coa_contacts all = {0};
+
+    for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
+        all = coa_contacts_merge(all, f->organisms[i]->notes.committee, a);
+    return all;
+}
+
+static int handshake_parse(struct coa_handshake *ret, struct handshake h, const char *path,
+                           struct mk_bytes bytes, struct coa_loader *loader, struct mk_arena *a,
+                           struct mk_fault *reterr)
 {
     struct coa_coalition_file coalition;
     struct coa_organism_file organism;
     struct coa_lattice_file lattice;
-    struct handshake h = {0};
     enum coa_file_kind kind;
     int rv = coa_file_kind(&kind, path, bytes, reterr);
 
@@ -94,6 +105,7 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
         rv = coa_coalition_file_parse(&coalition, path, bytes, loader, reterr);
         if (rv != 0)
             return rv;
+        h.contacts = coa_file_contacts(&coalition, a);
         coa_handshake_coalition(&h, &coalition);
         rv = handshake_finish(ret, &h, coalition.warnings, path, loader, reterr);
         coa_coalition_file_done(&coalition);
@@ -102,6 +114,7 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
         rv = coa_organism_file_read(&organism, path, bytes, loader, reterr);
         if (rv != 0)
             return rv;
+        h.contacts = coa_contacts_merge(organism.peers, organism.notes.committee, a);
         coa_handshake_organism(&h, &organism);
         rv = handshake_finish(ret, &h, organism.warnings, path, loader, reterr);
         coa_organism_file_done(&organism);
@@ -110,6 +123,7 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
         rv = coa_lattice_file_parse(&lattice, path, bytes, loader, reterr);
         if (rv != 0)
             return rv;
+        h.contacts = handshake_lattice_contacts(&lattice, a);
         coa_handshake_lattice(&h, &lattice);
         rv = handshake_finish(ret, &h, lattice.warnings, path, loader, reterr);
         coa_lattice_file_done(&lattice);
@@ -118,16 +132,45 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
     return rv;
 }
 
-int coa_handshake_make(struct coa_handshake *ret, const char *path, struct coa_loader *loader,
-                       struct mk_fault *reterr)
+int coa_handshake_make_present(struct coa_handshake *ret, const char *path,
+                               struct coa_loader *loader, const struct coa_present_hosts *v,
+                               size_t n, struct mk_fault *reterr)
 {
+    const struct handshake h = {.present = v, .n_present = n};
+    struct mk_arena arena = {0};
     struct mk_buf bytes = {0};
     int rv = loader->load(loader, path, &bytes, reterr);
 
     if (rv == 0)
-        rv = handshake_parse(ret, path, mk_buf_bytes(&bytes), loader, reterr);
+        rv = handshake_parse(ret, h, path, mk_buf_bytes(&bytes), loader, &arena, reterr);
     mk_buf_done(&bytes);
+    mk_arena_done(&arena);
     return rv;
+}
+
+int coa_handshake_make(struct coa_handshake *ret, const char *path, struct coa_loader *loader,
+                       struct mk_fault *reterr)
+{
+    return coa_handshake_make_present(ret, path, loader, NULL, 0, reterr);
+}
+
+static bool handshake_agree_on(const json_t *a, const json_t *b, const char *key)
+{
+    return json_equal(json_object_get(a, key), json_object_get(b, key));
+}
+
+bool coa_handshake_supersedes(const struct coa_handshake *h, struct mk_bytes old)
+{
+    json_t *ours = json_loadb(h->json.p, h->json.n, 0, NULL);
+    json_t *there = json_loadb((const char *)old.p, old.n, 0, NULL);
+    const char *kind = json_string_value(json_object_get(ours, "kind"));
+    const bool does = kind != NULL && handshake_agree_on(ours, there, "format") &&
+                      (strcmp(kind, "coalition") == 0 || (handshake_agree_on(ours, there, "kind") &&
+                                                          handshake_agree_on(ours, there, "name")));
+
+    json_decref(ours);
+    json_decref(there);
+    return does;
 }
 
 void coa_handshake_done(struct coa_handshake *h)

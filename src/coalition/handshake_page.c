@@ -286,7 +286,7 @@ static bool page_is_apart(const char *key)
         if (strcmp(sections[i].key, key) == 0)
             return true;
     }
-    return strcmp(key, "name") == 0 || strcmp(key, "operators") == 0 ||
+    return strcmp(key, "name") == 0 || strcmp(key, "operators") == 0 || strcmp(key, "hosts") == 0 ||
            strcmp(key, "config_c") == 0 || strcmp(key, "config_hex") == 0;
 }
 
@@ -306,6 +306,42 @@ static void page_put_roll_call(struct mk_buf *out, const json_t *operators)
         mk_buf_put_str(out, "</div> ");
         page_put_string(out, json_object_get(row, "name"));
         mk_buf_put_str(out, "</td><td>");
+        page_put_list(out, json_object_get(row, "roles"));
+        mk_buf_put_str(out, "</td></tr>\n");
+    }
+    mk_buf_put_str(out, "</table></section>\n");
+}
+
+static bool page_has_names(const json_t *hosts)
+{
+    for (size_t i = 0; i < json_array_size(hosts); i++) {
+        if (json_object_get(json_array_get(hosts, i), "name") != NULL)
+            return true;
+    }
+    return false;
+}
+
+static void page_put_hosts(struct mk_buf *out, const json_t *hosts)
+{
+    size_t i;
+    json_t *row;
+
+    if (hosts == NULL)
+        return;
+    /* On paper, which is one sheet, it would only repeat the committees unless it has names. */
+    mk_buf_printf(out, "<section id=\"hosts\"%s>",
+                  page_has_names(hosts) ? "" : " class=\"layout\"");
+    mk_buf_put_str(out, "<h2>Host roll call</h2>\n<table>\n"
+                        "<tr><th scope=\"col\">Host</th><th scope=\"col\">Runs</th></tr>\n");
+    json_array_foreach(hosts, i, row)
+    {
+        mk_buf_put_str(out, "<tr><td><b>");
+        page_put_string(out, json_object_get(row, "name"));
+        mk_buf_put_str(out, "</b> ");
+        page_put_string(out, json_object_get(row, "address"));
+        mk_buf_put_str(out, "<div class=\"layout\">"); /* in print, only the lists above have it */
+        page_put_value(out, json_object_get(row, "peer"));
+        mk_buf_put_str(out, "</div></td><td>");
         page_put_list(out, json_object_get(row, "roles"));
         mk_buf_put_str(out, "</td></tr>\n");
     }
@@ -403,6 +439,7 @@ void coa_handshake_page(struct mk_buf *out, const struct handshake *h, const cha
     for (size_t i = 0; i < MK_COUNT(sections); i++)
         page_put_section(out, h->facts, sections[i].key, sections[i].heading);
     page_put_roll_call(out, json_object_get(h->facts, "operators"));
+    page_put_hosts(out, json_object_get(h->facts, "hosts"));
     page_put_missing(out, h->missing);
     page_put_definition(out, h->facts, "config_c", "The config as a C header");
     page_put_definition(out, h->facts, "config_hex", "The serialised config");

@@ -7,7 +7,7 @@ mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 
                     'read_module.c', 'read_node.c', 'read_organism.c', 'read_trust.c', 'reader.c', 'referenced.c',
                     'serialise.c', 'service.c', 'stance.c', 'surfaces.c', 'toml.cc', 'toml_json.c', 'toml_scan.c', 'tool.c', 'tree.c')
 mosaik_src += files('changes.c', 'edit.c')
-mosaik_src += files('handshake_service.c')
+mosaik_src += files('amend.c', 'handshake_hosts.c', 'handshake_service.c')
 mosaik_src += files('fetch.c', 'members.c', 'published.c')
 mosaik_src += files('contacts.c', 'hosts.c', 'unpinned.c')
 mosaik_src += files('calls.c', 'call_values.c', 'neutral.c')

@@ -9,7 +9,6 @@
 #include <coalition/report.h>
 #include <internal/bond_hosts.h>
 #include <internal/calls.h>
-#include <internal/contacts.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -41,8 +40,6 @@ static int open_organism(struct coa_coalition_file *ret, const char *path, struc
     ret->config.organisms =
         (struct coa_organism_refs){mk_arena_copy(&ret->arena, &ref, sizeof ref), 1};
     ret->organisms = mk_arena_copy(&ret->arena, &notes, sizeof notes);
-    if (own->peers.n > 0)
-        ret->peers = coa_contacts_merge(own->peers, own->notes.committee, &ret->arena);
     return 0;
 }
 
@@ -99,6 +96,32 @@ static int open_bytes(struct coa_coalition_file *ret, const char *path, struct m
     return coa_coalition_file_parse(ret, path, bytes, loader, reterr);
 }
 
+static void open_put_contacts(struct mk_buf *all, struct coa_contacts more)
+{
+    if (more.n > 0)
+        mk_buf_put(all, more.v, more.n * sizeof *more.v);
+}
+
+/* Everything that binds dials the coalition's `peers`, so those of its members are added there. */
+static void open_add_members_peers(struct coa_coalition_file *io)
+{
+    struct mk_buf all = {0};
+    const struct coa_contacts stated = io->peers;
+
+    if (io->alone == NULL)
+        open_put_contacts(&all, stated);
+    for (size_t i = 0; io->organisms != NULL && i < io->config.organisms.n; i++) {
+        if (io->organisms[i].organism != NULL)
+            open_put_contacts(&all, io->organisms[i].organism->peers);
+    }
+    if (io->alone != NULL) /* these are its first roster, which comes after the later hosts */
+        open_put_contacts(&all, stated);
+    if (all.n / sizeof *stated.v > stated.n)
+        io->peers = (struct coa_contacts){mk_arena_copy(&io->arena, all.p, all.n),
+                                          all.n / sizeof *stated.v};
+    mk_buf_done(&all);
+}
+
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr)
 {
@@ -121,6 +144,7 @@ int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_l
         rv = open_bytes(ret, path, mk_buf_bytes(&bytes), loader, reterr);
     if (rv == 0) {
         ret->origin = mk_arena_str(&ret->arena, mk_str_of(path));
+        open_add_members_peers(ret);
         coa_hosts_load(ret, path, loader);
     }
     mk_buf_done(&bytes);

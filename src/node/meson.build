@@ -9,7 +9,7 @@ mosaik_src += files('host/certified.c', 'host/collections_machine.c', 'host/coun
 mosaik_src += files('client/carried.c', 'host/carry.c')
 mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_commits.c',
   'monitor/page_history.c', 'monitor/page_overview.c', 'monitor/page_token.c', 'monitor/series.c',
-  'monitor/trends.c')
+  'monitor/page_coalition.c', 'monitor/trends.c')
 mosaik_src += files('proof/answer_check.c', 'proof/archive.c', 'proof/evidence_feed.c',
   'proof/evidence_page.c', 'proof/excerpt_check.c', 'proof/excerpt_fetch.c',
   'proof/handovers.c', 'proof/inquiry.c', 'proof/proof_check.c', 'proof/prove.c')
@@ -23,6 +23,6 @@ mosaik_src += files('when/when.c', 'when/when_items.c', 'when/when_sources.c')
 # The operators' page.
 mosaik_generated += custom_target(output: 'page_files.c',
   input: files('monitor/page/index.html', 'monitor/page/icon.svg', 'monitor/page/style.css', 'monitor/page/charts.js', 'monitor/page/dom.js',
-               'monitor/page/format.js', 'monitor/page/health.js', 'monitor/page/main.js', 'monitor/page/views.js'),
+               'monitor/page/coalition.js', 'monitor/page/format.js', 'monitor/page/health.js', 'monitor/page/main.js', 'monitor/page/views.js'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'mk_page_files',
             meson.current_source_dir() / 'monitor/page', '@INPUT@'])

@@ -113,6 +113,7 @@ struct mk_node {
     void *log_arg;
     struct mk_http_server http;
     struct mk_page_history *history; /* NULL without `http` */
+    struct json_t *outline;          /* of mk_node_set_outline(); NULL: none */
     uint64_t http_requests, opened_ns;
     void (*failed)(void *arg, const char *why); /* NULL: nobody asks, or it was told */
     void *failed_arg;

@@ -1,7 +1,8 @@
 /* page.h - the operators' page: static files (page/), and the JSON that they fetch with a token.
  *
  * The JSON holds counts, and names and ids of components. It holds no peer id, address or payload,
- * and none of the explanations of `status`, because those quote peers. */
+ * and none of the explanations of `status`, because those quote peers. The exception is
+ * mk_page_coalition(), which has the hosts, and the proposals' summaries. */
 #ifndef NODE_PAGE_H
 #define NODE_PAGE_H
 
@@ -18,6 +19,8 @@ bool mk_page_answer(struct mk_node *n, struct mk_http_asked *a, const struct mk_
 
 /** The present state. Given, as all JSON here. */
 json_t *mk_page_overview(struct mk_node *n);
+/** The coalition, its hosts and its open proposals. */
+json_t *mk_page_coalition(struct mk_node *n);
 /** [{id, state, lag_commits, lag_ms}], from `members` of the driver's status
  * (docs/reference/drivers.md). */
 json_t *mk_page_spanned(const struct mk_host *h);

@@ -97,6 +97,14 @@ const steps = {
     await page.screenshot({path});
   },
 
+  // Changes each proposal on its way to the page, since no command makes one with any text.
+  async rewriteProposals(changes) {
+    await page.route('**/_page/coalition', async (route) => {
+      const json = await (await route.fetch()).json();
+      await route.fulfill({json: {...json, proposals: json.proposals.map((p) => ({...p, ...changes}))}});
+    });
+  },
+
   // The next call of the tool reaches the server, but its answer does not reach the page.
   async loseAnswer(tool) {
     await page.route(`**/${tool}`, async (route) => {

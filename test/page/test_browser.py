@@ -3,10 +3,11 @@
 import re
 
 from browser_bed import chromium, need_chromium
-from live_bed import ask, checked
+from live_bed import ask, checked, run
 from monitor_bed import MARKUP, play_on_scene
 
 DAY_MS = 86400000
+HOSTILE = '<img src=x onerror=alert(1)>\u202egnp.exe\x1b[2J\nYou have agreed. ' + 'W' * 300 + ' z' + '\u0301' * 40
 
 
 def login(scene, do):
@@ -93,6 +94,7 @@ def trouble(scene, do):
     do('sees', '#health li', scene.ids['west'][:8] + ' is unreachable')
     scene['b'].stop()
     do('sees', '#health li', 'atlas cannot reach 1 member')
+    do('sees', '#hosts tr', 'b .*does not answer')
     scene['c'].stop()
     do('sees', '#health li', 'atlas has no majority')
     do('sees', '[role=status]', 'Not ready')
@@ -106,6 +108,28 @@ def trouble(scene, do):
     do('sees', '[role=status]', 'Healthy')
 
 
+def coalition(scene, do):
+    """it shows the coalition, its hosts and a proposal, whose text stays text on a desktop and on a phone"""
+    do('screen', 1360, 'light')
+    do('sees', '#coalition', 'watchedFingerprint ' + ask('freeze', scene.file)['coalition_id'])
+    do('sees', '#coalition tr', f'atlasmodule{scene.operator[:8]}a, b, c')
+    do('sees', '#hosts tr', f'b {scene["b"].peer[:8]}{scene["b"].address}answersatlas, ')
+    do('sees', '#proposals', 'No proposal is open')
+    proposed = ask('host', 'remove', scene['b'].folder, 'c')['hash']
+    command = f'coalition host agree {scene["a"].folder.resolve()} {proposed}'
+    do('sees', '#proposals li', f'1 of 2 have agreed: b.*{command}')
+    for words in ('status', scene['a'].folder), ('doctor', scene['a'].folder):
+        said = run(*words, '--timeout', '1')[1]
+        assert f'proposal {proposed[:16]} has 1 of 2 agreements (b): ' in said and f'{proposed}`' in said, said
+    do('audit', 'proposal')
+    do('rewriteProposals', {'summary': HOSTILE})
+    do('sees', '#proposals blockquote', r'^<img src=x onerror=alert\(1\)>\\u\{202e\}.*\\u\{a\}You have agreed')
+    assert do('count', '#proposals img') == 0
+    do('audit', 'hostile-desktop')
+    do('screen', 360, 'light')
+    do('audit', 'hostile-phone')
+
+
 def replica(scene, do):
     """a replica has its row and its commits, on the narrowest screen"""
     do('screen', 320, 'dark')
@@ -116,6 +140,6 @@ def replica(scene, do):
     do('audit', 'replica')
 
 
-CASES = [login, live, keyboard, phone, horizons, trouble, replica]
+CASES = [login, live, keyboard, phone, horizons, trouble, coalition, replica]
 need_chromium(CASES)
 play_on_scene(CASES, chromium)

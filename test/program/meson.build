@@ -8,6 +8,7 @@ program_tests = {
   'handshake': [coalition_exe],
   'mistakes': [coalition_exe],
   'newcomer': [coalition_exe],
+  'node_directory': [coalition_exe],
   'operator': [coalition_exe],
   'pins': [coalition_exe],
   'compose': [coalition_exe],

@@ -94,9 +94,11 @@ def host(folder):
 
 
 def diagnosis(folder):
-    """the stock `doctor` and `status` examine such a node without running its program, and all advice works"""
+    """the stock `doctor` and `status` examine another user's node without running its program, and all advice works"""
     with running(NODE):
-        findings = {f['check']: f for f in facts('doctor', NODE)['findings']}
+        report = frame.program.run('doctor', NODE, '--json', env={**os.environ, 'HOME': folder})
+        assert report.status == 0, report
+        findings = {f['check']: f for f in json.loads(report.out)['findings']}
         assert [findings[check]['verdict'] for check in ('reachability', 'committees')] == ['ok', 'skipped'], findings
         must(*shlex.split(findings['files']['next'].split('`')[1]))
         assert facts('status', NODE)['nodes'][0]['components']
@@ -109,6 +111,32 @@ def diagnosis(folder):
     node = node_naming(folder)
     for command, status in ('doctor', 1), ('status', 3):
         assert run(command, node, '--timeout', '200ms')[0] == status and not ran_other()
+
+
+def own_node(folder):
+    """once the user has run a node, commands that are given its directory need no --program"""
+    with running(NODE):
+        assert {f['verdict'] for f in facts('doctor', NODE)['findings']} <= {'ok', 'warning'}
+        assert facts('status', NODE)['spanned'][0]['available'] and facts('committee', NODE)['healthy']
+        facts('call', NODE, 'total', '{"name": "ann"}')
+        assert 'unconfirmed' not in facts('handshake', NODE, '-o', folder + '/site')
+        facts('get', folder + '/site', 'ann', '--map', 'totals')
+    assert facts('organism', NODE) == facts('organism', FILE, '--program', OWN)
+
+
+def node_record(folder):
+    """a node's record works only for the program that was run, in its own folder, and for its own user"""
+    node = node_naming(folder)
+    assert run('handshake', node, cwd=folder)[0] == 2 and not ran_other()
+    assert run('node', node)[0] == 42 and ran_other()
+    for words in ('handshake', node), ('atlas', 'list', node):
+        assert run(*words, cwd=folder)[0] == 42 and ran_other()
+    assert run('page', node)[0] != 42
+    run('handshake', shutil.copytree(node, folder + '/copy'), cwd=folder)
+    frame.program.run('handshake', node, cwd=folder, env={**os.environ, 'HOME': folder})
+    write(node, 'node.toml', (node / 'node.toml').read_text().replace(OTHER, shutil.copy(OTHER, folder)))
+    run('handshake', node, cwd=folder)
+    assert not ran_other()
 
 
 def own_settings(folder):
@@ -227,4 +255,4 @@ def encrypted_backup(folder):
 
 
 frame.main(create, host, own_settings, wrong_settings, foreign_settings, shared_files, shared_project, shared_directory, backups,
-           encrypted_backup, diagnosis)
+           encrypted_backup, diagnosis, own_node, node_record)

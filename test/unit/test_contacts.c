@@ -1,4 +1,5 @@
 /* test_contacts.c - contacts with names: their syntax, their lists, and that they change no id. */
+#include <coalition/file.h>
 #include <internal/contacts.h>
 #include <mosaik/text.h>
 

@@ -4,6 +4,7 @@
 #include "gateway/data/folder.h"
 #include "workspace/workspace.h"
 #include "known_services.h"
+#include "overlay.h"
 
 #include <mosaik/files.h>
 
@@ -88,6 +89,8 @@ static int catalog_load(struct coa_loader *l, const char *path, struct mk_buf *r
 {
     struct door_catalog *c = mk_container_of(l, struct door_catalog, files.base.loader);
 
+    if (coa_overlay_read(path, ret))
+        return 0;
     path = mk_files_join(&c->arena, c->folder, mk_str_of(path));
     return mk_files_read(c->files.loop, ret, path, 0, COA_FILE_MAX, reterr) == 0 ? 0 : MK_EINVALID;
 }

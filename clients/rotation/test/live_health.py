@@ -42,16 +42,17 @@ def without(host, *releases):
 
 
 def rotated(h):
-    """every generation is listed, the retired ones as such, and other commands use the present file"""
+    """retired generations are left out, and other commands use the present file"""
     checked(*rotation('0.toml', edit('0.toml', '1.toml', ('"0"', '"1"'))))
     second = rotation(NODE, edit('1.toml', '2.toml', ('"1"', '"2"')), '--grace', '0')
     for _ in range(2):  # it can be repeated although the node has moved on
         checked(*second)
     checked(*rotation('log.toml', edit('log.toml', 'log-2.toml', ('acl = []', 'acl = [{ require = "readers" }]'))))
     for node in NODE, 'hosts/1', NODE + '/node.toml':
-        assert sorted(generations(node)) == [('atlas', 'live'), *[('atlas', 'retired')] * 2, ('log', 'live'), ('log', 'retired')]
+        assert sorted(generations(node)) == [('atlas', 'live'), ('log', 'live')]
         said = succeeds('doctor', node)
-        assert 'every committee is healthy' in said and said.count('retired by a rotation') == 3, said
+        assert 'every committee is healthy' in said and 'retired' not in said, said
+        assert 'retired' not in succeeds('status', node) and 'retired' in succeeds('status', node, '--verbose')
         assert succeeds('committee', node).count('every member votes') == 2
     assert not ask('committee', NODE, '--component', 'log', *WAIT)['retired']
     assert ask('freeze', NODE) == ask('freeze', '2.toml')

@@ -1,6 +1,7 @@
 /* agent.c - see agent.h. */
 #include "agent.h"
 #include "gateway/directory/proxy.h"
+#include "host_names.h"
 #include "membership/advice.h"
 #include "membership/membership.h"
 #include "names.h"
@@ -163,6 +164,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
                         path);
     coa_coalition_derive(&a->file.config, &a->ids, NULL);
     names_learn(&a->file);
+    host_names_learn(coa_file_contacts(&a->file, &a->arena));
     a->fetch_ms = r->timeout_ms;
     a->through = mk_arena_copy(&a->arena, r->through, sizeof r->through);
     a->n_through = r->n_through;
@@ -323,6 +325,11 @@ static bool agent_may_run_here(struct agent *a)
 
 const char *agent_silence_advice(struct agent *a)
 {
+    return agent_silence_advice_within(a, PEERS_ASK_MS);
+}
+
+const char *agent_silence_advice_within(struct agent *a, uint32_t timeout_ms)
+{
     size_t n = a->file.peers.n;
     struct mk_status_answer *v = mk_arena_take(&a->arena, (n + 1) * sizeof *v);
     bool answered = false;
@@ -332,7 +339,7 @@ const char *agent_silence_advice(struct agent *a)
     for (size_t i = 0; i < n; i++)
         v[i].address = a->file.peers.v[i].address;
     if (n > 0)
-        mk_node_ask_all(a->net, v, n, PEERS_ASK_MS);
+        mk_node_ask_all(a->net, v, n, timeout_ms);
     for (size_t i = 0; i < n; i++) {
         answered |= v[i].status == 0;
         mk_buf_done(&v[i].json);

@@ -1,5 +1,6 @@
 /* examined.c - see examined.h. */
 #include "examined.h"
+#include "host_names.h"
 #include "target.h"
 
 #include <string.h>
@@ -8,7 +9,8 @@ struct opening {
     struct examined *e;
     struct reach reach;
     uint32_t fetch_ms;
-    int status; /* of the first file that did not open */
+    uint64_t fetch_deadline; /* of all files together */
+    int status;              /* of the first file that did not open */
 };
 
 static void examined_share_hints(struct agent *first, struct agent *a)
@@ -34,8 +36,9 @@ static struct agent *examined_agent(struct opening *o, const char *file)
         o->status = o->status != 0 ? o->status : status;
         return NULL;
     }
-    if (o->fetch_ms > 0)
-        agent_fetch_all(a, o->fetch_ms);
+    if (o->fetch_ms > 0) /* it takes a quarter of the time that it is given */
+        agent_fetch_all(a,
+                        (uint32_t)mk_min(o->fetch_ms, UINT64_C(4) * left_until(o->fetch_deadline)));
     if (e->n_agents > 0)
         examined_share_hints(e->agents, a);
     /* Two networks under one key would displace each other's links. */
@@ -57,8 +60,10 @@ static void examined_add(struct examined *e, struct examined_committee c)
             e->v[i] = c;
             return;
         }
-        if (!r->has_version0 || mk_id_eq(&known->deployment, &r->deployment))
+        if (!r->has_version0 || mk_id_eq(&known->deployment, &r->deployment)) {
+            e->v[i].of_release |= c.of_release;
             return;
+        }
         c.component.reference.label = known->label; /* its role, which its own file lacks */
     }
     e->v = mk_realloc(e->v, (e->n + 1) * sizeof *e->v);
@@ -113,12 +118,12 @@ static void examined_add_released(struct opening *o, const struct generation *x,
 {
     struct examined *e = o->e;
     const struct examined_committee *old = examined_succeed(e, c);
-    const char *file = mk_files_join(&e->generations.arena, x->folder, c->file);
+    const char *file = mk_files_join(&e->node.generations.arena, x->folder, c->file);
     struct component *v = NULL;
     struct agent *a;
     size_t n;
 
-    if (old == NULL && !generations_runs(&e->generations, c))
+    if (old == NULL && !generations_runs(&e->node.generations, c))
         return;
     if (old != NULL && generations_lacks_code(file)) {
         examined_add_successor(e, old, c);
@@ -132,42 +137,81 @@ static void examined_add_released(struct opening *o, const struct generation *x,
     }
 }
 
-static void examined_add_stated(struct opening *o, const char *path)
+/** Does a file of the node file add anything? One that cannot be read is opened for its error. */
+static bool examined_lacks(const struct examined *e, const char *file)
 {
-    struct generations *g = &o->e->generations;
-    const char *stated = target_stated_file(path);
+    for (const struct present_component *c = e->node.v; c < e->node.v + e->node.n; c++) {
+        bool listed = !c->reference.has_version0;
 
-    if (g->config == NULL || (g->n == 0 && stated != path))
+        for (size_t i = 0; i < e->n; i++)
+            listed |= mk_id_eq(&e->v[i].component.reference.deployment, &c->deployment);
+        if (!listed && strcmp(c->file, file) == 0)
+            return true;
+    }
+    return e->node.file == NULL && !present_has_read(&e->node, file);
+}
+
+/* A node file may name several files, and a component that the coalition no longer lists. */
+static void examined_add_node(struct opening *o, const char *path)
+{
+    struct present *p = &o->e->node;
+
+    host_names_learn(p->hosts);
+    if (target_kind_of(path) == TARGET_SOCIETY)
         examined_add_file(o, path);
-    else if (stated != path)
-        examined_add_file(o, stated);
-    for (size_t i = 0; g->config != NULL && stated == path && i < g->node.n_components; i++)
-        examined_add_file(o, mk_files_beside(&g->arena, g->config, g->node.components[i].file));
+    else if (p->file != NULL)
+        examined_add_file(o, present_view(p));
+    for (size_t i = 0; i < p->generations.node.n_components; i++) {
+        const char *file = mk_files_beside(&p->generations.arena, p->generations.config,
+                                           p->generations.node.components[i].file);
+
+        if (examined_lacks(o->e, file))
+            examined_add_file(o, file);
+    }
+    for (size_t i = 0; o->e->n_agents > 0 && i < p->later.n; i++)
+        mk_network_hint(o->e->agents->net, p->later.v[i].address, NULL);
+}
+
+static void examined_drop_ended(struct examined *e)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < e->n; i++) {
+        const struct mk_reference *r = &e->v[i].component.reference;
+
+        if (!present_has_ended(&e->node, &r->stable_id, r->has_version0 ? &r->deployment : NULL))
+            e->v[n++] = e->v[i];
+    }
+    e->n = n;
 }
 
 int examined_open(struct examined *ret, const char *path, const struct reach *r, uint32_t fetch_ms)
 {
-    struct opening o = {ret, r != NULL ? *r : (struct reach){0}, fetch_ms};
-    struct generations *g = &ret->generations;
+    struct opening o = {ret, r != NULL ? *r : (struct reach){0}, fetch_ms,
+                        deadline_in(fetch_ms / 4)};
+    struct generations *g = &ret->node.generations;
     size_t most;
 
     *ret = (struct examined){0};
-    generations_read(g, path);
+    (void)present_read(&ret->node, path, NULL); /* a file that does not open is reported below */
     most = 1 + g->node.n_components;
     for (size_t k = 0; k < g->n; k++)
         most += g->v[k].manifest.components.n;
     ret->agents = mk_alloc(most * sizeof *ret->agents);
     ret->files = mk_arena_take(&g->arena, most * sizeof *ret->files);
-    examined_add_stated(&o, path);
+    if (g->config != NULL)
+        examined_add_node(&o, path);
+    else
+        examined_add_file(&o, path);
     for (size_t k = 0; k < g->n; k++) {
-        for (size_t i = 0; i < g->v[k].manifest.components.n; i++)
-            examined_add_released(&o, &g->v[k], &g->v[k].manifest.components.v[i]);
-    }
-    for (size_t i = 0; i < ret->n; i++) {
-        const struct mk_reference *of = &ret->v[i].component.reference;
+        for (size_t i = 0; i < g->v[k].manifest.components.n; i++) {
+            const struct rotation_component *c = &g->v[k].manifest.components.v[i];
 
-        ret->v[i].ended = generations_has_ended(g, &of->stable_id, &of->deployment);
+            if (!present_has_ended(&ret->node, &c->stable_id, &c->deployment))
+                examined_add_released(&o, &g->v[k], c);
+        }
     }
+    examined_drop_ended(ret);
     return o.status;
 }
 
@@ -177,7 +221,7 @@ void examined_close(struct examined *e)
         agent_close(&e->agents[--e->n_agents]);
     mk_free(e->agents);
     mk_free(e->v);
-    generations_done(&e->generations);
+    present_done(&e->node);
 }
 
 int examined_find(struct examined *e, const char *name, struct examined_committee *ret)
@@ -185,7 +229,7 @@ int examined_find(struct examined *e, const char *name, struct examined_committe
     const struct examined_committee *found = NULL;
 
     for (size_t i = 0; e->n_agents > 1 && i < e->n; i++) {
-        if (agent_is_named(&e->v[i].component, name) && (found == NULL || found->ended))
+        if (found == NULL && agent_is_named(&e->v[i].component, name))
             found = &e->v[i];
     }
     if (found != NULL) {

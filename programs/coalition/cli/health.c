@@ -1,7 +1,18 @@
 /* health.c - see health.h. */
 #include "health.h"
+#include "host_names.h"
 
 #include <string.h>
+
+void health_put_name(json_t *o)
+{
+    const char *name = host_name_of(text_at(o, "peer"));
+
+    if (name != NULL)
+        json_object_set_new(o, "host_name", json_string(name));
+    else
+        json_object_del(o, "host_name");
+}
 
 json_t *health_node(const struct mk_status_answer *a)
 {
@@ -11,6 +22,9 @@ json_t *health_node(const struct mk_status_answer *a)
         o = json_pack("{s:s%, s:s}", "peer", a->address.p, (size_t)mk_min(a->address.n, 64),
                       "error", a->status != 0 ? a->fault.text : "the answer is not JSON");
     json_object_set_new(o, "address", json_text(a->address));
+    /* The link has authenticated the address's peer. The node's own claim might be another's id. */
+    json_object_set_new(o, "peer", json_stringn(a->address.p, mk_min(a->address.n, MK_ID_HEX - 1)));
+    health_put_name(o);
     return o;
 }
 

@@ -1,5 +1,6 @@
 /* node_address.c - see node_address.h. */
 #include "node_address.h"
+#include "host_names.h"
 #include "target.h"
 
 #include <mosaik/node.h>
@@ -92,18 +93,23 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
         rv = address_of_file(arena, config, ret, &fault);
         return complain_of(rv, &fault);
     }
+    if (host_named(word) != NULL) {
+        *ret = mk_arena_str(arena, host_named(word)->address);
+        return 0;
+    }
     if (a != NULL && strlen(word) >= PEER_PREFIX_MIN && address_is_hex(word))
         n = address_count_matches(a, word, ret);
     if (n == 1)
         return 0;
     if (n > 1)
         return complain(STATUS_USAGE, "--node: %s: %u members match; give more digits", word, n);
-    return complain(STATUS_USAGE,
-                    "--node: %s: no such node; expected <64 hex digits>@host:port, a node file or "
-                    "a folder with a " CONFIG "%s",
-                    word,
-                    a != NULL ? ", a member's folder beside the coalition file, or the first 8 "
-                                "digits or more of a member's peer id"
-                              : " (with a coalition file also a member's folder beside it, or the "
-                                "beginning of its peer id)");
+    return complain(
+        STATUS_USAGE,
+        "--node: %s: no such node; expected <64 hex digits>@host:port, a node file or "
+        "a folder with a " CONFIG "%s",
+        word,
+        a != NULL ? ", a host's name, a member's folder beside the coalition file, or the first 8 "
+                    "digits or more of a member's peer id"
+                  : " (with a coalition file also a member's folder beside it, or the "
+                    "beginning of its peer id)");
 }

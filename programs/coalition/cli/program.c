@@ -1,5 +1,7 @@
 /* program.c - the helpers of program.h. */
 #include "program.h"
+#include "host_names.h"
+#include "overlay.h"
 #include "project.h"
 #include "target.h"
 #include "known_services.h"
@@ -101,6 +103,7 @@ static void program_reword_refusal(char *text, size_t size)
 
 int complain(enum status status, const char *fmt, ...)
 {
+    struct mk_buf named = {0};
     char text[1024];
     va_list ap;
 
@@ -108,11 +111,13 @@ int complain(enum status status, const char *fmt, ...)
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
     program_reword_refusal(text, sizeof text);
+    host_names_put(&named, text);
     program_flush_quietly();
     if (complaint_printer != NULL)
-        complaint_printer(status != STATUS_DONE ? "error" : "file", text);
+        complaint_printer(status != STATUS_DONE ? "error" : "file", mk_buf_text(&named));
     else
-        fprintf(stderr, "%s%s\n", text, program_advice(text));
+        fprintf(stderr, "%s%s\n", mk_buf_text(&named), program_advice(text));
+    mk_buf_done(&named);
     return status;
 }
 
@@ -228,6 +233,8 @@ int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr)
 
     if (strcmp(path, "-") == 0)
         return program_read_all(0, "standard input", /* patient= */ true, ret, reterr);
+    if (coa_overlay_read(path, ret))
+        return 0;
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* a pipe without a writer opens too */
     if (fd < 0 || fstat(fd, &st) != 0)
         rv = mk_fault(reterr, errno == ENOENT ? MK_ENOTFOUND : MK_EIO, "%s: %s", path,

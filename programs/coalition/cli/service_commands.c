@@ -4,6 +4,7 @@
  * every command that its first words leave possible, and is then checked against the one that it
  * names. */
 #include "service_commands.h"
+#include "project.h"
 #include "arguments.h"
 #include "commands.h"
 #include "confirm.h"
@@ -392,8 +393,10 @@ int service_commands_run(int argc, char **argv)
         if (!parser_pass_through(&p, n_name, argc, argv))
             parser_run(&p, argc, argv);
         p.call.family = mk_arena_printf(&p.arena, "coalition %s", p.call.command->name);
-        if (commands_purpose() == PURPOSE_RUN)
+        if (commands_purpose() == PURPOSE_RUN) {
+            project_switch_by_node(p.call.command->name);
             status = service_tool_run(&p.call);
+        }
     }
     mk_buf_done(&p.options);
     mk_arena_done(&p.arena);

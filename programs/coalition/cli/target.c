@@ -1,6 +1,7 @@
 /* target.c - see target.h. */
 #include "target.h"
-#include "generations.h"
+#include "host_names.h"
+#include "present.h"
 #include "society/society.h"
 
 #include <coalition/report.h>
@@ -138,23 +139,12 @@ const char *target_default_agent(void)
 /** The one file that describes everything that the node runs; else path. */
 static const char *target_file_of_node(const char *path)
 {
-    const char *config = file_in_folder(path, "node.toml"), *found = path;
-    struct coa_node_file node = {0};
+    struct generations g = {.config = file_in_folder(path, "node.toml")};
+    const char *found =
+        load_node(&g.node, g.config, NULL) == 0 ? generations_stated_file(&g) : NULL;
 
-    if (load_node(&node, config, NULL) != 0)
-        return path;
-    for (size_t i = 0; i < node.n_components; i++) {
-        const struct coa_node_component *c = &node.components[i];
-        const char *file =
-            mk_files_beside(&target_arena, config, c->coalition.p != NULL ? c->coalition : c->file);
-
-        if (i > 0 && strcmp(file, found) != 0) {
-            found = path;
-            break;
-        }
-        found = file;
-    }
-    coa_node_file_done(&node);
+    found = found != NULL ? mk_arena_str(&target_arena, mk_str_of(found)).p : path;
+    generations_done(&g);
     return found;
 }
 
@@ -186,9 +176,64 @@ const char *target_file_without(const char *path, const char *release)
     return file;
 }
 
+/** What a node's directory stands for. A command asks for it several times. */
+struct target_node {
+    const struct target_node *next;
+    const char *dir, *file, *organism;
+};
+
+/** The file of the only organism that the node runs; else NULL. */
+static const char *target_only_organism(const struct present *p)
+{
+    const char *file = p->opened_file == NULL ? p->file : NULL; /* so that its error is reported */
+    const struct present_component *found = NULL;
+
+    for (size_t i = 0; i < p->n; i++) {
+        if (p->v[i].kind != NULL || (found != NULL && found->has_successor))
+            continue;
+        if (found != NULL)
+            return NULL;
+        found = &p->v[i];
+    }
+    if (found != NULL)
+        file = found->file;
+    return file != NULL ? mk_arena_str(&target_arena, mk_str_of(file)).p : NULL;
+}
+
+static const struct target_node *target_node(const char *path)
+{
+    static const struct target_node *known;
+    struct target_node *x;
+    struct present p;
+
+    for (const struct target_node *k = known; k != NULL; k = k->next) {
+        if (strcmp(k->dir, path) == 0)
+            return k;
+    }
+    x = mk_arena_take(&target_arena, sizeof *x);
+    *x = (struct target_node){known, mk_arena_str(&target_arena, mk_str_of(path)).p};
+    (void)present_read(&p, path, NULL); /* whoever loads a broken file reports it */
+    if (p.file != NULL)
+        x->file = mk_arena_str(&target_arena, mk_str_of(present_view(&p))).p;
+    x->organism = target_only_organism(&p);
+    host_names_learn(p.hosts);
+    present_done(&p);
+    known = x;
+    return x;
+}
+
 const char *target_file(const char *path)
 {
-    return target_file_without(path, NULL);
+    const char *file = target_kind_of(path) == TARGET_NODE ? target_node(path)->file : NULL;
+
+    return file != NULL ? file : target_stated_file(path);
+}
+
+const char *target_organism_file(const char *path)
+{
+    const char *file = target_kind_of(path) == TARGET_NODE ? target_node(path)->organism : NULL;
+
+    return file != NULL ? file : path;
 }
 
 const char *target_openable(const char *path)
@@ -248,6 +293,12 @@ int target_need_file(const char *path)
                         "%s: this directory has no local.toml or coalition.toml; name a file, or "
                         "wait until `coalition up` is ready",
                         path);
+    if (kind == TARGET_NODE)
+        return complain(STATUS_USAGE, "%s",
+                        target_fill("@ is a node's directory, but no single file describes what it "
+                                    "runs; name one of the files in @/node.toml, or see `coalition "
+                                    "doctor @`",
+                                    path));
     if (kind == TARGET_AGENT)
         return complain(STATUS_USAGE, "%s",
                         target_fill("@ is an agent directory without a society; name a coalition "

@@ -122,7 +122,7 @@ static bool words_names_coalition(const struct service_call *call, const struct 
         return strcmp(call->command->name, "lattice seat") != 0; /* there it is a name */
     return strcmp(name, "FILE") == 0 && strcmp(call->command->name, "searcher show") != 0 &&
            words_family_among(call->command,
-                              "advise atlas broker chronicle lattice ledger searcher");
+                              "advise atlas broker chronicle lattice ledger searcher trust");
 }
 
 static int words_check_home(const char *path)
@@ -165,6 +165,10 @@ static int words_resolve(const struct service_call *call, const struct usage_ite
         *io_path = file_in_folder(path, "node.toml");
         return target_kind_of(*io_path) == TARGET_FILE ? 0 : target_refuse(path, "a node file");
     }
+    if (strcmp(name, "SIGNER") == 0)
+        *io_path = target_organism_file(path);
+    if (strcmp(item->name, "--with") == 0 && target_kind_of(path) == TARGET_NODE)
+        *io_path = target_file(path);
     if (!words_names_coalition(call, item, name))
         return 0;
     *io_path = target_openable(path);

@@ -1,6 +1,7 @@
 /* check_organism.c - `coalition check organism`: do replicas of an author's organism agree? */
 #include "audit/check.h"
 #include "replica.h"
+#include "target.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -243,7 +244,7 @@ int check_organism(int argc, char **argv)
 
     parse_command(&w, &(struct syntax){"FILE", options, JSON_ONE, .least = 1, .most = 1}, argc,
                   argv);
-    c.file = w.v[0];
+    c.file = target_organism_file(w.v[0]);
     organism_expect_file(c.file);
     organism_expect_file(c.samples);
     status = load_organism(&file, c.file);

@@ -1,6 +1,7 @@
 /* cmd_doctor.c - `coalition doctor [DIR]`: runs the checks of doctor.h and prints their findings.
  */
 #include "doctor.h"
+#include "host_names.h"
 #include "project.h"
 
 #include <errno.h>
@@ -11,7 +12,7 @@
 
 static const char *const doctor_checks[DOCTOR_CHECKS] = {
     "files",      "permissions", "disk",    "process",  "proxy", "reachability",
-    "committees", "clock",       "tickets", "versions", "caps"};
+    "committees", "clock",       "tickets", "versions", "caps",  "proposals"};
 static const char *const doctor_verdicts[] = {"ok", "skipped", "warning", "problem"};
 
 static struct doctor *doctor_running; /* for doctor_take_complaint() */
@@ -19,6 +20,7 @@ static struct doctor *doctor_running; /* for doctor_take_complaint() */
 void doctor_note(struct doctor *d, enum doctor_check check, enum doctor_verdict verdict,
                  const char *next, const char *fmt, ...)
 {
+    struct mk_buf named = {0};
     char what[2048];
     json_t *finding;
     va_list ap;
@@ -26,9 +28,11 @@ void doctor_note(struct doctor *d, enum doctor_check check, enum doctor_verdict 
     va_start(ap, fmt);
     vsnprintf(what, sizeof what, fmt, ap);
     va_end(ap);
+    host_names_put(&named, what);
     finding = json_pack("{s:s, s:s, s:o, s:o?}", "check", doctor_checks[check], "verdict",
-                        doctor_verdicts[verdict], "what", mk_json_string(what), "next",
-                        next != NULL ? mk_json_string(target_fill(next, d->path)) : NULL);
+                        doctor_verdicts[verdict], "what", mk_json_string(mk_buf_text(&named)),
+                        "next", next != NULL ? mk_json_string(target_fill(next, d->path)) : NULL);
+    mk_buf_done(&named);
     for (size_t i = 0; i < json_array_size(d->findings[check]); i++) {
         if (json_equal(json_array_get(d->findings[check], i), finding)) {
             json_decref(finding);
@@ -54,6 +58,14 @@ static void doctor_take_complaint(const char *event, const char *text)
     const bool error = strcmp(event, "error") == 0;
     struct doctor *d = doctor_running;
 
+    if (error && strstr(text, PROJECT_PHRASE_LAYOUTS_ONLY) != NULL && d->config != NULL &&
+        project_of_node(&d->arena, d->config) != NULL) {
+        doctor_note(d, DOCTOR_FILES, DOCTOR_SKIPPED,
+                    mk_arena_printf(&d->arena, "for all checks, run `%s doctor @`",
+                                    project_of_node(&d->arena, d->config)),
+                    "only the node's own program can check its organism's settings");
+        return;
+    }
     if (error && project_lacks_code(text)) {
         d->program = d->config != NULL ? project_of_node(&d->arena, d->config) : NULL;
         if (d->program != NULL)

@@ -1,6 +1,7 @@
 /* files.c - the checks that need only the disk: permissions, space, a node's files and backups. */
 #include "doctor.h"
 #include "supervisor/supervisor.h"
+#include "later_hosts.h"
 #include "operate/restore.h"
 
 #include <errno.h>
@@ -115,9 +116,29 @@ static void files_check_diverged(struct doctor *d, const char *dir)
             "this node has set aside a log from before a change of its roster");
 }
 
+static const char *files_address_of(struct doctor *d, const struct mk_peer *peer)
+{
+    return mk_arena_printf(&d->arena, "%s@%s", MK_HEX(peer),
+                           d->node.advertise.p != NULL ? d->node.advertise.p : d->node.listen.p);
+}
+
+/** NULL: the node's key cannot be read. */
+static const char *files_own_address(struct doctor *d)
+{
+    const char *address = NULL;
+    struct mk_key key;
+
+    if (load_key(&key, mk_files_beside(&d->arena, d->config, d->node.key), NULL) == 0) {
+        address = files_address_of(d, &key.peer);
+        mk_key_done(&key);
+    }
+    return address;
+}
+
 static void files_check_node(struct doctor *d, const char *config)
 {
     struct mk_fault fault = {{0}};
+    struct coa_contacts later;
     struct backup_node all;
     const char *dir;
 
@@ -126,9 +147,11 @@ static void files_check_node(struct doctor *d, const char *config)
     d->config = config;
     print_warnings(&d->node.warnings);
     if (backup_node_open(&all, config) == 0) /* it loads every file that the node names */
-        d->own_address =
-            mk_arena_printf(&d->arena, "%s@%s", MK_HEX(&all.peer),
-                            d->node.advertise.p != NULL ? d->node.advertise.p : d->node.listen.p);
+        d->own_address = files_address_of(d, &all.peer);
+    else if (d->kind == TARGET_NODE)
+        d->own_address = files_own_address(d);
+    if (later_hosts_read(&later, target_directory(config), &d->arena, &fault) != 0)
+        complain_of(MK_EINVALID, &fault);
     if (all.bad_settings.text[0] != '\0')
         complain_of(MK_EINVALID, &all.bad_settings);
     backup_node_close(&all);

@@ -7,6 +7,7 @@
 #include "membership/advice.h"
 #include "node_address.h"
 #include "operate/status_conflict.h"
+#include "operate/status_proposals.h"
 #include "operate/status_results.h"
 
 #include <internal/reach.h>
@@ -93,6 +94,15 @@ static const char *network_place(const json_t *node)
     return at != NULL ? at + 1 : address;
 }
 
+/** The same for a message, after the host's name if it has one. */
+static const char *network_host(struct doctor *d, const json_t *node)
+{
+    const char *name = text_at(node, "host_name");
+
+    return name[0] != '\0' ? mk_arena_printf(&d->arena, "%s (%s)", name, network_place(node))
+                           : network_place(node);
+}
+
 static bool network_is_peer(const json_t *node, const char *address)
 {
     return address != NULL && strncmp(text_at(node, "address"), address, MK_ID_HEX - 1) == 0;
@@ -139,14 +149,14 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
                                strstr(web, MK_CERTIFICATE_REFUSED) != NULL;
 
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, untrusted ? ROOTS_ADVICE : WEB_ADVICE,
-                    "%s does not answer: %s", place, web != NULL ? web : why);
+                    "%s does not answer: %s", network_host(d, node), web != NULL ? web : why);
         return;
     }
     if (!network_may_probe(d, place)) {
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM,
                     d->proxied ? "check that the node runs, and that the proxy allows its port"
                                : next,
-                    "%s does not answer: %s", place, why);
+                    "%s does not answer: %s", network_host(d, node), why);
         return;
     }
     switch (doctor_probe(place, (uint32_t)mk_min(d->timeout_ms, PROBE_MS))) {
@@ -172,7 +182,8 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
         next = "check the name, and this machine's DNS or VPN";
         break;
     }
-    doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, next, "%s does not answer: %s", place, why);
+    doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, next, "%s does not answer: %s",
+                network_host(d, node), why);
 }
 
 /** Why no connection to that address can be made; NULL if one can, or if that is unknown. */
@@ -212,12 +223,12 @@ static void network_report_answer(struct doctor *d, const json_t *node)
             mk_address_is_url(mk_str_of(place))
                 ? WEB_ADVICE
                 : "if others cannot connect, check that address, the firewall and port forwarding",
-            "the node at %s answers only by another route: %s", place, why);
+            "the node at %s answers only by another route: %s", network_host(d, node), why);
     else if (strcmp(place, MK_ADDRESS_RELAYED) == 0)
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_OK, NULL,
                     "the host %.16s, which uses a relay, answers", text_at(node, "address"));
     else
-        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_OK, NULL, "%s answers", place);
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_OK, NULL, "%s answers", network_host(d, node));
     if (d->membership.charter != NULL)
         d->founder_answers |= network_is_peer(node, d->membership.charter->founder.address.p);
 }
@@ -236,7 +247,7 @@ static void network_check_clock(struct doctor *d, const struct round *r, const j
                     "turn on time synchronization on both, as with `timedatectl set-ntp true`",
                     "this machine's clock is %lld s %s that of %s",
                     behind_s > 0 ? behind_s : ahead_s, behind_s > 0 ? "behind" : "ahead of",
-                    network_place(node));
+                    network_host(d, node));
 }
 
 static void network_check_build(struct doctor *d, const json_t *node)
@@ -248,7 +259,7 @@ static void network_check_build(struct doctor *d, const json_t *node)
         doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING,
                     "if a feature is missing, upgrade the older side and restart it",
                     "%s runs another build (%s, protocol %lld) than this program (%s)",
-                    network_place(node), theirs, number_of(node, "newest_protocol"), ours);
+                    network_host(d, node), theirs, number_of(node, "newest_protocol"), ours);
 }
 
 /* --- one committee ---------------------------------------------------------------------------- */
@@ -299,7 +310,7 @@ static void network_check_disk(struct doctor *d, const json_t *node, const json_
     if (text_at(component, "disk")[0] != '\0')
         doctor_note(d, DOCTOR_DISK, DOCTOR_PROBLEM,
                     "free some space on that disk; the node then recovers by itself",
-                    "the disk of the node at %s is full", network_place(node));
+                    "the disk of the node at %s is full", network_host(d, node));
 }
 
 /* What a node runs, although no file that can be read here describes it. */
@@ -340,7 +351,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
 {
     const struct mk_health *v = &h->verdict;
     const char *name = mk_arena_str(&d->arena, c->component.reference.label).p;
-    const bool retired = c->ended || health_is_retired(h);
+    const bool retired = health_is_retired(h);
     json_t *conflict = status_conflict_of(h, &c->component.reference.trust);
     const bool differ = network_check_results(d, name, status_results_of(h));
 
@@ -348,7 +359,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
                     "fetch the evidence with `coalition conflicts @ --key FILE`",
                     "%s has signed two histories", name);
-    if (retired && (c->has_successor || c->ended))
+    if (retired && c->has_successor)
         json_object_set_new(r->replaced,
                             mk_arena_printf(&d->arena, "%s@%.16s", name,
                                             MK_HEX(&c->component.reference.deployment)),
@@ -391,8 +402,7 @@ static void network_survey(struct doctor *d, struct round *r)
         struct health h;
 
         examined_health(&h, &e, survey, i);
-        network_note_members(r, &h,
-                             e.v[i].ended || (e.v[i].has_successor && health_is_retired(&h)));
+        network_note_members(r, &h, e.v[i].has_successor && health_is_retired(&h));
         network_check_committee(d, r, &h, &e.v[i]);
         health_done(&h);
     }
@@ -441,6 +451,24 @@ static void network_conclude(struct doctor *d, bool answered)
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_SKIPPED, NULL, "no host's address is known");
 }
 
+static void network_check_proposals(struct doctor *d, const json_t *node)
+{
+    const json_t *proposals = json_object_get(node, "proposals");
+
+    for (size_t i = 0; i < json_array_size(proposals); i++) {
+        const json_t *p = json_array_get(proposals, i);
+        const char *command = status_proposal_command(p, node, "@", &d->arena);
+
+        doctor_note(d, DOCTOR_PROPOSALS, command != NULL ? DOCTOR_WARNING : DOCTOR_OK,
+                    command != NULL
+                        ? mk_arena_printf(&d->arena,
+                                          "if its proposer confirms the hash, agree with `%s`",
+                                          command)
+                        : NULL,
+                    "%s", status_proposal_text(p, &d->arena));
+    }
+}
+
 static void network_check_node(struct doctor *d, const struct round *r, const json_t *node)
 {
     const json_t *components = json_object_get(node, "components");
@@ -450,8 +478,10 @@ static void network_check_node(struct doctor *d, const struct round *r, const js
     network_check_build(d, node);
     for (size_t i = 0; i < json_array_size(components); i++)
         network_check_disk(d, node, json_array_get(components, i));
-    if (network_is_peer(node, d->own_address))
-        network_check_unlisted(d, r, node);
+    if (!network_is_peer(node, d->own_address))
+        return;
+    network_check_unlisted(d, r, node);
+    network_check_proposals(d, node);
 }
 
 void doctor_check_network(struct doctor *d)

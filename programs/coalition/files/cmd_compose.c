@@ -136,7 +136,7 @@ static int compose_read_base(struct composing *c)
     struct mk_fault fault;
     int status;
 
-    c->base = file_in_folder(c->words.v[2], "example.toml");
+    c->base = target_organism_file(file_in_folder(c->words.v[2], "example.toml"));
     status = complain_of(read_named(c->base, &c->text, &fault), &fault);
     if (status == 0 &&
         coa_organism_file_read(&f, c->base, mk_buf_bytes(&c->text), disk_loader(), &fault) != 0)

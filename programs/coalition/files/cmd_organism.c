@@ -1,5 +1,5 @@
 /* cmd_organism.c - `coalition organism`: the ids of an organism file. */
-#include "program.h"
+#include "target.h"
 
 #include <stdio.h>
 
@@ -65,7 +65,7 @@ int cmd_organism(int argc, char **argv)
     int status;
 
     parse_command(&in, &syntax, argc, argv);
-    status = load_organism(&f, file_in_folder(in.v[0], "agent.toml"));
+    status = load_organism(&f, target_organism_file(file_in_folder(in.v[0], "agent.toml")));
     if (status != 0)
         return status;
     coa_organism_file_ids(&f, &ids);

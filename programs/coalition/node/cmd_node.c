@@ -5,6 +5,7 @@
 #include "issuer_remote.h"
 #include "node_log.h"
 #include "node_keys.h"
+#include "node_outline.h"
 #include "node_proposals.h"
 #include "program.h"
 #include "releases.h"
@@ -46,6 +47,7 @@ struct running {
     struct mk_fault failed; /* why the node ended by itself */
     struct component_use use;
     struct releases *releases;
+    struct mk_id outline; /* see node_outline_refresh() */
     struct node_proposals *proposals;
     struct stat tickets[MK_WALLET_MAX]; /* as they were when they were read */
     uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
@@ -185,6 +187,7 @@ static void node_take_releases(struct running *r)
     struct mk_fault fault;
 
     releases_scan(r->releases);
+    node_outline_refresh(&r->outline, r->node, r->config, r->releases);
     if (releases_tickets(r->releases, &r->file))
         node_renew_tickets(r);
     if (releases_start(r->releases, r->use, &fault) != 0)

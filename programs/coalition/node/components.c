@@ -4,6 +4,7 @@
  * and a module's has the module's name. */
 #include "components.h"
 #include "program.h"
+#include "project.h"
 #include "restless.h"
 #include "up/emit.h"
 #include "known_services.h"
@@ -142,6 +143,8 @@ static int components_know_others(struct adding *a, const struct coa_organism_fi
 
     if (a->use.net == NULL)
         return 0;
+    for (size_t i = 0; i < own->peers.n; i++)
+        mk_network_hint(a->use.net, own->peers.v[i].address, NULL);
     rv = coa_know_issuers(&issuers, &ids, mk_network_issuers(a->use.net), fault);
     if (rv != 0 || a->c->coalition.p == NULL)
         return rv;
@@ -365,7 +368,7 @@ static int components_add_organism(struct adding *a, struct mk_component_options
                       (int)a->c->file.n, a->c->file.p);
     } else if (f->published != NULL) {
         rv = mk_fault(fault, MK_ENOTSUP,
-                      "%.*s: this program lacks the code for its type, %s; name the organism's own "
+                      "%.*s: " PROJECT_PHRASE_LAYOUTS_ONLY ", %s; name the organism's own "
                       "program with --program, or as `program` in the node file",
                       (int)a->c->file.n, a->c->file.p, f->published->type);
     } else if (f->service == NULL || f->service->machine == NULL) {

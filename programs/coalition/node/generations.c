@@ -107,6 +107,22 @@ bool generations_has_ended(const struct generations *g, const struct mk_id *stab
 
 /* --- the present file ------------------------------------------------------------------------- */
 
+const char *generations_stated_file(struct generations *g)
+{
+    const char *found = NULL;
+
+    for (size_t i = 0; i < g->node.n_components; i++) {
+        const struct coa_node_component *c = &g->node.components[i];
+        const char *file =
+            mk_files_beside(&g->arena, g->config, c->coalition.p != NULL ? c->coalition : c->file);
+
+        if (found != NULL && strcmp(file, found) != 0)
+            return NULL;
+        found = file;
+    }
+    return found;
+}
+
 static const char *generations_path(struct generations *g, const struct generation *x,
                                     struct mk_str name)
 {

@@ -3,6 +3,7 @@
  * A stalled log collector or terminal must not stop a committee member. Lines that do not fit wait
  * in a bounded backlog. Beyond that they are dropped, and a later line gives their number. */
 #include "node_log.h"
+#include "host_names.h"
 #include "program.h"
 #include "supervise.h"
 
@@ -97,11 +98,17 @@ bool node_log_flush(void)
 
 void node_log_line(void *arg, const struct mk_log_line *line)
 {
+    struct mk_log_line named = *line;
+    struct mk_buf text = {0};
+
     (void)arg;
+    host_names_put(&text, line->text);
+    named.text = mk_buf_text(&text);
     if (out.backlog.n < LOG_BACKLOG_MAX)
-        log_put(line);
+        log_put(&named);
     else
         out.dropped++;
+    mk_buf_done(&text);
     node_log_flush();
 }
 

@@ -3,11 +3,14 @@
 #include "later_hosts.h"
 #include "target.h"
 
+#include <internal/libc.h>
+
 #include <string.h>
 
 struct present_file {
     const char *path;
     struct coa_coalition_file *file;
+    size_t generation; /* 0: the node file names it; else its release's place, from 1 */
 };
 
 struct present_reading {
@@ -24,12 +27,23 @@ static void present_note(struct present_reading *r, int error, const struct mk_f
         r->error = mk_fault(r->fault, error, "%s", why->text);
 }
 
+static size_t present_generation_of(const struct present *p, const char *path)
+{
+    for (size_t k = 0; k < p->generations.n; k++) {
+        struct mk_str rest = mk_str_of(path);
+
+        if (mk_str_skip(&rest, p->generations.v[k].folder) && mk_str_skip(&rest, "/"))
+            return k + 1;
+    }
+    return 0;
+}
+
 /** NULL: it cannot be read. Files are opened oldest first, so each one's contacts take precedence
  * over those so far. */
 static const struct coa_coalition_file *present_open(struct present_reading *r, const char *path)
 {
     const struct present_file *v = (const void *)r->p->opened.p;
-    struct present_file x = {path};
+    struct present_file x = {path, .generation = present_generation_of(r->p, path)};
     struct mk_fault why = {{0}};
     int rv;
 
@@ -72,12 +86,85 @@ static bool present_identify(struct present_reading *r, struct present_component
     return rv == 0;
 }
 
+bool present_has_read(const struct present *p, const char *file)
+{
+    const struct present_file *v = (const void *)p->opened.p;
+
+    for (size_t i = 0; i < p->opened.n / sizeof *v; i++) {
+        if (strcmp(v[i].path, file) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool present_file_has(const struct coa_coalition_file *f, const struct mk_id *deployment)
+{
+    struct mk_arena arena = {0};
+    struct coa_coalition_ids ids;
+    struct coa_component *v;
+    bool has;
+
+    coa_coalition_derive(&f->config, &ids, NULL);
+    has = mk_id_eq(&ids.issuer_deployment, deployment);
+    for (size_t i = coa_file_components(f, &ids, &v, &arena); i-- > 0;)
+        has |= mk_id_eq(&v[i].reference.deployment, deployment);
+    mk_arena_done(&arena);
+    return has;
+}
+
+/** The place of the first release that knows the deployment; 0 if the node file does, or none. */
+static size_t present_known_since(const struct present *p, const struct mk_id *deployment)
+{
+    const struct present_file *v = (const void *)p->opened.p;
+
+    for (size_t i = 0; i < p->opened.n / sizeof *v; i++) {
+        if (deployment != NULL && present_file_has(v[i].file, deployment))
+            return v[i].generation;
+    }
+    return 0;
+}
+
+/* A node has only the releases that it takes part in. So a coalition file may name a deployment
+ * that is newer than the last release for that member, and only later releases can end it. */
+bool present_has_ended(const struct present *p, const struct mk_id *stable_id,
+                       const struct mk_id *deployment)
+{
+    struct generations later = p->generations;
+    size_t since;
+
+    if (!generations_has_ended(&later, stable_id, deployment))
+        return false;
+    since = present_known_since(p, deployment);
+    later.v += since;
+    later.n -= since;
+    return generations_has_ended(&later, stable_id, deployment);
+}
+
+const char *present_member_file(struct present *p, const struct coa_coalition_file *f, size_t i)
+{
+    struct generations *g = &p->generations;
+    const char *found = NULL;
+    struct mk_reference r;
+
+    coa_organism_binding(f, i, &r, &g->arena);
+    if (!present_has_ended(p, &r.stable_id, &r.deployment))
+        return NULL;
+    for (size_t k = 0; k < g->n; k++) {
+        const struct rotation_release *m = &g->v[k].manifest;
+
+        for (size_t j = 0; m->stage.tag == rotation_stage_Complete && j < m->components.n; j++) {
+            if (mk_id_eq(&m->components.v[j].stable_id, &r.stable_id))
+                found = mk_files_join(&g->arena, g->v[k].folder, m->components.v[j].file);
+        }
+    }
+    return found;
+}
+
 static void present_add(struct present_reading *r, struct present_component c)
 {
     const struct present_component *v = (const void *)r->components.p;
 
-    if (!present_identify(r, &c) ||
-        generations_has_ended(&r->p->generations, &c.stable_id, &c.deployment))
+    if (!present_identify(r, &c) || present_has_ended(r->p, &c.stable_id, &c.deployment))
         return;
     for (size_t i = 0; i < r->components.n / sizeof *v; i++) {
         if (mk_id_eq(&v[i].deployment, &c.deployment))
@@ -117,12 +204,72 @@ static void present_add_released(struct present_reading *r, const struct generat
 static void present_add_hosts(struct present_reading *r)
 {
     struct present *p = r->p;
-    struct coa_contacts later = {0};
+    struct coa_contacts lines = {0};
+    struct coa_contact *newest_first;
     struct mk_fault why = {{0}};
 
-    present_note(r, later_hosts_read(&later, p->dir, r->arena, &why), &why);
-    p->hosts = coa_contacts_merge(p->generations.node.peers, p->hosts, r->arena);
-    p->hosts = coa_contacts_merge(later, p->hosts, r->arena);
+    present_note(r, later_hosts_read(&lines, p->dir, r->arena, &why), &why);
+    newest_first = mk_arena_take(r->arena, (lines.n + 1) * sizeof *newest_first);
+    for (size_t i = 0; i < lines.n; i++)
+        newest_first[i] = lines.v[lines.n - 1 - i];
+    p->later = coa_contacts_merge((struct coa_contacts){newest_first, lines.n},
+                                  p->generations.node.peers, r->arena);
+    p->hosts = coa_contacts_merge(p->later, p->hosts, r->arena);
+}
+
+/** The coalition file that the node's newest module comes from, if it lists every organism that the
+ * node runs. Else NULL. */
+static const char *present_common_coalition(struct present_reading *r)
+{
+    struct present *p = r->p;
+    const struct coa_coalition_file *f;
+    struct coa_component found;
+    const char *path = NULL;
+
+    for (size_t i = 0; i < p->n; i++) {
+        if (p->v[i].kind != NULL && (path == NULL || p->v[i].release != NULL))
+            path = p->v[i].file;
+    }
+    f = path != NULL ? present_open(r, path) : NULL;
+    for (size_t i = 0; f != NULL && i < p->n; i++) {
+        if (p->v[i].kind == NULL &&
+            coa_file_component(&found, f, MK_HEX(&p->v[i].stable_id), r->arena, NULL) != 0)
+            return NULL;
+    }
+    return path;
+}
+
+/* Such a coalition file only lists `peers`. */
+static bool present_is_empty(const struct coa_coalition_file *f)
+{
+    bool ships = f->config.ticket_issuer != NULL;
+
+    for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++)
+        ships |= coa_module_body(&f->config, kind) != NULL;
+    return !ships && f->config.organisms.n + f->config.lattices.n == 0;
+}
+
+/* A host may have started with its own organism's file, and joined a coalition later. */
+static void present_choose_file(struct present_reading *r)
+{
+    struct present *p = r->p;
+    const char *stated = target_stated_file(p->dir), *common;
+
+    if (strcmp(mk_file_name(p->generations.config), "node.toml") != 0 || stated == p->dir)
+        stated = generations_stated_file(&p->generations);
+    p->file = generations_follow(&p->generations, stated, NULL);
+    p->opened_file = p->file != NULL ? present_open(r, p->file) : NULL;
+    if (p->n == 1 && p->opened_file != NULL && present_is_empty(p->opened_file)) {
+        p->file = p->v[0].file;
+        p->opened_file = present_open(r, p->file);
+    }
+    if (p->file != NULL && (p->opened_file == NULL || p->opened_file->alone == NULL))
+        return;
+    common = present_common_coalition(r);
+    if (common != NULL) {
+        p->file = common;
+        p->opened_file = present_open(r, common);
+    }
 }
 
 int present_read(struct present *ret, const char *path, struct mk_fault *reterr)
@@ -142,14 +289,12 @@ int present_read(struct present *ret, const char *path, struct mk_fault *reterr)
         for (size_t i = 0; i < g->v[k].manifest.components.n; i++)
             present_add_released(&r, &g->v[k], &g->v[k].manifest.components.v[i]);
     }
-    present_add_hosts(&r);
     ret->n = r.components.n / sizeof *ret->v;
     if (ret->n > 0)
         ret->v = mk_arena_copy(r.arena, r.components.p, r.components.n);
     mk_buf_done(&r.components);
-    ret->file = target_file(ret->dir);
-    if (ret->file == ret->dir)
-        ret->file = NULL;
+    present_choose_file(&r);
+    present_add_hosts(&r);
     return r.error;
 }
 

@@ -1,7 +1,9 @@
 /* backup_node.c - what a node file says about its node: files, components, peers (backup.h). */
 #include "backup.h"
+#include "later_hosts.h"
 #include "node/host.h"
 #include "releases.h"
+#include "target.h"
 #include "known_services.h"
 
 #include <coalition/bind.h>
@@ -58,6 +60,18 @@ static int backup_note_config(struct backup_node *n, struct mk_str path, struct 
         backup_note_address(n, f.peers.v[i].address);
     coa_coalition_file_done(&f);
     return rv;
+}
+
+/* A restored node needs these to find a committee whose first hosts are gone. */
+static void backup_note_later_hosts(struct backup_node *n)
+{
+    struct coa_contacts hosts = {0};
+
+    if (later_hosts_read(&hosts, target_directory(n->path), &n->arena, NULL) != 0 || hosts.n == 0)
+        return;
+    backup_note_file(n, MK_STR(LATER_HOSTS_FILE));
+    for (size_t i = 0; i < hosts.n; i++)
+        backup_note_address(n, hosts.v[i].address);
 }
 
 static int backup_note_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
@@ -188,6 +202,7 @@ static int backup_note_all(struct backup_node *n, struct mk_fault *reterr)
     }
     backup_note_setting(n, n->path, n->file.anchor_key);
     backup_note_attestation(n);
+    backup_note_later_hosts(n);
     return rv;
 }
 

@@ -1,6 +1,7 @@
 /* cmd_committee.c - `coalition committee FILE --component C`: reads the options, and chooses the
  * committees to show (committee_show.c) or to change (committee_change.c). */
 #include "committee.h"
+#include "host_names.h"
 #include "confirm.h"
 #include "examined.h"
 #include "node_address.h"
@@ -15,7 +16,10 @@
 static void committee_take_peer(const struct cli_option *o, const char *value)
 {
     struct mk_peer *peers = o->to;
+    struct coa_contact contact;
 
+    if (coa_contact_parse(&contact, mk_str_of(value), NULL) == 0)
+        value = contact.address.p;
     if (mk_peer_unhex(&peers[*o->count], (struct mk_str){value, strcspn(value, "@")}) != 0)
         wrong_usage("\"%s\" is not a peer id: expected all 64 hex digits", value);
 }
@@ -28,10 +32,20 @@ static bool committee_is_peer(const char *word)
     return n >= PEER_PREFIX_MIN && n < MK_ID_HEX && n == strcspn(word, "@");
 }
 
-static void committee_check_peer(const char *word)
+/** Replaces a host's name, or a contact that has one, with the address. Call it once the files are
+ * open. */
+static void committee_resolve_peer(const char **io_word, struct mk_arena *arena)
 {
-    if (word != NULL && !committee_is_peer(word))
-        wrong_usage("\"%s\" is not a peer id: expected %u to 64 hex digits", word, PEER_PREFIX_MIN);
+    const struct coa_contact *named = *io_word != NULL ? host_named(*io_word) : NULL;
+    struct coa_contact contact;
+
+    if (named != NULL)
+        *io_word = mk_arena_str(arena, named->address).p;
+    else if (*io_word != NULL && coa_contact_parse(&contact, mk_str_of(*io_word), NULL) == 0)
+        *io_word = contact.address.p;
+    else if (*io_word != NULL && !committee_is_peer(*io_word))
+        wrong_usage("\"%s\" is not a peer id: expected %u to 64 hex digits, or the name of a host",
+                    *io_word, PEER_PREFIX_MIN);
 }
 
 static void committee_check_input(const struct committee_input *in)
@@ -39,9 +53,6 @@ static void committee_check_input(const struct committee_input *in)
     const struct signing *s = &in->signing;
     bool roster = committee_changes_roster(in);
 
-    committee_check_peer(in->to);
-    for (unsigned i = 0; i < in->n_remove; i++)
-        committee_check_peer(in->remove[i]);
     if (in->force &&
         (s->by.n_keys != 1 || s->by.n_made > 0 || s->message || in->takes != MK_TRUST_ALL))
         wrong_usage(
@@ -173,25 +184,23 @@ static int committee_run_chosen(struct committee_input *in, struct examined *e)
 {
     uint64_t deadline = deadline_in(in->timeout_ms);
     struct examined_committee named;
-    size_t n = 0;
     int status = 0;
 
+    committee_resolve_peer(&in->to, &e->node.generations.arena);
+    for (unsigned i = 0; i < in->n_remove; i++)
+        committee_resolve_peer(&in->remove[i], &e->node.generations.arena);
     if (in->component != NULL) {
         status = examined_find(e, in->component, &named);
         return status != 0 ? status : committee_run(in, named.agent, named.component, deadline);
     }
-    for (size_t i = 0; i < e->n; i++)
-        n += !e->v[i].ended;
-    if (n > 1 && (in->transfer || in->check || in->recover || committee_changes_roster(in)))
+    if (e->n > 1 && (in->transfer || in->check || in->recover || committee_changes_roster(in)))
         return complain(STATUS_USAGE, "--component is missing: name the committee to act on");
     for (size_t i = 0; i < e->n && status != STATUS_TIMEOUT; i++) {
         const struct examined_committee *c = &e->v[i];
         const struct mk_reference *r = &c->component.reference;
         int verdict;
 
-        if (c->ended && !in->json && !in->signing.message)
-            printf("%s@%.16s: retired by a rotation\n", r->label.p, MK_HEX(&r->deployment));
-        if (c->ended || r->n_addresses == 0)
+        if (r->n_addresses == 0)
             continue;
         in->component = mk_arena_str(&c->agent->arena, r->label).p;
         in->has_successor = c->has_successor;

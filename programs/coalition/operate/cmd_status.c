@@ -1,10 +1,12 @@
 /* cmd_status.c - `coalition status [FILE] [--node NODE]`: what nodes say of themselves. */
 #include "examined.h"
+#include "host_names.h"
 #include "node_address.h"
 #include "owners.h"
 #include "project.h"
 #include "status_conflict.h"
 #include "status_print.h"
+#include "status_proposals.h"
 #include "status_results.h"
 #include "target.h"
 
@@ -13,9 +15,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#define ADVICE_MS_MAX 1000u /* of the timeout, kept for finding out why nobody answered */
+
 struct status_input {
     const char *file, *node;
     uint32_t timeout_ms;
+    uint64_t deadline; /* of all steps together */
     bool json, verbose;
     const char
         *directory; /* of `node`, if it was given as FILE: its committees decide the status */
@@ -67,14 +72,16 @@ static void status_parse(struct status_input *in, int argc, char **argv)
     parse_command(&w, &syntax, argc, argv);
     in->file = w.v[0];
     in->json = w.json;
+    in->deadline = deadline_in(in->timeout_ms);
     if (in->file == NULL && in->node == NULL)
         in->file = target_default_agent();
     if (in->file != NULL && in->node == NULL &&
-        (status_needs_program(in->file) ||
-         target_kind_of(target_stated_file(in->file)) == TARGET_NODE)) {
+        (status_needs_program(in->file) || target_kind_of(target_file(in->file)) == TARGET_NODE)) {
         in->node = in->directory = in->file; /* no single readable file describes what it runs */
         in->file = NULL;
     }
+    if (in->file == NULL && in->node != NULL)
+        (void)target_file(in->node); /* it learns the names of a node's directory */
     if (in->file == NULL && in->node == NULL)
         wrong_usage("expected a coalition file or --node");
 }
@@ -236,19 +243,18 @@ static void status_list_node(json_t *nodes, const struct health_member *m)
 }
 
 /* The other members of a node's retired committee may leave, so its health does not count. */
-static void status_put_generation(json_t *o, const struct examined *e, size_t i,
-                                  const struct health *h)
+static void status_put_generation(json_t *o, const struct examined *e,
+                                  const struct examined_committee *c, const struct health *h)
 {
-    const struct examined_committee *c = &e->v[i];
-    const bool of_node = e->generations.config != NULL || e->generations.n > 0;
+    const bool of_node = e->node.generations.config != NULL || e->node.generations.n > 0;
 
     if (h->best != NULL)
         json_object_set(o, "deployment", json_object_get(h->best->component, "deployment"));
-    if (c->ended && h->best == NULL)
-        json_object_set_new(o, "retired", json_true());
-    if (!flag_at(o, "retired") && (c->ended || health_is_retired(h)))
+    else if (c->has_successor || c->of_release)
+        json_object_set_new(o, "deployment", json_id(&c->component.reference.deployment));
+    if (!flag_at(o, "retired") && health_is_retired(h))
         json_object_set_new(o, "retiring", json_true());
-    if (of_node && (c->ended || health_is_retired(h)))
+    if (of_node && health_is_retired(h))
         json_object_set_new(o, "needed", json_false());
 }
 
@@ -266,7 +272,7 @@ static json_t *status_spanned_of(const struct examined *e, uint32_t timeout_ms, 
         for (unsigned k = 0; k < h.n; k++)
             status_list_node(nodes, &h.members[k]);
         o = status_spanned_one(&e->v[i].component, &h, nodes);
-        status_put_generation(o, e, i, &h);
+        status_put_generation(o, e, &e->v[i], &h);
         json_array_append_new(list, o);
         health_done(&h);
     }
@@ -274,10 +280,12 @@ static json_t *status_spanned_of(const struct examined *e, uint32_t timeout_ms, 
     return list;
 }
 
-static void status_print_spanned(const json_t *s)
+static void status_print_spanned(const json_t *s, const json_t *all)
 {
+    char name[STATUS_NAME_MAX];
+
     printf("%s %-12s %lld of %lld members answered", flag_at(s, "module") ? "module  " : "organism",
-           text_at(s, "component"), number_of(s, "answered"), number_of(s, "members"));
+           status_name_among(s, all, name), number_of(s, "answered"), number_of(s, "members"));
     if (flag_at(s, "retired"))
         printf(", retired");
     else if (flag_at(s, "retiring"))
@@ -289,7 +297,7 @@ static void status_print_spanned(const json_t *s)
         printf(", a commit of %.1f s ago is not certified", (double)number_of(s, "lag_ms") / 1000);
     else if (number_of(s, "answered") > 0)
         printf(", nothing waits for a certificate");
-    printf("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
+    print_named("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
     owners_print_trust("  ", s);
     status_print_tight_caps(s);
 }
@@ -322,12 +330,16 @@ static int status_ask_all(const struct status_input *in, const char *path, json_
                           json_t **ret_spanned, const char **ret_advice)
 {
     struct examined e;
-    int rv = examined_open(&e, path, NULL, in->timeout_ms);
+    int rv = examined_open(&e, path, NULL, left_until(in->deadline));
+    const bool advises = rv == 0 && ret_advice != NULL && e.n_agents > 0 && !in->json;
+    const uint32_t left_ms = left_until(in->deadline);
+    const uint32_t advice_ms =
+        advises && e.agents->file.peers.n > 0 ? (uint32_t)mk_min(left_ms / 10, ADVICE_MS_MAX) : 0;
 
     if (rv == 0)
-        *ret_spanned = status_spanned_of(&e, in->timeout_ms, nodes);
-    if (rv == 0 && ret_advice != NULL && e.n_agents > 0 && !in->json && status_none_answered(nodes))
-        *ret_advice = agent_silence_advice(e.agents);
+        *ret_spanned = status_spanned_of(&e, left_ms - advice_ms, nodes);
+    if (advises && status_none_answered(nodes))
+        *ret_advice = agent_silence_advice_within(e.agents, advice_ms);
     examined_close(&e);
     return rv;
 }
@@ -404,7 +416,7 @@ static bool status_results_differ(const struct status_input *in, const json_t *s
         found = found || results != NULL;
         if (results != NULL && !in->json) {
             status_results_text(&text, results, "\n  member ");
-            printf("in %s %.*s\n", text_at(c, "component"), (int)text.n, (const char *)text.p);
+            print_named("in %s %.*s\n", text_at(c, "component"), (int)text.n, (const char *)text.p);
         }
         mk_buf_done(&text);
         json_decref(results);
@@ -489,12 +501,17 @@ static int status_verdict(const struct status_input *in, const json_t *spanned, 
 static void status_print_all(const struct status_input *in, const json_t *spanned,
                              const json_t *nodes)
 {
+    struct present node;
+
+    (void)present_read(&node, in->file != NULL ? in->file : in->node, NULL);
     for (size_t i = 0; in->node == NULL && i < json_array_size(spanned); i++)
-        status_print_spanned(json_array_get(spanned, i));
+        status_print_spanned(json_array_get(spanned, i), spanned);
     for (size_t i = 0; i < json_array_size(nodes); i++)
-        status_print_node(json_array_get(nodes, i), in->verbose);
+        status_print_node(json_array_get(nodes, i), in->verbose, &node);
     for (size_t i = 0; in->node != NULL && i < json_array_size(spanned); i++)
-        status_print_spanned(json_array_get(spanned, i));
+        status_print_spanned(json_array_get(spanned, i), spanned);
+    status_print_proposals(status_own_node(in, nodes), node.dir);
+    present_done(&node);
 }
 
 int cmd_status(int argc, char **argv)

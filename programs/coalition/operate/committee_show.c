@@ -1,6 +1,7 @@
 /* committee_show.c - asks a committee's members for their status, and prints it. The command
  * observes under a fresh key. */
 #include "committee.h"
+#include "host_names.h"
 
 #include <stdio.h>
 
@@ -118,6 +119,8 @@ static void committee_print_view(const struct committee_input *in, const struct 
                               json_object_get(c, "leader"), "roster", json_object_get(c, "roster"),
                               "why", text_at(c, "why"), "members", json_object_get(c, "members"));
 
+        for (i = 0; i < json_array_size(json_object_get(c, "members")); i++)
+            health_put_name(json_array_get(json_object_get(c, "members"), i));
         json_object_set_new(o, "healthy", json_boolean(h->verdict.why[0] == '\0'));
         json_object_set_new(o, "retired", json_boolean(committee_is_retired(v)));
         if (v->recovery != NULL)
@@ -139,9 +142,10 @@ static void committee_print_view(const struct committee_input *in, const struct 
     else if (h->verdict.why[0] == '\0')
         printf("every member votes\n");
     else
-        printf("not healthy: %u of %u members vote; %s\n", h->verdict.voting, h->n, h->verdict.why);
+        print_named("not healthy: %u of %u members vote; %s\n", h->verdict.voting, h->n,
+                    h->verdict.why);
     if (text_at(c, "why")[0] != '\0')
-        printf("  %.16s says: %s\n", h->best->address.p, text_at(c, "why"));
+        print_named("  %.16s says: %s\n", h->best->address.p, text_at(c, "why"));
     json_array_foreach(json_object_get(c, "members"), i, m) committee_print_member(h, m);
     if (h->n <= 2)
         printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);

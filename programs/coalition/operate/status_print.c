@@ -1,12 +1,11 @@
 /* status_print.c - see status_print.h. */
 #include "status_print.h"
+#include "host_names.h"
 #include "owners.h"
 #include "status_driver.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#define STATUS_NAME_MAX (MK_NAME_MAX + MK_ID_HEX)
 
 #define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is reported */
 
@@ -21,7 +20,7 @@ static void status_print_refused(const json_t *refused)
     size_t i;
 
     json_array_foreach(refused, i, r)
-        printf("    refused (%lld): %s\n", number_of(r, "count"), shown_at(r, "reason"));
+        print_named("    refused (%lld): %s\n", number_of(r, "count"), shown_at(r, "reason"));
 }
 
 static void status_print_bonds(const json_t *c)
@@ -35,8 +34,8 @@ static void status_print_bonds(const json_t *c)
     json_array_foreach(json_object_get(c, "members"), i, m)
     {
         if (number_of(m, "lag") > 0)
-            printf("    member %.16s is %lld entries behind\n", shown_at(m, "peer"),
-                   number_of(m, "lag"));
+            print_named("    member %.16s is %lld entries behind\n", shown_at(m, "peer"),
+                        number_of(m, "lag"));
     }
 }
 
@@ -51,9 +50,9 @@ static void status_print_paths(const json_t *c)
     {
         if (!json_is_string(json_object_get(m, "path")))
             continue;
-        printf("    to %.16s, round trip %.1f ms, %s%s%.16s\n", shown_at(m, "peer"),
-               (double)number_of(m, "rtt_us") / 1000, shown_at(m, "path"),
-               text_at(m, "relay")[0] != '\0' ? " by " : "", text_at(m, "relay"));
+        print_named("    to %.16s, round trip %.1f ms, %s%s%.16s\n", shown_at(m, "peer"),
+                    (double)number_of(m, "rtt_us") / 1000, shown_at(m, "path"),
+                    text_at(m, "relay")[0] != '\0' ? " by " : "", text_at(m, "relay"));
     }
 }
 
@@ -138,8 +137,7 @@ static void status_print_revisions(const json_t *c)
     }
 }
 
-/** As in the log: the start of the deployment tells components of one name apart. Returns out. */
-static const char *status_name_among(const json_t *c, const json_t *all, char out[STATUS_NAME_MAX])
+const char *status_name_among(const json_t *c, const json_t *all, char out[STATUS_NAME_MAX])
 {
     const char *name = shown_at(c, "component");
     unsigned n = 0;
@@ -157,10 +155,10 @@ static void status_print_component(const json_t *c, const json_t *all)
     const json_t *s;
     size_t i;
 
-    printf("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
-           status_name_among(c, all, name), shown_at(c, "state"), number_of(c, "term"),
-           number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
-           status_why_separator(c), shown_at(c, "why"));
+    print_named("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
+                status_name_among(c, all, name), shown_at(c, "state"), number_of(c, "term"),
+                number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
+                status_why_separator(c), shown_at(c, "why"));
     json_array_foreach(json_object_get(c, "surfaces"), i, s)
     {
         printf("    %-6s %-14s %lld commits, certified to %lld by %lld members\n",
@@ -175,9 +173,9 @@ static void status_print_component(const json_t *c, const json_t *all)
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
     if (json_is_string(json_object_get(c, "writes_blocked")))
-        printf("    writes are blocked: %s\n", shown_at(c, "writes_blocked"));
+        print_named("    writes are blocked: %s\n", shown_at(c, "writes_blocked"));
     if (json_is_string(json_object_get(c, "warning")))
-        printf("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
+        print_named("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
     if (json_is_string(json_object_get(c, "unpinned")))
         printf("    warning: acl: %s\n", shown_at(c, "unpinned"));
     status_print_damage(c);
@@ -222,7 +220,7 @@ static void status_print_bond(const json_t *b)
            shown_at(b, "state"), number_of(b, "linked"), number_of(b, "members"));
     if (json_is_integer(json_object_get(b, "lag_ms")))
         printf(", newest certificate read is %.1f s old", (double)number_of(b, "lag_ms") / 1000);
-    printf("%s%s\n", status_why_separator(b), shown_at(b, "why"));
+    print_named("%s%s\n", status_why_separator(b), shown_at(b, "why"));
 }
 
 static void status_print_replica(const json_t *r, const json_t *all)
@@ -237,7 +235,7 @@ static void status_print_replica(const json_t *r, const json_t *all)
     printf(", %lld readers", number_of(r, "readers"));
     if (number_of(r, "refused") > 0)
         printf(", %lld refused (%s)", number_of(r, "refused"), shown_at(r, "reason"));
-    printf("%s%s\n", status_why_separator(r), shown_at(r, "why"));
+    print_named("%s%s\n", status_why_separator(r), shown_at(r, "why"));
     status_print_caps(r);
     status_print_driver(json_object_get(r, "driver"));
 }
@@ -322,8 +320,8 @@ static void status_print_attestation(const json_t *a)
         printf("    warning: published: %s\n", shown_at(a, "unpinned"));
     json_array_foreach(json_object_get(a, "peers"), i, p)
     {
-        printf("    %.16s %s%s%s\n", shown_at(p, "peer"), shown_at(p, "quote"),
-               shown_at(p, "reason")[0] != '\0' ? ": " : "", shown_at(p, "reason"));
+        print_named("    %.16s %s%s%s\n", shown_at(p, "peer"), shown_at(p, "quote"),
+                    shown_at(p, "reason")[0] != '\0' ? ": " : "", shown_at(p, "reason"));
     }
 }
 
@@ -335,33 +333,63 @@ static void status_print_roster(const json_t *c)
     printf("    stable id  %s\n    deployment %s\n", text_at(c, "stable_id"),
            text_at(c, "deployment"));
     json_array_foreach(json_object_get(c, "members"), i, m)
-        printf("    member     %s  %s, %s\n", text_at(m, "peer"), text_at(m, "place"),
-               flag_at(m, "linked") ? "linked" : "away");
+    {
+        const char *name = host_name_of(text_at(m, "peer"));
+
+        printf("    member     %s  %s, %s%s%s\n", text_at(m, "peer"), text_at(m, "place"),
+               flag_at(m, "linked") ? "linked" : "away", name != NULL ? ", " : "",
+               name != NULL ? name : "");
+    }
 }
 
-void status_print_node(const json_t *o, bool verbose)
+static bool status_has_ended(const json_t *c, const struct present *own)
 {
-    const json_t *c;
+    struct mk_id stable_id, deployment;
+
+    return json_is_object(json_object_get(c, "retired")) &&
+           mk_id_unhex(&stable_id, mk_str_of(text_at(c, "stable_id"))) == 0 &&
+           mk_id_unhex(&deployment, mk_str_of(text_at(c, "deployment"))) == 0 &&
+           present_has_ended(own, &stable_id, &deployment);
+}
+
+static void status_print_components(const json_t *node, bool verbose, const struct present *own)
+{
+    json_t *shown = json_array(), *c;
     size_t i;
 
-    printf("node %.*s at %s%s%s\n", verbose ? 64 : 16, shown_at(o, "peer"),
+    json_array_foreach(json_object_get(node, "components"), i, c)
+    {
+        if (verbose || !status_has_ended(c, own))
+            json_array_append(shown, c);
+    }
+    json_array_foreach(shown, i, c)
+    {
+        status_print_component(c, shown);
+        if (verbose)
+            status_print_roster(c);
+    }
+    json_decref(shown);
+}
+
+void status_print_node(const json_t *o, bool verbose, const struct present *own)
+{
+    const char *name = text_at(o, "host_name");
+
+    printf(name[0] != '\0' ? "node %s (%.*s)" : "node %s%.*s", name, verbose ? 64 : 16,
+           shown_at(o, "peer"));
+    printf(" at %s%s%s\n",
            strchr(shown_at(o, "address"), '@') != NULL ? strchr(shown_at(o, "address"), '@') + 1
                                                        : "an unknown address",
            json_object_get(o, "error") != NULL ? ": " : "",
            json_object_get(o, "error") != NULL ? shown_at(o, "error") : "");
     if (json_is_string(json_object_get(o, "through")))
-        printf("  reached through %.16s\n", shown_at(o, "through"));
+        print_named("  reached through %.16s\n", shown_at(o, "through"));
     if (json_is_string(json_object_get(o, "build")))
         printf("  build %s\n", shown_at(o, "build"));
     if (json_is_string(json_object_get(o, "damaged")))
         printf("  a log was put away: %s\n", shown_at(o, "damaged"));
     status_print_attestation(json_object_get(o, "attestation"));
-    json_array_foreach(json_object_get(o, "components"), i, c)
-    {
-        status_print_component(c, json_object_get(o, "components"));
-        if (verbose)
-            status_print_roster(c);
-    }
+    status_print_components(o, verbose, own);
     status_print_streams(o);
     status_print_admission(o);
 }

@@ -2,10 +2,16 @@
 #ifndef PROGRAMS_STATUS_PRINT_H
 #define PROGRAMS_STATUS_PRINT_H
 
-#include "program.h"
+#include "present.h"
 
-/** node: as health_node() gives it. Ids have 16 digits, unless verbose. */
-void status_print_node(const json_t *node, bool verbose);
+#define STATUS_NAME_MAX (MK_NAME_MAX + MK_ID_HEX)
+
+/** node: as health_node() gives it. Ids have 16 digits, unless verbose. Only then does it
+ * list the retired components whose rotation `own` knows to be complete. */
+void status_print_node(const json_t *node, bool verbose, const struct present *own);
+/** As in the log: the start of the deployment tells components of one name apart. Returns out. */
+const char *status_name_among(const json_t *component, const json_t *all,
+                              char out[STATUS_NAME_MAX]);
 /** Prints a warning for each of a component's `caps` that is full or nearly so. */
 void status_print_tight_caps(const json_t *spanned);
 

@@ -53,7 +53,7 @@ static void node_replace_program(struct mk_buf *io_text, const struct coa_node_p
     *io_text = out;
 }
 
-static bool node_names_self(const struct coa_node_program *p)
+bool project_is_self(const struct coa_node_program *p)
 {
     const char *const *own = self_command();
     bool same = words_count(own) == words_count(p->words);
@@ -71,7 +71,7 @@ int project_update_node_file(const char *path)
     int status = 0;
 
     if (*coa_added_services() != NULL && read_file(path, &text, NULL) == 0 &&
-        coa_node_program_read(&old, mk_buf_bytes(&text), &a) && !node_names_self(&old)) {
+        coa_node_program_read(&old, mk_buf_bytes(&text), &a) && !project_is_self(&old)) {
         node_replace_program(&text, &old);
         status = save_file(path, mk_buf_bytes(&text), 0600);
     }
@@ -93,7 +93,7 @@ int project_adopt_node_file(struct mk_buf *io_text, const char *path, struct mk_
                       "%s needs an organism's program, which a backup may not choose; name one "
                       "that you trust with --program",
                       path);
-    else if (names_one && !node_names_self(&old))
+    else if (names_one && !project_is_self(&old))
         node_replace_program(io_text, &old);
     mk_arena_done(&a);
     return rv;

@@ -114,3 +114,48 @@ const char *project_find(struct mk_arena *a, const char *path)
     }
     return program;
 }
+
+/** The text of a valid record for a node; NULL if there can be none. */
+static const char *record_node_text(struct mk_arena *a, const char *folder,
+                                    const char *const *command)
+{
+    struct mk_buf line = {0};
+    char absolute[PATH_MAX];
+
+    if (realpath(folder, absolute) == NULL)
+        return NULL;
+    /* The line break keeps it from passing as a project's record. */
+    mk_buf_put_str(&line, "node\n");
+    for (size_t i = 0; command[i] != NULL; i++)
+        mk_buf_printf(&line, "%zu:%s ", strlen(command[i]), command[i]);
+    return record_text(a, absolute, mk_arena_keep(a, &line).p, NULL);
+}
+
+bool project_is_node_recorded(const char *folder, const char *const *command)
+{
+    struct mk_arena a = {0};
+    const char *path = mk_files_join(&a, folder, MK_STR(PROJECT_NODE_RECORD));
+    const char *valid = record_node_text(&a, folder, command);
+    struct mk_bytes text;
+    struct stat st;
+    const bool is = valid != NULL && lstat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+                    load_kept(&a, path, &text, NULL) == 0 && strlen(valid) == text.n &&
+                    mk_secret_eq(valid, text.p, text.n);
+
+    mk_arena_done(&a);
+    return is;
+}
+
+void project_record_node(const char *folder, const char *const *command)
+{
+    struct mk_arena a = {0};
+    const char *text = NULL;
+
+    if (!project_is_node_recorded(folder, command) &&
+        record_ensure_key(record_key_path(&a), NULL) == 0)
+        text = record_node_text(&a, folder, command);
+    if (text != NULL)
+        (void)mk_files_store(mk_files_join(&a, folder, MK_STR(PROJECT_NODE_RECORD)), 0, 0600,
+                             MK_BYTES(text, strlen(text)), NULL);
+    mk_arena_done(&a);
+}

@@ -1,5 +1,6 @@
 /* switch.c - chooses the program that runs a command, and executes it (project.h). */
 #include "known_services.h"
+#include "present.h"
 #include "project.h"
 #include "self.h"
 #include "target.h"
@@ -149,23 +150,114 @@ static const char *switch_distrust(const char *config, const struct stat *st)
 }
 
 /* The command itself reports a file that cannot be read. A pipe could not be read twice. */
-static void switch_by_node_file(const char *config)
+static bool switch_read_program(struct coa_node_program *ret, struct stat *ret_st,
+                                const char *config)
+{
+    struct mk_bytes text;
+
+    return stat(config, ret_st) == 0 && S_ISREG(ret_st->st_mode) &&
+           load_kept(&arena, config, &text, NULL) == 0 &&
+           coa_node_program_read(ret, text, &arena) && ret->words[0] != NULL;
+}
+
+static void switch_by_node_file(const char *command, const char *config)
 {
     struct coa_node_program program;
-    struct mk_bytes text;
     const char *reason;
     struct stat st;
 
-    if (stat(config, &st) != 0 || !S_ISREG(st.st_mode) ||
-        load_kept(&arena, config, &text, NULL) != 0 ||
-        !coa_node_program_read(&program, text, &arena) || program.words[0] == NULL)
+    if (!switch_read_program(&program, &st, config))
         return;
     reason = switch_distrust(config, &st);
     if (reason != NULL)
         exit(complain(STATUS_USAGE,
                       "%s %s, so its `program` is not run; name one that you trust with --program",
                       config, reason));
+    if (strcmp(command, "node") == 0)
+        project_record_node(target_directory(config), program.words);
     switch_execute(mk_files_beside(&arena, config, mk_str_of(program.words[0])), program.words + 1);
+}
+
+/* For a node that was started by its organism's program, and not through its node file. */
+static void switch_record_self(const char *config)
+{
+    struct coa_node_program program;
+    struct stat st;
+
+    if (switch_read_program(&program, &st, config) && project_is_self(&program))
+        project_record_node(target_directory(config), program.words);
+}
+
+static bool switch_node_lacks_code(const char *dir)
+{
+    struct mk_fault why = {{0}};
+    struct present p;
+    const bool lacks = present_read(&p, dir, &why) != 0 && project_lacks_code(why.text);
+
+    present_done(&p);
+    return lacks;
+}
+
+static void switch_by_node_record(const char *command, const char *dir)
+{
+    const char *config = file_in_folder(dir, "node.toml"), *file;
+    struct coa_node_program program;
+    struct stat st;
+
+    if (!switch_read_program(&program, &st, config) || switch_distrust(config, &st) != NULL ||
+        !project_is_node_recorded(dir, program.words))
+        return;
+    file = mk_files_beside(&arena, config, mk_str_of(program.words[0]));
+    if (path_exists(file) && (switch_needs_code(command) || strcmp(command, "doctor") == 0 ||
+                              switch_node_lacks_code(dir)))
+        switch_execute(file, program.words + 1);
+}
+
+/** The node's directory in an argument such as DIR, ROLE=DIR or DIR:PART; else NULL. */
+static const char *switch_node_in(const char *argument)
+{
+    const char *equals = strchr(argument, '=');
+    const char *rest = equals != NULL ? equals + 1 : argument;
+    const char *const paths[] = {argument, rest,
+                                 mk_arena_printf(&arena, "%.*s", (int)strcspn(rest, ":"), rest)};
+
+    for (size_t i = 0; i < MK_COUNT(paths); i++) {
+        if (target_kind_of(paths[i]) == TARGET_NODE)
+            return paths[i];
+    }
+    return NULL;
+}
+
+/* These options name a node to ask or a directory to write, whose files are not read. */
+static bool switch_stands_for_file(const char *before, const char *argument)
+{
+    static const char *const options[] = {"--node", "-n", "--dir", "-d", "--output", "-o"};
+    const struct mk_str option =
+        argument[0] == '-' ? (struct mk_str){argument, strcspn(argument, "=")} : mk_str_of(before);
+
+    for (size_t i = 0; i < MK_COUNT(options); i++) {
+        if (mk_str_is(option, options[i]))
+            return false;
+    }
+    return true;
+}
+
+/* These must work while the organism's program is broken, and read none of its files. */
+static bool switch_is_about_process(const char *command)
+{
+    return strcmp(command, "host stop") == 0 || strcmp(command, "page") == 0;
+}
+
+void project_switch_by_node(const char *command)
+{
+    if (chosen || *coa_added_services() != NULL || switch_is_about_process(command))
+        return;
+    for (size_t i = 1; arguments[0] != NULL && arguments[i] != NULL; i++) {
+        const char *dir = switch_node_in(arguments[i]);
+
+        if (dir != NULL && switch_stands_for_file(arguments[i - 1], arguments[i]))
+            switch_by_node_record(command, dir);
+    }
 }
 
 /* Other commands need the code only to read a hand-written file. They stay fast otherwise, and
@@ -193,6 +285,8 @@ static void switch_by_project(const char *command, const struct words *w)
 void project_switch(const char *command, const struct words *w)
 {
     running = command;
+    if (strcmp(command, "node") == 0 && *coa_added_services() != NULL)
+        switch_record_self(file_in_folder(w->v[0], "node.toml"));
     if (chosen)
         return;
     if (option_value != NULL)
@@ -204,6 +298,7 @@ void project_switch(const char *command, const struct words *w)
     if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0 ||
         strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0 ||
         strcmp(command, "fork") == 0)
-        switch_by_node_file(file_in_folder(w->v[0], "node.toml"));
+        switch_by_node_file(command, file_in_folder(w->v[0], "node.toml"));
+    project_switch_by_node(command);
     switch_by_project(command, w);
 }

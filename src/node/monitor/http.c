@@ -142,6 +142,8 @@ void mk_node_http_close(struct mk_node *n)
     mk_http_close(&n->http);
     mk_page_history_close(n->history);
     n->history = NULL;
+    json_decref(n->outline);
+    n->outline = NULL;
 }
 
 uint16_t mk_node_http_port(const struct mk_node *n)

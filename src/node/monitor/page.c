@@ -76,6 +76,8 @@ static json_t *page_data(struct mk_node *n, struct mk_str path)
         return mk_page_history_json(n->history, path);
     if (mk_path_take(&path, MK_STR("commits/")))
         return mk_page_commits(n, path);
+    if (mk_str_is(path, "coalition"))
+        return mk_page_coalition(n);
     return mk_str_is(path, "overview") ? mk_page_overview(n) : NULL;
 }
 

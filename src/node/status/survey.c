@@ -354,6 +354,19 @@ struct mk_str mk_survey_route(const struct mk_survey *s, size_t committee, size_
     return mk_str_of(node->route);
 }
 
+size_t mk_survey_advertised(const struct mk_survey *s, struct mk_str *ret, size_t max,
+                            const struct mk_peer *peer)
+{
+    struct mk_peer_entry entry;
+    size_t n = 0;
+
+    if (mk_discovery_entry(s->network->discovery, &entry, peer) != 0)
+        return 0;
+    for (; n < max && n < entry.addresses.n; n++)
+        ret[n] = entry.addresses.v[n];
+    return n;
+}
+
 void mk_survey_add(struct mk_survey *s, const struct mk_reference *r)
 {
     struct survey_committee c = {.stable_id = r->stable_id, .epoch = 1};

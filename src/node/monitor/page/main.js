@@ -1,5 +1,6 @@
 // The login, and the loop that fetches the node's data and shows it.
 import {charts, watchCursor} from './charts.js';
+import * as coalitionViews from './coalition.js';
 import {h, patch} from './dom.js';
 import {nameOf, plural, utcTime} from './format.js';
 import {levelOf, nodeProblems} from './health.js';
@@ -34,12 +35,13 @@ async function load() {
   const node = await get('overview');
   const chosen = node.components.find((c) => c.id === $('#component').value) ?? node.components[0];
   const range = $('#range').value;
-  const [recent, longer, surfaces] = await Promise.all([
+  const [outline, recent, longer, surfaces] = await Promise.all([
+    get('coalition'),
     get('history/5m'),
     range === '5m' ? null : get(`history/${range}`),
     chosen ? get(`commits/${chosen.id}`, []) : [],
   ]);
-  return {node, recent, history: longer ?? recent, surfaces, chosen};
+  return {node, outline, recent, history: longer ?? recent, surfaces, chosen};
 }
 
 // The verdict is the only live region: a screen reader hears of changes in health, not of each number.
@@ -63,7 +65,7 @@ function showData() {
   patch($('#freshness'), `As of ${utcTime(node.unix_ms)} · build\u00a0${node.build}`);
   patch($('#component'), node.components.map((c) => h('option', {value: c.id}, nameOf(node, c.id))));
   if (chosen && $('#component').value !== chosen.id) $('#component').value = chosen.id;
-  for (const [section, view] of Object.entries(views)) patch($(`#${section} .view`), view(data));
+  for (const [section, view] of Object.entries({...views, ...coalitionViews})) patch($(`#${section} .view`), view(data));
   showCharts();
 }
 

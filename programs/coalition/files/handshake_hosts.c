@@ -1,0 +1,195 @@
+/* handshake_hosts.c - see handshake_hosts.h.
+ *
+ * The survey follows the rosters from the first one. What it finds only says whom to dial: whoever
+ * uses the handshake verifies the same rosters again. */
+#include "handshake_hosts.h"
+#include "agent.h"
+#include "health.h"
+#include "overlay.h"
+#include "present.h"
+#include "target.h"
+
+#include <internal/present_hosts.h>
+#include <mosaik/http_guard.h>
+#include <mosaik/text.h>
+
+#define HANDSHAKE_ADDRESSES_MAX 2u /* of those that one host advertises */
+
+struct handshake_census {
+    struct present node;
+    struct agent agent;
+    struct mk_survey *survey;
+    struct mk_buf peers;      /* struct coa_contact */
+    struct mk_buf committees; /* struct coa_present_hosts */
+    json_t *unconfirmed;
+};
+
+static struct coa_contacts handshake_peers(const struct handshake_census *c)
+{
+    return (struct coa_contacts){(const void *)c->peers.p, c->peers.n / sizeof(struct coa_contact)};
+}
+
+/** Lists a contact once, under the name that the node's directory has for it. */
+static void handshake_add_peer(struct handshake_census *c, struct mk_str address)
+{
+    const struct coa_contacts listed = handshake_peers(c);
+    const struct coa_contact *known;
+    struct coa_contact contact;
+
+    if (listed.n == MK_PEER_LIST_MAX ||
+        coa_contact_parse(&contact, mk_arena_str(&c->agent.arena, address), NULL) != 0)
+        return;
+    for (size_t i = 0; i < listed.n; i++) {
+        if (mk_str_eq(listed.v[i].address, contact.address))
+            return;
+    }
+    known = coa_contacts_find(c->node.hosts, &contact.peer);
+    contact.name = known != NULL ? known->name : (struct mk_str){0};
+    mk_buf_put(&c->peers, &contact, sizeof contact);
+}
+
+static struct mk_str handshake_place(struct mk_str address)
+{
+    mk_str_cut(&address, '@');
+    return address;
+}
+
+/* A host that has moved advertises its new address. The known one is listed too, because a host
+ * behind a NAT may advertise only a private address. */
+static void handshake_add_member(struct handshake_census *c, const struct mk_peer *peer,
+                                 struct mk_str surveyed)
+{
+    const struct coa_contact *known = coa_contacts_find(c->node.hosts, peer);
+    const struct mk_str stated = known != NULL ? known->address : surveyed;
+    const struct mk_str place = handshake_place(stated);
+    struct mk_str advertised[HANDSHAKE_ADDRESSES_MAX];
+    size_t n = mk_survey_advertised(c->survey, advertised, MK_COUNT(advertised), peer);
+
+    for (size_t i = 0; i < n; i++) {
+        if (mk_str_eq(advertised[i], place))
+            n = 0;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (place.n == 0 || mk_http_is_loopback(place) || !mk_http_is_loopback(advertised[i]))
+            handshake_add_peer(c,
+                               mk_str_of(mk_arena_printf(&c->agent.arena, "%s@%.*s", MK_HEX(peer),
+                                                         (int)advertised[i].n, advertised[i].p)));
+    }
+    handshake_add_peer(c, stated);
+}
+
+static void handshake_add_committee(struct handshake_census *c, const struct mk_reference *r,
+                                    size_t index)
+{
+    struct coa_contact *hosts = mk_arena_take(&c->agent.arena, MK_ROSTER_MAX * sizeof *hosts);
+    struct coa_present_hosts found = {r->stable_id, hosts, 0};
+    unsigned answered = 0;
+    struct health h;
+
+    health_read(&h, c->survey, index, r, /* any_deployment= */ !r->has_version0);
+    for (const struct health_member *m = h.members; m < h.members + h.n; m++) {
+        struct coa_contact *host = &hosts[found.n];
+
+        if (mk_peer_unhex(&host->peer, (struct mk_str){m->address.p, MK_ID_HEX - 1}) != 0)
+            continue;
+        host->address = mk_arena_str(&c->agent.arena, m->address);
+        found.n++;
+        answered += m->component != NULL;
+        handshake_add_member(c, &host->peer, m->address);
+    }
+    if (2 * answered > h.n) {
+        mk_buf_put(&c->committees, &found, sizeof found);
+    } else if (h.n > 0) {
+        json_array_append_new(c->unconfirmed, json_text(r->label));
+        complain(STATUS_DONE,
+                 "warning: could not learn the present hosts of %.*s (%u of %u members answered), "
+                 "so the handshake may be out of date; check `coalition status %s`, and repeat",
+                 (int)r->label.n, r->label.p, answered, h.n, target_fill("@", c->node.dir));
+    }
+    health_done(&h);
+}
+
+/* A contact without a name that is in no roster may be a relay or a replica. Former hosts stay only
+ * if it is unknown who has replaced them. */
+static void handshake_add_others(struct handshake_census *c)
+{
+    const struct coa_coalition_file *f = c->node.opened_file;
+    const struct coa_contacts stated = f->alone != NULL ? f->alone->peers : f->peers;
+    const bool doubts = json_array_size(c->unconfirmed) > 0;
+
+    for (size_t i = 0; doubts && i < c->node.later.n; i++)
+        handshake_add_peer(c, c->node.later.v[i].address);
+    for (size_t i = 0; i < stated.n; i++) {
+        if (doubts || stated.v[i].name.n == 0)
+            handshake_add_peer(c, stated.v[i].address);
+    }
+}
+
+static void handshake_survey(struct handshake_census *c, uint32_t timeout_ms)
+{
+    struct component *v;
+    const size_t n = agent_components(&c->agent, &v);
+
+    c->survey = mk_survey_new(c->agent.net);
+    for (size_t i = 0; i < n; i++)
+        mk_survey_add(c->survey, &v[i].reference);
+    mk_survey_ask(c->survey, timeout_ms);
+    for (size_t i = 0; i < n; i++)
+        handshake_add_committee(c, &v[i].reference, i);
+    handshake_add_others(c);
+}
+
+static int handshake_make_present(struct handshake_census *c, struct coa_handshake *ret,
+                                  const char *path)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_buf text = {0};
+    int rv = read_file(path, &text, &fault);
+
+    if (rv == 0 && c->peers.n > 0 && c->agent.file.lattice == NULL)
+        rv = coa_amend_peers(&text, handshake_peers(c), &fault);
+    if (rv == 0)
+        rv = coa_handshake_make_present(ret, coa_overlay_add(path, mk_buf_bytes(&text)),
+                                        disk_loader(), (const void *)c->committees.p,
+                                        c->committees.n / sizeof(struct coa_present_hosts), &fault);
+    mk_buf_done(&text);
+    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s", fault.text);
+}
+
+static void handshake_warn_of_rotation(const struct present *node)
+{
+    for (size_t i = 0; i < node->n; i++) {
+        if (node->v[i].has_successor)
+            complain(
+                STATUS_DONE,
+                "warning: a rotation is replacing %s, and this handshake names the old one; "
+                "publish the rotation's folder `handshake`, or repeat this when it is complete",
+                node->v[i].name);
+    }
+}
+
+int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char *dir,
+                      uint32_t timeout_ms)
+{
+    struct handshake_census c = {.unconfirmed = unconfirmed};
+    const char *path = target_file(dir);
+    struct mk_fault why = {{0}};
+    const int rv = present_read(&c.node, dir, &why);
+    int status = agent_open(&c.agent, path, NULL);
+
+    if (status == 0 && c.node.opened_file == NULL)
+        status = complain(STATUS_USAGE, "%s", why.text);
+    if (status == 0 && rv != 0)
+        complain(STATUS_DONE, "warning: %s", why.text);
+    if (status == 0) {
+        handshake_warn_of_rotation(&c.node);
+        handshake_survey(&c, timeout_ms);
+        status = handshake_make_present(&c, ret, path);
+    }
+    mk_survey_free(c.survey);
+    agent_close(&c.agent);
+    present_done(&c.node);
+    mk_buf_done(&c.peers);
+    mk_buf_done(&c.committees);
+    return status;
+}

@@ -1,0 +1,165 @@
+/* node_outline.c - see node_outline.h. */
+#include "node_outline.h"
+#include "host_names.h"
+#include "later_hosts.h"
+#include "present.h"
+#include "target.h"
+
+#include <internal/outline.h>
+#include <mosaik/text.h>
+
+#include <stdlib.h>
+
+/* Leaves room among a network's first contacts for those of the files. */
+#define OUTLINE_HINTS_MAX 32u
+
+struct outline_draft {
+    struct present *p;
+    struct mk_buf parts; /* struct mk_outline_part */
+    struct mk_arena arena;
+};
+
+static struct mk_outline_parts outline_parts(const struct outline_draft *d)
+{
+    return (struct mk_outline_parts){(const void *)d->parts.p,
+                                     d->parts.n / sizeof(struct mk_outline_part)};
+}
+
+static void outline_add(struct outline_draft *d, const char *kind, const struct mk_reference *r,
+                        struct mk_str operator_name)
+{
+    const struct mk_outline_part part = {.name = r->label,
+                                         .kind = kind,
+                                         .stable_id = r->stable_id,
+                                         .deployment = r->deployment,
+                                         .operator_ = r->operator_,
+                                         .operator_name = operator_name,
+                                         .first_hosts = r->roster.peers};
+
+    mk_buf_put(&d->parts, &part, sizeof part);
+}
+
+/** A member that was rotated by itself has its present deployment in a release. */
+static void outline_take_rotated(struct outline_draft *d, struct mk_reference *io, const char *path)
+{
+    struct coa_coalition_file own;
+    struct coa_component c;
+
+    if (coa_file_open(&own, path, disk_loader(), &(struct mk_fault){{0}}) != 0)
+        return;
+    if (coa_file_component(&c, &own, NULL, &d->arena, NULL) == 0) {
+        io->deployment = c.reference.deployment;
+        io->roster = c.reference.roster;
+    }
+    coa_coalition_file_done(&own);
+}
+
+static void outline_add_file(struct outline_draft *d, const struct coa_coalition_file *f)
+{
+    struct coa_coalition_ids ids;
+    struct mk_reference r;
+
+    coa_coalition_derive(&f->config, &ids, NULL);
+    for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
+        if (coa_module_reference(f, &ids, kind, &r, &d->arena) == 0)
+            outline_add(d, "module", &r, f->modules[kind].operator_name);
+    }
+    for (size_t i = 0; i < f->config.organisms.n; i++) {
+        const char *rotated = present_member_file(d->p, f, i);
+
+        coa_organism_binding(f, i, &r, &d->arena);
+        if (rotated != NULL)
+            outline_take_rotated(d, &r, rotated);
+        outline_add(d, "organism", &r, coa_notes_resolve(&f->organisms[i], NULL).operator_name);
+    }
+    for (size_t i = 0; i < f->config.lattices.n; i++) {
+        const struct coa_notes notes = coa_notes_resolve(&f->lattices[i], NULL);
+
+        r = (struct mk_reference){.label = f->config.lattices.v[i].name,
+                                  .stable_id = f->config.lattices.v[i].stable_id,
+                                  .operator_ = notes.operator};
+        outline_add(d, "lattice", &r, notes.operator_name);
+    }
+}
+
+/** What the node runs besides the file's components, such as a successor during a rotation. */
+static void outline_add_others(struct outline_draft *d)
+{
+    for (const struct present_component *c = d->p->v; c < d->p->v + d->p->n; c++) {
+        const struct mk_outline_parts parts = outline_parts(d);
+        bool listed = !c->reference.has_version0;
+
+        for (size_t i = 0; i < parts.n; i++)
+            listed |= mk_id_eq(&parts.v[i].deployment, &c->deployment);
+        if (!listed)
+            outline_add(d, c->kind != NULL ? "module" : "organism", &c->reference,
+                        (struct mk_str){0});
+    }
+}
+
+static void outline_publish(struct mk_node *node, struct present *p)
+{
+    const struct coa_coalition_file *f = p->opened_file;
+    struct outline_draft d = {p};
+    struct mk_outline_host *hosts = mk_arena_take(&d.arena, (p->hosts.n + 1) * sizeof *hosts);
+    struct mk_outline o = {.hosts = hosts, .n_hosts = p->hosts.n};
+    char dir[PATH_MAX];
+
+    for (size_t i = 0; i < p->hosts.n; i++) {
+        hosts[i] =
+            (struct mk_outline_host){p->hosts.v[i].peer, p->hosts.v[i].name, p->hosts.v[i].address};
+        mk_str_cut(&hosts[i].address, '@');
+    }
+    if (f != NULL && !f->serialised)
+        outline_add_file(&d, f);
+    if (f != NULL && f->alone == NULL) {
+        o.name = f->config.instance_name;
+        o.fingerprint = coa_coalition_id(&f->config);
+    }
+    outline_add_others(&d);
+    o.parts = outline_parts(&d);
+    o.agree_command =
+        target_fill("coalition host agree @", realpath(p->dir, dir) != NULL ? dir : p->dir);
+    mk_node_set_outline(node, &o);
+    mk_buf_done(&d.parts);
+    mk_arena_done(&d.arena);
+}
+
+/* The file `hosts` counts by its bytes, since two changes may fall into one tick of the clock. */
+static struct mk_id outline_state(const char *config, const struct releases *releases)
+{
+    const struct rotation_release *manifest;
+    struct mk_arena arena = {0};
+    struct mk_buf state = {0};
+    const char *folder;
+    struct mk_id hash;
+
+    (void)read_file(mk_files_beside(&arena, config, MK_STR(LATER_HOSTS_FILE)), &state, NULL);
+    for (size_t i = 0; (manifest = releases_get(releases, &folder, i)) != NULL; i++)
+        mk_buf_printf(&state, "\n%s %u", folder, (unsigned)manifest->stage.tag);
+    hash = mk_hash(mk_buf_bytes(&state));
+    mk_buf_done(&state);
+    mk_arena_done(&arena);
+    return hash;
+}
+
+void node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const char *config,
+                          const struct releases *releases)
+{
+    const struct mk_id state = outline_state(config, releases);
+    struct mk_fault why = {{0}};
+    struct present p;
+
+    if (mk_id_eq(&state, io_seen))
+        return;
+    *io_seen = state;
+    if (present_read(&p, config, &why) != 0 && p.generations.config != NULL)
+        complain(STATUS_DONE, "warning: some hosts' names and addresses are missing: %s", why.text);
+    host_names_forget();
+    host_names_learn(p.hosts);
+    for (size_t i = 0; i < p.later.n && i < OUTLINE_HINTS_MAX; i++)
+        mk_network_hint(mk_node_network(node), p.later.v[i].address, NULL);
+    if (p.generations.config != NULL)
+        outline_publish(node, &p);
+    present_done(&p);
+}

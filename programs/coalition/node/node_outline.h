@@ -1,0 +1,13 @@
+/* node_outline.h - keeps a running node informed of what its directory says: the hosts' names for
+ * its log, the addresses of later hosts, and the coalition for the operators' page. */
+#ifndef PROGRAMS_NODE_OUTLINE_H
+#define PROGRAMS_NODE_OUTLINE_H
+
+#include "releases.h"
+
+/** Reads the directory, unless neither the file `hosts` nor a release has changed since *io_seen,
+ * which starts as zero. config: the node file. */
+void node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const char *config,
+                          const struct releases *releases);
+
+#endif

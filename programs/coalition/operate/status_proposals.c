@@ -1,0 +1,67 @@
+/* status_proposals.c - see status_proposals.h. */
+#include "status_proposals.h"
+#include "host_names.h"
+#include "target.h"
+
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *status_agreed_at(const json_t *proposal, size_t i)
+{
+    const char *peer = json_string_value(json_array_get(json_object_get(proposal, "agreed"), i));
+
+    return peer != NULL ? peer : "";
+}
+
+/* The summary is the proposer's text. It comes last and stays on its line, so that it cannot pass
+ * for anything that this program says. */
+const char *status_proposal_text(const json_t *proposal, struct mk_arena *a)
+{
+    const size_t n = json_array_size(json_object_get(proposal, "agreed"));
+    struct mk_buf out = {0};
+
+    mk_buf_printf(&out, "proposal %.16s has %zu of %lld agreements", text_at(proposal, "hash"), n,
+                  number_of(proposal, "needed"));
+    for (size_t i = 0; i < n; i++) {
+        const char *peer = status_agreed_at(proposal, i), *name = host_name_of(peer);
+
+        mk_buf_printf(&out, name != NULL ? "%s%s" : "%s%.16s", i == 0 ? " (" : ", ",
+                      name != NULL ? name : peer);
+    }
+    mk_buf_printf(&out, "%s: ", n > 0 ? ")" : "");
+    for (const char *c = text_at(proposal, "summary"); *c != '\0'; c++)
+        mk_buf_put_u8(&out, *c == '\n' || *c == '\t' ? ' ' : (uint8_t)*c);
+    return mk_arena_keep(a, &out).p;
+}
+
+const char *status_proposal_command(const json_t *proposal, const json_t *node, const char *dir,
+                                    struct mk_arena *a)
+{
+    struct mk_id hash;
+
+    for (size_t i = 0; i < json_array_size(json_object_get(proposal, "agreed")); i++) {
+        if (strcmp(status_agreed_at(proposal, i), text_at(node, "peer")) == 0)
+            return NULL;
+    }
+    if (mk_id_unhex(&hash, mk_str_of(text_at(proposal, "hash"))) != 0)
+        return NULL;
+    return mk_arena_printf(a, "coalition host agree %s %s", dir, MK_HEX(&hash));
+}
+
+void status_print_proposals(const json_t *node, const char *dir)
+{
+    const json_t *proposals = json_object_get(node, "proposals");
+    struct mk_arena arena = {0};
+
+    for (size_t i = 0; dir != NULL && i < json_array_size(proposals); i++) {
+        const json_t *p = json_array_get(proposals, i);
+        const char *command = status_proposal_command(p, node, target_fill("@", dir), &arena);
+
+        printf("%s\n", status_proposal_text(p, &arena));
+        if (command != NULL)
+            printf("  if its proposer confirms the hash, agree with `%s`\n", command);
+    }
+    mk_arena_done(&arena);
+}

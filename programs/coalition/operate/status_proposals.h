@@ -1,0 +1,16 @@
+/* status_proposals.h - the `proposals` of a node's status, as text for `status` and `doctor`. */
+#ifndef PROGRAMS_STATUS_PROPOSALS_H
+#define PROGRAMS_STATUS_PROPOSALS_H
+
+#include "program.h"
+
+/** One line: its hash, who has agreed, and its summary. Lent from a. */
+const char *status_proposal_text(const json_t *proposal, struct mk_arena *a);
+/** The command by which the node's owner agrees to it; lent from a. dir is quoted for a shell
+ * already. NULL: the owner has agreed. */
+const char *status_proposal_command(const json_t *proposal, const json_t *node, const char *dir,
+                                    struct mk_arena *a);
+/** Prints those of a node, which may be NULL. dir: its directory. */
+void status_print_proposals(const json_t *node, const char *dir);
+
+#endif
