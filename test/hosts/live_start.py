@@ -164,6 +164,7 @@ def moved(_):
     """a stopped directory needs no file beside it, and can be moved or restored from a backup"""
     east.does('backup', 'node', '-o', 'saved', '--with-key')
     assert 'is stopped' in east.does('host', 'stop', 'node') and not east.processes()
+    assert 'coalition host start node' in ' '.join(east.does('doctor', 'node', status=1).split())
     assert 'was not running' in east.does('host', 'stop', 'node')
     (east.folder / 'harbour.json').unlink()
     east.node.rename(east.folder / 'moved')

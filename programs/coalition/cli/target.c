@@ -34,7 +34,8 @@ static const struct {
     [TARGET_NODE] = {"node", "a node's directory",
                      "use `coalition node @` or `coalition status --node @`"},
     [TARGET_NEW_HOST] = {"new_host", "a host's directory that has no node.toml yet",
-                         "run `coalition host configure FILE --dir @`"},
+                         "run `coalition host start FILE --dir @`, or `coalition host configure` "
+                         "for the system's service"},
     [TARGET_ROTATION] = {"rotation", "a rotation's directory",
                          "resume it with `coalition rotate OLD NEW -o @`"},
     [TARGET_HANDSHAKE] = {"handshake", "a published handshake",

@@ -169,7 +169,8 @@ static void files_check_node(struct doctor *d, const char *config)
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM,
                     d->kind == TARGET_SOCIETY ? "start it with `coalition society run @`, or in "
                                                 "the background with `coalition society start @`"
-                                              : "start it with `coalition node @`",
+                                              : "start it with `coalition node @`, or in the "
+                                                "background with `coalition host start @`",
                     "the node is not running");
 }
 
@@ -247,7 +248,9 @@ void doctor_check_files(struct doctor *d)
         files_check_backup(d);
         break;
     case TARGET_NEW_HOST:
-        doctor_note(d, DOCTOR_FILES, DOCTOR_PROBLEM, "run `coalition host configure FILE --dir @`",
+        doctor_note(d, DOCTOR_FILES, DOCTOR_PROBLEM,
+                    "run `coalition host start FILE --dir @`, or `coalition host configure` for "
+                    "the system's service",
                     "there is no node.toml");
         break;
     case TARGET_HANDSHAKE:
