@@ -575,6 +575,7 @@ static void old_consent_does_not_seat_a_removed_host_again(void **state)
 static void two_changes_at_once_both_finish_despite_a_crash(void **state)
 {
     const struct mk_proposal_record a = newcomer(3), b = newcomer(4);
+    unsigned waiting = 0;
 
     (void)state;
     world_link(s.w, WORLD_ALL, WORLD_ALL, (struct world_link){100000, 150000});
@@ -582,6 +583,14 @@ static void two_changes_at_once_both_finish_despite_a_crash(void **state)
         decide(i, &a, true);
         decide(i, &b, true);
     }
+    for (unsigned i = 0; i < 4; i++) {
+        const struct mk_seating seating = {s.committees[0], &s.keys[MEMBERS + i % 2].peer};
+        const struct mk_proposal_record r = view(0, i % 2 == 0 ? &a : &b).record;
+        const int rv = mk_gather_seating(host_at(0)->node, &seating, &r, NULL);
+
+        waiting += i >= 2 && rv == MK_EFULL;
+    }
+    assert_int_equal(waiting, 1); /* a member pursues one change at a time */
     for (unsigned round = 0; round < 90 && !(is_seated(3, 0) && is_seated(4, 0)); round++) {
         sign_seating(&a, &s.keys[3].peer, NULL);
         sign_seating(&b, &s.keys[4].peer, NULL);

@@ -22,16 +22,6 @@ struct change {
     struct mk_arena arena;
 };
 
-/* The contact becomes a line of a file, and of a description that an owner relies on. */
-static bool change_is_one_word(struct mk_str text)
-{
-    for (size_t i = 0; i < text.n; i++) {
-        if ((unsigned char)text.p[i] <= ' ' || (unsigned char)text.p[i] > '~')
-            return false;
-    }
-    return true;
-}
-
 /* End with mk_arena_done(), also after a failure. */
 static int change_read(struct change *ret, const struct proposal_site *s,
                        const struct mk_proposal_header *h, struct mk_fault *reterr)
@@ -47,8 +37,6 @@ static int change_read(struct change *ret, const struct proposal_site *s,
         return rv;
     if (c->joins.n == 0)
         return c->leaves.some ? 0 : mk_fault(reterr, MK_EMALFORMED, "it changes nothing");
-    if (!change_is_one_word(c->joins))
-        return mk_fault(reterr, MK_EMALFORMED, "a new host's contact is one word in ASCII");
     rv = coa_contact_parse(&ret->joins, mk_arena_str(&ret->arena, c->joins), reterr);
     if (rv != 0)
         return rv;
