@@ -23,6 +23,7 @@ from trial import GWEI, PATIENCE, SlotLost, Trial, fresh_address, payments, retr
 HERE = Path(__file__).resolve().parent
 LEVEL = 1000 * ETHER, 4_000_000_000_000
 TILTED = 1010 * ETHER, 3_960_513_678_625  # after 10 coins were sold into it
+BROADCAST_BYTES = 61440
 GROSS = 24175212932119593
 # What is left of a slot at each deadline. Unlike the preset, these give the last stages as much time as the first.
 STAGES = {'zipnet': {'fold_ms': 0.8, 'done_ms': 0.72}, 'unseal': {'done_ms': 0.66},
@@ -51,7 +52,7 @@ class Market(contextlib.ExitStack):
         self.trial = t = self.enter_context(Trial(self.folder, '--slot', f'{self.slot_s}s', '--payload', payload, *options,
                                                   wallets=wallets, verbose=verbose, **lattice))
         if not preset:
-            self.make_room(wallets)
+            self.make_room(wallets, payload)
         self.chain, self.lattice, self.bots = t.chain, t.file, []
         self.deploy({'plain': (6, 0, False), **(kinds or {})})
         atelier = Path(t.dir, 'atelier.toml').read_text()
@@ -61,12 +62,12 @@ class Market(contextlib.ExitStack):
         self.callback(self.stop_bots)
         return self
 
-    def make_room(self, wallets):
+    def make_room(self, wallets, payload):
         t = self.trial
         for organism, parts in STAGES.items():
             set_keys(Path(t.dir, organism + '.toml'), **{key: round(part * self.slot_s * 1000) for key, part in parts.items()})
         verbose, t.verbose = t.verbose, False
-        t.edit('zipnet', places=max(60, 2 * wallets))
+        t.edit('zipnet', places=min(max(60, 2 * wallets), BROADCAST_BYTES // payload))
         t.verbose = verbose
 
     def start_lattice(self):

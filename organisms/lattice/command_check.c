@@ -102,6 +102,8 @@ static void check_whole_lattice(struct check *c)
     const struct relay_content *relay = check_content(c, LATTICE_RELAY);
     const struct tally_content *tally = check_content(c, LATTICE_TALLY);
 
+    if (offer->unseal.some)
+        check_source(c, LATTICE_OFFER, &offer->unseal.v, LATTICE_UNSEAL);
     check_source(c, LATTICE_ATELIER, &atelier->unseal, LATTICE_UNSEAL);
     check_source(c, LATTICE_ATELIER, &atelier->offer, LATTICE_OFFER);
     check_source(c, LATTICE_RELAY, &relay->atelier, LATTICE_ATELIER);

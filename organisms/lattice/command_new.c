@@ -68,6 +68,8 @@ static int new_count(struct coa_tool *t, unsigned *ret)
                                                : "--only has no contract");
     if (only != NULL && coa_tool_has(t, "--router"))
         return coa_tool_misuse(t, "--only has no auction for --router");
+    if (only != NULL && coa_tool_has(t, "--shuffled-bids"))
+        return coa_tool_misuse(t, "--only has no auction for --shuffled-bids");
     if (coa_tool_has(t, "--ledger") &&
         !(coa_tool_has(t, "--router") && coa_tool_has(t, "--account")))
         return coa_tool_misuse(t, "--ledger needs --router, and --account to deploy the escrow");
@@ -225,6 +227,7 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = lattice_tool_address(t, "--proposer", proposer);
     p->relay.proposers = (struct relay_proposers){proposer, 1};
     p->atelier.builder = *proposer;
+    p->offer.unseal.some = coa_tool_has(t, "--shuffled-bids");
     if (status == 0)
         status = lattice_tool_address(t, "--builder", &p->atelier.builder);
     if (status == 0)

@@ -203,6 +203,8 @@ int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr)
 
     p->unseal.zipnet = plan_derive(p, LATTICE_ZIPNET);
     p->atelier.unseal = plan_derive(p, LATTICE_UNSEAL);
+    if (p->offer.unseal.some)
+        p->offer.unseal.v = p->atelier.unseal;
     p->atelier.offer = plan_derive(p, LATTICE_OFFER);
     p->relay.atelier = p->tally.atelier = plan_derive(p, LATTICE_ATELIER);
     p->tally.relay = plan_derive(p, LATTICE_RELAY);

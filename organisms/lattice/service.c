@@ -23,6 +23,7 @@ static const char *const new_options[] = {
     "--slot: Scale the preset to this length of a slot, such as 4s",
     "--genesis: When slot 0 was due, in unix seconds (default: now)",
     "--payload: Bytes of a message, 256 to 4096 (default: 1024)",
+    "--shuffled-bids: Let the auction also take anonymous bids that come through zipnet",
     "--port: The first of the members' three ports on loopback (default: a random one)",
     NULL,
 };
@@ -45,7 +46,7 @@ static const struct coa_command commands[] = {
      "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] [--account ACCOUNT | --settlement "
      "ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] [--router FILE...] [--ledger FILE] "
      "[--endpoint URL | --listen ADDR | --relay RELAY] [--beacon URL] [--preset NAME] [--slot "
-     "DURATION] [--genesis SECONDS] [--payload N] [--port N]",
+     "DURATION] [--genesis SECONDS] [--payload N] [--shuffled-bids] [--port N]",
      "Create a lattice with one operator: keys, key shares and files.", "file", lattice_command_new,
      new_options, true},
     {"lattice deal", "FILE ORGANISM --key NODE -o DEAL [--threshold K] [--attempt N]",

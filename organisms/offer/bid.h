@@ -43,6 +43,27 @@ void offer_bid_put(struct mk_buf *out, const struct offer_bid *bid);
 int offer_bid_wait(struct mk_env *loop, struct mk_bond *b, const struct offer_bid *bid,
                    uint32_t timeout_ms, struct mk_fault *reterr);
 
+/* --- through the shuffle, if the content has `unseal` ----------------------------------------- */
+
+/** What names a shuffled bid in `bids` and `outcomes`, both as `bid` and as `searcher`. It is a
+ * hash, so a sender can take neither a peer's name nor its place. */
+struct mk_id offer_shuffled_id(const struct mk_id *deployment, uint64_t slot,
+                               const struct mk_b16 *nonce);
+/** The length to which a shuffled bundle is padded in messages of `payload` bytes; may be 0. */
+size_t offer_shuffled_room(const struct offer_content *c, size_t payload);
+/** Seals a bid into the `tx` of an order, which must be sent in the zipnet round of that slot
+ * (unseal/wallet.h). by->signer is not used. Others must be unable to guess the nonce, or to link
+ * it to the sender. ret is lent from a. Errors as offer_bid_make(). */
+int offer_shuffled_make(struct mk_bytes *ret, const struct offer_bidder *by, size_t payload,
+                        uint64_t slot, const struct mk_b16 *nonce, evm_wei offered,
+                        const struct offer_bundle *bundle, struct mk_arena *a,
+                        struct mk_fault *reterr);
+/** Decodes such an order, without checking its ciphertexts; ret borrows from it. False: it is none.
+ */
+bool offer_shuffled_read(struct offer_shuffled *ret, struct mk_bytes order);
+
+/* --- the auction's rule ----------------------------------------------------------------------- */
+
 /** Picks the winner among opened bids, of which `bid` and `offered` count, and sets its `price`.
  * NULL: none takes part. */
 struct offer_winner *offer_auction(const struct offer_content *c, struct offer_winner *bids,

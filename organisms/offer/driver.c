@@ -1,6 +1,9 @@
 /* driver.c - adds this seat's shares of the prices, and then of the winning bundle. It
- * also brings the routers' routes into the log. */
+ * also brings the routers' routes and the pools with shuffled bids into the log. */
 #include "offer/internal.h"
+#include "unseal/unseal.h"
+
+#define POOLS_KEPT 2u
 
 struct offer_driver {
     struct lattice_opener opener;
@@ -8,6 +11,10 @@ struct offer_driver {
         struct lattice_input *items;
         struct lattice_proposal take;
     } routers[OFFER_ROUTERS_MAX];
+    struct lattice_input *pools;
+    struct lattice_proposal take_pool;
+    uint64_t examined_slot; /* whose pool was searched for bids, which is slow */
+    bool has_bid;
 };
 
 static void driver_take_route(struct offer_driver *d, const struct offer *m, size_t router)
@@ -25,11 +32,30 @@ static void driver_take_route(struct offer_driver *d, const struct offer *m, siz
                               &(struct offer_route){item->exhibit});
 }
 
+static void driver_take_pool(struct offer_driver *d, const struct offer *m)
+{
+    struct lattice_driver *base = &d->opener.base;
+    const struct lattice_item *item = lattice_input_find(d->pools, m->base.slot);
+
+    if (item == NULL)
+        return;
+    if (d->examined_slot != item->slot) {
+        d->examined_slot = item->slot;
+        d->has_bid = offer_pool_has_bid(m, item->value);
+    }
+    if (d->has_bid && lattice_take_due(base, item) &&
+        lattice_due(base, &d->take_pool, item->slot, 0))
+        lattice_propose_value(base, &d->take_pool, &offer_route_type,
+                              &(struct offer_route){item->exhibit});
+}
+
 static void driver_step(struct lattice_driver *base)
 {
     const struct offer *m = mk_container_of(base->machine, struct offer, base);
 
     lattice_opener_step(base);
+    if (offer_pool_is_wanted(m))
+        driver_take_pool(mk_container_of(base, struct offer_driver, opener.base), m);
     for (size_t i = 0; i < m->content.routers.n; i++) {
         if (offer_routes_wanted(m, &m->content.routers.v[i].stable_id))
             driver_take_route(mk_container_of(base, struct offer_driver, opener.base), m, i);
@@ -73,6 +99,8 @@ int offer_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
         d->routers[i].items =
             lattice_follow(base, &router, &lattice_route_evidence, LATTICE_ROUTES_KEPT);
     }
+    if (c->unseal.some)
+        d->pools = lattice_follow(base, &c->unseal.v, &unseal_evidence, POOLS_KEPT);
     *ret = &base->driver;
     return 0;
 }

@@ -7,19 +7,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define STAGE_CLOSE 1u
 #define SPOILED_MAX 3u /* winners whose bundle does not open give way to the next so often */
 #define SEARCHERS_MAX (4 * OFFER_BIDS_MAX) /* of a slot, with those who have withdrawn */
 
-/* A searcher's bid of the highest version. */
-#define STANDING_TABLE(F, S)       \
-    F(S, mk_peer, searcher)        \
-    F(S, mk_u64, version)          \
-    F(S, mk_id, bid)               \
-    F(S, offer_opt_sealed, sealed) \
-    F(S, mk_u128, offered) /* 0 until it is opened, and again if its bundle is spoiled */
-MK_STRUCT_DECLARE(offer_standing, STANDING_TABLE)
-MK_STRUCT_DEFINE(offer_standing, "OfferStanding", STANDING_TABLE)
+MK_STRUCT_DEFINE(offer_standing, "OfferStanding", OFFER_STANDING_TABLE)
 
 #define OFFER_OF(m) mk_container_of(m, struct offer, base)
 
@@ -40,6 +31,12 @@ static size_t machine_count(const struct offer *m)
     for (size_t i = 0; i < m->bids.n; i++)
         n += machine_at(m, i)->sealed.some;
     return n;
+}
+
+/* Each kind has `max_bids` to itself, so that anonymous senders cannot crowd out the others. */
+static size_t machine_count_direct(const struct offer *m)
+{
+    return machine_count(m) - offer_pool_count(m);
 }
 
 static struct lattice_label machine_label(const struct offer *m, uint8_t kind,
@@ -69,10 +66,10 @@ static int machine_check_sealed(const struct offer *m, struct mk_apply *a,
 static int machine_bid(struct offer *m, struct mk_apply *a, const struct offer_bid *b)
 {
     const struct offer_standing *known = machine_find(m, &b->peer);
-    const size_t others = machine_count(m) - (known != NULL && known->sealed.some);
+    const size_t others = machine_count_direct(m) - (known != NULL && known->sealed.some);
     int rv;
 
-    if (b->slot == m->base.slot && m->base.stages > STAGE_CLOSE) {
+    if (b->slot == m->base.slot && m->base.stages > OFFER_STAGE_CLOSE) {
         mk_refuse(a, "slot: %" PRIu64 " is closed", b->slot);
         return MK_ESTALE;
     }
@@ -136,7 +133,7 @@ static void machine_finish(struct offer *m, struct mk_apply *a, enum lattice_cau
 static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
                             enum lattice_cause_tag cause)
 {
-    if (base->stages <= STAGE_CLOSE)
+    if (base->stages <= OFFER_STAGE_CLOSE)
         machine_publish_bids(OFFER_OF(base), a);
     machine_finish(OFFER_OF(base), a, cause, NULL);
 }
@@ -146,7 +143,7 @@ static void machine_stage(struct lattice_machine *base, struct mk_apply *a, unsi
     struct offer *m = OFFER_OF(base);
     struct offer_entries bids;
 
-    if (stage != STAGE_CLOSE)
+    if (stage != OFFER_STAGE_CLOSE)
         return;
     offer_routes_publish(m, a);
     bids = machine_publish_bids(m, a);
@@ -220,6 +217,8 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
 
     if (c->tag == offer_command_Bid)
         return machine_bid(m, a, &c->u.bid);
+    if (c->tag == offer_command_Route && offer_pool_is_source(m, &c->u.route.route))
+        return offer_pool_take(m, a, &c->u.route.route);
     if (c->tag == offer_command_Route)
         return offer_routes_take(m, a, &c->u.route.route);
     rv = lattice_opening_take(&m->opening, a, &c->u.shares);
@@ -240,7 +239,7 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
     char hex[MK_ID_HEX];
 
     (void)slot;
-    if (o == NULL && base->stages <= STAGE_CLOSE)
+    if (o == NULL && base->stages <= OFFER_STAGE_CLOSE)
         mk_buf_printf(text, "waits for the close; bids so far %zu", machine_count(OFFER_OF(base)));
     else if (o == NULL)
         lattice_opening_describe(&OFFER_OF(base)->opening, text);
@@ -255,7 +254,7 @@ static void machine_caps(const struct lattice_machine *base, const struct mk_sur
                          struct mk_caps *io)
 {
     (void)s;
-    mk_caps_put(io, (struct mk_cap){"bids_of_slot", machine_count(OFFER_OF(base)),
+    mk_caps_put(io, (struct mk_cap){"bids_of_slot", machine_count_direct(OFFER_OF(base)),
                                     OFFER_OF(base)->content.max_bids,
                                     .remedy = "raise max_bids, or limit bidders with the acl"});
 }

@@ -23,20 +23,22 @@ MK_ENUM_DECLARE(offer_rule, OFFER_RULE_TABLE)
     F(S, mk_peer, operator)
 MK_STRUCT_DECLARE(offer_router, OFFER_ROUTER_TABLE)
 MK_SEQ_DECLARE(offer_routers, offer_router) /* sorted by stable id */
-#define OFFER_CONTENT_TABLE(F, S)                                   \
-    F(S, lattice_clock, clock)                                      \
-    F(S, lattice_key, key)                                          \
-    F(S, offer_rule, rule)                                          \
-    F(S, mk_u128, reserve)                                          \
-    F(S, mk_u16, bundle_bytes) /* to which each bundle is padded */ \
-    F(S, mk_u16, max_bids)                                          \
-    F(S, mk_u32, open_ms)                                           \
-    F(S, mk_u32, close_ms)                                          \
-    F(S, mk_u32, done_ms)                                           \
-    F(S, offer_routers, routers)                                    \
-    F(S, mk_opt_id, lattice) /* its stable id, by which routers address it */
+MK_OPTION_DECLARE(offer_opt_source, lattice_source)
+#define OFFER_CONTENT_TABLE(F, S)                                                   \
+    F(S, lattice_clock, clock)                                                      \
+    F(S, lattice_key, key)                                                          \
+    F(S, offer_rule, rule)                                                          \
+    F(S, mk_u128, reserve)                                                          \
+    F(S, mk_u16, bundle_bytes) /* to which each bundle is padded */                 \
+    F(S, mk_u16, max_bids)                                                          \
+    F(S, mk_u32, open_ms)                                                           \
+    F(S, mk_u32, close_ms)                                                          \
+    F(S, mk_u32, done_ms)                                                           \
+    F(S, offer_routers, routers)                                                    \
+    F(S, mk_opt_id, lattice)       /* its stable id, by which routers address it */ \
+    F(S, offer_opt_source, unseal) /* whose pools carry shuffled bids */
 MK_STRUCT_DECLARE(offer_content, OFFER_CONTENT_TABLE)
-#define OFFER_CONTENT_ADDED 2u /* coa_form.n_added */
+#define OFFER_CONTENT_ADDED 3u /* coa_form.n_added */
 extern const struct offer_content offer_defaults;
 
 /* --- surfaces --------------------------------------------------------------------------------- */
@@ -103,7 +105,14 @@ MK_OPTION_DECLARE(offer_opt_sealed, offer_sealed)
     F(S, offer_opt_sealed, sealed) \
     LATTICE_SIGNED(F, S)
 MK_STRUCT_DECLARE(offer_bid, OFFER_BID_TABLE)
-/** It carries its evidence itself, so that bids travel alike with and without routers. */
+/** A bid that travels as an order, through zipnet and unseal. It has no peer and no signature: an
+ * id that follows from `nonce` stands for the searcher (offer_shuffled_id()). */
+#define OFFER_SHUFFLED_TABLE(F, S) \
+    F(S, mk_b16, nonce)            \
+    F(S, offer_sealed, sealed)
+MK_STRUCT_DECLARE(offer_shuffled, OFFER_SHUFFLED_TABLE)
+/** A router's route, or a pool of `unseal`. It carries its evidence itself, so that bids travel
+ * alike with and without those. */
 #define OFFER_ROUTE_TABLE(F, S) F(S, mk_exhibit, route)
 MK_STRUCT_DECLARE(offer_route, OFFER_ROUTE_TABLE)
 #define OFFER_COMMAND_TABLE(F, S)           \

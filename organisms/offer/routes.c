@@ -74,14 +74,14 @@ void offer_routes_publish(struct offer *m, struct mk_apply *a)
     coa_table_clear(&m->routes);
 }
 
-static int routes_resolve(struct offer *m, const struct offer_router *router,
-                          const struct mk_exhibit *e, struct mk_resolved *ret,
-                          struct mk_fault *reterr)
+int offer_resolve(struct offer *m, const struct offer_router *router,
+                  const struct mk_evidence_surface *surface, const struct mk_exhibit *e,
+                  struct mk_resolved *ret, struct mk_fault *reterr)
 {
     const struct offer_book *known = coa_table_find(&m->books, &router->stable_id);
     struct mk_evidence_anchor anchor = {.stable_id = router->stable_id,
                                         .operator_.some = true,
-                                        .surfaces = &lattice_route_evidence,
+                                        .surfaces = surface,
                                         .n_surfaces = 1,
                                         .knows_trust = true};
     struct mk_evidence_book book = {0};
@@ -127,7 +127,7 @@ int offer_routes_take(struct offer *m, struct mk_apply *a, const struct mk_exhib
         return rv;
     if (!offer_routes_wanted(m, &e->stable_id))
         return mk_refuse(a, "route: slot %" PRIu64 " takes no more of this router", m->base.slot);
-    rv = routes_resolve(m, router, e, &commit, &why);
+    rv = offer_resolve(m, router, &lattice_route_evidence, e, &commit, &why);
     mk_apply_cite(a, &e->pointer, /* resolved= */ rv == 0, rv == 0 ? "" : why.text);
     if (rv != 0)
         return mk_refuse(a, "route: it is not resolved: %.120s", why.text);

@@ -15,6 +15,10 @@ static int service_check(const void *value, struct mk_fault *reterr)
         return MK_EMALFORMED;
     if (c->reserve >= OFFER_AMOUNT_LIMIT)
         return mk_fault(reterr, MK_EMALFORMED, "reserve: an amount is below 2^96 wei");
+    if (c->unseal.some && c->max_bids > OFFER_BIDS_MAX / 2)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "max_bids: at most %u with `unseal`, since as many shuffled bids are added",
+                        OFFER_BIDS_MAX / 2);
     if ((c->routers.n > 0) != c->lattice.some)
         return mk_fault(reterr, MK_EMALFORMED,
                         "routers and lattice go together; `coalition lattice check` prints the "
@@ -34,6 +38,7 @@ const struct coa_service offer_service = {
     COA_SURFACES(offer_all_surfaces),
     .machine = offer_machine_new,
     .driver = offer_driver_new,
+    .values = (const struct mk_type *const[]){&offer_shuffled_type, NULL},
     .command = &offer_command_type,
     .signs = (const char *const[]){"offer.", NULL},
     .metrics = offer_metrics,

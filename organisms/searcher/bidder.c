@@ -1,7 +1,7 @@
 /* bidder.c - seals and sends bids, and commits an intent for each that `offer` has taken.
  *
  * If the answer is lost, or the bot dies before its intent, the stream `bids` still names the bid
- * after the close, and the intent follows from there. */
+ * after the close, and the intent follows from there. That of a shuffled bid always does. */
 #include "offer/bid.h"
 #include "searcher/bot.h"
 
@@ -124,7 +124,7 @@ void searcher_bidder_offer(struct searcher_bidder *d, evm_wei pay,
         pay = 0;
     }
     if (d->bot->shuffle != NULL) {
-        searcher_shuffle_offer(d->bot->shuffle, bundle);
+        searcher_shuffle_offer(d->bot->shuffle, pay, bundle);
         return;
     }
     if (d->slot != d->bot->round.slot) {
@@ -151,7 +151,8 @@ static void bidder_compare(struct searcher_bidder *d, const struct offer_bids *b
     for (size_t i = 0; bids->slot >= last->slot && i < bids->bids.n; i++) {
         const struct offer_entry *e = &bids->bids.v[i];
 
-        if (mk_peer_eq(&e->searcher, mk_host_peer(b->base.host)) &&
+        if ((mk_peer_eq(&e->searcher, mk_host_peer(b->base.host)) ||
+             searcher_shuffle_owns(b, bids->slot, &e->bid)) &&
             !mk_id_eq(&e->bid, &last->bid) && !b->settings.shadow &&
             lattice_find(mk_host_surfaces(b->base.host), SEARCHER_OBSERVATIONS, bids->slot,
                          &observation) != 0) {

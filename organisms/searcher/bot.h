@@ -2,7 +2,7 @@
  *
  *     head.c -> view.c -> decider.c -> round.c -> bidder.c -> reporter.c        a searcher
  *               view.c -> gateway.c ------------> bidder.c -> reporter.c        a gateway
- *                         round.c or gateway.c -> shuffle.c -> reporter.c        without a bid
+ *                         round.c or gateway.c -> shuffle.c -> reporter.c        through zipnet
  *     head.c -> maker.c -> decider.c -> maker.c -> standing.c, fills.c          a market maker
  *
  * Beside them run archive.c, life.c, price.c, rental.c, trial.c and succession.c. As in
@@ -294,7 +294,10 @@ void searcher_shuffle_close(struct searcher_shuffle *s);
 int searcher_shuffle_check(struct searcher_shuffle *s, const struct offer_bundle *bundle,
                            struct mk_fault *reterr);
 /** As searcher_bidder_offer(), of a bundle that was checked. */
-void searcher_shuffle_offer(struct searcher_shuffle *s, const struct offer_bundle *bundle);
+void searcher_shuffle_offer(struct searcher_shuffle *s, evm_wei pay,
+                            const struct offer_bundle *bundle);
+/** Is that the id which this bot's shuffled bid has in that slot's auction? */
+bool searcher_shuffle_owns(const struct searcher_bot *b, uint64_t slot, const struct mk_id *bid);
 
 int searcher_life_open(struct searcher_bot *b, struct mk_fault *reterr);
 void searcher_life_step(struct searcher_life *l);

@@ -12,7 +12,7 @@ organisms_vectors += files('test/vectors.c')
 organisms_bench += {'searcher': files('bench/decide.c')}
 organisms_live += {'searcher_policies': files('test/live_policies.py')}
 organisms_heavy += {'searcher_market': files('test/live_market.py')}
-foreach name : ['faults', 'chain', 'maker', 'life', 'machines', 'reach', 'legs']
+foreach name : ['faults', 'chain', 'maker', 'life', 'machines', 'reach', 'shuffled', 'legs']
   organisms_long += {'searcher_' + name: files('test/long_' + name + '.py')}
 endforeach
 organisms_long += {'searcher_attested': files('test/long_attested.py'), 'searcher_demo': files('test/long_demo.py')}

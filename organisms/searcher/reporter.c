@@ -5,7 +5,7 @@
  *                          -> Landed -> refund: final
  *                                    -> gone from the chain: Reorged
  *
- * A shuffled trade is in no auction, and takes the same way through the next slot's candidate. */
+ * A shuffled order is in no auction, and takes the same way through the next slot's candidate. */
 #include "searcher/bot.h"
 
 #include <inttypes.h>

@@ -54,7 +54,8 @@ static void chain_mine(struct mk_timer *t)
         struct evm_tx tx;
 
         assert_int_equal(evm_tx_decode(&tx, &b->senders[i], b->txs.v[i], NULL), 0);
-        assert_int_equal(tx.nonce, chain_count(c, b->senders[i], c->head - 1));
+        assert_int_equal(tx.nonce, chain_count(c, b->senders[i], c->head - 1) +
+                                       (i > 0 && evm_address_eq(&b->senders[0], &b->senders[i])));
         if (evm_address_eq(&tx.to, &p->atelier.settlement))
             b->earned += tx.value;
     }

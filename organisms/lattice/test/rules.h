@@ -43,6 +43,9 @@
  * 38  one signature twice, or an altered sum -> the contract: `signer`
  * 39  a slot is paid twice -> the contract: `settled`
  * 40  a block that was reorganised away -> the contract: `not of this chain`
+ * 41  a shuffled bid under another nonce, or in another slot -> it is left out
+ * 42  a pool that unseal never made -> `pool: it is not resolved`
+ * 43  shuffled bids fill the slot -> direct ones keep their own places
  */
 #ifndef LATTICE_TEST_RULES_H
 #define LATTICE_TEST_RULES_H

@@ -338,6 +338,156 @@ static void garbage_gives_way_three_times_at_most(void **state)
     assert_false(auction(*state, 4)->winner.some);
 }
 
+/* --- shuffled bids ---------------------------------------------------------------------------- */
+
+#define SHUFFLED_PAYLOAD 1024u
+
+static void open_for_shuffled(struct rules *r)
+{
+    r->plan->offer.unseal.some = true;
+    rules_open(r, LATTICE_OFFER);
+    rules_turn(r, SLOT, 0);
+}
+
+/** The nonce and the bundle's payee tell the searcher. */
+static struct unseal_order shuffled_of(struct rules *r, uint8_t searcher, uint64_t slot,
+                                       evm_wei offered)
+{
+    const struct offer_bidder by = {r->bed->loop, {0}, r->deployment, &r->plan->offer};
+    struct unseal_order order = {0};
+
+    assert_int_equal(
+        offer_shuffled_make(&order.tx, &by, SHUFFLED_PAYLOAD, slot, &(struct mk_b16){{searcher}},
+                            offered, &(struct offer_bundle){{{searcher}}}, &r->bed->arena, NULL),
+        0);
+    return order;
+}
+
+static struct mk_exhibit pool_with(struct rules *r, uint64_t slot, const struct unseal_order *v,
+                                   size_t n)
+{
+    return rules_commit(r, &r->plan->atelier.unseal, &unseal_evidence, slot,
+                        &(struct unseal_pool){slot, .orders = {v, n}});
+}
+
+static const char *take_pool(struct rules *r, struct mk_exhibit e)
+{
+    return rules_send(r, &(struct offer_command){offer_command_Route, .u.route = {e}}, NULL, 0);
+}
+
+static struct offer_entries close_bids(struct rules *r)
+{
+    rules_turn(r, SLOT, 1);
+    return ((const struct offer_bids *)rules_item(r, OFFER_BIDS, SLOT))->bids;
+}
+
+static void cheat_41_a_shuffled_bid_is_bound_to_its_nonce_and_slot(void **state)
+{
+    enum { NONCE_AT = 4 };
+    struct rules *r = *state;
+    struct unseal_order orders[6];
+    struct offer_entries listed;
+    struct offer_shuffled own, other;
+    struct mk_buf mixed = {0};
+    struct mk_id id;
+
+    open_for_shuffled(r);
+    orders[0] = shuffled_of(r, 1, SLOT, 50);
+    orders[1] = shuffled_of(r, 1, SLOT, 60); /* of one nonce the first counts */
+    orders[2] = shuffled_of(r, 2, SLOT - 1, 70);
+    orders[3].tx = mk_arena_bytes(&r->bed->arena, orders[0].tx);
+    ((uint8_t *)(uintptr_t)orders[3].tx.p)[NONCE_AT] = 3;
+    assert_true(offer_shuffled_read(&own, shuffled_of(r, 4, SLOT, 80).tx));
+    assert_true(offer_shuffled_read(&other, orders[0].tx));
+    own.sealed.bundle = other.sealed.bundle;
+    mk_buf_put(&mixed, orders[0].tx.p, NONCE_AT);
+    mk_encode(&mixed, &offer_shuffled_type, &own);
+    orders[4].tx = rules_keep(r, &mixed);
+    orders[5].tx = TEXT("an order");
+    orders[3].refund = orders[4].refund = orders[5].refund = (struct lattice_opt_address){0};
+    assert_taken(take_pool(r, pool_with(r, SLOT, orders, MK_COUNT(orders))));
+
+    listed = close_bids(r);
+    id = offer_shuffled_id(&r->deployment, SLOT, &(struct mk_b16){{1}});
+    assert_int_equal(listed.n, 1);
+    assert_memory_equal(&listed.v[0].bid, &id, sizeof id);
+    assert_memory_equal(&listed.v[0].searcher, &id, sizeof id);
+    id = mk_hash(other.sealed.bundle);
+    assert_memory_equal(&listed.v[0].bundle, &id, sizeof id);
+}
+
+static void cheat_42_only_this_slots_pool_of_unseal_is_taken(void **state)
+{
+    struct rules *r = *state;
+    struct unseal_order order;
+    struct mk_exhibit e;
+
+    open_for_shuffled(r);
+    order = shuffled_of(r, 1, SLOT, 50);
+    e = pool_with(r, SLOT, &order, 1);
+    e.certificate = pool_with(r, SLOT, &order, 0).certificate;
+    assert_non_null(strstr(take_pool(r, e), "pool: it is not resolved"));
+    assert_string_equal(take_pool(r, pool_with(r, SLOT - 1, &order, 1)), "slot: 1233 is over");
+    r->plan->atelier.unseal.deployment.b[0] ^= 1;
+    assert_string_equal(take_pool(r, pool_with(r, SLOT, &order, 1)), "pool: of another deployment");
+    r->plan->atelier.unseal.deployment.b[0] ^= 1;
+    assert_taken(bid(r, 2, bid_of(r, 2, 1, 60)));
+    assert_int_equal(close_bids(r).n, 1);
+    assert_string_equal(take_pool(r, pool_with(r, SLOT, &order, 1)),
+                        "pool: slot 1234 has its pool, or is closed");
+}
+
+static void cheat_43_shuffled_bids_take_no_direct_bids_place(void **state)
+{
+    struct rules *r = *state;
+    struct unseal_order orders[2];
+
+    r->plan->offer.max_bids = 1;
+    open_for_shuffled(r);
+    orders[0] = shuffled_of(r, 1, SLOT, 50);
+    orders[1] = shuffled_of(r, 2, SLOT, 60);
+    assert_taken(take_pool(r, pool_with(r, SLOT, orders, 2)));
+    assert_string_equal(take_pool(r, pool_with(r, SLOT, orders, 2)),
+                        "pool: slot 1234 has its pool, or is closed");
+    assert_taken(bid(r, 3, bid_of(r, 3, 1, 70)));
+    assert_string_equal(bid(r, 4, bid_of(r, 4, 1, 80)), "bid: the slot is full");
+    assert_int_equal(close_bids(r).n, 2);
+}
+
+static void without_the_key_a_pool_is_refused_as_before(void **state)
+{
+    struct rules *r = *state;
+    struct unseal_order order;
+
+    rules_open(r, LATTICE_OFFER);
+    rules_turn(r, SLOT, 0);
+    order = shuffled_of(r, 1, SLOT, 50);
+    assert_string_equal(take_pool(r, pool_with(r, SLOT, &order, 1)), "route: by none of `routers`");
+}
+
+static void a_shuffled_bid_fits_its_message(void **state)
+{
+    struct rules *r = *state;
+    const struct offer_bidder by = {r->bed->loop, {0}, {{1}}, &r->plan->offer};
+    struct unseal_content unseal = r->plan->unseal;
+
+    r->plan->offer.bundle_bytes = offer_defaults.bundle_bytes;
+    assert_int_equal(offer_shuffled_room(by.content, SHUFFLED_PAYLOAD), 547);
+    for (unseal.payload = ZIPNET_PAYLOAD_MIN; unseal.payload <= ZIPNET_PAYLOAD_MAX;
+         unseal.payload *= 2) {
+        struct unseal_letter letter = {0};
+        struct unseal_order order = {0};
+        const int rv =
+            offer_shuffled_make(&order.tx, &by, unseal.payload, SLOT, &(struct mk_b16){0}, 1,
+                                &(struct offer_bundle){0}, &r->bed->arena, NULL);
+
+        assert_int_equal(rv, unseal.payload == ZIPNET_PAYLOAD_MIN ? MK_ELIMIT : 0);
+        assert_int_equal(
+            unseal_letter_init(&letter, by.loop, &by.deployment, &unseal, &order, NULL), 0);
+        unseal_letter_done(&letter);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -350,6 +500,11 @@ int main(void)
         rules_test(cheats_21_to_26_of_bids),
         rules_test(cheats_27_and_28_only_the_leader_is_opened_and_garbage_gives_way),
         rules_test(garbage_gives_way_three_times_at_most),
+        rules_test(cheat_41_a_shuffled_bid_is_bound_to_its_nonce_and_slot),
+        rules_test(cheat_42_only_this_slots_pool_of_unseal_is_taken),
+        rules_test(cheat_43_shuffled_bids_take_no_direct_bids_place),
+        rules_test(without_the_key_a_pool_is_refused_as_before),
+        rules_test(a_shuffled_bid_fits_its_message),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

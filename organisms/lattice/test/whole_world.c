@@ -165,12 +165,78 @@ static void what_is_not_sealed_gets_no_shares_and_no_signature(void **state)
     chain_close(c);
 }
 
+/** Runs a slot in which a shuffled bundle of two transactions meets a direct bid of OFFERED. */
+static const struct offer_outcome *run_shuffled(struct chain *c, struct mk_id *ret_id,
+                                                evm_wei offered)
+{
+    struct lattice_bed *b = c->bed;
+    const uint64_t slot = lattice_bed_next_slot(b);
+    const struct offer_bidder by = {
+        b->loop, {0}, b->plan.ids[LATTICE_OFFER].organism_id, &b->plan.offer};
+    const struct mk_b16 nonce = {{7}};
+    struct evm_tx pay = {.to = b->plan.atelier.settlement, .value = offered};
+    struct mk_bytes txs[2], payment;
+    struct unseal_order order = {0};
+
+    txs[0] = chain_sign(b, CHAIN_SEARCHER, (struct evm_tx){0});
+    pay.nonce = 1;
+    txs[1] = chain_sign(b, CHAIN_SEARCHER, pay);
+    b->secret = offered < OFFERED ? txs[1] : (struct mk_bytes){0};
+    assert_int_equal(offer_shuffled_make(&order.tx, &by, b->plan.zipnet.payload, slot, &nonce,
+                                         offered, &(struct offer_bundle){{{1}}, {txs, 2}},
+                                         &b->arena, NULL),
+                     0);
+    lattice_bed_order(b, &order);
+    lattice_bed_run_to(b, slot, b->plan.unseal.done_ms);
+    pay.value = OFFERED;
+    pay.nonce = chain_nonce(c, CHAIN_WALLET);
+    payment = chain_sign(b, CHAIN_WALLET, pay);
+    lattice_bed_bid(b, slot, OFFERED, &(struct offer_bundle){.txs = {&payment, 1}});
+    lattice_bed_run_to(b, slot + b->plan.tally.confirmations + 1, 0);
+    *ret_id = offer_shuffled_id(&by.deployment, slot, &nonce);
+    return lattice_bed_item(b, LATTICE_OFFER, OFFER_OUTCOMES, slot);
+}
+
+static void a_shuffled_bundle_loses_and_wins_by_its_bid(void **state)
+{
+    struct lattice_bed *b = lattice_bed_new(1, COA_LATTICE_ORGANISMS, 0);
+    struct chain *c = chain_open(b);
+    const struct tally_refund *refund;
+    const struct offer_outcome *o;
+    struct mk_id id;
+
+    (void)state;
+    b->plan.zipnet.payload = zipnet_defaults.payload;
+    b->plan.offer.unseal.some = true;
+    b->plan.offer.rule.tag = offer_rule_SecondPrice;
+    b->plan.offer.reserve = 1;
+    b->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
+    lattice_bed_start(b);
+    o = run_shuffled(c, &id, OFFERED - 5);
+    assert_true(o->bids == 2 && o->winner.some && o->winner.v.price == OFFERED - 5);
+    assert_true(mk_peer_eq(&o->winner.v.searcher, mk_network_peer(b->network)));
+    assert_int_equal(chain_nonce(c, CHAIN_SEARCHER), 0);
+
+    o = run_shuffled(c, &id, OFFERED + 5);
+    assert_true(o->bids == 2 && o->winner.some && o->winner.v.price == OFFERED);
+    assert_memory_equal(&o->winner.v.bid, &id, sizeof id);
+    assert_memory_equal(&o->winner.v.searcher, &id, sizeof id);
+    assert_int_equal(chain_nonce(c, CHAIN_SEARCHER), 2);
+    refund = lattice_bed_item(b, LATTICE_TALLY, TALLY_REFUNDS, o->slot);
+    assert_true(refund->payments.v[0].why.tag == tally_why_Searcher &&
+                refund->payments.v[0].amount == 5);
+    assert_memory_equal(&refund->payments.v[0].why.u.searcher, &id, sizeof id);
+    check_payments(c);
+    chain_close(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(blocks_go_on_after_faults_and_each_is_paid_once),
         cmocka_unit_test(a_forged_refund_gets_no_signature),
         cmocka_unit_test(what_is_not_sealed_gets_no_shares_and_no_signature),
+        cmocka_unit_test(a_shuffled_bundle_loses_and_wins_by_its_bid),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
