@@ -4,6 +4,8 @@
 
 #include <mosaik/machine.h>
 
+struct mk_env;
+
 struct chronicle_exported {
     uint64_t entries;   /* in the archive: those of the last cosigned checkpoint */
     uint64_t unsigned_; /* later ones, which no archive can hold */

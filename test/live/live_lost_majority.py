@@ -247,7 +247,7 @@ def grows_again(w):
 
 
 def forks_a_backup(w):
-    """a backup without its key is forked where none of the node's files exist"""
+    """a backup without its key is forked where none of the node's files exist, and `host start` runs the fork"""
     os.mkdir('away')
     for name in 'a', 'harbour.toml', 'pledges.toml', 'tides.toml', 'berths.toml':
         os.rename(name, f'away/{name}')
@@ -259,6 +259,12 @@ def forks_a_backup(w):
     assert part(made, 'example.pledges')['deployment'] != part(w.fork, 'example.pledges')['deployment']
     assert must('get', 'm2.site', 'ann') == '60' and run('get', 'm2.site', 'bob').status == 1
     w.kill('m2')
+    try:
+        must('host', 'start', 'm2', '--no-systemd', '--wait')
+        must('handshake', 'm2', '-o', 'm2.again')
+        assert must('get', 'm2.again', 'ann') == '60'
+    finally:
+        must('host', 'stop', 'm2')
 
 
 def forks_a_retired_log(w):

@@ -18,6 +18,7 @@
 #include "node_keys.h"
 
 #include <coalition/bind.h>
+#include <mosaik/text.h>
 
 #define FORK_PUBLIC "public"
 #define FORK_STORE_KEY "store.key"
@@ -92,9 +93,11 @@ struct fork {
     struct mk_arena arena;
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): p is the name of a new variable */
 #define FORK_EACH_CHOSEN(p, f)                                          \
     for (struct fork_part *p = fork_chosen_from((f)->parts); p != NULL; \
          p = fork_chosen_from(p->next))
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* --- source.c --------------------------------------------------------------------------------- */
 
