@@ -81,7 +81,7 @@ class World:
         made = facts('fork', source, '-o', name, '--at', at, '--listen', at, *QUICK, *options)
         file = f'{name}/' + (made['coalitions'] or made['components'])[0]['file']
         self.start(name)
-        must('handshake', file, '-o', f'{name}.site', '--program', SCRIPT)
+        must('handshake', file, '-o', f'{name}.site')
         for c in made['components']:
             must('committee', f'{name}.site', '--component', c['stable_id'], '--wait', '--timeout', PATIENCE)
         return made
@@ -253,6 +253,9 @@ def forks_a_backup(w):
         os.rename(name, f'away/{name}')
     before = contents('monday')
     fails('--program', 'fork', 'monday', '-o', 'm2')
+    said = must('fork', 'monday', '-o', 'm1', '--component', 'pledges', '--component', 'berths', '--program', SCRIPT, *QUICK)
+    assert 'handshake m1/public/example.pledges.toml -o site\n' in said and 'm1/public/example.berths.toml -o site-' in said
+    assert '"issuer", root' in (text := Path('m1/public/example.berths.toml').read_text()) and w.contacts['a'] in text
     made = w.run_fork('monday', 'm2', '--component', 'pledges', '--program', SCRIPT)
     assert contents('monday') == before and not Path('m2/backup').exists()
     assert made['coalitions'] == [] and 'since the backup' in made['may_be_missing']

@@ -121,6 +121,21 @@ static struct mk_str new_source(struct fork *f, struct mk_str source)
     return mk_str_of(mk_arena_printf(&f->arena, "file:%s", fork_source_path(f, f->config, path)));
 }
 
+/* Commands that are given a node's directory take its `coalition` for what the node runs. So an
+ * organism names the original coalition only if it must find other components through it. */
+static bool new_needs_coalition(const struct coa_organism_config *o)
+{
+    for (size_t i = 0; i < o->acl.clauses.n; i++) {
+        const uint32_t tag = o->acl.clauses.v[i].tag;
+
+        if (tag == mk_acl_clause_ReputationFloor || tag == mk_acl_clause_MarketSettlement ||
+            tag == mk_acl_clause_ComputeModulePin || tag == mk_acl_clause_RequesterAcl ||
+            tag == mk_acl_clause_RecogniseAnyIssuer)
+            return true;
+    }
+    return o->organisms.n + o->lattices.n > 0;
+}
+
 static int new_put_part(struct fork *f, struct mk_buf *out, const struct fork_part *p)
 {
     const struct fork_coalition *c = p->coalition;
@@ -131,7 +146,7 @@ static int new_put_part(struct fork *f, struct mk_buf *out, const struct fork_pa
         new_put_key(out, "component", mk_str_of(p->name));
     else if (c != NULL && c->forked)
         coa_toml_put(out, ", coalition = \"" FORK_PUBLIC "/%s.toml\"", c->name);
-    else if (c != NULL)
+    else if (c != NULL && new_needs_coalition(&p->fork.config))
         coa_toml_put(out, ", coalition = \"" FORK_PUBLIC "/%s/coalition.toml\"", c->original);
     new_put_key(out, "retention", p->entry.retention);
     new_put_key(out, "source", new_source(f, p->entry.source));

@@ -177,6 +177,30 @@ static void report_print_parts(const json_t *description)
     }
 }
 
+/* One for each forked coalition, and for each organism that none of those lists. */
+static void report_print_handshakes(struct fork *f)
+{
+    json_t *files = json_object();
+
+    FORK_EACH_CHOSEN(p, f)
+    {
+        const struct fork_coalition *c = p->coalition;
+        const bool listed =
+            c != NULL && c->forked &&
+            (p->component.is_module ||
+             fork_member_index(c, &p->component.reference.stable_id) < c->file.config.organisms.n);
+        const char *file = mk_arena_printf(&f->arena, "%s/" FORK_PUBLIC "/%s.toml", f->output,
+                                           listed ? c->name : p->stem);
+
+        if (json_object_get(files, file) != NULL)
+            continue;
+        printf("  coalition handshake %s -o site%s%s\n", target_fill("@", file),
+               json_object_size(files) > 0 ? "-" : "", json_object_size(files) > 0 ? p->stem : "");
+        json_object_set_new_nocheck(files, file, json_true());
+    }
+    json_decref(files);
+}
+
 void fork_print(struct fork *f, const json_t *description)
 {
     const char *dir = target_fill("@", f->output);
@@ -197,8 +221,9 @@ void fork_print(struct fork *f, const json_t *description)
     if (f->at == NULL)
         printf("It uses the original's address, %s, so the original node must not run beside it.\n",
                f->address);
-    printf("\nNext:\n  coalition host start %s\n  coalition handshake %s -o site\n"
-           "Send site to every client, and to the owners whose hosts should join (`coalition host "
-           "join site`).\nIt has no secret. Old files and handshakes do not lead to the fork.\n",
-           dir, dir);
+    printf("\nNext:\n  coalition host start %s\n", dir);
+    report_print_handshakes(f);
+    printf("Send the handshake to every client, and to the owners whose hosts should join "
+           "(`coalition host join`).\nIt has no secret. Old files and handshakes do not lead to "
+           "the fork.\n");
 }
