@@ -8,7 +8,7 @@
 
 /** For a committee of which half or more do not answer. */
 #define HEALTH_FORK_ADVICE \
-    "if those hosts are lost for good, `coalition fork` continues a surviving copy"
+    "if those hosts are permanently lost, `coalition fork` continues a surviving copy"
 
 struct health_member {
     struct mk_str address;   /* lent by the survey; it begins with the peer id */
