@@ -8,6 +8,8 @@
 
 #include "program.h"
 
+struct mk_network;
+
 #define TARGET_AGENT_VARIABLE "COALITION_AGENT"
 
 enum target_kind {
@@ -50,6 +52,8 @@ const char *target_file_without(const char *path, const char *release);
 const char *target_stated_file(const char *path);
 /** The same, but the directory of `up` or of a handshake is returned unchanged. */
 const char *target_openable(const char *path);
+/** Gives a network the later hosts of each node whose directory the functions above were given. */
+void target_hint_later_hosts(struct mk_network *net);
 /** The peer key in an agent's or a host's directory; else path itself. */
 const char *target_key(const char *path);
 

@@ -23,6 +23,9 @@ foreach name, programs : program_tests
        protocol: 'tap', suite: name in ['handshake', 'newcomer', 'operator'] ? ['program', 'heavy'] : 'program',
        timeout: 300)
 endforeach
+test('host_names', executable('test_host_names', 'test_host_names.c', include_directories: [inc, '../../programs/coalition'],
+                              dependencies: [program_dep, jansson_dep, cmocka_dep]),
+     protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit')
 # For the tests of state machines outside the tree.
 twins_archive = static_library('coalition_twins', '../organisms/twins.c', install: true,
   dependencies: headers_dep.partial_dependency(includes: true, compile_args: true))

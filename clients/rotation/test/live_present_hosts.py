@@ -145,6 +145,17 @@ def rotated_member(h):
     assert succeeds('get', node, 'ship', *LINES) == 'Tern\n'
 
 
+def rotated_coalition(h):
+    """`rotate` reaches the later hosts of a node, and the member stays rotated although the new file names its first one"""
+    node = h.node('west')
+    first, present = (re.search('committee = (.*)', Path(file).read_text())[1] for file in ('0.toml', 'log-3.toml'))
+    new = edit('0.toml', '1.toml', (first, present), ('instance = "0"', 'instance = "1"'))
+    succeeds(*rotation(node, new, '--force'))
+    assert ask('freeze', node) == ask('freeze', new)
+    assert [(s['component'], s['available']) for s in ask('status', node, *WAIT)['spanned']] == [('atlas', True), ('log', True)]
+    assert succeeds('get', node, 'ship', *LINES) == 'Tern\n'
+
+
 def during_rotation(h):
     """during a rotation's window, status tells the two deployments apart, and handshake warns"""
     new = edit('log-3.toml', 'log-4.toml', ('{ require = "readers" }, ', '{ require = "readers" }, ' * 2))
@@ -154,4 +165,4 @@ def during_rotation(h):
     assert 'a rotation is replacing log' in run('handshake', h.node('west'), '-o', 'site', *WAIT)[2]
 
 
-main([names, own_names, replaced, backed_up, rotated_member, during_rotation], size=3, bed=Named)
+main([names, own_names, replaced, backed_up, rotated_member, rotated_coalition, during_rotation], size=3, bed=Named)

@@ -186,8 +186,10 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
     if (rv == 0)
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
-    if (rv == 0)
+    if (rv == 0) {
+        target_hint_later_hosts(a->net);
         agent_learn_society(a, target_directory(path));
+    }
     return complain_of(rv, &fault);
 }
 

@@ -163,25 +163,13 @@ const char *target_stated_file(const char *path)
     return target_kind_of(path) == TARGET_NODE ? target_file_of_node(path) : path;
 }
 
-const char *target_file_without(const char *path, const char *release)
-{
-    const char *stated = target_stated_file(path), *file;
-    struct generations g;
-
-    if (target_kind_of(path) != TARGET_NODE)
-        return stated;
-    generations_read(&g, path);
-    file = generations_follow(&g, stated != path ? stated : NULL, release);
-    file = file != NULL ? mk_arena_str(&target_arena, mk_str_of(file)).p : path;
-    generations_done(&g);
-    return file;
-}
-
 /** What a node's directory stands for. A command asks for it several times. */
 struct target_node {
     const struct target_node *next;
     const char *dir, *file, *organism;
+    struct coa_contacts later_hosts;
 };
+static const struct target_node *target_nodes;
 
 /** The file of the only organism that the node runs; else NULL. */
 static const char *target_only_organism(const struct present *p)
@@ -203,23 +191,23 @@ static const char *target_only_organism(const struct present *p)
 
 static const struct target_node *target_node(const char *path)
 {
-    static const struct target_node *known;
     struct target_node *x;
     struct present p;
 
-    for (const struct target_node *k = known; k != NULL; k = k->next) {
+    for (const struct target_node *k = target_nodes; k != NULL; k = k->next) {
         if (strcmp(k->dir, path) == 0)
             return k;
     }
     x = mk_arena_take(&target_arena, sizeof *x);
-    *x = (struct target_node){known, mk_arena_str(&target_arena, mk_str_of(path)).p};
+    *x = (struct target_node){target_nodes, mk_arena_str(&target_arena, mk_str_of(path)).p};
     (void)present_read(&p, path, NULL); /* whoever loads a broken file reports it */
     if (p.file != NULL)
         x->file = mk_arena_str(&target_arena, mk_str_of(present_view(&p))).p;
     x->organism = target_only_organism(&p);
+    x->later_hosts = coa_contacts_merge(p.later, (struct coa_contacts){0}, &target_arena);
     host_names_learn(p.hosts);
     present_done(&p);
-    known = x;
+    target_nodes = x;
     return x;
 }
 
@@ -228,6 +216,29 @@ const char *target_file(const char *path)
     const char *file = target_kind_of(path) == TARGET_NODE ? target_node(path)->file : NULL;
 
     return file != NULL ? file : target_stated_file(path);
+}
+
+const char *target_file_without(const char *path, const char *release)
+{
+    const char *stated = target_stated_file(path), *file;
+    struct generations g;
+
+    if (target_kind_of(path) != TARGET_NODE)
+        return stated;
+    (void)target_node(path); /* for its names and its later hosts */
+    generations_read(&g, path);
+    file = generations_follow(&g, stated != path ? stated : NULL, release);
+    file = file != NULL ? mk_arena_str(&target_arena, mk_str_of(file)).p : path;
+    generations_done(&g);
+    return file;
+}
+
+void target_hint_later_hosts(struct mk_network *net)
+{
+    for (const struct target_node *x = target_nodes; x != NULL; x = x->next) {
+        for (size_t i = 0; i < x->later_hosts.n; i++)
+            mk_network_hint(net, x->later_hosts.v[i].address, NULL);
+    }
 }
 
 const char *target_organism_file(const char *path)

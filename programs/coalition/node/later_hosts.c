@@ -72,7 +72,7 @@ static void later_put_others(struct mk_buf *out, struct mk_str text, struct coa_
         const struct mk_str line = mk_str_cut(&text, '\n');
         bool keeps = true;
 
-        if (later_is_contact(mk_str_trim(line))) {
+        if (i < old.n && later_is_contact(mk_str_trim(line))) {
             keeps = !later_is_replaced(&old.v[i], host) && old.n - i < LATER_HOSTS_MAX;
             i++;
         }
