@@ -8,6 +8,7 @@ A block of a page that begins with ```sh is a script of bash (-e): its words aft
     on=NAME       in the folder of machine NAME (else in that of the page); `tree` has a copy of organisms/
     status=N      it ends so (else 0)
     eventually    asked again until it says what it should
+    waits         it ends only after the next block has run (test/hosts/test_operators.py)
 A block of another language with file=PATH is written there. The ```text block right after it is what it prints: those lines are found in the output in this
 order, `…` stands for anything, a run of spaces for any other. Machines are folders; 10.0.0.N and
 127.0.0.N are addresses of a loopback network of this run alone, `scp` copies between folders, `systemctl` starts what the installed unit says
@@ -35,7 +36,7 @@ class Block:
     def __init__(self, line, words, script):
         self.line, self.script, self.prints = line, script, None
         self.options = dict(w.split('=', 1) if '=' in w else (w, '1') for w in words.split())
-        unknown = set(self.options) - {'on', 'status', 'eventually'}
+        unknown = set(self.options) - {'on', 'status', 'eventually', 'waits'}
         assert not unknown, f'line {line}: {unknown}'
 
 

@@ -84,7 +84,8 @@ class Hosts(dict):
         super().__init__({name: Host(self, name, index) for index, name in enumerate(names)})
 
     def logs(self):
-        return {path.parts[-3]: path.read_text() for path in self.folder.glob('*/run/coalition.log')}
+        return {path.relative_to(self.folder).parts[0]: path.read_text()
+                for pattern in ('*/run/coalition.log', '*/home/node/host.log') for path in self.folder.glob(pattern)}
 
 
 def play_on_hosts(names, cases):

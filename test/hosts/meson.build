@@ -1,6 +1,7 @@
 # Deployments: the installed program on hosts that are namespaces (hosts_bed.py).
 hosts_env = ['PYTHONPATH=' + harness + ':' + root / 'test/docs', 'PYTHONDONTWRITEBYTECODE=1']
 foreach name, how : {'hosts': ['test_hosts.py', 'heavy', 600], 'kubernetes': ['test_kubernetes.py', 'heavy', 600],
+                     'operators': ['test_operators.py', 'heavy', 900],
                      'kubernetes_cluster': ['interop_kubernetes.py', 'interop', 1800]}
   test(name, python,
        args: [files(how[0]), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/tutorials/hosts.md as four owners type it, and the unit as docs/how-to/install.md describes it. Speaks TAP.
+"""docs/how-to/servers.md as four owners type it, and the unit as docs/how-to/install.md describes it. Speaks TAP.
 
 Each owner can log in only to its own hosts, and gets only the files that the text says are sent.
 """
@@ -16,7 +16,7 @@ from tap import Missing, until
 LOGINS = {'north': ['a.example'], 'south': ['b.example'], 'east': ['c.example'], 'west': ['d.example', 'e.example']}
 HOSTS = [name for names in LOGINS.values() for name in names]
 FOUNDING, UPGRADE, ROTATION, JOINING = re.split('## (?:Upgrade|Rotate|Replace a host)\n',
-                                                (ROOT / 'docs/tutorials/hosts.md').read_text())
+                                                (ROOT / 'docs/how-to/servers.md').read_text())
 SENDS = re.compile(r'^(\w+) sends (.*?) to the others', re.M)
 HEALTHY = 'coalition committee harbour.toml --wait'
 
