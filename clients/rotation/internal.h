@@ -155,6 +155,8 @@ int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
 const char *rotation_carry_obstacle(const struct coa_change *c);
 /** Sets m->carries, or refuses --keep-state. */
 int rotation_plan_carry(struct rotation *r, struct rotation_move *m);
+/** Tells the operator what to expect. */
+void rotation_describe_carry(struct rotation *r, const struct rotation_move *m);
 /** Do the old committee's protocol, roster and trust allow it? */
 int rotation_check_carry(struct rotation *r, const struct rotation_move *m);
 /** Could a quorum of the old members start that successor now? 0, also after the marker;

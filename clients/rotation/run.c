@@ -119,9 +119,7 @@ static void run_warn(struct rotation *r)
                       r->o->notes != NULL ? ", so --notes reach nobody" : "");
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         if (m->carries)
-            rotation_note(r,
-                          "the new %s keeps the state; writes pause briefly at the step `retire`",
-                          m->change.after->ref.role.p);
+            rotation_describe_carry(r, m);
         else if (m->starts && m->ends && !m->change.after->component.is_module)
             rotation_note(r, "the new %s starts empty", m->change.after->ref.role.p);
         else if (rotation_loses(m))

@@ -47,6 +47,14 @@ static bool answers_is_again(int status)
            status == MK_ENOMAJORITY || status == MK_ECANCELED;
 }
 
+static bool answers_is_carried(const struct mk_client_call *k, const struct mk_outcome *o)
+{
+    const int status = mk_str_starts(o->rule, MK_PHRASE_CLAUSE) ? MK_EREFUSED : MK_ERETIRED;
+
+    return o->status == (uint32_t)-status && mk_refusal_carries(o->rule) &&
+           mk_chooser_carried(&k->client->chooser);
+}
+
 static void answers_call_answer(struct mk_client_call *k, const struct mk_outcome *o)
 {
     int status = -(int)o->status;
@@ -56,9 +64,8 @@ static void answers_call_answer(struct mk_client_call *k, const struct mk_outcom
         mk_client_call_end(k, 0, o, NULL);
         return;
     }
-    if (status == MK_ERETIRED && mk_str_starts(o->rule, MK_CARRY_RULE) &&
-        mk_chooser_carried(&k->client->chooser)) {
-        k->retired = true;
+    if (answers_is_carried(k, o)) {
+        k->retired = status == MK_ERETIRED; /* a clause refuses before the session is asked */
         if (k->is_signed)
             k->id = ++k->client->ids;
         answers_call_again(k, status, o->rule);
@@ -118,7 +125,8 @@ static void answers_on_turned_away(struct mk_client_call *k, const struct mk_out
 
     if (status == MK_EUNKNOWN)
         c->time_known_ns = 0;
-    if (!answers_is_again(status) && mk_signing_turned_away(k, status)) {
+    if (!answers_is_again(status) && !answers_is_carried(k, o) &&
+        mk_signing_turned_away(k, status)) {
         mk_client_session_give(c, k->session, /* known= */ false);
         k->session = NULL;
         answers_call_answer(k, o);

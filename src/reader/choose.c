@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "collections/hosts.h"
+#include "state/carry.h"
 #include "tickets/copy.h"
 
 #include <stdio.h>
@@ -279,6 +280,10 @@ void mk_chooser_failed(struct mk_chooser *c, const struct mk_peer *peer, unsigne
     struct mk_choice *choice = chooser_choice_of(c, peer);
     uint64_t wait = RETRY_MIN_MS << (choice->fails < 5 ? choice->fails : 5);
 
+    /* The successor may admit us, so that refusal is not final. */
+    if (close == MK_CLOSE_REFUSED && detail != NULL && mk_refusal_carries(mk_str_of(detail)) &&
+        mk_chooser_carried(c))
+        close = MK_CLOSE_RETIRED;
     choice->fails++;
     choice->lied = lied || choice->lied;
     choice->close = close;

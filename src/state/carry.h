@@ -16,7 +16,8 @@
 #define MK_PROTOCOL_CARRY 6u
 #define MK_CARRY_STEPS_MAX 1024u /* predecessors that a state remembers; older ones are dropped */
 #define MK_CARRY_EARLIER_MAX 32u /* predecessors that one certificate names besides the last */
-/** Begins the rule of an MK_ERETIRED if the command may be sent to the successor unchanged. */
+/** In an MK_ERETIRED, or after a clause's refusal: the request may go to the successor unchanged.
+ */
 #define MK_CARRY_RULE "retired, replacement with the same state"
 
 /* One predecessor, with all that a reader needs to get from its first roster to its successor. The
@@ -52,6 +53,8 @@ int mk_carried_follows(const struct mk_carried *c, const struct mk_roster *last,
 
 /** Is pc(RetirementMarker) one of mk_carry_marker()? */
 bool mk_marker_carries(struct mk_bytes marker);
+/** Does the text of a refusal have MK_CARRY_RULE? */
+bool mk_refusal_carries(struct mk_str text);
 /** What mk_retire_check() adds for a marker that carries. MK_EREFUSED. */
 int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_marker *m,
                           struct mk_fault *reterr);

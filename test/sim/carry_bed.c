@@ -60,7 +60,8 @@ static void member_add(struct bed_member *m, unsigned deployment)
                                            .addresses = r.addresses,
                                            .n_addresses = r.n_addresses,
                                            .founding = &founding,
-                                           .acl = &open_to_all,
+                                           .acl =
+                                               deployment == 0 ? &m->bed->first_acl : &open_to_all,
                                            .machine = toy_new(),
                                            .trust = r.trust,
                                            .found = true};

@@ -44,6 +44,7 @@ struct bed {
     struct mk_str addresses[BED_MEMBERS_MAX];
     struct bed_member members[BED_MEMBERS_MAX];
     struct bed_client client;
+    struct mk_acl_composition first_acl; /* of deployment 0, from a member's next start on */
 };
 
 /** Deployment 0 runs, and the client has written and goes on. */

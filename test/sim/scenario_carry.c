@@ -3,6 +3,7 @@
 #include "carry_bed.h"
 
 #include "collections/signatures.h"
+#include "group/byzantine/seals.h"
 #include "node/client/carried.h"
 #include "state/retirement.h"
 #include "state/state_int.h"
@@ -441,6 +442,25 @@ static void test_only_a_quorum_of_the_newest_roster_moves_a_reader(void **state)
     bed_free(b);
 }
 
+static void test_nobody_signs_before_the_marker_is_sealed(void **state)
+{
+    struct bed *b = bed_new(1, 3, /* majority= */ true);
+
+    (void)state;
+    bed_check(b, 0);
+    bed_prepare(b, THREE);
+    mk_seals_pause(bed_group(b, 1, 0), true);
+    mk_seals_pause(bed_group(b, 2, 0), true);
+    bed_carry(b, 0);
+    assert_true(world_run_until(b->w, is_retired, b, PATIENCE_MS));
+    world_run(b->w, 3000);
+    assert_false(bed_group(b, 0, 1)->carry->p.has_signed);
+    mk_seals_pause(bed_group(b, 1, 0), false);
+    bed_await_client(b, 1);
+    bed_check(b, 1);
+    bed_free(b);
+}
+
 /* --- the operator ----------------------------------------------------------------------------- */
 
 static bool has_signed(void *b)
@@ -467,6 +487,32 @@ static void test_a_release_cannot_make_the_successor_start_empty(void **state)
     bed_await_client(b, 1);
     bed_check(b, 1);
     bed_free(b);
+}
+
+static void test_a_marker_does_not_capture_another_component(void **state)
+{
+    static const struct mk_acl_composition open_to_all;
+
+    (void)state;
+    for (unsigned same_stable_id = 0; same_stable_id < 2; same_stable_id++) {
+        struct bed *b = bed_new(1, 3, /* majority= */ false);
+        const struct mk_reference r = bed_reference(b, 1);
+        const struct mk_component_options other = {
+            .label = MK_STR_INIT("other"),
+            .stable_id = same_stable_id ? r.stable_id : r.deployment,
+            .deployment = r.deployment,
+            .roster = &r.roster,
+            .acl = &open_to_all,
+            .machine = toy_new(),
+            .trust = {same_stable_id ? MK_TRUST_MAJORITY : MK_TRUST_ALL, same_stable_id}};
+
+        assert_int_equal(mk_node_add(b->members[0].node, &other, NULL), 0);
+        bed_carry(b, 0);
+        assert_true(world_run_until(b->w, is_retired, b, PATIENCE_MS));
+        world_run(b->w, 1000);
+        assert_false(mk_carry_waits(bed_group(b, 0, 1)));
+        bed_free(b);
+    }
 }
 
 static void test_a_marker_that_would_strand_the_state_is_refused(void **state)
@@ -557,6 +603,33 @@ static void test_the_old_file_never_gives_an_outdated_value(void **state)
     bed_free(b);
 }
 
+static void test_a_peer_that_only_the_successor_admits_can_use_the_old_file(void **state)
+{
+    (void)state;
+    for (unsigned how = 0; how < 4; how++) {
+        struct bed *b = bed_new(how, 3, how % 2);
+        const struct mk_acl_clause clauses[] = {
+            {mk_acl_clause_PeerList, .u.peer_list = {{mk_network_peer(b->client.network), 1}}},
+            {mk_acl_clause_GateReaders}};
+        struct bed_client c;
+
+        b->first_acl.clauses = (struct mk_acl_clauses){clauses, 1 + how / 2};
+        for (unsigned i = 0; i < 3; i++)
+            reboot(b, i);
+        bed_await_client(b, 0);
+        bed_client_open(b, &c, BED_CLIENT + 1, bed_reference(b, 0), NULL);
+        mk_feed_close(c.feed);
+        c.feed = NULL;
+        assert_int_equal(execute_as(b, &c, "set k early"), MK_EREFUSED);
+        carry_all(b, 0, THREE);
+        world_run(b->w, 6000); /* until the client asks members that refused it again */
+        assert_int_equal(execute_as(b, &c, "set k late"), 0);
+        bed_client_close(&c);
+        assert_new_client_reads(b, BED_CLIENT + 2, 0, NULL);
+        bed_free(b);
+    }
+}
+
 static void test_a_pinned_file_stays(void **state)
 {
     struct bed *b = bed_new(1, 3, /* majority= */ true);
@@ -618,9 +691,12 @@ int main(void)
         cmocka_unit_test(test_a_member_with_a_false_state_is_outvoted_and_refilled),
         cmocka_unit_test(test_a_liar_and_the_operator_convince_no_member_and_no_reader),
         cmocka_unit_test(test_only_a_quorum_of_the_newest_roster_moves_a_reader),
+        cmocka_unit_test(test_nobody_signs_before_the_marker_is_sealed),
         cmocka_unit_test(test_a_release_cannot_make_the_successor_start_empty),
+        cmocka_unit_test(test_a_marker_does_not_capture_another_component),
         cmocka_unit_test(test_a_marker_that_would_strand_the_state_is_refused),
         cmocka_unit_test(test_the_old_file_never_gives_an_outdated_value),
+        cmocka_unit_test(test_a_peer_that_only_the_successor_admits_can_use_the_old_file),
         cmocka_unit_test(test_a_pinned_file_stays),
         cmocka_unit_test(test_deployments_neither_cancel_calls_nor_move_a_client_back),
         cmocka_unit_test(test_each_member_is_killed_at_each_step),

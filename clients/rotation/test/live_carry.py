@@ -154,8 +154,8 @@ def tools(h):
     for host in h.hosts:
         host.stop()
         shutil.rmtree(host.folder / 'state')
-    for host in h.hosts:
-        checked('restore', f'{host.folder}.backup', host.folder, *(('--accept-loss', *WAIT) if host is h.hosts[-1] else ()))
+    for host in reversed(h.hosts):
+        checked('restore', f'{host.folder}.backup', host.folder, *(('--accept-loss', *WAIT) if host is h.hosts[0] else ()))
         host.start()
     checked('committee', 'july.toml', '--recover', '--accept-loss', *(f'--key={host.folder}/node.key' for host in h.hosts), *WAIT)
     assert {e['value'] for e in ask('get', 'berths.toml', *WAIT)['entries']} == {'Albatross', 'Petrel', 'Skua'}

@@ -251,6 +251,7 @@ void mk_exec_waiter_done(struct mk_waiter *w)
 
 static void exec_deny(struct mk_exec_conv *x, uint64_t id)
 {
+    mk_admission_name_successor(x->g, &x->denied);
     mk_admission_note(x->g, &x->denied);
     exec_plain_error(x, id, MK_EREFUSED, x->denied.reason);
 }
@@ -319,6 +320,7 @@ static int exec_write_check(struct mk_exec_conv *x, const struct mk_exec_write *
     struct mk_group *g = x->g;
 
     if (!(w->write.barrier ? x->may_read : x->may_write)) {
+        mk_admission_name_successor(g, &x->denied);
         mk_admission_note(g, &x->denied);
         return mk_fault(reterr, MK_EREFUSED, "%s", x->denied.reason);
     }

@@ -525,15 +525,9 @@ void mk_group_carry_from(struct mk_group *g, const struct mk_id *from, struct mk
     if (g->found.known || g == old)
         return;
     x = carry_of(g);
-    /* Several predecessors may be named. The one whose marker is committed counts. */
-    if (x->continues && !mk_id_eq(&x->from, from) &&
-        (x->p.derived || x->p.certified || carry_has_marker(x)))
+    /* The first that is named stays, or another deployment's marker could take the place. */
+    if (x->continues && (x->old != NULL || old == NULL || !mk_id_eq(&x->from, from)))
         return;
-    if (x->continues && x->old == old && mk_id_eq(&x->from, from))
-        return;
-    carry_drop_copy(&x->p);
-    mk_list_del(&x->node);
-    x->p.derived = x->p.has_signed = false;
     x->continues = true;
     x->from = *from;
     x->old = old;

@@ -11,7 +11,8 @@ struct mk_member;
 /* --- for the node ----------------------------------------------------------------------------- */
 
 /** g continues the deployment `from`, which `old` runs here (NULL: none does). From now on g is
- * never founded empty. Does nothing if g has a log. Either group may be closed first. */
+ * never founded empty. Does nothing if g has a log or another predecessor. Either group may be
+ * closed first. */
 void mk_group_carry_from(struct mk_group *g, const struct mk_id *from, struct mk_group *old);
 /** Has g applied a marker that carries its state? Then *ret is the successor. */
 bool mk_group_carries_to(const struct mk_group *g, struct mk_id *ret);

@@ -9,9 +9,13 @@
 #include "group/readers/serve.h"
 #include "group/roster/prepare.h"
 #include "group/roster/unlisted.h"
+#include "state/carry.h"
 #include "tickets/gate.h"
 
 #include <stdio.h>
+#include <string.h>
+
+#define ADMISSION_REASON_KEPT 110u /* bytes before a hint, so that both fit an outcome's rule */
 
 void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
 {
@@ -66,6 +70,15 @@ static bool admission_is_member(const struct mk_group *g, const struct mk_peer *
     return scope == MK_SCOPE_COMMITTEE && admission_takes_part(g, peer);
 }
 
+void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io)
+{
+    static const char hint[] = "; " MK_CARRY_RULE;
+
+    if (!io->admitted && !io->pending && mk_state_carries(g->st, NULL) &&
+        strstr(io->reason, hint) == NULL)
+        memcpy(io->reason + mk_min(strlen(io->reason), ADMISSION_REASON_KEPT), hint, sizeof hint);
+}
+
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
                           const struct mk_bearer *b, enum mk_scope scope)
 {
@@ -73,6 +86,7 @@ void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
         mk_gate_judge_member(&g->gate, ret, b, scope, mk_wall_ms(g->env));
     else
         mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+    mk_admission_name_successor(g, ret);
 }
 
 bool mk_admission_has_lapsed(const struct mk_member *m)

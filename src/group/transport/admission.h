@@ -13,6 +13,8 @@ void mk_admission_note(struct mk_group *g, const struct mk_verdict *v);
 /** As mk_group_judge(), without counting a refusal. */
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
                           const struct mk_bearer *b, enum mk_scope scope);
+/** If the state has gone to a successor, which may admit the peer, adds that to a refusal. */
+void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io);
 /** Has it left the roster, with no place in the ACL's list? Then it may no longer read or write. */
 bool mk_admission_has_lapsed(const struct mk_member *m);
 /** The newest known roster has changed: checks everybody again, if that can make a difference. */

@@ -21,9 +21,13 @@ void mk_node_carry(struct mk_node *n, const struct mk_id *deployment, const stru
 void mk_host_find_successor(struct mk_host *h)
 {
     struct mk_id successor;
+    const struct mk_host *next =
+        mk_group_carries_to(h->group, &successor) ? mk_node_host_of(h->of, &successor) : NULL;
 
-    if (mk_group_carries_to(h->group, &successor))
-        mk_node_carry(h->of, &successor, &h->deployment);
+    /* A marker may name any id, also that of another component, or of one with more trust. */
+    if (next != NULL && mk_id_eq(&next->stable_id, &h->stable_id) &&
+        mk_group_trust(next->group)->rule == mk_group_trust(h->group)->rule)
+        mk_group_carry_from(next->group, &h->deployment, h->group);
 }
 
 bool mk_host_awaits_marker(const struct mk_host *h)
