@@ -3,7 +3,7 @@
 #include "ffi/private.h"
 #include "known_services.h"
 
-#include "atlas/atlas.h"
+#include "atlas/earlier.h"
 
 #include <coalition/members.h>
 #include <coalition/report.h>
@@ -121,6 +121,8 @@ static void files_put_catalogue(struct mk_buf *out, const struct coa_coalition_f
 
     mk_buf_put_str(out, "revised|observed|[20]u8>");
     mk_layout(out, &atlas_observed_type);
+    mk_buf_put_str(out, "\nrevised|earlier|[20]u8>");
+    mk_layout(out, &atlas_earlier_type);
     mk_buf_put_u8(out, '\n');
     coa_file_names(f, &v, arena);
     for (size_t i = 0; i < f->config.lattices.n + f->config.organisms.n; i++)

@@ -1,5 +1,6 @@
 /* cards.c - what a rotation writes into Atlas. Only a member's operator can sign its card, so the
- * cards of other operators are named in a note. A card that says the right thing is left alone. */
+ * cards of other operators are named in a note; the members carry those (atlas/earlier.h).
+ * A card that says the right thing is left alone. */
 #include "atlas/atlas.h"
 #include "rotation/internal.h"
 #include "typed.h"

@@ -15,6 +15,9 @@ struct mk_hosted {
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);
+/** That member's retirement marker, lent as above. False: it has applied none. */
+bool mk_hosted_marker(struct mk_node *n, struct mk_retirement_marker *ret,
+                      const struct mk_id *deployment);
 
 /** The certified roster change that led to an epoch; lent as above, and from a. */
 bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,

@@ -89,6 +89,20 @@ MK_SEQ_DECLARE(atlas_votes, atlas_vote)
     F(S, mk_opt_peer, former)      /* the signer before the report's */
 MK_STRUCT_DECLARE(atlas_observed, ATLAS_OBSERVED_TABLE)
 
+/* --- cards of the Atlas that a rotation replaced: surface `earlier`, from revision 2 ---------- */
+
+#define ATLAS_EARLIER_CARD_TABLE(F, S)                           \
+    F(S, atlas_card, card)                                       \
+    F(S, mk_id, atlas)      /* the module id it is signed for */ \
+    F(S, mk_u32, rotations) /* since that Atlas; at least 1 */
+MK_STRUCT_DECLARE(atlas_earlier_card, ATLAS_EARLIER_CARD_TABLE)
+/** By a peer of the roster, over "atlas.carry.v1" || module_id || pc(earlier). */
+#define ATLAS_CARRIED_CARD_TABLE(F, S) \
+    F(S, atlas_earlier_card, earlier)  \
+    F(S, mk_peer, peer)                \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(atlas_carried_card, ATLAS_CARRIED_CARD_TABLE)
+
 /* --- commands -------------------------------------------------------------------------- */
 
 #define ATLAS_SET_OPERATOR_TABLE(F, S) \
@@ -98,10 +112,11 @@ MK_STRUCT_DECLARE(atlas_observed, ATLAS_OBSERVED_TABLE)
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(atlas_set_operator, ATLAS_SET_OPERATOR_TABLE)
 
-#define ATLAS_COMMAND_TABLE(F, S)                          \
-    F(S, Publish, 0, atlas_card, publish)                  \
-    F(S, SetOperator, 1, atlas_set_operator, set_operator) \
-    F(S, Report, 2, atlas_signed_report, report) /* from revision 1 */
+#define ATLAS_COMMAND_TABLE(F, S)                                      \
+    F(S, Publish, 0, atlas_card, publish)                              \
+    F(S, SetOperator, 1, atlas_set_operator, set_operator)             \
+    F(S, Report, 2, atlas_signed_report, report) /* from revision 1 */ \
+    F(S, Carry, 3, atlas_carried_card, carry)    /* from revision 2 */
 MK_ENUM_DECLARE(atlas_command, ATLAS_COMMAND_TABLE)
 
 /** Fills the signature, by the operator before (or the default one): over "atlas.operator.v1" ||

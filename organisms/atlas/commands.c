@@ -1,4 +1,5 @@
 /* commands.c - the commands `coalition atlas ...`. */
+#include "atlas/earlier.h"
 #include "atlas/internal.h"
 
 #include <coalition/members.h>
@@ -133,19 +134,35 @@ static void command_print_card(struct coa_tool *t, const struct atlas_card *c)
             &(struct atlas_standing){true, c->status, c->successor_hint});
 }
 
-#define LISTED_TABLE(F, S)     \
-    F(S, mk_name, name)        \
-    F(S, mk_id, stable_id)     \
-    F(S, mk_bool, has_card)    \
-    F(S, atlas_status, status) \
-    F(S, mk_opt_id, successor) \
-    F(S, atlas_opt_report, observed)
+static void command_print_earlier(struct coa_tool *t, const struct atlas_opt_earlier_card *e)
+{
+    const struct atlas_card *c = &e->v.card;
+
+    if (!e->some)
+        return;
+    coa_tool_print(t, "    earlier card, signed %" PRIu32 " rotation%s ago: %s, version %" PRIu64,
+                   e->v.rotations, e->v.rotations == 1 ? "" : "s",
+                   atlas_status_type.fields[c->status.tag].name, c->version);
+    for (size_t i = 0; i < c->endpoint_hints.n; i++)
+        command_print_hint(t, c->endpoint_hints.v[i]);
+    if (c->successor_hint.some)
+        coa_tool_print(t, "    successor %s", MK_HEX(&c->successor_hint.v));
+}
+
+#define LISTED_TABLE(F, S)           \
+    F(S, mk_name, name)              \
+    F(S, mk_id, stable_id)           \
+    F(S, mk_bool, has_card)          \
+    F(S, atlas_status, status)       \
+    F(S, mk_opt_id, successor)       \
+    F(S, atlas_opt_report, observed) \
+    F(S, atlas_opt_earlier_card, earlier)
 MK_STRUCT_DECLARE(atlas_listed, LISTED_TABLE)
 MK_STRUCT_DEFINE(atlas_listed, "Listed", LISTED_TABLE)
 
-/** Both maps of an Atlas; `observed` is NULL where it is not served. */
+/** The maps of an Atlas; the last two are NULL where they are not served or not needed. */
 struct maps {
-    struct mk_map *cards, *observed;
+    struct mk_map *cards, *observed, *earlier;
 };
 
 static void command_print_json(struct coa_tool *t, const struct maps *m)
@@ -165,11 +182,13 @@ static void command_print_json(struct coa_tool *t, const struct maps *m)
     for (size_t i = 0; i < n; i++) {
         const struct atlas_standing s =
             atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
+        const struct mk_member_id id = mk_member_id_of(&v[i].stable_id);
 
         mk_buf_put_str(&json, i > 0 ? "," : "");
         mk_print_json(&json, &atlas_listed_type,
                       &(struct atlas_listed){v[i].name, v[i].stable_id, s.has_card, s.status,
-                                             s.successor, s.observed});
+                                             s.successor, s.observed,
+                                             atlas_earlier_of(m->earlier, &id, &t->arena)});
     }
     mk_buf_printf(&json, "],\"version\":%" PRIu64 ",\"time_ms\":%" PRIu64 "}",
                   mk_map_version(m->cards), mk_map_time_ms(m->cards));
@@ -185,10 +204,13 @@ static void command_print_members(struct coa_tool *t, const struct maps *m)
         const struct atlas_standing s =
             atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
         const struct mk_member_id id = mk_member_id_of(&v[i].stable_id);
+        const struct atlas_opt_earlier_card earlier = atlas_earlier_of(m->earlier, &id, &t->arena);
         struct atlas_card card;
 
         command_print_member(
             t, &v[i], atlas_card_of(m->cards, &id, &card, &t->arena) == 0 ? &card : NULL, &s);
+        if (!s.has_card)
+            command_print_earlier(t, &earlier);
     }
 }
 
@@ -218,14 +240,49 @@ static void command_close(struct maps *m)
         mk_map_close(m->cards);
     if (m->observed != NULL)
         mk_map_close(m->observed);
+    if (m->earlier != NULL)
+        mk_map_close(m->earlier);
     *m = (struct maps){0};
+}
+
+/** How long to wait for a surface that an older committee lacks. */
+static uint32_t command_patience_ms(struct coa_tool *t, struct mk_bond *bond)
+{
+    return (uint32_t)mk_min(mk_bond_patience_ms(bond, COMMAND_OBSERVED_MS, COMMAND_OBSERVED_TRIPS),
+                            coa_tool_left_ms(t));
+}
+
+static struct atlas_opt_earlier_card command_earlier(struct coa_tool *t, struct mk_bond *bond,
+                                                     const struct mk_member_id *member)
+{
+    struct atlas_opt_earlier_card earlier = {0};
+
+    atlas_earlier_wait(bond, &earlier, member, command_patience_ms(t, bond), &t->arena);
+    return earlier;
+}
+
+/* An older committee refuses a lookup at once, while a follower would wait for the revision. */
+static void command_copy_earlier(struct coa_tool *t, struct mk_bond *bond, struct maps *io)
+{
+    struct atlas_opt_earlier_card unused;
+    struct coa_named *v;
+
+    if (io->observed == NULL || mk_map_size(io->cards) == command_names(t, &v) ||
+        atlas_earlier_wait(bond, &unused, &(struct mk_member_id){{0}}, command_patience_ms(t, bond),
+                           &t->arena) != 0 ||
+        atlas_read_earlier(bond, &io->earlier, NULL, NULL) != 0)
+        return;
+    if (mk_map_wait(io->earlier, 0, command_patience_ms(t, bond), NULL) != 0) {
+        coa_tool_note(t, "earlier cards are not shown: they were not served in time");
+        mk_map_close(io->earlier);
+        io->earlier = NULL;
+    }
 }
 
 /** Waits for verified copies. The caller closes them, also after a failure. */
 static int command_copy(struct coa_tool *t, struct mk_bond *bond, struct maps *io,
                         struct mk_fault *reterr)
 {
-    uint32_t patience_ms;
     int rv = atlas_read(bond, &io->cards, NULL, NULL);
 
     if (rv == 0)
@@ -234,9 +291,7 @@ static int command_copy(struct coa_tool *t, struct mk_bond *bond, struct maps *i
         rv = mk_map_wait(io->cards, t->max_age_ms, coa_tool_left_ms(t), reterr);
     if (rv != 0)
         return rv;
-    patience_ms = mk_bond_patience_ms(bond, COMMAND_OBSERVED_MS, COMMAND_OBSERVED_TRIPS);
-    if (mk_map_wait(io->observed, 0, (uint32_t)mk_min(patience_ms, coa_tool_left_ms(t)), NULL) !=
-        0) {
+    if (mk_map_wait(io->observed, 0, command_patience_ms(t, bond), NULL) != 0) {
         coa_tool_note(t, "only cards are shown: what the committee has observed was not served");
         mk_map_close(io->observed);
         io->observed = NULL;
@@ -265,9 +320,15 @@ static int command_maps(struct coa_tool *t, struct maps *io)
 
 static int command_list(struct coa_tool *t)
 {
+    struct mk_fault fault = {{0}};
     struct maps m = {0};
-    int status = command_maps(t, &m);
+    struct mk_bond *bond;
+    int status = command_bond_to_read(t, &bond);
 
+    if (status == 0)
+        status = coa_tool_fail(t, command_copy(t, bond, &m, &fault), &fault);
+    if (status == 0)
+        command_copy_earlier(t, bond, &m);
     if (status == 0 && t->json)
         command_print_json(t, &m);
     else if (status == 0)
@@ -297,9 +358,9 @@ static void command_print_observed(struct coa_tool *t, struct mk_bond *bond,
     command_close(&m);
 }
 
-/** A member without a card may still be known to have retired. */
-static void command_print_marker(struct coa_tool *t, struct mk_bond *bond,
-                                 const struct mk_member_id *member)
+/** A member without a card may still have an earlier one, or be known to have retired. */
+static void command_print_cardless(struct coa_tool *t, struct mk_bond *bond,
+                                   const struct mk_member_id *member)
 {
     struct maps m = {0};
     struct coa_named *v;
@@ -307,15 +368,17 @@ static void command_print_marker(struct coa_tool *t, struct mk_bond *bond,
 
     for (size_t i = 0; i < n; i++) {
         const struct mk_member_id id = mk_member_id_of(&v[i].stable_id);
-        struct atlas_standing s;
+        struct atlas_opt_earlier_card earlier;
+        struct atlas_standing s = {0};
 
         if (memcmp(id.b, member->b, sizeof id.b) != 0)
             continue;
-        if (command_copy(t, bond, &m, NULL) == 0) {
+        if (command_copy(t, bond, &m, NULL) == 0)
             s = atlas_standing_of(m.cards, m.observed, &v[i].stable_id, &t->arena);
-            if (s.observed.some && s.observed.v.retired.some)
-                command_print_member(t, &v[i], NULL, &s);
-        }
+        earlier = command_earlier(t, bond, member);
+        if (earlier.some || (s.observed.some && s.observed.v.retired.some))
+            command_print_member(t, &v[i], NULL, &s);
+        command_print_earlier(t, &earlier);
         break;
     }
     command_close(&m);
@@ -336,7 +399,7 @@ static int command_get(struct coa_tool *t)
     rv =
         atlas_get_wait(bond, &member, t->max_age_ms, coa_tool_left_ms(t), &card, &t->arena, &fault);
     if (rv == MK_ENOTFOUND && !t->json)
-        command_print_marker(t, bond, &member);
+        command_print_cardless(t, bond, &member);
     if (rv == MK_ENOTFOUND)
         return coa_tool_error(t, rv, "%s: there is no card, and the committee proved it",
                               coa_tool_word(t, "MEMBER", 0));
@@ -547,6 +610,21 @@ static int publish_complain(struct coa_tool *t, int err, const struct mk_fault *
                           fault->text);
 }
 
+/** A member's first card in this Atlas continues the earlier one, if this key signed that. */
+static struct atlas_card publish_first(struct coa_tool *t, struct mk_bond *bond,
+                                       const struct mk_key *key, const struct atlas_card *blank)
+{
+    struct atlas_opt_earlier_card earlier = command_earlier(t, bond, &blank->member_id);
+    struct atlas_card *card = &earlier.v.card;
+
+    if (!earlier.some || !mk_peer_eq(&card->operator, & key->peer) ||
+        !mk_id_eq(&card->stable_id, &blank->stable_id))
+        return *blank;
+    card->role = blank->role;
+    card->version = mk_min(card->version, ATLAS_VERSION_STEP_MAX - 1);
+    return *card;
+}
+
 /** Publishes the next version of the stored card, or *io as the first. */
 static int publish_next(struct coa_tool *t, struct mk_bond *bond, const struct mk_key *key,
                         struct atlas_card *io)
@@ -561,7 +639,7 @@ static int publish_next(struct coa_tool *t, struct mk_bond *bond, const struct m
             atlas_get_wait(bond, &first.member_id, 0, coa_tool_left_ms(t), io, &t->arena, &fault);
 
         if (rv == MK_ENOTFOUND)
-            *io = first;
+            *io = publish_first(t, bond, key, &first);
         else if (rv != 0)
             return coa_tool_fail(t, rv, &fault);
         publish_options(t, io); /* they were found good before */

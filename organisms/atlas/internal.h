@@ -9,11 +9,25 @@
 
 #define ATLAS_CARDS 0u /* the surfaces' numbers */
 #define ATLAS_OBSERVED 1u
+#define ATLAS_EARLIER 2u
+#define ATLAS_REVISION_EARLIER 2u
 
 /** atlas_surfaces keeps the length that it was released with. */
-extern const struct mk_surface_spec atlas_revised_surfaces[2];
+extern const struct mk_surface_spec atlas_revised_surfaces[3];
 
 #define ATLAS_REPORT_TAG "atlas.report.v1"
+#define ATLAS_CARRY_TAG "atlas.carry.v1"
+
+bool atlas_is_machine(const struct mk_machine *m);
+/** Is the card about a member of that Atlas, and does it name that member's present operator? */
+bool atlas_is_by_operator(const struct mk_machine *m, const struct atlas_card *card);
+
+/** Puts a member's vote in place of its last one, and drops those of former members; lent from ap.
+ * Returns whether so many now have this digest that one of them is honest. */
+bool atlas_count_vote(struct mk_apply *ap, struct atlas_votes *io, struct atlas_vote vote);
+bool atlas_has_vote(const struct atlas_votes *votes, struct atlas_vote vote);
+/** Applies the command Carry, of a card that passes atlas_is_by_operator(). */
+int atlas_apply_carry(struct mk_apply *ap, const struct atlas_carried_card *by);
 
 /** Applies the command Report, about a member of the catalogue. */
 int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by);

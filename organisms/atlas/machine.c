@@ -4,6 +4,7 @@
  * last SetOperator. It starts from the founding record; the catalogue is the module's
  * content and never changes within a deployment. */
 #include "atlas/atlas.h"
+#include "atlas/earlier.h"
 #include "atlas/internal.h"
 
 #include <internal/libc.h>
@@ -16,13 +17,18 @@
     .kind = MK_SURFACE_MAP, .name = "cards", .key = &mk_member_id_type, .value = &atlas_card_type
 
 const struct mk_surface_spec atlas_surfaces[1] = {{ATLAS_CARDS_SPEC}};
-const struct mk_surface_spec atlas_revised_surfaces[2] = {
+const struct mk_surface_spec atlas_revised_surfaces[3] = {
     {ATLAS_CARDS_SPEC},
     {.kind = MK_SURFACE_MAP,
      .name = "observed",
      .key = &mk_member_id_type,
      .value = &atlas_observed_type,
      .since = 1},
+    {.kind = MK_SURFACE_MAP,
+     .name = "earlier",
+     .key = &mk_member_id_type,
+     .value = &atlas_earlier_type,
+     .since = ATLAS_REVISION_EARLIER},
 };
 
 struct atlas {
@@ -67,6 +73,17 @@ static const struct mk_peer *atlas_operator_of(const struct atlas *a,
     const struct mk_opt_peer *stated = m->operator.some ? &m->operator: & a->default_operator;
 
     return stated->some ? &stated->v : NULL;
+}
+
+bool atlas_is_by_operator(const struct mk_machine *machine, const struct atlas_card *card)
+{
+    const struct atlas *a = mk_container_of(machine, struct atlas, machine);
+    const struct atlas_member_state *m = atlas_find(a, &card->stable_id);
+    const struct mk_peer *by = m != NULL ? atlas_operator_of(a, m) : NULL;
+    const struct mk_member_id fits = mk_member_id_of(&card->stable_id);
+
+    return by != NULL && mk_peer_eq(by, &card->operator) &&
+           memcmp(card->member_id.b, fits.b, sizeof fits.b) == 0;
 }
 
 /* --- publish -------------------------------------------------------------------------------- */
@@ -130,6 +147,9 @@ static int atlas_publish(struct atlas *a, struct mk_apply *ap, const struct atla
                     mk_encode_in(mk_apply_arena(ap), &atlas_card_type, c)))
         return 0; /* a retry is accepted and changes nothing */
     rv = atlas_check_successor_of(ap, c, stored);
+    if (rv == 0 && a->machine.revision >= ATLAS_REVISION_EARLIER &&
+        mk_apply_get(ap, ATLAS_EARLIER, &c->member_id) != NULL)
+        rv = mk_apply_set(ap, ATLAS_EARLIER, &c->member_id, NULL);
     return rv != 0 ? rv : mk_apply_set(ap, ATLAS_CARDS, &c->member_id, c);
 }
 
@@ -157,10 +177,11 @@ static int atlas_set_operator(struct atlas *a, struct mk_apply *ap,
 
 static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct mk_bytes command)
 {
+    static const uint32_t last[] = {atlas_command_SetOperator, atlas_command_Report,
+                                    atlas_command_Carry};
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
-    const struct atlas_command *c = mk_apply_command_until(
-        ap, &atlas_command_type,
-        machine->revision > 0 ? atlas_command_Report : atlas_command_SetOperator, command);
+    const struct atlas_command *c =
+        mk_apply_command_until(ap, &atlas_command_type, last[machine->revision], command);
 
     if (c == NULL)
         return MK_EREFUSED;
@@ -169,6 +190,10 @@ static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct m
         return atlas_publish(a, ap, &c->u.publish);
     if (c->tag == atlas_command_SetOperator)
         return atlas_set_operator(a, ap, &c->u.set_operator);
+    if (c->tag == atlas_command_Carry && !atlas_is_by_operator(machine, &c->u.carry.earlier.card))
+        return mk_refuse(ap, "card: not by the operator of a member of this coalition");
+    if (c->tag == atlas_command_Carry)
+        return atlas_apply_carry(ap, &c->u.carry);
     if (atlas_find(a, &c->u.report.report.member) == NULL)
         return mk_refuse(ap, "member: not in this coalition's catalogue");
     return atlas_apply_report(ap, &c->u.report);
@@ -262,7 +287,7 @@ static void atlas_free(struct mk_machine *machine)
 static const struct mk_machine_ops atlas_ops = {
     .name = "atlas",
     .version = 2,  /* 2: a stale version is refused by MK_ESTALE */
-    .revision = 1, /* 1: Report and `observed` */
+    .revision = 2, /* 1: Report and `observed`; 2: Carry and `earlier` */
     .surfaces = atlas_revised_surfaces,
     .n_surfaces = MK_COUNT(atlas_revised_surfaces),
     .apply = atlas_apply,
@@ -272,6 +297,11 @@ static const struct mk_machine_ops atlas_ops = {
     .founded = atlas_founded,
     .free = atlas_free,
 };
+
+bool atlas_is_machine(const struct mk_machine *m)
+{
+    return m->ops == &atlas_ops;
+}
 
 int atlas_machine_new(struct mk_machine **ret, struct mk_bytes content, struct mk_fault *reterr)
 {

@@ -69,6 +69,35 @@ static struct mk_id observed_digest(const struct atlas_report *r, struct mk_aren
     return mk_hash(mk_encode_in(a, &atlas_report_type, r));
 }
 
+bool atlas_count_vote(struct mk_apply *ap, struct atlas_votes *io, struct atlas_vote vote)
+{
+    const struct mk_roster *roster = mk_apply_roster(ap);
+    struct atlas_vote *votes = mk_arena_take(mk_apply_arena(ap), MK_ROSTER_MAX * sizeof *votes);
+    size_t n = 1, alike = 1;
+
+    votes[0] = vote;
+    for (size_t i = 0; i < io->n && n < MK_ROSTER_MAX; i++) {
+        const struct atlas_vote *v = &io->v[i];
+
+        if (mk_peer_eq(&v->peer, &vote.peer) || !mk_roster_has(roster, &v->peer))
+            continue;
+        alike += mk_id_eq(&v->digest, &vote.digest);
+        votes[n++] = *v;
+    }
+    *io = (struct atlas_votes){votes, n};
+    return alike >= mk_trust_to_forge(mk_apply_trust(ap), roster);
+}
+
+bool atlas_has_vote(const struct atlas_votes *votes, struct atlas_vote vote)
+{
+    for (size_t i = 0; i < votes->n; i++) {
+        if (mk_peer_eq(&votes->v[i].peer, &vote.peer) &&
+            mk_id_eq(&votes->v[i].digest, &vote.digest))
+            return true;
+    }
+    return false;
+}
+
 int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by)
 {
     const struct atlas_report *r = &by->report;
@@ -76,8 +105,6 @@ int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by
     const struct atlas_observed *stored = mk_apply_get(ap, ATLAS_OBSERVED, &key);
     const struct mk_roster *roster = mk_apply_roster(ap);
     struct atlas_observed next = stored != NULL ? *stored : (struct atlas_observed){0};
-    struct atlas_vote votes[MK_ROSTER_MAX];
-    size_t n = 1, alike = 1;
 
     if (!mk_roster_has(roster, &by->peer) ||
         mk_verify_record(&by->peer, ATLAS_REPORT_TAG, mk_apply_deployment(ap),
@@ -86,17 +113,8 @@ int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by
         return mk_refuse(ap, "signature: not that of a member of the committee");
     if (!observed_is_news(r, &next))
         return 0;
-    votes[0] = (struct atlas_vote){by->peer, observed_digest(r, mk_apply_arena(ap))};
-    for (size_t i = 0; i < next.votes.n && n < MK_ROSTER_MAX; i++) {
-        const struct atlas_vote *v = &next.votes.v[i];
-
-        if (mk_peer_eq(&v->peer, &by->peer) || !mk_roster_has(roster, &v->peer))
-            continue;
-        alike += mk_id_eq(&v->digest, &votes[0].digest);
-        votes[n++] = *v;
-    }
-    next.votes = (struct atlas_votes){votes, n};
-    if (alike >= mk_trust_to_forge(mk_apply_trust(ap), roster))
+    if (atlas_count_vote(ap, &next.votes,
+                         (struct atlas_vote){by->peer, observed_digest(r, mk_apply_arena(ap))}))
         next = observed_with(r, &next);
     return mk_apply_set(ap, ATLAS_OBSERVED, &key, &next);
 }
@@ -138,12 +156,8 @@ static bool observed_lacks(struct atlas_observer *o, const struct atlas_report *
     if (mk_map_get(mk_host_surfaces(o->host), ATLAS_OBSERVED, MK_ID_BYTES(&key), &value) != 0 ||
         mk_decode(&stored, &atlas_observed_type, value, a, NULL) != 0)
         return true;
-    for (size_t i = 0; i < stored.votes.n; i++) {
-        if (mk_peer_eq(&stored.votes.v[i].peer, mk_host_peer(o->host)) &&
-            mk_id_eq(&stored.votes.v[i].digest, &digest))
-            return false;
-    }
-    return observed_is_news(r, &stored);
+    return !atlas_has_vote(&stored.votes, (struct atlas_vote){*mk_host_peer(o->host), digest}) &&
+           observed_is_news(r, &stored);
 }
 
 static void observed_looked(void *arg)

@@ -30,6 +30,8 @@ bool releases_tickets(struct releases *r, struct coa_node_file *io);
 /** each_component() for the deployments that were not started yet. It tries all of them, and
  * returns the last error. */
 int releases_start(struct releases *r, struct component_use use, struct mk_fault *reterr);
+/** Reports the cards of each replaced Atlas to its successor (atlas/earlier.h). */
+void releases_carry_cards(struct releases *r, struct mk_node *node);
 /** Was a component started from a release that permits founding, and is it not marked yet? */
 bool releases_may_found(const struct releases *r);
 /** Call it when all components are founded. No later start founds them again, even if the copy

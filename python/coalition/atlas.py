@@ -45,23 +45,25 @@ class Atlas:
     def _expect_newest(self) -> None:
         library.expect_newest(self.bond.wait(self.timeout).handle, self._surface.handle, milliseconds(self.timeout))
 
-    def _observed(self) -> dict[str, Any]:
-        """Reports by stable id; none from a committee that works by revision 0."""
-        if 'observed' not in self.bond._revised:
-            return {}
-        surface = Surface.of_layout('map', 'observed', self.bond._revised['observed'])
-        with Map(self.bond.wait(self.timeout), surface, timeout=self.timeout) as observed:
+    def _revised(self, name: str) -> list[Any]:
+        """The values of a map that came with a revision; none from a committee that works by an older one."""
+        if name not in self.bond._revised:
+            return []
+        surface = Surface.of_layout('map', name, self.bond._revised[name])
+        with Map(self.bond.wait(self.timeout), surface, timeout=self.timeout) as values:
             try:
-                observed.wait(0, min(self.timeout, _OBSERVED_S))
+                values.wait(0, min(self.timeout, _OBSERVED_S))
             except (TimedOut, Unreachable):
-                return {}
-            return {seen['report']['member']: seen['report'] for _, seen in observed.items() if seen['report']}
+                return []
+            return [value for _, value in values.items()]
 
     def members(self) -> list[dict[str, Any]]:
         """Every member of the file, with or without a card, as `atlas list --json` has them: name,
-        stable_id, has_card, status, successor, observed. A certified marker overrules the card."""
+        stable_id, has_card, status, successor, observed, earlier. A certified marker overrules the card."""
         cards = {card['stable_id']: card for card in self.cards()}
-        observed = self._observed()
+        observed = {seen['report']['member']: seen['report'] for seen in self._revised('observed') if seen['report']}
+        kept = self._revised('earlier') if self.bond._catalogue.keys() - cards.keys() else []
+        earlier = {e['card']['card']['stable_id']: e['card'] for e in kept if e['card']}
         members = []
         for stable_id, name in {**{i: card['role'] for i, card in cards.items()}, **self.bond._catalogue}.items():
             card, seen = cards.get(stable_id, {}), observed.get(stable_id)
@@ -70,7 +72,7 @@ class Atlas:
             members.append({'name': name, 'stable_id': stable_id, 'has_card': bool(card),
                             'status': 'Retired' if retired else card.get('status', 'Active'),
                             'successor': following['stable_id'] if following else card.get('successor_hint'),
-                            'observed': seen})
+                            'observed': seen, 'earlier': earlier.get(stable_id)})
         return members
 
     def cards(self) -> list[Card]:

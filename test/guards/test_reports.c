@@ -1,6 +1,7 @@
 /* test_reports.c - an Atlas counts one report for each present member of its committee. */
 #include "signers.h"
 
+#include "atlas/earlier.h"
 #include "atlas/internal.h"
 #include "node/node.h"
 #include "sim_committee.h"
@@ -71,10 +72,57 @@ static void test_neither_a_repeated_report_nor_a_former_member_counts(void **sta
     sim_committee_free(c);
 }
 
+/* Has this member report a genuine card of an earlier Atlas. True if the Atlas then shows one. */
+static bool reports_carry(struct sim_committee *c, unsigned member, uint64_t version)
+{
+    const struct coa_atlas_content *content = c->example.start.content;
+    const struct coa_atlas_member *m = &content->members.v[0];
+    struct atlas_earlier_card e = {
+        {mk_member_id_of(&m->stable_id), m->stable_id, m->kind, m->role, .version = version},
+        .rotations = 1};
+    struct atlas_command command = {atlas_command_Carry};
+    struct atlas_earlier earlier;
+    struct mk_buf message = {0};
+    struct mk_bytes stored;
+
+    atlas_card_sign(&e.card, &e.atlas, &c->operator_);
+    command.u.carry = (struct atlas_carried_card){e, c->keys[member].peer};
+    mk_buf_put_str(&message, ATLAS_CARRY_TAG);
+    mk_encode(&message, &mk_id_type, &c->reference.deployment);
+    mk_encode(&message, &atlas_earlier_card_type, &e);
+    mk_sign(&c->keys[member], mk_buf_bytes(&message), &command.u.carry.signature);
+    mk_buf_done(&message);
+    assert_int_equal(sim_committee_send(c, &atlas_command_type, &command), 0);
+    world_run(c->w, 1000);
+    assert_int_equal(mk_map_get(sim_committee_surfaces(c), ATLAS_EARLIER,
+                                MK_ID_BYTES(&e.card.member_id), &stored),
+                     0);
+    assert_int_equal(mk_decode(&earlier, &atlas_earlier_type, stored, &signers_arena, NULL), 0);
+    return earlier.card.some;
+}
+
+static void test_one_member_cannot_bring_back_an_old_card(void **state)
+{
+    struct world *w = world_new(2);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&atlas_service, .members = 4,
+                                                              .trust = MK_TRUST_MAJORITY});
+
+    (void)state;
+    world_run(w, 5000);
+    assert_false(reports_carry(c, 3, 1));
+    assert_false(reports_carry(c, 3, 1));
+    assert_false(reports_carry(c, 0, 2));
+    assert_true(reports_carry(c, 1, 2));
+    world_free(w);
+    sim_committee_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_neither_a_repeated_report_nor_a_former_member_counts),
+        cmocka_unit_test(test_one_member_cannot_bring_back_an_old_card),
     };
 
     return cmocka_run_group_tests(tests, signers_set_up, signers_tear_down);

@@ -1,6 +1,7 @@
 /* test_world.c - Atlas in the simulated world: under every fault, and with a dishonest majority. */
 #include "unit.h"
 
+#include "atlas/earlier.h"
 #include "atlas/internal.h"
 #include "node/node.h"
 #include "sim_committee.h"
@@ -202,12 +203,85 @@ static void test_versions_count_anew_after_a_hand_over(void **state)
     assert_true(twins_close(t));
 }
 
+static struct atlas_earlier_card earlier_by(struct twins *t, const struct mk_key *key,
+                                            uint64_t version, uint32_t rotations)
+{
+    const struct coa_atlas_content *content = t->example.start.content;
+    const struct coa_atlas_member *m = &content->members.v[0];
+    struct atlas_earlier_card e = {
+        {mk_member_id_of(&m->stable_id), m->stable_id, m->kind, m->role, .version = version},
+        {{(uint8_t)rotations}},
+        rotations};
+
+    atlas_card_sign(&e.card, &e.atlas, key);
+    return e;
+}
+
+static int carry_by(struct twins *t, const struct mk_key *key, struct atlas_earlier_card e)
+{
+    struct atlas_command c = {atlas_command_Carry, .u.carry = {e, key->peer}};
+    struct mk_buf message = {0};
+
+    mk_buf_put_str(&message, ATLAS_CARRY_TAG);
+    mk_buf_put(&message, &t->example.start.deployment, sizeof(struct mk_id));
+    mk_encode(&message, &atlas_earlier_card_type, &e);
+    assert_int_equal(twins_send(t, key, &atlas_command_type, &c), MK_EREFUSED); /* unsigned */
+    mk_sign(key, mk_buf_bytes(&message), &c.u.carry.signature);
+    mk_buf_done(&message);
+    return twins_send(t, &t->stranger, &atlas_command_type, &c);
+}
+
+/** 0: there is none. */
+static uint64_t earlier_version(struct twins *t)
+{
+    struct mk_id cursor = {{0}};
+    struct mk_bytes key, value;
+    struct atlas_earlier e;
+
+    if (!mk_map_next(twins_surfaces(t), ATLAS_EARLIER, &cursor, &key, &value))
+        return 0;
+    assert_int_equal(mk_decode(&e, &atlas_earlier_type, value, &t->example.arena, NULL), 0);
+    return e.card.some ? e.card.v.card.version : 0;
+}
+
+static void test_an_earlier_card_is_its_operators_and_never_goes_back(void **state)
+{
+    struct twins *t = twins_open_unrevised(&atlas_service, NULL);
+    const struct mk_key *member = &t->members[0];
+    const struct atlas_earlier_card fifth = earlier_by(t, &t->operator_, 5, 2);
+    struct atlas_earlier_card edited = fifth;
+    struct atlas_command own = {.u.publish = fifth.card};
+
+    (void)state;
+    assert_int_equal(carry_by(t, member, fifth), MK_EREFUSED);
+    twins_revise(t);
+    assert_int_equal(carry_by(t, &t->operator_, fifth), MK_EREFUSED);
+    assert_int_equal(carry_by(t, member, earlier_by(t, member, 5, 2)), MK_EREFUSED);
+    edited.card.version++;
+    assert_int_equal(carry_by(t, member, edited), MK_EREFUSED);
+    assert_int_equal(earlier_version(t), 0);
+
+    assert_int_equal(carry_by(t, member, fifth), 0);
+    assert_int_equal(carry_by(t, member, earlier_by(t, &t->operator_, 4, 2)), 0);
+    assert_int_equal(carry_by(t, member, earlier_by(t, &t->operator_, 9, 3)), 0);
+    assert_int_equal(earlier_version(t), 5);
+    assert_int_equal(carry_by(t, member, earlier_by(t, &t->operator_, 1, 1)), 0);
+    assert_int_equal(earlier_version(t), 1);
+
+    atlas_card_sign(&own.u.publish, &t->example.start.deployment, &t->operator_);
+    assert_int_equal(twins_send(t, &t->stranger, &atlas_command_type, &own), 0);
+    assert_int_equal(carry_by(t, member, earlier_by(t, &t->operator_, 2, 1)), 0);
+    assert_int_equal(earlier_version(t), 0);
+    assert_true(twins_close(t));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_card_is_lost_or_committed_twice),
         cmocka_unit_test(test_reports_are_the_rosters_and_never_go_back),
         cmocka_unit_test(test_versions_count_anew_after_a_hand_over),
+        cmocka_unit_test(test_an_earlier_card_is_its_operators_and_never_goes_back),
         cmocka_unit_test(test_gated_cards_are_not_on_a_page),
         cmocka_unit_test(test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator),
     };

@@ -192,6 +192,7 @@ static void node_take_releases(struct running *r)
         node_renew_tickets(r);
     if (releases_start(r->releases, r->use, &fault) != 0)
         node_warn(r, "release", "a deployment was not started; fix it and restart", fault.text);
+    releases_carry_cards(r->releases, r->node);
 }
 
 static void node_serve_society(struct running *r)

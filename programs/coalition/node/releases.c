@@ -2,6 +2,7 @@
 #include "releases.h"
 #include "program.h"
 
+#include "atlas/earlier.h"
 #include "rotation/release.h"
 
 #include <coalition/bind.h>
@@ -43,6 +44,7 @@ struct releases {
     struct hosted *hosted;
     bool loose; /* the last scan found a manifest outside any release's folder */
     bool quiet;
+    struct atlas_carrier carrier;
     struct mk_arena arena, ticket_paths;
 };
 
@@ -196,6 +198,22 @@ const struct rotation_release *releases_get(const struct releases *r, const char
 static bool releases_names_us(const struct releases *r, const struct rotation_component *c)
 {
     return r->peer == NULL || mk_peer_among(r->peer, c->peers.v, c->peers.n);
+}
+
+void releases_carry_cards(struct releases *r, struct mk_node *node)
+{
+    for (const struct release *x = r->all; x != NULL; x = x->next) {
+        for (size_t i = 0; i < x->manifest.components.n; i++) {
+            const struct rotation_component *c = &x->manifest.components.v[i];
+
+            if (!c->replaces.some || !c->component.some || !mk_str_is(c->component.v, "atlas"))
+                continue;
+            for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+                if (mk_id_eq(&h->stable_id, &c->replaces.v))
+                    atlas_carry(&r->carrier, node, &h->deployment, &c->deployment);
+            }
+        }
+    }
 }
 
 /* --- tickets ---------------------------------------------------------------------------------- */

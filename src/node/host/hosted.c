@@ -21,6 +21,17 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
     return true;
 }
 
+bool mk_hosted_marker(struct mk_node *n, struct mk_retirement_marker *ret,
+                      const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    bool over;
+
+    return h != NULL && mk_host_founded(h) &&
+           mk_decode(ret, &mk_retirement_marker_type, mk_group_marker(h->group, &over), NULL,
+                     NULL) == 0;
+}
+
 void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
