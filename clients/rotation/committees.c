@@ -11,6 +11,7 @@
 
 #define COMMITTEES_ASK_MS 2000u /* for members to answer */
 #define COMMITTEES_QUORUM_PROTOCOL 6u
+#define COMMITTEES_GLANCE_MS 250u /* while only those are missing that were absent before */
 #define COMMITTEES_AGAIN_MIN_MS 100u
 #define COMMITTEES_AGAIN_MAX_MS 800u
 
@@ -19,9 +20,14 @@ static bool committees_is_set(void *flag)
     return *(bool *)flag;
 }
 
+void rotation_sleep(struct mk_env *loop, uint32_t ms)
+{
+    mk_loop_run_until(loop, committees_is_set, &(bool){false}, ms);
+}
+
 void rotation_pause(struct rotation *r, uint32_t ms)
 {
-    mk_loop_run_until(r->o->loop, committees_is_set, &(bool){false}, ms);
+    rotation_sleep(r->o->loop, ms);
 }
 
 static void committees_hint(struct rotation *r, const struct coa_contacts *contacts)
@@ -59,6 +65,7 @@ static void committees_hear(struct rotation_view *v, const struct mk_status_answ
         v->clocks_ms[at] = v->clocks_ms[at - 1];
     v->clocks_ms[at] = clock_ms;
     v->marked |= json_is_object(json_object_get(c, "retired"));
+    v->n_marked += json_is_object(json_object_get(c, "retired"));
     v->readers += web_get_number(c, "readers");
     v->clients += web_get_number(c, "clients");
     json_decref(node);
@@ -73,10 +80,37 @@ static bool committees_is_recent(const struct mk_status_answer *a)
     return recent;
 }
 
-static void committees_look(struct rotation_view *v, struct mk_survey *survey, uint32_t left_ms)
+/** Asks once. Returns whether any member is missing that was not known to be absent. */
+static bool committees_ask(struct rotation *r, struct rotation_view *v, struct mk_survey *survey,
+                           uint32_t ms)
 {
-    mk_survey_ask(survey, (uint32_t)mk_min(left_ms / 2, COMMITTEES_ASK_MS));
+    bool news = false;
+
+    mk_survey_ask(survey, ms);
     mk_survey_health(survey, &v->health, 0, v->of, /* any_deployment= */ false);
+    for (unsigned i = 0; i < v->health.n; i++) {
+        const struct mk_peer *peer = &v->health.members[i].peer;
+
+        if (mk_survey_member(survey, 0, i)->status == 0 ||
+            mk_peer_among(peer, r->absent, r->n_absent))
+            continue;
+        news = true;
+        if (ms == COMMITTEES_ASK_MS && r->n_absent < MK_COUNT(r->absent))
+            r->absent[r->n_absent++] = *peer;
+    }
+    return news;
+}
+
+/* A rotation asks dozens of times, and would wait for an absent host each time. A repeated question
+ * gets the whole time, in case that host is needed. */
+static void committees_look(struct rotation *r, struct rotation_view *v, struct mk_survey *survey,
+                            uint32_t left_ms, bool thorough)
+{
+    const uint32_t ms = (uint32_t)mk_min(left_ms / 2, COMMITTEES_ASK_MS);
+
+    if (thorough || r->n_absent == 0 ||
+        committees_ask(r, v, survey, (uint32_t)mk_min(ms, COMMITTEES_GLANCE_MS)))
+        committees_ask(r, v, survey, ms);
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_status_answer *a = mk_survey_member(survey, 0, i);
 
@@ -108,7 +142,8 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
     for (;;) {
         struct rotation_view v = {of, survey};
 
-        committees_look(&v, survey, committees_left_ms(r, deadline));
+        committees_look(r, &v, survey, committees_left_ms(r, deadline),
+                        pause_ms >= COMMITTEES_AGAIN_MAX_MS);
         v.left_ms = committees_left_ms(r, deadline);
         rv = judge(r, &v, arg);
         if (rv != MK_ETIMEDOUT || committees_left_ms(r, deadline) <= 2 * pause_ms)

@@ -92,13 +92,30 @@ static const char *files_unreadable(const struct coa_coalition_file *f)
     return NULL;
 }
 
+struct coa_loader *rotation_loader(struct rotation *r)
+{
+    r->files = coa_disk_loader(r->o->loop);
+    return r->o->loader != NULL ? r->o->loader : &r->files.base.loader;
+}
+
+struct coa_contacts rotation_hosts(struct rotation *r)
+{
+    const struct rotation_side *const sides[] = {&r->before, &r->coalition, &r->after};
+    struct coa_contacts all = {0};
+
+    for (size_t i = 0; i < MK_COUNT(sides); i++) {
+        if (sides[i]->path != NULL)
+            all = coa_contacts_merge(all, coa_file_contacts(&sides[i]->file, &r->arena), &r->arena);
+    }
+    return all;
+}
+
 int rotation_load(struct rotation *r, struct rotation_side *side)
 {
     if (side->path == NULL)
         return 0;
-    r->files = coa_disk_loader(r->o->loop);
     coa_coalition_file_done(&side->file);
-    if (coa_file_open(&side->file, side->path, &r->files.base.loader, r->fault) != 0)
+    if (coa_file_open(&side->file, side->path, rotation_loader(r), r->fault) != 0)
         return MK_EINVALID;
     if (side->file.serialised || side->file.lattice != NULL)
         return mk_fault(r->fault, MK_EINVALID, "%s: give a coalition file or an organism file",
@@ -176,6 +193,14 @@ static int files_replace(struct rotation *r, struct mk_bytes text)
     return rv != 0 ? rv : rotation_introduce(r);
 }
 
+int rotation_complete_text(struct rotation *r, struct mk_buf *text,
+                           const struct coa_continuation *continues)
+{
+    const int rv = continues != NULL ? files_set_continuation(r, text, continues) : 0;
+
+    return rv != 0 ? rv : files_set_spent_names(r, text);
+}
+
 int rotation_complete_file(struct rotation *r, const struct coa_continuation *continues)
 {
     struct mk_buf text = {0};
@@ -185,10 +210,7 @@ int rotation_complete_file(struct rotation *r, const struct coa_continuation *co
     if (rv != 0)
         return rv;
     mk_buf_put(&text, was.p, was.n);
-    if (continues != NULL)
-        rv = files_set_continuation(r, &text, continues);
-    if (rv == 0)
-        rv = files_set_spent_names(r, &text);
+    rv = rotation_complete_text(r, &text, continues);
     if (rv == 0 && !mk_bytes_eq(was, mk_buf_bytes(&text)))
         rv = files_replace(r, mk_buf_bytes(&text));
     mk_buf_done(&text);

@@ -5,7 +5,8 @@
 #ifndef ROTATION_INTERNAL_H
 #define ROTATION_INTERNAL_H
 
-#include "rotation/release.h"
+#include "rotation/placeholder.h"
+#include "rotation/proposal.h"
 #include "disk.h"
 #include "rotation/rotation.h"
 
@@ -73,6 +74,9 @@ struct rotation {
     size_t n_tickets;
     struct mk_bond *bond; /* of rotation_bind() */
     struct mk_id bound;
+    struct rotation_proposal *proposal;   /* NULL: it has none, or none yet */
+    struct mk_peer absent[MK_ROSTER_MAX]; /* members that have let a survey time out */
+    size_t n_absent;
 };
 
 /* --- files.c ---------------------------------------------------------------------------------- */
@@ -88,10 +92,16 @@ const char *rotation_path(struct rotation *r, const char *name);
 int rotation_write(struct rotation *r, const char *name, struct mk_bytes content);
 int rotation_write_json(struct rotation *r, const char *name, const struct mk_type *type,
                         const void *value);
+struct coa_loader *rotation_loader(struct rotation *r);
+/** Every contact of the files, with its name. */
+struct coa_contacts rotation_hosts(struct rotation *r);
 /** Reads side->path, again if it was read before. */
 int rotation_load(struct rotation *r, struct rotation_side *side);
 /** Puts `continues` (may be NULL) and the spent names into the new file, and plans again. */
 int rotation_complete_file(struct rotation *r, const struct coa_continuation *continues);
+/** The same of the file's text alone. */
+int rotation_complete_text(struct rotation *r, struct mk_buf *text,
+                           const struct coa_continuation *continues);
 
 /* --- plan.c ----------------------------------------------------------------------------------- */
 
@@ -126,6 +136,7 @@ struct rotation_view {
     uint64_t readers, clients;  /* connected, at all members together */
     uint64_t clocks_ms[MK_ROSTER_MAX]; /* the wall clocks of those that answered, ascending */
     unsigned n_clocks;
+    unsigned n_marked; /* members that have the marker */
     unsigned n_recent; /* nodes that answered, and whose program can found with a quorum */
     uint32_t left_ms;
 };
@@ -135,6 +146,7 @@ uint64_t rotation_time_ms(struct rotation *r, const struct mk_reference *of);
 typedef int rotation_judge(struct rotation *r, const struct rotation_view *v, void *arg);
 int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_judge *judge,
                    void *arg);
+void rotation_sleep(struct mk_env *loop, uint32_t ms);
 void rotation_pause(struct rotation *r, uint32_t ms);
 /** Tells the network the peers and issuers of all files. */
 int rotation_introduce(struct rotation *r);
@@ -176,6 +188,48 @@ struct mk_retirement_marker rotation_marker(const struct rotation_move *m, uint6
 int rotation_mark(struct rotation *r, const struct rotation_move *m);
 int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of);
 
+/* --- rosters.c -------------------------------------------------------------------------------- */
+
+/** Fails if the new committee is a copy of the old one's first roster that is out of date. */
+int rotation_check_committee(struct rotation *r, const struct rotation_view *old,
+                             const struct mk_reference *new);
+
+/* --- terms.c ---------------------------------------------------------------------------------- */
+
+/** A hash of what starts and ends, which stays the same when the seal completes the new file. */
+struct mk_id rotation_outcome(struct rotation *r);
+struct mk_proposal_committees rotation_ending(struct rotation *r);
+
+/** A proposal, planned by somebody who has none of its keys. It must stay in place. */
+struct rotation_proposed {
+    struct rotation_options o; /* the caller may set loop, network, folder and timeout_ms */
+    struct rotation_terms terms;
+    struct rotation_bundle files;
+    struct rotation r;
+    struct mk_arena arena;
+};
+/** own (may be NULL) stands in for the proposer's old files. It refuses terms whose plan is not the
+ * one that they and the header state. Always end with _close. */
+int rotation_proposed_open(struct rotation_proposed *p, const struct mk_proposal_header *h,
+                           struct mk_bytes terms, const struct rotation_texts *own,
+                           struct mk_fault *reterr);
+void rotation_proposed_close(struct rotation_proposed *p);
+
+/* --- propose.c -------------------------------------------------------------------------------- */
+
+/** Sets r->proposal if the folder has one. */
+int rotation_read_proposal(struct rotation *r);
+/** Makes it if need be, and hands it to the members. 0: a quorum agrees; ROTATION_PROPOSED. */
+int rotation_propose(struct rotation *r);
+int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms);
+/** Sends the stage of the folder's release. due may be NULL. */
+int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool complete);
+/** Asks the members to sign the marker, and waits until they have committed it. */
+int rotation_request_marker(struct rotation *r, const struct mk_reference *old);
+/** Reports what each member waits for. It keeps the fault. */
+void rotation_note_members(struct rotation *r);
+int rotation_cancel_proposal(struct rotation *r);
+
 /* --- tickets.c -------------------------------------------------------------------------------- */
 
 /** Are the caller's issuer keys a majority of that side's signers? */
@@ -190,6 +244,7 @@ int rotation_issue_tickets(struct rotation *r);
 
 /** Signs a component's next Deployment into the folder, once. ret is empty if one is in use. */
 int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct mk_reference *of);
+const char *rotation_record_name(struct rotation *r, const struct mk_id *deployment);
 /** Writes the release and has it copied to the hosts. */
 int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage);
 int rotation_write_handshake(struct rotation *r);
@@ -199,6 +254,14 @@ int rotation_write_handshake(struct rotation *r);
 int rotation_check_seal(struct rotation *r);
 int rotation_tell_announcement(struct rotation *r);
 int rotation_seal(struct rotation *r);
+/** Does the seal put `continues` into the new file? */
+bool rotation_continues_log(struct rotation *r);
+/** That value, once it is there. */
+struct coa_opt_continuation rotation_seal_of(struct rotation *r);
+struct chronicle_log;
+/** Does a member's own log have that checkpoint, and end there with the seal for this successor? */
+int rotation_verify_seal(struct rotation *r, const struct chronicle_log *log,
+                         const struct coa_continuation *seal);
 int rotation_archive(struct rotation *r);
 int rotation_tell_publication(struct rotation *r);
 /** That a member's content has changed, or that a part has retired. */
@@ -217,6 +280,9 @@ int rotation_amend_card(struct rotation *r, const struct coa_change *c);
 
 /* --- steps.c, run.c --------------------------------------------------------------------------- */
 
+/** Reads the files; o->network may be NULL. Always end with rotation_close(), which returns rv. */
+int rotation_open(struct rotation *r, const struct rotation_options *o);
+int rotation_close(struct rotation *r, int rv, struct mk_fault *reterr);
 /** Takes r->step. */
 int rotation_take_step(struct rotation *r);
 void rotation_note(struct rotation *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

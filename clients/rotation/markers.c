@@ -53,8 +53,7 @@ static int markers_ask_owners(struct rotation *r, const struct rotation_move *m,
                     "`coalition retire`, as shown above, then go on");
 }
 
-/* A marker that is there stands, be it of an earlier run or of `coalition retire`. */
-int rotation_mark(struct rotation *r, const struct rotation_move *m)
+static int markers_commit(struct rotation *r, const struct rotation_move *m)
 {
     const struct mk_reference *old = &m->change.before->component.reference;
     const uint64_t at_ms = rotation_time_ms(r, old) + r->o->grace_ms;
@@ -68,4 +67,12 @@ int rotation_mark(struct rotation *r, const struct rotation_move *m)
     if (rv == MK_EREFUSED && !marked && old->trust.rule != MK_TRUST_ALL)
         rv = markers_ask_owners(r, m, at_ms);
     return marked ? 0 : rotation_blame(r, rv, old->label.p);
+}
+
+/* A marker that is there stands, be it of an earlier run or of `coalition retire`. */
+int rotation_mark(struct rotation *r, const struct rotation_move *m)
+{
+    if (r->proposal != NULL)
+        return rotation_request_marker(r, &m->change.before->component.reference);
+    return markers_commit(r, m);
 }

@@ -1,6 +1,7 @@
 organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
                        'steps.c', 'story.c', 'tickets.c')
 organisms_src += files('carry.c', 'markers.c')
+organisms_src += files('explain.c', 'follow.c', 'propose.c', 'rosters.c', 'terms.c', 'texts.c')
 organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_year': files('test/test_year.c', 'test/hosts.c')}
@@ -10,3 +11,4 @@ organisms_heavy += {'carry': files('test/live_carry.py')}
 organisms_heavy += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
 organisms_heavy += {'present_hosts': files('test/live_present_hosts.py')}
+organisms_heavy += {'propose': files('test/live_propose.py'), 'propose_files': files('test/live_propose_files.py')}

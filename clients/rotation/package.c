@@ -17,6 +17,11 @@ static const char *package_name(struct rotation *r, const struct mk_id *id, cons
     return mk_arena_printf(&r->arena, "%.16s.%s", MK_HEX(id), ending);
 }
 
+const char *rotation_record_name(struct rotation *r, const struct mk_id *deployment)
+{
+    return package_name(r, deployment, "deployment");
+}
+
 /* --- Deployments ------------------------------------------------------------------------------ */
 
 /** What a reader would bind who knows only the stable id and the operator. */
@@ -37,7 +42,7 @@ static int package_in_use(struct rotation *r, struct mk_bond_status *ret,
 
 int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct mk_reference *of)
 {
-    const char *name = package_name(r, &of->deployment, "deployment");
+    const char *name = rotation_record_name(r, &of->deployment);
     struct mk_deployment d = {of->stable_id, of->deployment, of->deployed_content,
                               .roster = of->roster, .addresses = {of->addresses, of->n_addresses}};
     struct mk_bond_status known;
@@ -74,9 +79,12 @@ struct copy {
 
 static struct copy package_begin(struct package *p, const char *path)
 {
+    struct coa_loader *loader = p->r->o->loader;
     struct copy c = {path};
 
-    c.rv = mk_files_read(p->r->o->loop, &c.text, path, 0, COA_FILE_MAX, p->r->fault);
+    c.rv = loader != NULL
+               ? loader->load(loader, path, &c.text, p->r->fault)
+               : mk_files_read(p->r->o->loop, &c.text, path, 0, COA_FILE_MAX, p->r->fault);
     return c;
 }
 
@@ -153,7 +161,7 @@ static void package_component(struct package *p, const struct mk_reference *of,
                               const struct coa_part *replaced)
 {
     struct rotation *r = p->r;
-    const char *name = package_name(r, &of->deployment, "deployment");
+    const char *name = rotation_record_name(r, &of->deployment);
     struct rotation_component c = {.file = mk_str_of(package_file_of(r, organism)),
                                    .component = {organism == NULL, of->label},
                                    .stable_id = of->stable_id,
@@ -219,9 +227,11 @@ int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage)
     mk_buf_done(&p.files);
     mk_buf_done(&p.components);
     mk_buf_done(&p.ends);
+    if (rv == 0 && r->proposal != NULL)
+        rv = rotation_send_stage(r, NULL, /* complete= */ false);
     if (rv == 0 && r->o->deliver != NULL)
         return r->o->deliver(r->o->arg, r->fault);
-    if (rv == 0)
+    if (rv == 0 && r->proposal == NULL)
         rotation_note(r, "each member's node needs %s, as it is now, in its `releases`",
                       r->o->folder);
     return rv;

@@ -67,7 +67,7 @@ static struct rotation_move plan_move(const struct rotation *r, const struct coa
         m.starts = c->after != NULL;
         m.ends = c->before != NULL;
     } else {
-        m.starts = plan_is_ours(r, c->after);
+        m.starts = !r->o->lists_only && plan_is_ours(r, c->after);
         m.ends = m.starts && coa_change_stays(c);
     }
     return m;
@@ -105,7 +105,8 @@ static int plan_check_part(struct rotation *r, const struct rotation_side *side,
     if (!p->component.reference.has_version0 || (own != NULL && own->notes.committee.n == 0))
         lack = "its own file must be at hand (`config`) and state its `committee`";
     else if (!plan_is_ours(r, p) || rotation_key(r, &p->ref.operator) == NULL)
-        lack = "no --key is that of its `operator`";
+        lack = r->o->network != NULL ? "no --key is that of its `operator`"
+                                     : "its proposer is not its `operator`";
     else if (side == &r->after && own != NULL && own->service != NULL &&
              own->service->succeeds_itself)
         lack = "its service makes its own successors; see `coalition services`";
@@ -217,6 +218,11 @@ static int plan_check_options(struct rotation *r)
     if (notes.n > PLAN_NOTES_MAX || !mk_utf8_valid(notes.p, notes.n))
         return mk_fault(r->fault, MK_EINVALID, "--notes: at most %u bytes of UTF-8",
                         PLAN_NOTES_MAX);
+    if (r->o->propose && r->o->keys.n > 1)
+        return mk_fault(r->fault, MK_EINVALID,
+                        "a proposal has one --key; rotate each operator's components separately");
+    if (r->o->propose && r->o->window_ms != NULL && *r->o->window_ms > ROTATION_WINDOW_MAX_MS)
+        return mk_fault(r->fault, MK_EINVALID, "--window: a proposal allows at most 90d");
     if (r->o->issuer_keys.n > 0 && !rotation_signs_offline(r, r->new_home) &&
         !rotation_signs_offline(r, r->old_home))
         return mk_fault(r->fault, MK_EINVALID,
@@ -341,6 +347,8 @@ const char *rotation_describe(struct rotation *r, enum rotation_step step)
 
     switch (step) {
     case ROTATION_CHECK:
+        if (r->o->propose && r->ends)
+            return "see that the old committees work, and ask their owners to agree";
         return "see that the old committees work and the new members answer";
     case ROTATION_ANNOUNCE:
         return plan_if(plan_has_audience(r, r->old_home), r->summary);

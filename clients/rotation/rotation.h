@@ -14,6 +14,12 @@ extern "C" {
 
 #define ROTATION_DAY_MS UINT64_C(86400000)
 
+/* Files in the folder. A rotation has begun once either exists. */
+#define ROTATION_JOURNAL "journal.json"
+#define ROTATION_PROPOSAL "proposal.json"
+
+struct coa_loader;
+
 enum rotation_step {
     ROTATION_CHECK,
     ROTATION_ANNOUNCE,
@@ -73,12 +79,27 @@ struct rotation_options {
     /** Copies the folder to the hosts; 0 or an error. NULL: the operator is asked to. */
     int (*deliver)(void *arg, struct mk_fault *reterr);
     void *arg;
+
+    bool propose;          /* the owners are asked first, and their nodes follow by themselves */
+    bool lists_only;       /* members are listed or dropped, but none is deployed */
+    bool news_is_optional; /* it goes on if `coalition` refuses the announcement */
+    struct coa_loader *loader; /* of all files, for a dry run; NULL: the disk */
 };
+
+/** From rotation_run(): the members have the proposal, but too few owners have agreed yet. It was
+ * reported as the event "proposed", whose text is its hash. */
+#define ROTATION_PROPOSED 1
 
 /** Takes the steps that are left. MK_ETIMEDOUT, MK_EUNREACHABLE, MK_ENOMAJORITY: it waits for what
  * reterr names, so call it again. MK_EINVALID, MK_EMALFORMED: the files or keys do not fit.
  * MK_EREFUSED: the rotation would do harm, or a committee refused it. */
 int rotation_run(const struct rotation_options *o, struct mk_fault *reterr);
+/** After ROTATION_PROPOSED: waits for a quorum, and reports its progress. The network may have any
+ * key, which leaves the operator's free meanwhile. MK_ETIMEDOUT; MK_EREFUSED: it has ended. */
+int rotation_await_consent(const struct rotation_options *o, uint64_t wait_ms,
+                           struct mk_fault *reterr);
+/** Ends the folder's proposal on every node. Fails as rotation_run(). */
+int rotation_withdraw(const struct rotation_options *o, struct mk_fault *reterr);
 
 /** A deployment whose state a rotation does not carry over. Lent for the call. */
 struct rotation_loss {

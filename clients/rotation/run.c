@@ -4,7 +4,6 @@
 #include <mosaik/member.h>
 #include <stdio.h>
 
-#define RUN_JOURNAL "journal.json"
 #define RUN_NOTE_MAX 1024u
 
 MK_STRUCT_DEFINE(rotation_journal, "RotationJournal", ROTATION_JOURNAL_TABLE)
@@ -33,7 +32,7 @@ int rotation_blame(struct rotation *r, int rv, const char *what)
     return rv != 0 ? mk_fault(r->fault, rv, "%s: %s", what, why.text) : 0;
 }
 
-static int run_open(struct rotation *r, const struct rotation_options *o)
+int rotation_open(struct rotation *r, const struct rotation_options *o)
 {
     const struct mk_bytes *shown;
     int rv;
@@ -44,7 +43,7 @@ static int run_open(struct rotation *r, const struct rotation_options *o)
     r->fault = mk_arena_take(&r->arena, sizeof *r->fault);
     if (o->keys.n == 0)
         return mk_fault(r->fault, MK_EINVALID, "it needs an operator's key");
-    shown = mk_network_tickets(o->network, &r->n_tickets);
+    shown = o->network != NULL ? mk_network_tickets(o->network, &r->n_tickets) : NULL;
     rv = mk_tickets_fit(shown, r->n_tickets, r->fault);
     if (rv != 0)
         return rv;
@@ -56,7 +55,7 @@ static int run_open(struct rotation *r, const struct rotation_options *o)
     return rv != 0 ? rv : rotation_load(r, &r->coalition);
 }
 
-static int run_close(struct rotation *r, int rv, struct mk_fault *reterr)
+int rotation_close(struct rotation *r, int rv, struct mk_fault *reterr)
 {
     if (rv != 0)
         mk_fault(reterr, rv, "%s", r->fault->text);
@@ -92,7 +91,7 @@ static int run_read_journal(struct rotation *r)
 {
     struct rotation_journal *j = &r->journal;
     int rv = rotation_read_json(r->o->loop, j, &rotation_journal_type,
-                                rotation_path(r, RUN_JOURNAL), &r->arena, r->fault);
+                                rotation_path(r, ROTATION_JOURNAL), &r->arena, r->fault);
 
     if (rv == MK_ENOTFOUND)
         *j = (struct rotation_journal){r->plan, .started_ms = mk_wall_ms(r->o->loop),
@@ -139,8 +138,17 @@ static int run_step(struct rotation *r)
     }
     run_report(r, "started", text);
     rv = text != NULL ? rotation_take_step(r) : 0;
+    if (rv != 0 && r->o->news_is_optional && r->coalition.path != NULL &&
+        (r->step == ROTATION_ANNOUNCE || r->step == ROTATION_RECORD)) {
+        rotation_note(r, "the coalition has not recorded it (%s); tell integrators yourself",
+                      r->fault->text);
+        rv = 0;
+    }
+    if (rv == MK_ETIMEDOUT && r->proposal != NULL && r->step > ROTATION_CHECK &&
+        r->step != ROTATION_DRAIN)
+        rotation_note_members(r);
     if (rv == MK_ETIMEDOUT && r->step > ROTATION_CHECK) /* the window may have been changed */
-        rotation_write_json(r, RUN_JOURNAL, &rotation_journal_type, &r->journal);
+        rotation_write_json(r, ROTATION_JOURNAL, &rotation_journal_type, &r->journal);
     if (rv != 0)
         return rv;
     r->journal.steps_done = (uint8_t)(r->step + 1);
@@ -148,17 +156,19 @@ static int run_step(struct rotation *r)
         r->journal.fingerprint = (struct mk_opt_id){true, r->after.ids.coalition_id};
     if (r->step == ROTATION_PUBLISH)
         r->journal.published_ms = mk_wall_ms(r->o->loop);
-    return rotation_write_json(r, RUN_JOURNAL, &rotation_journal_type, &r->journal);
+    return rotation_write_json(r, ROTATION_JOURNAL, &rotation_journal_type, &r->journal);
 }
 
-/* Finds the plan, and how far an earlier run has come. Always end with run_close(). */
+/* Finds the plan, and how far an earlier run has come. Always end with rotation_close(). */
 static int run_resume(struct rotation *r, const struct rotation_options *o)
 {
-    int rv = run_open(r, o);
+    int rv = rotation_open(r, o);
 
     if (rv == 0)
         rv = rotation_plan(r);
-    return rv == 0 ? run_read_journal(r) : rv;
+    if (rv == 0)
+        rv = run_read_journal(r);
+    return rv == 0 ? rotation_read_proposal(r) : rv;
 }
 
 int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
@@ -174,7 +184,7 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
         if (rv == 0 && step == ROTATION_CHECK && r.journal.steps_done <= ROTATION_RETIRE)
             run_warn(&r);
     }
-    if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS && r.starts)
+    if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS && r.starts && r.proposal == NULL)
         rotation_note(
             &r, "send %s, as it is now, to the operators of any hosts that lack this last copy",
             o->folder);
@@ -184,7 +194,32 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
         run_report(&r, "paused",
                    o->dry_run ? "a dry run: nothing was changed"
                               : "run it without --until to go on");
-    return run_close(&r, rv, reterr);
+    return rotation_close(&r, rv, reterr);
+}
+
+int rotation_await_consent(const struct rotation_options *o, uint64_t wait_ms,
+                           struct mk_fault *reterr)
+{
+    struct rotation r;
+    int rv = run_resume(&r, o);
+
+    if (rv == 0)
+        rv = rotation_introduce(&r);
+    if (rv == 0 && r.proposal != NULL)
+        rv = rotation_wait_for_owners(&r, wait_ms);
+    return rotation_close(&r, rv, reterr);
+}
+
+int rotation_withdraw(const struct rotation_options *o, struct mk_fault *reterr)
+{
+    struct rotation r;
+    int rv = run_resume(&r, o);
+
+    if (rv == 0)
+        rv = rotation_introduce(&r);
+    if (rv == 0)
+        rv = rotation_cancel_proposal(&r);
+    return rotation_close(&r, rv, reterr);
 }
 
 int rotation_list_losses(const struct rotation_options *o, rotation_loss_cb *cb,
@@ -195,7 +230,7 @@ int rotation_list_losses(const struct rotation_options *o, rotation_loss_cb *cb,
 
     if (rv == 0 && r.ends && r.journal.steps_done <= ROTATION_RETIRE)
         rv = rotation_measure_losses(&r, cb);
-    return run_close(&r, rv, reterr);
+    return rotation_close(&r, rv, reterr);
 }
 
 static int run_record(struct rotation *r, const struct coa_part *retired,
@@ -222,15 +257,15 @@ int rotation_record_marker(const struct rotation_options *o, const struct mk_id 
 {
     struct rotation r;
     struct coa_changes all;
-    int rv = run_open(&r, o);
+    int rv = rotation_open(&r, o);
 
     if (rv != 0)
-        return run_close(&r, rv, reterr);
+        return rotation_close(&r, rv, reterr);
     all = coa_file_changes(&r.before.file, NULL, &r.arena);
     rv = mk_fault(r.fault, MK_ENOTFOUND, "it is neither a member nor a module of %s", o->before);
     for (size_t i = 0; i < all.n; i++) {
         if (mk_id_eq(&all.v[i].before->ref.stable_id, stable_id))
             rv = run_record(&r, all.v[i].before, &marker->replacement);
     }
-    return run_close(&r, rv, reterr);
+    return rotation_close(&r, rv, reterr);
 }

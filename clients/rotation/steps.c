@@ -14,6 +14,16 @@ static int steps_works(struct rotation *r, const struct rotation_view *v, void *
                     v->health.why);
 }
 
+static int steps_works_and_fits(struct rotation *r, const struct rotation_view *v, void *move)
+{
+    const struct rotation_move *m = move;
+    const int rv = steps_works(r, v, NULL);
+
+    if (rv != 0 || !m->starts || v->marked)
+        return rv;
+    return rotation_check_committee(r, v, &m->change.after->component.reference);
+}
+
 static int steps_is_spent(struct rotation *r, const struct rotation_view *v)
 {
     return mk_fault(r->fault, MK_EREFUSED,
@@ -128,9 +138,9 @@ static int steps_check(struct rotation *r)
 {
     int rv = 0;
 
-    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+    for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (m->ends)
-            rv = rotation_await(r, &m->change.before->component.reference, steps_works, NULL);
+            rv = rotation_await(r, &m->change.before->component.reference, steps_works_and_fits, m);
     }
     if (rv == 0)
         rv = rotation_check_tickets(r);
@@ -138,7 +148,9 @@ static int steps_check(struct rotation *r)
         rv = rotation_check_seal(r);
     if (rv == 0 && rotation_starts_signers(r))
         rv = rotation_await(r, &r->after.issuer, steps_answers, NULL);
-    return rv != 0 ? rv : steps_await_new(r, steps_answers);
+    if (rv == 0)
+        rv = steps_await_new(r, steps_answers);
+    return rv == 0 && r->o->propose && r->ends ? rotation_propose(r) : rv;
 }
 
 static int steps_announce(struct rotation *r)
@@ -201,9 +213,10 @@ static int steps_drain(struct rotation *r)
     int rv = 0;
 
     if (end > now + r->o->timeout_ms)
-        return mk_fault(r->fault, MK_ETIMEDOUT,
-                        "the window is open for another %s (--window changes it)",
-                        rotation_duration(&r->arena, end - now));
+        return mk_fault(r->fault, MK_ETIMEDOUT, "the window is open for another %s (%s)",
+                        rotation_duration(&r->arena, end - now),
+                        r->proposal != NULL ? "the owners' nodes do not shorten it"
+                                            : "--window changes it");
     if (end > now)
         rotation_pause(r, (uint32_t)(end - now));
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
@@ -286,6 +299,8 @@ static int steps_retire(struct rotation *r)
         else if (m->ends && m->change.before->component.is_module)
             rv = rotation_mark(r, m);
     }
+    if (rv == 0 && !r->starts && r->proposal != NULL)
+        return rotation_send_stage(r, NULL, /* complete= */ true);
     return rv == 0 && r->starts ? rotation_deliver(r, rotation_stage_Complete) : rv;
 }
 
@@ -309,6 +324,8 @@ static int steps_record(struct rotation *r)
     }
     if (last_log != NULL && (rv == 0 || rv == MK_ERETIRED))
         rv = steps_retire_chronicle(r, last_log);
+    if (rv == 0 && r->proposal != NULL && last_log != NULL)
+        rv = rotation_send_stage(r, NULL, /* complete= */ true);
     return rv;
 }
 

@@ -211,6 +211,39 @@ int rotation_seal(struct rotation *r)
     return rotation_complete_file(r, &seals.ours.v);
 }
 
+bool rotation_continues_log(struct rotation *r)
+{
+    return rotation_describe(r, ROTATION_SEAL) != NULL && rotation_ships(&r->after, COA_CHRONICLE);
+}
+
+struct coa_opt_continuation rotation_seal_of(struct rotation *r)
+{
+    struct coa_chronicle_content content = {0};
+
+    if (rotation_continues_log(r))
+        mk_decode(&content, &coa_chronicle_content_type,
+                  coa_module_body(&r->after.file.config, COA_CHRONICLE)->content, &r->arena, NULL);
+    return content.continues;
+}
+
+int rotation_verify_seal(struct rotation *r, const struct chronicle_log *log,
+                         const struct coa_continuation *seal)
+{
+    const uint64_t size = mk_sub_sat(seal->size, log->before.size);
+    struct seals found = {0};
+
+    if (size > log->size)
+        return mk_fault(r->fault, MK_ETIMEDOUT, "waits until the old Chronicle has the seal here");
+    if (size > 0)
+        story_note_seal(r, &found, log, size - 1);
+    if (found.ours.some &&
+        mk_bytes_eq(mk_encode_in(&r->arena, &coa_continuation_type, seal),
+                    mk_encode_in(&r->arena, &coa_continuation_type, &found.ours.v)))
+        return 0;
+    return mk_fault(r->fault, MK_EREFUSED,
+                    "refused a stage: the old Chronicle has no such seal for the agreed file");
+}
+
 /* Beside the folder, which goes to hosts that the Chronicle's ACL may not let read. */
 int rotation_archive(struct rotation *r)
 {

@@ -43,6 +43,7 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
 coalition_src += files('node/generations.c', 'node/later_hosts.c', 'node/node_keys.c', 'node/present.c')
 coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/node_outline.c', 'node/present_view.c',
   'operate/status_proposals.c')
+coalition_src += files('node/rotation_kind.c', 'operate/rotate_draft.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',

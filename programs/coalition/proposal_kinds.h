@@ -42,6 +42,8 @@ struct proposal_kind {
     /** In the node, at least every two seconds until the proposal ends, whether or not the owner
      * has agreed: see mk_proposal_agreed_by(). It must not run the loop. */
     void (*work)(const struct proposal_site *s, const struct mk_proposal_view *v);
+    /** The same, afterwards, for work that may run the loop. May be NULL. */
+    void (*work_slowly)(const struct proposal_site *s, const struct mk_proposal_view *v);
     /** What `host agree` says once a quorum has agreed. NULL: it waits for the outcome. */
     const char *afterwards;
 };

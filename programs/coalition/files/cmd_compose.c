@@ -3,6 +3,7 @@
  *
  * The text is parsed before it is written, so the service's own rules say what is still missing. */
 #include "compose.h"
+#include "compose_member.h"
 #include "digests.h"
 #include "target.h"
 #include "toml_out.h"
@@ -221,29 +222,38 @@ static const char *compose_path(struct composing *c, const char *path)
                            strncmp(full, folder, n) == 0 && full[n] == '/' ? full + n + 1 : full);
 }
 
+const struct coa_notes *compose_put_member(struct mk_buf *out, const char *role,
+                                           const struct coa_coalition_file *member,
+                                           const char *config)
+{
+    const struct coa_organism_ref *o = member->config.organisms.v;
+    const struct coa_notes *own =
+        member->lattice != NULL ? &member->lattice->notes : &member->alone->notes;
+
+    if (member->lattice != NULL) {
+        compose_put_lattice(out, "lattice", member->lattice);
+        coa_toml_text(out, "config", mk_str_of(config));
+    } else {
+        coa_toml_organism(out, "organism", role != NULL ? mk_str_of(role) : o->role, &o->stable_id,
+                          NULL, config);
+    }
+    /* The modules do not read `config`: without this line the member's card is the coalition's. */
+    if (own->operator.some)
+        coa_toml_put(out, "operator = \"%s\"\n", MK_HEX(&own->operator.v));
+    return own;
+}
+
 static int compose_list(struct composing *c, const struct member *m)
 {
-    const struct coa_organism_ref *o = m->file.config.organisms.v;
     const char *path = compose_path(c, target_file(m->path));
     const struct coa_notes *own;
 
     if (m->part != NULL || (m->file.lattice == NULL && m->file.alone == NULL))
         return complain(STATUS_USAGE, "%s: a coalition's member is a whole lattice or organism",
                         m->path);
-    if (m->file.lattice != NULL) {
-        compose_put_lattice(&c->span, "lattice", m->file.lattice);
-        coa_toml_text(&c->span, "config", mk_str_of(path));
-        own = &m->file.lattice->notes;
-    } else {
-        coa_toml_organism(&c->span, "organism", m->role != NULL ? mk_str_of(m->role) : o->role,
-                          &o->stable_id, NULL, path);
-        own = &m->file.alone->notes;
-    }
-    /* The modules do not read `config`: without this line the member's card is the coalition's. */
-    if (own->operator.some) {
-        coa_toml_put(&c->span, "operator = \"%s\"\n", MK_HEX(&own->operator.v));
+    own = compose_put_member(&c->span, m->role, &m->file, path);
+    if (own->operator.some)
         compose_hosts_admit(&c->hosts, &own->operator.v);
-    }
     if (c->hosts.n > 0 && m->file.alone != NULL && own->committee.n == 0)
         complain(
             STATUS_DONE,

@@ -22,6 +22,8 @@ struct node_proposals {
     unsigned busy_rounds;
     bool rested, due;
     uint64_t worked_ns;
+    struct mk_buf slow; /* a struct mk_proposal_view for each that has slow work in this round */
+    struct mk_arena slow_arena;
 };
 
 static void proposals_warn(const char *what, const char *why)
@@ -150,6 +152,22 @@ static void proposals_work_cb(void *arg, const struct mk_proposal_view *v)
     } else if (kind != NULL) {
         kind->work(&p->site, v);
     }
+    if (kind != NULL && kind->work_slowly != NULL) {
+        struct mk_proposal_view copy;
+
+        mk_datum_copy(&copy, &mk_proposal_view_type, v, &p->slow_arena);
+        mk_buf_put(&p->slow, &copy, sizeof copy);
+    }
+}
+
+static void proposals_work_slowly(struct node_proposals *p)
+{
+    const struct mk_proposal_view *v = (const void *)p->slow.p;
+
+    for (size_t i = 0; i < p->slow.n / sizeof *v; i++)
+        proposal_kind_of(v[i].record.header.kind)->work_slowly(&p->site, &v[i]);
+    mk_buf_done(&p->slow);
+    mk_arena_done(&p->slow_arena);
 }
 
 void node_proposals_work(struct node_proposals *p)
@@ -160,6 +178,7 @@ void node_proposals_work(struct node_proposals *p)
     else if (p->busy_rounds > 0)
         p->busy_rounds--;
     mk_proposals_each(p->site.proposals, proposals_work_cb, p);
+    proposals_work_slowly(p);
     p->worked_ns = mk_now(p->site.loop);
     p->due = false;
     p->rested = p->busy_rounds == 0;

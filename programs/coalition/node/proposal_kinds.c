@@ -1,6 +1,7 @@
 /* proposal_kinds.c - see proposal_kinds.h. */
 #include "proposal_kinds.h"
 #include "host_change.h"
+#include "rotation_kind.h"
 
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -9,6 +10,7 @@
 
 static const struct proposal_kind *const proposal_kinds[] = {
     &host_change_kind,
+    &rotation_kind,
 };
 
 const struct proposal_kind *proposal_kind_of(struct mk_str name)

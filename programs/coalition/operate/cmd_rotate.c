@@ -1,6 +1,7 @@
 /* cmd_rotate.c - `coalition rotate`: the command line of clients/rotation. */
 #include "agent.h"
 #include "confirm.h"
+#include "rotate_draft.h"
 #include "signing.h"
 
 #include "rotation/rotation.h"
@@ -21,6 +22,7 @@
 #include <unistd.h>
 
 #define ROTATE_TIMEOUT_MS 60000u
+#define ROTATE_CONSENT_MS ROTATION_DAY_MS /* owners are people, and may be asleep */
 #define ROTATE_DURATION_MAX_MS (3650 * ROTATION_DAY_MS)
 #define ROTATE_REPEATS_MAX 1024u
 #define ROTATE_CHILD_POLL_MS 20u
@@ -36,6 +38,8 @@ struct rotate_input {
     unsigned n_reissue, n_retire;
     uint64_t window_ms;
     bool has_window, end, keep_state, empty;
+    bool has_timeout, withdraw, uses_draft;
+    struct rotate_draft draft;
     json_t *left_behind; /* for the first event; NULL once that is printed */
 };
 
@@ -61,18 +65,25 @@ static void rotate_take_step(const struct cli_option *o, const char *value)
 
 static void rotate_check_input(struct rotate_input *in)
 {
-    if (in->end != (in->words.n == 1))
-        wrong_usage("give either NEW or --end");
+    const bool drafts = draft_is_wanted(&in->draft);
+
+    if (drafts && (in->end || in->words.n > 1))
+        wrong_usage("--add, --remove, --admit and --exclude write NEW themselves; give only OLD");
+    if (!drafts && in->end != (in->words.n == 1))
+        wrong_usage("give either NEW or --end, or one of --add, --remove, --admit and --exclude");
+    in->o.propose |= drafts;
+    if (in->withdraw && (!in->o.propose || in->o.dry_run))
+        wrong_usage("add --withdraw to the command that made the proposal");
     if (in->operators.by.n_keys == 0)
         wrong_usage("--key is missing");
     if (in->o.folder[strspn(in->o.folder, "./")] == '\0')
         wrong_usage("-o: name a folder for this rotation alone, since the hosts get all of it");
     if (in->keep_state && in->empty)
         wrong_usage("give either --keep-state or --empty");
-    in->o.state = in->keep_state             ? ROTATION_STATE_KEEP
-                  : in->empty                ? ROTATION_STATE_EMPTY
-                  : confirm_is_interactive() ? ROTATION_STATE_PREFERRED
-                                             : ROTATION_STATE_UNSTATED;
+    in->o.state = in->keep_state                              ? ROTATION_STATE_KEEP
+                  : in->empty                                 ? ROTATION_STATE_EMPTY
+                  : in->o.propose || confirm_is_interactive() ? ROTATION_STATE_PREFERRED
+                                                              : ROTATION_STATE_UNSTATED;
     in->reach.key = in->operators.files[0];
     in->o.before = in->words.v[0];
     in->o.after = in->words.v[1];
@@ -86,12 +97,26 @@ static void rotate_check_input(struct rotate_input *in)
 static void rotate_parse(struct rotate_input *in, int argc, char **argv)
 {
     struct rotation_options *o = &in->o;
+    struct rotate_draft *d = &in->draft;
     const struct cli_option options[] = {
         OPTION_SIGNING_KEY(&in->operators,
                            "An operator's key; may be repeated. The first is used to connect"),
         {"output", 'o', "DIR",
          "The directory for this rotation's journal and the files that hosts need",
          .text = &o->folder, .required = true},
+        {"add", 0, "ROLE=HANDSHAKE", "Propose to list this organism or lattice; may be repeated",
+         .text = d->add.v, .count = &d->add.n, .max = DRAFT_REPEATS_MAX},
+        {"remove", 0, "ROLE", "Propose to drop this member from the list; may be repeated",
+         .text = d->remove.v, .count = &d->remove.n, .max = DRAFT_REPEATS_MAX},
+        {"admit", 0, "PEER", "Propose to add this peer to an ACL; may be repeated",
+         .text = d->admit.v, .count = &d->admit.n, .max = DRAFT_REPEATS_MAX},
+        {"exclude", 0, "PEER", "Propose to remove this peer from an ACL; may be repeated",
+         .text = d->exclude.v, .count = &d->exclude.n, .max = DRAFT_REPEATS_MAX},
+        {"component", 'c', "NAME", "The component whose ACL changes", .text = &d->component},
+        {"propose", 0, NULL, "Ask the owners to agree to NEW or --end; nobody copies DIR",
+         .given = &o->propose},
+        {"withdraw", 0, NULL, "End the proposal that the same command has made",
+         .given = &in->withdraw},
         {"dry-run", 'n', NULL, "Print the steps, and change nothing", .given = &o->dry_run},
         {"until", 0, "STEP", "Stop after this step", .take = rotate_take_step, .to = &o->until},
         {"deliver", 0, "COMMAND",
@@ -122,11 +147,12 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .given = &o->supersede},
         OPTIONS_CREDENTIALS(&in->reach),
         OPTION_YES(&in->yes),
-        {"timeout", 't', "S", "How long each wait may take (default: 60s)", .ms = &o->timeout_ms},
+        {"timeout", 't', "S", "How long each wait may take (default: 60s, and 24h for the owners)",
+         .given = &in->has_timeout, .ms = &o->timeout_ms},
         {0},
     };
     const struct syntax syntax = {
-        .usage = "OLD NEW\nOLD --end",
+        .usage = "OLD NEW\nOLD --end\nOLD --add ROLE=HANDSHAKE\nOLD --component NAME --admit PEER",
         .options = options,
         .json = "Print one JSON object per event",
         .least = 1,
@@ -145,6 +171,11 @@ static void rotate_report(void *arg, const char *event, enum rotation_step step,
     if (in->words.json)
         print_json(json_pack("{s:s, s:s, s:o?, s:O*}", "event", event, "step", name, "text",
                              json_string(text), "left_behind", in->left_behind));
+    else if (strcmp(event, "proposed") == 0)
+        printf("It is proposed, and nothing changes until a quorum agrees. Each owner runs:\n"
+               "  coalition host agree NODE %s\n"
+               "You may interrupt the wait; the same command resumes it.\n",
+               text);
     else if (strcmp(event, "skipped") == 0)
         printf("%-9s done earlier\n", name);
     else if (strcmp(event, "planned") == 0 || strcmp(event, "started") == 0)
@@ -167,9 +198,10 @@ static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
         mk_buf_printf(&size, "commits: %" PRIu64, l->commits);
     complain(STATUS_DONE, "warning: the data of %s (%s) will not be carried over%s", l->name,
              l->measured ? mk_buf_text(&size) : "size unknown: no member answered",
-             l->keeps_own_cards ? ", except the cards that your keys can sign"
-             : l->replaced      ? ", so its successor starts empty"
-                                : ", since it ends without a successor");
+             l->keeps_own_cards
+                 ? ", except the cards that your keys can sign; the others stay as earlier cards"
+             : l->replaced ? ", so its successor starts empty"
+                           : ", since it ends without a successor");
     if (l->can_be_kept && in->o.state == ROTATION_STATE_UNSTATED)
         complain(STATUS_DONE,
                  "warning: give --keep-state to keep the data of %s, or --empty to confirm this",
@@ -234,11 +266,48 @@ static int rotate_lock(const char *folder)
     return STATUS_DONE;
 }
 
-static int rotate_run(struct rotate_input *in)
+/** reach NULL: under a fresh key. */
+static int rotate_connect(struct rotate_input *in, struct agent *a, const char *file,
+                          const struct reach *reach)
+{
+    int status;
+
+    agent_close(a);
+    *a = (struct agent){0};
+    status = agent_open(a, file, reach);
+    in->o.loop = a->loop;
+    in->o.network = a->net;
+    return status;
+}
+
+static int rotate_withdraw(struct rotate_input *in)
 {
     struct mk_fault fault = {{0}};
-    const int rv = rotation_run(&in->o, &fault);
+    const int rv = rotation_withdraw(&in->o, &fault);
 
+    if (rv == 0)
+        rotate_report(in, "finished", ROTATION_CHECK,
+                      "the proposal is withdrawn; owners can remove its folder from `releases`");
+    return complain_of(rv, &fault);
+}
+
+/* Two processes with one key displace each other, so the long wait does not use the operator's.
+ * Afterwards the checks are repeated, since the committees may have changed meanwhile. */
+static int rotate_run(struct rotate_input *in, struct agent *a)
+{
+    const uint64_t wait_ms = in->has_timeout ? in->o.timeout_ms : ROTATE_CONSENT_MS;
+    struct mk_fault fault = {{0}};
+    int rv, status = 0;
+
+    while (status == 0 && (rv = rotation_run(&in->o, &fault)) == ROTATION_PROPOSED) {
+        status = rotate_connect(in, a, in->o.before, NULL);
+        if (status == 0 && (rv = rotation_await_consent(&in->o, wait_ms, &fault)) != 0)
+            break;
+        if (status == 0)
+            status = rotate_connect(in, a, in->o.before, &in->reach);
+    }
+    if (status != 0)
+        return status;
     if (status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; the same command goes on from here", fault.text);
     return complain_of(rv, &fault);
@@ -251,10 +320,28 @@ static void rotate_resolve_paths(struct rotate_input *in, struct mk_arena *arena
     while (folder.p[folder.n - 1] == '/') /* rsync would copy its contents instead */
         folder.n--;
     in->o.folder = mk_arena_str(arena, folder).p;
+    in->uses_draft = draft_is_used(&in->draft, &in->o);
+    if (in->uses_draft)
+        return;
     /* A node has this rotation's last copy before it is over, and OLD must stay what it was. */
     in->o.before = target_kind_of(in->o.before) == TARGET_NODE
                        ? target_file_without(in->o.before, mk_file_name(in->o.folder))
                        : target_openable(in->o.before);
+}
+
+static int rotate_open(struct rotate_input *in, struct agent *a)
+{
+    const char *old = in->o.before;
+    int status = in->o.after != NULL ? target_need_file(in->o.after) : 0;
+
+    if (status == 0 && in->o.after != NULL)
+        in->o.after = target_openable(in->o.after);
+    if (status == 0 && in->uses_draft)
+        status = draft_open(&in->draft, &in->o);
+    /* A new draft is not on the disk yet. */
+    return status != 0
+               ? status
+               : rotate_connect(in, a, in->o.loader != NULL ? old : in->o.before, &in->reach);
 }
 
 int cmd_rotate(int argc, char **argv)
@@ -276,19 +363,16 @@ int cmd_rotate(int argc, char **argv)
     if (status == 0)
         status = signing_load(&in.signers);
     if (status == 0)
-        status = agent_open(&a, in.o.before, &in.reach);
-    in.o.loop = a.loop;
-    in.o.network = a.net;
-    if (status == 0 && in.o.after != NULL) {
-        status = target_need_file(in.o.after);
-        in.o.after = target_openable(in.o.after);
-    }
-    if (status == 0)
+        status = rotate_open(&in, &a);
+    if (status == 0 && !in.withdraw)
         status = rotate_confirm(&in);
     if (status == 0 && !in.o.dry_run)
         status = rotate_lock(in.o.folder);
+    if (status == 0 && !in.o.dry_run && !in.withdraw)
+        status = draft_save(&in.draft, &in.o);
     if (status == 0)
-        status = rotate_run(&in);
+        status = in.withdraw ? rotate_withdraw(&in) : rotate_run(&in, &a);
+    draft_done(&in.draft);
     json_decref(in.left_behind);
     agent_close(&a);
     signing_done(&in.operators);

@@ -24,6 +24,7 @@ struct spread_delivery {
     unsigned offers;      /* of this attempt */
     bool needed;          /* in the last round */
     bool dials;           /* this delivery keeps the link */
+    bool shares, shared;  /* it is linked in one of the committees: in this round, and the last */
     struct mk_id refusal; /* the hash of the last that was logged */
 };
 
@@ -179,6 +180,25 @@ static void spread_candidate_cb(void *arg, const struct mk_peer *peer,
         spread_need(r, peer);
 }
 
+/* A member that catches up on one rotation can only then take the proposal of the next. */
+static void spread_note_links(const struct spread_round *r, const struct mk_group *g)
+{
+    char detail[MK_REASON_MAX];
+    struct mk_peer peer;
+    uint64_t match;
+    bool linked;
+
+    for (unsigned i = 0; mk_group_member(g, i, &peer, &linked, &match, detail); i++) {
+        struct spread_delivery *d =
+            linked && mk_roster_has(mk_group_roster(g), &peer) ? spread_need(r, &peer) : NULL;
+
+        if (d != NULL && !d->shared)
+            d->due_ns = d->pause_ns = 0;
+        if (d != NULL)
+            d->shares = true;
+    }
+}
+
 static void spread_find_recipients(struct mk_proposals *p, const struct mk_proposal_entry *e)
 {
     const struct mk_proposal_committees *all = &e->is.record.header.committees;
@@ -190,6 +210,8 @@ static void spread_find_recipients(struct mk_proposals *p, const struct mk_propo
 
         for (size_t k = 0; roster != NULL && k < roster->peers.n; k++)
             spread_need(&r, &roster->peers.v[k]);
+        if (h != NULL)
+            spread_note_links(&r, h->group);
         if (roster != NULL && spread_is_newcomers(p, e) &&
             !mk_roster_has(roster, mk_network_peer(p->node->network)))
             mk_discovery_find(p->node->network->discovery, &h->deployment, spread_candidate_cb, &r);
@@ -245,7 +267,8 @@ static void spread_timer_cb(struct mk_timer *t)
             spread_free(d);
             continue;
         }
-        d->needed = false;
+        d->shared = d->shares;
+        d->needed = d->shares = false;
         spread_advance(d, e);
     }
     if (!mk_list_empty(&p->entries) || !mk_list_empty(&p->uploads))

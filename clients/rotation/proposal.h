@@ -1,0 +1,77 @@
+/* proposal.h - a rotation as a proposal (spec/proposals.md, "Rotations").
+ *
+ * Owners agree to the terms: the old and the new files, and the options that affect them. The
+ * operator then sends stages. A stage has no files, so each node writes its own release from the
+ * terms. It adds only what cannot be known in advance, and the node verifies each such part. */
+#ifndef ROTATION_PROPOSAL_H
+#define ROTATION_PROPOSAL_H
+
+#include "rotation/release.h"
+#include "rotation/texts.h"
+
+#include <coalition/modules.h>
+#include <internal/contacts.h>
+#include <internal/proposals.h>
+
+#define ROTATION_KIND "rotation"
+#define ROTATION_WINDOW_MAX_MS (90 * MK_PROPOSAL_DAY_MS) /* half of a proposal's life */
+
+MK_SEQ_DECLARE(rotation_names, mk_name)
+MK_SEQ_DECLARE(rotation_peers, mk_peer)
+#define ROTATION_TERMS_TABLE(F, S)                                          \
+    F(S, rotation_texts, before)                                            \
+    F(S, rotation_texts, after)   /* empty: `before` ends */                \
+    F(S, rotation_names, retire)  /* departing members that end too */      \
+    F(S, rotation_peers, offline) /* signers of tickets that run no node */ \
+    F(S, mk_bool, keeps_state)    /* wherever that is possible */           \
+    F(S, mk_bool, lists_only)     /* no member is deployed */               \
+    F(S, mk_u64, started_ms)                                                \
+    F(S, mk_u64, window_ms)                                                 \
+    F(S, mk_u64, grace_ms)                                                  \
+    F(S, mk_id, outcome) /* a hash of the plan, which every reader of the files must arrive at */
+MK_STRUCT_DECLARE(rotation_terms, ROTATION_TERMS_TABLE)
+
+/** Asks the members to sign a marker. */
+#define ROTATION_DUE_TABLE(F, S) \
+    F(S, mk_id, deployment)      \
+    F(S, mk_u64, effective_ms)
+MK_STRUCT_DECLARE(rotation_due, ROTATION_DUE_TABLE)
+MK_OPTION_DECLARE(rotation_opt_due, rotation_due)
+
+MK_SEQ_DECLARE(rotation_blobs, mk_blob)
+#define ROTATION_UPDATE_TABLE(F, S)                        \
+    F(S, rotation_stage, stage)                            \
+    F(S, coa_opt_continuation, seal)                       \
+    F(S, rotation_blobs, records) /* signed Deployments */ \
+    F(S, rotation_blobs, tickets) /* of the new members */ \
+    F(S, rotation_opt_due, due)
+MK_STRUCT_DECLARE(rotation_update, ROTATION_UPDATE_TABLE)
+
+/** What an owner knows without the proposer; all borrowed. */
+struct rotation_owner {
+    struct mk_env *loop;
+    struct coa_loader *loader;
+    const char *const *files; /* the present ones of what the proposal ends; ends with NULL */
+    struct coa_contacts hosts;
+    uint64_t newest_ms; /* when the rotation began that brought those files, or 0 */
+};
+/** Appends what agreeing does, from the owner's own files and the proposed ones. It asks the old
+ * committees for their members, which takes a few seconds at most. MK_EMALFORMED, MK_EINVALID,
+ * MK_EREFUSED: nobody should agree. */
+int rotation_explain(const struct rotation_owner *owner, struct mk_buf *out,
+                     const struct mk_proposal_header *h, struct mk_bytes terms,
+                     struct mk_fault *reterr);
+
+/** A node whose owner has agreed; all borrowed. */
+struct rotation_follower {
+    struct mk_env *loop;
+    struct mk_node *node;
+    const char *folder; /* the release to write */
+};
+/** Writes the release as far as the stage is valid, and signs a marker that is due. It may run the
+ * loop for a second. Call it regularly until it returns 0, or MK_ECONFLICT because another rotation
+ * has won. reterr says what was done, what it waits for (MK_ETIMEDOUT), or what is wrong. */
+int rotation_follow(const struct rotation_follower *f, const struct mk_proposal_header *h,
+                    struct mk_bytes terms, struct mk_bytes update, struct mk_fault *reterr);
+
+#endif

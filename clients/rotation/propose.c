@@ -1,0 +1,498 @@
+/* propose.c - the operator's part in a rotation that is a proposal (proposal.h): it hands the terms
+ * to the members, waits for their owners, and sends each stage. */
+#include "rotation/internal.h"
+#include "rotation/rosters.h"
+
+#include <mosaik/roster.h>
+
+#define PROPOSE_TERMS "proposal.terms" /* written before ROTATION_PROPOSAL, which names them */
+#define PROPOSE_REQUEST_MS 10000u
+#define PROPOSE_PAUSE_MIN_MS 250u
+#define PROPOSE_PAUSE_MAX_MS 4000u
+
+struct rotation_proposal {
+    struct mk_proposal_record record;
+    struct mk_id hash;
+    struct rotation_terms terms;
+    struct mk_bytes content, update; /* that the record names */
+};
+
+/* --- the folder ------------------------------------------------------------------------------- */
+
+static int propose_parse(struct rotation *r, struct rotation_proposal *p)
+{
+    const char *path = rotation_path(r, PROPOSE_TERMS);
+    int rv = rotation_read(r->o->loop, &p->content, path, &r->arena, r->fault);
+
+    p->hash = mk_proposal_hash(&p->record.header);
+    if (rv == 0 && mk_decode(&p->terms, &rotation_terms_type, p->content, &r->arena, NULL) != 0)
+        return mk_fault(r->fault, MK_EMALFORMED, "%s is damaged", path);
+    return rv;
+}
+
+/* What the owners saw stays as it was: a later run cannot change it. */
+int rotation_read_proposal(struct rotation *r)
+{
+    struct rotation_proposal *p = mk_arena_take(&r->arena, sizeof *p);
+    struct mk_id outcome;
+    int rv;
+
+    if (!r->o->propose || !r->ends)
+        return 0;
+    rv = rotation_read_json(r->o->loop, &p->record, &mk_proposal_record_type,
+                            rotation_path(r, ROTATION_PROPOSAL), &r->arena, r->fault);
+    if (rv == MK_ENOTFOUND && r->journal.steps_done > ROTATION_CHECK)
+        return mk_fault(r->fault, MK_EINVALID,
+                        "the rotation in %s began without a proposal; go on without --propose",
+                        r->o->folder);
+    if (rv == MK_ENOTFOUND)
+        return 0;
+    rv = rv != 0 ? rv : propose_parse(r, p);
+    if (rv != 0)
+        return rv;
+    /* The journal, which records the choice, is written only after the owners have agreed. */
+    if (r->keeps != p->terms.keeps_state && r->o->state == ROTATION_STATE_PREFERRED) {
+        r->keeps = p->terms.keeps_state;
+        rv = rotation_plan(r);
+        r->journal.plan = r->plan;
+    }
+    if (rv != 0)
+        return rv;
+    outcome = rotation_outcome(r);
+    if (!mk_id_eq(&outcome, &p->terms.outcome) ||
+        !mk_peer_eq(&p->record.header.proposer, &r->o->keys.v[0].peer))
+        return mk_fault(r->fault, MK_EINVALID,
+                        "%s has proposed another rotation; give the same files, key and options as "
+                        "before, or use another folder",
+                        r->o->folder);
+    r->proposal = p;
+    r->journal.started_ms = p->terms.started_ms;
+    r->journal.window_ms =
+        mk_max(p->terms.window_ms, r->o->window_ms != NULL ? *r->o->window_ms : 0);
+    return 0;
+}
+
+static int propose_state_terms(struct rotation *r, struct rotation_terms *t)
+{
+    const struct rotation_options *o = r->o;
+    struct mk_peer *offline = mk_arena_take(&r->arena, (o->issuer_keys.n + 1) * sizeof *offline);
+    struct mk_buf retire = {0};
+    int rv =
+        rotation_texts_gather(&t->before, r->before.path, rotation_loader(r), &r->arena, r->fault);
+
+    if (rv == 0 && r->after.path != NULL)
+        rv = rotation_texts_gather(&t->after, r->after.path, rotation_loader(r), &r->arena,
+                                   r->fault);
+    for (size_t i = 0; o->retire != NULL && o->retire[i] != NULL; i++, t->retire.n++)
+        mk_buf_put(&retire, &(struct mk_str[]){mk_str_of(o->retire[i])}, sizeof(struct mk_str));
+    t->retire.v = (const void *)mk_arena_keep_bytes(&r->arena, &retire).p;
+    t->offline.v = offline;
+    for (size_t i = 0; rotation_signs_offline(r, &r->after) && i < o->issuer_keys.n; i++)
+        offline[t->offline.n++] = o->issuer_keys.v[i].peer;
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++)
+        t->keeps_state |= m->carries;
+    t->lists_only = o->lists_only;
+    t->started_ms = r->journal.started_ms;
+    t->window_ms = r->journal.window_ms;
+    t->grace_ms = o->grace_ms;
+    t->outcome = rotation_outcome(r);
+    return rv != 0 ? rv : mk_validate(&rotation_terms_type, t, r->fault);
+}
+
+static int propose_create(struct rotation *r)
+{
+    struct rotation_proposal *p = mk_arena_take(&r->arena, sizeof *p);
+    struct mk_proposal_header h = {MK_STR(ROTATION_KIND), .committees = rotation_ending(r)};
+    int rv = propose_state_terms(r, &p->terms);
+
+    if (rv != 0)
+        return rv;
+    p->content = mk_encode_in(&r->arena, &rotation_terms_type, &p->terms);
+    if (p->content.n > MK_PROPOSAL_CONTENT_MAX || h.committees.n > MK_PROPOSAL_COMMITTEES_MAX)
+        return mk_fault(r->fault, MK_ELIMIT,
+                        "a proposal has at most 4 MiB of files, and ends at most %u deployments; "
+                        "copy the folder to the hosts instead",
+                        MK_PROPOSAL_COMMITTEES_MAX);
+    h.expires_ms = p->terms.started_ms + MK_PROPOSAL_LIFE_MAX_MS - MK_PROPOSAL_DAY_MS;
+    h.content = mk_proposal_content_of(p->content);
+    p->record = mk_proposal_sign(&h, &r->o->keys.v[0]);
+    p->hash = mk_proposal_hash(&p->record.header);
+    r->proposal = p;
+    rv = rotation_write(r, PROPOSE_TERMS, p->content);
+    return rv != 0
+               ? rv
+               : rotation_write_json(r, ROTATION_PROPOSAL, &mk_proposal_record_type, &p->record);
+}
+
+/* --- the members ------------------------------------------------------------------------------ */
+
+/** What the members said in one round. */
+struct propose_round {
+    struct mk_arena arena;
+    struct propose_host {
+        struct mk_peer peer;
+        struct mk_proposal_view view;
+        int status;
+        struct mk_fault fault;
+    } * hosts;
+    size_t n, n_reached;
+    struct mk_buf rosters; /* a struct mk_roster for each move that ends */
+};
+
+static const struct propose_host *propose_host_of(const struct propose_round *x,
+                                                  const struct mk_peer *peer)
+{
+    for (size_t i = 0; i < x->n; i++) {
+        if (mk_peer_eq(&x->hosts[i].peer, peer))
+            return &x->hosts[i];
+    }
+    return NULL;
+}
+
+/* A member that does not answer is left to the others, who pass the proposal on. */
+static int propose_hand_to_members(struct rotation *r, const struct rotation_view *v, void *arg)
+{
+    const struct rotation_proposal *p = r->proposal;
+    struct propose_round *x = arg;
+    struct mk_peer *peers = mk_arena_take(&x->arena, MK_ROSTER_MAX * sizeof *peers);
+    const struct mk_roster roster = {.epoch = v->health.epoch, .peers = {peers, v->health.n}};
+
+    for (unsigned i = 0; i < v->health.n; i++) {
+        const struct mk_proposals_client c = {r->o->network, mk_survey_route(v->survey, 0, i),
+                                              &r->o->keys.v[0], PROPOSE_REQUEST_MS};
+        struct propose_host *h = &x->hosts[x->n];
+
+        peers[i] = v->health.members[i].peer;
+        if (propose_host_of(x, &peers[i]) != NULL)
+            continue;
+        x->n++;
+        *h = (struct propose_host){peers[i], .status = MK_EUNREACHABLE, {"does not answer"}};
+        if (mk_survey_member(v->survey, 0, i)->status == 0)
+            h->status = mk_proposals_hand(&c, &h->view, &p->record, p->content, p->update,
+                                          &x->arena, &h->fault);
+        x->n_reached += h->status == 0;
+    }
+    mk_buf_put(&x->rosters, &roster, sizeof roster);
+    return 0;
+}
+
+static void propose_round_done(struct propose_round *x)
+{
+    mk_buf_done(&x->rosters);
+    mk_arena_done(&x->arena);
+    *x = (struct propose_round){0};
+}
+
+static bool propose_is_refusal(int status)
+{
+    return status != 0 && status != MK_EUNREACHABLE && status != MK_ETIMEDOUT;
+}
+
+/** Hands the record to every member that answers. It fails if none takes it. */
+static int propose_hand(struct rotation *r, struct propose_round *x)
+{
+    propose_round_done(x);
+    x->hosts =
+        mk_arena_take(&x->arena, (r->proposal->record.header.committees.n * MK_ROSTER_MAX + 1) *
+                                     sizeof *x->hosts);
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->ends)
+            rotation_await(r, &m->change.before->component.reference, propose_hand_to_members, x);
+    }
+    for (size_t i = 0; x->n_reached == 0 && i < x->n; i++) {
+        if (propose_is_refusal(x->hosts[i].status))
+            return mk_fault(r->fault, MK_EREFUSED,
+                            "no member takes the proposal (%.300s); without one, give OLD and NEW, "
+                            "and copy the folder to the hosts",
+                            x->hosts[i].fault.text);
+    }
+    return x->n_reached > 0 ? 0 : mk_fault(r->fault, MK_ETIMEDOUT, "no member answers");
+}
+
+/** By the owner's newest signed decision that any member has. */
+static bool propose_agrees(const struct propose_round *x, const struct mk_peer *owner)
+{
+    const struct mk_proposal_decision *newest = NULL;
+
+    for (size_t i = 0; i < x->n; i++) {
+        const struct mk_proposal_decision *d =
+            x->hosts[i].status == 0 ? mk_proposal_decision_of(&x->hosts[i].view.record, owner)
+                                    : NULL;
+
+        if (d != NULL && (newest == NULL || d->number > newest->number))
+            newest = d;
+    }
+    return newest != NULL && newest->agrees;
+}
+
+/* A host of no old committee gets no proposal. Its owner consents by copying the folder. */
+static size_t propose_lacking(const struct propose_round *x, const struct mk_roster *roster,
+                              size_t needed)
+{
+    for (size_t i = 0; needed > 0 && i < roster->peers.n; i++)
+        needed -= propose_host_of(x, &roster->peers.v[i]) == NULL ||
+                  propose_agrees(x, &roster->peers.v[i]);
+    return needed;
+}
+
+/** The most agreements that a committee still lacks, to retire or to be founded. */
+static size_t propose_count_lacking(struct rotation *r, const struct propose_round *x)
+{
+    const struct mk_roster *old = (const void *)x->rosters.p;
+    size_t most = 0;
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        const struct mk_reference *new = m->starts ? &m->change.after->component.reference : NULL;
+
+        if (m->ends) {
+            const struct mk_trust *trust = &m->change.before->component.reference.trust;
+
+            most = mk_max(most, propose_lacking(x, old, mk_trust_quorum(trust, old)));
+            old++;
+        }
+        if (new != NULL)
+            most = mk_max(
+                most, propose_lacking(x, &new->roster, mk_trust_quorum(&new->trust, &new->roster)));
+    }
+    return most;
+}
+
+static const char *propose_list(struct rotation *r, struct propose_round *x, bool agreed)
+{
+    const struct coa_contacts known = rotation_hosts(r);
+    struct mk_buf names = {0};
+
+    for (size_t i = 0; i < x->n; i++) {
+        if (propose_agrees(x, &x->hosts[i].peer) == agreed)
+            mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "",
+                          rotation_host_name(known, &x->hosts[i].peer, &x->arena));
+    }
+    return names.n > 0 ? mk_arena_keep(&x->arena, &names).p : "nobody";
+}
+
+static const char *propose_progress(struct rotation *r, struct propose_round *x)
+{
+    const size_t lacking = propose_count_lacking(r, x);
+    const char *agreed = propose_list(r, x, /* agreed= */ true);
+
+    if (lacking == 0)
+        return mk_arena_printf(&x->arena, "a quorum has agreed: %s", agreed);
+    return mk_arena_printf(&x->arena, "agreed so far: %s; it needs %zu more of %s", agreed, lacking,
+                           propose_list(r, x, /* agreed= */ false));
+}
+
+static int propose_check_open(struct rotation *r, const struct propose_round *x)
+{
+    bool cancelled = r->proposal->record.update.some && r->proposal->record.update.v.cancels;
+
+    for (size_t i = 0; i < x->n; i++) {
+        const struct mk_opt_proposal_update *u = &x->hosts[i].view.record.update;
+
+        cancelled |= x->hosts[i].status == 0 && u->some && u->v.cancels;
+    }
+    if (!cancelled && mk_wall_ms(r->o->loop) < r->proposal->record.header.expires_ms)
+        return 0;
+    return mk_fault(r->fault, MK_EREFUSED, "the proposal %s; propose it again in another folder",
+                    cancelled ? "was withdrawn" : "has expired");
+}
+
+/* --- consent ---------------------------------------------------------------------------------- */
+
+static void propose_name_outsiders(struct rotation *r, const struct propose_round *x)
+{
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        const struct mk_reference *new = m->starts ? &m->change.after->component.reference : NULL;
+
+        for (size_t i = 0; new != NULL &&i < new->roster.peers.n; i++) {
+            if (propose_host_of(x, &new->roster.peers.v[i]) == NULL)
+                rotation_note(
+                    r, "%s, a host of %s, gets no proposal: copy %s into its `releases`",
+                    rotation_host_name(rotation_hosts(r), &new->roster.peers.v[i], &r->arena),
+                    new->label.p, r->o->folder);
+        }
+    }
+}
+
+int rotation_propose(struct rotation *r)
+{
+    struct propose_round x = {0};
+    int rv = r->proposal == NULL ? propose_create(r) : 0;
+
+    if (rv == 0)
+        rv = propose_check_open(r, &x);
+    if (rv == 0)
+        rv = propose_hand(r, &x);
+    if (rv == 0)
+        rv = propose_check_open(r, &x);
+    if (rv == 0 && propose_count_lacking(r, &x) > 0) {
+        r->o->report(r->o->arg, "proposed", r->step, MK_HEX(&r->proposal->hash));
+        rv = ROTATION_PROPOSED;
+    } else if (rv == 0) {
+        rotation_note(r, "%s", propose_progress(r, &x));
+        propose_name_outsiders(r, &x);
+    }
+    propose_round_done(&x);
+    return rv;
+}
+
+int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms)
+{
+    const uint64_t deadline = mk_now(r->o->loop) + wait_ms * MK_MS;
+    uint32_t pause_ms = PROPOSE_PAUSE_MIN_MS;
+    struct propose_round x = {0};
+    const char *said = "no member answers";
+    int rv;
+
+    for (;; pause_ms = (uint32_t)mk_min(pause_ms + pause_ms / 8, PROPOSE_PAUSE_MAX_MS)) {
+        rv = propose_hand(r, &x);
+        if (rv == 0)
+            rv = propose_check_open(r, &x);
+        if (rv == 0 ? propose_count_lacking(r, &x) == 0 : rv != MK_ETIMEDOUT)
+            break;
+        if (rv == 0 && strcmp(said, propose_progress(r, &x)) != 0) {
+            said = mk_arena_printf(&r->arena, "%s", propose_progress(r, &x));
+            rotation_note(r, "%s", said);
+            pause_ms = PROPOSE_PAUSE_MIN_MS;
+        }
+        rv = mk_fault(r->fault, MK_ETIMEDOUT, "nothing has changed yet (%s)", said);
+        if (mk_now(r->o->loop) + pause_ms * MK_MS >= deadline)
+            break;
+        rotation_pause(r, pause_ms);
+    }
+    propose_round_done(&x);
+    return rv;
+}
+
+/* A member's note is a stranger's text, so it is quoted. */
+void rotation_note_members(struct rotation *r)
+{
+    const struct mk_fault why = *r->fault;
+    struct propose_round x = {0};
+
+    propose_hand(r, &x);
+    for (const struct propose_host *h = x.hosts; h < x.hosts + x.n; h++) {
+        struct mk_buf said = {0};
+
+        if (h->status == 0 && !propose_agrees(&x, &h->peer))
+            mk_buf_put_str(&said, "its owner has not agreed");
+        else
+            mk_print_json_str(&said, h->status == 0 ? h->view.note : mk_str_of(h->fault.text));
+        rotation_note(r, "%s: %s", rotation_host_name(rotation_hosts(r), &h->peer, &x.arena),
+                      mk_buf_text(&said));
+        mk_buf_done(&said);
+    }
+    propose_round_done(&x);
+    *r->fault = why;
+}
+
+/* --- stages ----------------------------------------------------------------------------------- */
+
+static void propose_add_file(struct rotation *r, struct mk_buf *list, const char *path)
+{
+    struct mk_bytes content;
+
+    if (rotation_read(r->o->loop, &content, path, &r->arena, NULL) == 0)
+        mk_buf_put(list, &content, sizeof content);
+}
+
+static struct rotation_blobs propose_keep(struct rotation *r, struct mk_buf *list)
+{
+    const struct mk_bytes all = mk_arena_keep_bytes(&r->arena, list);
+
+    return (struct rotation_blobs){(const void *)all.p, all.n / sizeof(struct mk_bytes)};
+}
+
+/** The stage of the release in the folder. A rotation that starts nothing has no release. */
+static int propose_read_stage(struct rotation *r, struct rotation_update *ret)
+{
+    struct rotation_release release = {.stage = {rotation_stage_Running}};
+    struct mk_buf records = {0}, tickets = {0};
+    const int rv =
+        r->starts ? rotation_release_read(r->o->loop, &release, r->o->folder, &r->arena, r->fault)
+                  : 0;
+
+    for (size_t i = 0; rv == 0 && i < release.components.n; i++) {
+        const struct rotation_component *c = &release.components.v[i];
+
+        if (c->record.some)
+            propose_add_file(r, &records, mk_files_join(&r->arena, r->o->folder, c->record.v));
+        for (size_t k = 0; k < c->peers.n; k++)
+            propose_add_file(
+                r, &tickets,
+                rotation_ticket_path(&r->arena, r->o->folder, &c->peers.v[k], &c->stable_id));
+    }
+    *ret = (struct rotation_update){release.stage, rotation_seal_of(r), propose_keep(r, &records),
+                                    propose_keep(r, &tickets)};
+    return rv;
+}
+
+/* The number is stored before it is sent, so that no two updates have the same. */
+static int propose_send(struct rotation *r, struct mk_bytes update, bool cancels)
+{
+    struct rotation_proposal *p = r->proposal;
+    const uint64_t deadline = mk_now(r->o->loop) + r->o->timeout_ms * MK_MS;
+    struct mk_proposal_update u = {
+        mk_max(mk_wall_ms(r->o->loop), p->record.update.some ? p->record.update.v.number + 1 : 0),
+        cancels};
+    struct propose_round x = {0};
+    int rv = cancels ? 0 : propose_check_open(r, &x);
+
+    if (rv != 0)
+        return rv;
+    if (!cancels)
+        u.content = mk_proposal_content_of(update);
+    p->update = update;
+    mk_proposal_sign_update(&p->record, u, &r->o->keys.v[0]);
+    rv = rotation_write_json(r, ROTATION_PROPOSAL, &mk_proposal_record_type, &p->record);
+    while (rv == 0 && (rv = propose_hand(r, &x)) == MK_ETIMEDOUT && mk_now(r->o->loop) < deadline) {
+        rotation_pause(r, PROPOSE_PAUSE_MIN_MS);
+        rv = 0;
+    }
+    propose_round_done(&x);
+    return rv;
+}
+
+int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool complete)
+{
+    struct rotation_update u;
+    const int rv = propose_read_stage(r, &u);
+
+    if (complete)
+        u.stage.tag = rotation_stage_Complete;
+    if (due != NULL)
+        u.due = (struct rotation_opt_due){true, *due};
+    return rv != 0 ? rv
+                   : propose_send(r, mk_encode_in(&r->arena, &rotation_update_type, &u),
+                                  /* cancels= */ false);
+}
+
+static int propose_is_marked(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    const struct mk_roster present = {.epoch = v->health.epoch, .peers.n = v->health.n};
+
+    (void)unused;
+    if (v->marked && v->n_marked >= mk_trust_to_forge(&v->of->trust, &present))
+        return 0;
+    return mk_fault(r->fault, MK_ETIMEDOUT, "too few members have signed the marker of %s",
+                    v->of->label.p);
+}
+
+int rotation_request_marker(struct rotation *r, const struct mk_reference *old)
+{
+    const struct rotation_due due = {old->deployment,
+                                     rotation_time_ms(r, old) + r->proposal->terms.grace_ms};
+    const int rv = rotation_send_stage(r, &due, /* complete= */ false);
+
+    return rv != 0 ? rv : rotation_await(r, old, propose_is_marked, NULL);
+}
+
+int rotation_cancel_proposal(struct rotation *r)
+{
+    if (r->proposal == NULL)
+        return mk_fault(r->fault, MK_EINVALID, "%s has no proposal", r->o->folder);
+    if (r->journal.steps_done > ROTATION_DRAIN)
+        return mk_fault(
+            r->fault, MK_EREFUSED,
+            "the old deployments are being retired, or have retired; finish the rotation");
+    return propose_send(r, MK_BYTES(NULL, 0), /* cancels= */ true);
+}

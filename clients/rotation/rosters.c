@@ -1,0 +1,180 @@
+/* rosters.c - see rosters.h. */
+#include "rotation/rosters.h"
+#include "rotation/internal.h"
+#include "toml_out.h"
+#include "web/json.h"
+
+#include <mosaik/text.h>
+
+#define ROSTERS_FIRST_ASK_MS 500u
+#define ROSTERS_PAUSE_MS 100u
+
+const char *rotation_host_name(struct coa_contacts known, const struct mk_peer *peer,
+                               struct mk_arena *a)
+{
+    const struct coa_contact *c = coa_contacts_find(known, peer);
+
+    if (c != NULL && c->name.n > 0)
+        return mk_arena_str(a, c->name).p;
+    return mk_arena_printf(a, "%.16s", MK_HEX(peer));
+}
+
+const char *rotation_committee_text(struct coa_contacts members, struct mk_arena *a)
+{
+    struct mk_buf text = {0};
+
+    for (size_t i = 0; i < members.n; i++)
+        coa_toml_put(&text, "%s\"%s\"", i == 0 ? "[" : ", ", coa_contact_text(&members.v[i], a));
+    mk_buf_put_u8(&text, ']');
+    return mk_arena_keep(a, &text).p;
+}
+
+/* A survey's route differs from its address where the member answered at another address of its
+ * own signed entry: it has moved. */
+static struct coa_contact rosters_contact(const struct mk_survey *s, size_t committee, size_t i,
+                                          const struct mk_peer *peer, struct coa_contacts known,
+                                          struct mk_arena *a)
+{
+    const struct mk_status_answer *answer = mk_survey_member(s, committee, i);
+    const struct mk_str route = mk_survey_route(s, committee, i);
+    const struct coa_contact *listed = coa_contacts_find(known, peer);
+    struct coa_contact c = listed != NULL ? *listed : (struct coa_contact){*peer};
+
+    if (answer->status == 0 && mk_str_starts(route, MK_HEX(peer)) &&
+        !mk_str_eq(route, answer->address))
+        c.address = mk_arena_str(a, route);
+    else if (listed == NULL && memchr(answer->address.p, '@', answer->address.n) != NULL)
+        c.address = mk_arena_str(a, answer->address);
+    return c;
+}
+
+struct rosters_tally {
+    size_t running, retired, trusts[MK_TRUST_TWO_THIRDS + 1];
+};
+
+static void rosters_hear(struct rosters_tally *t, const struct mk_status_answer *a, size_t index)
+{
+    json_t *node = web_parse(mk_buf_bytes(&a->json), NULL);
+    const json_t *c = json_array_get(json_object_get(node, "components"), index);
+    const char *rule = web_get_text(json_object_get(c, "trust"), "rule");
+
+    t->running++;
+    t->retired += json_is_object(json_object_get(c, "retired"));
+    for (unsigned k = 0; k < MK_COUNT(t->trusts); k++)
+        t->trusts[k] += strcmp(rule, mk_trust_name(&(struct mk_trust){(uint8_t)k, 1})) == 0;
+    json_decref(node);
+}
+
+static void rosters_read(struct rotation_roster *io, const struct mk_survey *s, size_t committee,
+                         struct coa_contacts known, struct mk_arena *a)
+{
+    struct coa_contact *members = mk_arena_take(a, MK_ROSTER_MAX * sizeof *members);
+    struct rosters_tally t = {0};
+    struct mk_health h;
+
+    mk_survey_health(s, &h, committee, io->of, /* any_deployment= */ false);
+    for (unsigned i = 0; i < h.n; i++) {
+        members[i] = rosters_contact(s, committee, i, &h.members[i].peer, known, a);
+        if (h.members[i].component >= 0)
+            rosters_hear(&t, mk_survey_member(s, committee, i), (size_t)h.members[i].component);
+    }
+    io->members = (struct coa_contacts){members, h.n};
+    io->confirmed = 2 * t.running > h.n;
+    io->retired = 2 * t.retired > h.n;
+    io->trust = io->of->trust.rule;
+    for (unsigned k = io->trust; k < MK_COUNT(t.trusts); k++) {
+        if (2 * t.trusts[k] > h.n)
+            io->trust = k;
+    }
+}
+
+int rotation_ask_rosters(struct mk_env *loop, struct rotation_roster *v, size_t n,
+                         struct coa_contacts known, uint32_t timeout_ms, struct mk_arena *a,
+                         struct mk_fault *reterr)
+{
+    const uint64_t deadline = mk_now(loop) + timeout_ms * MK_MS;
+    uint64_t ask_ms = mk_min(timeout_ms, ROSTERS_FIRST_ASK_MS);
+    struct mk_network *net = NULL;
+    struct mk_survey *survey;
+    const int rv = mk_network_open(loop, &net, &(struct mk_network_options){0}, reterr);
+
+    if (rv != 0)
+        return rv;
+    for (size_t i = 0; i < known.n; i++)
+        mk_network_hint(net, known.v[i].address, NULL);
+    survey = mk_survey_new(net);
+    for (size_t i = 0; i < n; i++)
+        mk_survey_add(survey, v[i].of);
+    while (ask_ms > 0) {
+        bool confirmed = true;
+
+        mk_survey_ask(survey, (uint32_t)ask_ms);
+        for (size_t i = 0; i < n; i++) {
+            rosters_read(&v[i], survey, i, known, a);
+            confirmed &= v[i].confirmed;
+        }
+        if (confirmed)
+            break;
+        rotation_sleep(loop, ROSTERS_PAUSE_MS);
+        ask_ms = mk_min(2 * ask_ms, mk_sub_sat(deadline, mk_now(loop)) / MK_MS);
+    }
+    mk_survey_free(survey);
+    mk_network_close(net);
+    return 0;
+}
+
+/* --- a hand-written file ---------------------------------------------------------------------- */
+
+/** A first member that has left the committee, and that the new file still lists. */
+static const struct mk_peer *rosters_former(const struct rotation_view *old,
+                                            const struct mk_reference *new)
+{
+    for (size_t i = 0; i < new->roster.peers.n; i++) {
+        const struct mk_peer *peer = &new->roster.peers.v[i];
+        bool stays = false;
+
+        for (unsigned k = 0; k < old->health.n; k++)
+            stays |= mk_peer_eq(&old->health.members[k].peer, peer);
+        if (!stays && mk_roster_has(&old->of->roster, peer))
+            return peer;
+    }
+    return NULL;
+}
+
+static int rosters_is_present(struct rotation *r, const struct rotation_view *v, void *peer)
+{
+    (void)r;
+    for (unsigned i = 0; i < v->health.n; i++) {
+        if (mk_peer_eq(&v->health.members[i].peer, peer) &&
+            mk_survey_member(v->survey, 0, i)->status == 0)
+            return 0;
+    }
+    return MK_ENOTFOUND;
+}
+
+/* A former member that still answers may be meant to return, so it is only noted. */
+int rotation_check_committee(struct rotation *r, const struct rotation_view *old,
+                             const struct mk_reference *new)
+{
+    const struct mk_peer *former = rosters_former(old, new);
+    const struct coa_contacts known = rotation_hosts(r);
+    struct rotation_roster present = {old->of};
+    struct mk_peer peer;
+
+    if (former == NULL)
+        return 0;
+    peer = *former;
+    rosters_read(&present, old->survey, 0, known, &r->arena);
+    rotation_note(r, "the present members of %s are:", old->of->label.p);
+    for (size_t i = 0; i < present.members.n; i++)
+        rotation_note(r, "  %s", coa_contact_text(&present.members.v[i], &r->arena));
+    if (rotation_await(r, new, rosters_is_present, &peer) == 0) {
+        rotation_note(r, "the new %s brings back the former member %s", new->label.p,
+                      rotation_host_name(known, &peer, &r->arena));
+        return 0;
+    }
+    return mk_fault(r->fault, MK_EUNREACHABLE,
+                    "the `committee` of the new %s is out of date: %s has left, and does not "
+                    "answer; name the present members in %s",
+                    new->label.p, rotation_host_name(known, &peer, &r->arena), r->after.path);
+}

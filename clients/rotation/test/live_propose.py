@@ -1,0 +1,251 @@
+"""Four owners, an Atlas, a Chronicle and a closed Python organism: rotations as proposals, while West is absent.
+
+The cases build on each other. Each owner's commands name only that owner's directory.
+"""
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import service_bed  # noqa: F401 (it prepares signals and sanitizers)
+from live_bed import PROGRAM, ask, checked, run
+from rotation_bed import WAIT, fails, key
+from tap import PATIENCE, free_ports, play, until
+
+OWNERS = 'north', 'south', 'east'
+nodes, keys = {}, {}
+
+
+def place():
+    port = free_ports(2)
+    return f'127.0.0.1:{port}', ('--listen', f'127.0.0.1:{port}', '--http', str(port + 1), '--program', 'pledges/pledges.py')
+
+
+def start(name):
+    with open(f'{name}.log', 'a', encoding='utf-8') as log:
+        nodes[name] = subprocess.Popen([PROGRAM, 'node', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+
+def kill(name):
+    process = nodes.pop(name)
+    process.kill()
+    process.wait()
+
+
+def says(name, text):
+    until(lambda: text in Path(f'{name}.log').read_text(encoding='utf-8'), f'{name} to say {text}')
+
+
+def releases(name):
+    return sorted(path.parent.name for path in Path(name, 'releases').glob('*/release.json'))
+
+
+def agree(name, proposal):
+    until(lambda: run('host', 'agree', name, proposal, '--list', '--timeout', '1')[0] == 0, f'{name} to get the proposal')
+    return checked('host', 'agree', name, proposal, '--yes', *WAIT)
+
+
+def propose(*words):
+    """Runs it until it waits for the owners, and returns the hash."""
+    status, out, err = run('rotate', *words, '--timeout', '2')
+    assert status == 3 and 'nothing has changed yet' in err, (out, err)
+    return re.search('coalition host agree NODE ([0-9a-f]{64})', out)[1]
+
+
+def carried_out(*words):
+    """One command of the operator's, and one of three owners. Returns the hash, and what the last owner saw."""
+    with subprocess.Popen([PROGRAM, 'rotate', *words, '--json', *WAIT], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE, text=True) as process:
+        try:
+            proposal = next((e['text'] for e in map(json.loads, process.stdout) if e['event'] == 'proposed'), None)
+            assert proposal, process.stderr.read()
+            shown = [agree(name, proposal) for name in OWNERS]
+            out, err = process.communicate(timeout=4 * PATIENCE)
+        finally:
+            process.kill()
+    assert process.returncode == 0 and 'the rotation is complete' in out, (out, err)
+    return proposal, shown[-1]
+
+
+def pledge(writer, amount):
+    return run('call', 'north', 'pledges', 'add', json.dumps({'name': 'ann', 'amount': amount}), '--key', f'{writer}.key', *WAIT)
+
+
+def organism(name):
+    """The handshake of somebody else's organism."""
+    Path(f'{name}.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "example.{name}"\noperator = "{key(name)}"\n'
+                                    'surface = [{ kind = "map", name = "levels", layout = "str>str" }]\n', encoding='utf-8')
+    checked('handshake', f'{name}.toml', '-o', f'{name}-site')
+    return f'{name}={name}-site'
+
+
+def edit_json(path, **changes):
+    Path(path).write_text(json.dumps({**json.loads(Path(path).read_text(encoding='utf-8')), **changes}), encoding='utf-8')
+
+
+def founding():
+    """four hosts start; East's is replaced, and a hand-written file with the first committee is refused"""
+    places = {name: place() for name in ('north', 'south', 'first-east', 'west')}
+    for name, (address, _) in places.items():
+        Path(f'{name}.host').write_text(checked('host', 'init', address, '--name', name.split('-')[-1], '--dir', name), encoding='utf-8')
+    hosts = '--hosts', *(f'{name}.host' for name in places)
+    keys.update({name: key(name) for name in ('north', 'south', 'writer')})
+    checked('new', 'organism', 'pledges', '--lang', 'python')
+    checked('compose', 'organism', 'pledges', './pledges', '--key', 'south.key', *hosts, '-o', 'pledges.toml')
+    checked('compose', 'coalition', 'harbour', 'pledges.toml', '--module', 'atlas', '--module', 'chronicle', '--key', 'north.key',
+            *hosts, '-o', 'harbour.toml')
+    for name, (_, options) in places.items():
+        checked('host', 'configure', 'harbour.toml', '--found', '--dir', name, *options)
+        start(name)
+    checked('committee', 'harbour.toml', '--wait', *WAIT)
+    checked('handshake', 'harbour.toml', '-o', 'site')
+    assert pledge('south', 5)[0] == 0
+    checked('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example', *WAIT)
+
+    kill('first-east')
+    address, options = place()
+    joining = ask('host', 'join', 'site', '--at', address, '--name', 'east', '--replaces', 'east', '--dir', 'east', *options)
+    start('east')
+    for name in 'north', 'south', 'west':
+        agree(name, joining['hash'])
+    checked('committee', 'north', '--wait', *WAIT)
+    Path('stale.toml').write_text(Path('harbour.toml').read_text(encoding='utf-8').replace('"harbour"', '"harbour-2"'), encoding='utf-8')
+    fails(3, 'the `committee` of the new atlas is out of date', 'rotate', 'north', 'stale.toml', '--propose',
+          '--key', 'north.key', '-o', 'stale', '--timeout', '2')
+
+
+def admit():
+    """a writer is admitted and the data is kept, while West's host is off"""
+    kill('west')
+    words = 'north', '--component', 'pledges', '--admit', keys['writer'], '--key', 'south.key', '-o', 'may'
+    assert pledge('writer', 1)[0] == 1
+    assert 'a dry run' in checked('rotate', *words, '--dry-run') and not Path('may').exists()
+    keys['may'], shown = carried_out(*words)
+    for part in 'its data is kept', f'admits: {keys["writer"]}', 'The window is 0s':
+        assert part in shown, shown
+    assert 'NEW' not in shown and 'NO LONGER' not in shown and re.search('hosts: .*east', shown), shown
+    assert pledge('writer', 2)[0] == 0
+    assert checked('get', 'north', 'ann', '--component', 'pledges', '--key', 'writer.key', *WAIT).strip() == '7'
+    assert 'the rotation is complete' in checked('rotate', *words)
+    fails(2, 'a retired deployment of pledges', 'rotate', 'north', 'stale.toml', '--propose', '--key', 'north.key', '-o', 'stale')
+    fails(2, 'belongs to another rotation', 'rotate', 'north', '--remove', 'pledges', '--key', 'north.key', '-o', 'may')
+
+
+def add():
+    """nothing is announced without a quorum; nodes refuse a false seal, and sign only after the window, for a running successor"""
+    start('west')
+    words = 'north', '--add', organism('tides'), '--key', 'north.key', '-o', 'june', '--window', '6s'
+    before = checked('chronicle', 'list', 'site', *WAIT)
+    keys['june'] = proposal = propose(*words)
+    shown = agree('north', proposal)
+    assert 'member-added: organism tides' in shown and 'The window is 6s' in shown and 'member-content' not in shown, shown
+    agree('south', proposal)
+    assert propose(*words) == proposal and checked('chronicle', 'list', 'site', *WAIT).count('published') == before.count('published')
+    agree('east', proposal)
+    checked('rotate', *words, '--until', 'seal', *WAIT)
+
+    shutil.copytree('june', 'false')
+    text = Path('june/new/coalition.toml').read_text(encoding='utf-8')
+    Path('false/new/coalition.toml').write_text(re.sub('root = "[0-9a-f]{64}"', f'root = "{"ab" * 32}"', text), encoding='utf-8')
+    edit_json('false/journal.json', fingerprint=None)
+    fails(3, "refused a stage: the old Chronicle", 'rotate', *('false' if word == 'june' else word for word in words), '--timeout', '3')
+    assert [len(releases(name)) for name in OWNERS] == [1, 1, 1]
+
+    checked('rotate', *words, '--until', 'publish', *WAIT)
+    files = [Path(name, 'releases', f'proposal-{proposal[:16]}', 'coalition.toml') for name in ('south', 'east')]
+    edit_json('june/journal.json', steps_done=8)
+    for name in OWNERS:
+        says(name, 'the agreed window of 6s is still open')
+        progress = Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json')
+        edit_json(progress, ready_ms=json.loads(progress.read_text(encoding='utf-8'))['ready_ms'] + 3600000)
+    fails(3, 'the agreed window of 6s is still open', 'rotate', *words, '--timeout', '3')
+    kept = files[0].read_bytes()
+    kill('south')
+    files[0].write_text('damaged', encoding='utf-8')  # so the successors lack a quorum
+    for name in OWNERS:
+        edit_json(Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json'), ready_ms=1)
+    start('south')
+    says('south', 'retiring atlas: waits until the new')
+    assert releases('west') == [] and 'the rotation has begun without this node' in Path('west.log').read_text(encoding='utf-8')
+    checked('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example/2', *WAIT)
+    files[0].write_bytes(kept)
+    kill('south')
+    start('south')
+    assert 'the rotation is complete' in checked('rotate', *words, *WAIT)
+
+
+def cards():
+    """the new Atlas shows South's newest card as an earlier one, and takes the new member's"""
+    until(lambda: 'https://south.example/2' in checked('atlas', 'list', 'north', *WAIT), 'the earlier card')
+    status, out, _ = run('atlas', 'get', 'north', 'pledges', *WAIT)
+    assert status == 1 and 'earlier card, signed 1 rotation ago: Active, version' in out, out
+    checked('atlas', 'publish', 'north', '--member', 'tides', '--key', 'tides.key', *WAIT)
+    assert checked('get', 'june/handshake', 'ann', '--component', 'pledges', '--key', 'writer.key', *WAIT).strip() == '7'
+
+
+def remove():
+    """from a handshake: a withdrawn proposal ends, and nodes refuse a Deployment that was not agreed"""
+    checked('handshake', 'north', '-o', 'laptop')
+    words = 'laptop', '--remove', 'tides', '--key', 'north.key', '--window', '0', '--force'
+    withdrawn = propose(*words, '-o', 'mistake')
+    checked('rotate', *words, '-o', 'mistake', '--withdraw', *WAIT)
+    fails(1, 'cancelled', 'host', 'agree', 'south', withdrawn, '--yes')
+    fails(1, 'was withdrawn', 'rotate', *words, '-o', 'mistake')
+
+    words += '-o', 'july'
+    keys['july'] = proposal = propose(*words)
+    for name in OWNERS:
+        assert 'tides is no longer listed' in agree(name, proposal)
+    checked('rotate', *words, '--until', 'prepare', *WAIT)
+    record = next(Path('july').glob('*.deployment'))
+    shutil.copy(next(Path('june').glob('*.deployment')), record)
+    fails(3, 'a Deployment that the owner did not agree to', 'rotate', *words, '--timeout', '3')
+    assert [len(releases(name)) for name in OWNERS] == [2, 2, 2]
+    record.unlink()
+    edit_json('july/journal.json', steps_done=3)
+    assert 'the rotation is complete' in checked('rotate', *words, *WAIT)
+    until(lambda: 'signed 2 rotations ago' in checked('atlas', 'list', 'north', *WAIT), 'the earlier card')
+    published = checked('atlas', 'publish', 'north', '--member', 'pledges', '--key', 'south.key', *WAIT)
+    assert 'https://south.example/2' in published and 'earlier' not in checked('atlas', 'list', 'north', *WAIT)
+
+
+def catch_up():
+    """West agrees to all three later, without the operator; its node then stands in for South's"""
+    assert releases('west') == []
+    for month in 'may', 'june', 'july':
+        agree('west', keys[month])
+        says('west', f'{keys[month][:16]}: the rotation is complete')
+    checked('committee', 'west', '--wait', *WAIT)
+    kill('south')
+    assert pledge('writer', 3)[0] == 0
+    checked('atlas', 'publish', 'west', '--member', 'pledges', '--key', 'south.key', *WAIT)
+    start('south')
+
+
+def exclude():
+    """the writer is excluded again, although that is the first ACL; a host cannot be"""
+    words = 'north', '--component', 'pledges', '--key', 'south.key', '-o', 'august'
+    fails(2, 'no --key is that of its `operator`', 'rotate', 'north', '-c', 'pledges', '--exclude', keys['writer'],
+          '--key', 'north.key', '-o', 'august')
+    fails(1, 'is a host of pledges', 'rotate', *words, '--exclude', keys['writer'], '--exclude', 'west')
+    _, shown = carried_out(*words, '--exclude', keys['writer'])
+    assert f'no longer admits: {keys["writer"]}' in shown and '  admits' not in shown, shown
+    assert pledge('writer', 1)[0] == 1 and pledge('south', 1)[0] == 0
+    assert checked('get', 'north', 'ann', '--component', 'pledges', '--key', 'south.key', *WAIT).strip() == '11'
+
+
+with tempfile.TemporaryDirectory(prefix='propose-') as scratch:
+    os.chdir(scratch)
+    os.environ['HOME'] = scratch
+    try:
+        failed = play((founding, admit, add, cards, remove, catch_up, exclude), go_on=False)
+        for owner in nodes if failed else ():
+            print(owner, Path(f'{owner}.log').read_text(encoding='utf-8')[-2500:], file=sys.stderr)
+    finally:
+        for running in list(nodes):
+            kill(running)
+sys.exit(1 if failed else 0)

@@ -1,0 +1,157 @@
+/* rotation_kind.c - see rotation_kind.h. It connects clients/rotation to a node's directory. */
+#include "rotation_kind.h"
+#include "program.h"
+#include "target.h"
+
+#include "rotation/proposal.h"
+
+#include <mosaik/text.h>
+
+#include <string.h>
+
+#define ROTATION_KIND_NO_RELEASES                                                             \
+    "this node takes no rotations; add releases = \"releases\" at the top of its node file, " \
+    "and restart it"
+
+static const struct present_component *rotation_kind_find(const struct present *p,
+                                                          const struct mk_id *deployment)
+{
+    for (size_t i = 0; i < p->n; i++) {
+        if (mk_id_eq(&p->v[i].deployment, deployment))
+            return &p->v[i];
+    }
+    return NULL;
+}
+
+static int rotation_kind_summarise(const struct proposal_site *s, struct mk_buf *text,
+                                   const struct mk_proposal_header *h, struct mk_fault *reterr)
+{
+    const struct present *p;
+    size_t named = 0;
+
+    if (h->body.n > 0 || h->content.size == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "a rotation has content, and no body");
+    s->files->read_ns = 0; /* the last rotation may have brought its committees a moment ago */
+    p = proposal_site_present(s);
+    mk_buf_put_str(text, "a rotation");
+    for (size_t i = 0; i < h->committees.n; i++) {
+        const struct present_component *c = rotation_kind_find(p, &h->committees.v[i].deployment);
+
+        if (c != NULL)
+            mk_buf_printf(text, "%s%s", named++ == 0 ? " of " : ", ", c->name);
+    }
+    return 0;
+}
+
+static uint64_t rotation_kind_started_ms(const struct present *p, const char *release)
+{
+    for (size_t i = 0; release != NULL && i < p->generations.n; i++) {
+        if (strcmp(p->generations.v[i].folder, release) == 0)
+            return p->generations.v[i].manifest.started_ms;
+    }
+    return 0;
+}
+
+static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *text,
+                                  const struct mk_proposal_view *v, struct mk_bytes content,
+                                  struct mk_fault *reterr)
+{
+    const struct mk_proposal_header *h = &v->record.header;
+    struct rotation_owner owner = {s->loop, disk_loader()};
+    struct mk_arena arena = {0};
+    const char **files = mk_arena_take(&arena, (2 * h->committees.n + 1) * sizeof *files);
+    struct present p;
+    size_t n = 0;
+    int rv;
+
+    present_read(&p, s->config, NULL); /* it lists whatever it can read */
+    for (size_t i = 0; i < h->committees.n; i++) {
+        const struct present_component *c = rotation_kind_find(&p, &h->committees.v[i].deployment);
+
+        if (c == NULL)
+            continue;
+        if (n == 0 && p.file != NULL)
+            files[n++] = present_view(&p);
+        files[n++] = c->file;
+        owner.newest_ms = mk_max(owner.newest_ms, rotation_kind_started_ms(&p, c->release));
+    }
+    owner.files = files;
+    owner.hosts = p.hosts;
+    rv = p.generations.node.releases.p == NULL
+             ? mk_fault(reterr, MK_EINVALID, ROTATION_KIND_NO_RELEASES)
+             : rotation_explain(&owner, text, h, content, reterr);
+    present_done(&p);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static int rotation_kind_read(const struct proposal_site *s, struct mk_buf *text,
+                              const struct mk_proposal_view *v, const struct mk_proposal_content *c,
+                              struct mk_fault *reterr)
+{
+    const int rv = mk_proposals_read(s->proposals, text, &v->hash, c);
+
+    return rv != 0 ? mk_fault(reterr, rv, "its content cannot be read: %s", mk_strerror(rv)) : 0;
+}
+
+static void rotation_kind_follow(const struct proposal_site *s, const struct mk_proposal_view *v)
+{
+    const struct mk_str releases = proposal_site_present(s)->generations.node.releases;
+    struct rotation_follower f = {s->loop, s->node};
+    struct mk_buf terms = {0}, update = {0};
+    struct mk_arena arena = {0};
+    struct mk_fault said = {ROTATION_KIND_NO_RELEASES};
+    int rv = releases.p != NULL ? 0 : MK_EINVALID;
+
+    if (rv == 0)
+        rv = rotation_kind_read(s, &terms, v, &v->record.header.content, &said);
+    if (rv == 0)
+        rv = rotation_kind_read(s, &update, v, &v->record.update.v.content, &said);
+    if (rv == 0) {
+        f.folder = mk_arena_printf(&arena, "%s/proposal-%.16s",
+                                   mk_files_beside(&arena, s->config, releases), MK_HEX(&v->hash));
+        rv = rotation_follow(&f, &v->record.header, mk_buf_bytes(&terms), mk_buf_bytes(&update),
+                             &said);
+    }
+    if (rv == 0)
+        mk_proposals_end(s->proposals, &v->hash, said.text);
+    else if (rv == MK_ECONFLICT)
+        mk_proposals_end(s->proposals, &v->hash,
+                         mk_arena_printf(&arena, MK_PROPOSAL_NOT_DONE "%s", said.text));
+    else
+        mk_proposals_note(s->proposals, &v->hash, said.text);
+    mk_buf_done(&terms);
+    mk_buf_done(&update);
+    mk_arena_done(&arena);
+}
+
+static bool rotation_kind_has_work(const struct proposal_site *s, const struct mk_proposal_view *v)
+{
+    return mk_proposal_agreed_by(&v->record, s->self) && v->record.update.some;
+}
+
+static void rotation_kind_work(const struct proposal_site *s, const struct mk_proposal_view *v)
+{
+    if (!mk_proposal_agreed_by(&v->record, s->self))
+        mk_proposals_note(s->proposals, &v->hash,
+                          v->record.update.some ? "the rotation has begun without this node"
+                                                : "waits for the owners");
+    else if (!v->record.update.some)
+        mk_proposals_note(s->proposals, &v->hash, "waits for a quorum, and then for the operator");
+}
+
+static void rotation_kind_work_slowly(const struct proposal_site *s,
+                                      const struct mk_proposal_view *v)
+{
+    if (rotation_kind_has_work(s, v))
+        rotation_kind_follow(s, v);
+}
+
+const struct proposal_kind rotation_kind = {
+    .name = ROTATION_KIND,
+    .summarise = rotation_kind_summarise,
+    .describe = rotation_kind_describe,
+    .work = rotation_kind_work,
+    .work_slowly = rotation_kind_work_slowly,
+    .afterwards = "The operator's `coalition rotate` goes on, and your node follows it by itself.",
+};

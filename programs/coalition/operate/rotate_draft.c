@@ -1,0 +1,717 @@
+/* rotate_draft.c - see rotate_draft.h. */
+#include "rotate_draft.h"
+#include "compose_member.h"
+#include "present.h"
+#include "program.h"
+#include "target.h"
+
+#include "rotation/placeholder.h"
+#include "rotation/rosters.h"
+#include "toml_out.h"
+
+#include <coalition/changes.h>
+#include <internal/toml.h>
+#include <mosaik/loop.h>
+#include <mosaik/roster.h>
+#include <mosaik/text.h>
+
+#include <string.h>
+
+#define DRAFT_REQUEST "request.txt" /* the options that made the files; written after them */
+#define DRAFT_GLANCE_MS 1000u       /* for members that the rotation does not depend on */
+
+struct drafting {
+    struct rotate_draft *d;
+    const struct rotation_options *o;
+    struct mk_arena *arena;
+    struct mk_env *loop;
+    struct coa_coalition_file old;
+    struct coa_contacts known;
+    struct mk_buf text; /* of the new main file */
+    struct mk_peer admits[DRAFT_REPEATS_MAX], excludes[DRAFT_REPEATS_MAX];
+    size_t n_admits, n_excludes;
+    struct mk_fault fault;
+};
+
+bool draft_is_wanted(const struct rotate_draft *d)
+{
+    const bool members = d->add.n + d->remove.n > 0, writers = d->admit.n + d->exclude.n > 0;
+
+    if (members && writers)
+        wrong_usage("change the members and an ACL in separate rotations");
+    if (d->component != NULL && !writers)
+        wrong_usage("--component goes with --admit or --exclude");
+    return members || writers;
+}
+
+static const char *draft_path(struct rotate_draft *d, const char *folder, const char *name)
+{
+    return mk_files_join(&d->arena, folder, mk_str_of(name));
+}
+
+/** Sets TABLE.KEY, or KEY if table is empty. */
+static int draft_set(struct drafting *x, const char *table, const char *key, const char *value)
+{
+    return coa_text_set(
+        &x->text, mk_arena_printf(x->arena, "%s%s%s", table, table[0] != '\0' ? "." : "", key),
+        value, &x->fault);
+}
+
+/* --- committees ------------------------------------------------------------------------------- */
+
+static int draft_put_committee(struct drafting *x, const char *table,
+                               const struct rotation_roster *r)
+{
+    const char *name = r->of->label.p;
+    int rv;
+
+    if (!r->confirmed)
+        return mk_fault(&x->fault, MK_ETIMEDOUT,
+                        "too few members of %s answer to confirm who they are; see `coalition "
+                        "status`, and give a node's directory or the newest handshake as OLD",
+                        name);
+    if (r->retired)
+        return mk_fault(&x->fault, MK_EREFUSED,
+                        "the %s of OLD has retired; finish that rotation, and then start from a "
+                        "node's directory or the newest handshake",
+                        name);
+    for (size_t i = 0; i < r->members.n; i++) {
+        if (r->members.v[i].address.n == 0)
+            return mk_fault(&x->fault, MK_ETIMEDOUT,
+                            "no address is known of %.16s, a member of %s; give a node's directory "
+                            "or the newest handshake as OLD",
+                            MK_HEX(&r->members.v[i].peer), name);
+    }
+    rv = draft_set(x, table, "committee", rotation_committee_text(r->members, x->arena));
+    if (rv == 0 && r->trust != MK_TRUST_ALL)
+        rv = draft_set(x, table, "trust", "\"majority\"");
+    if (rv == 0 && r->trust == MK_TRUST_TWO_THIRDS)
+        rv = draft_set(x, table, "quorum", "\"two-thirds\"");
+    return rv == 0 && r->of->trust.since > 1 ? draft_set(x, table, "trust_since", "1") : rv;
+}
+
+static int draft_ask(struct drafting *x, struct rotation_roster **ret, size_t *ret_n, bool modules)
+{
+    struct coa_coalition_ids ids;
+    struct coa_component *all;
+    size_t n;
+
+    coa_coalition_derive(&x->old.config, &ids, NULL);
+    n = coa_file_components(&x->old, &ids, &all, x->arena);
+    *ret = mk_arena_take(x->arena, (n + 1) * sizeof **ret);
+    *ret_n = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (all[i].is_module == modules && all[i].reference.has_version0)
+            (*ret)[(*ret_n)++].of = &all[i].reference;
+    }
+    return rotation_ask_rosters(x->loop, *ret, *ret_n, x->known,
+                                modules ? x->o->timeout_ms : DRAFT_GLANCE_MS, x->arena, &x->fault);
+}
+
+/* A new fingerprint deploys every module again. */
+static int draft_put_modules(struct drafting *x)
+{
+    struct rotation_roster *v;
+    size_t n;
+    int rv = draft_ask(x, &v, &n, /* modules= */ true);
+
+    for (size_t i = 0; rv == 0 && i < n; i++)
+        rv = draft_put_committee(x, v[i].of->label.p, &v[i]);
+    return rv;
+}
+
+/* --- an ACL ----------------------------------------------------------------------------------- */
+
+static size_t draft_index_of(const json_t *list, const struct mk_peer *peer)
+{
+    struct mk_peer listed;
+    size_t i = 0;
+
+    while (i < json_array_size(list) &&
+           !(mk_peer_unhex(&listed, mk_str_of(json_string_value(json_array_get(list, i)))) == 0 &&
+             mk_peer_eq(&listed, peer)))
+        i++;
+    return i;
+}
+
+static int draft_peer(struct drafting *x, struct mk_peer *ret, const char *word)
+{
+    const struct coa_contact *named = coa_contacts_named(x->known, mk_str_of(word));
+    struct coa_contact contact;
+
+    if (named == NULL && coa_contact_parse(&contact, mk_str_of(word), NULL) == 0)
+        named = &contact;
+    if (named != NULL)
+        *ret = named->peer;
+    else if (mk_peer_unhex(ret, mk_str_of(word)) != 0)
+        return mk_fault(&x->fault, MK_EINVALID,
+                        "%s is not a peer id; its owner gets those 64 hex digits from `coalition "
+                        "key show FILE`",
+                        word);
+    return 0;
+}
+
+/** Replaces the list's placeholder by the next one, or adds the first. */
+static void draft_renew_placeholder(json_t *list)
+{
+    struct mk_peer last = {{0}}, peer;
+
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        if (mk_peer_unhex(&peer, mk_str_of(json_string_value(json_array_get(list, i)))) != 0 ||
+            !rotation_is_placeholder(&peer))
+            continue;
+        if (mk_peer_cmp(&peer, &last) > 0)
+            last = peer;
+        json_array_remove(list, i);
+    }
+    last = rotation_next_placeholder(&last);
+    json_array_append_new(list, json_string(MK_HEX(&last)));
+}
+
+static bool draft_edit_list(struct drafting *x, json_t *list)
+{
+    bool grows = false, shrinks = false;
+
+    for (size_t i = 0; i < x->n_admits; i++) {
+        if (draft_index_of(list, &x->admits[i]) == json_array_size(list))
+            grows |= json_array_append_new(list, json_string(MK_HEX(&x->admits[i]))) == 0;
+    }
+    for (size_t i = 0; i < x->n_excludes; i++)
+        shrinks |= json_array_remove(list, draft_index_of(list, &x->excludes[i])) == 0;
+    if (shrinks)
+        draft_renew_placeholder(list);
+    return grows || shrinks;
+}
+
+static const char *draft_list_text(struct drafting *x, const json_t *list)
+{
+    struct mk_buf text = {0};
+
+    for (size_t i = 0; i < json_array_size(list); i++)
+        coa_toml_put(&text, "%s\"%s\"", i == 0 ? "[" : ", ",
+                     json_string_value(json_array_get(list, i)));
+    mk_buf_put_u8(&text, ']');
+    return mk_arena_keep(x->arena, &text).p;
+}
+
+/** Edits each list of peers in a table's ACL. MK_ENOTFOUND: it has none; MK_EEXISTS: none changes.
+ */
+static int draft_edit_acl(struct drafting *x, const char *table)
+{
+    json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault), *clause;
+    const json_t *acl =
+        json_object_get(table[0] != '\0' ? json_object_get(root, table) : root, "acl");
+    int rv = 0, unchanged = MK_ENOTFOUND;
+    size_t i;
+
+    json_array_foreach(acl, i, clause)
+    {
+        json_t *list = json_object_get(clause, "peers");
+
+        if (list != NULL && unchanged != 0)
+            unchanged = MK_EEXISTS;
+        if (rv != 0 || list == NULL || !draft_edit_list(x, list))
+            continue;
+        unchanged = 0;
+        rv = draft_set(x, table, mk_arena_printf(x->arena, "acl.%zu.peers", i),
+                       draft_list_text(x, list));
+    }
+    json_decref(root);
+    return rv != 0 ? rv : unchanged;
+}
+
+/* --- members ---------------------------------------------------------------------------------- */
+
+static bool draft_mentions(const struct rotate_draft *d, struct mk_str role)
+{
+    bool found = false;
+
+    for (unsigned i = 0; i < d->remove.n; i++)
+        found |= mk_str_is(role, d->remove.v[i]);
+    for (unsigned i = 0; i < d->add.n; i++)
+        found |= mk_str_is(role, d->add.v[i]) ||
+                 (strncmp(d->add.v[i], role.p, role.n) == 0 && d->add.v[i][role.n] == '=');
+    return found;
+}
+
+static int draft_warn_of_retired(struct drafting *x)
+{
+    struct rotation_roster *v;
+    size_t n;
+    const int rv = draft_ask(x, &v, &n, /* modules= */ false);
+
+    for (size_t i = 0; rv == 0 && i < n; i++) {
+        const char *role = v[i].of->label.p;
+
+        if (v[i].retired && !draft_mentions(x->d, v[i].of->label))
+            complain(STATUS_DONE,
+                     "warning: the deployment of %s in OLD has retired; give --add %s=HANDSHAKE "
+                     "with its present handshake, or --remove %s",
+                     role, role, role);
+    }
+    return rv;
+}
+
+/** The row of the new text with that role, name or stable id. Returns how many there are. */
+static unsigned draft_find_row(struct drafting *x, const char **ret_table, size_t *ret_index,
+                               json_t **ret_row, const char *word)
+{
+    static const char *const tables[][2] = {{"organism", "role"}, {"lattice", "name"}};
+    json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault), *row;
+    unsigned found = 0;
+    size_t i;
+
+    *ret_row = NULL;
+    for (size_t t = 0; t < MK_COUNT(tables); t++) {
+        json_array_foreach(json_object_get(root, tables[t][0]), i, row)
+        {
+            if (strcmp(text_at(row, tables[t][1]), word) != 0 &&
+                strcmp(text_at(row, "stable_id"), word) != 0)
+                continue;
+            if (found++ == 0)
+                *ret_row = json_incref(row);
+            *ret_table = tables[t][0];
+            *ret_index = i;
+        }
+    }
+    json_decref(root);
+    return found;
+}
+
+static int draft_remove(struct drafting *x, const char *word)
+{
+    const char *table = NULL;
+    size_t index = 0;
+    json_t *row;
+    const unsigned found = draft_find_row(x, &table, &index, &row, word);
+
+    json_decref(row);
+    if (found != 1)
+        return mk_fault(&x->fault, MK_EINVALID,
+                        "--remove %s: %u members have this role; give the role or stable id of one",
+                        word, found);
+    return coa_text_remove_row(&x->text, table, index, &x->fault);
+}
+
+/** Adds a member's files to the new ones, under names that no other member has. */
+static int draft_copy_member(struct drafting *x, const char **ret_name, const char *path,
+                             const struct mk_id *stable_id)
+{
+    struct rotation_texts *new = &x->d->files.texts[ROTATION_NEW], own;
+    const char *prefix = mk_arena_printf(x->arena, "%.16s-", MK_HEX(stable_id));
+    struct mk_buf main_text = {0};
+    int rv = rotation_texts_gather(&own, path, disk_loader(), x->arena, &x->fault);
+
+    if (rv != 0)
+        return rv;
+    mk_buf_put(&main_text, own.v[0].text.p, own.v[0].text.n);
+    for (size_t i = 1; rv == 0 && i < own.n && i <= COA_LATTICE_ORGANISMS; i++) {
+        const char *name = mk_arena_printf(x->arena, "%s%s", prefix, own.v[i].name.p);
+
+        rotation_texts_put(new, (struct rotation_text){mk_str_of(name), own.v[i].text}, x->arena);
+        rv = coa_text_set(&main_text, COA_LATTICE_ORGANISM_NAMES[i - 1],
+                          mk_arena_printf(x->arena, "\"%s\"", name), &x->fault);
+    }
+    *ret_name = mk_arena_printf(x->arena, "%s%s", prefix, own.v[0].name.p);
+    rotation_texts_put(
+        new, (struct rotation_text){mk_str_of(*ret_name), mk_arena_keep(x->arena, &main_text)},
+        x->arena);
+    return rv;
+}
+
+/* A member that is listed already gets the newer file. */
+static int draft_list(struct drafting *x, const char *role, const struct coa_coalition_file *member,
+                      const char *path)
+{
+    const struct mk_id id = member->lattice != NULL
+                                ? coa_lattice_stable_id(&member->lattice->config)
+                                : member->config.organisms.v[0].stable_id;
+    const char *table = NULL, *config = NULL;
+    const struct coa_notes *own;
+    struct mk_buf lines = {0};
+    size_t index = 0;
+    json_t *row;
+    const unsigned named = draft_find_row(x, &table, &index, &row, role);
+    const bool listed = named == 1 && strcmp(text_at(row, "stable_id"), MK_HEX(&id)) == 0;
+    int rv = draft_copy_member(x, &config, path, &id);
+
+    json_decref(row);
+    if (rv == 0 && listed)
+        return draft_set(x, mk_arena_printf(x->arena, "%s.%zu", table, index), "config",
+                         mk_arena_printf(x->arena, "\"%s\"", config));
+    if (rv == 0 && named > 0)
+        return mk_fault(&x->fault, MK_EINVALID,
+                        "--add: another member has the role %s; choose another role, or replace "
+                        "that member with --remove %s",
+                        role, role);
+    if (rv != 0)
+        return rv;
+    own = compose_put_member(&lines, role, member, config);
+    if (own->operator.some)
+        x->admits[x->n_admits++] = own->operator.v;
+    rv = coa_text_add_row(&x->text, mk_buf_str(&lines), &x->fault);
+    mk_buf_done(&lines);
+    return rv;
+}
+
+static int draft_add(struct drafting *x, const char *word)
+{
+    const char *cut = path_exists(word) ? NULL : strchr(word, '=');
+    const char *given = cut != NULL ? cut + 1 : word;
+    const char *path = target_openable(target_organism_file(given));
+    struct coa_coalition_file member;
+    int rv = coa_file_open(&member, path, disk_loader(), &x->fault) != 0 ? MK_EINVALID : 0;
+
+    if (rv == 0 && member.alone == NULL && member.lattice == NULL)
+        rv = mk_fault(&x->fault, MK_EINVALID,
+                      "--add: %s is a coalition; give the handshake of an organism or a lattice",
+                      given);
+    if (rv == 0)
+        rv = draft_list(x,
+                        cut != NULL && member.lattice == NULL
+                            ? mk_arena_printf(x->arena, "%.*s", (int)(cut - word), word)
+                            : member.config.instance_name.p,
+                        &member, path);
+    coa_coalition_file_done(&member);
+    return rv;
+}
+
+static bool draft_changes_fingerprint(struct drafting *x)
+{
+    struct coa_coalition_file new;
+    struct coa_coalition_ids before, after;
+    struct mk_fault later; /* the rotation reports it */
+
+    if (coa_coalition_file_parse(&new, "", mk_buf_bytes(&x->text), NULL, &later) != 0)
+        return true;
+    coa_coalition_derive(&x->old.config, &before, NULL);
+    coa_coalition_derive(&new.config, &after, NULL);
+    coa_coalition_file_done(&new);
+    return !mk_id_eq(&before.coalition_id, &after.coalition_id);
+}
+
+static int draft_members(struct drafting *x)
+{
+    int rv = 0;
+
+    if (x->old.alone != NULL || x->old.lattice != NULL)
+        return mk_fault(&x->fault, MK_EINVALID, "--add and --remove need a coalition as OLD");
+    for (unsigned i = 0; rv == 0 && i < x->d->remove.n; i++)
+        rv = draft_remove(x, x->d->remove.v[i]);
+    for (unsigned i = 0; rv == 0 && i < x->d->add.n; i++)
+        rv = draft_add(x, x->d->add.v[i]);
+    /* As with `compose`, a member's operator may write its card and its entries. */
+    for (unsigned kind = 0; rv == 0 && kind < COA_MODULE_KINDS; kind++) {
+        rv = draft_edit_acl(x, coa_module_name(kind));
+        rv = rv == MK_ENOTFOUND || rv == MK_EEXISTS ? 0 : rv;
+    }
+    if (rv == 0 && draft_changes_fingerprint(x))
+        rv = draft_put_modules(x);
+    return rv != 0 ? rv : draft_warn_of_retired(x);
+}
+
+/* --- writers ---------------------------------------------------------------------------------- */
+
+static int draft_edit_writers(struct drafting *x, const char *table, const char *name)
+{
+    const struct rotate_draft *d = x->d;
+    int rv = 0;
+
+    for (; rv == 0 && x->n_admits < d->admit.n; x->n_admits++)
+        rv = draft_peer(x, &x->admits[x->n_admits], d->admit.v[x->n_admits]);
+    for (; rv == 0 && x->n_excludes < d->exclude.n; x->n_excludes++)
+        rv = draft_peer(x, &x->excludes[x->n_excludes], d->exclude.v[x->n_excludes]);
+    if (rv == 0)
+        rv = draft_edit_acl(x, table);
+    if (rv == MK_ENOTFOUND)
+        return mk_fault(&x->fault, MK_EINVALID,
+                        "the ACL of %s has no list of peers; for other clauses, write NEW yourself "
+                        "and give --propose",
+                        name);
+    return rv == MK_EEXISTS
+               ? mk_fault(&x->fault, MK_EREFUSED, "the ACL of %s is like that already", name)
+               : rv;
+}
+
+/* A committee's members are admitted whatever its ACL lists. */
+static int draft_check_excluded(struct drafting *x, const struct rotation_roster *r)
+{
+    for (size_t i = 0; i < x->n_excludes; i++) {
+        if (coa_contacts_find(r->members, &x->excludes[i]) != NULL)
+            return mk_fault(&x->fault, MK_EREFUSED,
+                            "%s is a host of %s, and so may write; remove it first, with "
+                            "`coalition host remove`",
+                            rotation_host_name(x->known, &x->excludes[i], x->arena),
+                            r->of->label.p);
+    }
+    return 0;
+}
+
+/** Makes a member's own file the one that is rotated, and the coalition the one that hears of it.
+ */
+static int draft_select_member(struct drafting *x, const struct coa_component *c)
+{
+    struct rotation_bundle *files = &x->d->files;
+    const struct rotation_text *own = NULL;
+
+    for (size_t i = 0; i < x->old.config.organisms.n; i++) {
+        if (c->organism != NULL && x->old.organisms[i].organism == c->organism &&
+            !x->old.config.organisms.v[i].content_hash.some)
+            own = rotation_texts_find(files->texts[ROTATION_OLD], x->old.organisms[i].config);
+    }
+    if (own == NULL)
+        return mk_fault(
+            &x->fault, MK_EINVALID,
+            "the coalition pins %s or lacks its file, or it is part of a lattice; write "
+            "NEW yourself, and give --propose",
+            c->reference.label.p);
+    files->texts[ROTATION_HOME] = files->texts[ROTATION_OLD];
+    files->texts[ROTATION_OLD] = files->texts[ROTATION_NEW] = (struct rotation_texts){0};
+    for (unsigned set = ROTATION_OLD; set <= ROTATION_NEW; set++)
+        rotation_texts_put(&files->texts[set],
+                           (struct rotation_text){MK_STR("organism.toml"), own->text}, x->arena);
+    mk_buf_clear(&x->text);
+    mk_buf_put(&x->text, own->text.p, own->text.n);
+    return 0;
+}
+
+static int draft_writers(struct drafting *x)
+{
+    struct coa_component c = {0};
+    struct rotation_roster present = {&c.reference};
+    int rv = coa_file_component(&c, &x->old, x->d->component, x->arena, &x->fault) != 0
+                 ? MK_EINVALID
+                 : 0;
+    const char *table = c.is_module ? c.reference.label.p : "";
+
+    if (rv == 0 && !c.is_module && x->old.alone == NULL)
+        rv = draft_select_member(x, &c);
+    if (rv == 0 && !c.reference.has_version0)
+        rv =
+            mk_fault(&x->fault, MK_EINVALID, "OLD states no committee for %s", c.reference.label.p);
+    if (rv == 0)
+        rv = draft_edit_writers(x, table, c.reference.label.p);
+    if (rv == 0)
+        rv = rotation_ask_rosters(x->loop, &present, 1, x->known, x->o->timeout_ms, x->arena,
+                                  &x->fault);
+    if (rv == 0)
+        rv = draft_check_excluded(x, &present);
+    if (rv != 0)
+        return rv;
+    return c.is_module ? draft_put_modules(x) : draft_put_committee(x, table, &present);
+}
+
+/* --- the folder ------------------------------------------------------------------------------- */
+
+static int draft_write_new(struct drafting *x)
+{
+    struct rotation_bundle *files = &x->d->files;
+    struct rotation_texts *new = &files->texts[ROTATION_NEW];
+    int rv = coa_file_open(&x->old, rotation_bundle_path(files, ROTATION_OLD, x->arena),
+                           &files->base.loader, &x->fault);
+
+    if (rv == 0)
+        rv = mk_loop_open(&x->loop, NULL, &x->fault);
+    if (rv != 0)
+        return rv;
+    x->known = coa_file_contacts(&x->old, x->arena);
+    *new = files->texts[ROTATION_OLD];
+    mk_buf_put(&x->text, new->v[0].text.p, new->v[0].text.n);
+    rv = x->d->add.n + x->d->remove.n > 0 ? draft_members(x) : draft_writers(x);
+    if (rv == 0)
+        rotation_texts_put(
+            new, (struct rotation_text){new->v[0].name, mk_arena_keep(x->arena, &x->text)},
+            x->arena);
+    return rv;
+}
+
+static int draft_make(struct rotate_draft *d, const struct rotation_options *o)
+{
+    struct drafting x = {d, o, &d->arena};
+    int rv;
+
+    d->files = rotation_bundle_of(o->folder);
+    rv = rotation_texts_gather(&d->files.texts[ROTATION_OLD], target_openable(o->before),
+                               disk_loader(), &d->arena, &x.fault) != 0
+             ? MK_EINVALID
+             : 0;
+    if (rv == 0 && draft_is_wanted(d))
+        rv = draft_write_new(&x);
+    mk_buf_done(&x.text);
+    coa_coalition_file_done(&x.old);
+    mk_loop_free(x.loop);
+    return complain_of(rv, &x.fault);
+}
+
+static struct mk_str draft_request(struct rotate_draft *d)
+{
+    const struct draft_words *lists[] = {&d->add, &d->remove, &d->admit, &d->exclude};
+    static const char *const names[] = {"add", "remove", "admit", "exclude"};
+    struct mk_buf text = {0};
+
+    mk_buf_put_str(&text, draft_is_wanted(d) ? "OLD" : "OLD NEW");
+    if (d->component != NULL)
+        mk_buf_printf(&text, " --component %s", d->component);
+    for (size_t k = 0; k < MK_COUNT(lists); k++) {
+        for (unsigned i = 0; i < lists[k]->n; i++)
+            mk_buf_printf(&text, " --%s %s", names[k], lists[k]->v[i]);
+    }
+    return mk_arena_keep(&d->arena, &text);
+}
+
+/** The main file of a saved set; NULL if there is none. An organism's set has no coalition file. */
+static const char *draft_saved(struct rotate_draft *d, const char *folder, const char *set)
+{
+    const char *whole = draft_path(d, draft_path(d, folder, set), "coalition.toml");
+    const char *alone = draft_path(d, draft_path(d, folder, set), "organism.toml");
+
+    return path_exists(whole) ? whole : path_exists(alone) ? alone : NULL;
+}
+
+static void draft_use_saved(struct rotate_draft *d, struct rotation_options *io)
+{
+    io->loader = NULL;
+    io->before = draft_saved(d, io->folder, "old");
+    if (!draft_is_wanted(d))
+        return;
+    io->after = draft_saved(d, io->folder, "new");
+    io->coalition = draft_saved(d, io->folder, "coalition");
+}
+
+static int draft_resume(struct rotate_draft *d, struct rotation_options *io)
+{
+    struct mk_bytes saved = mk_str_bytes(MK_STR("begun without a proposal"));
+    struct mk_str request;
+
+    if (path_exists(draft_path(d, io->folder, DRAFT_REQUEST)))
+        load_kept(&d->arena, draft_path(d, io->folder, DRAFT_REQUEST), &saved, NULL);
+    request = mk_str_trim(mk_bytes_str(saved));
+    if (!mk_str_eq(request, d->request))
+        return complain(STATUS_USAGE,
+                        "%s belongs to another rotation (%.*s); repeat that command, or choose "
+                        "another folder",
+                        io->folder, (int)request.n, request.p);
+    draft_use_saved(d, io);
+    if (io->before == NULL || (draft_is_wanted(d) && io->after == NULL))
+        return complain(STATUS_USAGE, "%s has lost its folder old or new; restore it", io->folder);
+    return 0;
+}
+
+static bool draft_has_begun(struct rotate_draft *d, const char *folder)
+{
+    return path_exists(draft_path(d, folder, ROTATION_JOURNAL)) ||
+           path_exists(draft_path(d, folder, ROTATION_PROPOSAL));
+}
+
+/** If a hand-written NEW has a member's file from before that was rotated: what to do. Else NULL.
+ */
+static const char *draft_stale_member(struct rotate_draft *d, const struct rotation_options *o)
+{
+    struct coa_coalition_file new = {0};
+    const char *advice = NULL;
+    struct present p;
+
+    if (o->after == NULL || target_kind_of(o->before) != TARGET_NODE)
+        return NULL;
+    present_read(&p, o->before, NULL);
+    if (coa_file_open(&new, target_openable(o->after), disk_loader(), NULL) == 0 &&
+        new.alone == NULL) {
+        for (size_t i = 0; advice == NULL && new.organisms != NULL &&i < new.config.organisms.n;
+             i++) {
+            struct mk_reference listed;
+            const char *file;
+
+            coa_organism_binding(&new, i, &listed, &d->arena);
+            file =
+                listed.has_version0 && present_has_ended(&p, &listed.stable_id, &listed.deployment)
+                    ? present_member_file(&p, &new, i)
+                    : NULL;
+            if (file != NULL)
+                advice = mk_arena_printf(&d->arena,
+                                         "%s has the file of a retired deployment of %s; name a "
+                                         "copy of %s as its `config`",
+                                         o->after, listed.label.p, file);
+        }
+    }
+    coa_coalition_file_done(&new);
+    present_done(&p);
+    return advice;
+}
+
+bool draft_is_used(struct rotate_draft *d, const struct rotation_options *o)
+{
+    const char *stale;
+
+    if (o->propose || target_kind_of(o->before) != TARGET_NODE)
+        return o->propose;
+    if (draft_has_begun(d, o->folder))
+        return path_exists(draft_path(d, o->folder, DRAFT_REQUEST));
+    /* Against the node's present files, such a NEW would ask to rotate the member back. */
+    stale = draft_stale_member(d, o);
+    if (stale != NULL)
+        complain(STATUS_DONE, "warning: %s", stale);
+    return stale == NULL;
+}
+
+int draft_open(struct rotate_draft *d, struct rotation_options *io)
+{
+    const char *stale;
+    int status;
+
+    io->lists_only = d->add.n + d->remove.n > 0;
+    io->news_is_optional = d->admit.n + d->exclude.n > 0 && io->coalition == NULL;
+    d->request = draft_request(d);
+    (void)target_file(io->before); /* a node may know hosts that came after the draft */
+    if (draft_has_begun(d, io->folder))
+        return draft_resume(d, io);
+    stale = draft_stale_member(d, io);
+    if (stale != NULL)
+        return complain(STATUS_USAGE, "%s", stale);
+    status = target_need_file(io->before);
+    if (status == 0)
+        status = draft_make(d, io);
+    if (status != 0 || !draft_is_wanted(d)) {
+        io->before = target_openable(io->before);
+        return status;
+    }
+    if (io->coalition != NULL) {
+        struct mk_fault fault;
+
+        if (rotation_texts_gather(&d->files.texts[ROTATION_HOME], target_openable(io->coalition),
+                                  disk_loader(), &d->arena, &fault) != 0)
+            return complain(STATUS_USAGE, "%s", fault.text);
+    }
+    io->loader = &d->files.base.loader;
+    io->before = rotation_bundle_path(&d->files, ROTATION_OLD, &d->arena);
+    io->after = rotation_bundle_path(&d->files, ROTATION_NEW, &d->arena);
+    io->coalition = rotation_bundle_path(&d->files, ROTATION_HOME, &d->arena);
+    return 0;
+}
+
+int draft_save(struct rotate_draft *d, struct rotation_options *io)
+{
+    static const char *const stale[] = {"old/coalition.toml", "new/coalition.toml",
+                                        "coalition/coalition.toml"};
+    struct mk_fault fault;
+    int rv;
+
+    if (d->files.texts[ROTATION_OLD].n == 0)
+        return 0;
+    /* An earlier draft, which was never proposed, may have been of the other kind. */
+    for (size_t i = 0; path_exists(draft_path(d, io->folder, DRAFT_REQUEST)) && i < MK_COUNT(stale);
+         i++)
+        mk_files_remove(io->loop, draft_path(d, io->folder, stale[i]), 0);
+    rv = rotation_bundle_save(&d->files, io->loop, &fault);
+    if (rv == 0)
+        rv = mk_files_write(
+            io->loop, draft_path(d, io->folder, DRAFT_REQUEST), 0,
+            mk_str_bytes(mk_str_of(mk_arena_printf(&d->arena, "%s\n", d->request.p))), &fault);
+    if (rv == 0)
+        draft_use_saved(d, io);
+    return complain_of(rv, &fault);
+}
+
+void draft_done(struct rotate_draft *d)
+{
+    mk_arena_done(&d->arena);
+}
