@@ -54,7 +54,7 @@ static int execute_as(struct bed *b, struct bed_client *c, const char *command)
     assert_int_equal(mk_execute(c->bond, &r.exec, mk_str_bytes(mk_str_of(command)),
                                 MK_STEP_CERTIFIED, PATIENCE_MS),
                      0);
-    assert_true(world_run_until(b->w, mk_wait_done, &r.wait, 2 * PATIENCE_MS));
+    assert_true(world_run_until(b->w, mk_wait_done, &r.wait, UINT64_C(2) * PATIENCE_MS));
     return r.wait.status;
 }
 

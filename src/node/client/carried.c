@@ -27,7 +27,7 @@ struct mk_bond_carried {
     bool in_round, again; /* again: another round is due at once */
     bool complete;        /* the round has reached every member that could be reached */
     struct mk_timer timer;
-    uint32_t pause_ms;
+    uint64_t pause_ms;
     uint64_t round_ns;    /* when the last one began */
     uint64_t expected_ns; /* since when a certificate is expected; 0: it is not */
     uint64_t deferred;    /* the version of the Deployment that a round was made for */
@@ -66,7 +66,7 @@ static void carried_note_ancestor(struct mk_bond_carried *x, const struct mk_id 
         mk_buf_put(&x->ancestors, deployment, sizeof *deployment);
 }
 
-static void carried_wake(struct mk_bond_carried *x, uint32_t after_ms)
+static void carried_wake(struct mk_bond_carried *x, uint64_t after_ms)
 {
     struct mk_env *e = x->bond->network->env;
 
