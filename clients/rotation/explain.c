@@ -186,32 +186,61 @@ static const char *explain_fate(const struct rotation_move *m)
     return "is deployed again and starts EMPTY: its data is LOST";
 }
 
-static void explain_move(struct explaining *x, const struct rotation_move *m,
-                         const struct rotation_roster *present)
+/** old may be NULL. */
+static void explain_successor(struct explaining *x, const struct coa_part *old,
+                              const struct coa_part *new, const struct rotation_roster *present)
 {
     static const struct coa_foreign_issuers none;
-    const struct coa_part *old = m->change.before, *new = m->change.after;
     const struct coa_organism_file *was = old != NULL ? old->component.organism : NULL;
-    const struct coa_organism_file *is = new != NULL ? new->component.organism : NULL;
-    const struct mk_str name = (old != NULL ? old : new)->ref.role;
+    const struct coa_organism_file *is = new->component.organism;
 
-    if (m->starts || m->ends)
-        mk_buf_printf(x->out, "%s %s\n", name.p, explain_fate(m));
-    else if (old == NULL)
-        mk_buf_printf(x->out, "%s is listed, with the stable id %s\n", name.p,
-                      MK_HEX(&new->ref.stable_id));
-    else if (new == NULL)
-        mk_buf_printf(x->out, "%s is no longer listed, but keeps running\n", name.p);
-    if (new != NULL && (m->starts || old == NULL))
-        explain_operator(x, old != NULL ? &old->ref.operator: NULL, &new->ref.operator);
-    if (new == NULL || !m->starts)
-        return;
+    explain_operator(x, old != NULL ? &old->ref.operator: NULL, &new->ref.operator);
     explain_hosts(x, &new->component.reference, present);
     if (was != NULL && is != NULL && !mk_bytes_eq(was->config.content, is->config.content))
         mk_buf_put_str(x->out, "  its [content] CHANGES\n");
     explain_acl(x, old != NULL ? old->component.reference.acl : NULL, new->component.reference.acl);
     if (is != NULL)
         explain_issuers(x, was != NULL ? &was->foreign : &none, &is->foreign);
+}
+
+static void explain_listed(struct explaining *x, const struct coa_part *old,
+                           const struct coa_part *new)
+{
+    const struct mk_opt_peer *was = &old->ref.operator, * is = & new->ref.operator;
+
+    if (old->ref.deployment.some != new->ref.deployment.some ||
+        (new->ref.deployment.some && !mk_id_eq(&old->ref.deployment.v, &new->ref.deployment.v))) {
+        mk_buf_printf(x->out, "%s is listed with ANOTHER file than this node has, or with none\n",
+                      old->ref.role.p);
+        if (new->ref.deployment.some)
+            explain_hosts(x, &new->component.reference, NULL);
+    }
+    if (is->some && !(was->some && mk_peer_eq(&was->v, &is->v)))
+        mk_buf_printf(x->out, "%s is listed with ANOTHER operator: %s\n", old->ref.role.p,
+                      explain_peer(x, &is->v));
+}
+
+static void explain_move(struct explaining *x, const struct rotation_move *m,
+                         const struct rotation_roster *present)
+{
+    const struct coa_part *old = m->change.before, *new = m->change.after;
+    const struct coa_part *named = old != NULL ? old : new;
+
+    if (named == NULL)
+        return;
+    if (m->starts || m->ends) {
+        mk_buf_printf(x->out, "%s %s\n", named->ref.role.p, explain_fate(m));
+    } else if (old == NULL) {
+        mk_buf_printf(x->out, "%s is listed, with the stable id %s\n", named->ref.role.p,
+                      MK_HEX(&named->ref.stable_id));
+        explain_operator(x, NULL, &named->ref.operator);
+    } else if (new == NULL) {
+        mk_buf_printf(x->out, "%s is no longer listed, but keeps running\n", named->ref.role.p);
+    } else {
+        explain_listed(x, old, new);
+    }
+    if (new != NULL && m->starts)
+        explain_successor(x, old, new, present);
 }
 
 static int explain_moves(struct explaining *x)

@@ -4,6 +4,7 @@
 #include "rotation/rosters.h"
 
 #include <mosaik/roster.h>
+#include <mosaik/text.h>
 
 #define PROPOSE_TERMS "proposal.terms" /* written before ROTATION_PROPOSAL, which names them */
 #define PROPOSE_REQUEST_MS 10000u

@@ -4,6 +4,7 @@
 #ifndef ROTATION_ROSTERS_H
 #define ROTATION_ROSTERS_H
 
+#include <coalition/file.h>
 #include <internal/contacts.h>
 #include <mosaik/reference.h>
 

@@ -3,6 +3,7 @@
 #include "disk.h"
 #include "web/json.h"
 
+#include <coalition/bind.h>
 #include <coalition/report.h>
 #include <mosaik/text.h>
 

@@ -156,23 +156,25 @@ def add():
     assert [len(releases(name)) for name in OWNERS] == [1, 1, 1]
 
     checked('rotate', *words, '--until', 'publish', *WAIT)
-    files = [Path(name, 'releases', f'proposal-{proposal[:16]}', 'coalition.toml') for name in ('south', 'east')]
+    souths = Path('south', 'releases', f'proposal-{proposal[:16]}', 'coalition.toml')
     edit_json('june/journal.json', steps_done=8)
     for name in OWNERS:
         says(name, 'the agreed window of 6s is still open')
         progress = Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json')
         edit_json(progress, ready_ms=json.loads(progress.read_text(encoding='utf-8'))['ready_ms'] + 3600000)
+    edit_json('june/release.json', stage='Complete')
     fails(3, 'the agreed window of 6s is still open', 'rotate', *words, '--timeout', '3')
-    kept = files[0].read_bytes()
+    assert json.loads(souths.with_name('release.json').read_text(encoding='utf-8'))['stage'] == 'Running'
+    kept = souths.read_bytes()
     kill('south')
-    files[0].write_text('damaged', encoding='utf-8')  # so the successors lack a quorum
+    souths.write_text('damaged', encoding='utf-8')  # so the successors lack a quorum
     for name in OWNERS:
         edit_json(Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json'), ready_ms=1)
     start('south')
     says('south', 'retiring atlas: waits until the new')
     assert releases('west') == [] and 'the rotation has begun without this node' in Path('west.log').read_text(encoding='utf-8')
     checked('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example/2', *WAIT)
-    files[0].write_bytes(kept)
+    souths.write_bytes(kept)
     kill('south')
     start('south')
     assert 'the rotation is complete' in checked('rotate', *words, *WAIT)

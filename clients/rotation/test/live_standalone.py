@@ -28,7 +28,7 @@ class Standalone(Harbour):
 
 def excluded(h):
     """`committee --add` refuses a peer that the ACL excludes; the only component needs no name"""
-    fails(1, 'the ACL of berths does not list', 'committee', 'old.toml', '--add', key('stranger'), '--key', 'operator.key')
+    fails(1, 'the ACL does not list', 'committee', 'old.toml', '--add', key('stranger'), '--key', 'operator.key')
     fails(2, '--component is missing', 'committee', '0.toml', '--recover')
 
 
