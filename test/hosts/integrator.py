@@ -12,7 +12,7 @@ import coalition
 
 PACE_S = 0.1
 handshake, key, prefix = sys.argv[1:]
-with coalition.Agent(key_file=key) as agent:
+with coalition.Agent(key=coalition.read_key(key)) as agent:
     pledges = agent.bind_file(handshake, 'pledges')
     for number in itertools.count():
         if select.select([sys.stdin], [], [], PACE_S)[0]:

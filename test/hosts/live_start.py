@@ -202,11 +202,12 @@ def composite(_):
 
 
 def programs(_):
-    """a file never chooses the program, and an organism is configured once and only with its code"""
+    """a file never chooses the program, and an organism is configured once, and not silently without its code"""
     north.does('host', 'stop', 'node')
     assert '--program' in north.does(*START, '--force', status=2)
     configure = 'host', 'configure', '--dir', 'node', '--force'
-    assert '--program' in north.does(*configure, 'pledges.toml', status=2)
+    warned = north.run(*configure, 'pledges.toml')
+    assert warned.returncode == 0 and 'unless you give --program' in warned.stderr, warned
     assert 'inside a handshake' in north.does(*configure, 'harbour.json', '--program', 'pledges.py', status=2)
     shutil.copy(north.folder / 'pledges.toml', north.folder / 'copy.toml')
     assert north.facts(*configure, 'pledges.toml', 'copy.toml', '--program', 'pledges.py')['components'] == ['pledges']

@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from hosts_bed import HERE, ROOT, Shell, play_on_hosts
-from installation import SANITIZE
+from installation import SANITIZE, prefix, python_environment
 from run_page import blocks
 from tap import PATIENCE, Missing, note, skip_all, until
 
@@ -33,7 +33,8 @@ class Owner(Shell):
     def __init__(self, name, host):
         self.name, self.host, self.home = name, host, host.home
         host.install()
-        host.env.update(ME=name, HOST=host.name, PATH='/usr/local/bin:/usr/bin:/bin')
+        host.env.update(ME=name, HOST=host.name, PATH='/usr/local/bin:/usr/bin:/bin',
+                        PYTHONPATH=python_environment()['PYTHONPATH'].replace(prefix(), '/usr/local'))
         host.run(f'chown {USER}:{USER} .')
         os.chmod(host.folder.parent, 0o755)
 
@@ -95,10 +96,10 @@ class Owner(Shell):
 
 
 class Integrator:
-    def __init__(self, user, key, prefix):
-        self.log = user.home / f'{prefix}.log'
+    def __init__(self, user, key, label):
+        self.log = user.home / f'{label}.log'
         with open(self.log, 'w', encoding='utf-8') as out:
-            self.process = subprocess.Popen(user.command(f'exec python3 integrator.py site {key} {prefix}'),
+            self.process = subprocess.Popen(user.command(f'exec python3 integrator.py site {key} {label}'),
                                             env=user.host.env, stdin=subprocess.PIPE, stdout=out, stderr=out)
         integrators.append(self)
         self.goes_on()
@@ -156,9 +157,10 @@ def client(hosts, machine, site, *keys):
 
 def healthy(name, members):
     """Every committee of that owner's node has these members, and all of them vote."""
-    printed = owners[name].run(f'coalition committee node --wait --timeout {PATIENCE}')
-    for member in members:
-        assert len(re.findall(rf'\b{member}\b', printed)) >= 2, printed
+    def all_vote():
+        printed = owners[name].run(f'coalition committee node --wait --timeout {PATIENCE}')
+        return all(len(re.findall(rf'voter .*; {member} at ', printed)) >= 2 for member in members)
+    until(all_vote, f'{", ".join(members)} in the committees of {name}')
 
 
 def start(hosts):

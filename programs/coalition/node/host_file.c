@@ -130,10 +130,18 @@ static bool file_is_first(struct draft *d, const char *name, const struct coa_or
     return true;
 }
 
-static int file_check_runnable(const char *path, const char *name,
+static int file_check_runnable(const struct draft *d, const char *path, const char *name,
                                const struct coa_organism_file *own)
 {
-    if (own != NULL && own->published != NULL)
+    const bool lacks_code = own != NULL && own->published != NULL;
+
+    /* A script may run `host configure` without the program, and name it only for `node`. */
+    if (lacks_code && !d->plan->self_contained)
+        complain(STATUS_DONE,
+                 "warning: %s is of the type %s, which is not built in; the node will not start "
+                 "unless you give --program FILE, here or to `coalition node`",
+                 name, own->published->type);
+    else if (lacks_code)
         return complain(STATUS_USAGE,
                         "%s is of the type %s, which is not built in; get its program from its "
                         "author, and if you trust it, add --program FILE",
@@ -172,7 +180,7 @@ static void file_add(struct draft *d, const char *path, const char *name,
         role = host_role(plan, own, w.seat, d->peer);
     if (d->status != 0 || (!w.member && role == NULL) || !file_is_first(d, name, own))
         return;
-    d->status = file_check_runnable(path, name, own);
+    d->status = file_check_runnable(d, path, name, own);
     if (d->status == 0)
         d->status = host_settings(&settings, plan, &w, &d->arena);
     d->has_role |= role != NULL;
