@@ -258,6 +258,7 @@ def restart(_):
         owner.crash()
     for owner in owners.values():
         owner.run('coalition host start node')
+    owners['west'].run('coalition host start own')
     healthy('south', owners)
     for integrator in integrators:
         integrator.goes_on()
