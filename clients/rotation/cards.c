@@ -1,7 +1,7 @@
 /* cards.c - what a rotation writes into Atlas. Only a member's operator can sign its card, so the
  * cards of other operators are named in a note; the members carry those (atlas/earlier.h).
  * A card that says the right thing is left alone. */
-#include "atlas/atlas.h"
+#include "atlas/earlier.h"
 #include "rotation/internal.h"
 #include "typed.h"
 
@@ -9,8 +9,8 @@
 struct slot {
     const struct rotation_side *home;
     const struct mk_key *key; /* that may sign it; NULL: the caller has none */
-    struct atlas_card card; /* version 0: that key has signed none, and this one is from the file */
-    uint64_t version;       /* of the stored card, whoever signed it */
+    struct atlas_card card;   /* version 0: that key has signed none for this Atlas */
+    uint64_t version;         /* of the stored card, whoever signed it */
 };
 
 struct coa_atlas_member rotation_catalogue_entry(const struct coa_part *p)
@@ -45,6 +45,22 @@ static struct atlas_card cards_first(const struct rotation_side *home, const str
                                .measurements = cards_image(p)};
 }
 
+/* A first card replaces the earlier one, so it must keep that one's hints and status. An Atlas of
+ * an older revision has no earlier cards. */
+static void cards_continue_earlier(struct rotation *r, struct slot *io)
+{
+    struct atlas_opt_earlier_card earlier = {0};
+    struct atlas_card *card = &earlier.v.card;
+
+    (void)atlas_earlier_wait(r->bond, &earlier, &io->card.member_id, r->o->timeout_ms, &r->arena);
+    if (!earlier.some || !mk_peer_eq(&card->operator, & io->key->peer) ||
+        !mk_id_eq(&card->stable_id, &io->card.stable_id))
+        return;
+    card->role = io->card.role;
+    card->version = 0;
+    io->card = *card;
+}
+
 static int cards_read(struct rotation *r, struct slot *ret, const struct rotation_side *home,
                       const struct coa_part *p)
 {
@@ -66,6 +82,8 @@ static int cards_read(struct rotation *r, struct slot *ret, const struct rotatio
     if (rv != 0 || ret->key == NULL)
         return rv;
     rv = coa_typed_query(r->bond, what, r->o->timeout_ms, r->fault);
+    if (rv == MK_ENOTFOUND)
+        cards_continue_earlier(r, ret);
     if (rv != 0)
         return rv == MK_ENOTFOUND ? 0 : rv;
     ret->version = stored.version;
