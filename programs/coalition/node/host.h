@@ -39,6 +39,10 @@ int cmd_host_stop(int argc, char **argv);
 
 /** Checks that dir is writable. Root first becomes its owner. */
 int host_become_owner(const char *dir);
+/** Is dir that of coalition.service? */
+bool host_is_service(const char *dir);
+/** The command that starts the node in dir, for a message. */
+const char *host_start_command(const char *dir);
 /** Creates a folder of mode 0700, unless it exists. */
 int host_make_folder(const char *path);
 /** The peer of the key at path. With `create`, a missing key is made. */

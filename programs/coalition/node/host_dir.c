@@ -3,6 +3,7 @@
  * Under sudo a verb first becomes the owner of the directory. So what it writes belongs to the
  * unit's user, and a file that this user cannot read is reported now, not when the unit starts. */
 #include "host.h"
+#include "target.h"
 
 #include <mosaik/text.h>
 
@@ -27,6 +28,20 @@ int host_become_owner(const char *dir)
     if (access(dir, W_OK | X_OK) != 0)
         return complain(STATUS_USAGE, "%s: %s; run this with sudo", dir, strerror(errno));
     return 0;
+}
+
+bool host_is_service(const char *dir)
+{
+    struct stat named, service;
+
+    return stat(dir, &named) == 0 && stat(HOST_DIR, &service) == 0 &&
+           named.st_dev == service.st_dev && named.st_ino == service.st_ino;
+}
+
+const char *host_start_command(const char *dir)
+{
+    return host_is_service(dir) ? "sudo systemctl enable --now coalition"
+                                : target_fill("coalition host start @", dir);
 }
 
 const char *host_absolute(struct mk_arena *arena, const char *path)

@@ -194,7 +194,7 @@ static void join_report(struct joining *j)
     printf(
         ".\nStart this host:\n  %s\nThen send the owners this command. A quorum of them must run "
         "it within %u days:\n  coalition host agree NODE %s\n",
-        target_fill("coalition host start @", j->plan.dir), HOST_CHANGE_DAYS, MK_HEX(&hash));
+        host_start_command(j->plan.dir), HOST_CHANGE_DAYS, MK_HEX(&hash));
 }
 
 /* An issuer's signers are fixed by the coalition's file, and have no roster that could change. */

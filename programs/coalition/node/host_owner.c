@@ -80,8 +80,8 @@ int host_owner_complain(const struct host_owner *o, int error, const struct mk_f
 {
     if (error != MK_EUNREACHABLE)
         return complain_of(error, why);
-    return complain(STATUS_TIMEOUT, "your node does not answer (%s); %s", why->text,
-                    target_fill("start it with `coalition host start @`", o->dir));
+    return complain(STATUS_TIMEOUT, "your node does not answer (%s); start it with `%s`", why->text,
+                    host_start_command(o->dir));
 }
 
 static bool owner_never(void *arg)

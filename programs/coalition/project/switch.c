@@ -1,5 +1,6 @@
 /* switch.c - chooses the program that runs a command, and executes it (project.h). */
 #include "known_services.h"
+#include "node/host.h"
 #include "present.h"
 #include "project.h"
 #include "self.h"
@@ -282,9 +283,22 @@ static void switch_by_project(const char *command, const struct words *w)
                               "so its code is not run; if you trust it, name it with --program");
 }
 
+/* Root must not run a program that the service's user can name, so it first becomes that user. */
+static void switch_to_service_user(const char *dir)
+{
+    const int status = host_is_service(dir) ? host_become_owner(HOST_DIR) : 0;
+
+    if (status != 0)
+        exit(status);
+}
+
 void project_switch(const char *command, const struct words *w)
 {
+    const bool decides = strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0;
+
     running = command;
+    if (decides)
+        switch_to_service_user(w->v[0]);
     if (strcmp(command, "node") == 0 && *coa_added_services() != NULL)
         switch_record_self(file_in_folder(w->v[0], "node.toml"));
     if (chosen)
@@ -295,8 +309,7 @@ void project_switch(const char *command, const struct words *w)
         return;
     if (strcmp(command, "host start") == 0 && target_has(w->v[0], "node.toml"))
         return; /* the node switches by itself */
-    if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0 ||
-        strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0 ||
+    if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0 || decides ||
         strcmp(command, "fork") == 0)
         switch_by_node_file(command, file_in_folder(w->v[0], "node.toml"));
     project_switch_by_node(command);
