@@ -18,7 +18,7 @@ from tap import Missing
 from wan import Wan
 from wan_bed import MAP, Committee
 
-RTT_MAX_MS = 2000  # what a committee allows: docs/tutorials/hosts.md
+RTT_MAX_MS = 2000  # what a committee allows: docs/how-to/servers.md
 
 
 def find_wire() -> Path:

@@ -42,7 +42,7 @@ class Host(Shell):
     def __init__(self, hosts, name, index):
         self.name, self.index, self.folder = name, index, hosts.folder / name
         self.home = self.folder / 'home'
-        self.env = {'PATH': f'{hosts.folder}/bin:{PATH}', 'TEST_HOSTS': str(hosts.folder), 'LOGINS': '',
+        self.env = {'PATH': f'{hosts.folder}/bin:{PATH}', 'TEST_HOSTS': str(hosts.folder),
                     'HOME': str(self.home), 'LC_ALL': 'C.UTF-8'}
         for folder in (*PRIVATE, 'home', 'var/lib', 'etc/default', 'run/systemd/system'):
             (self.folder / folder).mkdir(parents=True)
