@@ -20,6 +20,14 @@ bool mk_carry_is_marker(const struct mk_retirement_marker *m);
  * never founded empty. Does nothing if the node does not run it, or has its log already. */
 void mk_node_carry(struct mk_node *n, const struct mk_id *deployment, const struct mk_id *from);
 
+/** Asks, for each component that the node runs now, whether a complete rotation has retired it.
+ * Such a one does not count for readiness: after a lost disk, nobody may be left to send it the
+ * marker. */
+void mk_node_note_ended(struct mk_node *n,
+                        bool (*has_ended)(void *arg, const struct mk_id *stable_id,
+                                          const struct mk_id *deployment),
+                        void *arg);
+
 /** Is it known that the bond's present deployment is that one, or has its state? */
 bool mk_bond_continues(const struct mk_bond *b, const struct mk_id *deployment);
 /** Does the feed's present deployment have the items of that earlier one, under the same numbers?

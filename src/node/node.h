@@ -26,6 +26,7 @@ struct mk_host {
     struct mk_group *group;   /* NULL: it hosts a replica's driver, and is not of of->hosts */
     struct mk_mirror *mirror; /* NULL: it is a member's */
     size_t n_handovers;       /* that were given to discovery */
+    bool ended;               /* see mk_node_note_ended() */
     struct mk_countdown *countdown;
     struct mk_page_citations *citations; /* NULL: none yet (page_commits.c) */
     struct mk_group_watch watch;

@@ -270,6 +270,8 @@ static void network_check_component(struct doctor *d, const json_t *component)
     const json_t *x;
     size_t i;
 
+    if (flag_at(component, "ended"))
+        return;
     doctor_check_gaps(d, component);
     json_array_foreach(json_object_get(component, "caps"), i, x)
     {

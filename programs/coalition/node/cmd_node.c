@@ -185,13 +185,16 @@ static void node_request_tickets(struct running *r)
 static void node_take_releases(struct running *r)
 {
     struct mk_fault fault;
+    bool changed;
 
     releases_scan(r->releases);
-    node_outline_refresh(&r->outline, r->node, r->config, r->releases);
+    changed = node_outline_refresh(&r->outline, r->node, r->config, r->releases);
     if (releases_tickets(r->releases, &r->file))
         node_renew_tickets(r);
     if (releases_start(r->releases, r->use, &fault) != 0)
         node_warn(r, "release", "a deployment was not started; fix it and restart", fault.text);
+    if (changed)
+        node_outline_note_ended(r->node, r->config);
     releases_carry_cards(r->releases, r->node);
 }
 

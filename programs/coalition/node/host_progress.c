@@ -124,7 +124,7 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
     for (size_t i = 0; i < json_array_size(components); i++) {
         const json_t *c = json_array_get(components, i);
 
-        if (!json_is_object(json_object_get(c, "retired")))
+        if (!json_is_object(json_object_get(c, "retired")) && !flag_at(c, "ended"))
             progress_add_component(io, v, c);
     }
     io->unfounded = io->unfounded && !io->ready;

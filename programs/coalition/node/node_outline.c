@@ -5,6 +5,7 @@
 #include "present.h"
 #include "target.h"
 
+#include <internal/carry.h>
 #include <internal/outline.h>
 #include <mosaik/text.h>
 
@@ -143,7 +144,7 @@ static struct mk_id outline_state(const char *config, const struct releases *rel
     return hash;
 }
 
-void node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const char *config,
+bool node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const char *config,
                           const struct releases *releases)
 {
     const struct mk_id state = outline_state(config, releases);
@@ -151,7 +152,7 @@ void node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const cha
     struct present p;
 
     if (mk_id_eq(&state, io_seen))
-        return;
+        return false;
     *io_seen = state;
     if (present_read(&p, config, &why) != 0 && p.generations.config != NULL)
         complain(STATUS_DONE, "warning: some hosts' names and addresses are missing: %s", why.text);
@@ -161,5 +162,21 @@ void node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const cha
         mk_network_hint(mk_node_network(node), p.later.v[i].address, NULL);
     if (p.generations.config != NULL)
         outline_publish(node, &p);
+    present_done(&p);
+    return true;
+}
+
+static bool outline_has_ended(void *present, const struct mk_id *stable_id,
+                              const struct mk_id *deployment)
+{
+    return present_has_ended(present, stable_id, deployment);
+}
+
+void node_outline_note_ended(struct mk_node *node, const char *config)
+{
+    struct present p;
+
+    (void)present_read(&p, config, NULL); /* node_outline_refresh() has reported any error */
+    mk_node_note_ended(node, outline_has_ended, &p);
     present_done(&p);
 }

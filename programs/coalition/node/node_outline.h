@@ -6,8 +6,10 @@
 #include "releases.h"
 
 /** Reads the directory, unless neither the file `hosts` nor a release has changed since *io_seen,
- * which starts as zero. config: the node file. */
-void node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const char *config,
+ * which starts as zero. config: the node file. Returns whether it did. */
+bool node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const char *config,
                           const struct releases *releases);
+/** Tells the node which of the components that it runs a complete rotation has retired. */
+void node_outline_note_ended(struct mk_node *node, const char *config);
 
 #endif

@@ -72,10 +72,10 @@ struct backup_node {
     struct coa_node_file file;
     struct mk_peer peer;
     struct store_key store;
-    json_t *components;  /* that it is a member of: {deployment: {name, type}} */
-    json_t *addresses;   /* all that its files state: {peer: "peer@host:port"} */
-    json_t *named;       /* the paths of the files that it names, as keys; without the key file */
-    json_t *in_settings; /* likewise, every text of its settings that might be a path */
+    json_t *components; /* that it is a member of: {deployment: {name, type, stable_id, retired}} */
+    json_t *addresses;  /* all that its files state: {peer: "peer@host:port"} */
+    json_t *named;      /* the paths of the files that it names, as keys; without the key file */
+    json_t *in_settings;          /* likewise, every text of its settings that might be a path */
     struct mk_fault bad_settings; /* why some settings cannot be read; else empty */
     struct mk_arena arena;
 };
@@ -107,7 +107,7 @@ int backup_check_membership(const char *folder);
 /* --- restore_survey.c ------------------------------------------------------------------------- */
 
 /** Asks the other members which of these logs nobody else has, and sets ret_lost[i] for those. It
- * fails if that cannot be told of a component that the node file names. */
+ * fails if that cannot be told of a component that the node runs, unless a rotation retired it. */
 int restore_survey(const struct backup_node *n, struct mk_stored_logs logs, uint32_t timeout_ms,
                    bool *ret_lost);
 

@@ -2,6 +2,7 @@
 #include "backup.h"
 #include "later_hosts.h"
 #include "node/host.h"
+#include "present.h"
 #include "releases.h"
 #include "target.h"
 #include "known_services.h"
@@ -83,7 +84,8 @@ static int backup_note_component(void *arg, struct mk_component_options *o, stru
         backup_note_address(n, o->addresses[i]);
     if (!o->replica)
         json_object_set_new(n->components, MK_HEX(&o->deployment),
-                            json_pack("{s:o, s:s}", "name", json_text(o->label), "type", o->type));
+                            json_pack("{s:o, s:s, s:o}", "name", json_text(o->label), "type",
+                                      o->type, "stable_id", json_id(&o->stable_id)));
     o->machine->ops->free(o->machine);
     return 0;
 }
@@ -225,6 +227,24 @@ static void backup_note_releases(struct backup_node *n)
     mk_loop_free(loop);
 }
 
+static void backup_note_retired(struct backup_node *n)
+{
+    struct mk_id deployment, stable_id;
+    struct present present;
+    const char *hex;
+    json_t *c;
+
+    (void)present_read(&present, n->path, NULL); /* what it cannot read does not count as retired */
+    json_object_foreach(n->components, hex, c)
+    {
+        if (mk_id_unhex(&deployment, mk_str_of(hex)) == 0 &&
+            mk_id_unhex(&stable_id, mk_str_of(text_at(c, "stable_id"))) == 0)
+            json_object_set_new(c, "retired",
+                                json_boolean(present_has_ended(&present, &stable_id, &deployment)));
+    }
+    present_done(&present);
+}
+
 int backup_node_open(struct backup_node *ret, const char *path)
 {
     struct mk_fault fault = {{0}};
@@ -247,6 +267,7 @@ int backup_node_open(struct backup_node *ret, const char *path)
     if (ret->store.some)
         ret->store_key = mk_files_beside(&ret->arena, path, ret->file.store_key);
     backup_note_releases(ret);
+    backup_note_retired(ret);
     return 0;
 }
 

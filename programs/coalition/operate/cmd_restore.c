@@ -277,9 +277,12 @@ static int restore_choose(struct restore *r)
 static void restore_print_log(const struct restore *r, const json_t *log)
 {
     const char *name = backup_name_of(log);
+    const bool retired =
+        flag_at(json_object_get(r->node.components, text_at(log, "deployment")), "retired");
 
     if (!flag_at(log, "from_backup")) {
-        printf("  %s: will be refilled by the other members\n", name);
+        printf("  %s: %swill be refilled by the other members%s\n", name,
+               retired ? "retired; it " : "", retired ? " if they still run it" : "");
         return;
     }
     printf("  %s: back at entry %lld; every write after %s may be lost\n", name,

@@ -115,7 +115,8 @@ static int survey_judge(const struct backup_node *n, json_t *said, const struct 
             doubtful = p;
     }
     *ret_lost = doubtful == NULL;
-    if (doubtful == NULL || named == NULL)
+    /* Members drop a retired deployment when they like, and nothing waits for its log. */
+    if (doubtful == NULL || named == NULL || flag_at(named, "retired"))
         return 0;
     mk_peer_hex(doubtful, hex);
     return complain(json_object_get(said, hex) == NULL ? STATUS_TIMEOUT : STATUS_CHECK,

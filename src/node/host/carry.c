@@ -30,6 +30,15 @@ void mk_host_find_successor(struct mk_host *h)
         mk_group_carry_from(next->group, &h->deployment, h->group);
 }
 
+void mk_node_note_ended(struct mk_node *n,
+                        bool (*has_ended)(void *arg, const struct mk_id *stable_id,
+                                          const struct mk_id *deployment),
+                        void *arg)
+{
+    mk_list_each_of (struct mk_host, h, &n->hosts, node)
+        h->ended = has_ended(arg, &h->stable_id, &h->deployment);
+}
+
 bool mk_host_awaits_marker(const struct mk_host *h)
 {
     struct mk_carry_status s;
@@ -47,6 +56,8 @@ void mk_host_put_carry(json_t *o, const struct mk_host *h)
         json_object_set_new(o, "carry",
                             json_pack("{s:o, s:b, s:b}", "from", json_id(&s.from), "before_marker",
                                       s.before_marker, "ready", s.ready));
+    if (h->ended)
+        json_object_set_new(o, "ended", json_true());
     if (steps.n == 0)
         return;
     from = json_array();

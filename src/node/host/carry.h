@@ -10,7 +10,7 @@
 void mk_host_find_successor(struct mk_host *h);
 /** Is h a blank successor whose predecessor still does the work? */
 bool mk_host_awaits_marker(const struct mk_host *h);
-/** Adds `carry` and `carried_from` to a component's status, where they apply. */
+/** Adds `carry`, `carried_from` and `ended` to a component's status, where they apply. */
 void mk_host_put_carry(json_t *o, const struct mk_host *h);
 /** Serves the protocol "carried" (reader/carried.h). */
 int mk_carried_serve(struct mk_node *n);

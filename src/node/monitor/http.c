@@ -163,7 +163,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
         struct mk_group_status st;
         bool runs;
 
-        if (mk_host_marker(h).n > 0)
+        if (mk_host_marker(h).n > 0 || h->ended)
             continue; /* the other members of a retired component may leave */
         if (mk_standby_is_current(h->group) || mk_host_awaits_marker(h))
             continue;
