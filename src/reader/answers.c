@@ -74,6 +74,8 @@ static void answers_call_answer(struct mk_client_call *k, const struct mk_outcom
     mk_fault(&fault, status, "%.*s", (int)o->rule.n, o->rule.p);
     if (o->rule.n == 0)
         mk_fault(&fault, status, "%s", mk_strerror(status));
+    if (mk_refusal_carries(o->rule))
+        mk_chooser_advise(&k->client->chooser, &fault);
     mk_client_call_end(k, status, NULL, &fault);
 }
 

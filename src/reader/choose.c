@@ -343,6 +343,13 @@ struct mk_fault mk_chooser_advice(const struct mk_chooser *c)
                                                           : (struct mk_fault){{0}};
 }
 
+void mk_chooser_advise(const struct mk_chooser *c, struct mk_fault *io)
+{
+    const struct mk_fault reason = *io;
+
+    mk_fault(io, 0, "%s%s", mk_chooser_advice(c).text, reason.text);
+}
+
 bool mk_chooser_carried(const struct mk_chooser *c)
 {
     return c->report != NULL && c->report->carried != NULL && c->report->carried(c->report);

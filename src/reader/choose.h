@@ -73,6 +73,8 @@ void mk_chooser_served(struct mk_chooser *c, const struct mk_peer *peer);
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret);
 /** The report's advice, or an empty text. */
 struct mk_fault mk_chooser_advice(const struct mk_chooser *c);
+/** Puts that advice before the text of io. */
+void mk_chooser_advise(const struct mk_chooser *c, struct mk_fault *io);
 /** Every member of the roster lied, refused us, or has no such surface; or a majority refused us,
  * and the others cannot be reached: no use in waiting. */
 bool mk_chooser_hopeless(struct mk_chooser *c);

@@ -572,6 +572,11 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
     mk_lookups_inherit(c);
 }
 
+void mk_client_stay(struct mk_client *c)
+{
+    mk_lookups_inherit(c);
+}
+
 bool mk_client_is_busy(const struct mk_client *c)
 {
     mk_list_each_of (const struct mk_lookups, l, &c->lookups, node) {

@@ -224,6 +224,8 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
     }
     if (rv == 0)
         rv = mk_retired_fault(&fault, m->marker);
+    if (rv == MK_ERETIRED && mk_marker_carries(m->marker))
+        mk_chooser_advise(&l->chooser, &fault);
     lookups_reject(l, g, rv, &fault);
 }
 

@@ -68,8 +68,9 @@ uint64_t mk_carry_seat(const struct mk_state *s, const struct mk_peer *peer);
 
 struct mk_image;
 /** Freezes the successor's first state, as mk_state_freeze() does. plan and trust are what the
- * successor's files say. *ret_carry lacks only the state's hash, and is lent from arena.
- * MK_EINVALID: the marker names other files. MK_EMALFORMED: s came from a bad snapshot. */
+ * successor's files say. *ret_carry lacks only the state's hash and `other_attestation`, and is
+ * lent from arena. MK_EINVALID: the marker names other files. MK_EMALFORMED: s came from a bad
+ * snapshot. */
 int mk_carry_freeze(struct mk_state *s, struct mk_image **ret, struct mk_carry *ret_carry,
                     const struct mk_founding *plan, const struct mk_trust *trust,
                     struct mk_arena *arena, struct mk_fault *reterr);

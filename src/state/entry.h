@@ -105,13 +105,14 @@ MK_STRUCT_DECLARE(mk_admit, MK_ADMIT_TABLE)
 /* What a member of a deployment's last roster signs once it has derived the successor's first
  * state (carry.h). With a quorum of signatures it founds the successor, and moves readers. */
 MK_SEQ_DECLARE(mk_carry_earlier, mk_id)
-#define MK_CARRY_TABLE(F, S)                                                        \
-    F(S, mk_id, from)                                                               \
-    F(S, mk_id, last_roster)        /* its roster id at the marker */               \
-    F(S, mk_carry_earlier, earlier) /* its own latest predecessors, oldest first */ \
-    F(S, mk_id, content_hash)       /* this and the rest are the successor's */     \
-    F(S, mk_founding, founding)                                                     \
-    F(S, mk_trust, trust)                                                           \
+#define MK_CARRY_TABLE(F, S)                                                         \
+    F(S, mk_id, from)                                                                \
+    F(S, mk_id, last_roster)         /* its roster id at the marker */               \
+    F(S, mk_carry_earlier, earlier)  /* its own latest predecessors, oldest first */ \
+    F(S, mk_bool, other_attestation) /* see mk_acl_keeps_attestation() */            \
+    F(S, mk_id, content_hash)        /* this and the rest are the successor's */     \
+    F(S, mk_founding, founding)                                                      \
+    F(S, mk_trust, trust)                                                            \
     F(S, mk_id, state)
 MK_STRUCT_DECLARE(mk_carry, MK_CARRY_TABLE)
 #define MK_CARRIED_TABLE(F, S) \

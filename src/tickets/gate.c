@@ -491,6 +491,64 @@ bool mk_gate_wants_quote(const struct mk_acl_composition *acl, enum mk_scope sco
     return false;
 }
 
+/* The images that a clause accepts; none if it is not about images. */
+static struct mk_measurements_set gate_images(const struct mk_acl_clause *c)
+{
+    if (c->tag == mk_acl_clause_RequireTdx)
+        return (struct mk_measurements_set){&c->u.require_tdx.measurements, 1};
+    if (c->tag == mk_acl_clause_VerifyPeerTdx)
+        return (struct mk_measurements_set){&c->u.verify_peer_tdx.measurements, 1};
+    if (c->tag == mk_acl_clause_TdxInSet)
+        return c->u.tdx_in_set.set;
+    return c->tag == mk_acl_clause_PeerTdxInSet ? c->u.peer_tdx_in_set.set
+                                                : (struct mk_measurements_set){0};
+}
+
+static unsigned gate_required_level(const struct mk_acl_clause *c)
+{
+    return c->tag == mk_acl_clause_AttestationFloor ? c->u.attestation_floor.level
+                                                    : MK_LEVEL_TDX_REMOTE;
+}
+
+static bool gate_accepts_image(struct mk_measurements_set pins, const struct mk_measurements *image)
+{
+    struct mk_b48 unused;
+
+    for (size_t i = 0; i < pins.n; i++) {
+        if (gate_differ(&unused, &pins.v[i], image) == NULL)
+            return true;
+    }
+    return false;
+}
+
+static bool gate_implies(const struct mk_acl_clause *new, const struct mk_acl_clause *old)
+{
+    const struct mk_measurements_set images = gate_images(new);
+    bool implies = gate_is_about_quotes(new) &&
+                   gate_speaks_of(new, MK_SCOPE_HOST) == gate_speaks_of(old, MK_SCOPE_HOST) &&
+                   gate_required_level(new) >= gate_required_level(old);
+
+    if (old->tag == mk_acl_clause_AttestationFloor)
+        return implies;
+    for (size_t i = 0; i < images.n; i++)
+        implies &= gate_accepts_image(gate_images(old), &images.v[i]);
+    return implies && new->tag != mk_acl_clause_AttestationFloor;
+}
+
+bool mk_acl_keeps_attestation(const struct mk_acl_composition *old,
+                              const struct mk_acl_composition *new)
+{
+    for (size_t i = 0; i < old->clauses.n; i++) {
+        bool kept = !gate_is_about_quotes(&old->clauses.v[i]);
+
+        for (size_t k = 0; !kept && k < new->clauses.n; k++)
+            kept = gate_implies(&new->clauses.v[k], &old->clauses.v[i]);
+        if (!kept)
+            return false;
+    }
+    return !mk_gate_wants_quote(old, MK_SCOPE_READ) || mk_acl_gates_readers(new);
+}
+
 bool mk_gate_prepare(const struct mk_gate *g, const struct mk_peer *peer, enum mk_scope scope)
 {
     const struct mk_evidence *e;

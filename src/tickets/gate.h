@@ -10,5 +10,8 @@ void mk_gate_judge_member(const struct mk_gate *g, struct mk_verdict *ret,
                           const struct mk_bearer *bearer, enum mk_scope scope, uint64_t now_ms);
 /** Does a PeerList clause leave this peer out? With NULL: is there such a clause at all? */
 bool mk_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *peer);
+/** Does whatever meets the clauses of `new` about quotes also meet those of `old`? */
+bool mk_acl_keeps_attestation(const struct mk_acl_composition *old,
+                              const struct mk_acl_composition *new);
 
 #endif

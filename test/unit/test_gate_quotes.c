@@ -1,6 +1,8 @@
 /* test_gate_quotes.c - the clauses that want a TDX quote, over evidence of every kind. */
 #include "unit.h"
 
+#include "tickets/gate.h"
+
 #include <mosaik/ticket.h>
 #include <stdio.h>
 
@@ -289,6 +291,38 @@ static void test_collateral_does_not_count_early(void **state)
     refused(s, MK_SCOPE_WRITE, false, "not valid before");
 }
 
+static bool keeps(struct mk_acl_clause old, struct mk_acl_clause new)
+{
+    return mk_acl_keeps_attestation(&(struct mk_acl_composition){.clauses = {&old, 1}},
+                                    &(struct mk_acl_composition){.clauses = {&new, 1}});
+}
+
+static void test_only_a_stricter_acl_keeps_attestation(void **state)
+{
+    const struct mk_measurements images[] = {td(), {.mr_td = register_of(9)}};
+    const struct mk_acl_clause
+        one = {mk_acl_clause_RequireTdx, .u.require_tdx.measurements = images[0]},
+        other = {mk_acl_clause_RequireTdx, .u.require_tdx.measurements = images[1]},
+        firmware = {mk_acl_clause_RequireTdx, .u.require_tdx.measurements.mr_td = register_of(1)},
+        both = {mk_acl_clause_TdxInSet, .u.tdx_in_set.set = {images, 2}},
+        hosts = {mk_acl_clause_VerifyPeerTdx, .u.verify_peer_tdx.measurements = images[0]},
+        low = {mk_acl_clause_AttestationFloor, .u.attestation_floor.level = MK_LEVEL_TDX_REMOTE},
+        high = {mk_acl_clause_AttestationFloor,
+                .u.attestation_floor.level = MK_LEVEL_TDX_REMOTE + 1},
+        none = {mk_acl_clause_GateReaders}, with_readers[] = {one, none};
+    const struct mk_acl_composition open = {.clauses = {with_readers, 1}},
+                                    gated = {.clauses = {with_readers, 2}};
+
+    (void)state;
+    assert_true(keeps(one, one) && keeps(both, one) && keeps(firmware, one) && keeps(none, one));
+    assert_true(keeps(hosts, hosts) && keeps(low, one) && keeps(low, high));
+    assert_false(keeps(one, other) || keeps(one, both) || keeps(one, firmware) || keeps(one, none));
+    assert_false(keeps(one, hosts) || keeps(hosts, one) || keeps(one, high));
+    assert_false(keeps(high, low) || keeps(high, one));
+    assert_true(mk_acl_keeps_attestation(&open, &gated));
+    assert_false(mk_acl_keeps_attestation(&gated, &open));
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -300,6 +334,7 @@ int main(void)
         T(test_who_serves_may_run_one_of_several_images),
         T(test_what_is_no_evidence_refuses),
         T(test_the_ladder),
+        T(test_only_a_stricter_acl_keeps_attestation),
         T(test_software_asks_for_no_quote),
         T(test_measurements_want_the_platform_too),
         T(test_who_is_judged_by_which_clause),

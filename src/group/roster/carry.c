@@ -21,6 +21,7 @@
 #include "group/roster/reserved.h"
 #include "state/image.h"
 #include "state/retirement.h"
+#include "tickets/gate.h"
 
 #include <string.h>
 
@@ -215,6 +216,7 @@ static void carry_begin_copy(struct mk_carrying *x)
             : mk_fault(&why, MK_EINVALID, "the two deployments run different state machines");
 
     if (rv == 0) {
+        own.other_attestation = !mk_acl_keeps_attestation(&x->old->acl, &g->acl);
         mk_arena_done(&x->p.own_mem);
         mk_datum_copy(&x->p.own, &mk_carry_type, &own, &x->p.own_mem);
         mk_store_put(g->disk, &x->p.lsn, FACT_CARRY_FROM, MK_ID_BYTES(&x->from));

@@ -52,7 +52,13 @@ static void bond_report_said(struct mk_client_report *r, const struct mk_peer *p
 
 static struct mk_fault bond_report_advice(struct mk_client_report *r)
 {
-    return mk_bond_advice(mk_container_of(r, struct mk_bond, report));
+    const struct mk_bond *b = mk_container_of(r, struct mk_bond, report);
+    struct mk_fault advice;
+
+    if (b->state != MK_BOND_FAILED || b->error != MK_ERETIRED)
+        return mk_bond_advice(b);
+    mk_fault(&advice, 0, "%s; ", b->why.text);
+    return advice;
 }
 
 static bool bond_report_carried(struct mk_client_report *r)
@@ -327,6 +333,15 @@ void mk_bond_inherit(struct mk_bond *b, const struct mk_carry *c)
     bond_adopt(b, &d, &c->founding.roster, &(struct mk_trust){rule, rule != MK_TRUST_ALL},
                /* inherited= */ true);
     mk_bond_advance(b);
+}
+
+void mk_bond_refuse_successor(struct mk_bond *b)
+{
+    bond_fail(b, mk_fault(&b->why, MK_ERETIRED,
+                          "%.*s: its data continues under other attestation requirements "
+                          "than this file's; get the new file, and check its `acl`",
+                          (int)b->reference.label.n, b->reference.label.p));
+    mk_client_stay(b->client);
 }
 
 int mk_bond_follow(struct mk_bond *b, struct mk_follow **io, const struct mk_surface_spec *spec,

@@ -42,7 +42,7 @@ struct mk_bond_carried {
 static bool carried_may_move(const struct mk_bond *b)
 {
     if (!b->bound || !b->reference.operator_.some || b->reference.content_hash.some ||
-        b->hosts.n > 0)
+        b->hosts.n > 0 || b->state == MK_BOND_FAILED)
         return false;
     mk_list_each_of (const struct mk_bond_part, part, &b->parts, node) {
         if (!part->follows_state)
@@ -212,6 +212,12 @@ static void carried_end_round(struct mk_bond_carried *x)
     mk_bond_advance(b);
 }
 
+/* Whoever relies on attestation must see and accept other requirements, by taking the new file. */
+static bool carried_relies_on_quotes(const struct mk_bond *b)
+{
+    return b->reference.acl != NULL && mk_gate_wants_quote(b->reference.acl, MK_SCOPE_COMMITTEE);
+}
+
 static void carried_move(struct mk_bond_carried *x)
 {
     struct mk_arena arena = {0};
@@ -221,8 +227,12 @@ static void carried_move(struct mk_bond_carried *x)
 
     MK_ASSERT(rv == 0);
     mk_bond_remember_successor(x->bond, &c);
-    mk_buf_put(&x->ancestors, &c.carry.from, sizeof c.carry.from);
-    mk_bond_inherit(x->bond, &c.carry);
+    if (!c.carry.other_attestation || !carried_relies_on_quotes(x->bond)) {
+        mk_buf_put(&x->ancestors, &c.carry.from, sizeof c.carry.from);
+        mk_bond_inherit(x->bond, &c.carry);
+    } else {
+        mk_bond_refuse_successor(x->bond);
+    }
     mk_arena_done(&arena);
 }
 
@@ -292,7 +302,7 @@ static bool carried_has_something_to_lose(const struct mk_bond *b)
         if (part->is_lease)
             return true;
     }
-    return mk_client_is_busy(b->client);
+    return mk_client_is_busy(b->client) || carried_relies_on_quotes(b);
 }
 
 bool mk_carried_defers(struct mk_bond *b, uint64_t version)

@@ -33,6 +33,8 @@ bool mk_carried_trace(struct mk_bond *b);
 
 /** Moves the bond to the successor that a verified certificate names. Its calls go on there. */
 void mk_bond_inherit(struct mk_bond *b, const struct mk_carry *c);
+/** Ends the bond with MK_ERETIRED, since the successor has other attestation requirements. */
+void mk_bond_refuse_successor(struct mk_bond *b);
 
 /* --- memory.c --------------------------------------------------------------------------------- */
 
