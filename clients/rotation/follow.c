@@ -159,7 +159,7 @@ static int follow_take_record(struct following *x, struct mk_bytes record, bool 
     return write ? rotation_write(r, rotation_record_name(r, &d.deployment), record) : 0;
 }
 
-/** Keeps a ticket only if it is this node's, for one of the new deployments. */
+/** Keeps a ticket only if it is this node's, for a deployment that needs a new one. */
 static int follow_take_ticket(struct following *x, struct mk_bytes ticket)
 {
     struct rotation *r = &x->p.r;
@@ -170,7 +170,8 @@ static int follow_take_ticket(struct following *x, struct mk_bytes ticket)
     if (!mk_ticket_claims(&c, ticket) || !mk_peer_eq(&c.sub, x->self))
         return 0;
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (m->starts && mk_id_eq(&c.aud, &follow_new(m)->stable_id))
+        if ((m->starts || rotation_keeps_old_root(r, m)) &&
+            mk_id_eq(&c.aud, &follow_new(m)->stable_id))
             path = rotation_ticket_path(&r->arena, r->o->folder, &c.sub, &c.aud);
     }
     if (path == NULL || (rotation_read(r->o->loop, &stored, path, &r->arena, NULL) == 0 &&

@@ -113,6 +113,8 @@ const struct mk_key *rotation_authority(const struct rotation *r, const struct c
 bool rotation_ships(const struct rotation_side *side, enum coa_module_kind kind);
 /** Does that coalition's issuer admit to the component? */
 bool rotation_gates(const struct rotation_side *side, const struct mk_reference *component);
+/** Is it a member that stays as it is, and so goes on requiring tickets of the old root? */
+bool rotation_keeps_old_root(const struct rotation *r, const struct rotation_move *m);
 /** Are there new signers that run as nodes? */
 bool rotation_starts_signers(const struct rotation *r);
 /** What a step does in this rotation; NULL: it has nothing to do. */

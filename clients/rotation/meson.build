@@ -7,7 +7,8 @@ organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_year': files('test/test_year.c', 'test/hosts.c')}
 organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('test/live_standalone.py'),
                    'rotation_health': files('test/live_health.py')}
-organisms_heavy += {'carry': files('test/live_carry.py')}
+organisms_heavy += {'carry': files('test/live_carry.py'), 'carry_images': files('test/live_carry_images.py'),
+                    'carry_tickets': files('test/live_carry_tickets.py'), 'restore_hosts': files('test/live_restore_hosts.py')}
 organisms_heavy += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
 organisms_heavy += {'present_hosts': files('test/live_present_hosts.py')}

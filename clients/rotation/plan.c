@@ -43,6 +43,14 @@ bool rotation_gates(const struct rotation_side *side, const struct mk_reference 
            coa_acl_names_issuer(component->acl, &side->ids.tickets_root, own);
 }
 
+bool rotation_keeps_old_root(const struct rotation *r, const struct rotation_move *m)
+{
+    const struct coa_part *p = m->change.after;
+
+    return r->republishes && r->after.issuer.has_version0 && p != NULL && !m->starts &&
+           p->component.organism != NULL && rotation_gates(&r->before, &p->component.reference);
+}
+
 bool rotation_starts_signers(const struct rotation *r)
 {
     return r->republishes && r->after.issuer.has_version0 && !rotation_signs_offline(r, &r->after);

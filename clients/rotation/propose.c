@@ -404,6 +404,30 @@ static struct rotation_blobs propose_keep(struct rotation *r, struct mk_buf *lis
 }
 
 /** The stage of the release in the folder. A rotation that starts nothing has no release. */
+/* The hosts of such a member need these when its own operator moves it to the new root. */
+static void propose_add_member_tickets(struct rotation *r, struct mk_buf *tickets,
+                                       const struct rotation_release *release)
+{
+    struct mk_buf hosts = {0};
+
+    for (size_t i = 0; i < release->components.n; i++) {
+        const struct mk_peers *peers = &release->components.v[i].peers;
+
+        for (const struct mk_peer *p = peers->v; p < peers->v + peers->n; p++) {
+            if (mk_peer_among(p, (const void *)hosts.p, hosts.n / sizeof *p))
+                continue;
+            mk_buf_put(&hosts, p, sizeof *p);
+            for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+                if (rotation_keeps_old_root(r, m))
+                    propose_add_file(r, tickets,
+                                     rotation_ticket_path(&r->arena, r->o->folder, p,
+                                                          &m->change.after->ref.stable_id));
+            }
+        }
+    }
+    mk_buf_done(&hosts);
+}
+
 static int propose_read_stage(struct rotation *r, struct rotation_update *ret)
 {
     struct rotation_release release = {.stage = {rotation_stage_Running}};
@@ -422,6 +446,7 @@ static int propose_read_stage(struct rotation *r, struct rotation_update *ret)
                 r, &tickets,
                 rotation_ticket_path(&r->arena, r->o->folder, &c->peers.v[k], &c->stable_id));
     }
+    propose_add_member_tickets(r, &tickets, &release);
     *ret = (struct rotation_update){release.stage, rotation_seal_of(r), propose_keep(r, &records),
                                     propose_keep(r, &tickets)};
     return rv;

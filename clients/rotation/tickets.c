@@ -269,6 +269,12 @@ int rotation_issue_tickets(struct rotation *r)
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (m->starts && rotation_gates(r->new_home, &m->change.after->component.reference))
             rv = tickets_equip(r, &m->change.after->component.reference);
+        if (rotation_keeps_old_root(r, m))
+            rotation_note(r,
+                          "%s still requires tickets of the old root, so keep the old signers "
+                          "running; after this rotation, its operator writes the root %s into its "
+                          "`acl`, and rotates it with --keep-state",
+                          m->change.after->ref.role.p, MK_HEX(&r->after.ids.tickets_root));
     }
     if (rv == 0)
         rv = tickets_gather(r, &old);

@@ -6,6 +6,7 @@
 #include "rotation/release.h"
 
 #include <coalition/bind.h>
+#include <coalition/changes.h>
 #include <internal/carry.h>
 #include <internal/reserved.h>
 #include <mosaik/redeploy.h>
@@ -32,7 +33,8 @@ struct hosted {
     struct hosted *next; /* those of releases, newest first; then those of the node file */
     struct coa_node_component entry;
     struct mk_id stable_id, deployment;
-    const char *mark; /* to write once it is founded; NULL: none is due */
+    const char *mark;              /* to write once it is founded; NULL: none is due */
+    struct mk_acl_composition acl; /* of an organism that a release brought; else empty */
 };
 
 struct releases {
@@ -273,6 +275,25 @@ static void releases_consider(struct releases *r, struct mk_buf *candidates, str
     mk_buf_put(candidates, &c, sizeof c);
 }
 
+/* A member moves to a new ticket root after its coalition, whose release has the tickets. Only
+ * those of a root that an ACL names are taken, since the others would displace needed ones. */
+static void releases_consider_members(struct releases *r, struct mk_buf *candidates,
+                                      const struct release *x, struct mk_arena *arena)
+{
+    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        const char *path = rotation_ticket_path(arena, x->folder, r->peer, &h->stable_id);
+        struct mk_claims claims;
+        struct mk_bytes ticket;
+
+        if (h->acl.clauses.n > 0 &&
+            rotation_release_has(&x->manifest, MK_STR(ROTATION_COALITION)) &&
+            load_kept(arena, mk_files_beside(arena, r->config, mk_str_of(path)), &ticket, NULL) ==
+                0 &&
+            mk_ticket_claims(&claims, ticket) && coa_acl_names_issuer(&h->acl, &claims.iss, false))
+            releases_consider(r, candidates, mk_str_of(path), /* stated= */ false, arena);
+    }
+}
+
 static size_t releases_choose_tickets(struct releases *r, struct mk_str *ret,
                                       struct mk_arena *arena)
 {
@@ -290,6 +311,7 @@ static size_t releases_choose_tickets(struct releases *r, struct mk_str *ret,
 
             releases_consider(r, &candidates, mk_str_of(path), /* stated= */ false, arena);
         }
+        releases_consider_members(r, &candidates, x, arena);
     }
     v = (const void *)candidates.p;
     for (enum need need = 0; need < NEEDS; need++) {
@@ -390,6 +412,19 @@ static void releases_reserve_seat(struct releases *r, const struct release *x,
         mk_node_reserve_seat(node, &c->deployment, ran_before ? 0 : x->manifest.started_ms);
 }
 
+static void releases_note_acl(struct releases *r, struct hosted *h)
+{
+    struct coa_coalition_file f;
+
+    if (h->entry.component.p != NULL ||
+        coa_file_open(&f, mk_files_beside(&r->arena, r->config, h->entry.file), disk_loader(),
+                      NULL) != 0)
+        return;
+    if (f.alone != NULL)
+        mk_datum_copy(&h->acl, &mk_acl_composition_type, &f.alone->config.acl, &r->arena);
+    coa_coalition_file_done(&f);
+}
+
 static int releases_start_one(struct releases *r, const struct release *x,
                               const struct rotation_component *c, struct component_use use,
                               struct mk_fault *reterr)
@@ -424,9 +459,11 @@ static int releases_start_one(struct releases *r, const struct release *x,
     rv = each_component(r->config, &only, use, &r->arena, reterr);
     if (rv == 0 && from.some && use.node != NULL)
         mk_node_carry(use.node, &c->deployment, &from.v);
-    if (rv == 0)
-        r->hosted = mk_arena_copy(&r->arena, &new, sizeof new);
-    return rv;
+    if (rv != 0)
+        return rv;
+    releases_note_acl(r, &new);
+    r->hosted = mk_arena_copy(&r->arena, &new, sizeof new);
+    return 0;
 }
 
 /* It may come long after the start, and the members of the old deployment spread it too. */
