@@ -49,9 +49,19 @@ test('wheel', python, args: [apart, files('test_wheel.py'), coalition_exe], depe
 outside_args = [coalition_exe, meson.project_build_root(), get_option('b_sanitize')] + cc.cmd_array()
 test('projects', python, args: [apart, files('test_projects.py'), outside_args], depends: installed_targets,
      protocol: 'tap', suite: 'program', timeout: 300)
+own_carry_args = [apart, files('test_own_carry.py'), outside_args]
+own_carry_env = ['PYTHONPATH=' + meson.project_source_root() / 'clients/rotation/test']
+test('own_carry', python, args: own_carry_args, env: own_carry_env + ['LANGUAGE_OF_PROJECT=c'],
+     depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)
 if get_option('b_sanitize') == 'none' # the page builds with its own flags
   test('page_organism', python, args: [apart, files('../docs/test_organism.py'), outside_args],
        env: ['LANGUAGES=c python'], depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+  # Not in a network of its own, since cargo may have to download.
+  test('rust_own_carry', python, args: [files('test_own_carry.py'), outside_args],
+       env: ['PYTHONPATH=' + ':'.join([harness, meson.project_source_root() / 'clients/rotation/test']), 'PYTHONDONTWRITEBYTECODE=1',
+             'LANGUAGE_OF_PROJECT=rust', 'COALITION_LIB_DIR=' + meson.project_build_root() / 'src/ffi',
+             'CARGO_TARGET_DIR=' + meson.project_build_root() / 'test/rust/target'],
+       depends: installed_targets, protocol: 'tap', suite: 'rust', timeout: 900)
   test('rust_page_organism', python, args: [files('../docs/test_organism.py'), outside_args],
        env: harness_env + ['LANGUAGES=rust', 'CARGO_TARGET_DIR=' + meson.project_build_root() / 'test/rust/target'],
        depends: installed_targets, protocol: 'tap', suite: 'rust', timeout: 900)
