@@ -10,6 +10,7 @@
  * are not. A command that the group proves it never applied, since its session had ended, is sent
  * again in a new one. */
 #include "reader/client_int.h"
+#include "state/carry.h"
 
 #include "base/assert.h"
 
@@ -301,6 +302,29 @@ static void client_refuse_calls(struct mk_client *c)
     }
 }
 
+static struct mk_client_call *client_first_read(struct mk_client *c)
+{
+    mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        if (k->query || k->barrier)
+            return k;
+    }
+    return NULL;
+}
+
+/* A command may have been applied before the marker, so it waits for the members' answer. */
+static void client_retire_reads(struct mk_client *c)
+{
+    struct mk_fault fault = {MK_CARRY_RULE};
+    struct mk_client_call *k;
+
+    mk_chooser_advise(&c->chooser, &fault);
+    for (unsigned n = c->n_calls; n > 0 && !c->closed && (k = client_first_read(c)) != NULL; n--) {
+        mk_client_session_give(c, k->session, /* known= */ false);
+        k->session = NULL;
+        mk_client_call_end(k, MK_ERETIRED, NULL, &fault);
+    }
+}
+
 /* How long a member may be silent while calls wait: a stopped process should not cost its clients
  * more than an election. */
 static uint64_t client_patience_ns(const struct mk_client *c)
@@ -410,6 +434,8 @@ static void client_advance(struct mk_client *c)
     if (c->conv != NULL && c->turned_away[0] != '\0')
         mk_client_drop_member(c, MK_CLOSE_NONE, c->turned_away, /* lied= */ false);
     client_expire_calls(c);
+    if (c->stays && !c->closed)
+        client_retire_reads(c);
     if (c->closed || c->n_calls == 0)
         return;
     mk_client_move(c);
@@ -574,7 +600,9 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
 
 void mk_client_stay(struct mk_client *c)
 {
+    c->stays = true;
     mk_lookups_inherit(c);
+    mk_client_wake(c);
 }
 
 bool mk_client_is_busy(const struct mk_client *c)

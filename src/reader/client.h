@@ -61,7 +61,7 @@ void mk_client_close(struct mk_client *c);
  * callback of c. */
 void mk_client_inherit(struct mk_client *c, const struct mk_component *component,
                        struct mk_reader_memory *memory);
-/** The owner will not move to the successor after all, so look-ups that wait for that ask again. */
+/** The owner will not move to the successor after all, so reads end with MK_ERETIRED. */
 void mk_client_stay(struct mk_client *c);
 /** Is a call or a look-up open? */
 bool mk_client_is_busy(const struct mk_client *c);

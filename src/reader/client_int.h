@@ -40,6 +40,7 @@ struct mk_client {
     struct mk_conv *conv;
     struct mk_peer peer; /* the member in use */
     bool blocked;
+    bool stays; /* see mk_client_stay() */
     uint64_t heard_ns;
     uint64_t answered_ns; /* a call, or when they began to wait */
     uint64_t oldest_ns;   /* since when the oldest call is that, at this member */
