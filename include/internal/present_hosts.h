@@ -17,6 +17,7 @@ struct coa_loader;
 /* These two edit the text of a coalition file, an organism file or a handshake. They change no id,
  * and do not check the result. Their errors are those of coa_text_set(). */
 
+/** Replaces `peers`. */
 int coa_amend_peers(struct mk_buf *io_text, struct coa_contacts peers, struct mk_fault *reterr);
 
 /** Another deployment of a member organism. */

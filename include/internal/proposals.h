@@ -62,18 +62,18 @@ MK_STRUCT_DECLARE(mk_proposal_update, MK_PROPOSAL_UPDATE_TABLE)
 MK_OPTION_DECLARE(mk_opt_proposal_update, mk_proposal_update)
 
 /** An owner's decision, signed with its member's key; the highest number replaces the others. */
-#define MK_PROPOSAL_DECISION_TABLE(F, S) \
-    F(S, mk_peer, peer)                  \
-    F(S, mk_u64, number)                 \
-    F(S, mk_bool, agrees)                \
+#define MK_PROPOSAL_DECISION_TABLE(F, S)                    \
+    F(S, mk_peer, peer)                                     \
+    F(S, mk_u64, number)                                    \
+    F(S, mk_bool, agrees) /* false: refused or withdrawn */ \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(mk_proposal_decision, MK_PROPOSAL_DECISION_TABLE)
 MK_SEQ_DECLARE(mk_proposal_decisions, mk_proposal_decision) /* sorted by peer */
 
-#define MK_PROPOSAL_RECORD_TABLE(F, S)   \
-    F(S, mk_proposal_header, header)     \
-    F(S, mk_signature, signature)        \
-    F(S, mk_opt_proposal_update, update) \
+#define MK_PROPOSAL_RECORD_TABLE(F, S)                                  \
+    F(S, mk_proposal_header, header)                                    \
+    F(S, mk_signature, signature) /* the proposer's, over the header */ \
+    F(S, mk_opt_proposal_update, update)                                \
     F(S, mk_proposal_decisions, decisions)
 MK_STRUCT_DECLARE(mk_proposal_record, MK_PROPOSAL_RECORD_TABLE)
 

@@ -144,8 +144,8 @@ int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_iss
     if (rv == 0 && !mk_id_eq(&t.class, root))
         rv = mk_fault(
             reterr, MK_EREFUSED,
-            "it is from issuer %.16s, but this ACL names issuer %.16s; show a ticket of that one, "
-            "or have the operator rotate the component to the other",
+            "it is from issuer %.16s, but this ACL names issuer %.16s; if the issuer was rotated, "
+            "get a ticket of that one, or have the operator rotate the component too",
             MK_HEX(&t.class), MK_HEX(root));
     if (rv == 0)
         rv = ticket_body(&claims, t.data, &arena, issuers, root, reterr);
