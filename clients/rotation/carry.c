@@ -68,29 +68,10 @@ int rotation_plan_carry(struct rotation *r, struct rotation_move *m)
     return m->carries ? carry_check_trust(r, c) : 0;
 }
 
-static bool carry_is_spanned_by(const struct coa_part *p, const struct coa_organism_file *other)
-{
-    for (size_t i = 0; other != NULL && i < other->config.organisms.n; i++) {
-        if (mk_id_eq(&other->config.organisms.v[i].stable_id, &p->ref.stable_id))
-            return true;
-    }
-    return false;
-}
-
 void rotation_describe_carry(struct rotation *r, const struct rotation_move *m)
 {
-    const struct coa_coalition_file *home = &r->new_home->file;
-    const struct coa_part *p = m->change.after;
-
     rotation_note(r, "the new %s keeps the state; writes pause briefly at the step `retire`",
-                  p->ref.role.p);
-    for (size_t i = 0; home->organisms != NULL && i < home->config.organisms.n; i++) {
-        if (carry_is_spanned_by(p, home->organisms[i].organism))
-            rotation_note(r,
-                          "%s observes %s, and takes the new deployment for a new history, so it "
-                          "will see the retained commits a second time",
-                          home->config.organisms.v[i].role.p, p->ref.role.p);
-    }
+                  m->change.after->ref.role.p);
 }
 
 /* --- what members say ------------------------------------------------------------------------- */

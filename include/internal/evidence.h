@@ -33,7 +33,8 @@ struct mk_burst {
 void mk_burst_free(struct mk_burst *b); /* NULL is fine */
 
 /** As mk_evidence_feed_open(), but no retained commit is left out, and a keyed surface also begins
- * behind `after`. `burst` takes the place of cbs->evidence, and is given each burst. */
+ * behind `after`. `burst` takes the place of cbs->evidence, and is given each burst. The
+ * bond may move to a successor that keeps the state, which the owner must prove (carry.h). */
 int mk_evidence_feed_bursts(struct mk_bond *b, struct mk_evidence_feed **ret,
                             const struct mk_evidence_surface *surface, uint64_t after,
                             const struct mk_id *after_commit,

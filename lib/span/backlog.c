@@ -3,6 +3,8 @@
  * Each Run follows from the state and the burst alone, so any peer can send the next. */
 #include "span/driver.h"
 
+#include <internal/carry.h>
+
 #define RUN_BYTES (128u << 10)  /* of payloads, unless there is only one */
 #define ITEM_BYTES (160u << 10) /* only a map's CompareSet of two large values has more */
 
@@ -21,6 +23,12 @@ static const struct mk_id *backlog_hash(const struct mk_burst *b, uint64_t index
     return index < b->first ? &b->before : &backlog_at(b, index)->hash;
 }
 
+/* It is never sent: the successor has another commit at that index (carry.c). */
+static bool backlog_carries(const struct mk_burst_commit *c)
+{
+    return c->marker && !c->omitted && mk_marker_carries(c->payload);
+}
+
 bool span_burst_exhibit(const struct mk_burst *b, struct mk_exhibit *ret, uint64_t index,
                         const struct mk_evidence_surface *cited)
 {
@@ -32,13 +40,14 @@ bool span_burst_exhibit(const struct mk_burst *b, struct mk_exhibit *ret, uint64
     ret->before = *backlog_hash(b, index - 1);
     ret->marker = c->marker;
     ret->payload = c->payload;
-    return !c->omitted && c->payload.n <= MK_EVIDENCE_PAYLOAD_MAX &&
+    return !c->omitted && !backlog_carries(c) && c->payload.n <= MK_EVIDENCE_PAYLOAD_MAX &&
            mk_evidence_clock(cited, index, c->marker, c->payload, &ret->pointer.clock) == 0;
 }
 
 uint64_t span_burst_next(const struct mk_burst *b, uint64_t index)
 {
-    while (index <= backlog_last(b) && backlog_at(b, index)->payload.n > ITEM_BYTES)
+    while (index <= backlog_last(b) &&
+           (backlog_at(b, index)->payload.n > ITEM_BYTES || backlog_carries(backlog_at(b, index))))
         index++;
     return index;
 }
@@ -53,7 +62,7 @@ static struct span_items backlog_items(const struct mk_burst *b, uint64_t first,
         const struct mk_burst_commit *c = backlog_at(b, first + n);
 
         bytes += c->payload.n;
-        if (c->omitted || (n > 0 && bytes > RUN_BYTES))
+        if (c->omitted || backlog_carries(c) || (n > 0 && bytes > RUN_BYTES))
             break;
         v[n] = c->payload;
     }

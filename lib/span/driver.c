@@ -338,6 +338,13 @@ static void driver_hand_over(struct span_driver *d, struct span_source *src)
     mk_arena_done(&arena);
 }
 
+static void driver_cross(struct span_driver *d, struct span_source *src)
+{
+    src->sent = driver_next_exec(d);
+    d->turn = src->seat + 1;
+    driver_execute(d, mk_buf_bytes(&src->command), /* full_run= */ false);
+}
+
 /* Would data be judged at a time that is long past? Then this sets machine time going. */
 static bool driver_waits_for_time(struct span_driver *d, const struct span_waiting *w)
 {
@@ -375,6 +382,8 @@ static void driver_choose(struct span_driver *d)
 
         if (src->handed_over && driver_may_send(d, src->handed_ns))
             driver_hand_over(d, src);
+        else if (src->command.n > 0 && driver_may_send(d, src->crossing_ns))
+            driver_cross(d, src);
         /* In this order, so that machine time reaches the end of a waiting voice's minute. */
         if (w == NULL || driver_waits_for_time(d, w) || driver_allowance(d, src) == 0)
             continue;
@@ -423,7 +432,7 @@ static void driver_turn(struct mk_task *t)
     for (size_t i = 0; i < d->n_sources; i++) {
         span_source_sync(d->sources[i]);
         waits = waits || d->sources[i]->queued > 0 || d->sources[i]->handed_over ||
-                d->sources[i]->paused_ns > now;
+                d->sources[i]->crossing || d->sources[i]->paused_ns > now;
     }
     if (d->executing == 0 && now >= d->retry_ns)
         driver_choose(d);

@@ -2,6 +2,7 @@
  *
  *   source.c  follows one member, and queues the commits that the state does not have yet
  *   backlog.c cuts a burst into the commands that prove it
+ *   carry_driver.c  brings the state along when a member carries its own to a new deployment
  *   driver.c  decides which command goes next
  *   report.c  status and metrics */
 #ifndef ORGANISMS_SPAN_DRIVER_H
@@ -49,6 +50,10 @@ struct span_source {
     bool handed_over;         /* the bond follows a later operator than the state */
     uint64_t handed_ns;       /* since when */
     struct mk_id deployment;  /* that the feeds follow */
+    struct mk_id traced;      /* the deployment whose predecessors were asked for last */
+    bool crossing;            /* the feeds wait until the state has followed a carry */
+    uint64_t crossing_ns;     /* since when */
+    struct mk_buf command;    /* that takes it further, or empty */
     struct span_feed feeds[SPAN_CITED_MAX];
     struct mk_list queue; /* of span_waiting, oldest first */
     size_t queued, queued_bytes;
@@ -100,6 +105,15 @@ void span_source_pause(struct span_source *src, const char *why);
 struct span_waiting *span_source_next(const struct span_source *src, const struct span_waiting *w);
 /** Where the state stands on one of its surfaces. */
 struct span_cursor span_source_cursor(const struct span_source *src, unsigned surface);
+
+/* carry_driver.c */
+enum span_crossing {
+    SPAN_CROSSING_NONE,     /* the bond's deployment can be read */
+    SPAN_CROSSING_WAITS,    /* for the members' answers, or for src->command */
+    SPAN_CROSSING_OUTDATED, /* for SPAN_REVISION_RUNS */
+};
+/** Compares the state with src->deployment, which is the bond's, and sets src->command. */
+enum span_crossing span_source_cross(struct span_source *src);
 
 /* backlog.c */
 /** Fills in the exhibit of commit `index`, except its links. False: it cannot be one. */

@@ -17,6 +17,7 @@ MK_STRUCT_DEFINE(span_enrol, "Enrol", SPAN_ENROL_TABLE)
 MK_STRUCT_DEFINE(span_dismiss, "Dismiss", SPAN_DISMISS_TABLE)
 MK_STRUCT_DEFINE(span_own, "Own", SPAN_OWN_TABLE)
 MK_STRUCT_DEFINE(span_handover, "SpanHandover", SPAN_HANDOVER_TABLE)
+MK_STRUCT_DEFINE(span_carry, "SpanCarry", SPAN_CARRY_TABLE)
 MK_ENUM_DEFINE(span_command, "SpanCommand", SPAN_COMMAND_TABLE)
 
 #define AWAKE_MS 1000u
@@ -81,7 +82,8 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
                             const struct mk_exhibits *evidence)
 {
     if ((c->tag == span_command_Observe || c->tag == span_command_Seal ||
-         c->tag == span_command_Skip || c->tag == span_command_Handover) &&
+         c->tag == span_command_Skip || c->tag == span_command_Handover ||
+         c->tag == span_command_Carry) &&
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only this organism's own committee observes and seals");
     /* A liar can hold the revision back, and have commits dropped by the old rules. */
@@ -106,6 +108,8 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
         return span_apply_handover(s, a, &c->u.handover);
     case span_command_AcceptGaps:
         return span_apply_accept(s, a, &c->u.accept_gaps);
+    case span_command_Carry:
+        return span_apply_carry(s, a, &c->u.carry);
     case span_command_Own:
         break;
     }
@@ -124,8 +128,8 @@ static const struct span_command *machine_decode(const struct mk_machine *m, str
     if (m->revision >= 2 && command.n > 0 && command.p[0] == span_command_Handover)
         last = span_command_Handover;
     if (m->revision >= SPAN_REVISION_RUNS && command.n > 0 &&
-        command.p[0] == span_command_AcceptGaps)
-        last = span_command_AcceptGaps;
+        (command.p[0] == span_command_AcceptGaps || command.p[0] == span_command_Carry))
+        last = command.p[0];
     return mk_apply_command_until(a, &span_command_type, last, command);
 }
 
@@ -212,6 +216,7 @@ static void machine_free(struct mk_machine *m)
     coa_table_clear(&s->checkpoints);
     coa_table_clear(&s->missing);
     coa_table_clear(&s->consents);
+    coa_table_clear(&s->lineage);
     mk_free(s);
 }
 
@@ -257,6 +262,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
         (struct coa_table){&span_checkpoint_type, COA_KEY_SIZE(span_checkpoint, index)};
     s->missing = (struct coa_table){&span_missing_type, COA_KEY_SIZE(span_missing, number)};
     s->consents = (struct coa_table){&span_consent_type, COA_KEY_SIZE(span_consent, peer)};
+    s->lineage = (struct coa_table){&span_lineage_type, COA_KEY_SIZE(span_lineage, deployment)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);

@@ -288,6 +288,13 @@ static void member_deploy(struct span *s, struct span_seat *seat, const struct m
 {
     struct span_history *h = span_seat_history(seat, &r->deployment), present;
 
+    if (span_is_superseded(s, seat, &r->deployment)) {
+        /* The committee's certificate has overtaken this record, so only its signer counts. */
+        seat->record.version = r->version;
+        seat->record.operator= r->operator;
+        seat->record.signature = r->signature;
+        return;
+    }
     if (seat->n_histories > 0 && h != seat->histories && seat->member.role != SPAN_FABRIC &&
         span_needs_every_commit(s, seat))
         span_missing_add_ends(s, seat);
@@ -351,7 +358,8 @@ int span_apply_handover(struct span *s, struct mk_apply *a, const struct span_ha
         return mk_refuse(a, "chain: no signed hand-overs lead from the enrolled key to this one");
     if (member_check_record(s, a, &(struct span_enrol){seat->member.role, *r}, seat) != 0)
         return MK_EREFUSED;
-    if (seat->n_histories == 0 || !member_has_roster(seat, &r->roster)) {
+    if (seat->n_histories == 0 ||
+        (!member_has_roster(seat, &r->roster) && !span_is_superseded(s, seat, &r->deployment))) {
         mk_evidence_book_done(&seat->book); /* it rests on a roster that the former key named */
         seat->activity.heard = span_now(s);
     }

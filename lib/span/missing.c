@@ -55,6 +55,18 @@ void span_missing_add_ends(struct span *s, const struct span_seat *seat)
     }
 }
 
+void span_missing_remove_end(struct span *s, const struct span_seat *seat, unsigned surface,
+                             const struct span_cursor *cursor)
+{
+    struct span_missing *end =
+        coa_table_find(&s->missing, &(struct span_missing){mk_member_id_of(&seat->member.stable_id),
+                                                           (uint8_t)surface, .replaced = true});
+
+    if (end != NULL && !cursor->retired && end->first == mk_add_sat(cursor->index, 1) &&
+        --end->count == 0)
+        coa_table_remove(&s->missing, end);
+}
+
 uint64_t span_missing_count(const struct span *s, const struct mk_member_id *member)
 {
     const struct coa_range range = coa_table_range(&s->missing, member, sizeof *member);

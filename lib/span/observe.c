@@ -66,6 +66,8 @@ static int observe_resolve(struct span *s, const struct mk_evidence_pointer *p, 
         e.chain.n = 0;
         rv = mk_evidence_resolve(&seat->book, &anchor, &e, &ret->commit, reterr);
     }
+    if (rv == 0 && span_awaits_carry(s, seat, &p->surface, e.index, &e.before))
+        return mk_fault(reterr, MK_EREFUSED, SPAN_AWAITS_CARRY);
     ret->seat = seat;
     ret->forked = rv == MK_ECONFLICT;
     return ret->forked ? 0 : rv;
@@ -73,7 +75,7 @@ static int observe_resolve(struct span *s, const struct mk_evidence_pointer *p, 
 
 bool span_contradicts(const struct span_cursor *last, const struct mk_exhibit *e)
 {
-    if (last->index == 0)
+    if (!span_cursor_has_hash(last))
         return false;
     if (e->index == last->index)
         return !mk_id_eq(&e->pointer.commit, &last->commit);
@@ -148,7 +150,8 @@ static void observe_gap(struct span *s, struct mk_apply *a, const struct span_se
 void span_pass(struct span *s, struct mk_apply *a, const struct span_seat *seat,
                struct span_cursor *cursor, const struct mk_resolved *c)
 {
-    if (c->index <= cursor->index || cursor->retired)
+    if (c->index <= cursor->index || cursor->retired ||
+        span_is_carry_marker(s, c->marker, c->payload))
         return;
     if (c->index - cursor->index > 1)
         observe_gap(s, a, seat, cursor->index, c);

@@ -179,7 +179,8 @@ static bool run_contradicts(const struct span *s, const struct running *r)
 
         if (c != NULL && !mk_id_eq(&c->commit, &r->hashes[i]))
             return true;
-        if (index > 0 && index == r->cursor->index && !mk_id_eq(&r->cursor->commit, &r->hashes[i]))
+        if (span_cursor_has_hash(r->cursor) && index == r->cursor->index &&
+            !mk_id_eq(&r->cursor->commit, &r->hashes[i]))
             return true;
     }
     return false;
@@ -250,6 +251,8 @@ int span_apply_run(struct span *s, struct mk_apply *a, struct mk_bytes in)
     rv = r.run->head.some ? run_verify_head(s, &r, &why) : run_verify_checkpoint(s, &r, &why);
     if (rv != 0 && rv != MK_ECONFLICT)
         return mk_refuse(a, "run: %.140s", why.text);
+    if (rv == 0 && span_awaits_carry(s, r.seat, &r.surface, r.run->after + 1, &r.run->before))
+        return mk_refuse(a, "run: " SPAN_AWAITS_CARRY);
     if (rv == MK_ECONFLICT || run_contradicts(s, &r)) {
         r.seat->activity.bars |= SPAN_FORKED;
     } else {

@@ -108,6 +108,7 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
         coa_table_save(&s->checkpoints, out);
         coa_table_save(&s->missing, out);
         coa_table_save(&s->consents, out);
+        coa_table_save(&s->lineage, out);
     }
     mk_encode(out, &span_saved_type, &saved);
     mk_buf_done(&inner);
@@ -191,6 +192,7 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
     coa_table_clear(&span_of(m)->checkpoints);
     coa_table_clear(&span_of(m)->missing);
     coa_table_clear(&span_of(m)->consents);
+    coa_table_clear(&span_of(m)->lineage);
     if (m->revision > 0) {
         coa_table_load(&span_of(m)->barred, &in);
         coa_table_load(&span_of(m)->gaps, &in);
@@ -199,6 +201,7 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
         coa_table_load(&span_of(m)->checkpoints, &in);
         coa_table_load(&span_of(m)->missing, &in);
         coa_table_load(&span_of(m)->consents, &in);
+        coa_table_load(&span_of(m)->lineage, &in);
     }
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED,

@@ -257,8 +257,8 @@ static void source_open_feeds(struct span_source *src)
         if (last.retired || f->queued > 0 || !coa_follower_idle(&f->follower))
             continue;
         f->schema = mk_surface_schema(cited[i].spec);
-        f->last = last.index;
-        coa_follower_start(&f->follower, src->bond, &cited[i], last.index, &last.commit);
+        f->last = span_cursor_has_hash(&last) ? last.index : 0;
+        coa_follower_start(&f->follower, src->bond, &cited[i], f->last, &last.commit);
     }
 }
 
@@ -289,6 +289,8 @@ static void source_unbind(struct span_source *src)
     src->bond = NULL;
     src->failed = false;
     src->handed_over = false;
+    src->crossing = false;
+    src->traced = MK_ZERO_ID;
 }
 
 void span_source_pause(struct span_source *src, const char *why)
@@ -344,6 +346,25 @@ static bool source_finishes_deployment(const struct span_source *src,
            mk_id_eq(&source_seat(src)->record.deployment, &src->deployment);
 }
 
+static void source_notice_carry(struct span_source *src)
+{
+    const enum span_crossing crossing = span_source_cross(src);
+
+    if (crossing == SPAN_CROSSING_NONE) {
+        if (src->crossing && !src->suspect)
+            src->trouble.text[0] = '\0';
+        src->crossing = false;
+        return;
+    }
+    if (!src->crossing)
+        src->crossing_ns = mk_now(src->driver->loop);
+    src->crossing = true;
+    source_close_feeds(src);
+    if (crossing == SPAN_CROSSING_OUTDATED)
+        source_note(src, "it has carried its state to a new deployment, which waits until every "
+                         "member of this committee is upgraded and running");
+}
+
 static void source_follow(struct span_source *src)
 {
     uint64_t enrolled = source_seat(src)->record.version;
@@ -361,7 +382,8 @@ static void source_follow(struct span_source *src)
             source_close_feeds(src);
         src->deployment = bond.deployment;
         source_notice_handover(src);
-        if (!src->failed)
+        source_notice_carry(src);
+        if (!src->failed && !src->crossing)
             source_open_feeds(src);
     }
 }
@@ -415,6 +437,7 @@ static void source_check_queue(struct span_source *src)
 
 void span_source_sync(struct span_source *src)
 {
+    mk_buf_clear(&src->command);
     if (memcmp(&src->member, &source_seat(src)->member, sizeof src->member) != 0)
         source_change_hands(src);
     if (source_seat(src)->activity.bars != 0) {
@@ -447,5 +470,6 @@ struct span_source *span_source_new(struct span_driver *d, size_t seat)
 void span_source_free(struct span_source *src)
 {
     source_unbind(src);
+    mk_buf_done(&src->command);
     mk_free(src);
 }

@@ -126,16 +126,22 @@ MK_STRUCT_DECLARE(span_handover, SPAN_HANDOVER_TABLE)
     F(S, mk_member_id, member)  \
     F(S, mk_u64, missing) /* how many; a gap that the sender has not seen refuses the command */
 MK_STRUCT_DECLARE(span_accept, SPAN_ACCEPT_TABLE)
-#define SPAN_COMMAND_TABLE(F, S)                                                                 \
-    F(S, Observe, 0, span_observe, observe)       /* from the roster; answers pc(SpanCounts) */  \
-    F(S, Seal, 1, mk_unit, seal)                  /* from the roster; ends what is due */        \
-    F(S, Enrol, 2, span_enrol, enrol)             /* a new member, or a newer record of one */   \
-    F(S, Dismiss, 3, span_dismiss, dismiss)       /* from our operator or the member's */        \
-    F(S, Own, 4, span_own, own)                   /* for span_rules.command */                   \
-    F(S, Skip, 5, span_skip, skip)                /* from the roster */                          \
-    F(S, Handover, 6, span_handover, handover)    /* from the roster; revision 2 */              \
-    F(S, AcceptGaps, 7, span_accept, accept_gaps) /* from our operator or the roster; revision 3 \
-                                                   */
+/** A member's committee has carried its state to a new deployment (spec/committees.md). */
+#define SPAN_CARRY_TABLE(F, S)                                                           \
+    F(S, mk_member_id, member)                                                           \
+    F(S, mk_roster_changes, chain) /* from the enrolled roster to the one that signed */ \
+    F(S, mk_blob, carried)         /* pc(Carried) */
+MK_STRUCT_DECLARE(span_carry, SPAN_CARRY_TABLE)
+#define SPAN_COMMAND_TABLE(F, S)                                                                \
+    F(S, Observe, 0, span_observe, observe)       /* from the roster; answers pc(SpanCounts) */ \
+    F(S, Seal, 1, mk_unit, seal)                  /* from the roster; ends what is due */       \
+    F(S, Enrol, 2, span_enrol, enrol)             /* a new member, or a newer record of one */  \
+    F(S, Dismiss, 3, span_dismiss, dismiss)       /* from our operator or the member's */       \
+    F(S, Own, 4, span_own, own)                   /* for span_rules.command */                  \
+    F(S, Skip, 5, span_skip, skip)                /* from the roster */                         \
+    F(S, Handover, 6, span_handover, handover)    /* from the roster; revision 2 */             \
+    F(S, AcceptGaps, 7, span_accept, accept_gaps) /* from our operator or roster; revision 3 */ \
+    F(S, Carry, 8, span_carry, carry)             /* from the roster; revision 3 */
 MK_ENUM_DECLARE(span_command, SPAN_COMMAND_TABLE)
 /** Appends a command as it travels. evidence: one exhibit a pointer of an Observe; else NULL. */
 void span_command_put(struct mk_buf *out, const struct span_command *c,

@@ -5,6 +5,7 @@
  *   cards.c    who is attested             snapshot.c  all of it as bytes
  *   vacancies.c  how seats come back      gaps.c      who may pass over commits
  *   runs.c     backlogs of any length      missing.c   what was passed over
+ *   carry.c    members that keep their state
  *
  * Whatever has a fixed size is a datum, so the codec writes and checks it in snapshots. */
 #ifndef ORGANISMS_SPAN_STATE_H
@@ -27,9 +28,9 @@ enum span_bar {
 };
 
 /** The last commit that was observed of a surface. */
-#define SPAN_CURSOR_TABLE(F, S) \
-    F(S, mk_u64, index)         \
-    F(S, mk_id, commit)         \
+#define SPAN_CURSOR_TABLE(F, S)                                  \
+    F(S, mk_u64, index)                                          \
+    F(S, mk_id, commit)    /* zero: it is not known (carry.c) */ \
     F(S, mk_bool, retired) /* it was the marker */
 MK_STRUCT_DECLARE(span_cursor, SPAN_CURSOR_TABLE)
 
@@ -130,6 +131,13 @@ MK_STRUCT_DECLARE(span_missing, SPAN_MISSING_TABLE)
     F(S, mk_u64, missing)
 MK_STRUCT_DECLARE(span_consent, SPAN_CONSENT_TABLE)
 
+/** A deployment that a verified certificate of a carry names. */
+#define SPAN_LINEAGE_TABLE(F, S) \
+    F(S, mk_member_id, member)   \
+    F(S, mk_id, deployment)      \
+    F(S, mk_bool, superseded) /* it has handed its state to a successor */
+MK_STRUCT_DECLARE(span_lineage, SPAN_LINEAGE_TABLE)
+
 /** Where a member sits. */
 #define SPAN_SEATED_TABLE(F, S) \
     F(S, mk_member_id, member)  \
@@ -171,10 +179,10 @@ struct span {
     size_t n_seats;
     struct span_open_case *by_key[SPAN_CASES_ROOM], *by_due[SPAN_CASES_ROOM];
     size_t n_cases;
-    struct coa_table cards;                          /* of span_card */
-    struct coa_table barred;                         /* of span_barred; from revision 1 */
-    struct coa_table gaps;                           /* of span_gap; from revision 1 */
-    struct coa_table checkpoints, missing, consents; /* from SPAN_REVISION_RUNS */
+    struct coa_table cards;                                   /* of span_card */
+    struct coa_table barred;                                  /* of span_barred; from revision 1 */
+    struct coa_table gaps;                                    /* of span_gap; from revision 1 */
+    struct coa_table checkpoints, missing, consents, lineage; /* from SPAN_REVISION_RUNS */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)
@@ -224,6 +232,26 @@ int span_seats_admit(const struct span *s, struct mk_apply *a, const struct mk_p
 struct span_seat *span_seat_take(struct span *s, const struct span_member *m);
 /** Forgets its oldest deployments beyond SPAN_HISTORIES_MAX. */
 void span_seat_trim(struct span *s, struct span_seat *seat);
+void span_seat_forget_history(struct span *s, struct span_seat *seat, size_t i);
+
+/* carry.c */
+int span_apply_carry(struct span *s, struct mk_apply *a, const struct span_carry *c);
+/** NULL: no verified certificate names that deployment. */
+const struct span_lineage *span_lineage_of(const struct span *s, const struct span_seat *seat,
+                                           const struct mk_id *deployment);
+bool span_is_superseded(const struct span *s, const struct span_seat *seat,
+                        const struct mk_id *deployment);
+/** Might the enrolled deployment have commits that were observed in another one? */
+bool span_origin_is_open(const struct span *s, const struct span_seat *seat);
+/** Is that so, and does commit `index`, which continues `before`, show that it has a predecessor?
+ */
+bool span_awaits_carry(const struct span *s, const struct span_seat *seat,
+                       const struct mk_id *surface, uint64_t index, const struct mk_id *before);
+/** Is it the marker of a carry? That is no commit of the successor, so cursors stay before it. */
+bool span_is_carry_marker(const struct span *s, bool marker, struct mk_bytes payload);
+bool span_cursor_has_hash(const struct span_cursor *cursor);
+#define SPAN_AWAITS_CARRY \
+    "its deployment continues another; if this lasts, enrol a Deployment with its first roster"
 
 /* observe.c */
 /** How many more of the member's commits may be observed now. The rest must wait. */
@@ -273,6 +301,9 @@ void span_missing_add(struct span *s, const struct span_seat *seat,
                       const struct mk_surface_spec *spec, uint64_t first, uint64_t last);
 /** Records each surface of the member's present deployment that was not read to its marker. */
 void span_missing_add_ends(struct span *s, const struct span_seat *seat);
+/** Takes that back for one cursor, since the successor has the commits after it. */
+void span_missing_remove_end(struct span *s, const struct span_seat *seat, unsigned surface,
+                             const struct span_cursor *cursor);
 uint64_t span_missing_count(const struct span *s, const struct mk_member_id *member);
 void span_missing_forget(struct span *s, const struct mk_member_id *member);
 int span_apply_accept(struct span *s, struct mk_apply *a, const struct span_accept *accept);

@@ -88,7 +88,7 @@ int span_seats_admit(const struct span *s, struct mk_apply *a, const struct mk_p
     return mk_cap_admit(a, &cap, mk_apply_sender(a), vacancy_held(s, s->n_seats, operator_), 1);
 }
 
-static void vacancy_forget_history(struct span *s, struct span_seat *seat, size_t i)
+void span_seat_forget_history(struct span *s, struct span_seat *seat, size_t i)
 {
     const struct mk_member_id member = mk_member_id_of(&seat->member.stable_id);
     struct span_history *h = &seat->histories[i];
@@ -101,7 +101,7 @@ static void vacancy_forget_history(struct span *s, struct span_seat *seat, size_
 void span_seat_trim(struct span *s, struct span_seat *seat)
 {
     while (seat->n_histories > SPAN_HISTORIES_MAX)
-        vacancy_forget_history(s, seat, 1); /* the present one is first, and the oldest next */
+        span_seat_forget_history(s, seat, 1); /* the present one is first, and the oldest next */
 }
 
 static void vacancy_clear(struct span *s, struct span_seat *seat)
@@ -113,7 +113,7 @@ static void vacancy_clear(struct span *s, struct span_seat *seat)
         coa_table_put(&s->barred, &barred);
     coa_table_trim(&s->barred, SPAN_BARRED_MAX);
     while (seat->n_histories > 0)
-        vacancy_forget_history(s, seat, seat->n_histories - 1);
+        span_seat_forget_history(s, seat, seat->n_histories - 1);
     if (s->rules.forget_member != NULL)
         s->rules.forget_member(s->inner, (size_t)(seat - s->seats), &barred.member);
     span_cases_forget(s, seat);
@@ -121,6 +121,8 @@ static void vacancy_clear(struct span *s, struct span_seat *seat)
     span_missing_forget(s, &barred.member);
     coa_table_remove_range(&s->checkpoints,
                            coa_table_range(&s->checkpoints, &barred.member, sizeof barred.member));
+    coa_table_remove_range(&s->lineage,
+                           coa_table_range(&s->lineage, &barred.member, sizeof barred.member));
     span_seat_done(seat);
     coa_table_remove(&s->seated, &barred.member);
 }

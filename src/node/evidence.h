@@ -22,4 +22,8 @@ struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const stru
 int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
                        const struct mk_reference *anchor, struct mk_fault *reterr);
 
+/** The changes that lead from the bond's Deployment to an epoch; lent from arena. */
+struct mk_roster_changes mk_bond_chain_to(struct mk_bond *b, uint64_t epoch,
+                                          struct mk_arena *arena);
+
 #endif

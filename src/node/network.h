@@ -64,8 +64,10 @@ struct mk_bond_part {
     void (*rebind)(struct mk_bond_part *p);
     /** The bond closes or failed: end, and let go of the bond. */
     void (*end)(struct mk_bond_part *p, int status, const struct mk_fault *fault);
-    /** mk_carried_trace() has its answer. May be NULL. */
+    /** mk_bond_trace() has its answer. May be NULL. */
     void (*traced)(struct mk_bond_part *p);
+    /** A successor has the state, and the bond will not move there. May be NULL. */
+    void (*outdated)(struct mk_bond_part *p, const struct mk_id *successor);
     struct mk_list node;
     bool follows_state; /* it can go on in a successor that keeps the state (client/carried.h) */
     bool is_lease;      /* it ends in any other */

@@ -87,6 +87,7 @@ struct mk_mirror {
     struct mk_issuers *issuers;
     struct mk_host *host; /* of its driver; NULL: it has none */
     struct mk_slewed clock;
+    struct mk_fault ended; /* why its deployment gets no more commits; empty: it may */
 };
 
 struct mk_node {
@@ -169,6 +170,8 @@ const char *mk_path_media_type(struct mk_str path);
 int mk_mirror_open(struct mk_node *n, const struct mk_component_options *o,
                    struct mk_fault *reterr);
 void mk_mirror_close(struct mk_mirror *m);
+/** Why it does not follow its committee; empty: it does. Lent. */
+const char *mk_mirror_why(const struct mk_mirror *m);
 void mk_mirror_log(const struct mk_mirror *m, const char *text);
 /** Discovery knows more: members whose address was not known are dialed. */
 void mk_host_redial(struct mk_host *h);

@@ -13,12 +13,18 @@
 
 #include "state/state.h"
 
+#include <internal/carry.h>
+
 #define MK_PROTOCOL_CARRY 6u
 #define MK_CARRY_STEPS_MAX 1024u /* predecessors that a state remembers; older ones are dropped */
 #define MK_CARRY_EARLIER_MAX 32u /* predecessors that one certificate names besides the last */
 /** In an MK_ERETIRED, or after a clause's refusal: the request may go to the successor unchanged.
  */
 #define MK_CARRY_RULE "retired, replacement with the same state"
+/** For a reader that cannot follow; %s is the successor's id. */
+#define MK_CARRY_ADVICE                                                                         \
+    "its state goes on in deployment %.16s: get that file or handshake from its operator, and " \
+    "start again with it"
 
 /* One predecessor, with all that a reader needs to get from its first roster to its successor. The
  * last step has no certificate until the entry Carried. */
@@ -51,8 +57,6 @@ int mk_carried_follows(const struct mk_carried *c, const struct mk_roster *last,
 
 /* --- the old deployment ----------------------------------------------------------------------- */
 
-/** Is pc(RetirementMarker) one of mk_carry_marker()? */
-bool mk_marker_carries(struct mk_bytes marker);
 /** Does the text of a refusal have MK_CARRY_RULE? */
 bool mk_refusal_carries(struct mk_str text);
 /** What mk_retire_check() adds for a marker that carries. MK_EREFUSED. */

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "collections/certificate.h"
 #include "collections/surface.h"
+#include "state/carry.h"
 
 #include <internal/evidence.h>
 #include <mosaik/deployment.h>
@@ -397,4 +398,65 @@ int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anc
                                 .spec = surface->spec,
                                 .payload = e->payload};
     return 0;
+}
+
+/* --- carried states --------------------------------------------------------------------------- */
+
+static struct mk_carry_facts evidence_facts_of(const struct mk_carry *c, struct mk_arena *arena)
+{
+    struct mk_id *v = mk_arena_take(arena, (c->earlier.n + 1) * sizeof *v);
+
+    for (size_t i = 0; i < c->earlier.n; i++)
+        v[i] = c->earlier.v[i];
+    v[c->earlier.n] = c->from;
+    return (struct mk_carry_facts){v, c->earlier.n + 1, c->content_hash, c->founding.roster,
+                                   c->trust};
+}
+
+int mk_carry_read(struct mk_carry_facts *ret, struct mk_bytes carried, struct mk_arena *arena)
+{
+    struct mk_carried c;
+
+    if (mk_decode(&c, &mk_carried_type, carried, arena, NULL) != 0)
+        return MK_EMALFORMED;
+    *ret = evidence_facts_of(&c.carry, arena);
+    return 0;
+}
+
+int mk_evidence_verify_carry(struct mk_evidence_book *b, struct mk_carry_facts *ret,
+                             const struct mk_evidence_anchor *anchor,
+                             struct mk_roster_changes chain, struct mk_bytes carried,
+                             struct mk_arena *arena, struct mk_fault *reterr)
+{
+    const struct mk_roster *first = anchor->first;
+    struct mk_reader_memory *memory = NULL;
+    struct mk_carried c;
+    uint8_t rule;
+    int rv;
+
+    if (mk_decode(&c, &mk_carried_type, carried, arena, NULL) != 0)
+        return mk_fault(reterr, MK_EMALFORMED, "carried state: its certificate is damaged");
+    rv = evidence_learn(b, first, &anchor->trust, &(struct mk_exhibit){.chain = chain}, &memory,
+                        reterr);
+    if (rv != 0)
+        return rv;
+    rule = (uint8_t)mk_max(c.carry.trust.rule, mk_reader_trust(memory)->rule);
+    if (mk_id_eq(&c.carry.founding.deployment, &first->deployment))
+        rv = mk_carried_check(&c, &first->peers, rule, reterr);
+    else
+        rv = mk_carried_follows(&c, mk_reader_roster(memory, mk_reader_epoch(memory)),
+                                mk_reader_trust(memory), reterr);
+    if (rv != 0)
+        return rv;
+    *ret = evidence_facts_of(&c.carry, arena);
+    ret->trust = (struct mk_trust){rule, rule != MK_TRUST_ALL};
+    return 0;
+}
+
+bool mk_chain_is_inherited(const struct mk_id *surface, const struct mk_id *deployment,
+                           const struct mk_id *before)
+{
+    const struct mk_id own = mk_commit_first(surface, deployment);
+
+    return !mk_id_eq(&own, before);
 }

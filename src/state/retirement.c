@@ -34,6 +34,10 @@ int mk_retired_fault(struct mk_fault *reterr, struct mk_bytes marker)
 
     if (!retirement_marker_decode(&m, marker) || !m.replacement.some)
         return mk_fault(reterr, MK_ERETIRED, "retired");
+    if (mk_carry_is_marker(&m))
+        return mk_fault(reterr, MK_ERETIRED, "retired, replacement %.*s %s; " MK_CARRY_ADVICE,
+                        (int)next->role.n, next->role.p, MK_HEX(&next->stable_id),
+                        MK_HEX(&next->deployment.v));
     return mk_fault(reterr, MK_ERETIRED, "retired, replacement %.*s %s", (int)next->role.n,
                     next->role.p, MK_HEX(&next->stable_id));
 }

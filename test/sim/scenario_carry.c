@@ -679,6 +679,61 @@ static void test_deployments_neither_cancel_calls_nor_move_a_client_back(void **
     bed_free(b);
 }
 
+struct citing {
+    uint64_t last, wanted; /* items */
+    struct mk_fault ended;
+};
+
+static void cite(struct mk_evidence_feed *feed, const struct mk_exhibit *e)
+{
+    struct citing *c = mk_evidence_feed_owner(feed);
+
+    if (!e->marker)
+        assert_int_equal(e->index, ++c->last);
+}
+
+static void cite_no_more(struct mk_evidence_feed *feed, int status, const struct mk_fault *fault)
+{
+    mk_fault(&((struct citing *)mk_evidence_feed_owner(feed))->ended, status, "%s", fault->text);
+}
+
+static bool has_cited(void *arg)
+{
+    const struct citing *c = arg;
+
+    return c->last >= c->wanted || c->ended.text[0] != '\0';
+}
+
+static void test_an_evidence_feed_repeats_nothing_or_ends_with_advice(void **state)
+{
+    static const struct mk_evidence_feed_cbs cbs = {cite, .ended = cite_no_more};
+
+    (void)state;
+    for (unsigned majority = 0; majority < 2; majority++) {
+        struct bed *b = bed_new(1, 3, majority);
+        const struct mk_reference first = bed_reference(b, 0);
+        const struct mk_evidence_surface surface = {&cluster_surfaces[1]};
+        struct citing c = {.wanted = b->client.items};
+        struct mk_evidence_feed *feed;
+        struct mk_bond *bond;
+
+        assert_int_equal(mk_bond_open(b->client.network, &bond, &first, NULL), 0);
+        mk_evidence_feed_open(bond, &feed, &surface, 0, NULL, &cbs, &c);
+        assert_true(world_run_until(b->w, has_cited, &c, PATIENCE_MS));
+        carry_all(b, 0, THREE);
+        publish(b, 1);
+        c.wanted = b->client.items;
+        assert_true(world_run_until(b->w, has_cited, &c, PATIENCE_MS));
+        if (majority)
+            assert_non_null(strstr(c.ended.text, "get that file or handshake"));
+        else
+            assert_int_equal(c.last, c.wanted);
+        mk_evidence_feed_close(feed);
+        mk_bond_close(bond);
+        bed_free(b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -699,6 +754,7 @@ int main(void)
         cmocka_unit_test(test_a_peer_that_only_the_successor_admits_can_use_the_old_file),
         cmocka_unit_test(test_a_pinned_file_stays),
         cmocka_unit_test(test_deployments_neither_cancel_calls_nor_move_a_client_back),
+        cmocka_unit_test(test_an_evidence_feed_repeats_nothing_or_ends_with_advice),
         cmocka_unit_test(test_each_member_is_killed_at_each_step),
     };
 

@@ -416,6 +416,20 @@ static int entry_save_proof(struct entry_call *c, struct mk_bytes proof)
     return save_file(c->proof, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }
 
+/* The bond follows a carried state, and a verifier does not. */
+static void entry_warn_of_outdated_file(const struct entry_call *c, const struct mk_proof *p)
+{
+    const struct mk_reference *file = &c->bound.reference;
+    const struct mk_id *proven = &p->certificate.head.deployment;
+
+    if (file->has_version0 && !mk_id_eq(&file->deployment, proven) &&
+        (file->trust.rule != MK_TRUST_ALL || !p->record.some))
+        (void)complain(0,
+                       "the proof is of deployment %.16s, which has replaced that of your file; "
+                       "whoever verifies it needs the operator's file or handshake of that one",
+                       MK_HEX(proven));
+}
+
 static int entry_show(struct entry_call *c, const struct mk_proof *p)
 {
     struct entry e = {.key = p->key, .value = p->stored.v};
@@ -455,8 +469,10 @@ static int entry_get(struct entry_call *c)
     status = datum_parse(&key, c->spec->key, c->words.v[1], "KEY", &c->agent.arena);
     if (status == 0)
         status = entry_look_up(c, key, &proof, &bytes);
-    if (status == 0 && c->proof != NULL)
+    if (status == 0 && c->proof != NULL) {
+        entry_warn_of_outdated_file(c, &proof);
         status = entry_save_proof(c, mk_buf_bytes(&bytes));
+    }
     if (status == 0)
         status = entry_show(c, &proof);
     mk_buf_done(&bytes);

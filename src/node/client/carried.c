@@ -7,6 +7,7 @@
  * A round asks every linked member and replica, and ends when all have answered or time is up. */
 #include "node/client/carried.h"
 
+#include "node/evidence.h"
 #include "reader/carried.h"
 
 #define CARRIED_ASKED_MAX (2 * MK_ROSTER_MAX)
@@ -17,9 +18,25 @@
 #define CARRIED_DOUBT_NS MK_S
 #define CARRIED_DEFER_NS (10 * MK_S) /* for which an expected certificate holds up a Deployment */
 
+/* A move to a successor, with what proves it to others. */
+struct carried_departure {
+    const struct carried_departure *earlier;
+    struct mk_id from;
+    struct mk_roster_changes chain;
+    struct mk_bytes carried;
+};
+
+/* It outlasts a move to a successor. */
+struct carried_past {
+    struct mk_buf ancestors; /* ids of the deployments whose state the present one has */
+    struct mk_bytes origin;  /* pc(Carried) that founded the present one; may be empty */
+    const struct carried_departure *latest;
+    struct mk_arena arena;
+};
+
 struct mk_bond_carried {
     struct mk_bond *bond;
-    struct mk_buf ancestors; /* ids of the deployments whose state the present one has */
+    struct carried_past past;
 
     /* All below is of the present deployment. */
     struct mk_conv *asked[CARRIED_ASKED_MAX];
@@ -38,7 +55,7 @@ struct mk_bond_carried {
 };
 
 /* A pinned content hash excludes any successor, and a file without an operator binds one
- * deployment alone. Evidence and replicas need the operator's Deployment. */
+ * deployment alone. Exhibits and replicas need the operator's Deployment. */
 static bool carried_may_move(const struct mk_bond *b)
 {
     if (!b->bound || !b->reference.operator_.some || b->reference.content_hash.some ||
@@ -51,9 +68,19 @@ static bool carried_may_move(const struct mk_bond *b)
     return true;
 }
 
+/* A bond that the operator's Deployment will move has nothing to report. */
+static bool carried_must_report(const struct mk_bond *b)
+{
+    mk_list_each_of (const struct mk_bond_part, part, &b->parts, node) {
+        if (part->outdated != NULL)
+            return b->bound && !b->component.rebinds;
+    }
+    return false;
+}
+
 bool mk_bond_continues(const struct mk_bond *b, const struct mk_id *deployment)
 {
-    const struct mk_buf *all = b->carried != NULL ? &b->carried->ancestors : NULL;
+    const struct mk_buf *all = b->carried != NULL ? &b->carried->past.ancestors : NULL;
 
     return b->bound && (mk_id_eq(&b->component.deployment, deployment) ||
                         (all != NULL && mk_id_among(deployment, (const void *)all->p,
@@ -63,7 +90,7 @@ bool mk_bond_continues(const struct mk_bond *b, const struct mk_id *deployment)
 static void carried_note_ancestor(struct mk_bond_carried *x, const struct mk_id *deployment)
 {
     if (!mk_bond_continues(x->bond, deployment))
-        mk_buf_put(&x->ancestors, deployment, sizeof *deployment);
+        mk_buf_put(&x->past.ancestors, deployment, sizeof *deployment);
 }
 
 static void carried_wake(struct mk_bond_carried *x, uint64_t after_ms)
@@ -85,6 +112,7 @@ static void carried_take_origin(struct mk_bond_carried *x, const struct mk_carri
     if (!mk_id_eq(&c->carry.founding.deployment, &first->deployment) ||
         mk_bond_continues(b, &c->carry.from) || mk_carried_check(c, &first->peers, rule, NULL) != 0)
         return;
+    x->past.origin = mk_encode_in(&x->past.arena, &mk_carried_type, c);
     carried_note_ancestor(x, &c->carry.from);
     for (size_t i = 0; i < c->carry.earlier.n; i++)
         carried_note_ancestor(x, &c->carry.earlier.v[i]);
@@ -94,12 +122,19 @@ static void carried_take_next(struct mk_bond_carried *x, const struct mk_carried
 {
     const struct mk_bond *b = x->bond;
 
-    if (x->found.n > 0 || !carried_may_move(b) ||
+    if (x->found.n > 0 || (!carried_may_move(b) && !carried_must_report(b)) ||
         mk_bond_continues(b, &c->carry.founding.deployment) ||
         mk_carried_follows(c, mk_bond_newest_roster(b), mk_reader_trust(b->memory), NULL) != 0)
         return;
-    mk_encode(&x->found, &mk_carried_type, c);
-    carried_wake(x, 0);
+    if (carried_may_move(b)) {
+        mk_encode(&x->found, &mk_carried_type, c);
+        carried_wake(x, 0);
+        return;
+    }
+    mk_list_each_of (struct mk_bond_part, part, &b->parts, node) {
+        if (part->outdated != NULL)
+            part->outdated(part, &c->carry.founding.deployment);
+    }
 }
 
 static void carried_take_answer(struct mk_bond_carried *x, const struct mk_carried_answer *a)
@@ -218,6 +253,22 @@ static bool carried_relies_on_quotes(const struct mk_bond *b)
     return b->reference.acl != NULL && mk_gate_wants_quote(b->reference.acl, MK_SCOPE_COMMITTEE);
 }
 
+static void carried_note_departure(struct mk_bond_carried *x)
+{
+    struct carried_past *past = &x->past;
+    struct carried_departure *d = mk_arena_take(&past->arena, sizeof *d);
+    struct mk_arena arena = {0};
+    const struct mk_roster_changes chain =
+        mk_bond_chain_to(x->bond, mk_reader_epoch(x->bond->memory), &arena);
+
+    past->origin = mk_arena_bytes(&past->arena, mk_buf_bytes(&x->found));
+    *d = (struct carried_departure){past->latest, x->bond->component.deployment,
+                                    .carried = past->origin};
+    mk_datum_copy(&d->chain, &mk_roster_changes_type, &chain, &past->arena);
+    past->latest = d;
+    mk_arena_done(&arena);
+}
+
 static void carried_move(struct mk_bond_carried *x)
 {
     struct mk_arena arena = {0};
@@ -228,7 +279,8 @@ static void carried_move(struct mk_bond_carried *x)
     MK_ASSERT(rv == 0);
     mk_bond_remember_successor(x->bond, &c);
     if (!c.carry.other_attestation || !carried_relies_on_quotes(x->bond)) {
-        mk_buf_put(&x->ancestors, &c.carry.from, sizeof c.carry.from);
+        carried_note_departure(x);
+        mk_buf_put(&x->past.ancestors, &c.carry.from, sizeof c.carry.from);
         mk_bond_inherit(x->bond, &c.carry);
     } else {
         mk_bond_refuse_successor(x->bond);
@@ -286,8 +338,9 @@ bool mk_carried_expect(struct mk_bond *b)
 
 void mk_carried_doubt(struct mk_bond *b)
 {
-    if (carried_may_move(b) && (carried_of(b)->round_ns == 0 ||
-                                mk_now(b->network->env) >= b->carried->round_ns + CARRIED_DOUBT_NS))
+    if ((carried_may_move(b) || carried_must_report(b)) &&
+        (carried_of(b)->round_ns == 0 ||
+         mk_now(b->network->env) >= b->carried->round_ns + CARRIED_DOUBT_NS))
         carried_begin_round(b->carried);
 }
 
@@ -323,7 +376,7 @@ bool mk_carried_defers(struct mk_bond *b, uint64_t version)
     return mk_carried_is_asking(b);
 }
 
-bool mk_carried_trace(struct mk_bond *b)
+bool mk_bond_trace(struct mk_bond *b)
 {
     struct mk_bond_carried *x = carried_of(b);
 
@@ -362,15 +415,15 @@ static void carried_recall(struct mk_bond *b)
 
 void mk_carried_bound(struct mk_bond *b, bool inherited)
 {
-    struct mk_buf ancestors = {0};
+    struct carried_past past = {0};
 
     if (inherited) {
-        ancestors = b->carried->ancestors;
-        b->carried->ancestors = (struct mk_buf){0};
+        past = b->carried->past;
+        b->carried->past = (struct carried_past){0};
     }
     mk_carried_close(b);
     if (inherited)
-        carried_of(b)->ancestors = ancestors;
+        carried_of(b)->past = past;
     carried_recall(b);
     if (inherited) /* that one may have a successor too */
         carried_begin_round(b->carried);
@@ -384,8 +437,38 @@ void mk_carried_close(struct mk_bond *b)
         return;
     carried_close_round(x);
     mk_timer_stop(&x->timer);
-    mk_buf_done(&x->ancestors);
+    mk_buf_done(&x->past.ancestors);
+    mk_arena_done(&x->past.arena);
     mk_buf_done(&x->found);
     mk_free(x);
     b->carried = NULL;
+}
+
+/* --- for drivers ------------------------------------------------------------------------------ */
+
+struct mk_bytes mk_bond_origin(const struct mk_bond *b)
+{
+    return b->carried != NULL ? b->carried->past.origin : MK_BYTES(NULL, 0);
+}
+
+bool mk_bond_departure(const struct mk_bond *b, const struct mk_id *from,
+                       struct mk_roster_changes *ret_chain, struct mk_bytes *ret_carried)
+{
+    const struct carried_departure *d = b->carried != NULL ? b->carried->past.latest : NULL;
+
+    while (d != NULL && !mk_id_eq(&d->from, from))
+        d = d->earlier;
+    if (d == NULL)
+        return false;
+    *ret_chain = d->chain;
+    *ret_carried = d->carried;
+    return true;
+}
+
+bool mk_bond_continued_record(struct mk_bond *b, struct mk_deployment *ret)
+{
+    return b->reference.operator_.some &&
+           mk_discovery_deployment(b->network->discovery, ret, &b->reference.stable_id,
+                                   &b->operator_) == 0 &&
+           mk_bond_continues(b, &ret->deployment);
 }

@@ -25,10 +25,6 @@ bool mk_carried_is_asking(const struct mk_bond *b);
  * because calls or leases would survive a move by certificate? */
 bool mk_carried_defers(struct mk_bond *b, uint64_t version);
 
-/** Have the members been asked for the deployment's predecessors and successor? If not they are
- * now, and the parts' `traced` is called afterwards. */
-bool mk_carried_trace(struct mk_bond *b);
-
 /* --- bond.c ----------------------------------------------------------------------------------- */
 
 /** Moves the bond to the successor that a verified certificate names. Its calls go on there. */

@@ -256,7 +256,7 @@ static void feed_part_rebind(struct mk_bond_part *p)
     feed_stop_inquiries(f);
     /* A position in another deployment is valid here if the state was carried between the two. */
     f->tracing = (f->began || f->has_reached) && f->bond->hosts.n == 0 &&
-                 !mk_bond_continues(f->bond, &f->reached.deployment) && !mk_carried_trace(f->bond);
+                 !mk_bond_continues(f->bond, &f->reached.deployment) && !mk_bond_trace(f->bond);
     if (f->tracing) {
         mk_follow_close(f->follow);
         f->follow = NULL;

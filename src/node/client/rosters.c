@@ -13,6 +13,7 @@
 #include "env/shared.h"
 #include "node/network.h"
 
+#include <internal/carry.h>
 #include <internal/bond_hosts.h>
 #include <mosaik/files.h>
 #include <mosaik/proof.h>
@@ -134,6 +135,13 @@ struct mk_fault mk_bond_advice(const struct mk_bond *b)
     struct mk_fault advice = {{0}};
     struct mk_arena a = {0};
 
+    if (b->bound && b->component.n_through > 0 && mk_bond_origin(b).n > 0 &&
+        !mk_reader_has_present_head(b->memory)) {
+        mk_fault(&advice, 0,
+                 "the state has moved to a new deployment (a replica needs the new file; until it "
+                 "has that, read without it); ");
+        return advice;
+    }
     if (!b->bound || mk_reader_has_present_head(b->memory) || !rosters_first_is_linked(b))
         return advice;
     if (!mk_reader_is_confirmed(b->memory))

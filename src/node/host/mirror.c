@@ -4,8 +4,13 @@
  * The bond finds the committee, remembers the chain of epochs durably, and moves on to another
  * deployment; the replica is then opened again there. Readers are judged by the component's ACL as
  * members judge them: where it holds GateReaders by their tickets and cards, and by their quotes
- * where it has a floor of attestation; again when what is known of them changes. */
+ * where it has a floor of attestation; again when what is known of them changes.
+ *
+ * It does not follow a committee's certificate of a successor: that has another ACL, which only its
+ * file gives. */
 #include "node/node.h"
+
+#include "state/carry.h"
 
 #include <mosaik/standing.h>
 
@@ -19,10 +24,39 @@ static void mirror_end(struct mk_bond_part *p, int status, const struct mk_fault
         mk_mirror_log(m, fault != NULL ? fault->text : mk_strerror(status));
 }
 
+const char *mk_mirror_why(const struct mk_mirror *m)
+{
+    return m->ended.text[0] != '\0' || m->replica == NULL ? m->ended.text
+                                                          : mk_replica_why(m->replica);
+}
+
+static void mirror_note_end(struct mk_mirror *m, const char *why)
+{
+    if (m->ended.text[0] != '\0' || why[0] == '\0')
+        return;
+    mk_fault(&m->ended, 0, "%s", why);
+    mk_mirror_log(m, why);
+}
+
+/* The members have dropped the deployment, so its marker will never come. */
+static void mirror_outdated(struct mk_bond_part *p, const struct mk_id *successor)
+{
+    struct mk_mirror *m = mk_container_of(p, struct mk_mirror, part);
+    struct mk_fault why;
+
+    mk_fault(&why, 0, "retired; " MK_CARRY_ADVICE, MK_HEX(successor));
+    mirror_note_end(m, why.text);
+    mk_replica_close(m->replica);
+    m->replica = NULL;
+}
+
 static void mirror_changed(void *arg)
 {
     struct mk_mirror *m = arg;
+    const struct mk_surfaces *surfaces = mk_replica_surfaces(m->replica);
 
+    if (surfaces->n > 0 && surfaces->v[0].retired)
+        mirror_note_end(m, mk_replica_why(m->replica));
     if (m->host == NULL)
         return;
     mk_signal_raise(&m->host->signal, NULL);
@@ -49,6 +83,7 @@ static void mirror_rebind(struct mk_bond_part *p)
 
     mk_replica_close(m->replica);
     m->replica = NULL;
+    m->ended.text[0] = '\0';
     rv = mk_replica_open(m->of->env, net->net, &m->replica, &o);
     if (rv == 0)
         return;
@@ -108,7 +143,8 @@ int mk_mirror_open(struct mk_node *n, const struct mk_component_options *o, stru
         mk_free(m); /* the machine is still the caller's */
         return rv;
     }
-    m->part = (struct mk_bond_part){.rebind = mirror_rebind, .end = mirror_end, .is_copy = true};
+    m->part = (struct mk_bond_part){
+        .rebind = mirror_rebind, .end = mirror_end, .outdated = mirror_outdated, .is_copy = true};
     mk_list_add_tail(&m->bond->parts, &m->part.node);
     mk_list_add_tail(&n->mirrors, &m->node);
     if (m->bond->bound)

@@ -9,7 +9,9 @@
 
 #include "base/assert.h"
 
+#include <internal/carry.h>
 #include <internal/evidence.h>
+#include <mosaik/feed.h>
 
 #include <string.h>
 
@@ -31,6 +33,9 @@ struct mk_evidence_feed {
     size_t payload_max;
     uint64_t after;
     struct mk_id after_commit;
+    struct mk_feed_cursor
+        reached;  /* the last commit handed over that is no marker; index 0: none */
+    bool tracing; /* it waits to learn whether that is a commit here too */
     struct mk_evidence_feed_cbs cbs;
     void *owner;
     struct mk_follow *follow;
@@ -87,9 +92,7 @@ static void feed_end(struct mk_evidence_feed *g, int status, const struct mk_fau
 
 /* --- handing over ---------------------------------------------------------------------------- */
 
-/** The changes that lead from the bond's Deployment to an epoch; lent from arena. */
-static struct mk_roster_changes feed_chain_to(struct mk_bond *b, uint64_t epoch,
-                                              struct mk_arena *arena)
+struct mk_roster_changes mk_bond_chain_to(struct mk_bond *b, uint64_t epoch, struct mk_arena *arena)
 {
     struct mk_roster_change *v = mk_arena_take(arena, MK_EVIDENCE_CHAIN_MAX * sizeof *v);
     size_t n = 0;
@@ -122,9 +125,9 @@ void mk_exhibit_certify(struct mk_exhibit *e, struct mk_bond *b, const struct mk
 {
     e->stable_id = b->reference.stable_id;
     e->record = feed_record_of(b);
-    e->chain =
-        mk_handovers_prepend(b->network->discovery, &b->reference.operator_.v, &e->record,
-                             feed_chain_to(b, c->head.epoch, arena), MK_EVIDENCE_CHAIN_MAX, arena);
+    e->chain = mk_handovers_prepend(b->network->discovery, &b->reference.operator_.v, &e->record,
+                                    mk_bond_chain_to(b, c->head.epoch, arena),
+                                    MK_EVIDENCE_CHAIN_MAX, arena);
     e->certificate = *c;
     e->pointer.member = mk_member_id_of(&e->stable_id);
     e->pointer.surface = c->head.surface;
@@ -147,6 +150,9 @@ static void feed_hand_over(struct mk_evidence_feed *g, const struct mk_certifica
     for (size_t i = 0; i < g->n && !g->closed; i++) {
         const struct gathered *x = &g->v[i];
 
+        if (!x->marker)
+            g->reached = (struct mk_feed_cursor){
+                .deployment = c->head.deployment, .index = x->index, .commit = x->hash};
         if (x->large || mk_evidence_clock(g->surface, x->index, x->marker,
                                           mk_buf_bytes(&x->payload), &e.pointer.clock) != 0)
             continue;
@@ -329,14 +335,33 @@ static void feed_part_rebind(struct mk_bond_part *p)
 {
     struct mk_evidence_feed *g = mk_container_of(p, struct mk_evidence_feed, part);
     struct mk_follow_options o = {.from = mk_from_After, .thorough = g->on_burst != NULL};
+    const bool keyed = mk_surface_keyed(g->surface->spec->kind);
+    const bool moved =
+        g->reached.index > 0 && !mk_id_eq(&g->reached.deployment, &g->bond->component.deployment);
 
-    if (mk_surface_keyed(g->surface->spec->kind) && !o.thorough)
+    /* A successor that keeps the state has the same commits, which must not be given again. */
+    g->tracing = moved && !keyed && g->bond->hosts.n == 0 &&
+                 !mk_bond_continues(g->bond, &g->reached.deployment) && !mk_bond_trace(g->bond);
+    if (g->tracing) {
+        mk_follow_close(g->follow);
+        g->follow = NULL;
+        return;
+    }
+    if (keyed && !o.thorough)
         o.from = mk_from_Snapshot;
-    else if (g->follow == NULL && g->after > 0)
+    else if (moved && mk_bond_continues(g->bond, &g->reached.deployment))
+        o.after = (struct mk_from_after){g->reached.index, g->reached.commit};
+    else if (g->follow == NULL && g->reached.index == 0 && g->after > 0)
         o.after = (struct mk_from_after){g->after, g->after_commit};
     else if (!o.thorough) /* which begins after commit 0 */
         o.from = mk_from_Oldest;
     feed_follow(g, o);
+}
+
+static void feed_part_traced(struct mk_bond_part *p)
+{
+    if (mk_container_of(p, struct mk_evidence_feed, part)->tracing)
+        feed_part_rebind(p);
 }
 
 static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
@@ -356,7 +381,10 @@ int mk_evidence_feed_bursts(struct mk_bond *b, struct mk_evidence_feed **ret,
 {
     struct mk_evidence_feed *g = mk_alloc(sizeof *g);
 
-    g->part = (struct mk_bond_part){.rebind = feed_part_rebind, .end = feed_part_end};
+    g->part = (struct mk_bond_part){.rebind = feed_part_rebind,
+                                    .end = feed_part_end,
+                                    .traced = feed_part_traced,
+                                    .follows_state = burst != NULL};
     g->bond = b;
     g->surface = surface;
     g->payload_max = MK_EVIDENCE_PAYLOAD_MAX;

@@ -124,6 +124,16 @@ static int proof_subject(const struct mk_proof *p, const struct mk_reference *an
     return 0;
 }
 
+/* The proof may be from before a rotation, or from after one. */
+static int proof_of_other_deployment(const struct mk_proof *p, const struct mk_id *trusted,
+                                     struct mk_fault *reterr)
+{
+    return mk_fault(reterr, MK_EREFUSED,
+                    "it is for another deployment, %s, and your file is for %.16s; to verify it, "
+                    "get that deployment's file or handshake from the component's operator",
+                    MK_HEX(&p->certificate.head.deployment), MK_HEX(trusted));
+}
+
 /* The roster that trust begins with. As on a bond, the operator's word goes before the file's,
  * unless that names the roster under a trust. */
 static int proof_first_roster(const struct mk_roster **ret, struct mk_trust *ret_trust,
@@ -146,14 +156,16 @@ static int proof_first_roster(const struct mk_roster **ret, struct mk_trust *ret
         return mk_fault(reterr, MK_EREFUSED, "its Deployment is of another component");
     if (by_operator && mk_deployment_verify(d) != 0)
         return mk_fault(reterr, MK_ESIGNATURE, "its Deployment is not signed by the operator");
+    if (anchor->has_version0 && anchor->trust.rule != MK_TRUST_ALL &&
+        !mk_id_eq(&anchor->roster.deployment, &p->certificate.head.deployment))
+        return proof_of_other_deployment(p, &anchor->roster.deployment, reterr);
     if (by_operator && mk_deployment_anchor(d, ret, ret_trust, reterr) != 0)
         return MK_EREFUSED;
     content = *ret == &anchor->roster ? &anchor->deployed_content : &d->content_hash;
     if (anchor->content_hash.some && !mk_id_eq(&anchor->content_hash.v, content))
         return mk_fault(reterr, MK_EREFUSED, "it is for another content than the pinned one");
     if (!mk_id_eq(&(*ret)->deployment, &p->certificate.head.deployment))
-        return mk_fault(reterr, MK_EREFUSED, "it is for another deployment, %s",
-                        MK_HEX(&p->certificate.head.deployment));
+        return proof_of_other_deployment(p, &(*ret)->deployment, reterr);
     return 0;
 }
 
