@@ -87,6 +87,7 @@ struct mk_mirror {
     struct mk_issuers *issuers;
     struct mk_host *host; /* of its driver; NULL: it has none */
     struct mk_slewed clock;
+    bool tracing;          /* it serves nothing until it knows whether the state was kept */
     struct mk_fault ended; /* why its deployment gets no more commits; empty: it may */
 };
 

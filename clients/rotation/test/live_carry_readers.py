@@ -225,4 +225,26 @@ def later(h):
     replica_has_stopped(h)
 
 
-main([running, proofs, replica, off, later], size=5, bed=Readers)
+def excluded(h):
+    """a replica that the operator's Deployment moves does not serve a kept state to readers of the old ACL"""
+    host, reader = h.members[0], key('reader')
+    listed = json.dumps([reader, checked('key', 'show', 'writer.key').strip(), h.replica.address[:64]])
+    write_organism(h, 'secret0.toml', 'secret', [host], f'acl = [{{ require = "peers", peers = {listed} }}, {{ require = "readers" }}]\n'
+                   '[[surface]]\nkind = "map"\nname = "notes"\nlayout = "str>str"\n')
+    host.stop()
+    host.configure([deployed('secret')], NODE)
+    host.start('--found')
+    restart_replica(h, 'secret0.toml')
+    checked('put', 'secret0.toml', 'pin', 'old', *WRITER)
+    read = 'get', 'secret0.toml', 'pin', '--through', h.replica.address, '--key', 'reader.key', '--timeout', '2'
+    until(lambda: run(*read).out.strip() == 'old', 'the replica')
+    new = edit('secret0.toml', 'secret1.toml', (f'"{reader}", ', ''))
+    authors(*rotation('secret0.toml', new, '--deliver', f'cp -r "$1" {host.folder}/releases'), '--keep-state')
+    checked('put', new, 'pin', 'new', *WRITER)
+    successor = ask('organism', new)['organism_id']
+    until(lambda: status_of(h.replica)['replicas'][0]['deployment'] == successor, 'the move')
+    replica_has_stopped(h)
+    assert run(*read).out == ''
+
+
+main([running, proofs, replica, off, later, excluded], size=5, bed=Readers)

@@ -12,6 +12,7 @@
 
 #include "state/carry.h"
 
+#include <internal/carry.h>
 #include <mosaik/standing.h>
 
 static void mirror_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
@@ -63,6 +64,13 @@ static void mirror_changed(void *arg)
     mk_driver_notify(m->host);
 }
 
+/* Has the operator's Deployment moved a replica that admits only some readers? */
+static bool mirror_has_left_its_acl(const struct mk_mirror *m)
+{
+    return mk_acl_gates_readers(&m->acl) &&
+           !mk_id_eq(&m->bond->component.deployment, &m->bond->reference.deployment);
+}
+
 static void mirror_rebind(struct mk_bond_part *p)
 {
     struct mk_mirror *m = mk_container_of(p, struct mk_mirror, part);
@@ -84,12 +92,26 @@ static void mirror_rebind(struct mk_bond_part *p)
     mk_replica_close(m->replica);
     m->replica = NULL;
     m->ended.text[0] = '\0';
+    m->tracing = mirror_has_left_its_acl(m) && !mk_bond_trace(m->bond);
+    if (m->tracing)
+        return;
+    /* A state is kept in order to change the ACL, so the file's would admit the wrong readers. */
+    if (mirror_has_left_its_acl(m) && mk_bond_continues(m->bond, &m->bond->reference.deployment)) {
+        mirror_outdated(p, &m->bond->component.deployment);
+        return;
+    }
     rv = mk_replica_open(m->of->env, net->net, &m->replica, &o);
     if (rv == 0)
         return;
     m->replica = NULL;
     mk_mirror_log(m, rv == MK_EEXISTS ? "this node runs or serves that deployment already"
                                       : mk_strerror(rv));
+}
+
+static void mirror_traced(struct mk_bond_part *p)
+{
+    if (mk_container_of(p, struct mk_mirror, part)->tracing)
+        mirror_rebind(p);
 }
 
 static void mirror_describe(struct mk_mirror *m, const struct mk_component_options *o,
@@ -143,8 +165,11 @@ int mk_mirror_open(struct mk_node *n, const struct mk_component_options *o, stru
         mk_free(m); /* the machine is still the caller's */
         return rv;
     }
-    m->part = (struct mk_bond_part){
-        .rebind = mirror_rebind, .end = mirror_end, .outdated = mirror_outdated, .is_copy = true};
+    m->part = (struct mk_bond_part){.rebind = mirror_rebind,
+                                    .end = mirror_end,
+                                    .outdated = mirror_outdated,
+                                    .traced = mirror_traced,
+                                    .is_copy = true};
     mk_list_add_tail(&m->bond->parts, &m->part.node);
     mk_list_add_tail(&n->mirrors, &m->node);
     if (m->bond->bound)
