@@ -7,10 +7,14 @@
 #include "web/json.h"
 
 #include <coalition/report.h>
+#include <internal/toml.h>
 #include <mosaik/roster.h>
+#include <mosaik/text.h>
+
+#include <stdlib.h>
 
 #define EXPLAIN_ASK_MS 3000u
-#define EXPLAIN_SKEW_MS 600000u
+#define EXPLAIN_CONTENT_MAX 2000u /* characters */
 
 struct explaining {
     const struct rotation_owner *owner;
@@ -25,6 +29,21 @@ static const char *explain_peer(struct explaining *x, const struct mk_peer *peer
     if (c == NULL)
         return mk_arena_printf(&x->r->arena, "%s", MK_HEX(peer));
     return rotation_host_name(x->owner->hosts, peer, &x->r->arena);
+}
+
+/* A name may have spaces, and could otherwise read as a part of the description. */
+static const char *explain_name(struct explaining *x, struct mk_str name)
+{
+    struct mk_buf text = {0};
+    bool plain = true;
+
+    for (size_t i = 0; i < name.n; i++)
+        plain &= name.p[i] > ' ' && name.p[i] <= '~' && name.p[i] != '"';
+    if (plain)
+        mk_buf_put(&text, name.p, name.n);
+    else
+        mk_print_json_str(&text, name);
+    return mk_arena_keep(&x->r->arena, &text).p;
 }
 
 static void explain_diff(struct explaining *x)
@@ -50,12 +69,31 @@ static void explain_diff(struct explaining *x)
 
 /* --- who takes part --------------------------------------------------------------------------- */
 
+static bool explain_same_peer(const struct mk_opt_peer *a, const struct mk_opt_peer *b)
+{
+    return a->some == b->some && (!a->some || mk_peer_eq(&a->v, &b->v));
+}
+
 static void explain_operator(struct explaining *x, const struct mk_opt_peer *before,
                              const struct mk_opt_peer *after)
 {
     if (after->some && !(before != NULL && before->some && mk_peer_eq(&before->v, &after->v)))
         mk_buf_printf(x->out, "  operator: %s%s\n", explain_peer(x, &after->v),
                       before != NULL ? " (CHANGED)" : "");
+}
+
+static void explain_trust(struct explaining *x, const struct mk_trust *trust,
+                          const struct rotation_roster *present)
+{
+    const bool later = trust->since > 1;
+
+    mk_buf_put_str(x->out, "trust: ");
+    if (later)
+        mk_buf_printf(x->out, "all until epoch %" PRIu64 ", then ", trust->since);
+    mk_buf_printf(x->out, "%s%s\n", mk_trust_name(trust),
+                  present != NULL && (later ? MK_TRUST_ALL : trust->rule) < present->trust
+                      ? " (LOWER than now)"
+                      : "");
 }
 
 /** present: NULL if it replaces nothing. */
@@ -71,8 +109,8 @@ static void explain_hosts(struct explaining *x, const struct mk_reference *new,
         mk_buf_printf(x->out, "%s%s%s", i == 0 ? "  hosts: " : ", ", explain_peer(x, &peers->v[i]),
                       joins ? " (NEW)" : "");
     }
-    mk_buf_printf(x->out, "; trust: %s%s\n", mk_trust_name(&new->trust),
-                  present != NULL && new->trust.rule < present->trust ? " (LOWER than now)" : "");
+    mk_buf_put_str(x->out, peers->n > 0 ? "; " : "  ");
+    explain_trust(x, &new->trust, present);
     for (size_t i = 0; present != NULL && i < present->members.n; i++) {
         if (!mk_roster_has(&new->roster, &present->members.v[i].peer))
             mk_buf_printf(x->out, "  NO LONGER a host: %s\n",
@@ -155,8 +193,8 @@ static void explain_issuers(struct explaining *x, const struct coa_foreign_issue
 
         for (const struct coa_foreign_issuer *o = old->v; o != NULL && o < old->v + old->n; o++)
             same |= mk_id_eq(&o->root, &n->root) && o->trust.rule == n->trust.rule &&
-                    o->operator.some == n->operator.some &&(
-                        !o->operator.some || mk_peer_eq(&o->operator.v, &n->operator.v)) &&
+                    o->trust.since == n->trust.since &&
+                    explain_same_peer(&o->operator, & n->operator) &&
                     strcmp(rotation_committee_text(o->committee, &x->r->arena), signers) == 0;
         if (same)
             continue;
@@ -164,7 +202,75 @@ static void explain_issuers(struct explaining *x, const struct coa_foreign_issue
         for (size_t k = 0; k < n->committee.n; k++)
             mk_buf_printf(x->out, "  signer: %s\n", explain_peer(x, &n->committee.v[k].peer));
         explain_operator(x, NULL, &n->operator);
+        mk_buf_put_str(x->out, "  ");
+        explain_trust(x, &n->trust, NULL);
     }
+}
+
+/* Also if the signers run no node, or the root stays: whoever signs decides who is admitted. */
+static void explain_own_issuer(struct explaining *x)
+{
+    const struct mk_reference *old = &x->r->before.issuer, *new = &x->r->after.issuer;
+
+    if (x->r->after.file.config.ticket_issuer == NULL)
+        return;
+    if (x->r->republishes)
+        mk_buf_put_str(x->out, "The ticket issuer gets a new root\n");
+    else if (!rotation_same_committee(old, new) ||
+             !explain_same_peer(&old->operator_, &new->operator_))
+        mk_buf_put_str(
+            x->out,
+            "The ticket issuer keeps its root, but gets OTHER signers, trust or operator\n");
+    else
+        return;
+    explain_operator(x, &old->operator_, &new->operator_);
+    explain_hosts(x, new, NULL);
+}
+
+static void explain_once(struct explaining *x, struct mk_buf *said, const char *line)
+{
+    if (strstr(mk_buf_text(said), line) == NULL)
+        mk_buf_put_str(x->out, line);
+    mk_buf_put_str(said, line);
+}
+
+static void explain_contacts(struct explaining *x, struct mk_buf *said, struct coa_contacts new)
+{
+    struct mk_arena *a = &x->r->arena;
+
+    for (size_t i = 0; i < new.n; i++) {
+        const struct coa_contact *c = &new.v[i];
+        const struct coa_contact *known = coa_contacts_find(x->owner->hosts, &c->peer);
+        const struct coa_contact *namesake = coa_contacts_named(x->owner->hosts, c->name);
+
+        if (c->name.n > 0 && (namesake == NULL || namesake != known))
+            explain_once(x, said,
+                         mk_arena_printf(a, "The new files give %s the name %.*s%s\n",
+                                         explain_peer(x, &c->peer), (int)c->name.n, c->name.p,
+                                         namesake != NULL ? ", which is ANOTHER host's" : ""));
+        if (known != NULL && !mk_str_eq(known->address, c->address))
+            explain_once(x, said,
+                         mk_arena_printf(a, "The new files give %s the address %s\n",
+                                         explain_peer(x, &c->peer), strchr(c->address.p, '@') + 1));
+    }
+}
+
+/* A node takes names and addresses from its newest files, and shows later proposals with them. */
+static void explain_all_contacts(struct explaining *x)
+{
+    struct rotation *r = x->r;
+    struct mk_buf said = {0};
+
+    explain_contacts(x, &said, coa_file_contacts(&r->after.file, &r->arena));
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        const struct coa_organism_file *own =
+            m->starts ? m->change.after->component.organism : NULL;
+
+        if (own != NULL)
+            explain_contacts(x, &said,
+                             coa_contacts_merge(own->peers, own->notes.committee, &r->arena));
+    }
+    mk_buf_done(&said);
 }
 
 /* --- each part -------------------------------------------------------------------------------- */
@@ -186,6 +292,51 @@ static const char *explain_fate(const struct rotation_move *m)
     return "is deployed again and starts EMPTY: its data is LOST";
 }
 
+/* It decides which of the node's services runs, and with which parameters. */
+static void explain_content(struct explaining *x, const struct coa_part *new, bool changes)
+{
+    struct rotation *r = x->r;
+    struct coa_loader *loader = rotation_loader(r);
+    const char *path = r->after.file.alone != NULL
+                           ? r->after.path
+                           : mk_files_beside(&r->arena, r->after.path, new->notes->config);
+    struct mk_buf text = {0};
+    struct mk_fault unused; /* the plan has read the same text */
+    json_t *file = loader->load(loader, path, &text, &unused) == 0
+                       ? coa_toml_to_json("", mk_buf_bytes(&text), &unused)
+                       : NULL;
+    char *content =
+        json_dumps(json_object_get(file, "content"), JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
+
+    mk_buf_printf(x->out, "  its [content]%s: %.*s%s\n", changes ? " CHANGES to" : "",
+                  (int)EXPLAIN_CONTENT_MAX, content != NULL ? content : "none",
+                  content != NULL && strlen(content) > EXPLAIN_CONTENT_MAX ? " (and more)" : "");
+    free(content);
+    json_decref(file);
+    mk_buf_done(&text);
+}
+
+static struct mk_str explain_retention_of(const struct coa_part *p)
+{
+    const struct coa_notes *notes =
+        p->component.organism != NULL ? &p->component.organism->notes : p->notes;
+
+    return notes->retention.p != NULL ? notes->retention : MK_STR("");
+}
+
+/* A node deletes history by it, unless its own file states a retention. */
+static void explain_retention(struct explaining *x, const struct coa_part *old,
+                              const struct coa_part *new)
+{
+    const struct mk_str text = explain_retention_of(new);
+
+    if (mk_str_eq(text, old != NULL ? explain_retention_of(old) : MK_STR("")))
+        return;
+    mk_buf_printf(x->out, "  its retention of history%s: ", old != NULL ? " CHANGES to" : "");
+    mk_print_json_str(x->out, text);
+    mk_buf_put_u8(x->out, '\n');
+}
+
 /** old may be NULL. */
 static void explain_successor(struct explaining *x, const struct coa_part *old,
                               const struct coa_part *new, const struct rotation_roster *present)
@@ -196,8 +347,9 @@ static void explain_successor(struct explaining *x, const struct coa_part *old,
 
     explain_operator(x, old != NULL ? &old->ref.operator: NULL, &new->ref.operator);
     explain_hosts(x, &new->component.reference, present);
-    if (was != NULL && is != NULL && !mk_bytes_eq(was->config.content, is->config.content))
-        mk_buf_put_str(x->out, "  its [content] CHANGES\n");
+    if (is != NULL && (was == NULL || !mk_bytes_eq(was->config.content, is->config.content)))
+        explain_content(x, new, was != NULL);
+    explain_retention(x, old, new);
     explain_acl(x, old != NULL ? old->component.reference.acl : NULL, new->component.reference.acl);
     if (is != NULL)
         explain_issuers(x, was != NULL ? &was->foreign : &none, &is->foreign);
@@ -211,13 +363,11 @@ static void explain_listed(struct explaining *x, const struct coa_part *old,
     if (old->ref.deployment.some != new->ref.deployment.some ||
         (new->ref.deployment.some && !mk_id_eq(&old->ref.deployment.v, &new->ref.deployment.v))) {
         mk_buf_printf(x->out, "%s is listed with ANOTHER file than this node has, or with none\n",
-                      old->ref.role.p);
-        if (new->ref.deployment.some)
-            explain_hosts(x, &new->component.reference, NULL);
+                      explain_name(x, old->ref.role));
     }
     if (is->some && !(was->some && mk_peer_eq(&was->v, &is->v)))
-        mk_buf_printf(x->out, "%s is listed with ANOTHER operator: %s\n", old->ref.role.p,
-                      explain_peer(x, &is->v));
+        mk_buf_printf(x->out, "%s is listed with ANOTHER operator: %s\n",
+                      explain_name(x, old->ref.role), explain_peer(x, &is->v));
 }
 
 static void explain_move(struct explaining *x, const struct rotation_move *m,
@@ -229,18 +379,61 @@ static void explain_move(struct explaining *x, const struct rotation_move *m,
     if (named == NULL)
         return;
     if (m->starts || m->ends) {
-        mk_buf_printf(x->out, "%s %s\n", named->ref.role.p, explain_fate(m));
+        mk_buf_printf(x->out, "%s %s\n", explain_name(x, named->ref.role), explain_fate(m));
     } else if (old == NULL) {
-        mk_buf_printf(x->out, "%s is listed, with the stable id %s\n", named->ref.role.p,
-                      MK_HEX(&named->ref.stable_id));
+        mk_buf_printf(x->out, "%s is listed, with the stable id %s\n",
+                      explain_name(x, named->ref.role), MK_HEX(&named->ref.stable_id));
         explain_operator(x, NULL, &named->ref.operator);
     } else if (new == NULL) {
-        mk_buf_printf(x->out, "%s is no longer listed, but keeps running\n", named->ref.role.p);
+        mk_buf_printf(x->out, "%s is no longer listed, but keeps running\n",
+                      explain_name(x, named->ref.role));
     } else {
         explain_listed(x, old, new);
     }
+    if (new != NULL && m->ends && !m->starts)
+        mk_buf_printf(x->out, "  its marker points readers to the stable id %s\n",
+                      MK_HEX(&new->ref.stable_id));
+    if (old != NULL && m->starts && !m->ends)
+        mk_buf_put_str(x->out, "  it takes the role and your node's settings of ANOTHER organism, "
+                               "which keeps running\n");
     if (new != NULL && m->starts)
         explain_successor(x, old, new, present);
+}
+
+static bool explain_is_started(const struct rotation *r, const struct mk_reference *new)
+{
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->starts && mk_id_eq(&m->change.after->ref.stable_id, &new->stable_id))
+            return true;
+    }
+    return false;
+}
+
+/* No id covers a committee, and the node's next handshake tells integrators to trust this one. */
+static void explain_other_committees(struct explaining *x)
+{
+    struct rotation *r = x->r;
+    struct coa_component *old, *new;
+    const size_t n_old = coa_file_components(&r->before.file, &r->before.ids, &old, &r->arena);
+    const size_t n_new = coa_file_components(&r->after.file, &r->after.ids, &new, &r->arena);
+
+    for (size_t i = 0; i < n_new; i++) {
+        const struct mk_reference *is = &new[i].reference, *was = NULL;
+
+        for (size_t k = 0; k < n_old; k++)
+            was = mk_id_eq(&old[k].reference.stable_id, &is->stable_id) ? &old[k].reference : was;
+        if (explain_is_started(r, is) ||
+            (was == NULL ? !is->has_version0
+                         : rotation_same_committee(was, is) &&
+                               explain_same_peer(&was->operator_, &is->operator_)))
+            continue;
+        mk_buf_printf(x->out, "%s is listed with %s\n", explain_name(x, is->label),
+                      was != NULL ? "OTHER hosts, trust or operator than in this node's files"
+                                  : "these hosts");
+        if (was != NULL)
+            explain_operator(x, &was->operator_, &is->operator_);
+        explain_hosts(x, is, NULL);
+    }
 }
 
 static int explain_moves(struct explaining *x)
@@ -257,15 +450,26 @@ static int explain_moves(struct explaining *x)
     }
     rv = rotation_ask_rosters(x->owner->loop, present, n, x->owner->hosts, EXPLAIN_ASK_MS,
                               &r->arena, r->fault);
+    if (rv == 0)
+        rv = rotation_find_objection(r, x->owner, present);
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++)
         explain_move(x, m, m->ends ? present++ : NULL);
-    if (rotation_starts_signers(r)) {
-        mk_buf_put_str(x->out, "The ticket issuer gets a new root\n");
-        explain_hosts(x, &r->after.issuer, NULL);
-    }
-    if (r->before.file.alone == NULL)
-        explain_issuers(x, &r->before.file.foreign, &r->after.file.foreign);
     return rv;
+}
+
+static void explain_new_files(struct explaining *x)
+{
+    const struct coa_coalition_file *old = &x->r->before.file, *new = &x->r->after.file;
+
+    if (old->alone == NULL) {
+        if (!explain_same_peer(&old->operator, & new->operator))
+            mk_buf_printf(x->out, "The coalition's operator CHANGES to %s\n",
+                          new->operator.some ? explain_peer(x, &new->operator.v) : "nobody");
+        explain_other_committees(x);
+        explain_own_issuer(x);
+        explain_issuers(x, &old->foreign, &new->foreign);
+    }
+    explain_all_contacts(x);
 }
 
 static int explain_all(struct explaining *x, const struct mk_proposal_header *h,
@@ -274,22 +478,21 @@ static int explain_all(struct explaining *x, const struct mk_proposal_header *h,
     struct rotation *r = x->r;
     int rv;
 
-    /* The date orders a node's releases, and shows whether a disk was lost since. */
-    if (t->started_ms > mk_wall_ms(x->owner->loop) + EXPLAIN_SKEW_MS ||
-        t->started_ms <= x->owner->newest_ms)
-        return mk_fault(r->fault, MK_EREFUSED,
-                        "it is dated in the future, or before this node's last rotation; compare "
-                        "this host's clock with the operator's");
     mk_buf_printf(x->out, "Its operator %s proposes to %s %s.\n", explain_peer(x, &h->proposer),
-                  r->after.path != NULL ? "rotate" : "END", r->before.file.config.instance_name.p);
+                  r->after.path != NULL ? "rotate" : "END",
+                  explain_name(x, r->before.file.config.instance_name));
     if (r->after.path != NULL)
         explain_diff(x);
     rv = explain_moves(x);
+    if (r->after.path != NULL)
+        explain_new_files(x);
     mk_buf_printf(x->out,
                   "The window is %s. After it, your node signs the retirement of the old "
-                  "deployments%s.\nYour node keeps its own program and settings.\n",
+                  "deployments%s.\nThe grace for their readers is %s. Your node keeps its own "
+                  "program and settings.\n",
                   rotation_duration(&r->arena, t->window_ms),
-                  r->starts ? ", but only if their successors run or are ready to" : "");
+                  r->starts ? ", but only if their successors run or are ready to" : "",
+                  rotation_duration(&r->arena, t->grace_ms));
     return rv;
 }
 

@@ -28,6 +28,7 @@ MK_STRUCT_DEFINE(rotation_progress, "RotationProgress", FOLLOW_PROGRESS_TABLE)
 struct following {
     const struct rotation_follower *f;
     const struct mk_peer *self;
+    const struct mk_proposal_header *header;
     struct rotation_proposed p;
     struct rotation_update update;
     struct mk_id hash; /* of the update */
@@ -64,6 +65,25 @@ static bool follow_is_member(const struct following *x, struct mk_hosted *ret,
                              const struct mk_reference *of)
 {
     return mk_hosted_state(x->f->node, ret, &of->deployment) && mk_roster_has(ret->roster, x->self);
+}
+
+/* Consent may be older than a handover, and the former operator must not take the component back.
+ */
+static int follow_check_operator(struct following *x)
+{
+    struct rotation *r = &x->p.r;
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        const json_t *c = m->ends ? follow_component(x, &follow_old(m)->deployment) : NULL;
+        const char *present = web_get_text(c, "operator");
+
+        if (present[0] != '\0' && strcmp(present, MK_HEX(&x->header->proposer)) != 0 &&
+            !json_is_object(json_object_get(c, "retired")))
+            return mk_fault(r->fault, MK_EREFUSED,
+                            "refused a stage: the operator of %s is %.16s, and not the proposer",
+                            follow_old(m)->label.p, present);
+    }
+    return 0;
 }
 
 /* --- the seal --------------------------------------------------------------------------------- */
@@ -313,6 +333,59 @@ static int follow_check_successors(struct following *x)
     return 0;
 }
 
+struct follow_hosts {
+    struct mk_peer v[MK_ROSTER_MAX];
+    size_t n;
+};
+
+static int follow_read_hosts(struct rotation *r, const struct rotation_view *v, void *ret)
+{
+    struct follow_hosts *hosts = ret;
+
+    (void)r;
+    for (hosts->n = 0; hosts->n < v->health.n; hosts->n++)
+        hosts->v[hosts->n] = v->health.members[hosts->n].peer;
+    return 0;
+}
+
+static bool follow_was_removed(struct following *x, const struct mk_id *old,
+                               const struct mk_peer *host)
+{
+    const struct mk_proposal_committees *all = &x->header->committees;
+    const struct mk_roster *present;
+
+    for (size_t i = 0; i < all->n; i++) {
+        if (mk_id_eq(&all->v[i].deployment, old) && mk_seating_roster(x->f->node, &present, old))
+            return !mk_roster_has(present, host) &&
+                   mk_seating_is_done(x->f->node, &(struct mk_seating){all->v[i], .leaves = host});
+    }
+    return false;
+}
+
+/* The new file was written before the owners removed that host, perhaps for a stolen key. */
+static int follow_check_removed(struct following *x, const struct rotation_move *m)
+{
+    struct rotation *r = &x->p.r;
+    struct follow_hosts asked = {0};
+    struct mk_peers hosts = {asked.v};
+    struct mk_hosted new;
+
+    if (follow_is_member(x, &new, follow_new(m))) {
+        hosts = new.roster->peers;
+    } else {
+        rotation_await(r, follow_new(m), follow_read_hosts, &asked);
+        hosts.n = asked.n;
+    }
+    for (size_t i = 0; i < hosts.n; i++) {
+        if (follow_was_removed(x, &follow_old(m)->deployment, &hosts.v[i]))
+            return mk_fault(r->fault, MK_ETIMEDOUT,
+                            "%.16s was removed after the proposal, but is a host of the successor; "
+                            "use `coalition host remove`, or `host join` with the new handshake",
+                            MK_HEX(&hosts.v[i]));
+    }
+    return 0;
+}
+
 static int follow_sign(struct following *x, const struct rotation_move *m)
 {
     struct rotation *r = &x->p.r;
@@ -327,6 +400,8 @@ static int follow_sign(struct following *x, const struct rotation_move *m)
                         "rotate` again",
                         follow_old(m)->label.p);
     rv = follow_check_successors(x);
+    if (rv == 0 && m->starts && !m->carries)
+        rv = follow_check_removed(x, m);
     if (rv == 0)
         rv = mk_gather_retirement(x->f->node, &follow_old(m)->deployment, &marker, r->fault);
     if (rv == 0 || rv == MK_EEXISTS)
@@ -373,7 +448,9 @@ static int follow_stage(struct following *x, struct mk_bytes update)
         return rv;
     if (mk_decode(&x->update, &rotation_update_type, update, &r->arena, NULL) != 0)
         return mk_fault(r->fault, MK_EREFUSED, "refused a stage: it is malformed");
-    rv = follow_complete_file(x);
+    rv = follow_check_operator(x);
+    if (rv == 0)
+        rv = follow_complete_file(x);
     if (rv == 0)
         rv = follow_write_release(x);
     if (rv != 0)
@@ -389,7 +466,7 @@ int rotation_follow(const struct rotation_follower *f, const struct mk_proposal_
                     struct mk_bytes terms, struct mk_bytes update, struct mk_fault *reterr)
 {
     struct mk_network *network = mk_node_network(f->node);
-    struct following x = {f, mk_network_peer(network), .hash = mk_hash(update),
+    struct following x = {f, mk_network_peer(network), h, .hash = mk_hash(update),
                           .p.o = {f->loop, .folder = f->folder, .timeout_ms = 2 * FOLLOW_ASK_MS}};
     struct mk_buf status = {0};
     int rv = rotation_proposed_open(&x.p, h, terms, NULL, reterr);

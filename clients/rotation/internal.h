@@ -110,6 +110,8 @@ int rotation_plan(struct rotation *r);
 const struct mk_key *rotation_key(const struct rotation *r, const struct mk_opt_peer *peer);
 /** The key that may retire a part, or NULL. */
 const struct mk_key *rotation_authority(const struct rotation *r, const struct coa_part *p);
+/** Do the files name the caller as the part's operator? */
+bool rotation_operates(const struct rotation *r, const struct coa_part *p);
 bool rotation_ships(const struct rotation_side *side, enum coa_module_kind kind);
 /** Does that coalition's issuer admit to the component? */
 bool rotation_gates(const struct rotation_side *side, const struct mk_reference *component);
@@ -211,11 +213,21 @@ struct rotation_proposed {
     struct mk_arena arena;
 };
 /** own (may be NULL) stands in for the proposer's old files. It refuses terms whose plan is not the
- * one that they and the header state. Always end with _close. */
+ * one that they and the header state. With own, the caller must check who operates the old
+ * deployments. Always end with _close. */
 int rotation_proposed_open(struct rotation_proposed *p, const struct mk_proposal_header *h,
                            struct mk_bytes terms, const struct rotation_texts *own,
                            struct mk_fault *reterr);
 void rotation_proposed_close(struct rotation_proposed *p);
+
+/* --- objections.c ----------------------------------------------------------------------------- */
+
+struct rotation_roster;
+/** Have both the same first roster and trust? */
+bool rotation_same_committee(const struct mk_reference *a, const struct mk_reference *b);
+/** MK_EREFUSED if this owner must not agree. present has one item for each move that ends. */
+int rotation_find_objection(struct rotation *r, const struct rotation_owner *owner,
+                            const struct rotation_roster *present);
 
 /* --- propose.c -------------------------------------------------------------------------------- */
 

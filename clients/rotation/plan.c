@@ -28,6 +28,11 @@ const struct mk_key *rotation_authority(const struct rotation *r, const struct c
     return p->component.is_module ? rotation_key(r, &p->file->operator) : NULL;
 }
 
+bool rotation_operates(const struct rotation *r, const struct coa_part *p)
+{
+    return rotation_authority(r, p) != NULL && rotation_key(r, &p->ref.operator) != NULL;
+}
+
 bool rotation_ships(const struct rotation_side *side, enum coa_module_kind kind)
 {
     return side->ids.modules[kind].shipped;
@@ -112,7 +117,7 @@ static int plan_check_part(struct rotation *r, const struct rotation_side *side,
 
     if (!p->component.reference.has_version0 || (own != NULL && own->notes.committee.n == 0))
         lack = "its own file must be at hand (`config`) and state its `committee`";
-    else if (!plan_is_ours(r, p) || rotation_key(r, &p->ref.operator) == NULL)
+    else if (!rotation_operates(r, p) && !(side == &r->before && r->o->any_old_operator))
         lack = r->o->network != NULL ? "no --key is that of its `operator`"
                                      : "its proposer is not its `operator`";
     else if (side == &r->after && own != NULL && own->service != NULL &&

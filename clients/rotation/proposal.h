@@ -53,6 +53,8 @@ struct rotation_owner {
     struct coa_loader *loader;
     const char *const *files; /* the present ones of what the proposal ends; ends with NULL */
     struct coa_contacts hosts;
+    const struct mk_reference *running; /* what the node runs, as its files state it */
+    size_t n_running;
     uint64_t newest_ms; /* when the rotation began that brought those files, or 0 */
 };
 /** Appends what agreeing does, from the owner's own files and the proposed ones. It asks the old

@@ -100,10 +100,34 @@ static int propose_state_terms(struct rotation *r, struct rotation_terms *t)
     return rv != 0 ? rv : mk_validate(&rotation_terms_type, t, r->fault);
 }
 
+static int propose_read_epoch(struct rotation *r, const struct rotation_view *v, void *ret)
+{
+    (void)r;
+    *(uint64_t *)ret = v->health.epoch;
+    return 0;
+}
+
+/* By these epochs, the members tell which hosts have been removed since the proposal. */
+static struct mk_proposal_committees propose_committees(struct rotation *r)
+{
+    struct mk_proposal_committee *v =
+        mk_arena_take(&r->arena, (rotation_ending(r).n + 1) * sizeof *v);
+    size_t n = 0;
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (!m->ends)
+            continue;
+        v[n].deployment = m->change.before->component.reference.deployment;
+        rotation_await(r, &m->change.before->component.reference, propose_read_epoch,
+                       &v[n++].epoch);
+    }
+    return (struct mk_proposal_committees){v, n};
+}
+
 static int propose_create(struct rotation *r)
 {
     struct rotation_proposal *p = mk_arena_take(&r->arena, sizeof *p);
-    struct mk_proposal_header h = {MK_STR(ROTATION_KIND), .committees = rotation_ending(r)};
+    struct mk_proposal_header h = {MK_STR(ROTATION_KIND), .committees = propose_committees(r)};
     int rv = propose_state_terms(r, &p->terms);
 
     if (rv != 0)

@@ -50,6 +50,8 @@ static struct coa_contact rosters_contact(const struct mk_survey *s, size_t comm
 
 struct rosters_tally {
     size_t running, retired, trusts[MK_TRUST_TWO_THIRDS + 1];
+    struct mk_peer operators[MK_ROSTER_MAX];
+    size_t n_operators;
 };
 
 static void rosters_hear(struct rosters_tally *t, const struct mk_status_answer *a, size_t index)
@@ -59,10 +61,25 @@ static void rosters_hear(struct rosters_tally *t, const struct mk_status_answer 
     const char *rule = web_get_text(json_object_get(c, "trust"), "rule");
 
     t->running++;
+    if (mk_peer_unhex(&t->operators[t->n_operators], mk_str_of(web_get_text(c, "operator"))) == 0)
+        t->n_operators++;
     t->retired += json_is_object(json_object_get(c, "retired"));
     for (unsigned k = 0; k < MK_COUNT(t->trusts); k++)
         t->trusts[k] += strcmp(rule, mk_trust_name(&(struct mk_trust){(uint8_t)k, 1})) == 0;
     json_decref(node);
+}
+
+static struct mk_opt_peer rosters_operator(const struct rosters_tally *t, size_t n_members)
+{
+    for (size_t i = 0; i < t->n_operators; i++) {
+        size_t same = 0;
+
+        for (size_t k = 0; k < t->n_operators; k++)
+            same += mk_peer_eq(&t->operators[i], &t->operators[k]);
+        if (2 * same > n_members)
+            return (struct mk_opt_peer){true, t->operators[i]};
+    }
+    return (struct mk_opt_peer){0};
 }
 
 static void rosters_read(struct rotation_roster *io, const struct mk_survey *s, size_t committee,
@@ -79,6 +96,7 @@ static void rosters_read(struct rotation_roster *io, const struct mk_survey *s, 
             rosters_hear(&t, mk_survey_member(s, committee, i), (size_t)h.members[i].component);
     }
     io->members = (struct coa_contacts){members, h.n};
+    io->operator_ = rosters_operator(&t, h.n);
     io->confirmed = 2 * t.running > h.n;
     io->retired = 2 * t.retired > h.n;
     io->trust = io->of->trust.rule;

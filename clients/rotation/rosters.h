@@ -14,6 +14,7 @@ struct rotation_roster {
     const struct mk_reference *of; /* the caller sets this */
     struct coa_contacts members;   /* with names; an address is empty if none is known */
     enum mk_trust_rule trust;      /* the file's, or a stricter one that most members report */
+    struct mk_opt_peer operator_;  /* that a majority reports; a handover changes no file */
     bool confirmed;                /* a majority of them answered, and runs it */
     bool retired;                  /* a majority has its marker */
 };

@@ -83,6 +83,7 @@ struct rotation_options {
     bool propose;          /* the owners are asked first, and their nodes follow by themselves */
     bool lists_only;       /* members are listed or dropped, but none is deployed */
     bool news_is_optional; /* it goes on if `coalition` refuses the announcement */
+    bool any_old_operator; /* the caller checks who operates the old deployments */
     struct coa_loader *loader; /* of all files, for a dry run; NULL: the disk */
 };
 

@@ -51,6 +51,19 @@ static int steps_answers(struct rotation *r, const struct rotation_view *v, void
         v->silent.p, v->of->label.p);
 }
 
+/* Disks that were replaced since the first start are older than this release. They could take
+ * reserved seats again and found the deployment empty, unless a majority with the log refuses. */
+static int steps_may_start(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    if (v->marked || v->health.with_log == 0 || v->health.majority)
+        return steps_answers(r, v, unused);
+    return mk_fault(
+        r->fault, MK_ETIMEDOUT,
+        "the new %s has data from an earlier start, but no majority; start its members, "
+        "or change its content or its name",
+        v->of->label.p);
+}
+
 /* A quorum will do. A member that runs the release and does not vote yet gets half of the time. */
 static bool steps_is_founded(const struct rotation *r, const struct rotation_view *v)
 {
@@ -149,7 +162,7 @@ static int steps_check(struct rotation *r)
     if (rv == 0 && rotation_starts_signers(r))
         rv = rotation_await(r, &r->after.issuer, steps_answers, NULL);
     if (rv == 0)
-        rv = steps_await_new(r, steps_answers);
+        rv = steps_await_new(r, steps_may_start);
     return rv == 0 && r->o->propose && r->ends ? rotation_propose(r) : rv;
 }
 

@@ -135,6 +135,7 @@ int rotation_proposed_open(struct rotation_proposed *p, const struct mk_proposal
     p->files.texts[ROTATION_OLD] = own != NULL ? *own : t->before;
     p->files.texts[ROTATION_NEW] = t->after;
     terms_set_options(p, h);
+    p->o.any_old_operator = own != NULL;
     rv = rotation_open(&p->r, &p->o);
     p->r.journal =
         (struct rotation_journal){.started_ms = t->started_ms, .window_ms = t->window_ms};

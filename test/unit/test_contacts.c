@@ -50,6 +50,36 @@ static void test_harmful_names_are_refused(void **state)
         assert_int_equal(coa_contact_parse(&c, mk_str_of(bad[i]), NULL), MK_EMALFORMED);
 }
 
+/* A newcomer chooses its contact, which becomes a line of each member's file `hosts`. */
+static void test_no_contact_has_a_blank_or_a_control_character(void **state)
+{
+    static const char *const places[] = {"a.example:7700",         "192.0.2.1:7700",
+                                         "[2001:db8::1]:7700",     "[fe80::1%eth0]:7700",
+                                         "wss://a.example",        "wss://a.example:8443/x/y",
+                                         "wss://[2001:db8::1]:80/x"};
+    struct mk_arena a = {0};
+    struct mk_buf text = {0};
+    struct coa_contact c;
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(places); i++) {
+        const char *good = mk_arena_printf(&a, "north=aa" REST "@%s", places[i]);
+
+        contact(good);
+        for (size_t at = 0; at <= strlen(good); at++) {
+            for (unsigned byte = 0; byte <= UINT8_MAX; byte = byte == ' ' ? 0x7f : byte + 1) {
+                mk_buf_clear(&text);
+                mk_buf_put(&text, good, at);
+                mk_buf_put_u8(&text, (uint8_t)byte);
+                mk_buf_put_str(&text, good + at);
+                assert_int_equal(coa_contact_parse(&c, mk_buf_str(&text), NULL), MK_EMALFORMED);
+            }
+        }
+    }
+    mk_buf_done(&text);
+    mk_arena_done(&a);
+}
+
 static void test_a_name_passes_to_the_newer_host(void **state)
 {
     const struct coa_contact newer[] = {contact("east=" C), contact("aa" REST "@moved.example:1")};
@@ -118,6 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_name_is_not_part_of_the_address),
         cmocka_unit_test(test_harmful_names_are_refused),
+        cmocka_unit_test(test_no_contact_has_a_blank_or_a_control_character),
         cmocka_unit_test(test_a_name_passes_to_the_newer_host),
         cmocka_unit_test(test_names_change_no_digest),
         cmocka_unit_test(test_two_hosts_cannot_have_one_name),

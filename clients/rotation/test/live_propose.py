@@ -142,7 +142,7 @@ def add():
     before = checked('chronicle', 'list', 'site', *WAIT)
     keys['june'] = proposal = propose(*words)
     shown = agree('north', proposal)
-    assert 'member-added: organism tides' in shown and 'The window is 6s' in shown and 'member-content' not in shown, shown
+    assert 'member-added: organism tides' in shown and 'The window is 6s' in shown and not re.search('member-content|OTHER|The new files', shown), shown
     agree('south', proposal)
     assert propose(*words) == proposal and checked('chronicle', 'list', 'site', *WAIT).count('published') == before.count('published')
     agree('east', proposal)
@@ -152,7 +152,8 @@ def add():
     text = Path('june/new/coalition.toml').read_text(encoding='utf-8')
     Path('false/new/coalition.toml').write_text(re.sub('root = "[0-9a-f]{64}"', f'root = "{"ab" * 32}"', text), encoding='utf-8')
     edit_json('false/journal.json', fingerprint=None)
-    fails(3, "refused a stage: the old Chronicle", 'rotate', *('false' if word == 'june' else word for word in words), '--timeout', '3')
+    false = ['false' if word == 'june' else word for word in words]
+    fails(3, "refused a stage: the old Chronicle", 'rotate', *false, '--timeout', '3')
     assert [len(releases(name)) for name in OWNERS] == [1, 1, 1]
 
     checked('rotate', *words, '--until', 'publish', *WAIT)
@@ -162,6 +163,7 @@ def add():
         says(name, 'the agreed window of 6s is still open')
         progress = Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json')
         edit_json(progress, ready_ms=json.loads(progress.read_text(encoding='utf-8'))['ready_ms'] + 3600000)
+    fails(3, 'does not have the seal of the agreed rotation', 'rotate', *false, '--timeout', '3')
     edit_json('june/release.json', stage='Complete')
     fails(3, 'the agreed window of 6s is still open', 'rotate', *words, '--timeout', '3')
     assert json.loads(souths.with_name('release.json').read_text(encoding='utf-8'))['stage'] == 'Running'
@@ -240,11 +242,46 @@ def exclude():
     assert checked('get', 'north', 'ann', '--component', 'pledges', '--key', 'south.key', *WAIT).strip() == '11'
 
 
+def hand_over(component, old, new):
+    """Through a copy of the handshake that names the new operator."""
+    folder = f'for-{component}'
+    checked('handshake', 'north', '-o', folder)
+    files = json.loads(Path(folder, 'harbour.json').read_text(encoding='utf-8'))['files']
+    for file in files:
+        Path(folder, file['name']).write_text(file['text'].replace(f'operator = "{keys[old]}"', f'operator = "{keys[new]}"'), encoding='utf-8')
+    named = files[1 if component == 'pledges' else 0]['name']
+    checked('deploy', f'{folder}/{named}', '--component', component, '--key', f'{new}.key', '-o', f'{component}.deployment')
+    checked('handover', 'north', component, '--to', f'{component}.deployment', '--key', f'{old}.key', *WAIT)
+
+
+def handover():
+    """after a handover the new operator proposes, and the former one cannot even finish what the owners had agreed to"""
+    words = 'north', '--component', 'pledges', '--admit', keys['writer']
+    former = *words, '--key', 'south.key', '-o', 'september'
+    proposal = propose(*former)
+    for name in OWNERS:
+        agree(name, proposal)
+    hand_over('pledges', 'south', 'north')
+    fails(1, 'since it has been handed over', 'host', 'agree', 'east', proposal, '--yes')
+    fails(3, 'and not the proposer', 'rotate', *former, '--timeout', '3')
+    fails(2, 'no --key is that of its `operator`', 'rotate', *words, '--key', 'south.key', '-o', 'october')
+    _, shown = carried_out(*words, '--key', 'north.key', '-o', 'october')
+    assert f'operator: {keys["north"]} (CHANGED)' in shown, shown
+    assert pledge('writer', 1)[0] == 0
+
+    for module in 'atlas', 'chronicle':
+        hand_over(module, 'north', 'south')
+    checked('handshake', 'north', '-o', 'handed')
+    words = 'handed', '--add', organism('currents'), '--window', '0', '--force', '-o', 'november'
+    fails(2, 'no --key is that of its `operator`', 'rotate', *words, '--key', 'north.key')
+    assert f"The coalition's operator CHANGES to {keys['south']}" in carried_out(*words, '--key', 'south.key')[1]
+
+
 with tempfile.TemporaryDirectory(prefix='propose-') as scratch:
     os.chdir(scratch)
     os.environ['HOME'] = scratch
     try:
-        failed = play((founding, admit, add, cards, remove, catch_up, exclude), go_on=False)
+        failed = play((founding, admit, add, cards, remove, catch_up, exclude, handover), go_on=False)
         for owner in nodes if failed else ():
             print(owner, Path(f'{owner}.log').read_text(encoding='utf-8')[-2500:], file=sys.stderr)
     finally:

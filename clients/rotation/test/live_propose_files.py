@@ -4,8 +4,8 @@ import re
 import shutil
 from pathlib import Path
 
-from live_bed import checked, run
-from rotation_bed import WAIT, Harbour, edit, fails, key, main, member
+from live_bed import ask, checked, run
+from rotation_bed import DELIVER, WAIT, Harbour, edit, fails, key, main, member
 from tap import until
 
 
@@ -14,12 +14,15 @@ class Gated(Harbour):
         super().__init__(size)
         edit('0.toml', '0.toml', ('[chronicle]\ninstance = "c"\n' + self.committee, ''))
 
+        self.organism('notes')
+
     def start(self):
         for host in self.hosts:
-            host.configure(['{ file = "../../log.toml" }', '{ file = "../../0.toml", component = "atlas" }',
+            host.configure(['{ file = "../../log.toml" }', '{ file = "../../notes.toml" }', '{ file = "../../0.toml", component = "atlas" }',
                             '{ file = "../../0.toml", component = "ticket_issuer" }'])
             host.start('--found')
-        checked('committee', '0.toml', '--wait', *WAIT)
+        for file in '0.toml', 'notes.toml':
+            checked('committee', file, '--wait', *WAIT)
 
 
 def propose(*words):
@@ -30,6 +33,16 @@ def propose(*words):
 
 def agree(host, proposal):
     return checked('host', 'agree', str(host.folder), proposal, '--yes', *WAIT)
+
+
+def listed(h, old, new, *more):
+    """What an owner is shown of a new proposal."""
+    proposal = propose('rotate', old, new, '--propose', '--key', 'operator.key', '-o', Path(new).stem, *more)
+    return checked('host', 'agree', str(h.hosts[0].folder), proposal, '--list')
+
+
+def closed(peer):
+    return 'acl = []', f'acl = [{{ require = "peers", peers = ["{peer}"] }}]'
 
 
 def warnings(h):
@@ -48,6 +61,72 @@ def swapped_member(h):
     proposal = propose('rotate', '0.toml', 'swapped.toml', '--propose', '--key', 'operator.key', '-o', 'swapped')
     shown = checked('host', 'agree', str(h.hosts[0].folder), proposal, '--list')
     assert 'log is listed with ANOTHER file' in shown and 'log is listed with ANOTHER operator' in shown, shown
+    assert 'log is listed with OTHER hosts' in shown, shown
+
+
+def outside_ids(h):
+    """an owner sees what no id covers: a late trust, retention, names, addresses, signers and a member's hosts"""
+    thief = key('thief')
+    contact = f'{thief}@127.0.0.1:{h.hosts[0].port}'
+    edit('log.toml', 'quiet.toml', closed(thief), ('acl = ', 'trust = "majority"\ntrust_since = 99\nretention = "1 commits"\n'
+         f'peers = ["north={contact}", "{h.hosts[1].peer}@localhost:{h.hosts[1].port}"]\nacl = '))
+    (h.hosts[0].folder / 'hosts').write_text(f'north={h.hosts[0].address}\n', encoding='utf-8')
+    shown = listed(h, 'log.toml', 'quiet.toml', '--empty', '--grace', '5s')
+    for part in ('trust: all until epoch 99', 'history CHANGES to: "1 commits"', f"{thief} the name north, which is ANOTHER host's",
+                 'the address localhost:', 'readers is 5s'):
+        assert part in shown, (part, shown)
+
+    stolen = f'committee = ["{contact}"]\n'
+    edit(h.organism('y'), 'y.toml', (h.committee, stolen), (h.head, f'schema_version = 1\noperator = "{thief}"\n'))
+    edit('0.toml', 'signers.toml', ('"one"\n' + h.committee, '"one"\n' + stolen),
+         ('[atlas]', member('x keeps its data', h.organism('x')) + member('y', 'y.toml') + '[atlas]'))
+    shown = listed(h, '0.toml', 'signers.toml', '--issuer-key', 'thief.key')
+    for part in (f'new root\n    hosts: {thief}', f'y is listed with these hosts\n    hosts: {thief}',
+                 '"x keeps its data" starts', 'its [content]: none'):
+        assert part in shown, (part, shown)
+
+
+def false_plan(h):
+    """an owner cannot agree to an old file that gives another plan, or to a new member with a running organism's stable id"""
+    edit('log.toml', 'retyped.toml', ('"u64"', '"str"'))
+    edit('retyped.toml', 'retyped-2.toml', closed(h.hosts[0].peer))
+    assert 'cannot agree to it: its files lead to other deployments' in listed(h, 'retyped.toml', 'retyped-2.toml')
+    edit('notes.toml', 'twin.toml', closed(h.hosts[0].peer))
+    edit('0.toml', 'twins.toml', ('[atlas]', member('notes', 'twin.toml') + '[atlas]'))
+    assert 'has the stable id of an organism that this node runs' in listed(h, '0.toml', 'twins.toml')
+
+
+def removed_host(h):
+    """a host that is removed after the consent does not come back, and the successor cannot be proposed with other hosts"""
+    north, south, east = h.hosts
+
+    def remove_east():
+        agree(south, ask('host', 'remove', str(north.folder), east.peer, '--component', 'notes', '--yes')['hash'])
+
+    words = 'rotate', 'notes.toml', 'twin.toml', '--propose', '--empty', '--key', 'operator.key', '-o', 'back', '--window', '0'
+    proposal = propose(*words)
+    for host in h.hosts:
+        agree(host, proposal)
+    checked(*words, '--until', 'check', *WAIT)
+    remove_east()
+    checked(*words, '--until', 'drain', *WAIT)
+    fails(3, 'was removed after the proposal', *words, '--timeout', '3')
+    edit('twin.toml', 'pair.toml', (f', "{east.address}"', ''))
+    assert 'already runs the new notes with other hosts' in listed(h, 'notes.toml', 'pair.toml', '--empty')
+    remove_east()
+    assert 'the rotation is complete' in checked(*words, *WAIT)
+
+
+def second_start(h):
+    """no rotation starts a deployment again that has data and no majority"""
+    edit('log.toml', 'again.toml', closed(h.hosts[1].peer), (f', "{h.hosts[2].address}"', ''))
+    words = 'rotate', 'log.toml', 'again.toml', '--empty', '--key', 'operator.key', '--deliver', DELIVER, '-o'
+    checked(*words, 'first', '--until', 'deploy', *WAIT)
+    h.hosts[1].stop()
+    shutil.rmtree(h.hosts[1].folder / 'releases' / 'first')
+    h.hosts[1].start()
+    checked('committee', 'log.toml', '--wait', *WAIT)
+    fails(3, 'has data from an earlier start', *words, 'second', '--until', 'check', '--timeout', '3')
 
 
 def false_operator(h):
@@ -83,7 +162,7 @@ def tickets(h):
     agree(leaves, proposal)
     assert 'the rotation is complete' in checked(*words, *WAIT)
     assert len(list(stays.folder.glob('releases/proposal-*/tickets/*/*'))) == 1
-    assert not list(leaves.folder.glob('releases/proposal-*/tickets')) and not list(other.folder.glob('releases/proposal-*'))
+    assert not list(leaves.folder.glob('releases/proposal-*/tickets')) and not list(other.folder.glob(f'releases/proposal-{proposal[:16]}'))
 
 
 def end(h):
@@ -100,4 +179,4 @@ def end(h):
     until(lambda: f'{proposal[:16]}: the rotation is complete' in h.hosts[0].log(), 'the proposal to end')
 
 
-main((warnings, swapped_member, false_operator, false_date, tickets, end), 3, Gated)
+main((warnings, swapped_member, outside_ids, false_plan, removed_host, false_operator, false_date, tickets, second_start, end), 3, Gated)

@@ -184,24 +184,17 @@ static int change_check_name(const struct change *c, struct mk_fault *reterr)
                     MK_HEX(&other->peer), c->joins.name.p);
 }
 
-/* Consent to a change that begins at a later epoch could undo whatever happens before then. */
 static int change_check_time(const struct change *c, struct mk_fault *reterr)
 {
-    const struct mk_proposal_committees *all = &c->header->committees;
-    const struct mk_roster *roster;
-
     if (c->header->expires_ms >
         mk_wall_ms(c->site->loop) + (HOST_CHANGE_DAYS + 1) * MK_PROPOSAL_DAY_MS)
         return mk_fault(
             reterr, MK_ELIMIT,
             "a change of hosts lasts at most %u days; check the clocks of both machines",
             HOST_CHANGE_DAYS);
-    for (size_t i = 0; !mk_peer_eq(&c->header->proposer, c->site->self) && i < all->n; i++) {
-        if (mk_seating_roster(c->site->node, &roster, &all->v[i].deployment) &&
-            roster->epoch < all->v[i].epoch)
-            return mk_fault(reterr, MK_ESTALE, "the node has not reached the proposal's epoch yet");
-    }
-    return 0;
+    if (mk_peer_eq(&c->header->proposer, c->site->self))
+        return 0;
+    return proposal_site_check_epochs(c->site, c->header, reterr);
 }
 
 static int change_summarise(const struct proposal_site *s, struct mk_buf *out,
@@ -240,6 +233,13 @@ static void change_put_description(struct mk_buf *out, struct change *c)
     if (change_has_newcomer(c))
         mk_buf_put_str(out,
                        "The new host gets a vote, and a copy of all data of those committees.\n");
+    for (size_t i = 0; i < c->header->committees.n; i++) {
+        if (change_label(c, i) == NULL)
+            mk_buf_printf(
+                out,
+                "Your consent also covers the deployment %.16s, if your node comes to run it.\n",
+                MK_HEX(&c->header->committees.v[i].deployment));
+    }
     if (namesake != NULL)
         mk_buf_printf(out, "Its name has belonged to another key so far, %.16s.\n",
                       MK_HEX(&namesake->peer));

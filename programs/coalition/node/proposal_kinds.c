@@ -3,6 +3,7 @@
 #include "host_change.h"
 #include "rotation_kind.h"
 
+#include <internal/gather.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -32,6 +33,19 @@ const struct present *proposal_site_present(const struct proposal_site *s)
         f->read_ns = mk_max(mk_now(s->loop), 1);
     }
     return &f->present;
+}
+
+int proposal_site_check_epochs(const struct proposal_site *s, const struct mk_proposal_header *h,
+                               struct mk_fault *reterr)
+{
+    const struct mk_roster *roster;
+
+    for (size_t i = 0; i < h->committees.n; i++) {
+        if (mk_seating_roster(s->node, &roster, &h->committees.v[i].deployment) &&
+            roster->epoch < h->committees.v[i].epoch)
+            return mk_fault(reterr, MK_ESTALE, "the node has not reached the proposal's epoch yet");
+    }
+    return 0;
 }
 
 const char *proposal_site_name(const struct proposal_site *s, const struct mk_peer *peer,

@@ -40,7 +40,7 @@ static int rotation_kind_summarise(const struct proposal_site *s, struct mk_buf 
         if (c != NULL)
             mk_buf_printf(text, "%s%s", named++ == 0 ? " of " : ", ", c->name);
     }
-    return 0;
+    return proposal_site_check_epochs(s, h, reterr);
 }
 
 static uint64_t rotation_kind_started_ms(const struct present *p, const char *release)
@@ -60,6 +60,7 @@ static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *
     struct rotation_owner owner = {s->loop, disk_loader()};
     struct mk_arena arena = {0};
     const char **files = mk_arena_take(&arena, (2 * h->committees.n + 1) * sizeof *files);
+    struct mk_reference *running;
     struct present p;
     size_t n = 0;
     int rv;
@@ -75,6 +76,10 @@ static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *
         files[n++] = c->file;
         owner.newest_ms = mk_max(owner.newest_ms, rotation_kind_started_ms(&p, c->release));
     }
+    running = mk_arena_take(&arena, (p.n + 1) * sizeof *running);
+    for (size_t i = 0; i < p.n; i++)
+        running[owner.n_running++] = p.v[i].reference;
+    owner.running = running;
     owner.files = files;
     owner.hosts = p.hosts;
     rv = p.generations.node.releases.p == NULL

@@ -49,15 +49,51 @@ static const char *draft_path(struct rotate_draft *d, const char *folder, const 
     return mk_files_join(&d->arena, folder, mk_str_of(name));
 }
 
-/** Sets TABLE.KEY, or KEY if table is empty. */
+/** TABLE.KEY, or KEY if table is empty. */
+static const char *draft_key(struct drafting *x, const char *table, const char *key)
+{
+    return mk_arena_printf(x->arena, "%s%s%s", table, table[0] != '\0' ? "." : "", key);
+}
+
 static int draft_set(struct drafting *x, const char *table, const char *key, const char *value)
 {
-    return coa_text_set(
-        &x->text, mk_arena_printf(x->arena, "%s%s%s", table, table[0] != '\0' ? "." : "", key),
-        value, &x->fault);
+    return coa_text_set(&x->text, draft_key(x, table, key), value, &x->fault);
 }
 
 /* --- committees ------------------------------------------------------------------------------- */
+
+static int draft_set_in_both(struct drafting *x, const char *table, const char *key,
+                             const char *value)
+{
+    struct rotation_texts *old = &x->d->files.texts[ROTATION_OLD];
+    struct mk_buf text = {0};
+    int rv;
+
+    mk_buf_put(&text, old->v[0].text.p, old->v[0].text.n);
+    rv = coa_text_set(&text, draft_key(x, table, key), value, &x->fault);
+    rotation_texts_put(old, (struct rotation_text){old->v[0].name, mk_arena_keep(x->arena, &text)},
+                       x->arena);
+    return rv != 0 ? rv : draft_set(x, table, key, value);
+}
+
+/* A handover changes no file. Whoever has been given all modules operates the next coalition. */
+static int draft_put_operator(struct drafting *x, const char *table,
+                              const struct rotation_roster *r)
+{
+    const struct mk_peer *present = &r->operator_.v;
+    const char *value = mk_arena_printf(x->arena, "\"%s\"", MK_HEX(present));
+    int rv;
+
+    if (!r->operator_.some)
+        return 0;
+    if (!mk_peer_eq(present, &x->o->keys.v[0].peer))
+        return mk_fault(&x->fault, MK_EINVALID, "%s: no --key is that of its `operator`, %s",
+                        r->of->label.p, MK_HEX(present));
+    if (r->of->operator_.some && mk_peer_eq(present, &r->of->operator_.v))
+        return 0;
+    rv = draft_set_in_both(x, table, "operator", value);
+    return rv != 0 ? rv : draft_set_in_both(x, "", "operator", value);
+}
 
 static int draft_put_committee(struct drafting *x, const char *table,
                                const struct rotation_roster *r)
@@ -82,7 +118,9 @@ static int draft_put_committee(struct drafting *x, const char *table,
                             "or the newest handshake as OLD",
                             MK_HEX(&r->members.v[i].peer), name);
     }
-    rv = draft_set(x, table, "committee", rotation_committee_text(r->members, x->arena));
+    rv = draft_put_operator(x, table, r);
+    if (rv == 0)
+        rv = draft_set(x, table, "committee", rotation_committee_text(r->members, x->arena));
     if (rv == 0 && r->trust != MK_TRUST_ALL)
         rv = draft_set(x, table, "trust", "\"majority\"");
     if (rv == 0 && r->trust == MK_TRUST_TWO_THIRDS)

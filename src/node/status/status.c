@@ -6,6 +6,7 @@
 #include "group/member/clocks.h"
 #include "group/member/full_disk.h"
 #include "group/certificates/conflicts.h"
+#include "group/roster/handover.h"
 #include "node/proposals/parts.h"
 #include "node/caps.h"
 #include "node/code.h"
@@ -285,6 +286,7 @@ static json_t *status_component_of(const struct mk_host *h)
 {
     const enum mk_disk_room room = mk_full_disk_room(h->group);
     const char *unpinned = mk_acl_unpinned(mk_group_acl(h->group));
+    const struct mk_opt_peer obeyed = mk_group_operator(h->group);
     char warning[MK_REASON_MAX];
     struct mk_group_status st;
     json_t *o = json_object();
@@ -318,6 +320,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "caps", mk_caps_json(h));
     json_object_set_new(o, "check", status_check_of(h));
     json_object_set_new(o, "retired", status_retirement(h));
+    if (obeyed.some)
+        json_object_set_new(o, "operator", json_id(&obeyed.v));
     mk_host_put_carry(o, h);
     mk_json_u64(o, "leased", st.leased);
     mk_json_u64(o, "commits", st.commits);
