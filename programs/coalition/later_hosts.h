@@ -18,5 +18,7 @@ int later_hosts_read(struct coa_contacts *ret, const char *dir, struct mk_arena 
  * host that the owner or a quorum has agreed to. It writes nothing if the line is there. Fails as
  * later_hosts_read() and write_file() do. */
 int later_hosts_put(const char *dir, const struct coa_contact *host, struct mk_fault *reterr);
+/** Removes a byte order mark from a file of contacts. MK_EMALFORMED if it is UTF-16. */
+int later_hosts_decode(struct mk_str *io_text, const char *path, struct mk_fault *reterr);
 
 #endif

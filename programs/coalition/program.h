@@ -82,6 +82,9 @@ int cmd_new(int argc, char **argv);
 int complain(enum status status, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** Complaints and warnings about files go to this function from now on, not to standard error. */
 void complain_through(void (*print)(const char *event, const char *text));
+/** Notes the key with which this command calls committees, for the advice after a refusal. NULL: a
+ * fresh one. */
+void complain_as_client(const struct mk_peer *peer);
 /** An id in hex, or the id of the text; one that was likely meant as an id is warned of. */
 struct mk_id id_of_word(const char *what, const char *word, bool *ret_hashed);
 /** The exit status that stands for an error of the library. */

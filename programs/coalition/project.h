@@ -38,6 +38,8 @@ void project_pin_children(void);
 bool project_was_named(void);
 /** The executable that the user started, before any switch; NULL if that was a script. */
 const char *project_origin(void);
+/** Is it the path of a Python script? */
+bool project_is_script(const char *path);
 /** The interpreter for a project in Python. */
 const char *project_python(void);
 
@@ -63,6 +65,9 @@ void project_put_program(struct mk_buf *out);
 /** The program that a node file names, quoted for a shell, only to be shown; lent from a. NULL if
  * it names none, or if this is an organism's program already. */
 const char *project_of_node(struct mk_arena *a, const char *config);
+/** Says that the executable or script that a node file names is gone, and how to repair that; lent
+ * from a. NULL if it is there, or the file names none. */
+const char *project_missing(struct mk_arena *a, const char *config);
 /** Does a node file's `program` name this program? */
 bool project_is_self(const struct coa_node_program *p);
 /** Makes a node file name this program, unless it has only built-in services. A status. */

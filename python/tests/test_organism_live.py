@@ -15,6 +15,7 @@ from pathlib import Path
 
 from committee import PATIENCE, until
 import program
+from tap import free_ports
 
 from coalition import Agent, MosaikError, Refused, library, lookup, new_key, peer_of, read_key
 from coalition.market import Market
@@ -281,6 +282,32 @@ class Members(Project):
         restart(3, 4)
         self.assertGreater(self.bind(up).call('vote', option='tea'), 1)
         self.run_command(STOCK, 'status', up.dir)
+
+    def test_a_host_runs_a_bare_script_and_is_told_of_mistakes(self):
+        os.environ['PATH'] = f'{Path(sys.executable).parent}:{(path := os.environ["PATH"])}'
+        self.addCleanup(os.environ.update, PATH=path)
+        Path('a.host').write_text(self.run_command(STOCK, 'host', 'init', f'127.0.0.1:{free_ports(1)}', '--dir', 'node'))
+        self.run_command(STOCK, 'key', 'new', 'a.key')
+        compose = STOCK, 'compose', 'organism', 'poll', 'poll.py', '--key', 'a.key', '--hosts', 'a.host', '-o', 'ours.toml'
+        self.assertIn('takes no further keys', self.run_command(*compose, '--set', 'limit = 1', status=2))
+        Path('bin').mkdir()
+        Path('bin/python3').write_text(f'#!/bin/sh\nexec "{sys.executable}" -ES "$@"\n')
+        Path('bin/python3').chmod(0o755)
+        bare = {**os.environ, 'PATH': str(self.dir / 'bin'), 'VIRTUAL_ENV': str(self.dir)}
+        self.assertIn('lacks the package', self.run_command(*compose, status=1, env=bare))
+        self.run_command(*compose)
+
+        start = STOCK, 'host', 'start', '--no-systemd', '--wait'
+        self.addCleanup(subprocess.run, [STOCK, 'host', 'stop', self.dir / 'node'], capture_output=True)
+        self.assertIn('program defines sensor', self.run_command(*start, 'ours.toml', '--dir', 'node', '--program', 'sensor.py', status=2))
+        said = self.run_command(*start, 'ours.toml', '--dir', 'node', '--program', 'poll.py')
+        code = json.loads(self.run_command(STOCK, 'status', 'node', '--json'))['nodes'][0]['code']['hash']
+        self.assertIn(f'{code}  program', said)
+        Path('poll.py').rename('moved.py')
+        for words, status in (('doctor', 'node'), 1), (('host', 'agree', 'node'), 2):
+            self.assertIn('host start node --program NEW', self.run_command(STOCK, *words, status=status))
+        self.run_command(*start, 'node', '--program', 'moved.py')
+        self.run_command(STOCK, 'doctor', 'node')
 
     def test_health_after_a_rotation_needs_no_program(self):
         up = self.up('poll.py', 'poll.toml')

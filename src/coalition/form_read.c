@@ -359,6 +359,10 @@ static int form_sink(struct reader *r, const struct mk_type *t, struct coa_tree 
                 into = f;
             }
         }
+        if (t->n_fields == 0)
+            return coa_reader_fail(r, n->children[i].key_at,
+                                   "unknown key \"%s\" in %s; it takes no further keys", key.p,
+                                   what);
         if (into == NULL)
             return coa_reader_fail(r, n->children[i].key_at,
                                    "unknown key \"%s\" in %s; expected one of %s", key.p, what,

@@ -112,6 +112,9 @@ static int reader_unknown_key(struct reader *r, const struct coa_tree *n, const 
 
         at += len > 0 ? (size_t)len : 0;
     }
+    if (n_fields == 0)
+        return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in %s; it takes no further keys",
+                               n->key.p, what);
     return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in %s; expected one of %s", n->key.p,
                            what, known);
 }

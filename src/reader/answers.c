@@ -237,7 +237,10 @@ static void answers_on_time(struct mk_client_call *k, const struct mk_exec_answe
 {
     if (!k->asks_time || a->step != MK_EXEC_STEP_TIME)
         return;
-    if (a->outcome.status == 0)
+    /* A client that cannot follow sends its command, and so gets the usual refusal. */
+    if (answers_is_carried(k, &a->outcome))
+        answers_call_again(k, MK_ERETIRED, a->outcome.rule);
+    else if (a->outcome.status == 0 || a->outcome.status == (uint32_t)-MK_ERETIRED)
         mk_signing_time_known(k->client);
     else
         answers_call_again(k, MK_ETIMEDOUT, a->outcome.rule);

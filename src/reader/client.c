@@ -259,6 +259,7 @@ static void client_send(struct mk_client *c)
             if (!waiting && !put_off)
                 c->answered_ns = now;
             k->with_member = k->sent = true;
+            k->exposed = k->exposed || !signs;
         }
         waiting = waiting || k->with_member;
     }
@@ -581,8 +582,8 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
         mk_conv_close(c->conv, MK_CLOSE_NONE, NULL);
     client_leave_member(c);
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
-        k->inherited = (k->inherited || k->sent) && !k->query && !k->barrier && !k->retired;
-        k->retired = k->asks_time = false;
+        k->inherited = (k->inherited || k->exposed) && !k->query && !k->barrier && !k->retired;
+        k->exposed = k->retired = k->asks_time = false;
         k->tries = k->overdue = 0;
         k->said[0] = '\0';
         mk_buf_clear(&k->turned);

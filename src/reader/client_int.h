@@ -86,6 +86,7 @@ struct mk_client_call {
     unsigned overdue; /* times that it took too long as the oldest call */
     bool with_member; /* sent on the present conversation, not answered */
     bool sent;        /* ever */
+    bool exposed;     /* the present deployment was sent the command, not only a Time request */
     bool retired;     /* the present deployment has said that it did not apply it */
     bool inherited;   /* an earlier deployment may have applied it */
     int last;         /* status of the last "ask again" */

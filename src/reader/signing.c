@@ -111,7 +111,7 @@ int mk_signing_send(struct mk_client_call *first)
     rv = mk_conv_send(c->conv, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
     for (size_t i = 0; i < n && rv == 0; i++)
-        calls[i]->with_member = calls[i]->sent = calls[i]->is_signed = true;
+        calls[i]->with_member = calls[i]->sent = calls[i]->exposed = calls[i]->is_signed = true;
     return rv;
 }
 

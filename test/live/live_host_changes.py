@@ -139,7 +139,12 @@ def mistakes():
     refused(1, 'not a present member', *join_words('new', 'west', '--replaces', 'west'))
     refused(1, "another node's directory", *join_words('north', 'west'))
     refused(1, 'at least 3 members', 'host', 'remove', 'north', 'east')
-    assert not os.path.exists('new/node.toml')
+    assert not os.path.exists('new/node.toml') and os.path.exists('new/.gitignore')
+    private = 'unshare', '-rm', 'sh', '-c', 'mount -t tmpfs none /var/lib && { "$@"; ls /var/lib; }', 'sh'
+    if shutil.which('unshare') and subprocess.run([*private, 'true'], capture_output=True).returncode == 0:
+        done = subprocess.run([*private, PROGRAM, 'host', 'join', 'site', '--at', place()[0], '--name', 'west'],
+                              capture_output=True, text=True)
+        assert '--dir' in done.stderr and done.stdout == '', done
 
 
 def replacing():
@@ -159,7 +164,8 @@ def replacing():
     made = ask(*words)
     real, peers['east2'] = made['hash'], made['peer']
     assert ask(*words) == made
-    must('host', 'start', 'east2', '--no-systemd')
+    said = must('host', 'start', 'east2', '--no-systemd')
+    assert f'host agree NODE {real}' in said and not re.search('founding|clause|ports are open', said), said
     assert 'Once 1 more' in must('host', 'agree', 'north', real)
     kill('north')
     start('north')
@@ -198,7 +204,19 @@ def removing():
     must('host', 'agree', 'west', removal)
     must('host', 'agree', 'east2', removal, '--timeout', PATIENCE)
     until(lambda: has_members('south', 'east2', 'west'), 'three members')
+    kill('north')
+    try:
+        until(lambda: 'no longer a member' in must('host', 'start', 'north', '--no-systemd'), 'North to be told')
+        assert 'continues by itself' not in must('host', 'start', 'north', '--no-systemd')
+    finally:
+        must('host', 'stop', 'north')
     kill(*list(nodes))
+    hosts = Path('west/hosts').read_text(encoding='utf-8')
+    Path('west/hosts').write_text(hosts, encoding='utf-16')
+    assert 'UTF-16' in ''.join(run('doctor', 'west', '--timeout', '200ms')[1:])
+    Path('west/hosts').write_text(hosts, encoding='utf-8-sig')
+    assert 'west/hosts' not in ''.join(run('doctor', 'west', '--timeout', '200ms')[1:])
+    Path('west/hosts').write_text(hosts, encoding='utf-8')
     for folder in 'east2', 'west':
         start(folder)
     file = next(Path('west').glob('public/*/organism-1.toml'))

@@ -187,6 +187,7 @@ def leaves_nothing_half_written(_):
 def continues_the_survivor(w):
     """the fork has the survivor's state under new ids, stays closed, and leaves the source as it was"""
     before = contents('a')
+    assert 'host stop a\n  coalition host start spare' in must('fork', 'a', '-o', 'spare', '--component', 'berths', *QUICK)
     w.fork = made = w.run_fork('a', 'a2')
     assert contents('a') == before and not Path('a2.forking').exists()
     assert made == json.loads(Path('a2/public/fork.json').read_text())

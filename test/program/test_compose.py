@@ -124,6 +124,11 @@ def for_hosts(folder):
                         ('is empty', (*organism, '--hosts', write(folder, 'empty.host', ''))),
                         ('takes no members', (*organism[:3], own))):
         refused(2, part, 'compose', *words, cwd=folder)
+    line = Path(hosts[0]).read_text()
+    Path(hosts[0]).write_text(line, encoding='utf-8-sig')
+    assert composed(folder, *organism, '--hosts', hosts[0])['committee'] == [line.strip()]
+    Path(hosts[0]).write_text(line, encoding='utf-16')
+    refused(2, 'UTF-16', 'compose', *organism, '--hosts', hosts[0], cwd=folder)
     status, _, lines = run('compose', *organism, '--hosts', 'our.key', cwd=folder)
     assert status == 2 and Path(folder, 'our.key').read_text().split()[-1] not in lines[0]
 

@@ -123,6 +123,8 @@ def taken_away(folder):
         assert missing == [place], (start, missing)
         assert 'not stated' in page.text and place in page.text
         assert handshake(path, folder, '--strict', status=1)[0] == [place]
+    _, out, lines = run('handshake', path, '-o', folder)
+    assert out.endswith(f'not stated: {place}\n') and 'is optional' in lines[0], (out, lines)
     got, _, lines = run('handshake', path, '-o', folder, '--strict')
     assert got == 1 and lines[0].endswith(f'not stated, first {place}'), lines
 

@@ -4,6 +4,7 @@
 #include "base/planted.h"
 #include "edited.h"
 #include "hunt.h"
+#include "group/member/clocks.h"
 #include "group/certificates/results.h"
 
 #include <inttypes.h>
@@ -280,6 +281,7 @@ static void an_outvoted_member_stops_and_returns_without_blame(void **state)
         assert_true(cluster_until_state(c, 3, MK_GROUP_FAILED, 10000));
         assert_true(says(c, 3, "(rule pay) gives another result here than on most members"));
         assert_true(certifies(c, 20000));
+        assert_false(mk_group_writes_blocked(cluster_group(c, 3), (char[MK_REASON_MAX]){0}));
         assert_true(mk_group_difference(cluster_group(c, 0), 0, &d));
         assert_true(mk_peer_eq(&d.peer, &c->peers[3]));
         restart(c, 0x8, /* edited= */ false);

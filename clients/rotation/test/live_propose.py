@@ -122,7 +122,8 @@ def admit():
     """a writer is admitted and the data is kept, while West's host is off"""
     kill('west')
     words = 'north', '--component', 'pledges', '--admit', keys['writer'], '--key', 'south.key', '-o', 'may'
-    assert pledge('writer', 1)[0] == 1
+    assert f'--admit {keys["writer"]}' in pledge('writer', 1)[2]
+    fails(1, 'a fresh key', 'call', 'site', 'pledges', 'add', '{"name": "ann", "amount": 1}', *WAIT)
     assert 'a dry run' in checked('rotate', *words, '--dry-run') and not Path('may').exists()
     keys['may'], shown = carried_out(*words)
     for part in 'its data is kept', f'admits: {keys["writer"]}', 'The window is 0s':
@@ -220,6 +221,10 @@ def remove():
 def catch_up():
     """West agrees to all three later, without the operator; its node then stands in for South's"""
     assert releases('west') == []
+    for command in 'status', 'committee':
+        said = ''.join(run(command, 'west')[1:])
+        assert re.search(f'does not run the successor.*`coalition host agree west {keys["may"]}`', said), said
+    assert 'does not run the successor' not in checked('status', 'north', *WAIT)
     for month in 'may', 'june', 'july':
         agree('west', keys[month])
         says('west', f'{keys[month][:16]}: the rotation is complete')
@@ -236,7 +241,10 @@ def exclude():
     fails(2, 'no --key is that of its `operator`', 'rotate', 'north', '-c', 'pledges', '--exclude', keys['writer'],
           '--key', 'north.key', '-o', 'august')
     fails(1, 'is a host of pledges', 'rotate', *words, '--exclude', keys['writer'], '--exclude', 'west')
+    checked('handshake', 'north', '-o', 'before')
     _, shown = carried_out(*words, '--exclude', keys['writer'])
+    status, _, err = run('call', 'before', 'pledges', 'add', '{"name": "ann", "amount": 1}', '--key', 'writer.key', *WAIT)
+    assert status == 1 and 'not listed' in err and 'unknown' not in err, err
     assert f'no longer admits: {keys["writer"]}' in shown and '  admits' not in shown, shown
     assert pledge('writer', 1)[0] == 1 and pledge('south', 1)[0] == 0
     assert checked('get', 'north', 'ann', '--component', 'pledges', '--key', 'south.key', *WAIT).strip() == '11'

@@ -407,6 +407,7 @@ int agent_bond_open(struct agent *a, const char *name, struct component *ret_com
     ret_component->reference.n_through = a->n_through;
     if (agent_is_only_member(a, &ret_component->reference) && !agent_has_other_peers(a))
         return agent_refuse_own_key(&ret_component->reference);
+    complain_as_client(a->has_key ? &a->key.peer : NULL);
     return complain_of(mk_bond_open(a->net, ret, &ret_component->reference, &fault), &fault);
 }
 

@@ -64,6 +64,19 @@ void complain_through(void (*print)(const char *event, const char *text))
     complaint_printer = print;
 }
 
+static char program_unlisted_advice[256];
+
+void complain_as_client(const struct mk_peer *peer)
+{
+    if (peer == NULL)
+        snprintf(program_unlisted_advice, sizeof program_unlisted_advice,
+                 "; this command used a fresh key, so give a listed one with --key FILE");
+    else
+        snprintf(program_unlisted_advice, sizeof program_unlisted_advice,
+                 "; ask the operator to admit this key with `coalition rotate --admit %s`",
+                 MK_HEX(peer));
+}
+
 /* A member's refusal and a decoder's fault know nothing of this program's options. */
 static const char *program_advice(const char *complaint)
 {
@@ -71,6 +84,8 @@ static const char *program_advice(const char *complaint)
         return "; ~ is expanded only as ~/ at the start of an argument, so give the full path";
     if (project_lacks_code(complaint))
         return project_advice();
+    if (strstr(complaint, "PeerList: the peer is not listed") != NULL)
+        return program_unlisted_advice;
     if (strstr(complaint, ": not a ticket") != NULL)
         return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
     return strstr(complaint, MK_PHRASE_NO_TICKET) != NULL

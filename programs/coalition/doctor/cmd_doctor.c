@@ -52,12 +52,31 @@ const char *doctor_path(struct doctor *d, const char *name)
     return mk_files_join(&d->arena, d->path, mk_str_of(name));
 }
 
+static const char *doctor_missing_program(struct doctor *d)
+{
+    return d->config != NULL ? project_missing(&d->arena, d->config) : NULL;
+}
+
+static void doctor_check_program(struct doctor *d)
+{
+    const char *missing = doctor_missing_program(d);
+
+    if (missing != NULL)
+        doctor_note(d, DOCTOR_FILES, DOCTOR_PROBLEM, NULL, "%s", missing);
+}
+
 /* Files are checked by the loaders that the other commands use, which report with complain(). */
 static void doctor_take_complaint(const char *event, const char *text)
 {
     const bool error = strcmp(event, "error") == 0;
     struct doctor *d = doctor_running;
 
+    /* doctor_check_program() reports the cause. */
+    if (error && (project_lacks_code(text) || strstr(text, PROJECT_PHRASE_LAYOUTS_ONLY) != NULL) &&
+        doctor_missing_program(d) != NULL) {
+        d->program = project_of_node(&d->arena, d->config);
+        return;
+    }
     if (error && strstr(text, PROJECT_PHRASE_LAYOUTS_ONLY) != NULL && d->config != NULL &&
         project_of_node(&d->arena, d->config) != NULL) {
         doctor_note(d, DOCTOR_FILES, DOCTOR_SKIPPED,
@@ -87,6 +106,7 @@ static void doctor_examine(struct doctor *d)
     doctor_running = d;
     complain_through(doctor_take_complaint);
     doctor_check_files(d);
+    doctor_check_program(d);
     if (d->kind == TARGET_AGENT)
         doctor_check_agent(d);
     doctor_check_network(d);

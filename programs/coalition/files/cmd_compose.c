@@ -5,6 +5,7 @@
 #include "compose.h"
 #include "compose_member.h"
 #include "digests.h"
+#include "project.h"
 #include "target.h"
 #include "toml_out.h"
 #include "known_services.h"
@@ -131,7 +132,23 @@ static bool compose_observes(const struct coa_service *s)
     return compose_has_field(s, "frame") || compose_is_own_composite(s);
 }
 
-static int compose_read_base(struct composing *c)
+/* This process is that script (project.h). Of several organisms, NAME may choose one by its type.
+ */
+static int compose_begin_script(struct composing *c)
+{
+    const struct coa_service *named =
+        coa_service_of(coa_added_services(), mk_str_of(c->words.v[1]));
+
+    c->base = c->words.v[2];
+    c->service = named != NULL ? named : *coa_added_services();
+    if (c->service == NULL)
+        return complain(STATUS_USAGE, "%s did not run; leave --program out", c->base);
+    coa_toml_head(&c->text, "organism", mk_str_of(c->words.v[1]), NULL);
+    coa_toml_content(&c->text, c->service->type, NULL, NULL);
+    return 0;
+}
+
+static int compose_read_file(struct composing *c)
 {
     struct coa_organism_file f = {0};
     struct mk_fault fault;
@@ -147,6 +164,14 @@ static int compose_read_base(struct composing *c)
     if (c->operator_ == NULL && c->key == NULL && f.notes.operator.some)
         c->operator_ = mk_arena_printf(&c->arena, "%s", MK_HEX(&f.notes.operator.v));
     coa_organism_file_done(&f);
+    return status;
+}
+
+static int compose_read_base(struct composing *c)
+{
+    const int status =
+        project_is_script(c->words.v[2]) ? compose_begin_script(c) : compose_read_file(c);
+
     if (status == 0 && c->words.n > 3 && !compose_is_own_composite(c->service))
         return complain(STATUS_USAGE,
                         "%s: %s is not an author's organism with sources, so it takes no members",

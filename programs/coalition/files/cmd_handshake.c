@@ -106,6 +106,10 @@ static int handshake_report(const struct handshake_input *in, const struct coa_h
     else
         handshake_print_text(files, missing);
     json_decref(missing);
+    if (!in->words.json && !in->strict && h->n_missing > 0)
+        complain(STATUS_DONE,
+                 "What is not stated is optional: it describes the service to clients, "
+                 "and goes under those keys in the coalition's or organism's TOML file.");
     if (in->strict && h->n_missing > 0)
         return complain(STATUS_CHECK, "%s: %zu facts of the handshake are not stated, first %s",
                         in->words.v[0], h->n_missing, h->missing[0].p);

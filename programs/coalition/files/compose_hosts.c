@@ -1,5 +1,6 @@
 /* compose_hosts.c - see compose.h. */
 #include "compose.h"
+#include "later_hosts.h"
 #include "toml_out.h"
 
 #include <coalition/changes.h>
@@ -40,13 +41,17 @@ static int compose_read_hosts(struct compose_hosts *h, const char *word)
     const size_t before = h->n;
     struct mk_fault fault;
     struct mk_bytes text;
+    struct mk_str rest;
     int status = 0;
 
     if (strchr(word, '@') != NULL && !path_exists(word))
         return compose_add_host(h, word, mk_str_of(word));
     if (load_kept(h->arena, word, &text, &fault) != 0)
         return complain(STATUS_USAGE, "--hosts: %s", fault.text);
-    for (struct mk_str rest = mk_bytes_str(text); status == 0 && rest.n > 0;) {
+    rest = mk_bytes_str(text);
+    if (later_hosts_decode(&rest, word, &fault) != 0)
+        return complain(STATUS_USAGE, "--hosts %s", fault.text);
+    while (status == 0 && rest.n > 0) {
         const struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
 
         if (line.n > 0 && line.p[0] != '#')

@@ -221,7 +221,10 @@ void fork_print(struct fork *f, const json_t *description)
     if (f->at == NULL)
         printf("It uses the original's address, %s, so the original node must not run beside it.\n",
                f->address);
-    printf("\nNext:\n  coalition host start %s\n", dir);
+    printf("\nNext:\n");
+    if (f->at == NULL && target_kind_of(f->words.v[0]) == TARGET_NODE)
+        printf("  coalition host stop %s\n", target_fill("@", f->words.v[0]));
+    printf("  coalition host start %s\n", dir);
     report_print_handshakes(f);
     printf("Send the handshake to every client, and to the owners whose hosts should join "
            "(`coalition host join`).\nIt has no secret. Old files and handshakes do not lead to "

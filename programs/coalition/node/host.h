@@ -37,6 +37,8 @@ int cmd_host_stop(int argc, char **argv);
 
 /* --- what they share. An int is a status, after a complaint; text is lent from the arena ------ */
 
+/** Creates a node's directory, hidden from git, unless it exists or is the default one. */
+int host_create_directory(const char *dir);
 /** Checks that dir is writable. Root first becomes its owner. */
 int host_become_owner(const char *dir);
 /** Is dir that of coalition.service? */

@@ -6,6 +6,7 @@
 #include "host.h"
 #include "toml_out.h"
 #include "project.h"
+#include "known_services.h"
 
 #include <internal/reach.h>
 #include <mosaik/text.h>
@@ -141,6 +142,11 @@ static int file_check_runnable(const struct draft *d, const char *path, const ch
                  "warning: %s is of the type %s, which is not built in; the node will not start "
                  "unless you give --program FILE, here or to `coalition node`",
                  name, own->published->type);
+    else if (lacks_code && *coa_added_services() != NULL)
+        return complain(STATUS_USAGE,
+                        "%s is of the type %s, but the given program defines %s; name the program "
+                        "of %s with --program",
+                        name, own->published->type, (*coa_added_services())->type, name);
     else if (lacks_code)
         return complain(STATUS_USAGE,
                         "%s is of the type %s, which is not built in; get its program from its "

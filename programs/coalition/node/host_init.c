@@ -36,7 +36,7 @@ static int host_check_contact(struct mk_arena *arena, const char *name, const ch
 }
 
 /* The default directory must belong to the service's user, so only its package creates it. */
-static int host_create_directory(const char *dir)
+int host_create_directory(const char *dir)
 {
     if (path_exists(dir) || strcmp(dir, HOST_DIR) == 0)
         return 0;

@@ -38,7 +38,7 @@ static int join_make_identity(struct joining *j)
     struct mk_fault why = {{0}};
     struct mk_peer peer;
     const char *contact;
-    int status = path_exists(j->plan.dir) ? 0 : host_make_folder(j->plan.dir);
+    int status = host_create_directory(j->plan.dir);
 
     if (status == 0)
         status = host_become_owner(j->plan.dir);

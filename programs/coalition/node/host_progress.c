@@ -3,6 +3,7 @@
  * It uses the node's status, which every release serves: the node may be an organism's program that
  * was built with an older one. */
 #include "agent.h"
+#include "host_change.h"
 #include "host_start.h"
 #include "node_address.h"
 #include "present.h"
@@ -21,6 +22,7 @@
 
 struct progress_view {
     struct mk_peer self;
+    struct mk_id proposal; /* of `host join`; zero: none */
     struct coa_contacts hosts;
     struct mk_arena arena;
 };
@@ -46,6 +48,31 @@ static const char *progress_address(struct progress_view *v, const char *config)
     mk_key_done(&key);
     coa_node_file_done(&file);
     return address;
+}
+
+static void progress_read_proposal(struct progress_view *v, const char *dir)
+{
+    struct mk_proposal_record r;
+    struct mk_bytes file;
+
+    if (load_kept(&v->arena, host_path(&v->arena, dir, HOST_JOIN_FILE), &file, NULL) == 0 &&
+        mk_decode(&r, &mk_proposal_record_type, file, &v->arena, NULL) == 0)
+        v->proposal = mk_proposal_hash(&r.header);
+}
+
+static void progress_find_proposal(struct host_progress *p, const struct progress_view *v,
+                                   const json_t *proposals)
+{
+    for (size_t i = 0; i < json_array_size(proposals); i++) {
+        const json_t *x = json_array_get(proposals, i);
+
+        if (strcmp(text_at(x, "hash"), MK_HEX(&v->proposal)) != 0)
+            continue;
+        p->joining = true;
+        p->proposal = v->proposal;
+        p->needs_consent =
+            (long long)json_array_size(json_object_get(x, "agreed")) < number_of(x, "needed");
+    }
 }
 
 static bool progress_lists(const json_t *peers, const struct mk_peer *peer)
@@ -88,7 +115,12 @@ static void progress_add_component(struct host_progress *p, const struct progres
     const char *state = text_at(c, "state"), *why = text_at(c, "why");
     const bool ready = (strcmp(state, "leading") == 0 || strcmp(state, "following") == 0) &&
                        json_is_string(json_object_get(c, "leader")) && why[0] == '\0';
+    const bool was_member = strcmp(state, "outside") == 0 ||
+                            progress_lists(json_object_get(c, "first_roster"), &v->self);
+    const bool left = was_member && !p->joining && strstr(why, "is not on the roster") != NULL;
 
+    p->n_left += left;
+    p->n_waiting += !left && !ready;
     p->ready = p->ready && ready;
     p->unseated = p->unseated || !progress_lists(json_object_get(c, "roster"), &v->self);
     p->unfounded = p->unfounded && (strcmp(state, "blank") == 0 &&
@@ -119,6 +151,8 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
         return;
     host_progress_done(io);
     *io = (struct host_progress){true, true, .components = json_array(), .absent = json_array()};
+    io->code = json_incref(json_object_get(status, "code"));
+    progress_find_proposal(io, v, json_object_get(status, "proposals"));
     components = json_object_get(status, "components");
     io->unfounded = json_array_size(components) > 0;
     for (size_t i = 0; i < json_array_size(components); i++) {
@@ -127,7 +161,7 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
         if (!json_is_object(json_object_get(c, "retired")) && !flag_at(c, "ended"))
             progress_add_component(io, v, c);
     }
-    io->unfounded = io->unfounded && !io->ready;
+    io->unfounded = io->unfounded && !io->ready && io->n_left == 0;
     json_decref(status);
 }
 
@@ -150,13 +184,14 @@ void host_progress_await(struct host_progress *ret, struct mk_env *loop, const c
     *ret = (struct host_progress){.components = json_array(), .absent = json_array()};
     (void)present_read(&present, dir, &fault); /* only for names, and it lists what it can */
     v.hosts = present.hosts;
+    progress_read_proposal(&v, dir);
     if (address != NULL)
         (void)mk_network_open(loop, &net, &(struct mk_network_options){0}, &fault);
     while (net != NULL && supervisor_holder(dir, SUPERVISOR_READY) != 0) {
         bool needs_others;
 
         progress_ask(ret, &v, net, address);
-        needs_others = ret->unseated || json_array_size(ret->absent) > 0;
+        needs_others = ret->unseated || ret->n_left > 0 || json_array_size(ret->absent) > 0;
         if (ret->ready || left_until(deadline) <= 1 ||
             (!patient && needs_others && left_until(linked_by) <= 1))
             break;
@@ -180,18 +215,29 @@ static void progress_print_absent(const json_t *host)
            detail);
 }
 
-void host_progress_print(const struct host_progress *p)
+/* Members refuse a host until it is seated, so only the others are worth naming. */
+static void progress_print_joining(const struct host_progress *p)
+{
+    unsigned n = 0;
+
+    printf("It waits for the owners to agree. A quorum of them must run:\n"
+           "  coalition host agree NODE %s\n",
+           MK_HEX(&p->proposal));
+    for (size_t i = 0; i < json_array_size(p->absent); i++) {
+        const json_t *host = json_array_get(p->absent, i);
+
+        if (strstr(text_at(host, "detail"), "clause") != NULL)
+            continue;
+        if (n++ == 0)
+            puts("It has no link to:");
+        progress_print_absent(host);
+    }
+}
+
+static void progress_print_waiting(const struct host_progress *p)
 {
     const size_t n_absent = json_array_size(p->absent);
 
-    for (size_t i = 0; i < json_array_size(p->components); i++) {
-        const json_t *c = json_array_get(p->components, i);
-
-        printf("  %s: %s\n", text_at(c, "component"),
-               json_is_true(json_object_get(c, "ready")) ? "ready"
-               : p->unfounded && n_absent > 0            ? "waiting"
-                                                         : text_at(c, "why"));
-    }
     if (n_absent > 0)
         puts(p->ready ? "It has no link to:" : "It waits for:");
     for (size_t i = 0; i < n_absent; i++)
@@ -201,9 +247,33 @@ void host_progress_print(const struct host_progress *p)
              "are open, and that they have the same files.");
 }
 
+void host_progress_print(const struct host_progress *p, const char *dir)
+{
+    const size_t n_absent = json_array_size(p->absent);
+
+    for (size_t i = 0; i < json_array_size(p->components); i++) {
+        const json_t *c = json_array_get(p->components, i);
+
+        printf("  %s: %s\n", text_at(c, "component"),
+               json_is_true(json_object_get(c, "ready"))            ? "ready"
+               : p->needs_consent || (p->unfounded && n_absent > 0) ? "waiting"
+                                                                    : text_at(c, "why"));
+    }
+    if (p->n_left > 0)
+        printf("This host was replaced or removed, and is no longer a member of %s. To return, "
+               "use `coalition host join`; to stop it, `coalition host stop %s`.\n",
+               p->n_left == json_array_size(p->components) ? "its committees" : "some of them",
+               dir);
+    if (p->needs_consent && !p->ready)
+        progress_print_joining(p);
+    else if (p->n_left == 0 || p->n_waiting > 0)
+        progress_print_waiting(p);
+}
+
 void host_progress_done(struct host_progress *p)
 {
     json_decref(p->components);
     json_decref(p->absent);
+    json_decref(p->code);
     *p = (struct host_progress){0};
 }

@@ -170,11 +170,16 @@ static void start_print(struct start *s, const struct host_progress *p,
         puts("Compare these with the other owners, and with what `compose` printed:");
         digests_print(s->digests);
     }
+    /* A compiled program's digest differs between builds of the same source. */
+    if (mk_str_starts(mk_str_of(text_at(p->code, "runtime")), "Python"))
+        printf("Every owner must see this digest of the program's source:\n  %s  program\n",
+               text_at(p->code, "hash"));
     printf("The node in %s %s\n", s->host.shown,
-           p->ready      ? "is ready."
-           : p->answered ? "runs, but is not ready yet."
-                         : "runs. Its log says whether it is ready.");
-    host_progress_print(p);
+           p->ready                             ? "is ready."
+           : p->n_left > 0 && p->n_waiting == 0 ? "runs."
+           : p->answered                        ? "runs, but is not ready yet."
+                                                : "runs. Its log says whether it is ready.");
+    host_progress_print(p, s->host.shown);
     if (p->unfounded && !start_may_found(s))
         puts(
             "It has no data, and founds no committee, because its key may have run before. It "

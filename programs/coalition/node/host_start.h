@@ -22,16 +22,23 @@ int host_set_up(json_t **ret_digests, const struct host_setup *s, struct mk_aren
 /** How far a running node is. */
 struct host_progress {
     bool answered, ready;
-    bool unfounded;     /* it is a first member of each of its committees, and has no data */
-    bool unseated;      /* a roster lacks it */
-    json_t *components; /* [{component, ready, why}]; `why` may quote other peers */
-    json_t *absent;     /* members without a link: [{peer, name, address, detail}] */
+    bool unfounded;        /* it is a first member of each of its committees, and has no data */
+    bool unseated;         /* a roster lacks it */
+    bool joining;          /* its own proposal is open */
+    bool needs_consent;    /* and lacks a quorum */
+    struct mk_id proposal; /* the hash of that */
+    unsigned n_left;       /* committees of which it is no longer a member */
+    unsigned n_waiting;    /* the others that are not ready */
+    json_t *code;          /* {hash, runtime} of its program; may be NULL */
+    json_t *components;    /* [{component, ready, why}]; `why` may quote other peers */
+    json_t *absent;        /* members without a link: [{peer, name, address, detail}] */
 };
 /** Asks the node in dir until it is ready, its process fails, or the time is over. Unless
  * `patient`, it also gives up soon if only other owners can help. End with host_progress_done(). */
 void host_progress_await(struct host_progress *ret, struct mk_env *loop, const char *dir,
                          uint32_t timeout_ms, bool patient);
-void host_progress_print(const struct host_progress *p);
+/** dir is quoted for a shell. */
+void host_progress_print(const struct host_progress *p, const char *dir);
 void host_progress_done(struct host_progress *p);
 
 #endif

@@ -12,6 +12,16 @@ static bool later_is_contact(struct mk_str line)
     return line.n > 0 && line.p[0] != '#';
 }
 
+int later_hosts_decode(struct mk_str *io_text, const char *path, struct mk_fault *reterr)
+{
+    /* The file begins with ASCII, so a zero byte there reveals UTF-16 that has no mark. */
+    if (mk_str_starts(*io_text, "\xff\xfe") || mk_str_starts(*io_text, "\xfe\xff") ||
+        (io_text->n >= 2 && (io_text->p[0] == '\0' || io_text->p[1] == '\0')))
+        return mk_fault(reterr, MK_EMALFORMED, "%s: it is UTF-16; save it as UTF-8", path);
+    *io_text = mk_bytes_str(mk_without_bom(mk_str_bytes(*io_text)));
+    return 0;
+}
+
 static int later_load(struct mk_str *ret, const char *path, struct mk_arena *a,
                       struct mk_fault *reterr)
 {
@@ -19,7 +29,7 @@ static int later_load(struct mk_str *ret, const char *path, struct mk_arena *a,
     const int rv = path_exists(path) ? read_file(path, &text, reterr) : 0;
 
     *ret = mk_arena_keep(a, &text);
-    return rv;
+    return rv != 0 ? rv : later_hosts_decode(ret, path, reterr);
 }
 
 static int later_parse(struct coa_contacts *ret, const char *path, struct mk_str text,

@@ -191,6 +191,7 @@ static int committee_run_chosen(struct committee_input *in, struct examined *e)
         committee_resolve_peer(&in->remove[i], &e->node.generations.arena);
     if (in->component != NULL) {
         status = examined_find(e, in->component, &named);
+        in->node = status == 0 && !named.has_successor ? &e->node : NULL;
         return status != 0 ? status : committee_run(in, named.agent, named.component, deadline);
     }
     if (e->n > 1 && (in->transfer || in->check || in->recover || committee_changes_roster(in)))
@@ -204,6 +205,7 @@ static int committee_run_chosen(struct committee_input *in, struct examined *e)
             continue;
         in->component = mk_arena_str(&c->agent->arena, r->label).p;
         in->has_successor = c->has_successor;
+        in->node = c->has_successor ? NULL : &e->node;
         verdict = committee_run(in, c->agent, c->component, deadline);
         status = verdict != 0 ? verdict : status;
     }

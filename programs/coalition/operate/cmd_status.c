@@ -258,8 +258,20 @@ static void status_put_generation(json_t *o, const struct examined *e,
         json_object_set_new(o, "needed", json_false());
 }
 
+/* The key is only for status_print_spanned(), and never in the output of --json. */
+static void status_put_advice(json_t *o, const struct examined *e, const struct health *h)
+{
+    struct mk_arena arena = {0};
+    const char *advice = status_missed_successor(h, &e->node, &arena);
+
+    if (advice != NULL)
+        json_object_set_new(o, "advice", mk_json_string(advice));
+    mk_arena_done(&arena);
+}
+
 /** Asks the present members of every component, and appends them to nodes. */
-static json_t *status_spanned_of(const struct examined *e, uint32_t timeout_ms, json_t *nodes)
+static json_t *status_spanned_of(const struct status_input *in, const struct examined *e,
+                                 uint32_t timeout_ms, json_t *nodes)
 {
     struct mk_survey *survey = examined_survey(e, timeout_ms);
     json_t *list = json_array();
@@ -273,6 +285,8 @@ static json_t *status_spanned_of(const struct examined *e, uint32_t timeout_ms, 
             status_list_node(nodes, &h.members[k]);
         o = status_spanned_one(&e->v[i].component, &h, nodes);
         status_put_generation(o, e, &e->v[i], &h);
+        if (!in->json && !e->v[i].has_successor)
+            status_put_advice(o, e, &h);
         json_array_append_new(list, o);
         health_done(&h);
     }
@@ -298,6 +312,8 @@ static void status_print_spanned(const json_t *s, const json_t *all)
     else if (number_of(s, "answered") > 0)
         printf(", nothing waits for a certificate");
     print_named("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
+    if (json_object_get(s, "advice") != NULL)
+        printf("  %s\n", text_at(s, "advice"));
     owners_print_trust("  ", s);
     status_print_tight_caps(s);
 }
@@ -337,7 +353,7 @@ static int status_ask_all(const struct status_input *in, const char *path, json_
         advises && e.agents->file.peers.n > 0 ? (uint32_t)mk_min(left_ms / 10, ADVICE_MS_MAX) : 0;
 
     if (rv == 0)
-        *ret_spanned = status_spanned_of(&e, left_ms - advice_ms, nodes);
+        *ret_spanned = status_spanned_of(in, &e, left_ms - advice_ms, nodes);
     if (advises && status_none_answered(nodes))
         *ret_advice = agent_silence_advice_within(e.agents, advice_ms);
     examined_close(&e);

@@ -5,6 +5,7 @@
 #include "agent.h"
 #include "committee_print.h"
 #include "owners.h"
+#include "present.h"
 #include "signing.h"
 
 #define COMMITTEE_AGAIN_MS 100u
@@ -23,7 +24,8 @@ struct committee_input {
     enum mk_trust_rule takes; /* with the next roster */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
-    bool has_successor; /* of the committee at hand; it is shown too */
+    bool has_successor;         /* of the committee at hand; it is shown too */
+    const struct present *node; /* of `file`; NULL if that has the committee's successor */
 };
 
 /** What the members said when they were last asked. */

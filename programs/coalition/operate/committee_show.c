@@ -2,6 +2,7 @@
  * observes under a fresh key. */
 #include "committee.h"
 #include "host_names.h"
+#include "status_proposals.h"
 
 #include <stdio.h>
 
@@ -160,6 +161,18 @@ static void committee_print_view(const struct committee_input *in, const struct 
                lines);
 }
 
+static int committee_complain_retired(const struct committee_input *in,
+                                      const struct committee_view *v, struct mk_arena *a)
+{
+    const char *advice = in->node != NULL ? status_missed_successor(&v->health, in->node, a) : NULL;
+
+    if (advice != NULL)
+        return complain(STATUS_CHECK, "%s is retired, and %s", in->component, advice);
+    return complain(STATUS_CHECK,
+                    "%s is retired: give the file that replaced %s, or choose another --component",
+                    in->component, in->file);
+}
+
 /* A change that is done has succeeded, even if another member is away. */
 int committee_report(const struct committee_input *in, struct agent *a, const struct component *c,
                      struct committee_view *v, uint64_t deadline)
@@ -179,10 +192,7 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
     if (committee_is_retired(v) && !acted && in->has_successor)
         return STATUS_DONE;
     if (committee_is_retired(v) && !acted)
-        return complain(
-            STATUS_CHECK,
-            "%s is retired: give the file that replaced %s, or choose another --component",
-            in->component, in->file);
+        return committee_complain_retired(in, v, &a->arena);
     if (healthy || (changed && !in->wait))
         return STATUS_DONE;
     if (in->wait)

@@ -65,3 +65,48 @@ void status_print_proposals(const json_t *node, const char *dir)
     }
     mk_arena_done(&arena);
 }
+
+static bool status_is_replaced(const struct health *h)
+{
+    const json_t *retired = h->best != NULL ? json_object_get(h->best->component, "retired") : NULL;
+
+    return json_is_object(json_object_get(json_object_get(retired, "marker"), "replacement"));
+}
+
+static const struct health_member *status_own_member(const struct health *h,
+                                                     const struct generations *g)
+{
+    for (unsigned i = 0; g->config != NULL && g->peer.some && i < h->n; i++) {
+        if (mk_str_starts(h->members[i].address, MK_HEX(&g->peer.v)))
+            return &h->members[i];
+    }
+    return NULL;
+}
+
+const char *status_missed_successor(const struct health *h, const struct present *node,
+                                    struct mk_arena *a)
+{
+    const struct health_member *own = status_own_member(h, &node->generations);
+    const json_t *proposals;
+    struct mk_buf out = {0};
+    const char *dir;
+    unsigned n = 0;
+
+    if (own == NULL || !status_is_replaced(h))
+        return NULL;
+    dir = target_fill("@", node->dir);
+    proposals = json_object_get(own->node, "proposals");
+    mk_buf_put_str(&out, "this node does not run the successor");
+    for (size_t i = 0; i < json_array_size(proposals); i++) {
+        const json_t *p = json_array_get(proposals, i);
+        const char *command = status_proposal_command(p, own->node, dir, a);
+
+        if (command != NULL && strcmp(text_at(p, "kind"), "rotation") == 0)
+            mk_buf_printf(&out, "%s `%s`",
+                          n++ == 0 ? "; to run it, review and accept the rotation with" : " or",
+                          command);
+    }
+    if (n == 0)
+        mk_buf_put_str(&out, "; ask the operator for the rotation's proposal or release");
+    return mk_arena_keep(a, &out).p;
+}

@@ -2,6 +2,8 @@
 #ifndef PROGRAMS_STATUS_PROPOSALS_H
 #define PROGRAMS_STATUS_PROPOSALS_H
 
+#include "health.h"
+#include "present.h"
 #include "program.h"
 
 /** One line: its hash, who has agreed, and its summary. Lent from a. */
@@ -12,5 +14,9 @@ const char *status_proposal_command(const json_t *proposal, const json_t *node, 
                                     struct mk_arena *a);
 /** Prints those of a node, which may be NULL. dir: its directory. */
 void status_print_proposals(const json_t *node, const char *dir);
+/** What to tell the owner of a node that has no release for a committee's successor; lent from a.
+ * NULL if the committee has no successor, or the node was not among its members. */
+const char *status_missed_successor(const struct health *h, const struct present *node,
+                                    struct mk_arena *a);
 
 #endif

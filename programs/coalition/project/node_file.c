@@ -8,6 +8,8 @@
 #include <internal/node_program.h>
 #include <mosaik/text.h>
 
+#include <errno.h>
+
 void project_put_program(struct mk_buf *out)
 {
     const char *const *words = self_command();
@@ -34,6 +36,32 @@ const char *project_of_node(struct mk_arena *a, const char *config)
     for (size_t i = 1; program.words[i] != NULL; i++)
         mk_buf_put_str(&out, target_fill(" @", program.words[i]));
     return mk_arena_keep(a, &out).p;
+}
+
+static bool node_is_gone(const char *path)
+{
+    return !path_exists(path) && errno == ENOENT;
+}
+
+const char *project_missing(struct mk_arena *a, const char *config)
+{
+    struct coa_node_program program;
+    struct mk_bytes text;
+    const char *file;
+
+    if (*coa_added_services() != NULL || load_kept(a, config, &text, NULL) != 0 ||
+        !coa_node_program_read(&program, text, a) || program.words[0] == NULL)
+        return NULL;
+    file = mk_files_beside(a, config, mk_str_of(program.words[0]));
+    if (!node_is_gone(file) && program.words[1] != NULL && project_is_script(program.words[1]))
+        file = program.words[1];
+    if (!node_is_gone(file))
+        return NULL;
+    return mk_arena_printf(
+        a,
+        "cannot run %s, the node's program: it was moved or deleted; put it "
+        "back, or name its new path with `coalition host start %s --program NEW`",
+        file, target_fill("@", target_directory(config)));
 }
 
 /* The new line comes first, so an old key that survived would be a duplicate, and an error. */

@@ -7,6 +7,7 @@
 #include "target.h"
 
 #include <internal/node_program.h>
+#include <internal/os.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -89,6 +90,8 @@ bool project_lacks_code(const char *complaint)
 
 const char *project_advice(void)
 {
+    if (option_value != NULL)
+        return "; the program of --program does not define that type, so name this organism's own";
     if (switch_needs_code(running))
         return ADVICE "run that or name it with --program";
     if (project_option(running) != NULL)
@@ -102,6 +105,11 @@ static bool switch_has_extension(const char *path, const char *extension)
     const char *dot = strrchr(path, '.');
 
     return dot != NULL && strcmp(dot, extension) == 0;
+}
+
+bool project_is_script(const char *path)
+{
+    return switch_has_extension(path, ".py");
 }
 
 /* pipx and uv install the wheel into an environment that is never activated. */
@@ -119,9 +127,8 @@ static void switch_execute(const char *file, const char *const *more)
 {
     const char *path = file[0] == '/' ? file : mk_arena_printf(&arena, "./%s", file);
     const char *const start[] = {project_python(), path, NULL};
-    const char *const *words =
-        words_join(&arena, switch_has_extension(path, ".py") ? start : start + 1,
-                   words_join(&arena, more, arguments));
+    const char *const *words = words_join(&arena, project_is_script(path) ? start : start + 1,
+                                          words_join(&arena, more, arguments));
 
     if (!path_exists(path))
         exit(complain(STATUS_USAGE, "cannot run %s: %s; build it, or give its path with --program",
@@ -129,6 +136,38 @@ static void switch_execute(const char *file, const char *const *more)
     project_pin_children();
     execvp(words[0], (char *const *)words);
     exit(complain(STATUS_USAGE, "cannot run %s: %s", words[0], strerror(errno)));
+}
+
+/* It only warns, since a script may extend its own search path. The current folder is taken off
+ * that path before anything is imported. */
+static void switch_check_package(const char *script)
+{
+    static const char probe[] =
+        "import sys; sys.path[0:sys.path[0] == ''] = [sys.argv[1]]\n"
+        "import importlib.util\n"
+        "if not getattr(importlib.util.find_spec('coalition'), 'origin', None):\n"
+        "    print('warning:', sys.executable, 'lacks the package `coalition`; install it with "
+        "`pipx install .` in a clone and use that command, or with pip in the active virtual "
+        "environment', file=sys.stderr)";
+    const char *const words[] = {project_python(), "-c", probe,
+                                 mk_files_beside(&arena, script, MK_STR(".")), NULL};
+    const pid_t child = fork();
+
+    if (child == 0) {
+        execvp(words[0], (char *const *)words);
+        _exit(EXIT_FAILURE);
+    }
+    if (child > 0)
+        (void)mk_os_wait(child);
+}
+
+/** Never returns. The user has named the file; frequent commands, such as `call`, skip the check.
+ */
+static void switch_execute_named(const char *file)
+{
+    if (project_is_script(file) && path_exists(file) && switch_needs_code(running))
+        switch_check_package(file);
+    switch_execute(file, (const char *const[]){NULL});
 }
 
 /** Why a node file is not this user's own settings; NULL if it is. */
@@ -174,6 +213,9 @@ static void switch_by_node_file(const char *command, const char *config)
         exit(complain(STATUS_USAGE,
                       "%s %s, so its `program` is not run; name one that you trust with --program",
                       config, reason));
+    reason = project_missing(&arena, config);
+    if (reason != NULL)
+        exit(complain(STATUS_USAGE, "%s", reason));
     if (strcmp(command, "node") == 0)
         project_record_node(target_directory(config), program.words);
     switch_execute(mk_files_beside(&arena, config, mk_str_of(program.words[0])), program.words + 1);
@@ -201,17 +243,22 @@ static bool switch_node_lacks_code(const char *dir)
 
 static void switch_by_node_record(const char *command, const char *dir)
 {
-    const char *config = file_in_folder(dir, "node.toml"), *file;
+    const char *config = file_in_folder(dir, "node.toml"), *missing;
+    const bool diagnoses = strcmp(command, "doctor") == 0;
     struct coa_node_program program;
     struct stat st;
 
     if (!switch_read_program(&program, &st, config) || switch_distrust(config, &st) != NULL ||
         !project_is_node_recorded(dir, program.words))
         return;
-    file = mk_files_beside(&arena, config, mk_str_of(program.words[0]));
-    if (path_exists(file) && (switch_needs_code(command) || strcmp(command, "doctor") == 0 ||
-                              switch_node_lacks_code(dir)))
-        switch_execute(file, program.words + 1);
+    if (!switch_needs_code(command) && !diagnoses && !switch_node_lacks_code(dir))
+        return;
+    missing = project_missing(&arena, config);
+    if (missing == NULL)
+        switch_execute(mk_files_beside(&arena, config, mk_str_of(program.words[0])),
+                       program.words + 1);
+    if (!diagnoses) /* `doctor` reports it as a finding */
+        complain(STATUS_DONE, "warning: %s", missing);
 }
 
 /** The node's directory in an argument such as DIR, ROLE=DIR or DIR:PART; else NULL. */
@@ -304,7 +351,10 @@ void project_switch(const char *command, const struct words *w)
     if (chosen)
         return;
     if (option_value != NULL)
-        switch_execute(option_value, (const char *const[]){NULL});
+        switch_execute_named(option_value);
+    if (strcmp(command, "compose") == 0 && w->n > 2 && strcmp(w->v[0], "organism") == 0 &&
+        project_is_script(w->v[2]))
+        switch_execute_named(w->v[2]);
     if (*coa_added_services() != NULL) /* the user has started an organism's program directly */
         return;
     if (strcmp(command, "host start") == 0 && target_has(w->v[0], "node.toml"))

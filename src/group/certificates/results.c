@@ -560,7 +560,8 @@ bool mk_results_may_differ(const struct mk_member *m)
 
 bool mk_results_block(const struct mk_group *g, char ret[MK_REASON_MAX])
 {
-    const struct mk_member *m = results_disputer(g);
+    /* A member that has stopped for its own result cannot tell: the others may have a quorum. */
+    const struct mk_member *m = g->recorded.stops ? NULL : results_disputer(g);
 
     if (m != NULL)
         (void)snprintf(ret, MK_REASON_MAX,

@@ -10,6 +10,7 @@
  * command's commits, so a surface's certificate is sent once, and without the hashes between. */
 #include "group/member/clocks.h"
 #include "group/requests/exec.h"
+#include "state/carry.h"
 #include "state/retirement.h"
 
 #include <string.h>
@@ -311,7 +312,15 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
 {
     struct mk_group *g = x->g;
     const uint64_t least_ms = mk_sub_sat(mk_time_continued_ms(g), TIME_NEAR_MS);
+    struct mk_fault why;
 
+    /* A client that never sends its command here knows that only the successor can apply it. */
+    if (mk_state_carries(g->st, NULL) && mk_link_speaks(x->conv->link, MK_PROTOCOL_CARRY)) {
+        const int rv = mk_state_retired_fault(g->st, &why);
+
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, rv, why.text);
+        return;
+    }
     if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st) &&
         request->wall_ms < least_ms) {
         const struct mk_surface_heads *heads = &g->heads.surfaces[proving_receipts(g)];
