@@ -240,8 +240,11 @@ int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms);
 int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool complete);
 /** Asks the members to sign the marker, and waits until they have committed it. */
 int rotation_request_marker(struct rotation *r, const struct mk_reference *old);
-/** Reports what each member waits for. It keeps the fault. */
-void rotation_note_members(struct rotation *r);
+/** After a timeout, reports what each member waits for. Returns MK_ETIMEDOUT with the same fault,
+ * or MK_EREFUSED if most members have ended the proposal without the change. */
+int rotation_note_members(struct rotation *r);
+/** Names the hosts whose seats in the new committees are empty for lack of consent. */
+void rotation_note_absent_owners(struct rotation *r);
 int rotation_cancel_proposal(struct rotation *r);
 
 /* --- tickets.c -------------------------------------------------------------------------------- */

@@ -234,8 +234,9 @@ static int propose_hand(struct rotation *r, struct propose_round *x)
     return x->n_reached > 0 ? 0 : mk_fault(r->fault, MK_ETIMEDOUT, "no member answers");
 }
 
-/** By the owner's newest signed decision that any member has. */
-static bool propose_agrees(const struct propose_round *x, const struct mk_peer *owner)
+/** The owner's newest signed decision that any member has, or NULL. */
+static const struct mk_proposal_decision *propose_decision(const struct propose_round *x,
+                                                           const struct mk_peer *owner)
 {
     const struct mk_proposal_decision *newest = NULL;
 
@@ -247,7 +248,14 @@ static bool propose_agrees(const struct propose_round *x, const struct mk_peer *
         if (d != NULL && (newest == NULL || d->number > newest->number))
             newest = d;
     }
-    return newest != NULL && newest->agrees;
+    return newest;
+}
+
+static bool propose_agrees(const struct propose_round *x, const struct mk_peer *owner)
+{
+    const struct mk_proposal_decision *d = propose_decision(x, owner);
+
+    return d != NULL && d->agrees;
 }
 
 /* A host of no old committee gets no proposal. Its owner consents by copying the folder. */
@@ -288,9 +296,12 @@ static const char *propose_list(struct rotation *r, struct propose_round *x, boo
     struct mk_buf names = {0};
 
     for (size_t i = 0; i < x->n; i++) {
-        if (propose_agrees(x, &x->hosts[i].peer) == agreed)
-            mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "",
-                          rotation_host_name(known, &x->hosts[i].peer, &x->arena));
+        const struct mk_peer *owner = &x->hosts[i].peer;
+
+        if (propose_agrees(x, owner) == agreed)
+            mk_buf_printf(&names, "%s%s%s", names.n > 0 ? ", " : "",
+                          rotation_host_name(known, owner, &x->arena),
+                          !agreed && propose_decision(x, owner) != NULL ? " (refuses)" : "");
     }
     return names.n > 0 ? mk_arena_keep(&x->arena, &names).p : "nobody";
 }
@@ -389,10 +400,12 @@ int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms)
 }
 
 /* A member's note is a stranger's text, so it is quoted. */
-void rotation_note_members(struct rotation *r)
+int rotation_note_members(struct rotation *r)
 {
     const struct mk_fault why = *r->fault;
     struct propose_round x = {0};
+    size_t n_failed = 0;
+    bool failed;
 
     propose_hand(r, &x);
     for (const struct propose_host *h = x.hosts; h < x.hosts + x.n; h++) {
@@ -405,6 +418,32 @@ void rotation_note_members(struct rotation *r)
         rotation_note(r, "%s: %s", rotation_host_name(rotation_hosts(r), &h->peer, &x.arena),
                       mk_buf_text(&said));
         mk_buf_done(&said);
+        n_failed +=
+            h->status == 0 && h->view.ended && mk_str_starts(h->view.note, MK_PROPOSAL_NOT_DONE);
+    }
+    failed = 2 * n_failed > x.n;
+    propose_round_done(&x);
+    if (failed)
+        return mk_fault(r->fault, MK_EREFUSED,
+                        "the change was NOT made: most members have ended this proposal, for the "
+                        "reasons above; propose it again in another folder");
+    *r->fault = why;
+    return MK_ETIMEDOUT;
+}
+
+void rotation_note_absent_owners(struct rotation *r)
+{
+    const struct mk_fault why = *r->fault;
+    struct propose_round x = {0};
+
+    propose_hand(r, &x);
+    for (const struct propose_host *h = x.hosts; x.n_reached > 0 && h < x.hosts + x.n; h++) {
+        if (!propose_agrees(&x, &h->peer))
+            rotation_note(r,
+                          "%s does not run the new deployments until its owner agrees: coalition "
+                          "host agree NODE %s",
+                          rotation_host_name(rotation_hosts(r), &h->peer, &x.arena),
+                          MK_HEX(&r->proposal->hash));
     }
     propose_round_done(&x);
     *r->fault = why;
@@ -427,7 +466,6 @@ static struct rotation_blobs propose_keep(struct rotation *r, struct mk_buf *lis
     return (struct rotation_blobs){(const void *)all.p, all.n / sizeof(struct mk_bytes)};
 }
 
-/** The stage of the release in the folder. A rotation that starts nothing has no release. */
 /* The hosts of such a member need these when its own operator moves it to the new root. */
 static void propose_add_member_tickets(struct rotation *r, struct mk_buf *tickets,
                                        const struct rotation_release *release)
@@ -452,6 +490,7 @@ static void propose_add_member_tickets(struct rotation *r, struct mk_buf *ticket
     mk_buf_done(&hosts);
 }
 
+/** The stage of the release in the folder. A rotation that starts nothing has no release. */
 static int propose_read_stage(struct rotation *r, struct rotation_update *ret)
 {
     struct rotation_release release = {.stage = {rotation_stage_Running}};

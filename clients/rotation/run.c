@@ -146,12 +146,15 @@ static int run_step(struct rotation *r)
     }
     if (rv == MK_ETIMEDOUT && r->proposal != NULL && r->step > ROTATION_CHECK &&
         r->step != ROTATION_DRAIN)
-        rotation_note_members(r);
+        rv = rotation_note_members(r);
     if (rv == MK_ETIMEDOUT && r->step > ROTATION_CHECK) /* the window may have been changed */
         rotation_write_json(r, ROTATION_JOURNAL, &rotation_journal_type, &r->journal);
     if (rv != 0)
         return rv;
     r->journal.steps_done = (uint8_t)(r->step + 1);
+    /* Not on later runs, which must work after the old deployments are gone. */
+    if (r->step == ROTATION_RETIRE && r->proposal != NULL && r->starts)
+        rotation_note_absent_owners(r);
     if (r->step == ROTATION_SEAL)
         r->journal.fingerprint = (struct mk_opt_id){true, r->after.ids.coalition_id};
     if (r->step == ROTATION_PUBLISH)

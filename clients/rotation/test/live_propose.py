@@ -68,6 +68,7 @@ def carried_out(*words):
         finally:
             process.kill()
     assert process.returncode == 0 and 'the rotation is complete' in out, (out, err)
+    assert re.findall(r'(\w+) does not run the new deployments', out) == ['west'], out
     return proposal, shown[-1]
 
 
@@ -250,6 +251,21 @@ def exclude():
     assert checked('get', 'north', 'ann', '--component', 'pledges', '--key', 'south.key', *WAIT).strip() == '11'
 
 
+def competing():
+    """of two agreed rotations of one organism, the one that comes second fails, and says that it changed nothing"""
+    checked('handshake', 'north', '-o', 'before')
+    words = 'before', '--component', 'pledges', '--key', 'south.key', '--admit'
+    second = *words, key('second'), '-o', 'second'
+    proposal = propose(*second)
+    checked('host', 'agree', 'east', proposal, '--refuse', *WAIT)
+    assert 'east (refuses)' in run('rotate', *second, '--timeout', '2')[2]
+    for name in OWNERS:
+        agree(name, proposal)
+    checked('rotate', *second, '--until', 'publish', *WAIT)
+    carried_out(*words, key('first'), '-o', 'first')
+    fails(1, 'the change was NOT made', 'rotate', *second, '--timeout', '3')
+
+
 def hand_over(component, old, new):
     """Through a copy of the handshake that names the new operator."""
     folder = f'for-{component}'
@@ -289,7 +305,7 @@ with tempfile.TemporaryDirectory(prefix='propose-') as scratch:
     os.chdir(scratch)
     os.environ['HOME'] = scratch
     try:
-        failed = play((founding, admit, add, cards, remove, catch_up, exclude, handover), go_on=False)
+        failed = play((founding, admit, add, cards, remove, catch_up, exclude, competing, handover), go_on=False)
         for owner in nodes if failed else ():
             print(owner, Path(f'{owner}.log').read_text(encoding='utf-8')[-2500:], file=sys.stderr)
     finally:

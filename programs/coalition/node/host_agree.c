@@ -223,7 +223,7 @@ static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
     struct mk_fault why = {{0}};
     int rv = 0;
 
-    agree_say(a, "You agree, and that makes a quorum. Waiting for the change.");
+    agree_say(a, "You agree, and so does a quorum. Waiting for the change.");
     while (rv == 0 && !io->ended && left_until(deadline) > 1) {
         host_owner_pause(&a->owner);
         rv = mk_proposals_show(&a->owner.client, io, &hash, &a->arena, &why);
@@ -265,7 +265,7 @@ static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
                                "continues by itself. They run:\n  coalition host agree NODE %s",
                                io->missing, io->missing == 1 ? "does" : "do", MK_HEX(&io->hash)));
     else if (kind != NULL && kind->afterwards != NULL)
-        agree_say(a, mk_arena_printf(&a->arena, "You agree, and that makes a quorum. %s",
+        agree_say(a, mk_arena_printf(&a->arena, "You agree, and so does a quorum. %s",
                                      kind->afterwards));
     else
         return agree_await(a, io);

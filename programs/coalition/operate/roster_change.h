@@ -5,6 +5,8 @@
 
 #include "owners.h"
 
+struct component;
+
 struct roster_change {
     struct mk_peers add, remove;
     enum mk_trust_rule takes;
