@@ -63,7 +63,7 @@ static int background_check_host(const struct starting *s)
 
 static int background_check_unsupervised(const struct starting *s)
 {
-    if (!society_is_running(s->t, s->host.dir) || supervised_has(&s->host, SUPERVISOR_RUNS))
+    if (!society_is_running(s->t, s->host.dir) || supervisor_has_flag(&s->host, SUPERVISOR_RUNS))
         return 0;
     return coa_tool_error(s->t, MK_EINUSE,
                           "the host of %s was started by `society run`; stop that process with "
@@ -78,7 +78,7 @@ static int background_undo(const struct starting *s)
     struct mk_fault fault;
 
     door_autostart_remove(s->host.dir);
-    return coa_tool_fail(s->t, supervised_stop(&s->host, &fault), &fault);
+    return coa_tool_fail(s->t, supervisor_stop_node(&s->host, &fault), &fault);
 }
 
 int society_stop(struct coa_tool *t)
@@ -87,8 +87,8 @@ int society_stop(struct coa_tool *t)
     struct mk_fault fault;
     int status = coa_tool_fail(t, door_folder_check_user(s.host.dir, &fault), &fault);
     const bool started =
-        status == 0 && (door_autostart_remove(s.host.dir) || supervised_has_unit(&s.host) ||
-                        supervised_has(&s.host, SUPERVISOR_RUNS));
+        status == 0 && (door_autostart_remove(s.host.dir) || supervisor_has_unit(&s.host) ||
+                        supervisor_has_flag(&s.host, SUPERVISOR_RUNS));
 
     if (status == 0)
         status = started ? background_undo(&s) : background_check_host(&s);
@@ -121,7 +121,7 @@ static int background_check(struct starting *s)
     membership_done(&m);
     if (status == 0)
         s->host.program = society_program(t);
-    if (status != 0 || supervised_has_plain_paths(&s->host))
+    if (status != 0 || supervisor_has_plain_paths(&s->host))
         return status;
     return coa_tool_error(t, MK_EINVALID,
                           "the paths of the directory and of this program must be UTF-8 without "
@@ -134,16 +134,16 @@ static int background_install(struct starting *s, bool running)
     struct mk_fault fault;
     int rv;
 
-    s->has_unit = supervised_wants_unit(h, coa_tool_has(s->t, "--no-systemd"));
+    s->has_unit = supervisor_wants_unit(h, coa_tool_has(s->t, "--no-systemd"));
     if (s->has_unit) {
         door_autostart_remove(h->dir);
-        return coa_tool_fail(s->t, supervised_install_unit(h, &fault), &fault);
+        return coa_tool_fail(s->t, supervisor_install_unit(h, &fault), &fault);
     }
-    rv = supervised_remove_unit(h, &fault);
+    rv = supervisor_remove_unit(h, &fault);
     if (rv == 0)
         rv = door_autostart_add(h->loop, h->dir, h->program, &s->society, &fault);
     if (rv == 0 && !running)
-        rv = supervised_detach(h, &fault);
+        rv = supervisor_detach(h, &fault);
     return coa_tool_fail(s->t, rv, &fault);
 }
 
@@ -155,14 +155,14 @@ static bool background_wait(const struct starting *s, bool is_new)
                         "members` on another host shows the votes that it needs",
                         s->timeout_s);
 
-    return supervised_wait(&s->host, 1000u * s->timeout_s, is_new, s->t->json ? NULL : progress);
+    return supervisor_wait(&s->host, 1000u * s->timeout_s, is_new, s->t->json ? NULL : progress);
 }
 
 static void background_print(const struct starting *s, bool ready)
 {
     struct coa_tool *t = s->t;
-    const struct supervised_outlook o = supervised_outlook(&s->host, s->has_unit);
-    const char *log = supervised_log(&s->host);
+    const struct supervisor_outlook o = supervisor_outlook(&s->host, s->has_unit);
+    const char *log = supervisor_log_path(&s->host);
 
     if (t->json) {
         web_print(t, json_pack("{s:b, s:i, s:s?, s:s, s:s}", "ready", ready, "pid",
@@ -183,11 +183,11 @@ static void background_print(const struct starting *s, bool ready)
 static int background_report(const struct starting *s, bool is_new)
 {
     const bool ready = background_wait(s, is_new);
-    const bool failed =
-        supervised_has(&s->host, SUPERVISOR_FAILED) || !supervised_has(&s->host, SUPERVISOR_RUNS);
+    const bool failed = supervisor_has_flag(&s->host, SUPERVISOR_FAILED) ||
+                        !supervisor_has_flag(&s->host, SUPERVISOR_RUNS);
 
     if (!ready)
-        supervised_show_log(&s->host);
+        supervisor_show_log(&s->host);
     if (!ready && failed && is_new) {
         background_undo(s);
         return coa_tool_error(s->t, MK_EIO,
@@ -213,25 +213,25 @@ static int background_resume(const struct starting *s, bool running)
 {
     struct mk_fault fault;
     const int status =
-        running ? 0 : coa_tool_fail(s->t, supervised_detach(&s->host, &fault), &fault);
+        running ? 0 : coa_tool_fail(s->t, supervisor_detach(&s->host, &fault), &fault);
 
     if (status != 0 || background_wait(s, !running))
         return status;
     return coa_tool_error(s->t, MK_ETIMEDOUT, "the host is not ready yet; see %s",
-                          supervised_log(&s->host));
+                          supervisor_log_path(&s->host));
 }
 
 int society_start(struct coa_tool *t)
 {
     struct starting s = background_of(t);
-    const bool running = supervised_has(&s.host, SUPERVISOR_RUNS);
+    const bool running = supervisor_has_flag(&s.host, SUPERVISOR_RUNS);
     struct mk_fault fault;
     int status = background_check(&s);
 
     if (status == 0 && s.timeout_s == 0)
         status = coa_tool_misuse(t, "--timeout: expected at least 1s");
     if (status == 0 && coa_tool_has(t, "--foreground"))
-        return coa_tool_fail(t, supervised_run(&s.host, &fault), &fault);
+        return coa_tool_fail(t, supervisor_run(&s.host, &fault), &fault);
     if (status == 0)
         status = background_check_unsupervised(&s);
     if (status != 0)

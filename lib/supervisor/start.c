@@ -48,68 +48,68 @@ static bool start_is_plain(const char *path)
     return plain;
 }
 
-bool supervised_has_plain_paths(const struct supervised *s)
+bool supervisor_has_plain_paths(const struct supervised *s)
 {
     return start_is_plain(s->dir) && start_is_plain(s->program);
 }
 
-bool supervised_has(const struct supervised *s, enum supervisor_flag flag)
+bool supervisor_has_flag(const struct supervised *s, enum supervisor_flag flag)
 {
     return supervisor_holder(s->dir, flag) != 0;
 }
 
-const char *supervised_log(const struct supervised *s)
+const char *supervisor_log_path(const struct supervised *s)
 {
     return mk_files_join(s->arena, s->dir, MK_STR(SUPERVISOR_LOG));
 }
 
 /* --- the unit --------------------------------------------------------------------------------- */
 
-bool supervised_has_unit(const struct supervised *s)
+bool supervisor_has_unit(const struct supervised *s)
 {
     return start_manager()->exists(s);
 }
 
-bool supervised_wants_unit(const struct supervised *s, bool forbidden)
+bool supervisor_wants_unit(const struct supervised *s, bool forbidden)
 {
-    if (supervised_has(s, SUPERVISOR_RUNS))
-        return supervised_has_unit(s);
+    if (supervisor_has_flag(s, SUPERVISOR_RUNS))
+        return supervisor_has_unit(s);
     return !forbidden && start_manager()->is_possible(s);
 }
 
-int supervised_install_unit(const struct supervised *s, struct mk_fault *reterr)
+int supervisor_install_unit(const struct supervised *s, struct mk_fault *reterr)
 {
     return start_manager()->install(s, reterr);
 }
 
-int supervised_remove_unit(const struct supervised *s, struct mk_fault *reterr)
+int supervisor_remove_unit(const struct supervised *s, struct mk_fault *reterr)
 {
     return start_manager()->remove(s, reterr);
 }
 
-struct supervised_outlook supervised_outlook(const struct supervised *s, bool has_unit)
+struct supervisor_outlook supervisor_outlook(const struct supervised *s, bool has_unit)
 {
     const struct supervisor_manager *m = start_manager();
 
     if (!has_unit)
-        return (struct supervised_outlook){
+        return (struct supervisor_outlook){
             .text = mk_arena_printf(s->arena,
                                     "It keeps running after you log out, unless this system kills "
                                     "a user's processes then.\n"
                                     "Without %s it does NOT start at boot.",
                                     m->title)};
     if (m->linger == NULL || !m->linger(s))
-        return (struct supervised_outlook){m->name(s), "login", m->until_logout};
-    return (struct supervised_outlook){
+        return (struct supervisor_outlook){m->name(s), "login", m->until_logout};
+    return (struct supervisor_outlook){
         m->name(s), "boot",
         "It keeps running after you log out, and starts when the machine boots."};
 }
 
 /* --- waiting and stopping --------------------------------------------------------------------- */
 
-int supervised_stop(const struct supervised *s, struct mk_fault *reterr)
+int supervisor_stop_node(const struct supervised *s, struct mk_fault *reterr)
 {
-    const int rv = supervised_remove_unit(s, reterr);
+    const int rv = supervisor_remove_unit(s, reterr);
     const pid_t supervisor = supervisor_holder(s->dir, SUPERVISOR_RUNS);
 
     if (supervisor < 0)
@@ -118,7 +118,7 @@ int supervised_stop(const struct supervised *s, struct mk_fault *reterr)
     if (supervisor > 0 && kill(supervisor, SIGTERM) != 0 && errno != ESRCH)
         return mk_fault(reterr, MK_EIO, "cannot stop process %d: %s", (int)supervisor,
                         strerror(errno));
-    for (uint32_t ms = 0; supervised_has(s, SUPERVISOR_RUNS); ms += LOOK_MS) {
+    for (uint32_t ms = 0; supervisor_has_flag(s, SUPERVISOR_RUNS); ms += LOOK_MS) {
         if (ms > 2 * SUPERVISOR_STOP_GRACE_MS)
             return mk_fault(reterr, MK_ETIMEDOUT, "the supervisor, process %d, has not stopped",
                             (int)supervisor);
@@ -127,11 +127,11 @@ int supervised_stop(const struct supervised *s, struct mk_fault *reterr)
     return rv;
 }
 
-bool supervised_wait(const struct supervised *s, uint32_t timeout_ms, bool is_new,
+bool supervisor_wait(const struct supervised *s, uint32_t timeout_ms, bool is_new,
                      const char *progress)
 {
-    for (uint32_t ms = 0; !supervised_has(s, SUPERVISOR_READY); ms += LOOK_MS) {
-        if (ms >= timeout_ms || (is_new && supervised_has(s, SUPERVISOR_FAILED)))
+    for (uint32_t ms = 0; !supervisor_has_flag(s, SUPERVISOR_READY); ms += LOOK_MS) {
+        if (ms >= timeout_ms || (is_new && supervisor_has_flag(s, SUPERVISOR_FAILED)))
             return false;
         if (ms == NOTE_AFTER_MS && progress != NULL)
             s->note(s->note_arg, progress);
@@ -140,9 +140,9 @@ bool supervised_wait(const struct supervised *s, uint32_t timeout_ms, bool is_ne
     return true;
 }
 
-void supervised_show_log(const struct supervised *s)
+void supervisor_show_log(const struct supervised *s)
 {
-    const char *path = supervised_log(s);
+    const char *path = supervisor_log_path(s);
     struct mk_buf log = {0};
 
     if (mk_files_read(s->loop, &log, path, 0, LOG_READ_MAX, NULL) == 0 && log.n > 0) {

@@ -210,7 +210,7 @@ static void supervisor_loop(struct supervisor *s)
     }
 }
 
-int supervised_run(const struct supervised *host, struct mk_fault *reterr)
+int supervisor_run(const struct supervised *host, struct mk_fault *reterr)
 {
     struct mk_arena *a = host->arena;
     struct supervisor s = {.host = host,
@@ -236,7 +236,7 @@ int supervised_run(const struct supervised *host, struct mk_fault *reterr)
     return rv;
 }
 
-int supervised_detach(const struct supervised *s, struct mk_fault *reterr)
+int supervisor_detach(const struct supervised *s, struct mk_fault *reterr)
 {
     const char *argv[] = {s->program, s->kind->command, "start", s->dir, "--foreground", NULL};
     const int error = mk_os_spawn_detached(argv);

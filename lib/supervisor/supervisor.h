@@ -59,42 +59,42 @@ const char *supervisor_resolve(struct mk_arena *a, const char *path);
  * only the loop, arena and note of s. */
 const char *supervisor_lasting_path(const struct supervised *s, const char *program);
 /** Can a unit state the paths of the directory and the program? */
-bool supervised_has_plain_paths(const struct supervised *s);
-bool supervised_has(const struct supervised *s, enum supervisor_flag flag);
-const char *supervised_log(const struct supervised *s);
+bool supervisor_has_plain_paths(const struct supervised *s);
+bool supervisor_has_flag(const struct supervised *s, enum supervisor_flag flag);
+const char *supervisor_log_path(const struct supervised *s);
 
 /** Runs the host, and restarts it, until SIGINT or SIGTERM or until its directory is gone.
  * MK_EINUSE: it has a supervisor. MK_EIO. */
-int supervised_run(const struct supervised *s, struct mk_fault *reterr);
+int supervisor_run(const struct supervised *s, struct mk_fault *reterr);
 /** Starts that in a session of its own, with none of this process's descriptors. MK_EIO. */
-int supervised_detach(const struct supervised *s, struct mk_fault *reterr);
+int supervisor_detach(const struct supervised *s, struct mk_fault *reterr);
 
 /** Should a unit be used? A host that runs stays as it was started. */
-bool supervised_wants_unit(const struct supervised *s, bool forbidden);
-bool supervised_has_unit(const struct supervised *s);
+bool supervisor_wants_unit(const struct supervised *s, bool forbidden);
+bool supervisor_has_unit(const struct supervised *s);
 /** Writes, enables and starts the unit. Repeating it records the program's present path, and leaves
  * a running host alone. MK_EIO. */
-int supervised_install_unit(const struct supervised *s, struct mk_fault *reterr);
+int supervisor_install_unit(const struct supervised *s, struct mk_fault *reterr);
 /** Deletes the unit, if there is one, even if the manager does not answer. MK_EIO. */
-int supervised_remove_unit(const struct supervised *s, struct mk_fault *reterr);
+int supervisor_remove_unit(const struct supervised *s, struct mk_fault *reterr);
 /** Removes the unit, ends the supervisor and waits for that. MK_EINUSE: it runs in another
  * container. MK_ETIMEDOUT, MK_EIO. */
-int supervised_stop(const struct supervised *s, struct mk_fault *reterr);
+int supervisor_stop_node(const struct supervised *s, struct mk_fault *reterr);
 
 /** Returns whether the host became ready. With `is_new`, its first failure ends the wait. After a
  * few seconds it shows `progress`, unless that is NULL. */
-bool supervised_wait(const struct supervised *s, uint32_t timeout_ms, bool is_new,
+bool supervisor_wait(const struct supervised *s, uint32_t timeout_ms, bool is_new,
                      const char *progress);
 /** Shows the last lines of the log as notes. */
-void supervised_show_log(const struct supervised *s);
+void supervisor_show_log(const struct supervised *s);
 
 /** What a host survives besides a crash. */
-struct supervised_outlook {
+struct supervisor_outlook {
     const char *unit;      /* its name; NULL: there is none */
     const char *starts_at; /* "boot" or "login"; NULL without a unit */
     const char *text;      /* whole sentences for the user */
 };
 /** Turns lingering on first, if there is a unit and that needs no password. */
-struct supervised_outlook supervised_outlook(const struct supervised *s, bool has_unit);
+struct supervisor_outlook supervisor_outlook(const struct supervised *s, bool has_unit);
 
 #endif

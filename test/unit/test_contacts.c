@@ -53,9 +53,9 @@ static void test_harmful_names_are_refused(void **state)
 /* A newcomer chooses its contact, which becomes a line of each member's file `hosts`. */
 static void test_no_contact_has_a_blank_or_a_control_character(void **state)
 {
-    static const char *const places[] = {"a.example:7700",         "192.0.2.1:7700",
-                                         "[2001:db8::1]:7700",     "[fe80::1%eth0]:7700",
-                                         "wss://a.example",        "wss://a.example:8443/x/y",
+    static const char *const places[] = {"a.example:7700",          "192.0.2.1:7700",
+                                         "[2001:db8::1]:7700",      "[fe80::1%eth0]:7700",
+                                         "wss://a.example",         "wss://a.example:8443/x/y",
                                          "wss://[2001:db8::1]:80/x"};
     struct mk_arena a = {0};
     struct mk_buf text = {0};

@@ -265,8 +265,8 @@ static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
                                "continues by itself. They run:\n  coalition host agree NODE %s",
                                io->missing, io->missing == 1 ? "does" : "do", MK_HEX(&io->hash)));
     else if (kind != NULL && kind->afterwards != NULL)
-        agree_say(a, mk_arena_printf(&a->arena, "You agree, and so does a quorum. %s",
-                                     kind->afterwards));
+        agree_say(
+            a, mk_arena_printf(&a->arena, "You agree, and so does a quorum. %s", kind->afterwards));
     else
         return agree_await(a, io);
     return 0;

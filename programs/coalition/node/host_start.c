@@ -82,7 +82,8 @@ static int start_check_unsupervised(struct start *s)
 {
     const char *data = start_data(s);
 
-    if (data == NULL || !supervisor_data_in_use(data) || supervised_has(&s->host, SUPERVISOR_RUNS))
+    if (data == NULL || !supervisor_data_in_use(data) ||
+        supervisor_has_flag(&s->host, SUPERVISOR_RUNS))
         return 0;
     return complain(STATUS_CHECK,
                     "the node in %s was not started by `host start`; stop that process with Ctrl-C "
@@ -94,7 +95,7 @@ static int start_stop(const struct start *s)
 {
     struct mk_fault fault;
 
-    return complain_of(supervised_stop(&s->host, &fault), &fault);
+    return complain_of(supervisor_stop_node(&s->host, &fault), &fault);
 }
 
 /* A society's host has further duties, and its own unit. */
@@ -131,7 +132,7 @@ int cmd_host_stop(int argc, char **argv)
     if (target_kind_of(s.words.v[0]) == TARGET_SOCIETY)
         return start_as_society(&s, "stop");
     status = start_open(&s, s.words.v[0]);
-    started = supervised_has_unit(&s.host) || supervised_has(&s.host, SUPERVISOR_RUNS);
+    started = supervisor_has_unit(&s.host) || supervisor_has_flag(&s.host, SUPERVISOR_RUNS);
     if (status == 0 && started)
         status = start_stop(&s);
     else if (status == 0 && !path_exists(s.config))
@@ -148,12 +149,12 @@ int cmd_host_stop(int argc, char **argv)
 /* --- the report ------------------------------------------------------------------------------- */
 
 static void start_print_json(const struct start *s, const struct host_progress *p,
-                             const struct supervised_outlook *o)
+                             const struct supervisor_outlook *o)
 {
     print_json(json_pack("{s:b, s:O, s:O, s:O?, s:i, s:s?, s:s?, s:s}", "ready", p->ready,
                          "components", p->components, "absent", p->absent, "digests", s->digests,
                          "pid", (int)supervisor_holder(s->host.dir, SUPERVISOR_RUNS), "unit",
-                         o->unit, "starts_at", o->starts_at, "log", supervised_log(&s->host)));
+                         o->unit, "starts_at", o->starts_at, "log", supervisor_log_path(&s->host)));
 }
 
 static bool start_may_found(struct start *s)
@@ -164,7 +165,7 @@ static bool start_may_found(struct start *s)
 }
 
 static void start_print(struct start *s, const struct host_progress *p,
-                        const struct supervised_outlook *o)
+                        const struct supervisor_outlook *o)
 {
     if (s->digests != NULL) {
         puts("Compare these with the other owners, and with what `compose` printed:");
@@ -192,16 +193,16 @@ static void start_print(struct start *s, const struct host_progress *p,
     else
         printf("  unit    %s\n", o->unit);
     printf("  log     %s\n  status  coalition status %s\n  stop    coalition host stop %s\n",
-           supervised_log(&s->host), s->host.shown, s->host.shown);
+           supervisor_log_path(&s->host), s->host.shown, s->host.shown);
 }
 
 /* At boot nobody is watching, and a supervisor that ran before was wanted: those keep trying. */
 static int start_report_failure(const struct start *s, bool is_new)
 {
-    const bool failed =
-        supervised_has(&s->host, SUPERVISOR_FAILED) || !supervised_has(&s->host, SUPERVISOR_RUNS);
+    const bool failed = supervisor_has_flag(&s->host, SUPERVISOR_FAILED) ||
+                        !supervisor_has_flag(&s->host, SUPERVISOR_RUNS);
 
-    supervised_show_log(&s->host);
+    supervisor_show_log(&s->host);
     if (!failed || !is_new || s->resume)
         return complain(STATUS_TIMEOUT, "the node %s, and keeps trying; run `coalition doctor %s`",
                         failed ? "has failed" : "is not listening yet", s->host.shown);
@@ -215,19 +216,19 @@ static int start_report_failure(const struct start *s, bool is_new)
 static int start_report(struct start *s, bool is_new)
 {
     struct host_progress p = {0};
-    struct supervised_outlook o;
+    struct supervisor_outlook o;
     int status = 0;
 
-    if (supervised_wait(&s->host, s->timeout_ms, is_new, "waiting for the node to open its data"))
+    if (supervisor_wait(&s->host, s->timeout_ms, is_new, "waiting for the node to open its data"))
         host_progress_await(&p, s->host.loop, s->host.dir, s->timeout_ms, s->wait);
-    if (p.components == NULL || !supervised_has(&s->host, SUPERVISOR_READY)) {
+    if (p.components == NULL || !supervisor_has_flag(&s->host, SUPERVISOR_READY)) {
         host_progress_done(&p);
         /* The supervisor logs an exit before it sets the flag for it. */
-        if (supervised_has(&s->host, SUPERVISOR_RUNS))
-            (void)supervised_wait(&s->host, SECOND_MS, is_new, NULL);
+        if (supervisor_has_flag(&s->host, SUPERVISOR_RUNS))
+            (void)supervisor_wait(&s->host, SECOND_MS, is_new, NULL);
         return start_report_failure(s, is_new);
     }
-    o = supervised_outlook(&s->host, s->has_unit);
+    o = supervisor_outlook(&s->host, s->has_unit);
     if (s->words.json)
         start_print_json(s, &p, &o);
     else
@@ -248,7 +249,7 @@ static int start_find_program(struct start *s)
         return complain(STATUS_USAGE, "run this with `coalition`, and name the organism's program "
                                       "with --program");
     s->host.program = supervisor_lasting_path(&s->host, program);
-    if (supervised_has_plain_paths(&s->host))
+    if (supervisor_has_plain_paths(&s->host))
         return 0;
     return complain(STATUS_USAGE,
                     "the paths of the directory and of this program must be UTF-8 "
@@ -278,8 +279,8 @@ static int start_prepare(struct start *s)
     status = start_configure(s);
     (void)load_kept(&s->arena, s->config, &after, NULL);
     if (status == 0 && (s->setup.found || !mk_bytes_eq(before, after)) &&
-        supervised_has(&s->host, SUPERVISOR_RUNS)) {
-        s->no_unit = s->no_unit || !supervised_has_unit(&s->host);
+        supervisor_has_flag(&s->host, SUPERVISOR_RUNS)) {
+        s->no_unit = s->no_unit || !supervisor_has_unit(&s->host);
         status = start_stop(s);
     }
     return status;
@@ -287,17 +288,17 @@ static int start_prepare(struct start *s)
 
 static int start_launch(struct start *s)
 {
-    const bool running = supervised_has(&s->host, SUPERVISOR_RUNS);
+    const bool running = supervisor_has_flag(&s->host, SUPERVISOR_RUNS);
     struct mk_fault fault;
     int rv = 0;
 
-    s->has_unit = !s->resume && supervised_wants_unit(&s->host, s->no_unit);
+    s->has_unit = !s->resume && supervisor_wants_unit(&s->host, s->no_unit);
     if (s->has_unit)
-        rv = supervised_install_unit(&s->host, &fault);
+        rv = supervisor_install_unit(&s->host, &fault);
     else if (!s->resume)
-        rv = supervised_remove_unit(&s->host, &fault);
+        rv = supervisor_remove_unit(&s->host, &fault);
     if (rv == 0 && !s->has_unit && !running)
-        rv = supervised_detach(&s->host, &fault);
+        rv = supervisor_detach(&s->host, &fault);
     if (rv != 0 && !running)
         start_stop(s);
     return rv != 0 ? complain_of(rv, &fault) : start_report(s, !running);
@@ -390,6 +391,6 @@ int cmd_host_start(int argc, char **argv)
     }
     if (status == 0)
         status =
-            s.foreground ? complain_of(supervised_run(&s.host, &fault), &fault) : start_launch(&s);
+            s.foreground ? complain_of(supervisor_run(&s.host, &fault), &fault) : start_launch(&s);
     return start_close(&s, status);
 }
