@@ -316,7 +316,7 @@ class Members(Project):
         self.run_command('./poll.py', 'rotate', old, new, '--key', up.key, '-o', Path(up.dir, 'releases/one'), '--window', '0', '--yes')
         for target in up.dir, Path(up.dir, 'poll-1'):
             spanned = json.loads(self.run_command(STOCK, 'status', target, '--json'))['spanned']
-            self.assertEqual([bool(s.get('retired') or s.get('retiring')) for s in spanned], [True, False])
+            self.assertEqual([bool(s.get('retired') or s.get('retiring')) for s in spanned], [False])
         self.assertIn('every committee is healthy', self.run_command(STOCK, 'doctor', up.dir))
 
     def test_a_composite_observes_what_a_driver_reports(self):
