@@ -7,11 +7,10 @@
 #include "web/json.h"
 
 #include <coalition/report.h>
+#include <internal/json.h>
 #include <internal/toml.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
-
-#include <stdlib.h>
 
 #define EXPLAIN_ASK_MS 3000u
 #define EXPLAIN_CONTENT_MAX 2000u /* characters */
@@ -305,13 +304,15 @@ static void explain_content(struct explaining *x, const struct coa_part *new, bo
     json_t *file = loader->load(loader, path, &text, &unused) == 0
                        ? coa_toml_to_json("", mk_buf_bytes(&text), &unused)
                        : NULL;
-    char *content =
-        json_dumps(json_object_get(file, "content"), JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
+    const json_t *table = json_object_get(file, "content");
+    struct mk_buf content = {0};
 
+    if (table != NULL)
+        mk_json_dump(&content, table, JSON_ENSURE_ASCII);
     mk_buf_printf(x->out, "  its [content]%s: %.*s%s\n", changes ? " CHANGES to" : "",
-                  (int)EXPLAIN_CONTENT_MAX, content != NULL ? content : "none",
-                  content != NULL && strlen(content) > EXPLAIN_CONTENT_MAX ? " (and more)" : "");
-    free(content);
+                  (int)EXPLAIN_CONTENT_MAX, table != NULL ? mk_buf_text(&content) : "none",
+                  content.n > EXPLAIN_CONTENT_MAX ? " (and more)" : "");
+    mk_buf_done(&content);
     json_decref(file);
     mk_buf_done(&text);
 }
