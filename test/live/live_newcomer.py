@@ -115,8 +115,8 @@ def named(up):
         node, = ask('status', *words)['nodes']
         assert node['peer'] == up.members['atlas-2']['peer'], (words, node)
     for words, part in (((up.file, '--node', 'foo'), "--node: foo: no such node; expected <64 hex "
-                         "digits>@host:port, a node file or a folder with a node.toml, a member's "
-                         "folder beside the coalition file, or the first 8 digits"),
+                         "digits>@host:port, a node file or a folder with a node.toml, a host's name, "
+                         "a member's folder beside the coalition file, or the first 8 digits"),
                         (('--node', 'foo'), 'with a coalition file also a member'),
                         (('--node', 'x@y:1'), 'x@y:1'),
                         (('--node', up.file), 'local.toml:')):
