@@ -10,10 +10,15 @@
 int cmd_host(int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"dir", 'd', "DIR", .hidden = true},
-        {"key", 'k', "FILE", .hidden = true},
-        {"found", .hidden = true},
-        HOST_OPTIONS_IGNORED,
+        HOST_OPTION_DIR(NULL),
+        HOST_OPTION_KEY(NULL),
+        {"found", .help = "Found the committees at the next start"},
+        {"join", 0, "C", .help = "Also run this component, whose first roster lacks the host"},
+        {"role", 0, "ROLE", .help = "Run beside zipnet's committee as aggregator or cover"},
+        {"source", 0, "NAME=SOURCE", .help = "A feed's input"},
+        {"listen", 0, "HOST:PORT", .help = "Listen here"},
+        {"http", 0, "[HOST:]PORT", .help = "Serve the web page and metrics here"},
+        {"force", .help = "Replace a node file that differs"},
         {0},
     };
     const struct syntax syntax = {.usage = "COMMAND [ARGUMENT...]",

@@ -28,11 +28,6 @@ int cmd_host_stop(int argc, char **argv);
     {"dir", 'd', "DIR", "The node's directory (default: " HOST_DIR ")", .text = (to)}
 #define HOST_OPTION_KEY(to) \
     {"key", 'k', "FILE", "The node's key (default: " HOST_KEY " in DIR)", .text = (to)}
-/* The options of `configure` that scripts may also pass to `init`, where they have no effect. */
-#define HOST_OPTIONS_IGNORED \
-    {"join", 0, "C", .hidden = true}, {"role", 0, "ROLE", .hidden = true}, \
-    {"source", 0, "NAME=SOURCE", .hidden = true}, {"listen", 0, "HOST:PORT", .hidden = true}, \
-    {"http", 0, "PORT", .hidden = true}, {"force", .hidden = true}
 /* clang-format on */
 
 /* --- what they share. An int is a status, after a complaint; text is lent from the arena ------ */

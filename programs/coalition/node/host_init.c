@@ -67,8 +67,13 @@ int cmd_host_init(int argc, char **argv)
         {"name", 'n', "NAME", "What the other owners see this host as, such as north",
          .text = &name},
         HOST_OPTION_KEY(&key),
-        {"found", .given = &found, .hidden = true},
-        HOST_OPTIONS_IGNORED,
+        {"join", 0, "C", .help = "Ignored"},
+        {"role", 0, "ROLE", .help = "Ignored"},
+        {"source", 0, "SOURCE", .help = "Ignored"},
+        {"listen", 0, "HOST:PORT", .help = "Ignored"},
+        {"http", 0, "PORT", .help = "Ignored"},
+        {"force", .help = "Ignored"},
+        {"found", .help = "Refused; give it to `configure`", .given = &found},
         {0},
     };
     const struct syntax syntax = {
