@@ -66,6 +66,9 @@ static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *
     int rv;
 
     present_read(&p, s->config, NULL); /* it lists whatever it can read */
+    running = mk_arena_take(&arena, (p.n + 1) * sizeof *running);
+    for (size_t i = 0; i < p.n; i++)
+        running[owner.n_running++] = p.v[i].reference;
     for (size_t i = 0; i < h->committees.n; i++) {
         const struct present_component *c = rotation_kind_find(&p, &h->committees.v[i].deployment);
 
@@ -76,9 +79,6 @@ static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *
         files[n++] = c->file;
         owner.newest_ms = mk_max(owner.newest_ms, rotation_kind_started_ms(&p, c->release));
     }
-    running = mk_arena_take(&arena, (p.n + 1) * sizeof *running);
-    for (size_t i = 0; i < p.n; i++)
-        running[owner.n_running++] = p.v[i].reference;
     owner.running = running;
     owner.files = files;
     owner.hosts = p.hosts;
