@@ -301,11 +301,37 @@ def handover():
     assert f"The coalition's operator CHANGES to {keys['south']}" in carried_out(*words, '--key', 'south.key')[1]
 
 
+def late_host():
+    """owners are warned that a new host misses an open rotation's committees, which then wait until it has joined them"""
+    words = 'north', '--remove', 'currents', '--key', 'south.key', '--window', '0', '--force', '-o', 'december'
+    proposal = propose(*words)
+    for name in OWNERS:
+        agree(name, proposal)
+    checked('rotate', *words, '--until', 'publish', *WAIT)
+    kill('west')
+    address, options = place()
+
+    def join(handshake, *more):
+        change = ask('host', 'join', handshake, '--at', address, '--name', 'west', '--replaces', 'west', '--dir', 'new-west', *options, *more)
+        start('new-west')
+        answers = [run('host', 'agree', name, change['hash'], *WAIT) for name in OWNERS]
+        assert [status for status, _, _ in answers] == [0, 0, 0], answers
+        return answers[0][2]
+
+    checked('handshake', 'north', '-o', 'winter')
+    assert f'the rotation {proposal[:16]} is open' in join('winter')
+    fails(3, 'was removed after the proposal', 'rotate', *words, '--timeout', '3')
+    kill('new-west')
+    assert 'warning' not in join('december/handshake', '--force')
+    assert 'the rotation is complete' in checked('rotate', *words, *WAIT)
+    checked('committee', 'north', '--wait', *WAIT)
+
+
 with tempfile.TemporaryDirectory(prefix='propose-') as scratch:
     os.chdir(scratch)
     os.environ['HOME'] = scratch
     try:
-        failed = play((founding, admit, add, cards, remove, catch_up, exclude, competing, handover), go_on=False)
+        failed = play((founding, admit, add, cards, remove, catch_up, exclude, competing, handover, late_host), go_on=False)
         for owner in nodes if failed else ():
             print(owner, Path(f'{owner}.log').read_text(encoding='utf-8')[-2500:], file=sys.stderr)
     finally:
