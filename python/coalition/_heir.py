@@ -68,7 +68,7 @@ def arrival_of(home: pathlib.Path) -> Json:
 class Heir:
     def __init__(self, me: Client, home: pathlib.Path, workload: str, settings: Json, inputs: Sequence[str] = ()) -> None:
         """inputs: the surfaces that the agent must read."""
-        self.me, self.inputs, self.transfer = me, inputs, Transfer(me, home, settings['issuers'])
+        self.me, self.inputs, self.transfer = me, inputs, Transfer(me, home, settings.get('issuers', []))
         self.home, self.folder, self.settings, self.setup = home, home / 'move', settings, me._door._setup
         self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
         self.access = Access(home, self.own.get('acl', []), (home / ARRIVAL).exists())
