@@ -22,6 +22,7 @@ LANGUAGE = os.environ['LANGUAGE_OF_PROJECT']
 OWNERS = 'north', 'south', 'east'
 TARGET = Path(os.environ.get('CARGO_TARGET_DIR', '.'))
 OWN = '--program', 'pledges/pledges' if LANGUAGE == 'c' else 'pledges/program'
+os.environ.setdefault('RUSTUP_HOME', str(Path.home() / '.rustup'))  # the cases get another HOME
 TOOLS = dict(os.environ)  # with the HOME in which the compilers are set up
 
 # The rule for the start runs once, so a timer that got lost would never be set again.
