@@ -7,7 +7,6 @@
 #include "web/json.h"
 
 #include <coalition/report.h>
-#include <internal/json.h>
 #include <internal/toml.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -305,14 +304,13 @@ static void explain_content(struct explaining *x, const struct coa_part *new, bo
                        ? coa_toml_to_json("", mk_buf_bytes(&text), &unused)
                        : NULL;
     const json_t *table = json_object_get(file, "content");
-    struct mk_buf content = {0};
+    const size_t flags = JSON_ENCODE_ANY | JSON_ENSURE_ASCII, n = json_dumpb(table, NULL, 0, flags);
+    char *content = mk_arena_take(&r->arena, n + 1);
 
-    if (table != NULL)
-        mk_json_dump(&content, table, JSON_ENSURE_ASCII);
+    content[json_dumpb(table, content, n, flags)] = '\0';
     mk_buf_printf(x->out, "  its [content]%s: %.*s%s\n", changes ? " CHANGES to" : "",
-                  (int)EXPLAIN_CONTENT_MAX, table != NULL ? mk_buf_text(&content) : "none",
-                  content.n > EXPLAIN_CONTENT_MAX ? " (and more)" : "");
-    mk_buf_done(&content);
+                  (int)EXPLAIN_CONTENT_MAX, table != NULL ? content : "none",
+                  n > EXPLAIN_CONTENT_MAX ? " (and more)" : "");
     json_decref(file);
     mk_buf_done(&text);
 }
