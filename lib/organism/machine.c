@@ -2,7 +2,7 @@
  *
  * Machine time normally stands still while a committee is idle. A rule would then see last night's
  * time, and its timers would fire at once, so this machine always asks for the next second. */
-#include "organism/run.h"
+#include "organism/guard.h"
 
 #include <internal/apply.h>
 #include <mosaik/roster.h>
@@ -55,8 +55,8 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
     }
     if (a != NULL && rule != NULL)
         mk_apply_name_rule(a, name);
-    if (rule != NULL && rule(&r->context, input) != 0)
-        coa_fail(&r->context, "it returned an error without coa_refuse()");
+    if (rule != NULL)
+        organism_guard_run(r, name, rule, input);
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");
     if (r->result == ORGANISM_REFUSED && machine_must_succeed(r))
