@@ -34,6 +34,7 @@ ROSTER = 'one_history nothing_lost'
 CARRY = 'true_state true_successor one_life never_empty'
 WRITES = 'authentic at_most_once sessions_end admitted timely answered fresh'
 FOUNDING = 'one_founding one_disk'
+SKIP = 'result_stays skips_agree good_runs'
 
 
 def each(clauses: str, broken: str) -> dict[str, str]:
@@ -115,6 +116,18 @@ BOUNDS = [
     Bound('founding', FOUR + 'liars=1', FOUNDING + ' completes'),
     Bound('founding', FOUR + 'liars=1 wipes=1', FOUNDING),
 
+    Bound('skip', FOUR + 'liars=1 attempts=2', SKIP + ' goes_on', reaches='skipped_late retried overruled',
+          without=each('no_vote_quorum no_vote_signature', 'good_runs')
+          | each('no_doubt no_sealed_decision', 'skips_agree')
+          | each('no_durable_doubt no_durable_completion no_attempt_number no_sealed_withdrawal', 'result_stays')
+          | each('no_all_but_one no_withdrawal no_larger_budget no_rewind', 'goes_on')),
+    Bound('skip', THREE + 'attempts=2 wipes=1', SKIP,
+          without=each('no_earlier_seat no_dropped_vote no_catching_up', 'result_stays')),
+    Bound('skip', THREE + 'attempts=2 early=1', SKIP + ' goes_on', reaches='retried overruled',
+          without=each('no_late_answer no_veto', 'result_stays')),
+    Bound('skip', THREE + 'attempts=2 early=1 unreachable=1', fails='result_stays'),
+    Bound('skip', THREE + 'liars=1 attempts=2', fails='result_stays good_runs'),
+
     Bound('founding', FOUR + 'young=4', FOUNDING + ' completes', nightly=True),
     Bound('founding', FOUR + 'wipes=2', FOUNDING, nightly=True),
     Bound('log', FOUR + DEEPER + 'liars=1 wipes=1', LOG, nightly=True),
@@ -127,5 +140,7 @@ BOUNDS = [
     Bound('removal', FOUR + 'liars=1 rounds=1 orders=4 wipes=2', REMOVAL, nightly=True),
     Bound('removal', FOUR + 'liars=1 rounds=2 orders=2 wipes=1', REMOVAL, nightly=True),
     Bound('roster', FOUR + WHOLE_CHANGE + 'liars=1 replaced=2 wipes=1', ROSTER, nightly=True),
+    Bound('skip', FOUR + 'liars=1 attempts=2 wipes=1', SKIP, nightly=True),
+    Bound('skip', FOUR + 'liars=1 attempts=3', SKIP + ' goes_on', nightly=True),
     Bound('writes', FOUR + 'liars=1 life=1 horizon=2 commands=3 reads=1', WRITES, nightly=True),
 ]

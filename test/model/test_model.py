@@ -88,7 +88,7 @@ def every_clause_is_needed(_: Verifiers) -> None:
             if clause.startswith('no_'):
                 assert clause in shown, f'no run leaves out {clause} of {model}.pml'
                 rules.add(int(comment.partition(':')[0]))
-    assert rules == set(range(1, 12)), rules
+    assert rules == set(range(1, 13)), rules
 
 
 def show(verifiers: Verifiers, model: str, settings: str) -> None:
