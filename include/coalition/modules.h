@@ -186,6 +186,8 @@ struct coa_surface {
     struct mk_str kind;
     struct mk_str name;
     struct mk_str layout;
+    /* Of an organism that is not built in: the layout with all that revisions added. Else empty. */
+    struct mk_str grown;
 };
 struct coa_surfaces {
     const struct coa_surface *v;

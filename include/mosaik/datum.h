@@ -21,6 +21,10 @@
  * In an enum's table, F(S, Insert, 0, mk_map_insert_op, insert) gives a variant, its number on the
  * wire, what it carries (mk_unit: nothing), and where: .tag == mk_map_op_Insert, then .u.insert.
  *
+ * In an organism's types, a later revision may append options to a struct and variants to an enum,
+ * with the revision as one more argument: F(S, opt_text, memo, .since = 1). Schema digests stay the
+ * same, and so do the bytes of each value that uses nothing new.
+ *
  * For a token X of a table, X_d is its C type and X_type its descriptor.
  * Tokens: mk_u8 mk_u16 mk_u32 mk_u64 mk_u128 mk_i8 ... mk_i128 mk_bool mk_f32
  * mk_f64 mk_text and mk_name (str) mk_blob (bytes) mk_id mk_peer mk_signature
@@ -79,6 +83,7 @@ struct mk_field {
     size_t offset;
     uint32_t tag;       /* of an enum variant; of a name of a u8 */
     const char *member; /* of u, for a variant */
+    uint16_t since;     /* the revision that added it; 0: it was there from the start */
 };
 
 struct mk_type {
@@ -159,8 +164,11 @@ extern const struct mk_type mk_unit_type;
 #endif
 
 /* Struct: TABLE(F, S) lists F(S, token, field). */
-#define MK_FIELD_C_(S, T, field) T##_d MK_MEMBER(field);
-#define MK_FIELD_T_(S, T, field) {#field, &T##_type, offsetof(struct S, field), 0, NULL},
+#define MK_FIRST_MEMBER_(name, ...) MK_MEMBER(name)
+#define MK_FIELD_C_(S, T, ...) T##_d MK_FIRST_MEMBER_(__VA_ARGS__, );
+#define MK_FIELD_T_(S, T, ...) MK_FIELD_SINCE_(S, &T##_type, __VA_ARGS__, 0, )
+#define MK_FIELD_SINCE_(S, type, field, since, ...) \
+    {#field, type, offsetof(struct S, field), 0, NULL, since},
 #define MK_STRUCT_DECLARE(T, TABLE) \
     struct T {                      \
         TABLE(MK_FIELD_C_, T)       \
@@ -179,10 +187,12 @@ extern const struct mk_type mk_unit_type;
 /* Enum: TABLE(F, S) lists F(S, Variant, number, token or mk_unit, member of u).
  * Constants are S_Variant, as in mk_map_op_Insert; payloads, which are structs,
  * are in .u.member. */
-#define MK_VARIANT_N_(S, V, number, T, member) S##_##V = number,
-#define MK_VARIANT_C_(S, V, number, T, member) T##_d MK_MEMBER(member);
-#define MK_VARIANT_T_(S, V, number, T, member) \
-    {#V, &T##_type, offsetof(struct S, u.member), number, #member},
+#define MK_VARIANT_N_(S, V, number, T, ...) S##_##V = number,
+#define MK_VARIANT_C_(S, V, number, T, ...) T##_d MK_FIRST_MEMBER_(__VA_ARGS__, );
+#define MK_VARIANT_T_(S, V, number, T, ...) \
+    MK_VARIANT_SINCE_(S, #V, number, &T##_type, __VA_ARGS__, 0, )
+#define MK_VARIANT_SINCE_(S, name, number, type, member, since, ...) \
+    {name, type, offsetof(struct S, u.member), number, #member, since},
 #define MK_ENUM_DECLARE(T, TABLE)          \
     enum T##_tag{TABLE(MK_VARIANT_N_, T)}; \
     struct T {                             \
@@ -285,6 +295,10 @@ size_t mk_encoded_len(const struct mk_type *t, const void *value);
  * limit. */
 int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes in, struct mk_arena *arena,
               struct mk_fault *reterr);
+/** The same for a value, item or answer of an organism whose revision may be later than the type:
+ * it skips fields that were added after those of t. A later variant is MK_EMALFORMED. */
+int mk_decode_known(void *ret, const struct mk_type *t, struct mk_bytes in, struct mk_arena *arena,
+                    struct mk_fault *reterr);
 
 /** Checks a value that did not come through mk_decode (a config from a file or
  * compiled in): limits, sortedness, names, UTF-8. */
@@ -299,8 +313,11 @@ void mk_print_json(struct mk_buf *out, const struct mk_type *t, const void *valu
 /** Valid UTF-8 as a JSON string, quotes included. */
 void mk_print_json_str(struct mk_buf *out, struct mk_str s);
 
-/** The canonical layout text, and its hash. */
+/** The canonical layout text. It leaves out what revisions added. */
 void mk_layout(struct mk_buf *out, const struct mk_type *t);
+/** The layout with the additions up to a revision, as in "Account{balance:u64,memo@1:?str}". */
+void mk_layout_at(struct mk_buf *out, const struct mk_type *t, uint16_t revision);
+#define MK_REVISION_ANY UINT16_MAX
 /** H of the layout. */
 struct mk_id mk_schema_digest(const struct mk_type *t);
 /** The digest of a surface of two types: H("K>V"). */

@@ -4,7 +4,7 @@
  * encodes to the same bytes: a signature or hash over a value is then one over
  * its bytes. Nothing is allocated before the count of items was checked against what is left of the
  * input and the type's limit; types are not recursive, so the depth is bounded too. */
-#include <mosaik/datum.h>
+#include <internal/growth.h>
 
 #include "base/assert.h"
 #include "codec/rules.h"
@@ -21,6 +21,10 @@ struct input {
     struct mk_arena *arena;
     struct mk_fault *reterr;
     const char *field;
+    uint16_t revision; /* later additions are unknown */
+    uint16_t in_place; /* added fields up to this revision are read where they stand */
+    bool open;         /* unknown fields are skipped */
+    bool present;      /* the current section of the trailer holds a value */
 };
 
 static int decode_value(struct input *in, const struct mk_type *t, void *ret);
@@ -192,7 +196,7 @@ static size_t decode_len_min(const struct mk_type *t)
         return t->size;
     case MK_KIND_STRUCT:
         for (size_t i = 0; i < t->n_fields; i++)
-            n += decode_len_min(t->fields[i].type);
+            n += t->fields[i].since == 0 ? decode_len_min(t->fields[i].type) : 0;
         return n;
     default:
         return 1;
@@ -213,6 +217,8 @@ static int decode_struct(struct input *in, const struct mk_type *t, void *ret, s
     int rv;
 
     for (size_t i = 0; i < t->n_fields; i++) {
+        if (t->fields[i].since > in->in_place)
+            continue;
         in->field = t->fields[i].name;
         rv = decode_value(in, t->fields[i].type, (uint8_t *)ret + t->fields[i].offset);
         if (rv != 0)
@@ -300,8 +306,11 @@ static int decode_enum(struct input *in, const struct mk_type *t, void *ret)
     if (rv != 0)
         return rv;
     variant = mk_variant_of(t, (uint64_t)tag);
-    if (variant == NULL)
-        return decode_fail(in, MK_EMALFORMED, "unknown variant");
+    if (variant == NULL || variant->since > in->revision)
+        return decode_fail(in, MK_EMALFORMED,
+                           in->open ? "unknown variant; a later revision may have added it, so "
+                                      "fetch the new handshake or update your types"
+                                    : "unknown variant");
     *(uint32_t *)ret = (uint32_t)tag;
     if (mk_variant_payload(variant) == NULL)
         return 0;
@@ -350,29 +359,134 @@ static int decode_value(struct input *in, const struct mk_type *t, void *ret)
     }
 }
 
-int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes bytes, struct mk_arena *arena,
-              struct mk_fault *reterr)
+/* --- the trailer, which holds the added fields (internal/growth.h) ---------------------------- */
+
+/* Fills in the fields that revision in->in_place added, wherever the older parts have them. */
+static int decode_section(struct input *in, const struct mk_type *t, void *io)
+{
+    const struct mk_ids *seq = io;
+    uint8_t *p = io;
+    int rv = 0;
+
+    if (t->kind == MK_KIND_OPTION && *(const bool *)io)
+        return decode_section(in, t->inner, p + t->offset);
+    if (t->kind == MK_KIND_ENUM) {
+        const struct mk_field *variant = mk_variant_of(t, *(const uint32_t *)io);
+
+        return decode_section(in, variant->type, p + variant->offset);
+    }
+    for (size_t i = 0; t->kind == MK_KIND_SEQ && i < seq->n && rv == 0; i++)
+        rv = decode_section(in, t->inner, (uint8_t *)seq->v + i * t->inner->size);
+    for (size_t i = 0; t->kind == MK_KIND_STRUCT && i < t->n_fields && rv == 0; i++) {
+        const struct mk_field *f = &t->fields[i];
+
+        if (f->since < in->in_place) {
+            rv = decode_section(in, f->type, p + f->offset);
+        } else if (f->since == in->in_place) {
+            MK_ASSERT(f->type->kind == MK_KIND_OPTION);
+            in->field = f->name;
+            rv = decode_option(in, f->type, p + f->offset);
+            in->present |= *(const bool *)(p + f->offset);
+        }
+    }
+    return rv;
+}
+
+static int decode_known_section(struct input *in, const struct mk_type *t, void *io, size_t length)
+{
+    const size_t after = in->n - length;
+    int rv;
+
+    in->n = length;
+    in->present = false;
+    rv = decode_section(in, t, io);
+    if (rv == 0 && (in->n > 0 || !in->present))
+        return decode_fail(in, MK_EMALFORMED,
+                           "the added fields are not those of this type, or all are absent");
+    in->n = after;
+    return rv;
+}
+
+/* Built-in services put the error for left-over bytes into refusals, so it must not change. */
+static int decode_trailer(struct input *in, const struct mk_type *t, void *io)
+{
+    const bool marked = *in->p == MK_TRAILER_MARK && in->in_place == 0;
+    const uint16_t known = marked ? mk_type_grown_at(t, in->revision) : 0;
+    int rv;
+
+    if (!marked || (known == 0 && !in->open))
+        return decode_fail(in, MK_EMALFORMED, "bytes after the end of the value");
+    decode_take(in, 1);
+    do {
+        mk_u128_d revision, length;
+
+        if (decode_varint(in, 16, &revision) != 0 || decode_varint(in, 64, &length) != 0)
+            return MK_EMALFORMED;
+        if (revision <= in->in_place || length == 0 || length > in->n)
+            return decode_fail(in, MK_EMALFORMED, "the trailer is malformed");
+        in->in_place = (uint16_t)revision;
+        rv = 0;
+        if (revision <= known)
+            rv = decode_known_section(in, t, io, (size_t)length);
+        else if (in->open)
+            decode_take(in, (size_t)length);
+        else
+            rv = decode_fail(in, MK_EMALFORMED, "it has fields of a later revision");
+    } while (rv == 0 && in->n > 0);
+    return rv;
+}
+
+/* --- whole values ----------------------------------------------------------------------------- */
+
+static int decode_whole(void *ret, const struct mk_type *t, struct mk_bytes bytes, struct input *in)
 {
     static const uint8_t nothing[1];
-    struct input in = {.start = bytes.n > 0 ? bytes.p : nothing,
-                       .n = bytes.n,
-                       .arena = arena,
-                       .reterr = reterr,
-                       .field = t->name != NULL ? t->name : "value"};
     struct mk_arena scratch = {0};
     _Alignas(16) uint8_t small[SMALL];
     void *value =
         t->size <= sizeof small ? memset(small, 0, t->size) : mk_arena_take(&scratch, t->size);
     int rv;
 
-    in.p = in.start;
-    rv = decode_value(&in, t, value);
-    if (rv == 0 && in.n > 0)
-        rv = decode_fail(&in, MK_EMALFORMED, "bytes after the end of the value");
+    in->p = in->start = bytes.n > 0 ? bytes.p : nothing;
+    in->n = bytes.n;
+    in->field = t->name != NULL ? t->name : "value";
+    rv = decode_value(in, t, value);
+    if (rv == 0 && in->n > 0)
+        rv = decode_trailer(in, t, value);
     if (rv == 0)
         memcpy(ret, value, t->size);
     mk_arena_done(&scratch);
     return rv;
+}
+
+int mk_decode_at(void *ret, const struct mk_type *t, struct mk_bytes bytes, uint16_t revision,
+                 bool open, struct mk_arena *arena, struct mk_fault *reterr)
+{
+    struct input in = {.arena = arena, .reterr = reterr, .revision = revision, .open = open};
+
+    return decode_whole(ret, t, bytes, &in);
+}
+
+int mk_decode(void *ret, const struct mk_type *t, struct mk_bytes bytes, struct mk_arena *arena,
+              struct mk_fault *reterr)
+{
+    return mk_decode_at(ret, t, bytes, MK_REVISION_ANY, (t->flags & MK_TYPE_OPEN) != 0, arena,
+                        reterr);
+}
+
+int mk_decode_known(void *ret, const struct mk_type *t, struct mk_bytes bytes,
+                    struct mk_arena *arena, struct mk_fault *reterr)
+{
+    return mk_decode_at(ret, t, bytes, MK_REVISION_ANY, true, arena, reterr);
+}
+
+int mk_decode_flat(void *ret, const struct mk_type *t, struct mk_bytes bytes,
+                   struct mk_arena *arena, struct mk_fault *reterr)
+{
+    struct input in = {
+        .arena = arena, .reterr = reterr, .revision = MK_REVISION_ANY, .in_place = MK_REVISION_ANY};
+
+    return decode_whole(ret, t, bytes, &in);
 }
 
 void mk_datum_copy(void *ret, const struct mk_type *t, const void *value, struct mk_arena *arena)

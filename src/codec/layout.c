@@ -4,7 +4,8 @@
 #include "base/assert.h"
 #include "codec/scalar.h"
 
-static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool outermost);
+static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool outermost,
+                            uint16_t revision);
 
 static const char *layout_plain_name(enum mk_kind kind)
 {
@@ -21,32 +22,48 @@ static const char *layout_plain_name(enum mk_kind kind)
     return names[kind];
 }
 
-static void layout_put_struct(struct mk_buf *out, const struct mk_type *t)
+static void layout_put_name(struct mk_buf *out, const struct mk_type *t, const struct mk_field *f)
+{
+    mk_buf_printf(out, "%s%s", f > t->fields ? "," : "", f->name);
+    if (f->since > 0)
+        mk_buf_printf(out, "@%u", f->since);
+}
+
+static void layout_put_struct(struct mk_buf *out, const struct mk_type *t, uint16_t revision)
 {
     mk_buf_put_u8(out, '{');
     for (size_t i = 0; i < t->n_fields; i++) {
-        mk_buf_printf(out, "%s%s:", i > 0 ? "," : "", t->fields[i].name);
-        layout_put_type(out, t->fields[i].type, false);
+        if (t->fields[i].since > revision)
+            continue;
+        layout_put_name(out, t, &t->fields[i]);
+        mk_buf_put_u8(out, ':');
+        layout_put_type(out, t->fields[i].type, false, revision);
     }
     mk_buf_put_u8(out, '}');
 }
 
-static void layout_put_enum(struct mk_buf *out, const struct mk_type *t)
+static void layout_put_enum(struct mk_buf *out, const struct mk_type *t, uint16_t revision)
 {
     mk_buf_put_u8(out, '(');
     for (size_t i = 0; i < t->n_fields; i++) {
         const struct mk_field *v = &t->fields[i];
 
-        mk_buf_printf(out, "%s%s=%u", i > 0 ? "," : "", v->name, v->tag);
-        if (mk_variant_payload(v) != NULL) {
-            MK_ASSERT(v->type->kind == MK_KIND_STRUCT);
-            layout_put_struct(out, v->type);
-        }
+        if (v->since > revision)
+            continue;
+        layout_put_name(out, t, v);
+        mk_buf_printf(out, "=%u", v->tag);
+        if (mk_variant_payload(v) == NULL)
+            continue;
+        MK_ASSERT(v->type->kind == MK_KIND_STRUCT);
+        /* A variant that gained its first field later had no payload before. */
+        if (v->type->n_fields == 0 || v->type->fields[0].since <= revision)
+            layout_put_struct(out, v->type, revision);
     }
     mk_buf_put_u8(out, ')');
 }
 
-static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool outermost)
+static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool outermost,
+                            uint16_t revision)
 {
     if (outermost && t->name != NULL)
         mk_buf_put_str(out, t->name);
@@ -56,17 +73,17 @@ static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool ou
         break;
     case MK_KIND_OPTION:
         mk_buf_put_u8(out, '?');
-        layout_put_type(out, t->inner, outermost);
+        layout_put_type(out, t->inner, outermost, revision);
         break;
     case MK_KIND_SEQ:
         mk_buf_put_u8(out, '*');
-        layout_put_type(out, t->inner, outermost);
+        layout_put_type(out, t->inner, outermost, revision);
         break;
     case MK_KIND_STRUCT:
-        layout_put_struct(out, t);
+        layout_put_struct(out, t, revision);
         break;
     case MK_KIND_ENUM:
-        layout_put_enum(out, t);
+        layout_put_enum(out, t, revision);
         break;
     default:
         mk_buf_put_str(out, layout_plain_name(t->kind));
@@ -76,7 +93,12 @@ static void layout_put_type(struct mk_buf *out, const struct mk_type *t, bool ou
 
 void mk_layout(struct mk_buf *out, const struct mk_type *t)
 {
-    layout_put_type(out, t, true);
+    layout_put_type(out, t, true, 0);
+}
+
+void mk_layout_at(struct mk_buf *out, const struct mk_type *t, uint16_t revision)
+{
+    layout_put_type(out, t, true, revision);
 }
 
 struct mk_id mk_schema_digest(const struct mk_type *t)

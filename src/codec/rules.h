@@ -4,6 +4,8 @@
 
 #include <mosaik/datum.h>
 
+#define MK_TRAILER_MARK 0xfeu /* the first byte of a trailer (internal/growth.h) */
+
 /** NULL when the text keeps the rules of t (UTF-8, and MK_TEXT_NAME), else the
  * rule that it breaks. The limit is not looked at. */
 const char *mk_text_rule(const struct mk_type *t, struct mk_str s);

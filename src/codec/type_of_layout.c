@@ -4,7 +4,7 @@
  * would ever find: so the text is read by its grammar, and what it says is built on the way. Files
  * bring layouts from strangers. What such a type could make a decoder hold is bounded here: a
  * value's size, and the memory that each byte of its input may take. */
-#include <mosaik/datum.h>
+#include <internal/growth.h>
 
 #include "codec/scalar.h"
 
@@ -27,6 +27,7 @@ struct scan {
     const char *start, *p, *end;
     struct mk_arena *arena;
     unsigned depth;
+    bool grown;       /* names may be followed by "@REVISION" */
     const char *rule; /* broken; NULL while all is well */
 };
 
@@ -113,6 +114,18 @@ static const char *layout_scan_name(struct scan *s, const char *rule)
     return mk_arena_str(s->arena, name).p;
 }
 
+static uint16_t layout_scan_since(struct scan *s)
+{
+    uint32_t since;
+
+    if (!s->grown || !layout_accept(s, '@'))
+        return 0;
+    since = layout_scan_number(s);
+    if (since == 0 || since > UINT16_MAX)
+        layout_fail(s, "a revision from 1 to 65535 is expected");
+    return (uint16_t)since;
+}
+
 /* From behind '{' to behind '}'. */
 static struct built layout_scan_fields(struct scan *s, const char *name)
 {
@@ -124,6 +137,7 @@ static struct built layout_scan_fields(struct scan *s, const char *name)
         struct mk_field f = {.name = layout_scan_name(s, "a field's name is expected")};
         struct built inner;
 
+        f.since = layout_scan_since(s);
         if (!layout_accept(s, ':'))
             layout_fail(s, "':' and the field's type are expected");
         inner = layout_scan_type(s, false);
@@ -134,7 +148,7 @@ static struct built layout_scan_fields(struct scan *s, const char *name)
         t.size = f.offset + inner.type->size;
         b.align = inner.align > b.align ? inner.align : b.align;
         b.cost = inner.cost > b.cost ? inner.cost : b.cost;
-        b.least += inner.least;
+        b.least += f.since == 0 ? inner.least : 0;
         mk_buf_put(&fields, &f, sizeof f);
         if (t.size > LAYOUT_SIZE_MAX)
             layout_fail(s, "a value of this type would take more than 1 MiB");
@@ -160,6 +174,7 @@ static struct built layout_scan_variants(struct scan *s, const char *name)
         struct mk_field f = {.name = layout_scan_name(s, "a variant's name is expected"),
                              .type = &mk_unit_type};
 
+        f.since = layout_scan_since(s);
         if (!layout_accept(s, '='))
             layout_fail(s, "'=' and the variant's number are expected");
         f.tag = layout_scan_number(s);
@@ -259,7 +274,7 @@ static struct built layout_scan_seq(struct scan *s, bool outermost)
 
     if (s->rule != NULL)
         return b;
-    b.cost = inner.cost + inner.type->size / inner.least;
+    b.cost = inner.cost + inner.type->size / mk_max(inner.least, 1);
     if (b.cost > LAYOUT_COST_MAX)
         layout_fail(s,
                     "the items of this list would take a thousand times the memory of their bytes");
@@ -305,10 +320,12 @@ static struct built layout_scan_type(struct scan *s, bool outermost)
     return b;
 }
 
-int mk_type_of_layout(const struct mk_type **ret_key, const struct mk_type **ret,
-                      struct mk_str layout, struct mk_arena *a, struct mk_fault *reterr)
+static int layout_scan(const struct mk_type **ret_key, const struct mk_type **ret,
+                       struct mk_str layout, bool grown, struct mk_arena *a,
+                       struct mk_fault *reterr)
 {
-    struct scan s = {.start = layout.p, .p = layout.p, .end = layout.p + layout.n, .arena = a};
+    struct scan s = {
+        .start = layout.p, .p = layout.p, .end = layout.p + layout.n, .arena = a, .grown = grown};
     const struct mk_type *key = NULL, *value = layout_scan_type(&s, true).type;
 
     if (layout_accept(&s, '>')) {
@@ -320,9 +337,25 @@ int mk_type_of_layout(const struct mk_type **ret_key, const struct mk_type **ret
     if (s.rule != NULL)
         return mk_fault(reterr, MK_EMALFORMED, "at byte %zu: %s", (size_t)(s.p - s.start) + 1,
                         s.rule);
+    if (grown && key != NULL && mk_growth_check(key, MK_GROWTH_FIXED, reterr) != 0)
+        return MK_EMALFORMED;
+    if (grown && mk_growth_check(value, MK_GROWTH_ARGUMENTS, reterr) != 0)
+        return MK_EMALFORMED;
     if (ret_key != NULL)
         *ret_key = key;
     if (ret != NULL)
         *ret = value;
     return 0;
+}
+
+int mk_type_of_layout(const struct mk_type **ret_key, const struct mk_type **ret,
+                      struct mk_str layout, struct mk_arena *a, struct mk_fault *reterr)
+{
+    return layout_scan(ret_key, ret, layout, false, a, reterr);
+}
+
+int mk_type_of_grown_layout(const struct mk_type **ret_key, const struct mk_type **ret,
+                            struct mk_str layout, struct mk_arena *a, struct mk_fault *reterr)
+{
+    return layout_scan(ret_key, ret, layout, true, a, reterr);
 }
