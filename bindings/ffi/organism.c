@@ -231,13 +231,19 @@ void mkf_organism_query(struct mkf_organism *o, const char *name, const char *in
     organism_add_handler(o, &o->queries, name, input, answer, since);
 }
 
+void mkf_organism_source_since(struct mkf_organism *o, const char *role, const char *name,
+                               const char *layout, uint16_t since)
+{
+    const struct coa_observed s = {organism_text(o, role), organism_spec(o, name, layout),
+                                   organism_rule, since};
+
+    organism_add(o, &o->sources, &s, sizeof s);
+}
+
 void mkf_organism_source(struct mkf_organism *o, const char *role, const char *name,
                          const char *layout)
 {
-    const struct coa_observed s = {organism_text(o, role), organism_spec(o, name, layout),
-                                   organism_rule};
-
-    organism_add(o, &o->sources, &s, sizeof s);
+    mkf_organism_source_since(o, role, name, layout, 0);
 }
 
 void mkf_organism_gaps(struct mkf_organism *o)

@@ -64,6 +64,9 @@ void mkf_organism_query(struct mkf_organism *o, const char *name, const char *in
                         const char *answer, uint16_t since);
 void mkf_organism_source(struct mkf_organism *o, const char *role, const char *name,
                          const char *layout);
+/** The same for a source that a revision added. */
+void mkf_organism_source_since(struct mkf_organism *o, const char *role, const char *name,
+                               const char *layout, uint16_t since);
 /** The rule also gets MKF_RULE_GAP, a kind that older bindings do not know. */
 void mkf_organism_gaps(struct mkf_organism *o);
 /** Ends the definition; the service is lent from o. It may be called again. MK_EINVALID. */

@@ -104,6 +104,9 @@ struct coa_observed {
     const char *role; /* up to 4 roles, each with up to 3 surfaces */
     struct mk_surface_spec surface;
     coa_rule *rule;
+    /** The revision of this organism that added it; `surface.since` is ignored. The file lists
+     * nobody in a role that a revision added: the operator uses `coalition enrol`. */
+    uint16_t since;
 };
 
 /** Commits that a source's member no longer retained when the committee needed them. */

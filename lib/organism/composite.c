@@ -1,7 +1,9 @@
 /* composite.c - connects an organism's sources to the observer framework (span/span.h).
  *
  * The author's roles take the numbers of the framework's first four. In memory the content is the
- * author's struct followed by a frame, of which a file states only `members` and `enrol`. */
+ * author's struct followed by a frame, of which a file states only `members` and `enrol`. An
+ * organism whose first source came with a revision keeps the content that it had, and so its ids.
+ */
 #include "organism/machine.h"
 
 #include <string.h>
@@ -60,6 +62,30 @@ static void composite_advanced(struct mk_machine *m, struct span *s, struct mk_a
     m->ops->advanced(m, a);
 }
 
+bool organism_began_composite(const struct coa_organism *author)
+{
+    return author->n_sources > 0 && author->sources[0].since == 0;
+}
+
+static int composite_check_source(const struct coa_organism *o, unsigned i, struct mk_fault *reterr)
+{
+    const struct coa_observed *s = &o->sources[i];
+    const struct mk_surface_spec *spec = &s->surface;
+
+    if (s->role == NULL || s->rule == NULL || spec->name == NULL || spec->value == NULL ||
+        spec->kind != (spec->key != NULL ? MK_SURFACE_MAP : MK_SURFACE_STREAM))
+        return mk_fault(reterr, MK_EINVALID,
+                        "source %u needs a role, a rule, and a map or a stream", i);
+    if (s->since > o->revision)
+        return mk_fault(reterr, MK_EINVALID, "%s of %s has since = %u; raise the revision to that",
+                        spec->name, s->role, s->since);
+    if (i > 0 && s[-1].since > s->since)
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s of %s is newer than %s of %s, so it must come later",
+                        s[-1].surface.name, s[-1].role, spec->name, s->role);
+    return 0;
+}
+
 /* Lists each source under its role, and gives io_role the roles' names. */
 static int composite_cite(struct organism *o, struct mk_type *io_role, struct mk_fault *reterr)
 {
@@ -71,10 +97,8 @@ static int composite_cite(struct organism *o, struct mk_type *io_role, struct mk
         const struct mk_surface_spec *spec = &s->surface;
         unsigned role = 0;
 
-        if (s->role == NULL || s->rule == NULL || spec->name == NULL || spec->value == NULL ||
-            spec->kind != (spec->key != NULL ? MK_SURFACE_MAP : MK_SURFACE_STREAM))
-            return mk_fault(reterr, MK_EINVALID,
-                            "source %u needs a role, a rule, and a map or a stream", i);
+        if (composite_check_source(o->author, i, reterr) != 0)
+            return MK_EINVALID;
         while (role < n_roles && strcmp(names[role].name, s->role) != 0)
             role++;
         if (role == ROLES_MAX || n_cited[role] == SPAN_CITED_MAX)
@@ -88,6 +112,7 @@ static int composite_cite(struct organism *o, struct mk_type *io_role, struct mk
         if (role == n_roles)
             names[n_roles++] = (struct mk_field){.name = s->role, .tag = role};
         o->span.role_names[role] = s->role;
+        o->span.since[role][n_cited[role]] = s->since;
         o->span.cited[role][n_cited[role]++].spec = spec;
     }
     io_role->fields = names;
@@ -137,6 +162,38 @@ static void composite_extend_content(struct organism *o, const struct mk_type *m
     o->frame_offset = at;
 }
 
+static int composite_refuse_members(struct coa_tree *table, struct mk_fault *reterr)
+{
+    if (coa_tree_at(table, "members") == NULL && coa_tree_at(table, "enrol") == NULL)
+        return 0;
+    return mk_fault(reterr, MK_EMALFORMED,
+                    "[content] cannot have `members` or `enrol`: all sources came with a revision, "
+                    "and another content is another deployment; use `coalition enrol`");
+}
+
+/* Explains the likely mistake, unless those keys may be the author's own. */
+static void composite_keep_content(struct coa_form *form)
+{
+    for (size_t i = 0; i < form->type->n_fields; i++) {
+        const struct mk_field *f = &form->type->fields[i];
+
+        if (strcmp(f->name, "members") == 0 || strcmp(f->name, "enrol") == 0 ||
+            f->type->kind == MK_KIND_STRUCT)
+            return;
+    }
+    if (form->shorten == NULL)
+        form->shorten = composite_refuse_members;
+}
+
+static void composite_publish_roles(struct organism *o, struct mk_type role)
+{
+    const struct mk_type **values = mk_arena_take(&o->arena, 2 * sizeof(const struct mk_type *));
+
+    role.name = SPAN_ROLE_NAMES;
+    values[0] = mk_arena_copy(&o->arena, &role, sizeof role);
+    o->service.values = values;
+}
+
 int organism_compose(struct organism *o, struct mk_fault *reterr)
 {
     struct mk_type role = {.kind = MK_KIND_U8, .size = 1};
@@ -145,16 +202,20 @@ int organism_compose(struct organism *o, struct mk_fault *reterr)
                                   .command = composite_command,
                                   .advanced = composite_advanced,
                                   .missed = composite_missed,
-                                  .unwrapped = true};
+                                  .unwrapped = organism_began_composite(o->author)};
     if (composite_cite(o, &role, reterr) != 0)
         return MK_EINVALID;
-    composite_extend_content(o, composite_members_type(&o->arena, &role));
+    if (organism_began_composite(o->author))
+        composite_extend_content(o, composite_members_type(&o->arena, &role));
+    else
+        composite_keep_content(&o->service.content);
+    composite_publish_roles(o, role);
     o->service.commands = span_commands;
     return 0;
 }
 
-int organism_observe(const struct organism *o, struct mk_machine **ret, struct mk_machine *inner,
-                     const void *content, struct mk_fault *reterr)
+static int composite_frame(const struct organism *o, struct mk_machine **ret,
+                           struct mk_machine *inner, const void *content, struct mk_fault *reterr)
 {
     const struct span_frame *stated = (const void *)((const char *)content + o->frame_offset);
     const struct span_frame frame = {.members = stated->members,
@@ -162,10 +223,18 @@ int organism_observe(const struct organism *o, struct mk_machine **ret, struct m
                                      .per_operator = 1,
                                      .clock = {coa_clock_Millis}};
     struct span_rules rules = o->span;
-    int rv;
 
     rules.unpaced = frame.enrol != span_enrolment_Open; /* only strangers are rate-limited */
-    rv = span_machine_new(ret, inner, &rules, &frame, reterr);
+    return span_machine_new(ret, inner, &rules, &frame, reterr);
+}
+
+int organism_observe(const struct organism *o, struct mk_machine **ret, struct mk_machine *inner,
+                     const void *content, struct mk_fault *reterr)
+{
+    const uint16_t since = o->author->sources[0].since;
+    const int rv = since == 0 ? composite_frame(o, ret, inner, content, reterr)
+                              : span_machine_new_late(ret, inner, &o->span, since, reterr);
+
     if (rv != 0)
         inner->ops->free(inner);
     return rv;

@@ -97,7 +97,8 @@ static int definition_check(const struct coa_organism *o, struct mk_fault *reter
         const struct mk_str name = mk_str_of(content->fields[i].name);
 
         if (mk_str_is(name, "type") || mk_str_is(name, "hex") ||
-            (o->n_sources > 0 && (mk_str_is(name, "members") || mk_str_is(name, "enrol"))))
+            (organism_began_composite(o) &&
+             (mk_str_is(name, "members") || mk_str_is(name, "enrol"))))
             return mk_fault(reterr, MK_EINVALID, "the content's key `%s` is reserved", name.p);
     }
     rv = definition_check_surfaces(o, reterr);
@@ -164,7 +165,7 @@ int coa_organism_define(const struct coa_service **ret, const struct coa_organis
     o = mk_alloc(sizeof *o);
     o->author = author;
     o->ops = organism_machine_ops(author);
-    o->first_tag = author->n_sources > 0 ? ORGANISM_TAG_COMPOSITE : 0;
+    o->first_tag = organism_began_composite(author) ? ORGANISM_TAG_COMPOSITE : 0;
     o->service = (struct coa_service){.type = author->type,
                                       .about = author->about != NULL ? author->about : "",
                                       .content = author->content,

@@ -57,6 +57,8 @@ int organism_decode_answer(const struct coa_handler *h, void *ret, struct mk_byt
                            struct mk_arena *a, struct mk_fault *reterr);
 
 /* composite.c */
+/** Did it have a source at revision 0? Only then has its content the keys `members` and `enrol`. */
+bool organism_began_composite(const struct coa_organism *author);
 /** Adds the observed members to the content, and fills in o->span. MK_EINVALID. */
 int organism_compose(struct organism *o, struct mk_fault *reterr);
 /** Puts the observer framework around a machine, which is taken. */

@@ -196,6 +196,8 @@ static int machine_apply_test_source(struct organism_machine *m, struct mk_apply
 
     if (source >= m->organism->author->n_sources)
         return mk_refuse(a, "source: there is no source %" PRIu64, source);
+    if (m->organism->author->sources[source].since > m->base.revision)
+        return mk_refuse(a, "source: it is not observed at revision %u", m->base.revision);
     memcpy(member.b, mk_apply_sender(a)->b, sizeof member.b);
     if ((tag == ORGANISM_TAG_TEST_GAP ? organism_machine_miss : organism_machine_observe)(
             m, a, (unsigned)source, &member, MK_BYTES(in.p, in.n), &why) != 0)

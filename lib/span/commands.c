@@ -1,9 +1,13 @@
 /* commands.c - `enrol`, `dismiss` and `accept-gaps`, for every organism on the frame. */
-#include "span/span.h"
+#include "span/state.h"
 
+#include <internal/calls.h>
 #include <mosaik/deployment.h>
+#include <mosaik/text.h>
 
 #include <string.h>
+
+#define UNKNOWN_COMMAND "command: unknown variant"
 
 #define RESULT_TABLE(F, S)     \
     F(S, mk_member_id, member) \
@@ -27,10 +31,30 @@ static int command_read_record(struct coa_tool *t, const char *path, struct mk_d
 
 static int command_read_enrol(struct coa_tool *t, const char *word, struct span_command *ret)
 {
-    int status = coa_tool_value(t, "--as", 0, &span_role_type, &ret->u.enrol.role);
-
     ret->tag = span_command_Enrol;
-    return status != 0 ? status : command_read_record(t, word, &ret->u.enrol.record);
+    return command_read_record(t, word, &ret->u.enrol.record);
+}
+
+/* An organism's own names for its roles come first. They are known once it is bound. */
+static int command_read_role(struct coa_tool *t, uint8_t *io_role)
+{
+    const struct coa_service *s = t->organism != NULL ? t->organism->service : NULL;
+    const struct mk_type *names = s != NULL && s->values != NULL ? s->values[0] : NULL;
+    const char *word = coa_tool_word_or(t, "--as", "");
+
+    if (names == NULL || names->name == NULL || strcmp(names->name, SPAN_ROLE_NAMES) != 0)
+        return coa_tool_value(t, "--as", 0, &span_role_type, io_role);
+    for (size_t i = 0; i < names->n_fields; i++) {
+        if (strcmp(names->fields[i].name, word) == 0) {
+            *io_role = (uint8_t)names->fields[i].tag;
+            return 0;
+        }
+    }
+    for (unsigned role = 0; role < SPAN_ROLES; role++) {
+        if (strcmp(span_role_name(role), word) == 0)
+            names = &span_role_type;
+    }
+    return coa_tool_value(t, "--as", 0, names, io_role);
 }
 
 static struct mk_member_id command_member_of(const struct mk_deployment *record)
@@ -66,27 +90,72 @@ static int command_read_accept(struct coa_tool *t, const char *word, struct span
     return status;
 }
 
-static int command_execute(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c,
-                           struct mk_outcome *ret)
+int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
+                      const void *command, struct mk_outcome *ret)
 {
-    const struct mk_evidenced wrapped = {mk_encode_in(&t->arena, &span_command_type, c)};
+    const struct span_command c = {span_command_Own,
+                                   .u.own = {mk_encode_in(&t->arena, type, command)}};
+    const struct mk_evidenced wrapped = {mk_encode_in(&t->arena, &span_command_type, &c)};
 
     return coa_tool_execute(t, bond, &mk_evidenced_type, &wrapped, ret);
 }
 
-int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
-                      const void *command, struct mk_outcome *ret)
+/* Its commands have the numbers of an organism that began without sources. */
+static bool command_observer_is_late(struct coa_tool *t)
 {
-    const struct span_own own = {mk_encode_in(&t->arena, type, command)};
+    const struct coa_calls calls = coa_organism_calls(t->organism, &t->arena);
 
-    return command_execute(t, bond, &(struct span_command){span_command_Own, .u.own = own}, ret);
+    return calls.n > 0 && !calls.v[0].is_query && !calls.v[0].evidenced && calls.v[0].tag == 0;
+}
+
+static int command_try(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c,
+                       bool late, struct mk_outcome *ret, struct mk_fault *reterr)
+{
+    struct mk_buf bytes = {0};
+
+    if (late)
+        mk_put_varint(&bytes, SPAN_LATE_TAG);
+    span_command_put(&bytes, c, NULL);
+    return mk_execute_wait(bond, ret, mk_arena_keep_bytes(&t->arena, &bytes), MK_STEP_CERTIFIED,
+                           coa_tool_left_ms(t), &t->arena, reterr);
+}
+
+/* The refusals are those of builds that lack the role, so they cannot say this themselves. */
+static const char *command_advice(const struct coa_tool *t, const char *refusal)
+{
+    const struct coa_service *s = coa_organism_interface(t->organism);
+
+    if (s != NULL && s->evidenced)
+        return NULL;
+    if (strstr(refusal, "members are fixed") != NULL)
+        return "only a role that a revision added takes more, once `coalition status` shows that "
+               "revision in force; another [content] would be another deployment, without the data";
+    if (strstr(refusal, "enrols nobody") != NULL || strstr(refusal, UNKNOWN_COMMAND) != NULL)
+        return "a source that a revision added is observed only once `coalition status` shows that "
+               "revision in force";
+    return NULL;
+}
+
+/* Without its file, only its refusal shows that an observer is late. */
+static int command_submit(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c,
+                          struct mk_outcome *ret)
+{
+    const bool late = command_observer_is_late(t);
+    struct mk_fault why = {{0}};
+    int rv = command_try(t, bond, c, late, ret, &why);
+
+    if (rv == MK_EREFUSED && !late && strstr(why.text, UNKNOWN_COMMAND) != NULL)
+        rv = command_try(t, bond, c, /* late= */ true, ret, &why);
+    if (rv == MK_EREFUSED && command_advice(t, why.text) != NULL)
+        return coa_tool_error(t, rv, "%s; %s", why.text, command_advice(t, why.text));
+    return coa_tool_fail(t, rv, &why);
 }
 
 static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct span_command *c)
 {
     struct span_result result;
     struct mk_outcome outcome;
-    const int status = command_execute(t, bond, c, &outcome);
+    const int status = command_submit(t, bond, c, &outcome);
 
     if (status != 0)
         return status;
@@ -123,8 +192,12 @@ static int command_run(struct coa_tool *t,
             t, MK_EINVALID,
             "%s is of type %s, which enrols no members; ROLE names the organism that observes",
             role, t->organism->service->type);
-    for (unsigned i = 0; i < n && status == 0; i++)
-        status = command_send(t, bond, &v[i]);
+    for (unsigned i = 0; i < n && status == 0; i++) {
+        if (v[i].tag == span_command_Enrol)
+            status = command_read_role(t, &v[i].u.enrol.role);
+        if (status == 0)
+            status = command_send(t, bond, &v[i]);
+    }
     return status;
 }
 
@@ -148,7 +221,9 @@ static const char *const accept_options[] = {
     NULL};
 
 static const char *const enrol_options[] = {
-    "--as: The members' role: `voice` (a participant; the default), `judge`, `ranks` or `market`",
+    "--as: The members' role: `voice` (a participant; the default), `judge`, `ranks` or `market`. "
+    "For "
+    "your own organism, a role's name, or its number from 0",
     NULL};
 
 const struct coa_command span_commands[] = {

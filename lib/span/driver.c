@@ -78,11 +78,18 @@ static struct mk_exec *driver_next_exec(struct span_driver *d)
 static void driver_execute(struct span_driver *d, struct mk_bytes command, bool full_run)
 {
     struct mk_exec *x = driver_next_exec(d);
+    struct mk_buf tagged = {0};
     struct mk_fault fault;
     int rv;
 
+    if (d->span->late) {
+        mk_put_varint(&tagged, SPAN_LATE_TAG);
+        mk_buf_put(&tagged, command.p, command.n);
+        command = mk_buf_bytes(&tagged);
+    }
     d->wave[d->executing++] = (struct span_exec){{driver_executed}, d, mk_now(d->loop), full_run};
     rv = mk_host_execute(d->host, x, command);
+    mk_buf_done(&tagged);
     if (rv != 0)
         driver_executed(x, mk_fault(&fault, rv, "%s", mk_strerror(rv)), NULL, &fault);
 }
@@ -491,7 +498,7 @@ struct mk_driver *span_driver_new(struct mk_machine *of)
     struct span_driver *d = mk_alloc(sizeof *d);
 
     d->driver.ops = &ops;
-    d->span = span_of(of);
+    d->span = span_within(of);
     d->task.cb = driver_turn;
     d->timer.cb = driver_recheck;
     return &d->driver;

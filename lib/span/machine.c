@@ -208,15 +208,7 @@ static void machine_free(struct mk_machine *m)
 
     if (s->inner != NULL)
         s->inner->ops->free(s->inner);
-    span_cases_clear(s);
-    span_seats_clear(s);
-    coa_table_clear(&s->cards);
-    coa_table_clear(&s->barred);
-    coa_table_clear(&s->gaps);
-    coa_table_clear(&s->checkpoints);
-    coa_table_clear(&s->missing);
-    coa_table_clear(&s->consents);
-    coa_table_clear(&s->lineage);
+    span_clear(s);
     mk_free(s);
 }
 
@@ -241,6 +233,11 @@ static int machine_configure(struct span *s, const struct span_frame *frame,
             return mk_fault(reterr, MK_EMALFORMED,
                             "members: this organism has no use for the role %s",
                             span_role_name(m->role));
+        if (s->rules.since[m->role][0] > 0)
+            return mk_fault(reterr, MK_EMALFORMED,
+                            "members: the role %s came with revision %u, and another [content] is "
+                            "another deployment; restore the file, and use `coalition enrol`",
+                            span_role_label(s, m->role), s->rules.since[m->role][0]);
         span_seat_add(s, m);
     }
     return 0;

@@ -125,6 +125,16 @@ bool span_seat_waited_for(const struct span *s, const struct span_seat *seat)
     return member_is_voice(seat) && !span_seat_retired(seat) && !member_silent(s, seat);
 }
 
+unsigned span_role_surfaces(const struct span *s, unsigned role)
+{
+    unsigned n = 0;
+
+    while (role < SPAN_ROLES && n < SPAN_CITED_MAX && s->rules.cited[role][n].spec != NULL &&
+           s->rules.since[role][n] <= s->inner->revision)
+        n++;
+    return n;
+}
+
 const char *span_role_label(const struct span *s, unsigned role)
 {
     return s->rules.role_names[role] != NULL ? s->rules.role_names[role] : span_role_name(role);
@@ -223,14 +233,22 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
     const struct mk_id subject = member_subject(s, &e->record);
     const struct mk_member_id member = mk_member_id_of(&subject);
     const struct span_barred *barred = coa_table_find(&s->barred, &member);
+    /* A role whose revision is not in force is refused as by a build that lacks it. */
+    const bool in_force = e->role < SPAN_FABRIC && span_role_surfaces(s, e->role) > 0;
+    const bool is_added = in_force && s->rules.since[e->role][0] > 0;
 
     if (barred != NULL &&
         member_check_bars(a, barred->bars, span_sent_by_operator(a) ? SPAN_DISMISSED : 0) != 0)
         return MK_EREFUSED;
-    if (s->frame.enrol == span_enrolment_Fixed)
+    if (s->frame.enrol == span_enrolment_Fixed && !is_added)
         return mk_refuse(a, "enrol: this organism's members are fixed by its content");
-    if (e->role >= SPAN_FABRIC || s->rules.cited[e->role][0].spec == NULL)
+    if (!in_force)
         return mk_refuse(a, "role: this organism enrols nobody in that role");
+    if (is_added && !mk_apply_operator(a).some)
+        return mk_refuse(a,
+                         "enrol: only this organism's operator adds a %s, and it was founded "
+                         "without one",
+                         span_role_label(s, e->role));
     if ((s->frame.enrol != span_enrolment_Open || e->role != SPAN_VOICE) &&
         !span_sent_by_operator(a))
         return mk_refuse(a, "enrol: only this organism's operator adds a %s; use its key",

@@ -1,4 +1,4 @@
-organisms_src += files('backlog.c', 'cards.c', 'carry.c', 'carry_driver.c', 'cases.c', 'clock.c', 'commands.c', 'driver.c', 'frame.c', 'gaps.c', 'machine.c',
+organisms_src += files('backlog.c', 'cards.c', 'carry.c', 'carry_driver.c', 'cases.c', 'clock.c', 'commands.c', 'driver.c', 'frame.c', 'gaps.c', 'late.c', 'machine.c',
   'members.c', 'missing.c', 'observe.c', 'page.c', 'report.c', 'runs.c', 'snapshot.c', 'source.c', 'vacancies.c')
 organisms_generated += custom_target(output: 'page_files.c', input: files('page.html', 'page.js'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'society_page_files', meson.current_source_dir(), '@INPUT@'])

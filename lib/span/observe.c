@@ -32,15 +32,12 @@ static bool observe_same(const struct mk_evidence_pointer *a, const struct mk_ev
 
 struct mk_evidence_anchor span_seat_anchor(const struct span *s, const struct span_seat *seat)
 {
-    struct mk_evidence_anchor anchor = {.stable_id = seat->member.stable_id,
-                                        .first = &seat->record.roster,
-                                        .surfaces = s->rules.cited[seat->member.role],
-                                        .knows_trust = span_revision(s) > 0,
-                                        .trust = span_seat_trust(seat)};
-
-    while (anchor.n_surfaces < SPAN_CITED_MAX && anchor.surfaces[anchor.n_surfaces].spec != NULL)
-        anchor.n_surfaces++;
-    return anchor;
+    return (struct mk_evidence_anchor){.stable_id = seat->member.stable_id,
+                                       .first = &seat->record.roster,
+                                       .surfaces = s->rules.cited[seat->member.role],
+                                       .n_surfaces = span_role_surfaces(s, seat->member.role),
+                                       .knows_trust = span_revision(s) > 0,
+                                       .trust = span_seat_trust(seat)};
 }
 
 static int observe_resolve(struct span *s, const struct mk_evidence_pointer *p, struct mk_exhibit e,

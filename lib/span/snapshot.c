@@ -117,6 +117,20 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
 
 /* --- restoring -------------------------------------------------------------------------------- */
 
+void span_clear(struct span *s)
+{
+    span_cases_clear(s);
+    span_seats_clear(s);
+    coa_table_clear(&s->cards);
+    coa_table_clear(&s->barred);
+    coa_table_clear(&s->gaps);
+    coa_table_clear(&s->checkpoints);
+    coa_table_clear(&s->missing);
+    coa_table_clear(&s->consents);
+    coa_table_clear(&s->lineage);
+    s->progress = (struct span_progress){0};
+}
+
 static bool snapshot_restore_seat(struct span *s, const struct span_saved_seat *saved)
 {
     const struct span_saved_histories *h = &saved->histories;
@@ -163,9 +177,6 @@ static int snapshot_restore_all(struct span *s, const struct span_saved *saved,
 {
     bool whole = s->inner->ops->restore != NULL || saved->inner.n == 0;
 
-    span_seats_clear(s);
-    span_cases_clear(s);
-    coa_table_clear(&s->cards);
     s->progress = saved->progress;
     for (size_t i = 0; i < saved->cards.n; i++)
         coa_table_put(&s->cards, &saved->cards.v[i]);
@@ -187,12 +198,7 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
     struct span_saved saved;
     int rv = MK_EMALFORMED;
 
-    coa_table_clear(&span_of(m)->barred);
-    coa_table_clear(&span_of(m)->gaps);
-    coa_table_clear(&span_of(m)->checkpoints);
-    coa_table_clear(&span_of(m)->missing);
-    coa_table_clear(&span_of(m)->consents);
-    coa_table_clear(&span_of(m)->lineage);
+    span_clear(span_of(m));
     if (m->revision > 0) {
         coa_table_load(&span_of(m)->barred, &in);
         coa_table_load(&span_of(m)->gaps, &in);

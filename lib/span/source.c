@@ -249,8 +249,9 @@ static const struct coa_follower_ops source_ops = {
 static void source_open_feeds(struct span_source *src)
 {
     const struct mk_evidence_surface *cited = source_cited(src);
+    const unsigned n = span_role_surfaces(src->driver->span, source_seat(src)->member.role);
 
-    for (unsigned i = 0; i < SPAN_CITED_MAX && cited[i].spec != NULL; i++) {
+    for (unsigned i = 0; i < n; i++) {
         struct span_cursor last = span_source_cursor(src, i);
         struct span_feed *f = &src->feeds[i];
 

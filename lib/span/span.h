@@ -90,6 +90,8 @@ int span_check_span(const void *content, const struct coa_organism_config *confi
  */
 int span_check_roles(const struct span_frame *f, unsigned roles, struct mk_fault *reterr);
 extern const struct coa_command span_commands[]; /* `enrol`, `dismiss` and `accept-gaps` */
+/** The name of a choice among a service's `values`, from which `enrol --as` takes its roles. */
+#define SPAN_ROLE_NAMES "SourceRole"
 /** Like coa_tool_execute(), for one of the organism's own commands. */
 int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
                       const void *command, struct mk_outcome *ret);
@@ -255,6 +257,10 @@ struct span_rules {
     /** How many commits of a backlog the machine has room for in one command. At 0 the driver waits
      * up to a minute, and then goes on regardless. May be NULL. */
     size_t (*backlog_room)(const struct mk_machine *m);
+    /** The revision of the machine that added each of `cited`; they rise along a role. A content
+     * lists nobody in a role that was added, so the operator enrols its members, even if `enrol` is
+     * fixed. */
+    uint16_t since[SPAN_ROLES][SPAN_CITED_MAX];
 };
 
 #define SPAN_REVISION_RUNS 3u /* from which backlogs are observed whole, and gaps reported */
@@ -294,6 +300,11 @@ bool span_sent_by_operator(const struct mk_apply *a);
 int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                      const struct span_rules *rules, const struct span_frame *frame,
                      struct mk_fault *reterr);
+/** The same for a machine that observed nothing before its revision `since`. It keeps its signature
+ * and the numbers of its commands, and until then its snapshots and refusals too. Only
+ * span_driver_new() takes the result. */
+int span_machine_new_late(struct mk_machine **ret, struct mk_machine *machine,
+                          const struct span_rules *rules, uint16_t since, struct mk_fault *reterr);
 /** Of a machine of span_machine_new(): the organism's machine inside, which is lent, and how many
  * of its members' commits were lost or dropped as a flood. */
 struct mk_machine *span_machine_inner(const struct mk_machine *of);

@@ -6,6 +6,7 @@
  *   vacancies.c  how seats come back      gaps.c      who may pass over commits
  *   runs.c     backlogs of any length      missing.c   what was passed over
  *   carry.c    members that keep their state
+ *   late.c     machines that begin to observe with a revision
  *
  * Whatever has a fixed size is a datum, so the codec writes and checks it in snapshots. */
 #ifndef ORGANISMS_SPAN_STATE_H
@@ -79,6 +80,9 @@ MK_STRUCT_DECLARE(span_gap, SPAN_GAP_TABLE)
 /* A Run travels as this number followed by pc(Run), since pc(Evidenced) has no room for the largest
  * items. No pc(Evidenced) begins with it, and organisms' unwrapped commands lie above it. */
 #define SPAN_RUN_TAG 900000u
+/* Stands before each command for the frame of span_machine_new_late(), since a pc(Evidenced) can
+ * begin with the number of one of the machine's own commands. */
+#define SPAN_LATE_TAG 900001u
 #define SPAN_RUN_ITEMS_MAX 1024u
 #define SPAN_RUN_LINKS_MAX 2048u
 #define SPAN_CHECKPOINT_STEP 1024u
@@ -171,6 +175,7 @@ struct span {
     struct mk_machine *inner;
     struct span_rules rules; /* with the frame's own roles filled in */
     struct span_frame frame;
+    bool late;               /* it is part of a machine of span_machine_new_late() */
     size_t n_listed;         /* the first seats are those of the content's members */
     struct coa_table seated; /* of span_seated; it follows from the seats */
     /* What follows is in snapshots. */
@@ -194,7 +199,13 @@ static inline struct span *span_of(const struct mk_machine *m)
 /** Moves the clock forward. Patience with the first members begins at its first reading. */
 void span_advance(struct span *s, uint64_t now);
 
+/* late.c */
+/** The frame of a machine of span_machine_new() or span_machine_new_late(). */
+struct span *span_within(const struct mk_machine *m);
+
 /* members.c */
+/** How many of a role's surfaces are observed at the machine's present revision. */
+unsigned span_role_surfaces(const struct span *s, unsigned role);
 struct span_seat *span_seat_add(struct span *s, const struct span_member *m);
 /** Gives a new or cleared seat to that member. */
 struct span_seat *span_seat_assign(struct span *s, struct span_seat *seat,
@@ -329,6 +340,8 @@ void span_cards_learn(struct span *s, const struct span_attested *x);
 bool span_cards_cover(const struct span *s, const struct span_datum *d);
 
 /* snapshot.c */
+/** Drops all that snapshots hold, except the organism's own state. */
+void span_clear(struct span *s);
 void span_snapshot(const struct mk_machine *m, struct mk_buf *out);
 int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr);
 

@@ -73,10 +73,10 @@ def query(method: Any = None, /, *, since: int = 0) -> Any:
     return mark if method is None else mark(method)
 
 
-def observe(role: str, surface: str) -> Callable[[F], F]:
+def observe(role: str, surface: str, *, since: int = 0) -> Callable[[F], F]:
     """The method gets each certified item of a stream, or each key and value written to a map, of
-    the members that the organism's file lists in this role."""
-    return _Mark(SOURCE, 0, role, surface).put_on
+    the members that are listed or enrolled in this role. since: the revision that added it."""
+    return _Mark(SOURCE, since, role, surface).put_on
 
 
 def observe_gap(role: str, surface: str) -> Callable[[F], F]:

@@ -46,7 +46,7 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'organism_surface': (None, [_A, _S, _S, c_uint16]),
     'organism_command': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_query': (None, [_A, _S, _S, _S, c_uint16]),
-    'organism_source': (None, [_A, _S, _S, _S]),
+    'organism_source_since': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_gaps': (None, [_A]),
     'organism_service': (c_int, [_A, POINTER(_A), _S]),
     'rule_get': (c_bool, [_A, c_uint, _S, _N]),

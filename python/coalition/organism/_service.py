@@ -57,7 +57,8 @@ class Service(Context):
                         text(rule.answer.layout) if rule.answer else None, rule.mark.since)
         for rule in definition.rules[SOURCE]:
             layout = '>'.join(shape.layout for shape in rule.shapes.values())
-            native.organism_source(self.organism, text(rule.mark.role), text(rule.mark.surface), text(layout))
+            native.organism_source_since(self.organism, text(rule.mark.role), text(rule.mark.surface), text(layout),
+                                         rule.mark.since)
         if definition.gaps:
             native.organism_gaps(self.organism)
 

@@ -205,7 +205,7 @@ impl<C: Value> Organism<C> {
         rule: fn(&mut Context<C>, UniqueId, T) -> Done,
     ) -> Self {
         let source = self.declared.stream::<T>(role, stream.0);
-        self.declared.sources.push(source);
+        self.declared.sources.push(Surface { since: 0, ..source });
         self.rule(sys::SOURCE, move |cx, bytes| rule(cx, cx.rule().sender.into(), input(bytes)?))
     }
 
@@ -217,11 +217,21 @@ impl<C: Value> Organism<C> {
         rule: fn(&mut Context<C>, UniqueId, K, V) -> Done,
     ) -> Self {
         let source = self.declared.map::<K, V>(role, map.0);
-        self.declared.sources.push(source);
+        self.declared.sources.push(Surface { since: 0, ..source });
         self.rule(sys::SOURCE, move |cx, bytes| {
             let (key, value) = input(bytes)?;
             rule(cx, cx.rule().sender.into(), key, value)
         })
+    }
+
+    /// Says which revision added the source that was declared last. Without it a source belongs to
+    /// revision 0, even if it follows [`revision`](Self::revision).
+    pub fn source_since(mut self, revision: u16) -> Self {
+        match self.declared.sources.last_mut() {
+            Some(source) => source.since = revision,
+            None => self.declared.mistakes.push("source_since must follow observe".into()),
+        }
+        self
     }
 
     /// The rule for a gap in any source. It runs just before that source's rule gets the next item.

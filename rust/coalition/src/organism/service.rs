@@ -92,7 +92,8 @@ unsafe fn declare(o: *mut sys::Organism, d: &Declarations) {
         }
         for s in &d.sources {
             let [role, name, layout] = [s.role, s.name, &s.layout].map(lossy);
-            sys::mkf_organism_source(o, role.as_ptr(), name.as_ptr(), layout.as_ptr());
+            let (role, name, layout) = (role.as_ptr(), name.as_ptr(), layout.as_ptr());
+            sys::mkf_organism_source_since(o, role, name, layout, s.since);
         }
         if d.gaps {
             sys::mkf_organism_gaps(o);

@@ -56,7 +56,7 @@ unsafe extern "C" {
     pub fn mkf_organism_surface(o: *mut Organism, name: Text, layout: Text, since: u16);
     pub fn mkf_organism_command(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
     pub fn mkf_organism_query(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
-    pub fn mkf_organism_source(o: *mut Organism, role: Text, name: Text, layout: Text);
+    pub fn mkf_organism_source_since(o: *mut Organism, role: Text, name: Text, layout: Text, since: u16);
     pub fn mkf_organism_gaps(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;
 
