@@ -309,6 +309,11 @@ bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32])
                                  &r->value);
 }
 
+void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret)
+{
+    *ret = *RUN_OF(r)->context.deployment;
+}
+
 uint64_t mkf_rule_count(struct mkf_rule *r, unsigned surface)
 {
     return coa_count(&RUN_OF(r)->context, surface);

@@ -79,6 +79,7 @@ int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
  * then dropped. A halt overrides both. */
 bool mkf_rule_get(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key);
 bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32]);
+void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret);
 uint64_t mkf_rule_count(struct mkf_rule *r, unsigned surface);
 void mkf_rule_set(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key,
                   const uint8_t *value, size_t n_value);
@@ -89,6 +90,35 @@ void mkf_rule_set_timer(struct mkf_rule *r, const char *name, size_t n, uint64_t
 void mkf_rule_refuse(struct mkf_rule *r, const char *text);
 void mkf_rule_fail(struct mkf_rule *r, const char *why);
 void mkf_rule_halt(struct mkf_rule *r, const char *why);
+
+/* --- coalition/crypto.h, for rules and clients ------------------------------------------------ */
+
+void mkf_blake3(struct mk_id *ret, const uint8_t *data, size_t n);
+void mkf_sha256(struct mk_id *ret, const uint8_t *data, size_t n);
+void mkf_keccak256(struct mk_id *ret, const uint8_t *data, size_t n);
+/* MK_EINVALID: the layout is malformed, or the value does not fit it. */
+int mkf_digest(struct mk_id *ret, const char *layout, const uint8_t *value, size_t n,
+               struct mk_fault *reterr);
+int mkf_sign(struct mk_signature *ret, const uint8_t seed[32], const struct mk_id *domain,
+             const char *layout, const uint8_t *value, size_t n, struct mk_fault *reterr);
+int mkf_verify(bool *ret, const struct mk_peer *signer, const struct mk_id *domain,
+               const char *layout, const uint8_t *value, size_t n, const uint8_t *signature,
+               size_t n_signature, struct mk_fault *reterr);
+bool mkf_verify_ed25519(const uint8_t *key, size_t n_key, const uint8_t *message, size_t n_message,
+                        const uint8_t *signature, size_t n_signature);
+bool mkf_verify_secp256k1(const uint8_t *signer, size_t n_signer, const uint8_t *digest,
+                          size_t n_digest, const uint8_t *signature, size_t n_signature);
+
+struct mkf_proven {
+    struct mk_bytes value; /* given: mkf_free() */
+    uint64_t version, time_ms, epoch;
+    struct mk_id deployment;
+    bool present;
+};
+/** layout is "K>V", else MK_EINVALID. */
+int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proof,
+                     const uint8_t *anchor, size_t n_anchor, const char *map, const char *layout,
+                     const uint8_t *key, size_t n_key, struct mk_fault *reterr);
 
 /* --- inside of a driver ----------------------------------------------------------------------- */
 

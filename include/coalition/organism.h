@@ -32,6 +32,7 @@ struct coa_context {
     const struct mk_id
         *source;            /* of an observed commit or gap: its member's stable id; else NULL */
     const void *source_key; /* of an observed map entry: its key; else NULL */
+    const struct mk_id *deployment; /* this organism's id; a rotation changes it */
 };
 
 /** Returns 0, or the result of coa_refuse(), coa_fail() or coa_halt(). Its changes take effect

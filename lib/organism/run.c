@@ -2,6 +2,8 @@
  * of refusals here are part of every organism's replicated behaviour, and must never change. */
 #include "organism/run.h"
 
+#include <internal/surfaces.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -16,6 +18,7 @@ void organism_run_begin(struct organism_run *r, struct organism_machine *m,
         .machine = m,
         .kind = kind,
         .changes = {s, &r->arena}};
+    r->context.deployment = mk_surfaces_deployment(s);
 }
 
 /* Limits were checked, and no rule runs after retirement, so nothing here can fail. */

@@ -1,6 +1,8 @@
 /* testing.c - one replica for authors' unit tests (coalition/organism.h, testing.h). */
 #include "organism/testing.h"
 
+#include <coalition/crypto.h>
+
 #include <string.h>
 
 static struct mk_key testing_key(const char *name)
@@ -10,6 +12,11 @@ static struct mk_key testing_key(const char *name)
 
     mk_key_from_seed(&key, seed.b);
     return key;
+}
+
+void coa_test_key(struct mk_key *ret, const char *name)
+{
+    *ret = testing_key(name);
 }
 
 struct mk_peer coa_test_peer(const char *name)

@@ -14,6 +14,7 @@ coalition_src += files('cli/confirm.c', 'cli/examined.c', 'cli/target.c', 'cli/t
 coalition_src += files('doctor/cmd_doctor.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
 coalition_src += files('doctor/gaps.c', 'doctor/up_logs.c')
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
+  'files/cmd_anchor.c',
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',
   'files/cmd_services.c', 'files/cmd_verify.c', 'files/verify_keys.c')
 coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console.c', 'image/boot_input.c', 'image/check.c')

@@ -38,6 +38,7 @@ int cmd_id(int argc, char **argv);
 int cmd_derive(int argc, char **argv);
 int cmd_stable_id(int argc, char **argv);
 int cmd_freeze(int argc, char **argv);
+int cmd_anchor(int argc, char **argv);
 int cmd_organism(int argc, char **argv);
 int cmd_compose(int argc, char **argv);
 int cmd_verify(int argc, char **argv);

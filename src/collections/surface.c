@@ -11,6 +11,8 @@
 #include "collections/history.h"
 #include "collections/versions.h"
 
+#include <internal/surfaces.h>
+
 #include <string.h>
 
 #define SCHEMA_VERSION 0x01u
@@ -130,6 +132,11 @@ void mk_surfaces_init(struct mk_surfaces *s, const struct mk_surface_spec *specs
         mk_view_init(&v->view, specs[i].kind, &v->map);
         v->history = mk_history_new(&v->commit, specs[i].retain_commits, specs[i].retain_bytes);
     }
+}
+
+const struct mk_id *mk_surfaces_deployment(const struct mk_surfaces *s)
+{
+    return &s->deployment;
 }
 
 void mk_surfaces_retain(struct mk_surfaces *s, const struct mk_retention *more,

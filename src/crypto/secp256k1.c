@@ -4,6 +4,8 @@
  * come out. For scalars these cases are selected by masks, since a branch would show a secret. */
 #include "crypto/suite.h"
 
+#include <internal/ecdsa.h>
+
 #include <secp256k1_ecdh.h>
 #include <secp256k1_recovery.h>
 #include <sodium.h>
@@ -192,4 +194,45 @@ int mk_evm_recover(uint8_t ret_address[20], const uint8_t digest[32], const uint
         return MK_ESIGNATURE;
     secp_address(ret_address, &key);
     return 0;
+}
+
+/* --- ECDSA for organisms' rules (spec/cryptography.md, "secp256k1") -----------------------------
+ */
+
+/* The library also reads the "hybrid" forms 06 and 07, which most others refuse. */
+static bool secp_parse_key(secp256k1_pubkey *ret, struct mk_bytes key)
+{
+    return (key.n == SECP_POINT_LEN ||
+            (key.n == 65 && key.p[0] == SECP256K1_TAG_PUBKEY_UNCOMPRESSED)) &&
+           secp256k1_ec_pubkey_parse(secp_context(), ret, key.p, key.n);
+}
+
+static bool secp_recovers_to(const uint8_t address[20], const uint8_t digest[32],
+                             const uint8_t signature[65])
+{
+    uint8_t evm[65], recovered[20];
+
+    memcpy(evm, signature, sizeof evm);
+    if (evm[64] <= 1)
+        evm[64] += SECP_EVM_V;
+    return mk_evm_recover(recovered, digest, evm) == 0 &&
+           memcmp(recovered, address, sizeof recovered) == 0;
+}
+
+bool mk_secp256k1_verify(struct mk_bytes signer, const uint8_t digest[32],
+                         struct mk_bytes signature)
+{
+    secp256k1_ecdsa_signature parsed;
+    secp256k1_pubkey key;
+    uint8_t address[20];
+
+    if (signer.n == sizeof address)
+        return signature.n == 65 && secp_recovers_to(signer.p, digest, signature.p);
+    if (!secp_parse_key(&key, signer) || (signature.n != 64 && signature.n != 65))
+        return false;
+    secp_address(address, &key);
+    /* secp256k1_ecdsa_verify() rejects a high s. */
+    return secp256k1_ecdsa_signature_parse_compact(secp_context(), &parsed, signature.p) &&
+           secp256k1_ecdsa_verify(secp_context(), &parsed, digest, &key) &&
+           (signature.n == 64 || secp_recovers_to(address, digest, signature.p));
 }

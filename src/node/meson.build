@@ -10,7 +10,7 @@ mosaik_src += files('client/carried.c', 'host/carry.c')
 mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_commits.c',
   'monitor/page_history.c', 'monitor/page_overview.c', 'monitor/page_token.c', 'monitor/series.c',
   'monitor/page_coalition.c', 'monitor/trends.c')
-mosaik_src += files('proof/answer_check.c', 'proof/archive.c', 'proof/evidence_feed.c',
+mosaik_src += files('proof/anchor.c', 'proof/answer_check.c', 'proof/archive.c', 'proof/evidence_feed.c',
   'proof/evidence_page.c', 'proof/excerpt_check.c', 'proof/excerpt_fetch.c',
   'proof/handovers.c', 'proof/inquiry.c', 'proof/proof_check.c', 'proof/prove.c')
 mosaik_src += files('proposals/client.c', 'proposals/disk.c', 'proposals/gather.c', 'proposals/intake.c',

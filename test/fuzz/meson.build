@@ -49,6 +49,7 @@ fuzz_src = files(
   'link.c',
   'markdown.c',
   'neutral.c',
+  'organism_crypto.c',
   'organism_snapshot.c',
   'proof.c', '../unit/proof_bed.c',
   'proxy.c',

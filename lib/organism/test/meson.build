@@ -15,3 +15,14 @@ foreach name : ['sources']
   test('live_organism_' + name, python, args: [apart, files('live_' + name + '.py'), revised_exe],
        env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endforeach
+test('organism_verify', executable('test_verify', 'test_verify.c', root / 'test/unit/proof_bed.c',
+                                   include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+notary_exe = executable('notary', 'notary.c', dependencies: program_dep)
+if python_loads_library
+  test('live_organism_proofs', python, args: [apart, files('live_proofs.py'), notary_exe], depends: mosaik_ffi,
+       env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+  test('rust_notary', python, args: [files('test_notaries.py'), notary_exe], depends: mosaik_ffi,
+       env: rust_env + python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python', root / 'test/rust'])],
+       protocol: 'tap', suite: 'rust', timeout: 900)
+endif

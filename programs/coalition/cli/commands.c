@@ -14,6 +14,7 @@
 #include <string.h>
 
 const struct command builtin_commands[] = {
+    {"anchor", cmd_anchor},
     {"backup", cmd_backup},
     {"bind", cmd_bind},
     {"call", cmd_call},

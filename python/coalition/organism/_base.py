@@ -25,6 +25,17 @@ class _Frozen(type):
         __setattr__ = no_assignment
 
 
+class _Deployment:
+    """Unlike a property, it gives way to an author's own map of that name."""
+
+    def __get__(self, organism: Optional[Organism], owner: object = None) -> str:
+        if organism is None:
+            raise AttributeError('deployment: only a rule or a client of a Replica has one')
+        out = ctypes.create_string_buffer(32)
+        native.rule_deployment(organism._context.address(), out)
+        return out.raw.hex()
+
+
 def _form_property(name: str, form: Form) -> property:
     return property(lambda self: form.decode(getattr(self._context, name)()))
 
@@ -124,6 +135,9 @@ class Organism(metaclass=_Frozen):
     def revision(self) -> int:
         """The revision in force, from 0."""
         return int(self._context.call().revision)
+
+    deployment = _Deployment()
+    """This organism's deployment id, the usual domain of signatures. A rotation changes it."""
 
     def set_timer(self, name: str, at_ms: int) -> None:
         """Sets or moves a timer: on_timer(name) runs once when time_ms reaches at_ms."""

@@ -18,6 +18,7 @@ from ._state import Context, Map, Stream
 
 F = TypeVar('F', bound=Callable[..., Any])
 HOOKS = {'on_start': ['self'], 'on_timer': ['self', 'name'], 'on_upgrade': ['self'], 'drive': ['self', 'io']}
+_OVERRIDABLE = ('deployment',)  # names that Organism gained after authors could already use them
 _MUTABLE = (collections.abc.MutableMapping, collections.abc.MutableSequence, collections.abc.MutableSet)
 _NOT_REPLICATED = 'is neither replicated nor saved; keep state in a Map'
 
@@ -209,7 +210,7 @@ class Definition:
         members, hints = self._members(base), hints_of(cls)
         self.hooks = HOOKS.keys() & members
         for name in (*members, *hints):
-            if name in vars(base) and name not in HOOKS and not name.startswith('_'):
+            if name in vars(base) and name not in (*HOOKS, *_OVERRIDABLE) and not name.startswith('_'):
                 raise TypeError(f'{cls.__name__}.{name}: Organism uses this name; choose another')
         for name, hint in hints.items():
             self._read_annotation(name, hint, has_value=name in members and not isinstance(members[name], property))

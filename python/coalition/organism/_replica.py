@@ -81,6 +81,13 @@ class Replica(Generic[T]):
         native.test_peer(out, text(name))
         return out.raw.hex()
 
+    @staticmethod
+    def key(name: str) -> bytes:
+        """The secret key of peer(name), for crypto.sign(). Anybody can compute it."""
+        out = ctypes.create_string_buffer(32)
+        native.blake3(out, name.encode(), len(name.encode()))
+        return out.raw
+
     def client(self, name: str = 'client') -> T:
         """An object whose commands, queries and observers run on the replica, with peer(name) as
         their sender or source. Its maps and streams can be read."""

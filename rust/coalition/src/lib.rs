@@ -32,6 +32,7 @@ mod acl;
 mod agent;
 mod bond;
 mod config;
+pub mod crypto;
 mod datum;
 mod error;
 mod excerpt;

@@ -9,14 +9,14 @@ use serde::Serialize;
 
 use super::definition::Declarations;
 use super::{Value, must, sys};
-use crate::PeerId;
 use crate::datum::{decode, encode};
+use crate::{PeerId, UniqueId};
 
 macro_rules! surface {
     ($(#[$doc:meta])* $name:ident<$($T:ident),*>) => {
         $(#[$doc])*
         #[derive(Debug)]
-        pub struct $name<$($T),*>(pub(super) &'static str, PhantomData<fn($($T),*)>);
+        pub struct $name<$($T),*>(pub(crate) &'static str, PhantomData<fn($($T),*)>);
 
         impl<$($T),*> $name<$($T),*> {
             /// Readers open it by this name.
@@ -99,6 +99,14 @@ impl<C: Value> Context<C> {
     /// The committee's agreed time in Unix milliseconds. It moves about once a second.
     pub fn time_ms(&self) -> u64 {
         self.rule().time_ms
+    }
+
+    /// This organism's deployment id, the usual domain of signatures. A rotation changes it.
+    pub fn deployment(&self) -> UniqueId {
+        let mut id = [0; 32];
+        // SAFETY: raw is valid, and there is room for an id.
+        unsafe { sys::mkf_rule_deployment(self.raw, id.as_mut_ptr()) };
+        id.into()
     }
 
     /// The revision in force. The first one is 0.

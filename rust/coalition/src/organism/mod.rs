@@ -36,7 +36,7 @@ mod context;
 mod definition;
 mod driver;
 mod panics;
-mod schema;
+pub(crate) mod schema;
 mod service;
 mod sys;
 mod test;
@@ -89,7 +89,7 @@ impl std::error::Error for Refusal {}
 
 /// For errors that only a bug in the organism causes. In a rule the panic fails that rule.
 #[track_caller]
-fn must<T>(result: crate::Result<T>) -> T {
+pub(crate) fn must<T>(result: crate::Result<T>) -> T {
     match result {
         Ok(value) => value,
         Err(why) => panic!("{why}"),

@@ -6,7 +6,7 @@ use super::service::Service;
 use super::{Command, Context, Gap, Map, Organism, Query, Refusal, Stream, Value, must, sys};
 use crate::datum::{decode, encode};
 use crate::sys::{Bytes, check, lent, make};
-use crate::{ErrorKind, PeerId, UniqueId};
+use crate::{ErrorKind, Key, PeerId, UniqueId};
 
 /// One replica without network, disk or driver, for unit tests.
 ///
@@ -44,6 +44,11 @@ impl<C: Value> Test<C> {
         // SAFETY: there is room for a key.
         unsafe { sys::mkf_test_peer(key.as_mut_ptr(), sys::lossy(sender).as_ptr()) };
         key.into()
+    }
+
+    /// The secret key of a sender, for [`crypto::sign`](crate::crypto::sign). Anybody can compute it.
+    pub fn key(&self, sender: &str) -> Key {
+        Key::from_seed(&crate::crypto::blake3(sender.as_bytes()))
     }
 
     /// Applies the command of a declared rule.

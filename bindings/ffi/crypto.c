@@ -1,0 +1,123 @@
+/* crypto.c - coalition/crypto.h on layouts and encoded values (organism.h). */
+#include "organism.h"
+
+#include <coalition/crypto.h>
+#include <internal/anchor.h>
+#include <internal/growth.h>
+
+struct typed_value {
+    const struct mk_type *type;
+    void *value;
+    struct mk_arena arena;
+};
+
+void mkf_blake3(struct mk_id *ret, const uint8_t *data, size_t n)
+{
+    *ret = coa_blake3(MK_BYTES(data, n));
+}
+
+void mkf_sha256(struct mk_id *ret, const uint8_t *data, size_t n)
+{
+    *ret = coa_sha256(MK_BYTES(data, n));
+}
+
+void mkf_keccak256(struct mk_id *ret, const uint8_t *data, size_t n)
+{
+    *ret = coa_keccak256(MK_BYTES(data, n));
+}
+
+/* The caller frees io->arena, also after an error. */
+static int crypto_decode(struct typed_value *io, const char *layout, struct mk_bytes encoded,
+                         struct mk_fault *reterr)
+{
+    if (mk_type_of_grown_layout(NULL, &io->type, mk_str_of(layout), &io->arena, reterr) != 0)
+        return MK_EINVALID;
+    io->value = mk_arena_take(&io->arena, io->type->size);
+    return mk_decode_flat(io->value, io->type, encoded, &io->arena, reterr) == 0 ? 0 : MK_EINVALID;
+}
+
+int mkf_digest(struct mk_id *ret, const char *layout, const uint8_t *value, size_t n,
+               struct mk_fault *reterr)
+{
+    struct typed_value v = {0};
+    const int rv = crypto_decode(&v, layout, MK_BYTES(value, n), reterr);
+
+    if (rv == 0)
+        *ret = coa_digest(v.type, v.value);
+    mk_arena_done(&v.arena);
+    return rv;
+}
+
+int mkf_sign(struct mk_signature *ret, const uint8_t seed[32], const struct mk_id *domain,
+             const char *layout, const uint8_t *value, size_t n, struct mk_fault *reterr)
+{
+    struct typed_value v = {0};
+    const int rv = crypto_decode(&v, layout, MK_BYTES(value, n), reterr);
+    struct mk_key key;
+
+    if (rv == 0) {
+        mk_key_from_seed(&key, seed);
+        *ret = coa_sign(&key, domain, v.type, v.value);
+        mk_key_done(&key);
+    }
+    mk_arena_done(&v.arena);
+    return rv;
+}
+
+int mkf_verify(bool *ret, const struct mk_peer *signer, const struct mk_id *domain,
+               const char *layout, const uint8_t *value, size_t n, const uint8_t *signature,
+               size_t n_signature, struct mk_fault *reterr)
+{
+    struct typed_value v = {0};
+    const int rv = crypto_decode(&v, layout, MK_BYTES(value, n), reterr);
+
+    if (rv == 0)
+        *ret = coa_verify(signer, domain, v.type, v.value, MK_BYTES(signature, n_signature));
+    mk_arena_done(&v.arena);
+    return rv;
+}
+
+bool mkf_verify_ed25519(const uint8_t *key, size_t n_key, const uint8_t *message, size_t n_message,
+                        const uint8_t *signature, size_t n_signature)
+{
+    return coa_verify_ed25519(MK_BYTES(key, n_key), MK_BYTES(message, n_message),
+                              MK_BYTES(signature, n_signature));
+}
+
+bool mkf_verify_secp256k1(const uint8_t *signer, size_t n_signer, const uint8_t *digest,
+                          size_t n_digest, const uint8_t *signature, size_t n_signature)
+{
+    return coa_verify_secp256k1(MK_BYTES(signer, n_signer), MK_BYTES(digest, n_digest),
+                                MK_BYTES(signature, n_signature));
+}
+
+int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proof,
+                     const uint8_t *anchor, size_t n_anchor, const char *map, const char *layout,
+                     const uint8_t *key, size_t n_key, struct mk_fault *reterr)
+{
+    struct mk_surface_spec spec = {MK_SURFACE_MAP, map};
+    struct mk_arena arena = {0};
+    struct mk_buf flat = {0};
+    struct mk_proof p;
+    const struct mk_head *head = &p.certificate.head;
+    int rv;
+
+    if (mk_type_of_grown_layout(&spec.key, &spec.value, mk_str_of(layout), &arena, NULL) != 0 ||
+        spec.key == NULL)
+        rv = mk_fault(reterr, MK_EINVALID, "%s is not the layout of a map", layout);
+    else
+        rv = mk_anchor_check_proof(&p, MK_BYTES(proof, n_proof), MK_BYTES(anchor, n_anchor), &spec,
+                                   MK_BYTES(key, n_key), &arena, reterr);
+    if (rv == 0 && p.stored.some) {
+        void *value = mk_arena_take(&arena, spec.value->size);
+
+        rv = mk_decode_known(value, spec.value, p.stored.v, &arena, reterr);
+        if (rv == 0)
+            mk_encode_flat(&flat, spec.value, value);
+    }
+    if (rv == 0)
+        *ret = (struct mkf_proven){{flat.p, flat.n}, head->index,      head->time_ms,
+                                   head->epoch,      head->deployment, p.stored.some};
+    mk_arena_done(&arena);
+    return rv;
+}
