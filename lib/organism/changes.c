@@ -156,3 +156,11 @@ uint64_t organism_changes_count(struct organism_changes *c, unsigned surface, bo
 
     return stored + (uint64_t)changes_overlay(c, surface).growth;
 }
+
+bool organism_changes_is_last(struct organism_changes *c, const struct organism_change *change)
+{
+    const struct mk_id hash = mk_hash(change->key);
+    const struct overlay_node *n = changes_find(changes_overlay(c, change->surface).root, &hash);
+
+    return n != NULL && n->newest == change;
+}

@@ -53,12 +53,16 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         coa_refuse(&r->context, "halted: this member has stopped");
         return;
     }
+    if (r->machine->watch != NULL)
+        r->machine->watch->begins(r->machine->watch, name);
     if (a != NULL && rule != NULL)
         mk_apply_name_rule(a, name);
     if (rule != NULL)
         organism_guard_run(r, name, rule, input);
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");
+    if (r->machine->watch != NULL)
+        r->machine->watch->ended(r->machine->watch, r);
     if (r->result == ORGANISM_REFUSED && machine_must_succeed(r))
         r->result = ORGANISM_FAILED;
     if (r->result == ORGANISM_FAILED || r->result == ORGANISM_HALTED)

@@ -7,6 +7,14 @@
 #include "organism/failures.h"
 #include "organism/timers.h"
 
+struct organism_run;
+
+/** Sees each rule begin, and end before its changes are made. */
+struct organism_watch {
+    void (*begins)(struct organism_watch *w, const char *name);
+    void (*ended)(struct organism_watch *w, struct organism_run *r);
+};
+
 struct organism_machine {
     struct mk_machine base;
     const struct organism *organism;
@@ -24,6 +32,8 @@ struct organism_machine {
     bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */
     struct mk_fault error; /* the last of them */
+
+    struct organism_watch *watch; /* of `check upgrade`; else NULL */
 };
 
 static inline struct organism_machine *organism_machine_of(const struct mk_machine *m)

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define WRITTEN_MAX (256u << 20)
 #define CHANGE_BYTES 64u /* what a change counts besides its key and value */
 
 void organism_run_begin(struct organism_run *r, struct organism_machine *m,
@@ -118,8 +117,8 @@ void organism_run_write(struct organism_run *r, struct organism_change change)
         coa_refuse(&r->context, "size: a key has over %u bytes", MK_KEY_MAX);
     else if (change.value.n > MK_VALUE_MAX)
         coa_refuse(&r->context, "size: a value has over %u bytes", MK_VALUE_MAX);
-    else if (r->written_bytes > WRITTEN_MAX)
-        coa_refuse(&r->context, "size: the changes have over %u bytes", WRITTEN_MAX);
+    else if (r->written_bytes > ORGANISM_WRITTEN_MAX)
+        coa_refuse(&r->context, "size: the changes have over %u bytes", ORGANISM_WRITTEN_MAX);
     organism_changes_add(&r->changes, change);
 }
 

@@ -4,6 +4,8 @@
 
 #include "organism/machine.h"
 
+#define ORGANISM_WRITTEN_MAX (256u << 20) /* replicated: it must never change */
+
 enum organism_result { ORGANISM_OK, ORGANISM_REFUSED, ORGANISM_FAILED, ORGANISM_HALTED };
 
 struct organism_run {

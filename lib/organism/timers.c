@@ -33,6 +33,14 @@ bool organism_timers_has(const struct organism_timers *t, struct mk_bytes name)
     return coa_table_find(&t->by_name, &hash) != NULL;
 }
 
+uint64_t organism_timers_time(const struct organism_timers *t, struct mk_bytes name)
+{
+    const struct mk_id hash = mk_hash(name);
+    const struct organism_named *named = coa_table_find(&t->by_name, &hash);
+
+    return named != NULL ? named->at_ms : COA_NEVER;
+}
+
 static struct organism_due timers_due(const struct organism_named *named, struct mk_bytes name)
 {
     struct organism_due due = {.hash = named->hash, .at_ms = named->at_ms, .name = name};

@@ -13,6 +13,8 @@ struct organism_timers {
 void organism_timers_init(struct organism_timers *t);
 void organism_timers_clear(struct organism_timers *t);
 bool organism_timers_has(const struct organism_timers *t, struct mk_bytes name);
+/** When it is due; UINT64_MAX: it is not set. */
+uint64_t organism_timers_time(const struct organism_timers *t, struct mk_bytes name);
 /** UINT64_MAX cancels. name is copied. */
 void organism_timers_set(struct organism_timers *t, struct mk_bytes name, uint64_t at_ms);
 /** Removes the first timer that is due, and appends its name. False: none is due. */

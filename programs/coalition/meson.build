@@ -3,7 +3,8 @@ coalition_generated = []
 coalition_src = files('cli/entry.c', 'cli/self.c')
 coalition_src += files('audit/check_eventlog.c', 'audit/check_history.c', 'audit/check_jwt.c',
   'audit/check_conflict.c', 'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
-  'audit/replay_audit.c', 'audit/replay_chain.c', 'audit/replay_evidence.c', 'audit/restless.c')
+  'audit/replay_audit.c', 'audit/replay_chain.c', 'audit/replay_evidence.c', 'audit/restless.c',
+  'audit/check_upgrade.c', 'audit/upgrade_changes.c', 'audit/upgrade_trial.c')
 coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json_values.c', 'cli/keyfile.c',
   'cli/names.c', 'cli/node_address.c', 'cli/options.c', 'cli/program.c', 'cli/service_commands.c', 'cli/service_spawn.c',
   'cli/service_tool.c', 'cli/signing.c', 'cli/terminal.c', 'cli/tilde.c', 'cli/trace.c', 'cli/usage.c')

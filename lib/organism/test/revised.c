@@ -50,14 +50,14 @@ static int revised_fill(struct coa_context *c, const void *input)
 
 static void revised_misbehave(struct coa_context *c)
 {
-    static const char zeros[MK_VALUE_MAX - 8];
+    static const char zeros[65000];
     volatile bool loops = revised_upgrade_is("loop");
 
     while (loops) {
     }
     if (revised_upgrade_is("crash"))
         (void)raise(SIGSEGV);
-    for (uint64_t id = 0; revised_upgrade_is("large") && id < 2100; id++)
+    for (uint64_t id = 0; revised_upgrade_is("large") && id < 4200; id++)
         coa_set(c, NAMES, &id, &(struct mk_str){zeros, sizeof zeros});
     if (revised_upgrade_is("fail"))
         coa_fail(c, "it has a bug");

@@ -14,6 +14,7 @@ int check_jwt(int argc, char **argv);
 int check_proof(int argc, char **argv);
 int check_conflict(int argc, char **argv);
 int check_organism(int argc, char **argv);
+int check_upgrade(int argc, char **argv);
 int check_history(int argc, char **argv);
 
 /** The bytes of a file that holds them raw or as hex digits (white space around them is

@@ -13,6 +13,7 @@
 #include "replay_chain.h"
 #include "restless.h"
 #include "target.h"
+#include "upgrade.h"
 
 #include <mosaik/loop.h>
 #include <mosaik/replay.h>
@@ -107,6 +108,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     snprintf(x->label, sizeof x->label, "%.*s", (int)o->label.n, o->label.p);
     x->deployment = o->deployment;
     x->beside = all->beside;
+    if (mk_replay_marker(x->r).n == 0)
+        upgrade_warn_pending(o);
     all->n++;
     return 0;
 }

@@ -25,6 +25,7 @@ const struct command builtin_commands[] = {
     {"check organism", check_organism},
     {"check proof", check_proof},
     {"check tdx", check_tdx},
+    {"check upgrade", check_upgrade},
     {"collection", cmd_collection},
     {"collection lease", cmd_collection_lease},
     {"collection lock", cmd_collection_lock},

@@ -15,46 +15,12 @@
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
-/** How many whole names two paths share at their ends. */
-static unsigned source_shared_names(const char *a, const char *b)
-{
-    size_t i = strlen(a), k = strlen(b);
-    unsigned n = 0;
-
-    while (i > 0 && k > 0 && a[i - 1] == b[k - 1]) {
-        n += a[--i] == '/';
-        k--;
-    }
-    return n;
-}
-
-/* A backup keeps a file of the node's folder under its relative path, and any other under its
- * absolute one. It does not record where that folder was, so the ends of the paths are compared. */
-static const char *source_copy_in_backup(struct fork *f, const char *path)
-{
-    const char *name, *best = NULL;
-    unsigned most = 0;
-    json_t *hash;
-
-    json_object_foreach(json_object_get(f->manifest, "files"), name, hash)
-    {
-        const unsigned n = source_shared_names(name, path);
-
-        if (n > most && backup_below(name, BACKUP_DATA) == NULL) {
-            most = n;
-            best = name;
-        }
-    }
-    return best != NULL ? backup_join(&f->arena, f->unpacked, best) : path;
-}
-
 const char *fork_source_path(struct fork *f, const char *base, struct mk_str path)
 {
     const char *beside = mk_files_beside(&f->arena, base, path);
 
-    if (f->unpacked == NULL || (backup_below(beside, f->unpacked) != NULL && path_exists(beside)))
-        return beside;
-    return source_copy_in_backup(f, beside);
+    return f->unpacked == NULL ? beside
+                               : backup_copy_of(&f->arena, f->manifest, f->unpacked, beside);
 }
 
 static void source_resolve(struct fork *f, struct mk_str *io_path)

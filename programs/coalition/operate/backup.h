@@ -61,6 +61,9 @@ int backup_hash(const char *path, struct mk_id *ret, uint64_t *io_bytes);
 int backup_sync(const char *path);
 /** Removes a folder that this command made, with all that is in it. */
 void backup_discard(const char *folder);
+/** The copy of a file that a node names, below the folder of restore_unpack(); else path itself. */
+const char *backup_copy_of(struct mk_arena *a, json_t *manifest, const char *unpacked,
+                           const char *path);
 /** Complains of errno. */
 int backup_failed(const char *path);
 

@@ -215,3 +215,39 @@ void backup_discard(const char *folder)
 {
     nftw(folder, backup_remove, WALK_DESCRIPTORS, FTW_DEPTH | FTW_PHYS);
 }
+
+/** How many whole names two paths share at their ends. */
+static unsigned backup_shared_names(const char *a, const char *b)
+{
+    size_t i = strlen(a), k = strlen(b);
+    unsigned n = 0;
+
+    while (i > 0 && k > 0 && a[i - 1] == b[k - 1]) {
+        n += a[--i] == '/';
+        k--;
+    }
+    return n;
+}
+
+/* A backup keeps a file of the node's folder under its relative path, and any other under its
+ * absolute one. It does not record where that folder was, so the ends of the paths are compared. */
+const char *backup_copy_of(struct mk_arena *a, json_t *manifest, const char *unpacked,
+                           const char *path)
+{
+    const char *name, *best = NULL;
+    unsigned most = 0;
+    json_t *hash;
+
+    if (backup_below(path, unpacked) != NULL && path_exists(path))
+        return path;
+    json_object_foreach(json_object_get(manifest, "files"), name, hash)
+    {
+        const unsigned n = backup_shared_names(name, path);
+
+        if (n > most && backup_below(name, BACKUP_DATA) == NULL) {
+            most = n;
+            best = name;
+        }
+    }
+    return best != NULL ? backup_join(a, unpacked, best) : path;
+}

@@ -60,9 +60,9 @@ void project_pin_children(void)
 
 static bool switch_needs_code(const char *command)
 {
-    static const char *const commands[] = {"backup",  "check organism", "compose",  "handshake",
-                                           "host",    "node",           "organism", "replay",
-                                           "restore", "services",       "up",       "fork"};
+    static const char *const commands[] = {
+        "backup", "check organism", "compose",  "handshake", "host", "node",         "organism",
+        "replay", "restore",        "services", "up",        "fork", "check upgrade"};
 
     for (size_t i = 0; i < MK_COUNT(commands); i++) {
         if (strcmp(command, commands[i]) == 0)

@@ -8,10 +8,12 @@
 #include "store/snap_source.h"
 #include "group/member/written.h"
 #include "base/assert.h"
+#include "base/protocol.h"
 #include "consensus/consensus.h"
 #include "env/env.h"
 #include "state/retirement.h"
 #include "store/store.h"
+#include <internal/trial.h>
 #include <mosaik/replay.h>
 
 #include <inttypes.h>
@@ -303,6 +305,36 @@ int mk_replay_fork(struct mk_replay *r, struct mk_env *e, const struct mk_fork_o
                    struct mk_fault *reterr)
 {
     return mk_fork_store(e, r->state, o, reterr);
+}
+
+static int replay_append(struct mk_replay *r, struct mk_logged e, struct mk_fault *reterr)
+{
+    struct mk_buf entry = {0};
+    struct mk_applied a;
+
+    mk_buf_put_u8(&entry, 0);
+    mk_encode(&entry, &mk_logged_type, &e);
+    mk_state_apply(r->state, mk_state_index(r->state) + 1, mk_buf_bytes(&entry), &a);
+    mk_buf_done(&entry);
+    if (a.beyond == NULL && !a.refused)
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED, "%s", a.beyond != NULL ? a.beyond : "it did not begin");
+}
+
+int mk_replay_revise(struct mk_replay *r, struct mk_fault *reterr)
+{
+    const struct mk_machine *m = mk_machine_innermost(mk_state_machine(r->state));
+    const struct mk_revise next = {mk_str_of(m->ops->name), (uint16_t)(m->revision + 1)};
+    int rv = 0;
+
+    MK_ASSERT(m->revision < m->ops->revision);
+    for (unsigned level = mk_state_level(r->state) + 1u; rv == 0 && level <= MK_PROTOCOL_REVISIONS;
+         level++)
+        rv = replay_append(r, (struct mk_logged){mk_logged_Level, .u.level = {(uint16_t)level}},
+                           reterr);
+    if (rv != 0)
+        return rv;
+    return replay_append(r, (struct mk_logged){mk_logged_Revise, .u.revise = next}, reterr);
 }
 
 uint64_t mk_replay_snapshot(const struct mk_replay *r)

@@ -1,0 +1,46 @@
+/* upgrade.h - what the files of `coalition check upgrade` share.
+ *
+ * The author's rules run in a child process, so that one which loops or crashes can be reported.
+ *
+ *   check_upgrade.c   the parent: options, watching the child, the report
+ *   upgrade_trial.c   the child: finds the logs, replays them, and runs the upgrades
+ *   upgrade_changes.c what one upgrade changes */
+#ifndef PROGRAMS_UPGRADE_H
+#define PROGRAMS_UPGRADE_H
+
+#include "node_keys.h"
+#include "organism/run.h"
+#include "program.h"
+
+#include <stdatomic.h>
+
+/** Where the child is. Both processes map it, and only the child writes it. */
+struct upgrade_progress {
+    _Atomic uint64_t rule_ns;  /* when the running rule began; 0: none runs */
+    _Atomic uint64_t rules;    /* that were replayed */
+    _Atomic uint32_t revision; /* that is being tried; 0: the log is being replayed */
+    uint64_t entry;            /* the last of the log */
+    char member[256], component[128], rule[64];
+};
+
+struct upgrade_trial {
+    const char *path, *component; /* as given; component may be NULL */
+    uint64_t examples;
+    /* Of a node's backup: */
+    const char *unpacked; /* the folder with its files; NULL: it is none */
+    json_t *manifest;
+    struct store_key store;
+    struct upgrade_progress *progress;
+};
+
+/** Writes a line of JSON to `results` for each upgrade that ends. Returns a status, after a
+ * complaint; a failed upgrade is a result, and no error. */
+int upgrade_trial_run(const struct upgrade_trial *t, FILE *results);
+
+/** Adds `surfaces` and `timers` to a result, from a run that is not committed yet. */
+void upgrade_changes_put(json_t *result, struct organism_run *r, uint64_t examples);
+
+/** Warns once for each deployment if its program knows a revision that is not in force. */
+void upgrade_warn_pending(const struct mk_component_options *replayed);
+
+#endif
