@@ -12,4 +12,78 @@ void mk_apply_compact(struct mk_apply *a);
 /** Names the rule that runs now, for the message if its result differs. name is copied. */
 void mk_apply_name_rule(struct mk_apply *a, const char *name);
 
+/* --- runs that may not finish (spec/committees.md, "Skipped inputs") --------------------------
+ *
+ * A run is one call of an author's rule while an entry is applied. Its place is the entry's index
+ * and its number there. A machine that sets `skips_inputs` in its ops does this for each:
+ *
+ *   if (!mk_run_enter(a, name, &run))    the input is skipped
+ *   else if (the rule finishes)          mk_run_leave(), and its result counts
+ *   else if (mk_run_abandon(...))        the input is skipped
+ *   else                                 the member has halted
+ *
+ * "Skipped" must have the same effect in both cases, whatever the cause. The machine cannot tell
+ * whether the committee has decided yet. It may write its own state then, such as a penalty.
+ *
+ * The rules, from protocol 6 on. A quorum is that of certificates.
+ *
+ *  1. A member that abandons a run treats it as skipped and goes on applying, but is in doubt. It
+ *     reports, records, signs, answers and snapshots nothing from that entry on. It still seals
+ *     points without a state hash.
+ *  2. It votes with a Ballot entry, which is on its disk before it is sent. It votes only
+ *      - for its earliest doubt, naming the epoch and the number of skips before that run;
+ *      - if its disk does not say that it has completed the run;
+ *      - if this disk had its seat at that entry;
+ *      - where a minority may lie, once that entry is sealed.
+ *  3. The state keeps one ballot for each member. A ballot counts if it names the present epoch,
+ *     number of skips and seat, and is later than that member's last by (place, attempt,
+ *     withdrawn). A quorum of standing votes for one run decides, and clears all ballots.
+ *  4. A voter stays in doubt until the decision or its withdrawal is final: applied, and where a
+ *     minority may lie also sealed. It withdraws if too many members have completed the run, or
+ *     if one has and no decision comes in time. It then rewinds, and tries ten times the limits.
+ *  5. A member that completed a skipped run rewinds once the decision is final. It reports nothing
+ *     for the entries between a skipped run and the decision.
+ *  6. A result is recorded only when a quorum has reported it. Where a minority may lie, a member
+ *     reports only what its disk says it has completed. Under the default trust it may forget. A
+ *     record between a skipped run and the decision is then void: it never had a certificate.
+ *  7. Under the default trust a member answers at once, unless a run was expensive or another
+ *     member has said that it abandoned it; then it waits for a quorum of results. A member votes
+ *     only when each of the others has said that it has not answered, or has been silent for
+ *     three seconds.
+ *  8. A Propose follows only runs that are skipped or have a quorum of results. The leader waits
+ *     for that, and where a minority may lie it proves it with a sealed state hash. So one roster
+ *     decides each run. */
+
+/** Names one attempt at one run. It has no padding, so memcmp() compares it.
+ *
+ * A process that dies in a run keeps this in a note. When the next process enters a run with an
+ * equal id, it calls mk_run_abandon() without running the rule. It may die in several runs before
+ * the member has stored any, so the note must keep the last MK_DOUBTS_MAX. */
+struct mk_run_id {
+    uint64_t index;
+    uint64_t skips; /* of earlier runs */
+    uint32_t number, attempt;
+    struct mk_id log; /* up to that entry, where a minority may lie; otherwise ZERO */
+};
+#define MK_DOUBTS_MAX 16u /* a member with so many undecided runs starts no more */
+
+struct mk_attempt {
+    struct mk_run_id id;
+    unsigned factor; /* for the limits: 1, 10 or 100; 0: there are none */
+};
+
+enum mk_run_cause { MK_RUN_TIME, MK_RUN_MEMORY, MK_RUN_STACK, MK_RUN_CRASH, MK_RUN_HALT };
+
+/** Begins a run, and names its rule as mk_apply_name_rule() does. false: the input is skipped. */
+bool mk_run_enter(struct mk_apply *a, const char *rule, struct mk_attempt *ret);
+/** The rule has finished. expensive: it used over a tenth of a limit at factor 1. */
+void mk_run_leave(struct mk_apply *a, bool expensive);
+/** The rule has not finished, and has changed nothing. limit_ms is the time limit of this attempt,
+ * which says how far behind the others may be. why is copied for the log. false: the committee is
+ * below protocol 6, so mk_apply_halt() was called with that text. */
+bool mk_run_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t limit_ms,
+                    const char *why);
+/** Was the last run of this entry skipped or abandoned? */
+bool mk_run_was_skipped(const struct mk_apply *a);
+
 #endif

@@ -372,6 +372,7 @@ struct mk_machine_ops organism_machine_ops(const struct coa_organism *author)
                                    .waits_for = machine_waits_for,
                                    .free = machine_free,
                                    .revision = author->revision,
+                                   .skips_inputs = true,
                                    .revised = machine_revised,
                                    .caps = machine_caps};
 }

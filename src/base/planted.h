@@ -48,6 +48,16 @@ enum mk_planted {
     MK_PLANTED_UNCHECKED_REPLAY,   /* a replay is not compared with the recorded results */
     MK_PLANTED_UNSYNCED_RESULT,    /* a result is signed before its record is durable */
     MK_PLANTED_UNCOMPARED_RESULTS, /* a result is signed before a quorum has reported it */
+    MK_PLANTED_FEW_VOTES,          /* one vote fewer than a quorum skips an input */
+    MK_PLANTED_UNSIGNED_BALLOT,    /* a ballot counts without its member's signature */
+    MK_PLANTED_REPLAYED_BALLOT,    /* a withdrawn vote counts if it is logged again */
+    MK_PLANTED_UNDOUBTED_RESULT,   /* a member in doubt reports and answers as usual */
+    MK_PLANTED_FORGOTTEN_VOTE,     /* a restart forgets abandoned runs, and the vote */
+    MK_PLANTED_FORGOTTEN_RUN,      /* a member votes to skip a run that it has completed */
+    MK_PLANTED_UNSEALED_BALLOT,    /* a decision or a withdrawal is final before it is sealed */
+    MK_PLANTED_EARLY_ANSWER,       /* an expensive run is answered before its result is agreed */
+    MK_PLANTED_IGNORED_ANSWER,     /* a member that may have answered does not prevent a skip */
+    MK_PLANTED_UNSETTLED_CHANGE,   /* a roster change may follow an undecided run */
 };
 
 #ifdef MK_PLANTED_BUGS

@@ -22,7 +22,8 @@
  *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress;
  *      credit grows, and snapshots have a conversation of their own; Handover
  *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
- *   6  results are compared before they are signed; unlisted members; reserved seats */
+ *   6  results are compared before they are signed; unlisted members; reserved seats;
+ *      Ballot: a quorum skips an input whose rule does not finish */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -44,6 +45,7 @@
 #define MK_PROTOCOL_RELAY 4u /* and call backs */
 #define MK_PROTOCOL_LIVENESS 5u
 #define MK_PROTOCOL_RESULTS 6u
+#define MK_PROTOCOL_SKIPS 6u
 
 struct mk_protocols {
     uint16_t oldest, newest;

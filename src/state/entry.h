@@ -2,6 +2,8 @@
 #ifndef STATE_ENTRY_H
 #define STATE_ENTRY_H
 
+#include "collections/seal.h"
+
 #include <mosaik/evidence.h>
 #include <mosaik/handover.h>
 #include <mosaik/machine.h>
@@ -120,6 +122,28 @@ MK_STRUCT_DECLARE(mk_carry, MK_CARRY_TABLE)
     F(S, mk_peer_signatures, signatures)
 MK_STRUCT_DECLARE(mk_carried, MK_CARRIED_TABLE)
 
+/* From protocol 6 on: one run of a rule (internal/apply.h). `skips` counts those before it, and
+ * `rule` is a name that is padded with zeros. */
+#define MK_RUN_PLACE_TABLE(F, S) \
+    F(S, mk_u64, epoch)          \
+    F(S, mk_u64, skips)          \
+    F(S, mk_u64, index)          \
+    F(S, mk_u32, number)         \
+    F(S, mk_id, log)             \
+    F(S, mk_b32, rule)           \
+    F(S, mk_opt_peer, sender)    \
+    F(S, mk_u64, time_ms)
+MK_STRUCT_DECLARE(mk_run_place, MK_RUN_PLACE_TABLE)
+/* A member's vote to skip that run, or its withdrawal (skips.h). */
+#define MK_SKIP_BALLOT_TABLE(F, S) \
+    F(S, mk_peer, member)          \
+    F(S, mk_u64, raft_id)          \
+    F(S, mk_run_place, place)      \
+    F(S, mk_u32, attempt)          \
+    F(S, mk_bool, withdrawn)       \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(mk_skip_ballot, MK_SKIP_BALLOT_TABLE)
+
 #define MK_LOGGED_TABLE(F, S)                         \
     F(S, Genesis, 0, mk_founding, genesis)            \
     F(S, Advance, 1, mk_advance, advance)             \
@@ -135,7 +159,9 @@ MK_STRUCT_DECLARE(mk_carried, MK_CARRIED_TABLE)
     F(S, Write, 11, mk_signed_write, write)           \
     F(S, Admit, 12, mk_admit, admit)                  \
     F(S, Handover, 13, mk_handover, handover)         \
-    F(S, Carried, 14, mk_carried, carried)
+    F(S, Carried, 14, mk_carried, carried)            \
+    F(S, Ballot, 15, mk_skip_ballot, ballot)          \
+    F(S, Settled, 16, mk_sealed, settled)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

@@ -32,8 +32,11 @@
 #define IMAGE_CARRIED (1u << 20)
 /* Set there after a marker that carries the state. What that has fixed follows. */
 #define IMAGE_FIXED (1u << 21)
-#define IMAGE_FLAGS \
-    ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED)
+/* Set there once a member has voted to skip an input. The tally follows the Founding. */
+#define IMAGE_TALLY (1u << 22)
+#define IMAGE_FLAGS                                                                          \
+    ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED | \
+     IMAGE_TALLY)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -59,7 +62,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->corrections.n > 0 ? IMAGE_CORRECTED : 0) |
                                   (s->n_handovers > 0 ? IMAGE_HANDED : 0) |
                                   (s->ancestry.steps.n > 0 ? IMAGE_CARRIED : 0) |
-                                  (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0));
+                                  (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0) |
+                                  (mk_tally_is_empty(&s->tally) ? 0 : IMAGE_TALLY));
     mk_revisions_snapshot(s, out);
     if (sealed) {
         mk_buf_put_u8(out, s->trust.rule);
@@ -70,6 +74,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     mk_buf_put_u64le(out, s->time_ms);
     mk_rosters_snapshot(s, out);
     image_put_part(out, s->founded ? mk_buf_bytes(&s->founding_pc) : MK_BYTES(NULL, 0));
+    if (!mk_tally_is_empty(&s->tally))
+        mk_tally_snapshot(&s->tally, out);
     if (s->n_handovers > 0) {
         const struct mk_handovers all = mk_state_handovers(s);
 
@@ -438,7 +444,9 @@ static void image_get_trust(struct mk_reader *in, struct mk_trust *trust, struct
         memcpy(log->b, hash.p, sizeof log->b);
 }
 
-bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret)
+/* Returns the state's index. ret_rest stands behind the Founding. */
+static uint64_t image_peek_founding(const struct mk_filling *f, struct mk_bytes *ret,
+                                    struct mk_reader *ret_rest)
 {
     struct mk_reader in;
     uint64_t level = image_peek_level(f, &in), index;
@@ -453,7 +461,27 @@ bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret)
     (void)mk_read_u64le(&in);
     mk_rosters_skip(&in);
     *ret = image_get_part(&in);
-    return !in.failed && index > 1; /* the Founding is entry 2 */
+    *ret_rest = in;
+    return index;
+}
+
+bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret)
+{
+    struct mk_reader rest;
+
+    return image_peek_founding(f, ret, &rest) > 1 && !rest.failed; /* the Founding is entry 2 */
+}
+
+bool mk_filling_voids(const struct mk_filling *f, uint64_t index)
+{
+    struct mk_bytes founding;
+    struct mk_reader in;
+    struct mk_tally tally;
+
+    if ((image_peek_level(f, &in) & IMAGE_TALLY) == 0)
+        return false;
+    (void)image_peek_founding(f, &founding, &in);
+    return mk_tally_restore(&tally, image_get_part(&in)) && mk_tally_voids(&tally, index);
 }
 
 struct heads {
@@ -515,6 +543,10 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
         return MK_EMALFORMED;
     founding = image_get_part(in);
     if (in->failed || (founding.n > 0 && mk_state_found(s, founding) != 0))
+        return MK_EMALFORMED;
+    s->tally = (struct mk_tally){0};
+    if ((flags & IMAGE_TALLY) != 0 &&
+        (s->level < MK_PROTOCOL_SKIPS || !mk_tally_restore(&s->tally, image_get_part(in))))
         return MK_EMALFORMED;
     if ((flags & IMAGE_HANDED) != 0 && (handovers = image_get_part(in)).n == 0)
         return MK_EMALFORMED;
@@ -639,6 +671,7 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_source
         s->surfaces.v[i].head_time_ms = x.heads.time_ms[i];
     }
     mk_points_complete(s);
+    mk_runs_restored(s);
     return 0;
 }
 

@@ -44,5 +44,7 @@ bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret);
 int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_source *again,
                     struct mk_fault *reterr);
 void mk_filling_free(struct mk_filling *f); /* given up; NULL is fine */
+/** Is that index between a run that the snapshot's state has skipped, and the decision? */
+bool mk_filling_voids(const struct mk_filling *f, uint64_t index);
 
 #endif

@@ -6,9 +6,15 @@
 
 void mk_apply_halt(struct mk_apply *a, const char *why)
 {
-    if (!a->s->halted)
-        mk_fault(&a->s->beyond, 0, "%s", why);
-    a->s->halted = true;
+    struct mk_state *s = a->s;
+
+    if (!s->halted && !s->runs.halts)
+        mk_fault(&s->beyond, 0, "%s", why);
+    /* The cause may be an outcome that the committee will not take, and the member must vote. */
+    if (mk_state_in_doubt(s))
+        s->runs.halts = true;
+    else
+        s->halted = true;
 }
 
 void mk_apply_compact(struct mk_apply *a)

@@ -327,6 +327,7 @@ void mk_rosters_begin(struct mk_state *s, const struct mk_roster *next, enum mk_
     if (takes != MK_TRUST_ALL)
         roster_take_trust(s, takes);
     s->changing = true;
+    s->tally.n_ballots = 0;
     s->membership_index = s->index;
     for (unsigned i = 0; i < mk_state_n_signed(s); i++)
         if (!mk_state_is_dormant(s, i))

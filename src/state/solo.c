@@ -34,6 +34,7 @@ struct mk_solo *mk_solo_new(struct mk_machine *m, const struct mk_key *member,
     s->member = *member;
     s->state = mk_state_new(&(struct mk_state_options){
         .deployment = id, .stable_id = id, .roster = &roster, .machine = m});
+    mk_state_stand_alone(s->state);
     solo_apply(s, (struct mk_logged){mk_logged_Genesis,
                                      .u.genesis = {.deployment = id,
                                                    .roster = roster,

@@ -55,6 +55,7 @@ void mk_state_free(struct mk_state *s)
     mk_surfaces_done(&s->surfaces);
     mk_sessions_done(&s->sessions);
     mk_writes_done(s);
+    mk_runs_done(s);
     s->machine->ops->free(s->machine);
     mk_buf_done(&s->corrections);
     mk_buf_done(&s->outcome);
@@ -354,6 +355,12 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
     case mk_logged_Carried:
         mk_apply_carried(s, &e->u.carried, ret);
         break;
+    case mk_logged_Ballot:
+        mk_apply_ballot(s, &e->u.ballot, ret);
+        break;
+    case mk_logged_Settled:
+        mk_apply_settled(s, &e->u.settled, ret);
+        break;
     case mk_logged_Check:
         state_apply_check(s, e->u.check.nonce, ret);
         break;
@@ -376,12 +383,14 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
     s->index = index;
     s->rule[0] = '\0';
     memset(ret, 0, sizeof *ret);
+    mk_runs_begin_entry(s, entry);
     if (entry.n < 1 ||
         mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) != 0 ||
         state_is_premature(s, &e))
         ret->refused = true;
     else
         state_apply_logged(s, &e, ret);
+    mk_runs_end_entry(s);
     if (s->halted)
         ret->beyond = s->beyond.text;
     ret->marked = (entry.n >= 1 && (entry.p[0] & MK_ENTRY_MARK) != 0) ||

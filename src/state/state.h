@@ -14,6 +14,7 @@
  *                     Admit     who may write them (admissions.h)
  *                     Handover  the next operator (handover.h)
  *                     Carried   the certificate of an inherited state (carry.h)
+ *                     Ballot    a vote to skip an input; Settled: none is undecided (skips.h)
  *
  * An entry that is malformed or refused changes nothing but, for a command, its
  * session. */

@@ -11,6 +11,7 @@
 #include "state/carry.h"
 #include "state/handover.h"
 #include "state/retirement.h"
+#include "state/runs_int.h"
 #include "state/state.h"
 
 #include <mosaik/evidence.h>
@@ -77,6 +78,8 @@ struct mk_state {
     struct mk_surfaces surfaces;
     struct mk_sessions sessions;
     struct mk_writes writes;
+    struct mk_tally tally;
+    struct mk_local_runs runs;
     struct mk_buf outcome; /* of the last command */
     struct mk_apply apply; /* its buffers are used again and again */
 };
