@@ -162,8 +162,6 @@ struct mk_machine_ops {
      * machine applies the rules of mk_machine.revision, so it keeps all earlier ones exactly,
      * refusals' texts and snapshots included. docs/reference/revisions.md is the manual. */
     uint16_t revision;
-    /** The committee may skip an input whose rule does not finish. Only the library sets this. */
-    bool skips_inputs;
     /** m->revision has just risen by one: converts the state, and may commit. May be NULL. */
     void (*revised)(struct mk_machine *m, struct mk_apply *a);
     /** Adds each of its caps with mk_caps_put(). It changes nothing, and is called for every
@@ -176,6 +174,9 @@ struct mk_machine_ops {
      * neither may be NULL. */
     void (*share)(const struct mk_machine *m, struct mk_buf *out, struct mk_blocks *rest);
     int (*restore_from)(struct mk_machine *m, struct mk_source *in, struct mk_fault *reterr);
+
+    /** The committee may skip an input whose rule does not finish. Only the library sets this. */
+    bool skips_inputs;
 };
 
 /** Base of a machine's own struct. */
