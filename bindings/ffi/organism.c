@@ -2,8 +2,10 @@
 #include "organism.h"
 
 #include "organism/driver.h"
+#include "organism/guard.h"
 #include "organism/testing.h"
 
+#include <internal/guard.h>
 #include <jansson.h>
 #include <string.h>
 
@@ -15,6 +17,8 @@ struct mkf_organism {
     mkf_rule_cb *rule;
     mkf_driver_cb *driver;
     void *arg;
+    bool compiled;
+    int (*fork)(void);
     struct mk_buf specs, commands, queries, sources; /* arrays, while they grow */
     const struct coa_service *service;
     struct mk_fault mistake;
@@ -251,6 +255,17 @@ void mkf_organism_gaps(struct mkf_organism *o)
     o->author.gap = organism_rule;
 }
 
+void mkf_organism_compiled(struct mkf_organism *o)
+{
+    o->compiled = true;
+}
+
+int mkf_organism_interpreted(struct mkf_organism *o, int (*fork)(void))
+{
+    o->fork = fork;
+    return MK_GUARD_SIGNAL;
+}
+
 static int organism_finish(struct mkf_organism *o, struct mk_fault *reterr)
 {
     struct coa_organism *a = &o->author;
@@ -274,10 +289,15 @@ int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
                          struct mk_fault *reterr)
 {
     const int rv = organism_finish(o, reterr);
+    struct organism *defined;
 
-    if (rv == 0)
-        *ret = o->service;
-    return rv;
+    if (rv != 0)
+        return rv;
+    defined = (struct organism *)organism_of(o->service);
+    defined->language = o->compiled ? ORGANISM_COMPILED : ORGANISM_INTERPRETED;
+    defined->fork = o->fork;
+    *ret = o->service;
+    return 0;
 }
 
 /* --- inside of a rule ------------------------------------------------------------------------- */
@@ -305,8 +325,7 @@ bool mkf_rule_get(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n
 bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32])
 {
     return organism_run_surface(RUN_OF(r), map, MK_SURFACE_MAP) != NULL &&
-           organism_changes_next(&RUN_OF(r)->changes, map, (struct mk_id *)cursor, &r->key,
-                                 &r->value);
+           organism_run_next(RUN_OF(r), map, (struct mk_id *)cursor, &r->key, &r->value);
 }
 
 void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret)
@@ -375,6 +394,18 @@ void mkf_rule_fail(struct mkf_rule *r, const char *why)
 void mkf_rule_halt(struct mkf_rule *r, const char *why)
 {
     coa_halt(&RUN_OF(r)->context, why);
+}
+
+void mkf_rule_exhausted(struct mkf_rule *r, bool stack, const char *why)
+{
+    coa_halt(&RUN_OF(r)->context, why);
+    RUN_OF(r)->halt_cause = stack ? MK_RUN_STACK : MK_RUN_MEMORY;
+    RUN_OF(r)->cause = stack ? ORGANISM_OUT_OF_STACK : ORGANISM_OUT_OF_MEMORY;
+}
+
+bool mkf_rule_expired(void)
+{
+    return mk_guard_expired() != MK_GUARD_FINISHED;
 }
 
 /* --- inside of a driver ----------------------------------------------------------------------- */

@@ -36,7 +36,7 @@ struct mkf_rule {
     bool from_member, from_operator;
 };
 /** What a callback returns once it has run to its end, also after a refusal or a failure. Any other
- * result halts the member, so an error in a binding never counts as success. */
+ * result counts as a halt, so an error in a binding never counts as success. */
 #define MKF_RULE_DONE 0x600d
 typedef int mkf_rule_cb(void *arg, struct mkf_rule *r);
 /** Runs on a thread of its own. Any result but MKF_RULE_DONE starts it again, and logs reterr. */
@@ -69,6 +69,14 @@ void mkf_organism_source_since(struct mkf_organism *o, const char *role, const c
                                const char *layout, uint16_t since);
 /** The rule also gets MKF_RULE_GAP, a kind that older bindings do not know. */
 void mkf_organism_gaps(struct mkf_organism *o);
+/* A node ends a rule that exceeds its limits. Without one of these two calls, it can do so only by
+ * restarting. */
+/** The rules are machine code in the main executable, so a signal's handler may jump out of one. */
+void mkf_organism_compiled(struct mkf_organism *o);
+/** Returns the signal that the node's thread gets, repeatedly, while a rule is over a limit. Handle
+ * it before mkf_main(), and end the rule if mkf_rule_expired(). fork is fork() for this language.
+ */
+int mkf_organism_interpreted(struct mkf_organism *o, int (*fork)(void));
 /** Ends the definition; the service is lent from o. It may be called again. MK_EINVALID. */
 int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
                          struct mk_fault *reterr);
@@ -90,6 +98,10 @@ void mkf_rule_set_timer(struct mkf_rule *r, const char *name, size_t n, uint64_t
 void mkf_rule_refuse(struct mkf_rule *r, const char *text);
 void mkf_rule_fail(struct mkf_rule *r, const char *why);
 void mkf_rule_halt(struct mkf_rule *r, const char *why);
+/** mkf_rule_halt() for a rule that has run out of stack, or else of memory. */
+void mkf_rule_exhausted(struct mkf_rule *r, bool stack, const char *why);
+/** Is this thread in a rule that has exceeded a limit? Nothing that it does counts any more. */
+bool mkf_rule_expired(void);
 
 /* --- coalition/crypto.h, for rules and clients ------------------------------------------------ */
 

@@ -231,6 +231,13 @@ struct coa_sealing {
 
 #define COA_TAGS_MAX 32u
 
+#define COA_RULE_LIMIT_MIN 50u
+#define COA_RULE_LIMIT_MAX 3600000u
+/** [rules]: when a node ends a rule of an author's organism. 0: the default. */
+struct coa_rule_limits {
+    uint32_t time_ms, query_ms, memory_mib;
+};
+
 struct coa_node_file {
     struct mk_str key, listen, dir;
     struct mk_str http;           /* p NULL: no admin interface */
@@ -254,6 +261,7 @@ struct coa_node_file {
     const struct mk_relay_options *relay; /* mosaik/reach.h; NULL: the default */
     struct mk_str store_key;           /* the file of the key that encrypts `dir`; p NULL: none */
     const struct coa_sealing *sealing; /* NULL: no [sealing] */
+    struct coa_rule_limits rules;
 };
 /** As coa_coalition_file_parse(). Paths are left as written, relative to the folder of the file. */
 int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_bytes bytes,

@@ -164,6 +164,7 @@ int coa_organism_define(const struct coa_service **ret, const struct coa_organis
         return MK_EINVALID;
     o = mk_alloc(sizeof *o);
     o->author = author;
+    o->type_hash = mk_hash(mk_str_bytes(mk_str_of(author->type)));
     o->ops = organism_machine_ops(author);
     o->first_tag = organism_began_composite(author) ? ORGANISM_TAG_COMPOSITE : 0;
     o->service = (struct coa_service){.type = author->type,

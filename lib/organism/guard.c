@@ -1,9 +1,226 @@
 /* guard.c - see guard.h. */
 #include "organism/guard.h"
+#include "organism/note.h"
 
-void organism_guard_run(struct organism_run *r, const char *name, coa_rule *rule, const void *input)
+#include <coalition/file.h>
+#include <mosaik/text.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+/* A rule of several seconds passes, and a committee that meets an endless one serves again within
+ * half a minute. */
+#define GUARD_TIME_MS 15000u
+#define GUARD_QUERY_MS 4000u
+#define GUARD_MEMORY_MIB 1024u
+#define GUARD_HOST_SHARE 4u /* by default a rule gets at most a quarter of the host's memory */
+
+static struct coa_rule_limits guard_limits = {GUARD_TIME_MS, GUARD_QUERY_MS, GUARD_MEMORY_MIB};
+
+uint32_t organism_guard_query_ms(void)
 {
-    (void)name;
-    if (rule(&r->context, input) != 0)
-        coa_fail(&r->context, "it returned an error without coa_refuse()");
+    return guard_limits.query_ms;
+}
+
+static const char *guard_describe(struct mk_arena *a, uint32_t cause, int signo, bool is_query)
+{
+    switch ((enum mk_guard_cause)cause) {
+    case MK_GUARD_TIME:
+        return mk_arena_printf(a, "it exceeded the time limit (%s = %u)",
+                               is_query ? "query_ms" : "time_ms",
+                               is_query ? guard_limits.query_ms : guard_limits.time_ms);
+    case MK_GUARD_MEMORY:
+        return mk_arena_printf(a, "it exceeded the memory limit (memory_mib = %u)",
+                               guard_limits.memory_mib);
+    case MK_GUARD_STACK:
+        return ORGANISM_OUT_OF_STACK;
+    case MK_GUARD_SIGNALED:
+        return mk_arena_printf(a, "it crashed (%s)", strsignal(signo));
+    case MK_GUARD_EXITED:
+        return "it ended its process";
+    case MK_GUARD_FINISHED:
+    case MK_GUARD_LEAKED:
+        break;
+    }
+    return "its process was killed or ended meanwhile, perhaps for lack of memory";
+}
+
+static void guard_report_death(struct mk_fault *ret, const struct organism_death *d)
+{
+    struct mk_arena a = {0};
+    const char *cause = guard_describe(&a, d->cause, (int)d->signo, d->place.run.index == 0);
+
+    if (d->cause == MK_GUARD_LEAKED)
+        mk_fault(ret, 0, "the node restarted to free the memory of rules that it had ended");
+    else if (d->place.run.index == 0)
+        mk_fault(ret, 0,
+                 "the node restarted after the query %s did not finish: %s; that query now runs in "
+                 "a child process",
+                 d->rule, cause);
+    else
+        mk_fault(ret, 0,
+                 "the node restarted after the rule %s did not finish in entry %" PRIu64 ": %s",
+                 d->rule, d->place.run.index, cause);
+    mk_arena_done(&a);
+}
+
+int organism_guard_open(struct mk_fault *ret_previous, const struct coa_rule_limits *limits,
+                        const char *dir, const char *const *command, struct mk_fault *reterr)
+{
+    const uint64_t share_mib = (mk_guard_host_memory() >> 20) / GUARD_HOST_SHARE;
+    struct organism_death last;
+
+    guard_limits = (struct coa_rule_limits){
+        limits->time_ms != 0 ? limits->time_ms : GUARD_TIME_MS,
+        limits->query_ms != 0 ? limits->query_ms : GUARD_QUERY_MS,
+        limits->memory_mib != 0 ? limits->memory_mib
+                                : (uint32_t)mk_min(GUARD_MEMORY_MIB, share_mib)};
+    if (organism_note_open(&last, dir, reterr) != 0)
+        return MK_EIO;
+    if (last.times > 0)
+        guard_report_death(ret_previous, &last);
+    return mk_guard_start(command, organism_note_restarting, reterr);
+}
+
+void organism_guard_close(void)
+{
+    organism_note_close();
+}
+
+void organism_guard_plain(const struct organism_call *c)
+{
+    if (c->rule(&c->run->context, c->input) != 0)
+        coa_fail(&c->run->context, "it returned an error without coa_refuse()");
+}
+
+static void guard_call(void *call)
+{
+    organism_guard_plain(call);
+}
+
+/* A binding that halts an expired rule adds where the rule was. */
+static void guard_halt(struct organism_run *r, uint32_t cause, int signo)
+{
+    const char *text = guard_describe(&r->arena, cause, signo, r->kind == ORGANISM_QUERY);
+
+    coa_halt(&r->context, r->result == ORGANISM_HALTED
+                              ? mk_arena_printf(&r->arena, "%s; %s", text, r->why)
+                              : text);
+    r->cause = text;
+    r->halt_cause = cause == MK_GUARD_TIME     ? MK_RUN_TIME
+                    : cause == MK_GUARD_MEMORY ? MK_RUN_MEMORY
+                    : cause == MK_GUARD_STACK  ? MK_RUN_STACK
+                                               : MK_RUN_CRASH;
+}
+
+static struct mk_guard_limits guard_limits_of(const struct organism_run *r, uint32_t factor)
+{
+    return (struct mk_guard_limits){
+        .ms = r->kind == ORGANISM_QUERY ? guard_limits.query_ms : guard_limits.time_ms,
+        .bytes = (uint64_t)guard_limits.memory_mib << 20,
+        .factor = factor,
+        .may_jump = r->machine->organism->language == ORGANISM_COMPILED};
+}
+
+static struct mk_guard_outcome guard_watch(struct organism_call c,
+                                           const struct organism_place *place, uint32_t factor)
+{
+    const struct mk_guard_limits limits = guard_limits_of(c.run, factor);
+    struct mk_guard_outcome outcome;
+
+    organism_note_enter(place, c.name);
+    outcome = mk_guard_call(&limits, guard_call, &c);
+    organism_note_leave();
+    if (outcome.cause != MK_GUARD_FINISHED)
+        guard_halt(c.run, outcome.cause, outcome.signo);
+    return outcome;
+}
+
+bool organism_guard_entry(const struct organism_call *c, const struct mk_id *deployment,
+                          const struct mk_attempt *attempt)
+{
+    const struct organism_place place = {*deployment, attempt->id};
+    const struct organism_death *death;
+
+    if (!mk_guard_is_ready()) {
+        organism_guard_plain(c);
+        return false;
+    }
+    death = organism_note_death(&place);
+    /* Without limits the run may be a long one that its owner has interrupted. */
+    if (death == NULL || (death->cause == MK_GUARD_FINISHED && attempt->factor == 0))
+        return guard_watch(*c, &place, attempt->factor).expensive;
+    guard_halt(c->run, death->cause, (int)death->signo);
+    return true;
+}
+
+uint64_t organism_guard_entry_ms(const struct organism_run *r, const struct mk_attempt *attempt)
+{
+    return (guard_limits.time_ms + mk_min(r->scanned, r->stored) * ORGANISM_SCAN_NS / 1000000) *
+           attempt->factor;
+}
+
+/* --- queries ---------------------------------------------------------------------------------- */
+
+static void guard_put_bytes(struct mk_buf *out, struct mk_bytes bytes)
+{
+    mk_put_varint(out, bytes.n);
+    mk_buf_put(out, bytes.p, bytes.n);
+}
+
+static void guard_query_in_child(void *call, struct mk_buf *out)
+{
+    const struct organism_run *r = ((const struct organism_call *)call)->run;
+
+    organism_guard_plain(call);
+    mk_buf_put_u8(out, (uint8_t)r->result);
+    guard_put_bytes(out, mk_str_bytes(mk_str_of(r->why != NULL ? r->why : "")));
+    guard_put_bytes(out, mk_str_bytes(mk_str_of(r->cause != NULL ? r->cause : "")));
+    guard_put_bytes(out, r->answer);
+}
+
+static struct mk_str guard_take(struct mk_arena *a, struct mk_reader *in)
+{
+    return mk_arena_str(a, mk_bytes_str(mk_read_bytes(in, mk_read_varint(in))));
+}
+
+static void guard_take_result(struct organism_run *r, struct mk_reader in)
+{
+    struct mk_str cause;
+
+    r->result = mk_min(mk_read_u8(&in), ORGANISM_HALTED);
+    r->why = guard_take(&r->arena, &in).p;
+    cause = guard_take(&r->arena, &in);
+    r->cause = cause.n > 0 ? cause.p : NULL;
+    r->answer = mk_str_bytes(guard_take(&r->arena, &in));
+}
+
+static void guard_isolate(struct organism_call c)
+{
+    const struct mk_guard_child child = {c.run->machine->organism->fork, guard_query_in_child, &c};
+    const struct mk_guard_limits limits = guard_limits_of(c.run, 1);
+    struct mk_guard_outcome outcome;
+    struct mk_buf result = {0};
+    struct mk_fault why;
+
+    if (mk_guard_call_in_child(&outcome, &result, &limits, &child, &why) != 0)
+        coa_halt(&c.run->context, why.text);
+    else if (outcome.cause != MK_GUARD_FINISHED)
+        guard_halt(c.run, outcome.cause, outcome.signo);
+    else
+        guard_take_result(c.run, (struct mk_reader){result.p, result.n});
+    mk_buf_done(&result);
+}
+
+void organism_guard_query(const struct organism_call *c)
+{
+    const struct organism_place place = {c->run->machine->organism->type_hash,
+                                         {.number = c->run->index}};
+
+    if (!mk_guard_is_ready())
+        organism_guard_plain(c);
+    else if (organism_note_is_isolated(&place))
+        guard_isolate(*c);
+    else if (guard_watch(*c, &place, 1).jumped)
+        organism_note_isolate(&place); /* so that it leaks only once */
 }

@@ -1,18 +1,46 @@
 /* guard.h - runs one of an author's rules under the node's limits, and says how it ended.
  *
  * Only `coalition node` turns the limits on. In coa_test_*, `check organism` and `replay`, a rule
- * runs as a plain call, and can end only by returning or by coa_halt(). */
+ * runs as a plain call, and can end only by returning or by coa_halt(). The limits are local: they
+ * make a member abandon a run, and only the committee can then skip it (internal/apply.h). */
 #ifndef ORGANISM_GUARD_H
 #define ORGANISM_GUARD_H
 
 #include "organism/run.h"
 
-/** Runs a rule of an entry or a query. If it does not finish, r->result is ORGANISM_HALTED, and
- * r->why has the cause. A crash does not return: the process restarts.
- *
- * A query that does not finish is refused with MK_EREFUSED, which clients do not retry. The text
- * begins with "failed:", and names the query and the cause. */
-void organism_guard_run(struct organism_run *r, const char *name, coa_rule *rule,
-                        const void *input);
+#define ORGANISM_OUT_OF_STACK "it overflowed the stack"
+#define ORGANISM_OUT_OF_MEMORY "it ran out of memory"
+
+struct coa_rule_limits;
+
+/** Turns the limits on for the rules that this thread runs. dir is the node's, and command is what
+ * a restart executes. If a rule ended the previous process, *ret_previous says so. MK_EIO. */
+int organism_guard_open(struct mk_fault *ret_previous, const struct coa_rule_limits *limits,
+                        const char *dir, const char *const *command, struct mk_fault *reterr);
+/** Makes the next process forget what has gone wrong in this one. */
+void organism_guard_close(void);
+/** The time limit of a query. */
+uint32_t organism_guard_query_ms(void);
+
+struct organism_call {
+    struct organism_run *run;
+    const char *name;
+    coa_rule *rule;
+    const void *input;
+};
+
+/* If the rule does not finish, the run's result is ORGANISM_HALTED, and its `why` and `cause` say
+ * what happened. After a crash these do not return, because the process restarts. */
+
+/** Runs it without any limit. A crash ends the process. */
+void organism_guard_plain(const struct organism_call *c);
+/** For a rule of an entry. It does not run the rule if an earlier process died in that attempt.
+ * True: it used over a tenth of a limit. */
+bool organism_guard_entry(const struct organism_call *c, const struct mk_id *deployment,
+                          const struct mk_attempt *attempt);
+/** The time limit that such a run has had. */
+uint64_t organism_guard_entry_ms(const struct organism_run *r, const struct mk_attempt *attempt);
+/** A query that has once ended a process, or had to be left by a jump, runs in a child process. */
+void organism_guard_query(const struct organism_call *c);
 
 #endif

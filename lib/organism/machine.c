@@ -6,6 +6,7 @@
 
 #include <internal/apply.h>
 #include <mosaik/roster.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #define TIMER_RETRY_MS COA_MINUTE_MS
 /* The reason may hold addresses and paths, which differ between members. */
 #define FAILED_TEXT "failed: the rule has a bug and changed nothing; see a member's log"
+#define SKIPPED_TEXT "failed: the rule %.48s did not finish and changed nothing; see a member's log"
 
 /* --- running a rule --------------------------------------------------------------------------- */
 
@@ -24,14 +26,19 @@ static bool machine_must_succeed(const struct organism_run *r)
     return r->kind == ORGANISM_START || r->kind == ORGANISM_UPGRADE;
 }
 
+static const char *machine_describe(struct organism_run *r, const char *name)
+{
+    return mk_arena_printf(&r->arena, "the rule %s %s: %s", name,
+                           r->result == ORGANISM_HALTED ? "could not run here" : "failed", r->why);
+}
+
 static void machine_note_error(struct organism_run *r, struct mk_apply *a, const char *name)
 {
     struct organism_machine *m = r->machine;
     size_t n;
 
     m->n_errors++;
-    mk_fault(&m->error, 0, "the rule %s %s: %s", name,
-             r->result == ORGANISM_HALTED ? "could not run here" : "failed", r->why);
+    mk_fault(&m->error, 0, "%s", machine_describe(r, name));
     for (n = strlen(m->error.text); !mk_utf8_valid(m->error.text, n);)
         m->error.text[--n] = '\0';
     if (a != NULL && (r->result == ORGANISM_HALTED || machine_must_succeed(r))) {
@@ -41,6 +48,45 @@ static void machine_note_error(struct organism_run *r, struct mk_apply *a, const
         organism_failures_add(&m->failures, a, r->input);
     }
     r->why = FAILED_TEXT;
+    if (r->kind == ORGANISM_QUERY && r->result == ORGANISM_HALTED)
+        r->why = mk_arena_printf(&r->arena, "failed: the query %.48s did not finish: %s", name,
+                                 r->cause != NULL ? r->cause : "see the member's log");
+}
+
+/* Neither the outcome nor its text may depend on the cause, which can differ between members. */
+static void machine_attempt(const struct organism_call *c, struct mk_apply *a)
+{
+    struct organism_run *r = c->run;
+    struct mk_attempt attempt;
+
+    if (mk_run_enter(a, c->name, &attempt)) {
+        const bool expensive = organism_guard_entry(c, &mk_apply_roster(a)->deployment, &attempt);
+
+        if (r->result != ORGANISM_HALTED) {
+            mk_run_leave(a, expensive);
+            return;
+        }
+        if (!mk_run_abandon(a, r->halt_cause, organism_guard_entry_ms(r, &attempt),
+                            machine_describe(r, c->name)))
+            return;
+    }
+    r->result = ORGANISM_FAILED;
+    r->skipped = true;
+    r->why = mk_arena_printf(&r->arena, SKIPPED_TEXT, c->name);
+}
+
+static void machine_invoke(const struct organism_call *c, struct mk_apply *a)
+{
+    const struct organism_machine *m = c->run->machine;
+
+    if (a == NULL) {
+        organism_guard_query(c);
+    } else if (m->in_test || m->watch != NULL || machine_must_succeed(c->run)) {
+        mk_apply_name_rule(a, c->name);
+        organism_guard_plain(c);
+    } else {
+        machine_attempt(c, a);
+    }
 }
 
 /* a is NULL for a query. */
@@ -55,10 +101,10 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
     }
     if (r->machine->watch != NULL)
         r->machine->watch->begins(r->machine->watch, name);
-    if (a != NULL && rule != NULL)
-        mk_apply_name_rule(a, name);
     if (rule != NULL)
-        organism_guard_run(r, name, rule, input);
+        machine_invoke(&(struct organism_call){r, name, rule, input}, a);
+    if (r->skipped)
+        return;
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");
     if (r->machine->watch != NULL)
@@ -254,7 +300,8 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
     return rv;
 }
 
-static void machine_fire(struct organism_machine *m, struct mk_apply *a, struct mk_str name)
+static void machine_fire(struct organism_machine *m, struct mk_apply *a, struct mk_str name,
+                         uint8_t skips)
 {
     struct organism_run r;
 
@@ -263,8 +310,11 @@ static void machine_fire(struct organism_machine *m, struct mk_apply *a, struct 
     r.input = mk_str_bytes(name);
     machine_run(&r, a, "timer", m->organism->author->timer, &name);
     /* A periodic timer sets itself again, so one bad input would otherwise end it permanently. */
-    if (r.result == ORGANISM_FAILED)
+    if (r.skipped)
+        organism_timers_back_off(&m->timers, r.input, m->time_ms, skips);
+    else if (r.result == ORGANISM_FAILED)
         organism_timers_set(&m->timers, r.input, mk_add_sat(m->time_ms, TIMER_RETRY_MS));
+    m->timers.last_skipped = r.skipped;
     mk_arena_done(&r.arena);
 }
 
@@ -272,12 +322,13 @@ static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
 {
     struct organism_machine *m = organism_machine_of(base);
     struct mk_buf name = {0};
+    uint8_t skips;
 
     m->time_ms = mk_apply_time_ms(a);
     machine_start(m, a);
-    for (unsigned i = 0; i < TIMERS_PER_TICK && organism_timers_take(&m->timers, m->time_ms, &name);
-         i++) {
-        machine_fire(m, a, mk_buf_str(&name));
+    for (unsigned i = 0;
+         i < TIMERS_PER_TICK && organism_timers_take(&m->timers, m->time_ms, &name, &skips); i++) {
+        machine_fire(m, a, mk_buf_str(&name), skips);
         mk_buf_clear(&name);
     }
     mk_buf_done(&name);

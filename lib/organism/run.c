@@ -2,6 +2,7 @@
  * of refusals here are part of every organism's replicated behaviour, and must never change. */
 #include "organism/run.h"
 
+#include <internal/guard.h>
 #include <internal/surfaces.h>
 
 #include <stdio.h>
@@ -45,6 +46,7 @@ void organism_run_commit(const struct organism_run *r, struct mk_apply *a)
 
 static int run_end(struct coa_context *c, enum organism_result result, const char *why)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     struct mk_str text = {why, strnlen(why, MK_FAULT_MAX - 1)};
 
@@ -75,6 +77,7 @@ int coa_fail(struct coa_context *c, const char *why)
 
 int coa_halt(struct coa_context *c, const char *why)
 {
+    organism_run_of(c)->halt_cause = MK_RUN_HALT;
     return run_end(c, ORGANISM_HALTED, why);
 }
 
@@ -107,6 +110,32 @@ const struct mk_type *organism_run_answer_type(struct organism_run *r)
     return NULL;
 }
 
+static uint64_t run_count_stored(const struct organism_run *r)
+{
+    const struct coa_organism *o = r->machine->organism->author;
+    uint64_t n = 0;
+
+    for (unsigned i = 0; i < o->n_specs; i++)
+        if (o->specs[i].kind == MK_SURFACE_MAP && o->specs[i].since <= r->context.revision)
+            n += mk_map_count(r->changes.surfaces, i);
+    return n;
+}
+
+/* The allowance is earned entry by entry, so a large state does not prolong other endless loops. */
+bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *cursor,
+                       struct mk_bytes *ret_key, struct mk_bytes *ret_value)
+{
+    if (mk_guard_expired() != MK_GUARD_FINISHED ||
+        !organism_changes_next(&r->changes, map, cursor, ret_key, ret_value))
+        return false;
+    if (r->scanned++ == 0 && r->kind != ORGANISM_QUERY)
+        r->stored = run_count_stored(r);
+    if (r->scanned <= r->stored)
+        mk_guard_extend(ORGANISM_SCAN_NS,
+                        ORGANISM_SCAN_BYTES + ORGANISM_SCAN_COPIES * (ret_key->n + ret_value->n));
+    return true;
+}
+
 /* Changes are still recorded after a refusal, so that a loop that empties a map comes to an end. */
 void organism_run_write(struct organism_run *r, struct organism_change change)
 {
@@ -131,6 +160,7 @@ void organism_run_answer(struct organism_run *r, struct mk_bytes answer)
 
 uint64_t coa_count(struct coa_context *c, unsigned surface)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct coa_organism *o = r->machine->organism->author;
     const bool is_map = surface >= o->n_specs || o->specs[surface].kind == MK_SURFACE_MAP;
@@ -142,6 +172,7 @@ uint64_t coa_count(struct coa_context *c, unsigned surface)
 
 void coa_set_timer(struct coa_context *c, struct mk_str name, uint64_t at_ms)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct organism_timers *timers = &r->machine->timers;
     const struct mk_bytes key = mk_arena_bytes(&r->arena, mk_str_bytes(name));
@@ -189,6 +220,7 @@ static bool run_decode(struct organism_run *r, void *ret, const struct mk_type *
 
 bool coa_get(struct coa_context *c, unsigned map, const void *key, void *ret_value)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct mk_bytes encoded, value;
@@ -201,16 +233,18 @@ bool coa_get(struct coa_context *c, unsigned map, const void *key, void *ret_val
 bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *ret_key,
               void *ret_value)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct mk_bytes key, value;
 
-    return s != NULL && organism_changes_next(&r->changes, map, cursor, &key, &value) &&
+    return s != NULL && organism_run_next(r, map, cursor, &key, &value) &&
            run_decode(r, ret_key, s->key, key) && run_decode(r, ret_value, s->value, value);
 }
 
 void coa_set(struct coa_context *c, unsigned map, const void *key, const void *value)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_SET, map};
@@ -222,6 +256,7 @@ void coa_set(struct coa_context *c, unsigned map, const void *key, const void *v
 
 void coa_delete(struct coa_context *c, unsigned map, const void *key)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_DELETE, map};
@@ -232,6 +267,7 @@ void coa_delete(struct coa_context *c, unsigned map, const void *key)
 
 void coa_append(struct coa_context *c, unsigned stream, const void *item)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, stream, MK_SURFACE_STREAM);
     struct organism_change change = {ORGANISM_APPEND, stream};
@@ -242,6 +278,7 @@ void coa_append(struct coa_context *c, unsigned stream, const void *item)
 
 int coa_answer(struct coa_context *c, const void *value)
 {
+    MK_GUARD_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_type *t = organism_run_answer_type(r);
     struct mk_bytes answer;

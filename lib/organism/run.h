@@ -4,7 +4,15 @@
 
 #include "organism/machine.h"
 
+#include <internal/apply.h>
+
 #define ORGANISM_WRITTEN_MAX (256u << 20) /* replicated: it must never change */
+
+/* What a scan adds to this node's limits for each entry. A migration in Python takes about 50 us
+ * for one, and holds four copies of it. */
+#define ORGANISM_SCAN_NS 250000u
+#define ORGANISM_SCAN_BYTES 512u
+#define ORGANISM_SCAN_COPIES 6u
 
 enum organism_result { ORGANISM_OK, ORGANISM_REFUSED, ORGANISM_FAILED, ORGANISM_HALTED };
 
@@ -18,6 +26,10 @@ struct organism_run {
     size_t written_bytes, new_timers;
     enum organism_result result;
     const char *why; /* of any result but ORGANISM_OK */
+    enum mk_run_cause halt_cause;
+    const char *cause; /* of ORGANISM_HALTED, in words that anybody may read; or NULL */
+    bool skipped;      /* of ORGANISM_FAILED: the run did not finish, here or on most members */
+    uint64_t scanned, stored; /* entries that it has iterated over; those of all maps */
     struct mk_arena arena;
 };
 
@@ -37,6 +49,9 @@ const struct mk_surface_spec *organism_run_surface(struct organism_run *r, unsig
                                                    enum mk_surface_kind kind);
 /** The same for the type of the answer. */
 const struct mk_type *organism_run_answer_type(struct organism_run *r);
+/** organism_changes_next() that ends early once the run is over its limits. */
+bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *cursor,
+                       struct mk_bytes *ret_key, struct mk_bytes *ret_value);
 /** These take valid encodings, which are borrowed. */
 void organism_run_write(struct organism_run *r, struct organism_change change);
 void organism_run_answer(struct organism_run *r, struct mk_bytes answer);

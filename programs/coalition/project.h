@@ -22,6 +22,8 @@ struct coa_node_program;
 
 /** Keeps a copy of the command line, which parsing changes. */
 void project_note_arguments(char **argv);
+/** That copy, without the program's name; it ends with NULL. */
+const char *const *project_arguments(void);
 /** The option --program of a command such as "up"; NULL if it has none. */
 const struct cli_option *project_option(const char *command);
 /** Does the complaint say that this program lacks an organism's code? */

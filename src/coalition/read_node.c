@@ -215,6 +215,22 @@ static int node_read_sealing(struct reader *r, const struct coa_tree *n, const s
     return coa_read_table(r, n, "[sealing]", FIELDS(fields), s);
 }
 
+static int node_read_rules(struct reader *r, const struct coa_tree *n, const struct field *f,
+                           void *ret)
+{
+    static const struct field fields[] = {
+        {"time_ms", coa_read_u32, offsetof(struct coa_rule_limits, time_ms), false,
+         COA_RULE_LIMIT_MIN, COA_RULE_LIMIT_MAX},
+        {"query_ms", coa_read_u32, offsetof(struct coa_rule_limits, query_ms), false,
+         COA_RULE_LIMIT_MIN, COA_RULE_LIMIT_MAX},
+        {"memory_mib", coa_read_u32, offsetof(struct coa_rule_limits, memory_mib), false,
+         COA_RULE_LIMIT_MIN, COA_RULE_LIMIT_MAX},
+    };
+
+    (void)f;
+    return coa_read_table(r, n, "[rules]", FIELDS(fields), ret);
+}
+
 static int node_check_derived(struct reader *r, const struct coa_tree *root,
                               const struct coa_node_file *file, const char *name)
 {
@@ -272,6 +288,7 @@ static const struct field node_fields[] = {
     {"anchor", node_read_anchor, 0, false},
     {"attest", coa_read_attest, 0, false},
     {"sealing", node_read_sealing, 0, false},
+    {"rules", node_read_rules, offsetof(struct coa_node_file, rules), false},
     {"coalition", coa_read_ignore, 0, false},
     TEXT(struct coa_node_file, "releases", releases, false),
     {"program", node_check_program, 0, false},

@@ -26,3 +26,4 @@ if python_loads_library
        env: rust_env + python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python', root / 'test/rust'])],
        protocol: 'tap', suite: 'rust', timeout: 900)
 endif
+runaway_exe = executable('runaway', 'runaway.c', dependencies: program_dep)

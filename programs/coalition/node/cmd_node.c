@@ -3,6 +3,7 @@
 #include "components.h"
 #include "host.h"
 #include "issuer_remote.h"
+#include "node_guard.h"
 #include "node_log.h"
 #include "node_keys.h"
 #include "node_outline.h"
@@ -14,6 +15,7 @@
 #include "society/society.h"
 #include "target.h"
 
+#include <internal/guard.h>
 #include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/handover.h>
@@ -462,6 +464,9 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
         .use = node_add_component, .sign = node_add_signer, .arg = r, .drives = true};
     int rv = node_open(r, fault);
 
+    if (rv == 0)
+        rv = node_guard_open(&r->file.rules, mk_files_beside(&r->arena, r->config, r->file.dir),
+                             fault);
     if (rv != 0)
         return rv;
     use.net = mk_node_network(r->node);
@@ -501,6 +506,7 @@ static int node_run(struct running *r)
         rv = node_reopen(r, &fault);
     if (rv == 0) {
         mk_loop_on_signal(r->loop, node_stop_cb, r);
+        mk_guard_respect_stop_signals();
         node_say(r, "listening", "node %s listens on %.*s:%u", mk_peer_hex(&r->key.peer, hex),
                  (int)(strrchr(r->file.listen.p, ':') - r->file.listen.p), r->file.listen.p,
                  mk_node_port(r->node));
@@ -511,6 +517,7 @@ static int node_run(struct running *r)
         if (r->failed.text[0] == '\0')
             mk_node_yield(r->node, YIELD_MS);
     }
+    node_guard_close();
     node_close_all(r);
     if (rv == 0 && r->failed.text[0] != '\0')
         return complain(STATUS_CHECK, "%s", r->failed.text);
@@ -586,6 +593,7 @@ int cmd_node(int argc, char **argv)
     if (load_node(&r.file, r.config, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&r.file.warnings);
+    node_guard_override(&r.file.rules);
     if (r.http != NULL)
         r.file.http = mk_str_of(r.http);
     node_read_found_mark(&r);

@@ -42,6 +42,11 @@ void project_note_arguments(char **argv)
     unsetenv(CHOSEN);
 }
 
+const char *const *project_arguments(void)
+{
+    return arguments;
+}
+
 const char *project_origin(void)
 {
     return chooser != NULL ? chooser : self_executable();

@@ -171,7 +171,7 @@ class Organism(metaclass=_Frozen):
         atexit.unregister(_report_missing_main)
         if sys.flags.optimize:
             sys.exit('run an organism without -O and PYTHONOPTIMIZE: members that skip assert statements would diverge')
-        services = [Service(organism._definition) for organism in (cls, *others)]
+        services = [Service(organism._definition, in_node=True) for organism in (cls, *others)]
         handles = (ctypes.c_void_p * (len(services) + 1))(*[service.handle for service in services])
         argv, command = _argv(sys.argv), _argv(_own_command())
         if signal.getsignal(signal.SIGINT) is signal.default_int_handler:

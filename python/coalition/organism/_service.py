@@ -9,6 +9,7 @@ from typing import Optional
 from .._datum import _Reader
 from .._library import ERR_ROOM, OUT, MosaikError, handle, text
 from ..layout import _put_at
+from . import _limits
 from ._definition import Definition
 from ._driver import run_driver
 from ._native import (COMMAND, DONE, DRIVER_CALLBACK, GAP, QUERY, RULE_CALLBACK, SOURCE, START, TIMER, UPGRADE, Call,
@@ -16,7 +17,7 @@ from ._native import (COMMAND, DONE, DRIVER_CALLBACK, GAP, QUERY, RULE_CALLBACK,
 from ._state import Context
 
 # These depend on the host. A refusal for one of them could differ from the other members' outcome.
-_HOST_ERRORS = (MemoryError, RecursionError, OSError, ImportError, SystemError)
+_HOST_ERRORS = (OSError, ImportError, SystemError)
 
 
 def _c_text(message: str) -> bytes:
@@ -24,9 +25,11 @@ def _c_text(message: str) -> bytes:
 
 
 class Service(Context):
-    """`error` is the first exception that a rule raised since it was last cleared, for tests."""
+    """`error` is the first exception that a rule raised since it was last cleared, for tests.
+    A node does not keep it, since its traceback holds all that the rule has allocated."""
 
-    def __init__(self, definition: Definition) -> None:
+    def __init__(self, definition: Definition, in_node: bool = False) -> None:
+        self._in_node = in_node
         self._definition, self._rules, self._instance = definition, definition.rules, definition.instance(self)
         self._address = self._kind = 0
         self.error: Optional[BaseException] = None
@@ -34,6 +37,8 @@ class Service(Context):
         self.organism: int = native.organism_new(text(definition.type), text(definition.about), definition.revision,
                                                  *self._callbacks, None)
         self._declare(definition)
+        if in_node:
+            _limits.enforce(self.organism, Service._run_rule.__code__)
         try:
             self.handle = handle(native.organism_service, self.organism, OUT)
         except MosaikError as e:
@@ -72,28 +77,40 @@ class Service(Context):
 
     def _run(self, _: object, address: int) -> int:
         try:
-            call = Call.from_address(address)
-            self._address, self._kind = address, call.kind
-            data = call.input[:call.n_input]
-            if self._kind > SOURCE:
-                self._run_hook(call.index, data)
-                return DONE
-            rule = self._rules[self._kind][call.index]
-            answer = rule.method(self._instance, *rule.fields.read(_Reader(data)))
-            if rule.answer is not None:
-                raw = _put_at(f'the answer of {rule.name}()', rule.answer.codec, answer)
-                native.rule_answer(address, raw, len(raw))
-            elif answer is not None:
-                raise TypeError(f'{rule.name}() is declared "-> None", but returned {type(answer).__name__}')
+            self._run_rule(address)
         except Refusal as refusal:
             native.rule_refuse(address, _c_text(str(refusal)))
         except BaseException as error:
-            self.error = self.error or error
-            same_everywhere = isinstance(error, Exception) and not isinstance(error, _HOST_ERRORS)
-            (native.rule_fail if same_everywhere else native.rule_halt)(address, self._describe(error))
+            self._report(address, error)
         finally:
             self._address = 0
         return DONE
+
+    def _run_rule(self, address: int) -> None:
+        call = Call.from_address(address)
+        self._address, self._kind = address, call.kind
+        data = call.input[:call.n_input]
+        if self._kind > SOURCE:
+            self._run_hook(call.index, data)
+            return
+        rule = self._rules[self._kind][call.index]
+        answer = rule.method(self._instance, *rule.fields.read(_Reader(data)))
+        if rule.answer is not None:
+            raw = _put_at(f'the answer of {rule.name}()', rule.answer.codec, answer)
+            native.rule_answer(address, raw, len(raw))
+        elif answer is not None:
+            raise TypeError(f'{rule.name}() is declared "-> None", but returned {type(answer).__name__}')
+
+    def _report(self, address: int, error: BaseException) -> None:
+        why = self._describe(error)
+        if not self._in_node:
+            self.error = self.error or error
+        if isinstance(error, (MemoryError, RecursionError)):
+            native.rule_exhausted(address, isinstance(error, RecursionError), why)
+        elif isinstance(error, Exception) and not isinstance(error, _HOST_ERRORS):
+            native.rule_fail(address, why)
+        else:
+            native.rule_halt(address, why)
 
     def _run_hook(self, index: int, data: bytes) -> None:
         if self._kind == START:

@@ -1,0 +1,95 @@
+/* guard.h - ends a call that takes too long, uses too much memory, or crashes.
+ *
+ * A watchdog thread samples the call, so a call that behaves costs no system call. It counts its
+ * own ticks, so the time for which the process is suspended does not count. A call that is over a
+ * limit is ended by the first of these that works:
+ *
+ *   1. It returns, because it asks mk_guard_expired(), or its interpreter handles MK_GUARD_SIGNAL.
+ *   2. The signal's handler jumps out of it, if that is allowed and it is not inside a library.
+ *   3. The process restarts: it executes its command line again. So does a call that crashes.
+ *
+ * There is one guard in a process. It guards the calls of the thread that started it. */
+#ifndef INTERNAL_GUARD_H
+#define INTERNAL_GUARD_H
+
+#include <mosaik/bytes.h>
+#include <mosaik/error.h>
+
+#include <signal.h>
+#include <sys/types.h>
+
+#define MK_GUARD_SIGNAL SIGURG /* ignored by default, so a stray one does no harm */
+
+enum mk_guard_cause {
+    MK_GUARD_FINISHED,
+    MK_GUARD_TIME,
+    MK_GUARD_MEMORY,
+    MK_GUARD_STACK,
+    MK_GUARD_SIGNALED,
+    MK_GUARD_EXITED,
+    MK_GUARD_LEAKED, /* only for a restart: calls that were ended have left too much memory behind
+                      */
+};
+
+struct mk_guard_outcome {
+    enum mk_guard_cause cause;
+    int signo;      /* of MK_GUARD_SIGNALED */
+    bool expensive; /* it used over a tenth of a limit, not counting the factor */
+    bool jumped;    /* it did not return, so what it had allocated is lost */
+};
+
+struct mk_guard_limits {
+    uint64_t ms, bytes; /* bytes: by which the process's resident memory may grow */
+    uint32_t factor;    /* multiplies both; 0: the call is never ended for time or memory */
+    bool may_jump;      /* the call is compiled code of the main executable */
+};
+
+/** Starts the watchdog, and handles the signals of a crash. Those that no guarded call has caused
+ * act as before. command is what a restart executes, and is copied. `restarting` is called just
+ * before that, in a signal handler or on another thread. MK_EIO. */
+int mk_guard_start(const char *const *command, void (*restarting)(struct mk_guard_outcome why),
+                   struct mk_fault *reterr);
+/** Call it once SIGTERM and SIGINT have handlers. After either, the process exits where it would
+ * have restarted. */
+void mk_guard_respect_stop_signals(void);
+/** Has the guard been started by this thread, and is no call running? */
+bool mk_guard_is_ready(void);
+
+struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void (*call)(void *arg),
+                                      void *arg);
+
+/* These do nothing outside a call, and any thread may use them. */
+/** The limit that the call has exceeded, or MK_GUARD_FINISHED. */
+enum mk_guard_cause mk_guard_expired(void);
+/** Raises the call's limits. */
+void mk_guard_extend(uint64_t ns, uint64_t bytes);
+/** No jump happens between these two, which nest. mk_guard_release() may make the one that is due.
+ */
+void mk_guard_hold(void);
+void mk_guard_release(void);
+
+static inline void mk_guard_release_scope(const bool *scope)
+{
+    (void)scope;
+    mk_guard_release();
+}
+/** Holds until the enclosing block ends. */
+#define MK_GUARD_HOLD()                                                                   \
+    __attribute__((cleanup(mk_guard_release_scope), unused)) const bool mk_guard_scope_ = \
+        (mk_guard_hold(), true)
+
+struct mk_guard_child {
+    pid_t (*fork)(void); /* NULL: the C library's */
+    void (*call)(void *arg, struct mk_buf *result);
+    void *arg;
+};
+/** Makes the call in a child process without descriptors, which is killed at a limit. If it
+ * finishes, its result is appended to ret_result. MK_EIO: the child could not be started. */
+int mk_guard_call_in_child(struct mk_guard_outcome *ret, struct mk_buf *ret_result,
+                           const struct mk_guard_limits *limits, const struct mk_guard_child *child,
+                           struct mk_fault *reterr);
+
+/** The host's memory in bytes, or the limit of this process's cgroup if that is lower. */
+uint64_t mk_guard_host_memory(void);
+
+#endif

@@ -1,0 +1,193 @@
+"""Rules that do not finish, on real members: live_runaway.py PROGRAM CASE... Speaks TAP.
+
+PROGRAM is runaway.c, runaway.py or the Rust example `runaway`. The case `defaults` uses the default limits, prints how long
+each outage lasts, and needs 6 GiB."""
+import json
+import os
+import re
+import signal
+import sys
+import time
+
+from frame import PATIENCE, PROGRAM, facts, main, refused, run, until
+from live_bed import nodes
+from service_bed import Running, coalition_of, organism
+
+LIMITS = {'COALITION_RULES_TIME_MS': '1000', 'COALITION_RULES_QUERY_MS': '500', 'COALITION_RULES_MEMORY_MIB': '64'}
+IS_PYTHON = PROGRAM.endswith('.py')
+IS_RUST = os.path.basename(os.path.dirname(PROGRAM)) == 'examples'
+CAUSES = {'loop': 'time limit', 'block': 'time limit', 'read': 'time limit', 'deaf': 'time limit', 'grow': 'memory limit',
+          'crash': r'crashed \(', 'stack': 'overflowed the stack', 'exit': 'SystemExit' if IS_PYTHON else 'ended its process'}
+
+
+def words(up, call, how, role='runaway'):
+    return 'call', up.dir, role, call, json.dumps({'how': how}), '--timeout', int(PATIENCE)
+
+
+def answer(*args):
+    return facts(*words(*args)).get('answer')
+
+
+def configure(limits=LIMITS, **more):
+    for name in *LIMITS, 'RUNAWAY_UPGRADE':
+        os.environ.pop(name, None)
+    os.environ.update(limits, **more)
+
+
+def start(folder, keys='trust = "majority"'):
+    return Running(folder, organism(folder, 'runaway', 'runaway', keys=keys))
+
+
+def start_alone(folder):
+    peer = facts('key', 'new', os.path.join(folder, 'member.key'))['peer']
+    return start(folder, f'committee = ["{peer}@127.0.0.1:7701"]')
+
+
+def starts(up):
+    return sum(log.count(' listens on ') for _, log in up.logs())
+
+
+def count_logs(up, pattern):
+    return sum(bool(re.search(pattern, log)) for _, log in up.logs())
+
+
+def agree(up):
+    def applied():
+        return [n['components'][0].get('applied', 0) for n in nodes(up)]
+    newest = max(applied())
+    until(lambda: min(applied()) >= newest, 'every member to catch up')
+
+
+def survive(up, how):
+    """Returns the seconds from the bad command to the answer to the next one."""
+    count = answer(up, 'act', 'good')
+    agree(up)
+    before = time.monotonic()
+    refused(1, 'failed:', *words(up, 'act', how))
+    assert answer(up, 'act', 'good') == count + 1
+    seconds = time.monotonic() - before
+    assert answer(up, 'get', how) == 0, 'what the rule wrote must not count'
+    assert count_logs(up, f'Act.*{CAUSES[how]}') >= 3, how
+    return seconds
+
+
+def commands(folder):
+    """after a command that loops, crashes, or exhausts memory or stack, four members take the next write by themselves"""
+    configure()
+    with start(folder) as up:
+        assert len(up.members) == 4
+        survive(up, 'loop')
+        assert starts(up) == 4, 'a loop needs no restart'
+        for how in 'crash', 'grow', 'stack':
+            survive(up, how)
+        assert not up.ended, 'the supervisor must have had no part in it'
+        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+
+
+def rare_commands(folder):
+    """the same under the default trust for a command that blocks, exits, ignores the signal, or is killed"""
+    configure()
+    with start(folder, '') as up:
+        for how in 'block', 'exit', 'deaf':
+            survive(up, how)
+        assert not up.ended
+        refused(1, 'failed:', *words(up, 'act', 'kill'))
+        assert sum(m['starts'] >= 3 for m in up.members.values()) >= 2, 'one unexplained death must not count'
+        assert answer(up, 'act', 'after') == 1
+
+
+def timer_and_upgrade(folder):
+    """after a timer and an upgrade that loop, the next write succeeds, and so does the next timer"""
+    configure()
+    with start(folder) as up:
+        answer(up, 'later', 'loop')
+        until(lambda: count_logs(up, 'timer.*time limit') >= 3, 'the timer to be ended')
+        answer(up, 'later', 'good')
+        until(lambda: answer(up, 'get', 'good') == 1, 'the next timer')
+        assert answer(up, 'get', 'loop') == 0
+    configure(RUNAWAY_UPGRADE='grow')
+    with start(folder) as up:
+        until(lambda: count_logs(up, 'upgrade.*memory limit') >= 3, 'the upgrade to be ended')
+        assert answer(up, 'act', 'good') == 2
+        assert answer(up, 'get', 'grow') == 0
+        assert not up.ended
+
+
+def observed(folder):
+    """a composite skips an item on which its rule crashes, and goes on with the next"""
+    configure()
+    source = organism(folder, 'runaway', 'runaway')
+    stable_id = facts('organism', source)['stable_id']
+    operator = facts('key', 'new', os.path.join(folder, 'operator.key'))['peer']
+    observer = organism(folder, 'observer', 'observer', keys='trust = "majority"', content=(
+        f'members = [{{ stable_id = "{stable_id}", operator = "{operator}" }}]\n'
+        f'[[span.organism]]\nrole = "runaway"\nstable_id = "{stable_id}"'))
+    with coalition_of(folder, [source, observer]) as up:
+        for how in 'before', 'crash', 'after':
+            answer(up, 'emit', how)
+        until(lambda: answer(up, 'get', 'after', 'observer') == 1, 'the item after the bad one')
+        answer(up, 'emit', 'last')
+        until(lambda: answer(up, 'get', 'last', 'observer') == 1, 'a later item')
+        assert [answer(up, 'get', how, 'observer') for how in ('before', 'crash', 'after')] == [1, 0, 1]
+        assert count_logs(up, 'names.*crashed') >= 3
+        assert all(log.count('the node restarted') <= 1 for _, log in up.logs()), 'the item must not be sent again'
+
+
+def expect_refusal(up, query, how):
+    status, _, lines = run(*words(up, query, how))
+    assert status == 1 and re.search(f'failed: the query {query.title()} did not finish: .*{CAUSES[how]}', lines[0]), (how, lines)
+
+
+def queries(folder):
+    """a query that loops or blocks is refused by name; it runs once, restarts nobody, and writes go on"""
+    configure()
+    with start(folder) as up:
+        for count, how in enumerate(('loop', 'block', 'read'), 1):
+            expect_refusal(up, f'ask{count}', how)
+            assert answer(up, 'act', 'good') == count
+            assert answer(up, f'ask{count}', 'good') == count
+        until(lambda: count_logs(up, 'Ask1.*time limit'), 'the log to name the query')
+        assert starts(up) == 4
+
+
+def fatal_queries(folder):
+    """a query ends a member's process only once, and is then refused with the cause, or answered"""
+    configure()
+    with start_alone(folder) as up:
+        assert answer(up, 'act', 'good') == 1
+        run(*words(up, 'ask1', 'crash'))
+        until(lambda: count_logs(up, 'restarted after the query Ask1.*crashed'), 'the restart')
+        for how in 'crash', 'stack', 'grow', 'deaf':
+            if how != 'deaf' or not IS_RUST:
+                expect_refusal(up, 'ask1', how)
+        assert answer(up, 'ask1', 'good') == 1
+        assert starts(up) == 2 and not up.ended
+
+
+def ended_by_others(folder):
+    """a crash outside a rule ends the node, and a node that has restarted itself still dies with its supervisor"""
+    configure()
+    up = start_alone(folder).__enter__()
+    try:
+        member, = up.members
+        up.signal(member, signal.SIGABRT)
+        up.wait(lambda: up.members[member]['starts'] == 2, 'the supervisor to restart it')
+        assert up.ended[member] & 0x7f == signal.SIGABRT
+        run(*words(up, 'ask1', 'deaf'))
+        until(lambda: count_logs(up, 'restarted after the query Ask1.*time limit'), 'the watchdog to restart it')
+        assert answer(up, 'act', 'good') == 1
+        up.process.kill()
+        until(lambda: count_logs(up, r'node \w+ stops'), 'the node to stop')
+    finally:
+        up.stop()
+
+
+def defaults(folder):
+    """the default limits end a command that loops, crashes, or exhausts memory or stack"""
+    configure({})
+    with start(folder) as up:
+        for how in 'loop', 'crash', 'grow', 'stack':
+            print(f'# {how}: the next write was answered after {survive(up, how):.1f} s', flush=True)
+
+
+main(*(globals()[name] for name in sys.argv[2:]))

@@ -1,0 +1,432 @@
+/* guard.c - the watchdog thread and the signal handlers (internal/guard.h).
+ *
+ * The two threads agree through one word, which holds the number of the call and its flags. The
+ * watchdog sets a flag only by compare-and-swap, so it never marks a later call. It sends the
+ * signal under a lock that an expired call takes before it returns, so the signal never interrupts
+ * what the thread does afterwards. */
+#include "os/guard_parts.h"
+
+#include <internal/os.h>
+
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <setjmp.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define GUARD_RUNNING UINT64_C(1)
+#define GUARD_EXPENSIVE UINT64_C(2)
+#define GUARD_EXPIRED UINT64_C(4)
+#define GUARD_NEXT_CALL UINT64_C(8)
+
+#define GUARD_SECOND_TICKS (1000u / GUARD_TICK_MS)
+#define GUARD_LATE_MS 100u       /* of a tick's delay, no more than this counts */
+#define GUARD_GRACE_MS 2000u     /* for an expired call to end */
+#define GUARD_RETURN_MS 25u      /* for it to return by itself, before a jump */
+#define GUARD_REMIND_MS 100u     /* between signals to an interpreter */
+#define GUARD_SLACK (256u << 20) /* the least by which it may exceed its memory meanwhile */
+#define GUARD_STACK_BYTES (256u << 10)
+#define GUARD_FRAME_MAX (1u << 20) /* how far past the end of the stack an overflow may reach */
+
+static const int guard_crashes[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP};
+
+static struct {
+    /* Constant once it has started. */
+    bool started;
+    pthread_t caller;
+    void (*restarting)(struct mk_guard_outcome why);
+    void (*died)(struct mk_guard_outcome why);
+    uint64_t host_bytes, stack_bytes;
+    struct sigaction crash_actions[MK_COUNT(guard_crashes)], stop_actions[2];
+    /* The caller's, and its signal handlers'. */
+    sigjmp_buf exit;
+    uintptr_t frame;
+    volatile sig_atomic_t inside, holds, jump_due;
+    /* Shared. */
+    _Atomic uint64_t state, ns, bytes;
+    _Atomic uint32_t factor;
+    _Atomic enum mk_guard_cause cause;
+    atomic_bool may_jump, asleep, stopping;
+    pthread_mutex_t lock;
+    pthread_cond_t wake;
+} guard = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
+
+#define GUARD_GET(field) atomic_load_explicit(&guard.field, memory_order_relaxed)
+#define GUARD_SET(field, value) atomic_store_explicit(&guard.field, value, memory_order_relaxed)
+
+static void guard_restart(struct mk_guard_outcome why)
+{
+    static const char failure[] = "coalition: a rule did not finish, and the node cannot restart "
+                                  "itself; start it again\n";
+
+    (void)signal(MK_GUARD_SIGNAL, SIG_DFL);
+    guard.restarting(why);
+    if (!guard.stopping) {
+        mk_guard_restart();
+        (void)!write(STDERR_FILENO, failure, sizeof failure - 1);
+    }
+    _exit(EXIT_FAILURE);
+}
+
+/* --- the watchdog ----------------------------------------------------------------------------- */
+
+struct guard_watch {
+    uint64_t call, ns, resident; /* the call that it sees, for how long, and the memory before it */
+    unsigned idle_ticks;
+    /* After an expired call. */
+    uint64_t resident_before, leaked;
+    unsigned settle_ticks;
+    bool unsettled;
+};
+
+uint64_t mk_guard_tick(int fd, unsigned ms)
+{
+    const uint64_t before = mk_os_clock_ns();
+
+    (void)poll(&(struct pollfd){fd, POLLIN, 0}, 1, (int)ms);
+    return mk_min(mk_os_clock_ns() - before, (ms + GUARD_LATE_MS) * GUARD_NS_PER_MS);
+}
+
+static uint64_t guard_scale(uint64_t limit, uint32_t factor)
+{
+    return factor == 0 || limit > UINT64_MAX / factor ? UINT64_MAX : limit * factor;
+}
+
+static uint64_t guard_growth(const struct guard_watch *w)
+{
+    return mk_sub_sat(mk_guard_resident(getpid()), w->resident);
+}
+
+/* A larger factor must not hand the decision to the kernel, which may kill another process. */
+static uint64_t guard_memory_limit(const struct guard_watch *w, uint32_t factor)
+{
+    const uint64_t bytes = GUARD_GET(bytes), room = mk_sub_sat(guard.host_bytes, w->resident) / 2;
+
+    return factor == 0 ? UINT64_MAX : mk_min(guard_scale(bytes, factor), mk_max(room, bytes));
+}
+
+/* Returns when the call has ended. */
+static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t memory_limit)
+{
+    const uint64_t most = mk_add_sat(memory_limit, mk_max(memory_limit / 2, GUARD_SLACK));
+    const bool jumps = GUARD_GET(may_jump);
+    uint64_t signal_ns = jumps ? GUARD_RETURN_MS * GUARD_NS_PER_MS : 0;
+
+    for (uint64_t ns = 0; guard.state == state; ns += mk_guard_tick(-1, 1)) {
+        const bool hopeless = ns > GUARD_GRACE_MS * GUARD_NS_PER_MS || guard_growth(w) > most;
+
+        pthread_mutex_lock(&guard.lock);
+        if (guard.state == state && hopeless)
+            guard_restart((struct mk_guard_outcome){guard.cause});
+        if (guard.state == state && ns >= signal_ns) {
+            pthread_kill(guard.caller, MK_GUARD_SIGNAL);
+            signal_ns = jumps ? ns : ns + GUARD_REMIND_MS * GUARD_NS_PER_MS;
+        }
+        pthread_mutex_unlock(&guard.lock);
+    }
+}
+
+static void guard_check_call(struct guard_watch *w, uint64_t state)
+{
+    const uint32_t factor = GUARD_GET(factor);
+    const uint64_t growth = guard_growth(w), memory_limit = guard_memory_limit(w, factor);
+    uint64_t marked = state;
+
+    if (w->ns > GUARD_GET(ns) / 10 || growth > GUARD_GET(bytes) / 10)
+        marked |= GUARD_EXPENSIVE;
+    if (growth > memory_limit || w->ns > guard_scale(GUARD_GET(ns), factor)) {
+        guard.cause = growth > memory_limit ? MK_GUARD_MEMORY : MK_GUARD_TIME;
+        marked |= GUARD_EXPIRED;
+    }
+    if (!atomic_compare_exchange_strong(&guard.state, &state, marked) || !(marked & GUARD_EXPIRED))
+        return;
+    guard_end_call(w, marked, memory_limit);
+    if (!w->unsettled) {
+        w->unsettled = true;
+        w->resident_before = w->resident;
+        w->settle_ticks = GUARD_SECOND_TICKS;
+    }
+}
+
+/* Each call may grow from where the last one has left the process, so leaks must not add up. The
+ * wait lets the caller free what it can, and send its refusal. */
+static void guard_settle(struct guard_watch *w)
+{
+    mk_guard_trim();
+    w->unsettled = false;
+    w->leaked += mk_sub_sat(mk_guard_resident(getpid()), w->resident_before);
+    if (w->leaked > mk_max(GUARD_GET(bytes) / 2, GUARD_SLACK))
+        guard_restart((struct mk_guard_outcome){MK_GUARD_LEAKED});
+}
+
+static void guard_sleep(uint64_t state)
+{
+    pthread_mutex_lock(&guard.lock);
+    guard.asleep = true;
+    while (guard.state == state)
+        pthread_cond_wait(&guard.wake, &guard.lock);
+    guard.asleep = false;
+    pthread_mutex_unlock(&guard.lock);
+}
+
+static void *guard_watch(void *arg)
+{
+    struct guard_watch w = {0};
+
+    (void)arg;
+    for (;;) {
+        const uint64_t state = guard.state, call = state / GUARD_NEXT_CALL;
+        const bool running = state & GUARD_RUNNING;
+
+        w.idle_ticks = running || call != w.call ? 0 : w.idle_ticks + 1;
+        w.settle_ticks -= w.settle_ticks > 0;
+        if (running && call == w.call) {
+            guard_check_call(&w, state);
+        } else if (running) {
+            w.ns = 0;
+            w.resident = mk_guard_resident(getpid());
+        } else if (w.unsettled && w.settle_ticks == 0) {
+            guard_settle(&w);
+        } else if (!w.unsettled && w.idle_ticks > GUARD_SECOND_TICKS / 4) {
+            guard_sleep(state);
+            continue;
+        }
+        w.call = call;
+        w.ns += mk_guard_tick(-1, GUARD_TICK_MS);
+    }
+    return NULL;
+}
+
+/* --- signals ---------------------------------------------------------------------------------- */
+
+static bool guard_is_in_call(void)
+{
+    return pthread_equal(pthread_self(), guard.caller) && guard.inside;
+}
+
+static void guard_interrupted(int signo, siginfo_t *info, void *context)
+{
+    (void)signo;
+    (void)info;
+    if (!guard_is_in_call() || !(guard.state & GUARD_EXPIRED) || !GUARD_GET(may_jump))
+        return;
+    guard.jump_due = true;
+    if (guard.holds == 0 && mk_guard_context_is_safe(context))
+        siglongjmp(guard.exit, 1);
+}
+
+/* False if there was no handler before ours. */
+static bool guard_pass_on(const struct sigaction *before, int signo, siginfo_t *info, void *context)
+{
+    if (before->sa_handler == SIG_DFL || before->sa_handler == SIG_IGN)
+        return false;
+    if (before->sa_flags & SA_SIGINFO)
+        before->sa_sigaction(signo, info, context);
+    else
+        before->sa_handler(signo);
+    return true;
+}
+
+static void guard_crashed(int signo, siginfo_t *info, void *context)
+{
+    const bool sent = info->si_code == SI_USER && info->si_pid != getpid();
+    size_t i = 0;
+
+    if (guard_is_in_call() && !sent) {
+        const bool overflow = (signo == SIGSEGV || signo == SIGBUS) && info->si_code > 0 &&
+                              guard.frame - (uintptr_t)info->si_addr < guard.stack_bytes;
+
+        guard.inside = false;
+        guard.died((struct mk_guard_outcome){overflow ? MK_GUARD_STACK : MK_GUARD_SIGNALED, signo});
+    }
+    while (guard_crashes[i] != signo)
+        i++;
+    if (!guard_pass_on(&guard.crash_actions[i], signo, info, context)) {
+        sigaction(signo, &guard.crash_actions[i], NULL);
+        (void)raise(signo); /* it is delivered when this handler returns */
+    }
+}
+
+static void guard_exiting(void)
+{
+    if (guard_is_in_call()) {
+        guard.inside = false;
+        guard.died((struct mk_guard_outcome){MK_GUARD_EXITED});
+    }
+}
+
+static void guard_stopped(int signo, siginfo_t *info, void *context)
+{
+    guard.stopping = true;
+    guard_pass_on(&guard.stop_actions[signo == SIGINT], signo, info, context);
+}
+
+void mk_guard_respect_stop_signals(void)
+{
+    struct sigaction stop = {.sa_sigaction = guard_stopped, .sa_flags = SA_SIGINFO | SA_RESTART};
+
+    if (!guard.started)
+        return;
+    sigfillset(&stop.sa_mask);
+    sigaction(SIGTERM, &stop, &guard.stop_actions[0]);
+    sigaction(SIGINT, &stop, &guard.stop_actions[1]);
+}
+
+/* The thread delivers a pending signal before this returns. */
+static void guard_unblock(void)
+{
+    sigset_t set;
+
+    sigemptyset(&set);
+    sigaddset(&set, MK_GUARD_SIGNAL);
+    pthread_sigmask(SIG_UNBLOCK, &set, NULL);
+}
+
+static void guard_handle_signals(void)
+{
+    static char stack[GUARD_STACK_BYTES];
+    const struct sigaction interrupt = {.sa_sigaction = guard_interrupted, .sa_flags = SA_SIGINFO};
+    struct sigaction crash = {.sa_sigaction = guard_crashed, .sa_flags = SA_SIGINFO | SA_ONSTACK};
+    struct sigaction before;
+
+    sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL);
+    sigemptyset(&crash.sa_mask);
+    sigaddset(&crash.sa_mask, MK_GUARD_SIGNAL);
+    for (size_t i = 0; i < MK_COUNT(guard_crashes); i++)
+        sigaction(guard_crashes[i], &crash, &guard.crash_actions[i]);
+    sigaction(MK_GUARD_SIGNAL, NULL, &before);
+    if (before.sa_handler == SIG_DFL || before.sa_handler == SIG_IGN) /* else an interpreter's */
+        sigaction(MK_GUARD_SIGNAL, &interrupt, NULL);
+    guard_unblock();
+    (void)atexit(guard_exiting);
+}
+
+/* --- starting, and calls ---------------------------------------------------------------------- */
+
+static int guard_start_thread(void)
+{
+    pthread_attr_t attributes;
+    sigset_t all, before;
+    pthread_t thread;
+    int error;
+
+    pthread_attr_init(&attributes);
+    pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
+    pthread_attr_setstacksize(&attributes, GUARD_STACK_BYTES);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    error = pthread_create(&thread, &attributes, guard_watch, NULL);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_attr_destroy(&attributes);
+    return error;
+}
+
+int mk_guard_start(const char *const *command, void (*restarting)(struct mk_guard_outcome why),
+                   struct mk_fault *reterr)
+{
+    struct rlimit stack = {0};
+    int error;
+
+    getrlimit(RLIMIT_STACK, &stack);
+    guard.stack_bytes = mk_min(stack.rlim_cur, UINT32_MAX) + GUARD_FRAME_MAX;
+    guard.host_bytes = mk_guard_host_memory();
+    guard.caller = pthread_self();
+    guard.restarting = restarting;
+    guard.died = guard_restart;
+    mk_guard_restart_prepare(command);
+    mk_guard_memory_prepare();
+    mk_guard_context_prepare();
+    error = guard_start_thread();
+    if (error != 0)
+        return mk_fault(reterr, MK_EIO, "the watchdog's thread cannot start: %s", strerror(error));
+    guard_handle_signals();
+    guard.started = true;
+    return 0;
+}
+
+bool mk_guard_is_ready(void)
+{
+    return guard.started && pthread_equal(pthread_self(), guard.caller) && !guard.inside;
+}
+
+/* False after a jump. */
+static bool guard_enter(void (*call)(void *arg), void *arg)
+{
+    guard.frame = (uintptr_t)__builtin_frame_address(0);
+    guard.holds = guard.jump_due = 0;
+    if (sigsetjmp(guard.exit, 0) != 0) {
+        guard.inside = false;
+        return false;
+    }
+    guard.inside = true;
+    call(arg);
+    guard.inside = false;
+    return true;
+}
+
+struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void (*call)(void *arg),
+                                      void *arg)
+{
+    const uint64_t idle = GUARD_GET(state) + GUARD_NEXT_CALL;
+    struct mk_guard_outcome outcome = {0};
+    uint64_t state;
+
+    GUARD_SET(ns, limits->ms * GUARD_NS_PER_MS);
+    GUARD_SET(bytes, limits->bytes);
+    GUARD_SET(factor, limits->factor);
+    GUARD_SET(may_jump, limits->may_jump);
+    guard.state = idle | GUARD_RUNNING;
+    if (guard.asleep) {
+        pthread_mutex_lock(&guard.lock);
+        pthread_cond_signal(&guard.wake);
+        pthread_mutex_unlock(&guard.lock);
+    }
+    outcome.jumped = !guard_enter(call, arg);
+    state = atomic_exchange(&guard.state, idle);
+    outcome.expensive = state & GUARD_EXPENSIVE;
+    if (state & GUARD_EXPIRED) {
+        outcome.cause = guard.cause;
+        pthread_mutex_lock(&guard.lock);
+        pthread_mutex_unlock(&guard.lock);
+        guard_unblock();
+    }
+    return outcome;
+}
+
+void mk_guard_call_unwatched(void (*call)(void *arg), void *arg,
+                             void (*died)(struct mk_guard_outcome why))
+{
+    guard.died = died;
+    guard_enter(call, arg);
+}
+
+enum mk_guard_cause mk_guard_expired(void)
+{
+    return guard_is_in_call() && (guard.state & GUARD_EXPIRED) ? guard.cause : MK_GUARD_FINISHED;
+}
+
+void mk_guard_extend(uint64_t ns, uint64_t bytes)
+{
+    if (!guard_is_in_call())
+        return;
+    GUARD_SET(ns, GUARD_GET(ns) + ns);
+    GUARD_SET(bytes, GUARD_GET(bytes) + bytes);
+}
+
+void mk_guard_hold(void)
+{
+    if (guard_is_in_call())
+        guard.holds++;
+    atomic_signal_fence(memory_order_seq_cst);
+}
+
+void mk_guard_release(void)
+{
+    atomic_signal_fence(memory_order_seq_cst);
+    if (guard_is_in_call() && --guard.holds == 0 && guard.jump_due)
+        siglongjmp(guard.exit, 1);
+}
