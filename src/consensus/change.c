@@ -14,7 +14,8 @@
 
 #define NEARLY 64u /* entries that a voter may be behind when a change is proposed */
 
-bool mk_consensus_tell_commit(struct mk_consensus *c, uint64_t id, uint64_t now_ms)
+/* has: the server holds the log up to there, or will when this message arrives. */
+static bool change_send_commit(struct mk_consensus *c, uint64_t id, uint64_t has, uint64_t now_ms)
 {
     uint64_t commit, term;
     struct mk_message *m;
@@ -23,7 +24,7 @@ bool mk_consensus_tell_commit(struct mk_consensus *c, uint64_t id, uint64_t now_
         return false;
     commit = mk_consensus_commit(c);
     term = mk_log_term(&c->log, commit);
-    if (id == c->o.id || term == 0 || mk_consensus_match(c, id) < commit)
+    if (id == c->o.id || term == 0 || has < commit)
         return false;
     m = mk_core_message(c, MK_MSG_APPEND, id);
     m->index = commit;
@@ -31,6 +32,21 @@ bool mk_consensus_tell_commit(struct mk_consensus *c, uint64_t id, uint64_t now_
     m->commit = commit;
     m->n = 0;
     return true;
+}
+
+bool mk_consensus_tell_commit(struct mk_consensus *c, uint64_t id, uint64_t now_ms)
+{
+    return change_send_commit(c, id, mk_consensus_match(c, id), now_ms);
+}
+
+bool mk_consensus_offer_commit(struct mk_consensus *c, uint64_t id, uint64_t now_ms)
+{
+    uint64_t has = mk_consensus_match(c, id);
+
+    for (unsigned i = 0; i < c->n_flows; i++)
+        if (c->flows[i].id == id && !c->flows[i].probing)
+            has = mk_max(has, c->flows[i].sent);
+    return change_send_commit(c, id, has, now_ms);
 }
 
 int mk_consensus_submit(struct mk_consensus *c, uint64_t *ret_first, struct mk_blob **blobs,

@@ -223,6 +223,8 @@ int mk_consensus_transfer(struct mk_consensus *c, uint64_t id, uint64_t now_ms);
 /** A leader sends a server the commit index, in an AppendEntries without entries. False: the server
  * is not known to hold all that is committed. A read's round does not carry that index. */
 bool mk_consensus_tell_commit(struct mk_consensus *c, uint64_t id, uint64_t now_ms);
+/** The same, also to a server that was sent those entries and has not acknowledged them yet. */
+bool mk_consensus_offer_commit(struct mk_consensus *c, uint64_t id, uint64_t now_ms);
 /** Proposes the next configuration: one server added, removed, or with another role.
  * MK_ENOTLEADER; MK_EINVALID: not one step from the present one; MK_EFULL: not now
  * (a change is pending, nothing of this term is committed, or a new voter or a majority of the new

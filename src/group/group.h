@@ -212,6 +212,9 @@ const struct mk_acl_composition *mk_group_acl(const struct mk_group *g); /* lent
 struct mk_sighting;
 /** mk_host_sealed() of mosaik/distrust.h. */
 bool mk_group_sealed(struct mk_group *g, struct mk_sighting *s, struct mk_bytes fact);
+/** Might the present state rest on an input that will be skipped, or on a skip that is not
+ * decided? It is then shown to no client or driver. The watches hear when that ends. */
+bool mk_group_withholds(const struct mk_group *g);
 /** How many members of the present roster sign a certificate. */
 size_t mk_group_quorum(const struct mk_group *g);
 const struct mk_roster *mk_group_roster(const struct mk_group *g);

@@ -112,6 +112,9 @@ struct mk_member {
     struct mk_member_results results; /* results.c */
     struct mk_disk_report report;     /* reports.c: its last one */
     uint64_t report_ns;
+    uint8_t stance; /* stances.c: enum mk_stance_kind; ASKS: it has not replied */
+    uint64_t stance_ns;
+    uint64_t ballot_ns;               /* doubts.c: no other ballot of it is logged before */
     struct mk_tracked_write *tracked; /* censorship.c: a write that it finds overdue, or NULL */
     struct mk_peer complains_of;
     uint64_t complains_until_ns;
@@ -195,6 +198,7 @@ enum mk_where {
     MK_PENDING_QUEUED,    /* we lead: goes with the next batch */
     MK_PENDING_PROPOSED,  /* in our log */
     MK_PENDING_FORWARDED, /* the leader has it */
+    MK_PENDING_HELD,      /* applied here, but the answer waits (mk_group_withholds()) */
 };
 
 struct mk_pending {
@@ -211,6 +215,7 @@ struct mk_pending {
     bool is_signed;  /* a Write, under its name (mk_write_name()) */
     uint64_t end_ms; /* the latest of its commands; 0: it is a barrier */
     struct mk_sent sent;
+    struct mk_held_answer *held; /* NULL: none */
 };
 
 struct mk_waiter *mk_waiter_new(enum mk_waiter_kind kind, uint64_t id, bool certified);
@@ -228,6 +233,10 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
 int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *write,
                           struct mk_waiter **waiters, size_t n);
 void mk_pending_written(struct mk_group *g, const struct mk_applied *a);
+/** Gives the held answers that may be given now. */
+void mk_pending_answer_held(struct mk_group *g);
+/** The state is rewound, so those commands find their way anew. */
+void mk_pending_forget_held(struct mk_group *g);
 /** Time or admissions have changed: Writes that were held may go on, or be turned away. */
 void mk_pending_release(struct mk_group *g);
 /** The leader answered a forwarded one. */
@@ -276,6 +285,8 @@ void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *
 bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns);
 void mk_exec_init(struct mk_group *g);
 void mk_exec_close(struct mk_group *g);
+/** Every client is told to find another member. */
+void mk_exec_dismiss(struct mk_group *g, const char *detail);
 /** What is known of a peer changed: its conversations are judged again in the next turn. */
 void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer);
 void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
@@ -360,6 +371,8 @@ void mk_heads_interest(struct mk_group *g, unsigned surface, int more);
 void mk_heads_turn(struct mk_group *g);
 void mk_heads_replaced(struct mk_group *g); /* a snapshot was installed */
 void mk_heads_epoch(struct mk_group *g);    /* a new epoch began: the heads of the old one go */
+/** The state was taken back from that index. */
+void mk_heads_rewound(struct mk_group *g, uint64_t index);
 /** Entries up to index come from an earlier life or from a snapshot. */
 void mk_heads_start_after(struct mk_group *g, uint64_t index);
 /** There are more slots than before. */
@@ -534,6 +547,7 @@ void mk_mend_turn(struct mk_group *g);
 void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *o);
 uint64_t mk_mend_deadline(const struct mk_group *g);
 /* rollback.c */
+struct mk_filling;
 uint64_t mk_rollback_open(struct mk_group *g); /* the commit index that is stored; 0: none */
 void mk_rollback_writing(struct mk_group *g);  /* entries are about to be stored */
 void mk_rollback_check(struct mk_group *g,
@@ -541,7 +555,7 @@ void mk_rollback_check(struct mk_group *g,
 /** A snapshot was fetched from that Raft id. true: it is of another history, and the member stops.
  */
 bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t index,
-                                  const struct mk_surfaces *s);
+                                  const struct mk_filling *f);
 void mk_rollback_erase(struct mk_group *g); /* from the store: the log is dropped */
 void mk_rollback_close(struct mk_group *g);
 /* snap_take.c */
@@ -588,7 +602,6 @@ void mk_snap_fetch_stop(struct mk_group *g);
 void mk_snap_stalled(struct mk_group *g); /* part of the turn */
 uint64_t mk_snap_deadline(const struct mk_group *g);
 /* snap_load.c */
-struct mk_filling;
 bool mk_snap_handle_get(const struct mk_snapshot_meta *m, struct mk_snap_info *ret);
 /** Reads the file of that index into the next state. */
 int mk_snap_fill(struct mk_group *g, uint64_t index, struct mk_filling **ret,

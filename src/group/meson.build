@@ -20,6 +20,8 @@ mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/found.c', 'rost
   'roster/lineage.c', 'roster/members.c', 'roster/operate.c', 'roster/prepare.c', 'roster/reseat.c',
   'roster/fork.c', 'roster/reserved.c', 'roster/standby.c', 'roster/unlisted.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'snapshots/snap_carry.c')
+mosaik_src += files('skips/completed.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/settle.c',
+  'skips/stances.c')
 mosaik_src += files('snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapshots/snap_give.c',
   'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')
 mosaik_src += files('transport/admission.c', 'transport/beat.c', 'transport/dispatch.c', 'transport/hub.c',

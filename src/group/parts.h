@@ -151,10 +151,11 @@ struct mk_drive_part {
     struct mk_store_wait held_wait;
     bool held_waiting;
     struct mk_list persists;
-    uint64_t persisted_ns; /* when entries last became durable here */
-    bool busy;             /* something was written or sent in this turn */
-    uint64_t nudge_ns;     /* tell followers of the commit then; 0: no need */
-    uint64_t n_forgot;     /* how often a follower had lost what it acknowledged */
+    uint64_t persisted_ns;            /* when entries last became durable here */
+    bool busy;                        /* something was written or sent in this turn */
+    uint64_t nudge_ns;                /* tell followers of the commit then; 0: no need */
+    uint64_t told_term, committed_ns; /* of the last commit, as the leader */
+    uint64_t n_forgot;                /* how often a follower had lost what it acknowledged */
     struct mk_buf scratch;
 };
 
@@ -224,6 +225,7 @@ struct mk_pending_part {
     size_t bytes;
     uint64_t old_ns;
     uint64_t n_answered;
+    unsigned n_held; /* whose answers wait */
     bool reroute;
     bool has_proposed; /* a command, since this process started */
 };
@@ -352,6 +354,8 @@ struct mk_results_part {
     uint64_t lsn; /* of the last record */
     struct mk_store_wait wait;
     uint64_t change_epoch, change_index; /* the record that a roster change waits for */
+    uint64_t proposed_at;                /* the last entry that began an epoch */
+    struct mk_store_wait ready_wait;     /* for the first point that may not be reported yet */
 };
 
 /** What one other member has reported. */
@@ -381,6 +385,52 @@ struct mk_recorded_part {
     bool stops;
     char place[MK_PLACE_TEXT]; /* of the difference for which it stops */
     struct mk_store_wait wait;
+};
+
+/** This member's vote to skip an input. */
+struct mk_doubts_part {
+    struct mk_skip_ballot ballot; /* the last that it has signed; all zero: none */
+    bool open;                    /* that may still count */
+    uint64_t ended_at;            /* the entry from which on it does not; 0: none is applied */
+    uint64_t lsn;                 /* of the fact */
+    struct mk_store_wait wait;
+    uint64_t signed_ns, send_ns;
+    struct mk_run_place place; /* the first doubt, unless since_ns is 0 */
+    uint64_t since_ns, ask_ns;
+    uint64_t seen;        /* the last entry that the state was shown ahead */
+    uint64_t unseated_at; /* the last entry in doubt at which this disk had no seat */
+    uint64_t final_at;    /* the last decision that is known to be final */
+    bool blocked;         /* the next entry is a roster change */
+    bool lags;            /* the first doubt will not be skipped, and the next attempt must wait */
+    bool other_code;      /* than that which abandoned the stored runs */
+};
+
+/** The entry up to which this member has completed every run that was not skipped. */
+struct mk_completed_part {
+    uint64_t index, stored;
+    uint64_t lsn;
+};
+
+/** Questions about an abandoned run, and what this member may have shown of its state. */
+struct mk_stances_part {
+    struct mk_run_stance asked;
+    uint64_t asked_ns;
+    uint64_t started_with; /* the end of the log when this process opened it */
+    uint64_t shown;        /* the last entry whose state this process may have shown */
+    uint64_t promised;     /* it shows nothing until the results up to there are agreed */
+    bool withheld;         /* in the last turn */
+};
+
+/** Applying the log again. */
+struct mk_rewind_part {
+    uint64_t until; /* where the state was */
+};
+
+/** Bringing the log to rest before a roster change. */
+struct mk_settle_part {
+    uint64_t until_ns; /* commands wait until then */
+    uint64_t check;    /* the index of the Check that was proposed for it */
+    uint64_t last;     /* the end of the log when a Propose was allowed */
 };
 
 /** Seals, where a minority may lie. */
@@ -570,6 +620,7 @@ struct mk_group {
     bool adopted; /* the log named no machine; ours is recorded there now (written.h) */
     struct {      /* as in struct mk_group_options */
         bool found, join, gathers;
+        bool skips; /* the machine's `skips_inputs` */
         unsigned election_ms, heartbeat_ms, lease_ms, quiet_ms, uncured;
         uint64_t snapshot_entries;
         unsigned trailing; /* entries that are kept below a snapshot */
@@ -620,6 +671,11 @@ struct mk_group {
     struct mk_results_part results;
     struct mk_recorded_part recorded;
     struct mk_conflicts *conflicts; /* NULL: it has met none */
+    struct mk_doubts_part doubts;
+    struct mk_completed_part completed;
+    struct mk_stances_part stances;
+    struct mk_rewind_part rewind;
+    struct mk_settle_part settle;
     struct mk_seals_part seals;
     struct mk_withheld_part withheld;
     struct mk_rejoin_part rejoin;

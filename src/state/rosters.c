@@ -338,7 +338,7 @@ void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk
 {
     enum mk_trust_rule takes = MK_TRUST_ALL;
 
-    if (roster_check_proposal(s, p, &takes, NULL) != 0) {
+    if (!mk_state_is_settled_for(s, s->index) || roster_check_proposal(s, p, &takes, NULL) != 0) {
         ret->refused = true;
         return;
     }

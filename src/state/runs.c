@@ -63,12 +63,19 @@ void mk_state_add_note(struct mk_state *s, const struct mk_run_note *note)
     *runs_note(s, note->id) = *note;
 }
 
-void mk_state_retry(struct mk_state *s, const struct mk_run_place *p)
+void mk_state_retry(struct mk_state *s, const struct mk_doubt *d)
 {
-    struct mk_run_note *note = runs_note(s, runs_id_of(p));
+    struct mk_run_note *note = runs_note(s, runs_id_of(&d->place));
 
-    note->id.attempt++;
+    note->id.attempt = d->attempt + 1;
     note->abandoned = false;
+    if (d->foreseen != 0)
+        note->false_hint = d->foreseen;
+}
+
+void mk_state_forget_notes(struct mk_state *s)
+{
+    mk_buf_done(&s->runs.notes);
 }
 
 void mk_state_recall(struct mk_state *s, uint64_t completed, uint64_t recorded)

@@ -64,7 +64,8 @@ const struct mk_run_note *mk_state_note(const struct mk_state *s, const struct m
 /** Adds a note of an earlier process; copied. */
 void mk_state_add_note(struct mk_state *s, const struct mk_run_note *note);
 /** After the next rewind that run is started again, as the next attempt. */
-void mk_state_retry(struct mk_state *s, const struct mk_run_place *p);
+void mk_state_retry(struct mk_state *s, const struct mk_doubt *d);
+void mk_state_forget_notes(struct mk_state *s);
 
 const char *mk_run_cause_name(enum mk_run_cause c); /* "time", "memory", "stack", "crash", "halt" */
 

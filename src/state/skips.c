@@ -199,10 +199,14 @@ bool mk_state_skips_inputs(const struct mk_state *s)
     return mk_machine_innermost(s->machine)->ops->skips_inputs;
 }
 
+bool mk_state_takes_ballots(const struct mk_state *s)
+{
+    return s->level >= MK_PROTOCOL_SKIPS && mk_state_skips_inputs(s);
+}
+
 void mk_apply_ballot(struct mk_state *s, const struct mk_skip_ballot *b, struct mk_applied *ret)
 {
-    ret->refused = s->level < MK_PROTOCOL_SKIPS || !mk_state_skips_inputs(s) ||
-                   !mk_skip_ballot_is_signed(b, &s->deployment) ||
+    ret->refused = !mk_state_takes_ballots(s) || !mk_skip_ballot_is_signed(b, &s->deployment) ||
                    !mk_tally_count(&s->tally, s, s->index, b);
     if (mk_tally_decided(&s->tally, s->index) != NULL)
         mk_runs_decided(s, mk_tally_decided(&s->tally, s->index));
@@ -210,8 +214,8 @@ void mk_apply_ballot(struct mk_state *s, const struct mk_skip_ballot *b, struct 
 
 bool mk_state_needs_settled(const struct mk_state *s)
 {
-    return s->level >= MK_PROTOCOL_SKIPS && mk_state_skips_inputs(s) &&
-           mk_state_tolerates_liars(s) && !MK_PLANTED(UNSETTLED_CHANGE);
+    return mk_state_takes_ballots(s) && mk_state_tolerates_liars(s) &&
+           !MK_PLANTED(UNSETTLED_CHANGE);
 }
 
 /* A quorum has sealed a state hash just before this entry, so it has no doubt up to there. */

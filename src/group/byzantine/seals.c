@@ -18,6 +18,7 @@
 #include "group/certificates/results.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
 #include "base/planted.h"
 #include "collections/signatures.h"
 
@@ -326,7 +327,7 @@ static bool seals_point_of(struct mk_group *g, const struct mk_applied *a, struc
 
     if (a->epoch)
         return mk_change_end(draft, ret);
-    if (draft != NULL ? !a->first_seat : !a->marked)
+    if ((draft != NULL ? !a->first_seat : !a->marked) || (a->check && mk_state_in_doubt(g->st)))
         return false;
     mk_state_point(g->st, a->check, ret);
     return true;
@@ -378,6 +379,11 @@ static void seals_drop_all(struct mk_group *g)
     mk_withheld_clear(g);
     g->seals.marked = g->seals.waits_ns = g->seals.command = 0;
     mk_sightings_void(g);
+}
+
+void mk_seals_rewound(struct mk_group *g)
+{
+    seals_drop_all(g);
 }
 
 void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)

@@ -20,6 +20,7 @@ uint64_t mk_seals_floor(const struct mk_group *g);
 void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t bytes);
 /** The state is that of a snapshot with these seals, which were verified. */
 void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s);
+void mk_seals_rewound(struct mk_group *g); /* the state was taken back */
 void mk_seals_turn(struct mk_group *g);
 void mk_seals_greet(struct mk_group *g, struct mk_member *m);
 void mk_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_log_seals *seals);

@@ -12,6 +12,8 @@ bool mk_group_sealed(struct mk_group *g, struct mk_sighting *s, struct mk_bytes 
     const uint64_t history = g->sightings.histories + 1; /* so that a new sighting is of none */
     struct mk_id hash;
 
+    if (mk_group_withholds(g))
+        return false;
     /* A log from before the trust was taken is the leader's word, and is never sealed. */
     if (!mk_state_tolerates_liars(g->st))
         return !mk_trusted_doubts(g);

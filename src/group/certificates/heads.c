@@ -530,6 +530,15 @@ void mk_heads_replaced(struct mk_group *g)
     mk_heads_start_after(g, mk_state_index(g->st));
 }
 
+/* A certificate that is ahead of the state has no use until the next one. */
+void mk_heads_rewound(struct mk_group *g, uint64_t index)
+{
+    mk_heads_replaced(g);
+    mk_heads_start_after(g, index);
+    for (unsigned i = 0; i <= mk_state_surfaces(g->st)->n; i++)
+        g->heads.surfaces[i].has_certificate = false;
+}
+
 void mk_heads_start_after(struct mk_group *g, uint64_t index)
 {
     g->heads.caught_up = index;

@@ -11,6 +11,7 @@
 
 #include "group/byzantine/seals.h"
 #include "group/certificates/record.h"
+#include "group/skips/doubts.h"
 
 #include <internal/code.h>
 
@@ -153,7 +154,13 @@ void mk_recorded_open(struct mk_group *g)
     recorded_load_trail(g);
     if (!recorded_load(g, &r->own, FACT_SIGNED))
         recorded_adopt(g, mk_rollback_released_tips(g));
-    r->until = mk_max(r->own.index, r->outvoted.index);
+    mk_recorded_rewind(g);
+}
+
+void mk_recorded_rewind(struct mk_group *g)
+{
+    g->recorded.until = mk_max(g->recorded.own.index, g->recorded.outvoted.index);
+    g->recorded.equal = (struct mk_activity){0};
 }
 
 /* Every result is sampled at first. Later samples keep the average distance, and a full trail loses
@@ -190,6 +197,7 @@ void mk_recorded_erase(struct mk_group *g)
     mk_store_put(g->disk, NULL, FACT_SIGNED, MK_BYTES(NULL, 0));
     mk_store_put(g->disk, NULL, FACT_OUTVOTED, MK_BYTES(NULL, 0));
     mk_store_put(g->disk, NULL, FACT_TRAIL, MK_BYTES(NULL, 0));
+    mk_doubts_erase(g);
 }
 
 void mk_recorded_close(struct mk_group *g)
@@ -224,7 +232,7 @@ static enum recorded_finding recorded_compare(const struct mk_group *g)
     size_t n;
     const struct mk_result_sample *v = recorded_trail(g, &n);
 
-    if (index > g->recorded.until)
+    if (index > g->recorded.until || mk_state_in_doubt(g->st))
         return RECORDED_NOTHING;
     if (recorded_differs(g, &g->recorded.own) || recorded_differs(g, &g->recorded.outvoted))
         return RECORDED_OTHER;

@@ -15,6 +15,7 @@
 
 #include "base/planted.h"
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
 #include "state/requests.h"
 
 #include <stdio.h>
@@ -34,6 +35,8 @@ struct results_point {
     bool repeats;          /* no rule has run since the point before it, and nothing has changed */
     bool storing;          /* a record that stands for it may not be durable yet */
     uint64_t lsn;
+    bool noted;         /* ready_lsn is known */
+    uint64_t ready_lsn; /* that must be durable before it is reported (completed.c) */
 };
 
 static struct results_point *results_points(const struct mk_group *g, size_t *ret_n)
@@ -61,6 +64,27 @@ static void results_drop_points(struct mk_group *g, size_t n)
     mk_buf_drop_front(&g->results.points, n * sizeof(struct results_point));
 }
 
+/* A new disk first catches up with its Seat, since the old one may have voted. */
+static bool results_are_withheld(const struct mk_group *g)
+{
+    const struct mk_peer *self = mk_net_self(g->net);
+
+    return mk_recorded_pending(g) || mk_doubts_any(g) ||
+           (mk_state_ran_at(g->st) != 0 && mk_roster_has(mk_state_roster(g->st), self) &&
+            mk_state_seat(g->st, self) != g->found.raft_id);
+}
+
+/* The first points, which may be reported and counted. */
+static const struct results_point *results_ready_points(const struct mk_group *g, size_t *ret_n)
+{
+    const struct results_point *v = results_points(g, ret_n);
+
+    while (*ret_n > 0 &&
+           (!v[*ret_n - 1].noted || v[*ret_n - 1].ready_lsn > mk_store_durable(g->store)))
+        --*ret_n;
+    return v;
+}
+
 /* --- reports ---------------------------------------------------------------------------------- */
 
 static bool results_speaks(const struct mk_member *m)
@@ -75,6 +99,13 @@ static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
            (mk_group_leads(g) || to == mk_member_leader(g) || mk_state_tolerates_liars(g->st));
 }
 
+/* Could a quorum skip an input that the leader and one follower have completed? Then that follower
+ * presumes nothing, and waits for the leader to say that it has a quorum. */
+static bool results_need_word(const struct mk_group *g)
+{
+    return g->options.skips && mk_state_roster(g->st)->peers.n >= mk_group_quorum(g) + 2;
+}
+
 static void results_send(struct mk_member *m, const struct results_point *p,
                          enum mk_result_kind kind)
 {
@@ -85,7 +116,8 @@ static void results_send(struct mk_member *m, const struct results_point *p,
     if (m->i == m->g->members.self || !results_speaks(m))
         return;
     if (kind == MK_RESULT_DIFFERS ||
-        (kind == MK_RESULT_OWN && !p->repeats && results_is_urgent(m->g, m)))
+        (!p->repeats && (kind == MK_RESULT_OWN || results_need_word(m->g)) &&
+         results_is_urgent(m->g, m)))
         mk_member_send(m, &msg);
     else
         mk_member_send_late(m, &msg);
@@ -95,7 +127,7 @@ static void results_send(struct mk_member *m, const struct results_point *p,
 static void results_send_points(struct mk_member *m, uint64_t after)
 {
     size_t n;
-    const struct results_point *v = results_points(m->g, &n);
+    const struct results_point *v = results_ready_points(m->g, &n);
 
     for (size_t i = 0; i < n; i++)
         if (v[i].at.index > after &&
@@ -142,7 +174,7 @@ static void results_compare(struct mk_member *m, struct results_point *p,
         p->certain |= theirs->kind == MK_RESULT_AGREED ? bit : 0;
     }
     /* It may be too far ahead to find that out from our own reports. */
-    if (m->results.differs_at == 0 && !mk_recorded_pending(g))
+    if (m->results.differs_at == 0 && !results_are_withheld(g))
         results_send(m, p, MK_RESULT_DIFFERS);
     results_note_difference(m, &p->at);
 }
@@ -208,7 +240,7 @@ void mk_results_greet(struct mk_member *m)
         return;
     mk_member_send(m, &(struct mk_member_message){.tag = mk_member_message_Code,
                                                   .u.code = mk_code_to_wire(&m->g->code)});
-    if (!mk_recorded_pending(m->g))
+    if (!results_are_withheld(m->g))
         results_send_points(m, 0);
 }
 
@@ -272,7 +304,9 @@ void mk_results_applied(struct mk_group *g, const struct mk_entry *e, const stru
         return;
     if (g->results.now.index <= g->results.agreed)
         g->results.n_agreed = g->results.now.n_entries;
-    if (a != NULL && a->marked) {
+    if (a != NULL && a->epoch)
+        g->results.proposed_at = g->results.now.index;
+    if (a != NULL && a->marked && (!mk_state_in_doubt(g->st) || MK_PLANTED(UNDOUBTED_RESULT))) {
         const struct mk_id log = results_log_id(g, e);
         struct results_point *p = results_add_point(g, &log);
 
@@ -290,6 +324,19 @@ void mk_results_replaced(struct mk_group *g)
         g->members.v[i]->results.differs_at = 0;
 }
 
+void mk_results_rewind(struct mk_group *g)
+{
+    mk_results_replaced(g);
+    mk_recorded_rewind(g);
+    g->results.reported = 0;
+}
+
+void mk_results_void(struct mk_group *g, uint64_t from)
+{
+    g->results.agreed = mk_min(g->results.agreed, from - 1);
+    g->results.heard = mk_min(g->results.heard, from - 1);
+}
+
 void mk_results_open(struct mk_group *g)
 {
     mk_recorded_open(g);
@@ -300,6 +347,7 @@ void mk_results_close(struct mk_group *g)
 {
     mk_recorded_close(g);
     mk_store_wait_cancel(&g->results.wait);
+    mk_store_wait_cancel(&g->results.ready_wait);
     mk_buf_done(&g->results.points);
     mk_buf_done(&g->results.tips);
     for (unsigned i = 0; i < g->members.n; i++)
@@ -359,6 +407,10 @@ static uint32_t results_presumed(struct mk_group *g, const struct results_point 
     if (leader == NULL || (p->same >> leader->i & 1) == 0 || mk_trusted_doubts(g) ||
         g->recorded.own.index == 0)
         return 0;
+    if (mk_state_takes_ballots(g->st) &&
+        (mk_stances_needed(g) > g->results.agreed ||
+         mk_state_roster(g->st)->peers.n >= results_count(g, p->same) + mk_group_quorum(g)))
+        return 0; /* answers wait for a real quorum, or the rest could still skip an input */
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
@@ -384,7 +436,7 @@ static void results_agree(struct mk_group *g)
     const bool compared = results_are_compared(g);
     const struct results_point *newest = NULL;
     size_t n;
-    const struct results_point *v = results_points(g, &n);
+    const struct results_point *v = results_ready_points(g, &n);
 
     for (size_t i = 0; i < n; i++) {
         const struct results_point *p = &v[i];
@@ -409,12 +461,38 @@ static void results_agree(struct mk_group *g)
         results_tell_agreed(g, newest);
 }
 
+static void results_ready(struct mk_store_wait *w, int status)
+{
+    (void)status; /* whoever writes next finds the disk failed */
+    mk_group_wake(mk_container_of(w, struct mk_group, results.ready_wait));
+}
+
+static void results_note_new_points(struct mk_group *g)
+{
+    size_t n, ready;
+    struct results_point *v = results_points(g, &n);
+
+    for (size_t i = n; i > 0 && !v[i - 1].noted; i--) {
+        v[i - 1].noted = true;
+        v[i - 1].ready_lsn = mk_completed_before_report(g);
+    }
+    (void)results_ready_points(g, &ready);
+    mk_store_wait_cancel(&g->results.ready_wait);
+    g->results.ready_wait.cb = results_ready;
+    if (ready < n && mk_store_status(g->store) == 0)
+        mk_store_wait(g->store, &g->results.ready_wait, v[ready].ready_lsn);
+}
+
 void mk_results_turn(struct mk_group *g)
 {
+    const struct results_point *v;
     size_t n;
-    const struct results_point *v = results_points(g, &n);
 
-    if (n == 0 || mk_recorded_pending(g))
+    if (g->results.points.n == 0 || results_are_withheld(g))
+        return;
+    results_note_new_points(g);
+    v = results_ready_points(g, &n);
+    if (n == 0)
         return;
     if (v[n - 1].at.index > g->results.reported)
         for (unsigned i = 0; i < g->members.n; i++)
@@ -427,7 +505,7 @@ void mk_results_turn(struct mk_group *g)
 
 bool mk_results_agreed(const struct mk_group *g, uint64_t index)
 {
-    return index <= g->results.agreed && !mk_recorded_pending(g);
+    return index <= g->results.agreed && !mk_recorded_pending(g) && !mk_doubts_any(g);
 }
 
 /* --- recording -------------------------------------------------------------------------------- */
@@ -493,7 +571,7 @@ void mk_results_record(struct mk_group *g)
 {
     uint64_t index = g->results.agreed;
 
-    if (g->life.state == MK_GROUP_FAILED || mk_recorded_pending(g))
+    if (g->life.state == MK_GROUP_FAILED || mk_recorded_pending(g) || mk_doubts_any(g))
         return;
     if (mk_state_tolerates_liars(g->st)) /* entries beyond it may still be replaced */
         index = mk_min(index, g->seals.sealed.point.index);
@@ -521,6 +599,9 @@ bool mk_results_may_sign_change(struct mk_group *g)
     if (g->results.change_epoch != epoch) {
         g->results.change_epoch = epoch;
         g->results.change_index = mk_state_index(g->st);
+        for (size_t i = 0; i < n && mk_doubts_possible(g); i++) /* later runs may yet be skipped */
+            if (v[i].at.index == g->results.proposed_at)
+                g->results.change_index = v[i].at.index;
         if (n == 0 || v[n - 1].at.index < g->results.change_index)
             results_add_point(g, &MK_ZERO_ID);
         results_store_up_to(g, g->results.change_index);
@@ -545,7 +626,8 @@ static const struct mk_member *results_disputer(const struct mk_group *g)
 
 bool mk_results_in_doubt(const struct mk_group *g)
 {
-    return mk_recorded_pending(g) || results_disputer(g) != NULL;
+    return mk_recorded_pending(g) || mk_doubts_any(g) || mk_rewind_runs(g) ||
+           results_disputer(g) != NULL;
 }
 
 bool mk_results_may_differ(const struct mk_member *m)
@@ -554,7 +636,7 @@ bool mk_results_may_differ(const struct mk_member *m)
     const struct results_point *v = results_points(m->g, &n);
     const bool unreported = m->g->results.now.n_entries > (n > 0 ? v[n - 1].at.n_entries : 0);
 
-    return m->results.differs_at != 0 || mk_recorded_pending(m->g) ||
+    return m->results.differs_at != 0 || mk_recorded_pending(m->g) || mk_doubts_possible(m->g) ||
            (unreported && m->results.early.n > 0);
 }
 

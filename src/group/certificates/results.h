@@ -36,8 +36,12 @@ void mk_results_received(struct mk_member *m, const struct mk_result_report *r);
 void mk_results_code_received(struct mk_member *m, const struct mk_wire_code *code);
 void mk_results_forget(struct mk_member *m);  /* its slot is free */
 void mk_results_replaced(struct mk_group *g); /* a snapshot was installed */
-void mk_results_open(struct mk_group *g);     /* reads what is recorded */
-void mk_results_close(struct mk_group *g);    /* also if what was read turns out damaged */
+/** The state is about to be taken back, and must give the recorded results again. */
+void mk_results_rewind(struct mk_group *g);
+/** What was agreed from that entry on does not count, since an input there is skipped. */
+void mk_results_void(struct mk_group *g, uint64_t from);
+void mk_results_open(struct mk_group *g);  /* reads what is recorded */
+void mk_results_close(struct mk_group *g); /* also if what was read turns out damaged */
 
 /* --- withheld.c ------------------------------------------------------------------------------- */
 
@@ -55,6 +59,7 @@ void mk_result_place(char ret[MK_PLACE_TEXT], const struct mk_activity *equal,
                      const struct mk_activity *differs);
 
 void mk_recorded_open(struct mk_group *g);
+void mk_recorded_rewind(struct mk_group *g);
 /** Is there a recorded result that the replay has not reached? Nothing is signed until then. */
 bool mk_recorded_pending(const struct mk_group *g);
 /** Does the present state contradict a recorded result? */

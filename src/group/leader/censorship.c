@@ -11,6 +11,7 @@
  * emerges, and each replacement doubles the patience with the next leader. */
 #include "group/leader/leader_checks.h"
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
 #include "net/bulk.h"
 #include "state/sessions.h"
 
@@ -174,6 +175,13 @@ void mk_censorship_overdue(struct mk_group *g, const struct mk_blob *entry)
     censorship_send_all(g, &msg);
 }
 
+static bool censorship_may_track(const struct mk_group *g, const struct mk_logged *e)
+{
+    if (e->tag == mk_logged_Ballot)
+        return mk_state_takes_ballots(g->st) && mk_state_tolerates_liars(g->st);
+    return mk_pending_is_write(g, e);
+}
+
 void mk_censorship_overdue_received(struct mk_member *m, struct mk_bytes logged)
 {
     struct mk_group *g = m->g;
@@ -181,8 +189,10 @@ void mk_censorship_overdue_received(struct mk_member *m, struct mk_bytes logged)
     struct mk_logged e;
 
     if (m->in_roster && mk_decode(&e, &mk_logged_type, logged, &arena, NULL) == 0 &&
-        mk_pending_is_write(g, &e)) {
-        if (mk_group_leads(g))
+        censorship_may_track(g, &e)) {
+        if (mk_group_leads(g) && e.tag == mk_logged_Ballot)
+            mk_doubts_ballot_received(m, &e.u.ballot);
+        else if (mk_group_leads(g))
             mk_pending_expedite(m, &e);
         else if (m->tracked == NULL && censorship_leader(g) != NULL)
             censorship_track(m, logged);
@@ -208,7 +218,7 @@ static bool censorship_needs_entry(const struct mk_group *g, struct mk_bytes log
     struct mk_bytes outcome;
     struct mk_logged e;
     bool needs =
-        mk_decode(&e, &mk_logged_type, logged, &arena, NULL) == 0 && mk_pending_is_write(g, &e);
+        mk_decode(&e, &mk_logged_type, logged, &arena, NULL) == 0 && censorship_may_track(g, &e);
 
     if (needs && e.tag == mk_logged_Execute)
         needs = mk_state_look(g->st, &e.u.execute.sender, e.u.execute.session, e.u.execute.number,

@@ -11,6 +11,7 @@
 #include "group/readers/serve.h"
 #include "group/signed.h"
 #include "group/member/written.h"
+#include "group/skips/doubts.h"
 #include "state/retirement.h"
 #include "tickets/copy.h"
 
@@ -215,6 +216,7 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     if (o->retain != NULL)
         so.retain = *o->retain;
     g->st = mk_state_new(&so);
+    g->options.skips = mk_state_skips_inputs(g->st);
     g->serve_host = (struct mk_serve_host){
         group_host_surfaces, group_host_judge,       group_host_epoch,  group_host_change,
         group_host_interest, group_host_certificate, group_host_lingers};
@@ -309,6 +311,7 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
                         "with --join");
     if (g->found.known) {
         mk_results_open(g);
+        mk_doubts_open(g);
         rv = group_check_first_roster(g, reterr);
         if (rv == 0)
             rv = group_judge_written(g, reterr);
@@ -401,6 +404,7 @@ static void group_close_parts(struct mk_group *g)
     mk_conflicts_close(g);
     mk_heads_close(g);
     mk_results_close(g);
+    mk_doubts_close(g);
     mk_seals_close(g);
     mk_rejoin_close(g);
     mk_trace_close(g);

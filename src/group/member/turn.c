@@ -17,6 +17,7 @@
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
 
 void mk_group_wake(struct mk_group *g)
 {
@@ -68,14 +69,17 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     at = mk_min(at, mk_quiet_deadline(g));
     at = mk_min(at, mk_gather_deadline(g));
     at = mk_min(at, mk_marks_deadline(g));
-    at = mk_min(at, mk_reseat_deadline(g));
-    at = mk_min(at, mk_level_deadline(g));
+    if (!mk_rewind_runs(g)) {
+        at = mk_min(at, mk_reseat_deadline(g));
+        at = mk_min(at, mk_level_deadline(g));
+        at = mk_min(at, mk_revise_time_deadline(g));
+    }
     at = mk_min(at, mk_placement_deadline(g));
-    at = mk_min(at, mk_revise_time_deadline(g));
     at = mk_min(at, mk_censorship_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     at = mk_min(at, mk_snap_check_deadline(g));
     at = mk_min(at, mk_rejoin_deadline(g));
+    at = mk_min(at, mk_doubts_deadline(g));
     return mk_min(at, mk_snap_deadline(g));
 }
 
@@ -107,7 +111,7 @@ static void turn_run_founded(struct mk_group *g)
 
     mk_snap_stalled(g);
     mk_snap_give_old(g);
-    if (!mk_revise_holds_time(g))
+    if (!mk_rewind_runs(g) && !mk_revise_holds_time(g))
         mk_time_turn(g);
     mk_marks_turn(g);
     mk_batch_turn(g);
@@ -124,12 +128,18 @@ static void turn_run_founded(struct mk_group *g)
     mk_censorship_turn(g);
     mk_placement_turn(g);
     mk_course_turn(g);
-    mk_reseat_turn(g);
-    mk_level_turn(g);
+    if (!mk_rewind_runs(g)) {
+        mk_reseat_turn(g);
+        mk_level_turn(g);
+    }
     if (commands_wait && mk_state_founding(g->st) != NULL)
         mk_group_wake(g);
     mk_removal_turn(g);
+    mk_doubts_turn(g);
+    if (g->life.state == MK_GROUP_FAILED)
+        return;
     mk_results_turn(g);
+    mk_stances_turn(g);
     mk_snap_release(g);
     mk_seals_turn(g);
     mk_results_record(g);

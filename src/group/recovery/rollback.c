@@ -23,6 +23,8 @@
 #include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
+#include "state/image.h"
 
 #include <stdio.h>
 
@@ -45,10 +47,13 @@ void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
 }
 
 /* The applied index of the tips, if the snapshot of entry `at` lacks one of them; otherwise 0. */
-static uint64_t rollback_lost_tip(struct mk_reader tips, const struct mk_surfaces *s, uint64_t at)
+static uint64_t rollback_lost_tip(struct mk_reader tips, const struct mk_filling *f, uint64_t at)
 {
+    const struct mk_surfaces *s = mk_filling_surfaces(f);
     uint64_t applied = mk_read_u64le(&tips);
 
+    if (mk_filling_voids(f, applied))
+        return 0;
     for (unsigned i = 0; i < s->n && applied <= at; i++) {
         struct mk_id theirs;
         uint64_t index = mk_read_u64le(&tips);
@@ -102,7 +107,8 @@ uint64_t mk_group_store_commit(struct mk_group *g)
         g->rollback.stored = index;
         g->rollback.stored_ns = mk_now(g->env);
         mk_buf_put_u64le(&b, index);
-        mk_rollback_put_tips(g, &b);
+        if (!mk_doubts_possible(g)) /* a snapshot need not continue what may be skipped */
+            mk_rollback_put_tips(g, &b);
         mk_buf_put_u8(&b, 1);
         mk_testimony_store(g);
         mk_store_put(g->disk, &g->rollback.lsn, FACT_COMMITTED, mk_buf_bytes(&b));
@@ -173,18 +179,18 @@ void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
     g->rollback.ignored = entry;
 }
 
-static uint64_t rollback_lost_signed(const struct mk_group *g, const struct mk_surfaces *s,
+static uint64_t rollback_lost_signed(const struct mk_group *g, const struct mk_filling *f,
                                      uint64_t at)
 {
     const struct mk_bytes tips = mk_recorded_tips(g);
 
-    return rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, s, at);
+    return rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, f, at);
 }
 
-static bool rollback_lacks_signed(struct mk_group *g, uint64_t from, const struct mk_surfaces *s,
+static bool rollback_lacks_signed(struct mk_group *g, uint64_t from, const struct mk_filling *f,
                                   uint64_t at)
 {
-    if (rollback_lost_signed(g, s, at) == 0)
+    if (rollback_lost_signed(g, f, at) == 0)
         return false;
     mk_conflicts_suspect(g);
     mk_warning_doubt(g, mk_member_of_raft(g, from),
@@ -194,25 +200,26 @@ static bool rollback_lacks_signed(struct mk_group *g, uint64_t from, const struc
 }
 
 bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t index,
-                                  const struct mk_surfaces *s)
+                                  const struct mk_filling *f)
 {
     struct mk_buf tips = {0};
     struct mk_bytes fact;
     uint64_t entry;
 
     if (rollback_goes_on(g))
-        return rollback_lacks_signed(g, from, s, index);
-    mk_rollback_put_tips(g, &tips);
-    entry = rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, s, index);
+        return rollback_lacks_signed(g, from, f, index);
+    if (!mk_doubts_possible(g))
+        mk_rollback_put_tips(g, &tips);
+    entry = rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, f, index);
     mk_buf_done(&tips);
     if (entry == 0 && mk_store_get(g->disk, &fact, FACT_COMMITTED) == 0) {
         struct mk_reader stored = {fact.p, fact.n, false};
 
         mk_read_u64le(&stored);
-        entry = rollback_lost_tip(stored, s, index);
+        entry = rollback_lost_tip(stored, f, index);
     }
     if (entry == 0)
-        entry = rollback_lost_signed(g, s, index);
+        entry = rollback_lost_signed(g, f, index);
     if (entry != 0 && (rollback_is_outdated(g, mk_member_of_raft(g, from)) ||
                        mk_ended_contradicted(g, CONTRADICTED)))
         return true;

@@ -20,6 +20,7 @@
 #include "group/byzantine/seals.h"
 #include "group/readers/serve.h"
 #include "group/signed.h"
+#include "group/skips/doubts.h"
 #include "state/requests.h"
 
 #define APPLY_SLICE 2048u           /* entries of one turn */
@@ -59,6 +60,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     mk_intake_applied(g, index);
     if (e->type != MK_ENTRY_COMMAND) {
         mk_state_skip(g->st, index);
+        mk_doubts_applied(g);
         mk_results_applied(g, e, NULL);
         if (e->type == MK_ENTRY_CHANGE) {
             mk_members_roster(g); /* a peer that left has no id in the configuration any more */
@@ -71,6 +73,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         apply_stop(g, a.beyond);
         return;
     }
+    g->apply.yielded = mk_doubts_applied(g); /* the others may be waiting for its vote */
     mk_results_applied(g, e, &a);
     if (g->recorded.stops && g->life.state == MK_GROUP_FAILED)
         return;
@@ -79,7 +82,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_snap_again(g);
     }
     /* The Check of a snapshot has no nonce, and must not hide that of an operator. */
-    if (a.check && (a.nonce != 0 || !mk_state_tolerates_liars(g->st)))
+    if (a.check && (a.nonce != 0 || !mk_state_tolerates_liars(g->st)) && !mk_state_in_doubt(g->st))
         mk_level_checked(g, index, a.nonce);
     if (a.membership)
         mk_reseat_applied(g);
@@ -99,7 +102,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_group_note_operator(g);
     if (mk_state_tolerates_liars(g->st))
         mk_seals_applied(g, &a, e->blob->n);
-    if (a.heads != 0)
+    if (a.heads != 0 && !mk_state_must_rewind(g->st))
         mk_heads_marked(g, a.heads);
     if (a.kind == mk_logged_Execute && a.outcome.n > 0) {
         apply_command(g, index, &a);
@@ -163,7 +166,8 @@ uint64_t mk_apply_deadline(const struct mk_group *g)
 {
     uint64_t next = mk_state_index(g->st) + 1;
 
-    if (next > g->drive.commit || mk_consensus_entry(g->drive.raft, next) == NULL)
+    if (next > g->drive.commit || mk_consensus_entry(g->drive.raft, next) == NULL ||
+        g->doubts.blocked)
         return UINT64_MAX;
     return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
 }
@@ -182,19 +186,23 @@ void mk_apply_turn(struct mk_group *g)
     if (index >= g->drive.commit)
         return;
     began = mk_clock(g->env);
+    mk_doubts_look_ahead(g);
     while (index < g->drive.commit && !g->apply.yielded && g->life.state != MK_GROUP_FAILED) {
         const struct mk_entry *e = mk_consensus_entry(
             g->drive.raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
 
         if (e == NULL)
             break; /* a snapshot that covers it is being fetched */
+        if (!mk_doubts_allow(g, e))
+            break;
         g->apply.yielded = !apply_is_prepared(g, e);
         if (g->apply.yielded)
             break;
         apply_entry(g, ++index, e);
         if (g->options.applied != NULL)
             g->options.applied(g->options.applied_arg, index);
-        g->apply.yielded = index < g->drive.commit && apply_must_yield(g, index - from);
+        g->apply.yielded =
+            index < g->drive.commit && (g->apply.yielded || apply_must_yield(g, index - from));
     }
     /* A state that stopped the member must reach no query or snapshot. */
     if (index == from || mk_state_halted(g->st) || g->recorded.stops)

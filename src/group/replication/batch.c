@@ -5,6 +5,7 @@
  * a time anyway, and fewer batches mean fewer messages and signatures. It may gather longer
  * where certificates are costly (gather.c). */
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
 
 #define BATCH_ENTRIES 1024u /* of one proposal at most */
 
@@ -18,7 +19,8 @@ void mk_batch_add(struct mk_group *g, struct mk_blob *blob)
     struct extra *x;
 
     /* A log that cannot be sealed cannot be cut either, so it must not grow with time alone. */
-    if (blob->n > 1 && blob->p[1] == mk_logged_Advance && mk_seals_stalled(g)) {
+    if (blob->n > 1 && blob->p[1] == mk_logged_Advance &&
+        (mk_seals_stalled(g) || mk_settle_holds(g))) {
         mk_blob_unref(blob);
         return;
     }
@@ -45,12 +47,15 @@ static unsigned batch_gather(struct mk_group *g, struct mk_blob **blobs)
         struct extra *x = mk_container_of(at, struct extra, node);
 
         x->blob->p[0] |= MK_ENTRY_MARK;
-        blobs[n++] = x->blob;
+        if (mk_settle_permits(g, x->blob))
+            blobs[n++] = x->blob;
+        else
+            mk_blob_unref(x->blob);
         mk_free(x);
     }
     /* Commands wait until the Founding is applied. By then the newest protocol and revisions are
      * queued ahead of them, so a new committee never refuses a command that its members know. */
-    if (mk_state_founding(g->st) == NULL || mk_seals_stalled(g))
+    if (mk_state_founding(g->st) == NULL || mk_seals_stalled(g) || mk_settle_holds(g))
         return n;
     return n + mk_pending_take(g, blobs + n, BATCH_ENTRIES - n);
 }

@@ -22,6 +22,8 @@
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
+#include "group/roster/prepare.h"
+#include "group/skips/doubts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -29,6 +31,7 @@
 #define RAFT_HELD_MAX (2u << 20)    /* bytes waiting for a member above which raft's are dropped */
 #define NUDGE_NS (3 * MK_MS)        /* an idle leader announces a commit after this long */
 #define NUDGE_AGAIN_NS (12 * MK_MS) /* after a commit; later the next heartbeat tells of it */
+#define NUDGE_IDLE_NS (50 * MK_MS)  /* between commits, for a leader that is not busy */
 
 struct held {
     struct mk_list node;
@@ -86,6 +89,7 @@ int mk_drive_open(struct mk_group *g, const struct mk_consensus_start *start,
         return mk_fault(reterr, rv, "the stored log is inconsistent");
     mk_life_move(g, MK_GROUP_FOLLOWING);
     mk_heads_start_after(g, mk_consensus_last(g->drive.raft));
+    mk_stances_open(g);
     mk_drive_relink(g);
     mk_group_wake(g);
     return 0;
@@ -296,6 +300,7 @@ static void drive_persist_entries(struct mk_group *g, uint64_t from, uint64_t la
     uint64_t lsn = 0;
 
     mk_rollback_writing(g);
+    mk_completed_store(g);
     for (uint64_t i = from; i <= last; i++) {
         const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
         struct mk_store_entry s;
@@ -492,6 +497,43 @@ static void drive_nudge(struct mk_group *g)
         g->drive.nudge_ns = mk_now(g->env) + NUDGE_NS;
 }
 
+/* Could the other voters elect a leader, if this one stopped now? */
+static bool drive_has_successors(const struct mk_group *g)
+{
+    size_t n = 0;
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        n += i != g->members.self && g->members.v[i]->in_roster &&
+             mk_member_is_live(g->members.v[i]);
+    return n >= mk_roster_majority(&g->reseat.roster);
+}
+
+/* A rule may run into its time limit. Followers that heard of its commit only afterwards would
+ * begin then, which doubles the outage. So they are told before the leader applies it. A busy
+ * leader with successors saves that message: if it stops, the next one tells them with its first
+ * commit. */
+static void drive_tell_before_applying(struct mk_group *g)
+{
+    const uint64_t term = mk_consensus_term(g->drive.raft), now = mk_now(g->env);
+    bool busy;
+
+    if (!g->options.skips || !mk_group_leads(g) ||
+        mk_consensus_commit(g->drive.raft) <= g->drive.commit)
+        return;
+    busy = g->drive.told_term == term && now < g->drive.committed_ns + NUDGE_IDLE_NS;
+    g->drive.told_term = term;
+    g->drive.committed_ns = now;
+    if (busy && drive_has_successors(g))
+        return;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+
+        if (m->up && m->told_commit < mk_consensus_commit(g->drive.raft) &&
+            mk_consensus_offer_commit(g->drive.raft, m->raft_id, mk_drive_now_ms(g)))
+            m->told_commit = mk_consensus_commit(g->drive.raft);
+    }
+}
+
 void mk_drive_turn(struct mk_group *g)
 {
     struct mk_effects fx;
@@ -509,6 +551,7 @@ void mk_drive_turn(struct mk_group *g)
         }
     }
     drive_nudge(g);
+    drive_tell_before_applying(g);
     mk_quiet_ask(g);
     g->drive.busy = false;
     do {

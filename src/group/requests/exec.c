@@ -10,6 +10,7 @@
 #include "group/requests/exec.h"
 #include "group/transport/admission.h"
 #include "group/requests/barriers.h"
+#include "group/skips/doubts.h"
 #include "state/writes.h"
 #include "tickets/copy.h"
 
@@ -101,6 +102,8 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
         return MK_CLOSE_NOT_READY;
     }
     if (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, detail))
+        return MK_CLOSE_NOT_READY;
+    if (mk_doubts_lags(g, detail))
         return MK_CLOSE_NOT_READY;
     x = mk_alloc(sizeof *x);
     x->g = g;
@@ -204,6 +207,14 @@ void mk_exec_close(struct mk_group *g)
 {
     mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
         exec_drop(x, MK_CLOSE_SHUTDOWN, "the member is shutting down");
+        exec_free(x);
+    }
+}
+
+void mk_exec_dismiss(struct mk_group *g, const char *detail)
+{
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
+        exec_drop(x, MK_CLOSE_NOT_READY, detail);
         exec_free(x);
     }
 }

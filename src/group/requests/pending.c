@@ -16,6 +16,7 @@
 #include "group/requests/barriers.h"
 #include "group/signed.h"
 #include "group/leader/leader_checks.h"
+#include "group/skips/doubts.h"
 #include "state/sessions.h"
 
 #include <stdio.h>
@@ -126,10 +127,34 @@ static struct mk_pending *pending_find(const struct mk_group *g, const struct mk
     return NULL;
 }
 
+/* The outcomes of an entry, until they may be given. */
+struct mk_held_answer {
+    uint64_t index, needed; /* see mk_stances_allow() */
+    struct mk_applied *commands;
+    struct mk_arena mem;
+};
+
+static void pending_free_held(struct mk_held_answer *h)
+{
+    if (h != NULL)
+        mk_arena_done(&h->mem);
+    mk_free(h);
+}
+
+static struct mk_held_answer *pending_take_held(struct mk_group *g, struct mk_pending *p)
+{
+    struct mk_held_answer *h = p->held;
+
+    g->pending.n_held -= h != NULL;
+    p->held = NULL;
+    return h;
+}
+
 static void pending_free(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_list *at;
 
+    pending_free_held(pending_take_held(g, p));
     while ((at = mk_list_pop(&p->waiters)) != NULL)
         mk_waiter_free(mk_container_of(at, struct mk_waiter, node));
     g->pending.bytes -= p->entry->n;
@@ -175,6 +200,42 @@ static void pending_give_up(struct mk_group *g, struct mk_pending *p, int err, c
     mk_buf_done(&b);
 }
 
+static void pending_answer_write(struct mk_group *g, struct mk_pending *p,
+                                 const struct mk_applied *commands)
+{
+    struct mk_list waiters, *at;
+
+    pending_take_waiters(g, p, &waiters);
+    while ((at = mk_list_pop(&waiters)) != NULL) {
+        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
+
+        w->pending = NULL;
+        w->receipt = commands[w->nth].receipt;
+        if (w->kind == MK_WAITER_MEMBER)
+            mk_waiter_free(w);
+        else
+            mk_waiter_answer(g, w, commands[w->nth].outcome);
+    }
+}
+
+static void pending_hold_answer(struct mk_group *g, struct mk_pending *p,
+                                const struct mk_applied *commands, size_t n)
+{
+    struct mk_held_answer *h = mk_alloc(sizeof *h);
+
+    *h = (struct mk_held_answer){mk_state_index(g->st), mk_stances_needed(g)};
+    h->commands = mk_arena_take(&h->mem, n * sizeof *commands);
+    for (size_t i = 0; i < n; i++)
+        h->commands[i] =
+            (struct mk_applied){.outcome = mk_arena_bytes(&h->mem, commands[i].outcome),
+                                .receipt = commands[i].receipt};
+    pending_free_held(pending_take_held(g, p));
+    mk_list_del(&p->queue);
+    p->where = MK_PENDING_HELD;
+    p->held = h;
+    g->pending.n_held++;
+}
+
 void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
                        uint64_t number, struct mk_bytes outcome)
 {
@@ -183,7 +244,9 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
     if (g->pending.table.n == 0)
         return;
     p = pending_find(g, sender, session, number, /* is_signed= */ false);
-    if (p != NULL)
+    if (p != NULL && mk_group_withholds(g))
+        pending_hold_answer(g, p, &(struct mk_applied){.outcome = outcome}, 1);
+    else if (p != NULL)
         pending_answer(g, p, outcome);
 }
 
@@ -191,20 +254,38 @@ void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
 {
     struct mk_pending *p =
         pending_find(g, &a->sender, a->session, a->number, /* is_signed= */ true);
-    struct mk_list waiters, *at;
 
-    if (p == NULL)
+    if (p != NULL && mk_group_withholds(g))
+        pending_hold_answer(g, p, a->commands, a->n_commands);
+    else if (p != NULL)
+        pending_answer_write(g, p, a->commands);
+}
+
+void mk_pending_answer_held(struct mk_group *g)
+{
+    if (g->pending.n_held == 0 || !mk_stances_allow(g, 0))
         return;
-    pending_take_waiters(g, p, &waiters);
-    while ((at = mk_list_pop(&waiters)) != NULL) {
-        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        struct mk_held_answer *h;
 
-        w->pending = NULL;
-        w->receipt = a->commands[w->nth].receipt;
-        if (w->kind == MK_WAITER_MEMBER)
-            mk_waiter_free(w);
+        if (p->held == NULL || !mk_stances_allow(g, p->held->needed))
+            continue;
+        h = pending_take_held(g, p);
+        mk_stances_shown(g, h->index);
+        if (p->is_signed)
+            pending_answer_write(g, p, h->commands);
         else
-            mk_waiter_answer(g, w, a->commands[w->nth].outcome);
+            pending_answer(g, p, h->commands->outcome);
+        pending_free_held(h);
+    }
+}
+
+void mk_pending_forget_held(struct mk_group *g)
+{
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        pending_free_held(pending_take_held(g, p));
+        if (p->where == MK_PENDING_HELD)
+            p->where = MK_PENDING_WAITS;
     }
 }
 
@@ -288,6 +369,8 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_member *leader = mk_member_leader(g);
 
+    if (p->where == MK_PENDING_HELD)
+        return;
     mk_list_del(&p->queue);
     p->where = MK_PENDING_WAITS;
     if (p->is_signed && pending_hold(g, p))
@@ -369,7 +452,8 @@ static bool pending_answered_at_once(struct mk_group *g, const struct mk_execute
 {
     struct mk_bytes outcome;
 
-    if (mk_state_look(g->st, &x->sender, x->session, x->number, &outcome) != MK_SESSION_REPEATED)
+    if (mk_state_look(g->st, &x->sender, x->session, x->number, &outcome) != MK_SESSION_REPEATED ||
+        mk_group_withholds(g))
         return false;
     mk_waiter_answer(g, w, outcome);
     return true;
@@ -477,6 +561,10 @@ void mk_pending_expedite(struct mk_member *from, const struct mk_logged *e)
                    : mk_pending_add(g, &x.sender, x.session, x.number, x.command, w)) != 0)
         mk_waiter_free(w);
     p = pending_find(g, &x.sender, x.session, x.number, is_signed);
+    /* The followers wait to see it in the log once more. */
+    if (p != NULL && p->where == MK_PENDING_HELD && is_signed)
+        pending_enqueue(g, p);
+    mk_group_wake(g);
     if (p == NULL || p->where != MK_PENDING_QUEUED)
         return;
     mk_list_del(&p->queue);

@@ -19,6 +19,7 @@
 #include "group/byzantine/seals.h"
 #include "group/member/written.h"
 #include "group/roster/reserved.h"
+#include "group/skips/doubts.h"
 #include "state/image.h"
 #include "state/retirement.h"
 #include "tickets/gate.h"
@@ -191,8 +192,9 @@ static bool carry_has_marker(const struct mk_carrying *x)
 /* Where a minority may lie, the leader's word that the marker is committed is not enough. */
 static bool carry_marker_is_final(const struct mk_carrying *x)
 {
-    return carry_has_marker(x) && (!mk_state_tolerates_liars(x->old->st) ||
-                                   mk_seals_cover(x->old, mk_carry_index(x->old->st)));
+    return carry_has_marker(x) && !mk_doubts_possible(x->old) &&
+           (!mk_state_tolerates_liars(x->old->st) ||
+            mk_seals_cover(x->old, mk_carry_index(x->old->st)));
 }
 
 static void carry_fail(struct mk_carrying *x, const struct mk_fault *why)
@@ -251,7 +253,8 @@ static void carry_derive(struct mk_carrying *x)
 {
     struct mk_carry_progress *p = &x->p;
     /* With a certificate, an equal hash shows that the marker was the final one. */
-    const bool due = p->certified ? carry_has_marker(x) : carry_marker_is_final(x);
+    const bool due = p->certified ? carry_has_marker(x) && !mk_state_in_doubt(x->old->st)
+                                  : carry_marker_is_final(x);
 
     if (p->copy != NULL && p->trial && due)
         carry_drop_copy(p);

@@ -20,6 +20,7 @@
 #include "group/certificates/conflicts.h"
 #include "group/recovery/diverged.h"
 #include "group/recovery/restored.h"
+#include "group/skips/doubts.h"
 
 #define CHANGES_MAX                                                               \
     16u /* so many fit into one fact; of more, the oldest and the newest are kept \
@@ -207,7 +208,9 @@ static const char *ended_divergence(struct mk_group *g, const struct mk_roster_c
         return NULL;
     if (ended_votes_alone(g))
         return VOTED_ALONE;
-    return ended_state_exceeds(g, c) ? "it has applied entries that the committee never had" : NULL;
+    return !mk_doubts_any(g) && ended_state_exceeds(g, c)
+               ? "it has applied entries that the committee never had"
+               : NULL;
 }
 
 static void ended_compare(struct mk_group *g)

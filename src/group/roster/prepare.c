@@ -17,6 +17,7 @@
 #include "group/roster/standby.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
 
 #include <string.h>
 
@@ -261,7 +262,8 @@ static bool prepare_advance(struct mk_group *g, struct mk_prepared *x)
         return true;
     if (!mk_group_proposal_valid(g, &x->proposal))
         return false; /* the operator has changed meanwhile */
-    prepare_log(g, x, &all);
+    if (mk_settle_for_change(g))
+        prepare_log(g, x, &all);
     return true;
 }
 

@@ -26,6 +26,7 @@
 #include "group/byzantine/seals.h"
 #include "state/image.h"
 #include "group/readers/serve.h"
+#include "group/skips/doubts.h"
 #include "net/bulk.h"
 
 #include <string.h>
@@ -173,7 +174,7 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
         mk_consensus_fetch_failed(g->drive.raft, index);
         fetch_disk_refuses(g, status);
     } else if ((rv = mk_snap_judge_whole(g, index, &f->sealed, f->filling, &why)) != 0 ||
-               mk_rollback_refuses_snapshot(g, f->from, index, mk_filling_surfaces(f->filling))) {
+               mk_rollback_refuses_snapshot(g, f->from, index, f->filling)) {
         fetch_reject(g, rv, why.text);
     } else if (mk_consensus_fetched(g->drive.raft, index, mk_drive_now_ms(g)) != 0) {
         mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
@@ -623,6 +624,8 @@ static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta
     if (rv == 0)
         rv = mk_snap_replace_state(g, filling, meta, reterr);
     mk_heads_replaced(g);
+    mk_doubts_replaced(g);
+    mk_pending_forget_held(g);
     if (rv == 0 && seals.point.index != 0) {
         struct mk_sealed sealed = mk_sealed_of(&seals);
 

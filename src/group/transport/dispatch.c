@@ -10,6 +10,7 @@
 #include "group/roster/carry.h"
 #include "group/roster/handover.h"
 #include "group/roster/reserved.h"
+#include "group/skips/doubts.h"
 #include "group/transport/admission.h"
 #include "state/retirement.h"
 
@@ -91,6 +92,12 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Result:
         mk_results_received(m, &msg->u.result);
+        break;
+    case mk_member_message_Ballot:
+        mk_doubts_ballot_received(m, &msg->u.ballot);
+        break;
+    case mk_member_message_Stance:
+        mk_stances_received(m, &msg->u.stance);
         break;
     case mk_member_message_Code:
         mk_results_code_received(m, &msg->u.code);

@@ -28,6 +28,7 @@ MK_STRUCT_DEFINE(mk_admit_judge, "Judge", MK_ADMIT_JUDGE_TABLE)
 MK_STRUCT_DEFINE(mk_admit_judged, "Judged", MK_ADMIT_JUDGED_TABLE)
 MK_STRUCT_DEFINE(mk_testimony, "Testimony", MK_TESTIMONY_TABLE)
 MK_STRUCT_DEFINE(mk_result_report, "ResultReport", MK_RESULT_REPORT_TABLE)
+MK_STRUCT_DEFINE(mk_run_stance, "RunStance", MK_RUN_STANCE_TABLE)
 MK_STRUCT_DEFINE(mk_wire_code, "Code", MK_WIRE_CODE_TABLE)
 MK_ENUM_DEFINE(mk_member_message, "MemberMessage", MK_MEMBER_MESSAGE_TABLE)
 

@@ -162,6 +162,23 @@ MK_STRUCT_DECLARE(mk_result_report, MK_RESULT_REPORT_TABLE)
     F(S, mk_text, runtime)
 MK_STRUCT_DECLARE(mk_wire_code, MK_WIRE_CODE_TABLE)
 
+/* Likewise: a question about a run that the sender has abandoned, or the reply (stances.c). WAITS:
+ * it has abandoned the run too, or has yet to run it. UNKNOWN: it has yet to replay it. ANSWERED:
+ * it has completed the run, and may have shown the result. */
+enum mk_stance_kind {
+    MK_STANCE_ASKS,
+    MK_STANCE_WAITS,
+    MK_STANCE_UNKNOWN,
+    MK_STANCE_COMPLETED,
+    MK_STANCE_ANSWERED
+};
+#define MK_RUN_STANCE_TABLE(F, S) \
+    F(S, mk_u64, skips)           \
+    F(S, mk_u64, index)           \
+    F(S, mk_u32, number)          \
+    F(S, mk_u8, kind)
+MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
+
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
  * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat. */
@@ -205,7 +222,9 @@ MK_STRUCT_DECLARE(mk_wire_code, MK_WIRE_CODE_TABLE)
     F(S, Result, 36, mk_result_report, result)            \
     F(S, Code, 37, mk_wire_code, code)                    \
     F(S, SeatIsFree, 38, mk_bool, seat_is_free)           \
-    F(S, Carried, 39, mk_carried, carried)
+    F(S, Carried, 39, mk_carried, carried)                \
+    F(S, Ballot, 41, mk_skip_ballot, ballot)              \
+    F(S, Stance, 42, mk_run_stance, stance)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

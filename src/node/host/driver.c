@@ -282,7 +282,8 @@ static void driver_notice(struct mk_task *t)
 
 void mk_driver_changed(struct mk_host *h)
 {
-    if (h->driver != NULL && h->driver->ops->changed != NULL)
+    if (h->driver != NULL && h->driver->ops->changed != NULL &&
+        (h->group == NULL || !mk_group_withholds(h->group)))
         h->driver->ops->changed(h->driver);
 }
 

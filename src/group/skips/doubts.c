@@ -1,0 +1,526 @@
+/* doubts.c - what a member does about a run that it has abandoned (doubts.h).
+ *
+ *   abandoned --> the others are asked --> a vote, stored and then sent --> decided, final: done
+ *                      \--no quorum can or does form--> a withdrawal --final--> rewind, next
+ * attempt
+ *
+ * A member that completed a run which is then skipped rewinds as well. One that fails again and
+ * again at a run which the others have completed waits ever longer between attempts, and sends its
+ * clients to the others meanwhile.
+ *
+ * Failure modes: a leader that drops ballots is replaced like one that drops writes
+ * (censorship.c). While nobody has completed the run, a vote stands for as long as it takes. */
+#include "group/skips/doubts.h"
+
+#include "base/planted.h"
+#include "group/byzantine/seals.h"
+#include "group/certificates/results.h"
+#include "group/leader/leader_checks.h"
+#include "group/skips/record.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define FACT_DOUBTS "doubts" /* pc(StoredDoubts) */
+
+#define DOUBTS_TICK_NS (250 * MK_MS) /* between questions, and between copies of a ballot */
+#define DOUBTS_OVERDUE_MS 2000u
+#define DOUBTS_PATIENCE_MS 5000u   /* for the other votes, besides the time limit of the run */
+#define DOUBTS_PAUSE_NS (5 * MK_S) /* before the third attempt, and four times as long each time \
+                                    */
+#define DOUBTS_PAUSE_MAX_NS (600 * MK_S)
+
+MK_STRUCT_DEFINE(mk_stored_run, "StoredRun", MK_STORED_RUN_TABLE)
+MK_SEQ_DEFINE(mk_stored_runs, mk_stored_run, MK_RUN_NOTES_MAX, 0)
+MK_STRUCT_DEFINE(mk_stored_doubts, "StoredDoubts", MK_STORED_DOUBTS_TABLE)
+
+/* --- what is stored --------------------------------------------------------------------------- */
+
+static void doubts_store(struct mk_group *g)
+{
+    struct mk_stored_run v[MK_RUN_NOTES_MAX];
+    struct mk_stored_doubts all = {
+        g->doubts.ballot, g->doubts.open, mk_code_to_wire(&g->code), {v}};
+    const struct mk_run_note *x;
+
+    while ((x = mk_state_note_at(g->st, all.runs.n)) != NULL)
+        v[all.runs.n++] = (struct mk_stored_run){x->id.index,       x->id.skips, x->id.number,
+                                                 x->id.attempt,     x->id.log,   x->abandoned,
+                                                 (uint8_t)x->cause, x->limit_ms, mk_str_of(x->why)};
+    g->doubts.lsn = mk_seals_put(g, FACT_DOUBTS, &mk_stored_doubts_type, &all);
+}
+
+static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x)
+{
+    struct mk_run_note note = {{x->index, x->skips, x->number, x->attempt, x->log},
+                               x->abandoned,
+                               (enum mk_run_cause)x->cause,
+                               x->limit_ms};
+
+    (void)snprintf(note.why, sizeof note.why, "%.*s", (int)x->why.n, x->why.p);
+    mk_state_add_note(g->st, &note);
+}
+
+void mk_doubts_open(struct mk_group *g)
+{
+    struct mk_arena arena = {0};
+    struct mk_stored_doubts all;
+    struct mk_bytes pc;
+
+    mk_completed_open(g);
+    if (!MK_PLANTED(FORGOTTEN_VOTE) && mk_store_get(g->disk, &pc, FACT_DOUBTS) == 0 &&
+        mk_decode(&all, &mk_stored_doubts_type, pc, &arena, NULL) == 0) {
+        const struct mk_code code = mk_code_from_wire(&all.code);
+
+        g->doubts.ballot = all.ballot;
+        g->doubts.open = all.open;
+        g->doubts.other_code = code.hash[0] != '\0' && !mk_code_eq(&code, &g->code);
+        for (size_t i = 0; i < all.runs.n; i++)
+            doubts_load_note(g, &all.runs.v[i]);
+    }
+    mk_arena_done(&arena);
+}
+
+void mk_doubts_erase(struct mk_group *g)
+{
+    mk_store_put(g->disk, NULL, FACT_DOUBTS, MK_BYTES(NULL, 0));
+    mk_completed_erase(g);
+}
+
+void mk_doubts_close(struct mk_group *g)
+{
+    mk_store_wait_cancel(&g->doubts.wait);
+    memset(&g->doubts, 0, sizeof g->doubts);
+    mk_state_forget_notes(g->st);
+    mk_state_forget_foreseen(g->st);
+}
+
+/* --- applying --------------------------------------------------------------------------------- */
+
+void mk_doubts_look_ahead(struct mk_group *g)
+{
+    const struct mk_entry *e;
+
+    if (!g->options.skips)
+        return;
+    g->doubts.seen = mk_max(g->doubts.seen, mk_state_index(g->st));
+    while (g->doubts.seen < g->drive.commit &&
+           (e = mk_consensus_entry(g->drive.raft, g->doubts.seen + 1)) != NULL &&
+           (e->type != MK_ENTRY_COMMAND ||
+            mk_state_foresee(g->st, g->doubts.seen + 1, MK_BYTES(e->blob->p, e->blob->n))))
+        g->doubts.seen++;
+}
+
+/* The change would name heads that the others do not have. It also ends all voting. */
+bool mk_doubts_allow(struct mk_group *g, const struct mk_entry *e)
+{
+    g->doubts.blocked = g->options.skips && mk_state_in_doubt(g->st) &&
+                        e->type == MK_ENTRY_COMMAND &&
+                        mk_state_would_change(g->st, MK_BYTES(e->blob->p, e->blob->n));
+    return !g->doubts.blocked;
+}
+
+/* A member that was restored from a backup finds a ballot there that it does not know. */
+static void doubts_follow_own_ballot(struct mk_group *g)
+{
+    struct mk_doubts_part *d = &g->doubts;
+    const struct mk_skip_ballot *logged = mk_state_ballot(g->st, mk_net_self(g->net));
+
+    if (logged != NULL && logged->raft_id == g->found.raft_id &&
+        mk_skip_ballot_cmp(logged, &d->ballot) > 0 && !MK_PLANTED(FORGOTTEN_VOTE)) {
+        d->ballot = *logged;
+        d->open = true;
+        d->ended_at = 0;
+    }
+    if (!d->open || d->ended_at != 0)
+        return;
+    if (mk_state_outdates(g->st, &d->ballot) ||
+        (d->ballot.withdrawn && logged != NULL && mk_skip_ballot_cmp(logged, &d->ballot) == 0))
+        d->ended_at = mk_state_index(g->st);
+}
+
+/* A member whose disk is newer than an entry does not know what it has signed after that. */
+static void doubts_note_seat(struct mk_group *g)
+{
+    if (mk_state_seat(g->st, mk_net_self(g->net)) != g->found.raft_id)
+        g->doubts.unseated_at = mk_state_index(g->st);
+}
+
+bool mk_doubts_applied(struct mk_group *g)
+{
+    const uint64_t index = mk_state_index(g->st);
+    const struct mk_doubt *x;
+    bool abandoned = false;
+
+    if (!g->options.skips)
+        return false;
+    doubts_follow_own_ballot(g);
+    mk_completed_applied(g);
+    if (!mk_group_withholds(g))
+        mk_stances_shown(g, index);
+    if (!mk_state_in_doubt(g->st))
+        return false;
+    doubts_note_seat(g);
+    for (size_t i = 0; (x = mk_state_doubt(g->st, i)) != NULL; i++)
+        abandoned |= x->place.index == index && x->foreseen == 0;
+    if (abandoned)
+        doubts_store(g);
+    return abandoned;
+}
+
+void mk_doubts_replaced(struct mk_group *g)
+{
+    mk_state_forget_foreseen(g->st);
+    g->doubts.seen = g->doubts.since_ns = g->doubts.ended_at = 0;
+    g->doubts.blocked = g->doubts.lags = false;
+    doubts_follow_own_ballot(g);
+}
+
+/* --- what is final ---------------------------------------------------------------------------- */
+
+/* The entry before a blocked Propose holds seals on the whole log. */
+static bool doubts_is_final(const struct mk_group *g, uint64_t index)
+{
+    return !mk_state_tolerates_liars(g->st) || g->doubts.blocked || MK_PLANTED(UNSEALED_BALLOT) ||
+           (index <= g->seals.durable && g->seals.durable <= mk_state_index(g->st));
+}
+
+static bool doubts_skips_are_final(const struct mk_group *g)
+{
+    const struct mk_skips skips = mk_state_skips(g->st);
+    const uint64_t last = skips.n > 0 ? skips.v[skips.n - 1].decided_at : 0;
+
+    return last <= g->doubts.final_at || doubts_is_final(g, last) ||
+           (g->drive.raft != NULL && last <= mk_consensus_snapshot(g->drive.raft));
+}
+
+bool mk_doubts_any(const struct mk_group *g)
+{
+    if (!g->options.skips || MK_PLANTED(UNDOUBTED_RESULT))
+        return false;
+    return mk_state_in_doubt(g->st) || !doubts_skips_are_final(g) ||
+           (g->doubts.open && g->doubts.ballot.place.index <= mk_state_index(g->st));
+}
+
+bool mk_doubts_possible(const struct mk_group *g)
+{
+    return mk_doubts_any(g) || mk_state_ran_at(g->st) > g->results.agreed;
+}
+
+static void doubts_note_final(struct mk_group *g)
+{
+    struct mk_doubts_part *d = &g->doubts;
+    const struct mk_skips skips = mk_state_skips(g->st);
+
+    if (d->open && (d->blocked ? d->ballot.place.epoch <= mk_state_roster(g->st)->epoch
+                               : d->ended_at != 0 && doubts_is_final(g, d->ended_at))) {
+        d->open = false;
+        doubts_store(g);
+        mk_group_changed(g);
+    }
+    if (skips.n == 0 || !doubts_skips_are_final(g))
+        return;
+    mk_completed_void(g);
+    if (d->final_at < skips.v[skips.n - 1].decided_at) {
+        d->final_at = skips.v[skips.n - 1].decided_at;
+        mk_group_changed(g);
+    }
+}
+
+/* --- ballots ---------------------------------------------------------------------------------- */
+
+static struct mk_blob *doubts_entry_of(const struct mk_skip_ballot *b)
+{
+    struct mk_buf bytes = {0};
+    struct mk_blob *blob;
+
+    mk_buf_put_u8(&bytes, 0);
+    mk_encode(&bytes, &mk_logged_type, &(struct mk_logged){mk_logged_Ballot, .u.ballot = *b});
+    blob = mk_blob_new(bytes.p, bytes.n);
+    mk_buf_done(&bytes);
+    return blob;
+}
+
+/* Even one that cannot count is logged, since the followers cannot tell that from censorship. */
+void mk_doubts_ballot_received(struct mk_member *m, const struct mk_skip_ballot *b)
+{
+    struct mk_group *g = m->g;
+
+    if (!mk_group_leads(g) || !m->in_roster || !mk_state_takes_ballots(g->st) ||
+        mk_now(g->env) < m->ballot_ns || (!b->withdrawn && mk_stances_forbid(g, &b->place)))
+        return;
+    m->ballot_ns = mk_now(g->env) + DOUBTS_TICK_NS / 8;
+    mk_batch_add(g, doubts_entry_of(b));
+}
+
+static void doubts_stored(struct mk_store_wait *w, int status)
+{
+    struct mk_group *g = mk_container_of(w, struct mk_group, doubts.wait);
+
+    if (status != 0)
+        mk_group_fail(g, status, "the disk failed");
+    mk_group_wake(g);
+}
+
+static void doubts_sign(struct mk_group *g, struct mk_skip_ballot b)
+{
+    struct mk_doubts_part *d = &g->doubts;
+
+    MK_ASSERT(mk_skip_ballot_cmp(&b, &d->ballot) > 0 && (b.withdrawn || !d->open));
+    mk_skip_ballot_sign(&b, g->key, &g->deployment);
+    d->ballot = b;
+    d->open = true;
+    d->ended_at = d->send_ns = 0;
+    d->signed_ns = mk_now(g->env);
+    doubts_store(g);
+    mk_store_wait_cancel(&d->wait);
+    d->wait.cb = doubts_stored;
+    mk_store_wait(g->store, &d->wait, d->lsn);
+    mk_group_changed(g);
+}
+
+static void doubts_withdraw(struct mk_group *g)
+{
+    struct mk_skip_ballot b = g->doubts.ballot;
+
+    if (!g->doubts.open || b.withdrawn || g->doubts.ended_at != 0)
+        return;
+    b.withdrawn = true;
+    doubts_sign(g, b);
+}
+
+static void doubts_send(struct mk_group *g)
+{
+    struct mk_doubts_part *d = &g->doubts;
+    const struct mk_skip_ballot *logged = mk_state_ballot(g->st, mk_net_self(g->net));
+    struct mk_member *leader = mk_member_leader(g);
+    const uint64_t now = mk_now(g->env);
+
+    if (!d->open || d->ended_at != 0 || d->lsn > mk_store_durable(g->store) || now < d->send_ns ||
+        (logged != NULL && mk_skip_ballot_cmp(logged, &d->ballot) >= 0))
+        return;
+    d->send_ns = now + mk_members_patience_ns(g, DOUBTS_TICK_NS / MK_MS, 2);
+    if (leader == NULL) {
+        mk_doubts_ballot_received(g->members.v[g->members.self], &d->ballot);
+        return;
+    }
+    mk_member_send(leader,
+                   &(struct mk_member_message){mk_member_message_Ballot, .u.ballot = d->ballot});
+    if (mk_state_tolerates_liars(g->st) &&
+        now >= d->signed_ns + mk_members_patience_ns(g, DOUBTS_OVERDUE_MS, 4)) {
+        struct mk_blob *entry = doubts_entry_of(&d->ballot);
+
+        mk_censorship_overdue(g, entry);
+        mk_blob_unref(entry);
+    }
+}
+
+/* --- the first doubt -------------------------------------------------------------------------- */
+
+static struct mk_skip_ballot doubts_vote_for(const struct mk_group *g, const struct mk_doubt *x)
+{
+    return (struct mk_skip_ballot){*mk_net_self(g->net), g->found.raft_id, x->place, x->attempt};
+}
+
+static bool doubts_has_voted(const struct mk_group *g, const struct mk_doubt *x)
+{
+    return mk_run_place_eq(&g->doubts.ballot.place, &x->place) &&
+           g->doubts.ballot.attempt == x->attempt;
+}
+
+/* The log has gone on in a way that needs a quorum which has completed the run. */
+static bool doubts_is_closed(const struct mk_group *g, const struct mk_doubt *x)
+{
+    return g->doubts.blocked || x->place.skips < mk_state_n_skips(g->st);
+}
+
+bool mk_doubts_abstains(const struct mk_group *g)
+{
+    const struct mk_doubt *x = mk_state_doubt(g->st, 0);
+    struct mk_skip_ballot vote;
+
+    if (x == NULL || x->foreseen != 0 || doubts_has_voted(g, x))
+        return false;
+    vote = doubts_vote_for(g, x);
+    return (x->place.index <= g->completed.index && !MK_PLANTED(FORGOTTEN_RUN)) ||
+           x->place.index <= g->doubts.unseated_at ||
+           mk_skip_ballot_cmp(&vote, &g->doubts.ballot) <= 0;
+}
+
+static bool doubts_may_vote(const struct mk_group *g, const struct mk_doubt *x,
+                            const struct mk_stance_count *others)
+{
+    if (g->doubts.open || doubts_has_voted(g, x) || mk_doubts_abstains(g) ||
+        !doubts_skips_are_final(g))
+        return false;
+    return mk_state_tolerates_liars(g->st) ? doubts_is_final(g, x->place.index) : !others->awaited;
+}
+
+static uint64_t doubts_pause_ns(const struct mk_group *g, const struct mk_doubt *x)
+{
+    if (x->attempt == 0 || g->doubts.other_code)
+        return 0;
+    return mk_min(DOUBTS_PAUSE_NS << 2 * mk_min(x->attempt - 1, 8), DOUBTS_PAUSE_MAX_NS);
+}
+
+/* A member that began the run later needs up to its whole time limit to vote. */
+static uint64_t doubts_patience_ns(const struct mk_group *g, const struct mk_doubt *x)
+{
+    const struct mk_run_note *note = mk_state_note(g->st, &x->place);
+
+    return mk_members_patience_ns(g, DOUBTS_PATIENCE_MS, 8) +
+           (note != NULL ? mk_min(note->limit_ms, UINT32_MAX) * MK_MS : 0);
+}
+
+static void doubts_begin(struct mk_group *g, const struct mk_doubt *x)
+{
+    struct mk_doubts_part *d = &g->doubts;
+
+    if (d->since_ns != 0 && mk_run_place_eq(&d->place, &x->place))
+        return;
+    d->place = x->place;
+    d->since_ns = mk_clock(g->env);
+    d->ask_ns = 0;
+    d->lags = false;
+    mk_group_changed(g);
+}
+
+/* Clients and the lead go to members that have the result. */
+static void doubts_step_aside(struct mk_group *g, const struct mk_member *finisher)
+{
+    char why[MK_REASON_MAX];
+
+    if (mk_group_leads(g) && finisher != NULL)
+        (void)mk_group_transfer(g, &finisher->peer);
+    if (g->doubts.lags)
+        return;
+    g->doubts.lags = true;
+    (void)mk_doubts_lags(g, why);
+    mk_exec_dismiss(g, why);
+    mk_serve_dismiss(g->serve, why);
+    mk_group_changed(g);
+}
+
+bool mk_doubts_lags(const struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    char rule[MK_RULE_NAME_MAX];
+
+    if (mk_rewind_runs(g)) {
+        (void)snprintf(ret, MK_REASON_MAX,
+                       "this member applies its log again, after a vote on an input");
+        return true;
+    }
+    if (!g->doubts.lags)
+        return false;
+    mk_run_place_rule(&g->doubts.place, rule);
+    (void)snprintf(
+        ret, MK_REASON_MAX,
+        "the rule %s does not finish here at entry %" PRIu64 ", but %s; this member tries "
+        "again later: %s",
+        rule, g->doubts.place.index,
+        g->doubts.place.index <= g->completed.index ? "it did before" : "the others do not skip it",
+        g->doubts.place.index <= g->completed.index
+            ? "start the program that ran then, with as much memory"
+            : "give it their program and limits, and as much memory");
+    return true;
+}
+
+static void doubts_retry(struct mk_group *g, const struct mk_doubt *x)
+{
+    if (doubts_has_voted(g, x))
+        doubts_withdraw(g);
+    if ((g->doubts.open && doubts_has_voted(g, x)) || !doubts_skips_are_final(g) ||
+        !mk_rewind_is_possible(g))
+        return;
+    mk_state_retry(g->st, x);
+    g->doubts.other_code = false;
+    doubts_store(g);
+    mk_rewind(g);
+}
+
+static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
+{
+    struct mk_doubts_part *d = &g->doubts;
+    const size_t spare = mk_state_roster(g->st)->peers.n - mk_group_quorum(g);
+    const uint64_t now = mk_now(g->env);
+    struct mk_stance_count others;
+    unsigned against;
+    bool hopeless, late;
+
+    doubts_begin(g, x);
+    if (now >= d->ask_ns) {
+        d->ask_ns = now + DOUBTS_TICK_NS;
+        mk_stances_ask(g, &x->place);
+    }
+    others = mk_stances_count(g);
+    against =
+        others.completed + (mk_doubts_abstains(g) && g->members.v[g->members.self]->in_roster);
+    hopeless = doubts_is_closed(g, x) || against > spare || others.answered;
+    late = against > 0 && now >= mk_max(d->since_ns, d->signed_ns) + doubts_patience_ns(g, x);
+    if (!hopeless && doubts_may_vote(g, x, &others))
+        doubts_sign(g, doubts_vote_for(g, x));
+    else if ((doubts_has_voted(g, x) && d->ballot.withdrawn) ||
+             ((hopeless || late) && now >= d->since_ns + doubts_pause_ns(g, x)))
+        doubts_retry(g, x);
+    else if (hopeless)
+        doubts_step_aside(g, others.finisher);
+}
+
+/* --- the turn --------------------------------------------------------------------------------- */
+
+/* A vote for a run that is not in doubt here, such as one before an installed snapshot. */
+static bool doubts_vote_is_stray(const struct mk_group *g)
+{
+    const struct mk_doubt *x;
+
+    for (size_t i = 0; (x = mk_state_doubt(g->st, i)) != NULL; i++)
+        if (doubts_has_voted(g, x))
+            return false;
+    return g->doubts.ballot.place.index <= mk_state_index(g->st);
+}
+
+/* Nothing is decided on a part of the log, since the rest may hold the decision. */
+static bool doubts_is_current(const struct mk_group *g)
+{
+    return g->doubts.blocked || mk_state_index(g->st) >= g->drive.commit ||
+           (g->doubts.since_ns != 0 && !mk_rewind_runs(g));
+}
+
+void mk_doubts_turn(struct mk_group *g)
+{
+    const struct mk_doubt *x;
+
+    if (!g->options.skips)
+        return;
+    doubts_note_final(g);
+    x = mk_state_doubt(g->st, 0);
+    if (x == NULL) {
+        g->doubts.since_ns = 0;
+        g->doubts.lags = false;
+    }
+    if (x == NULL && mk_state_must_rewind(g->st)) {
+        if (doubts_skips_are_final(g) && mk_rewind_is_possible(g))
+            mk_rewind(g);
+        return;
+    }
+    if (!mk_doubts_any(g) && x == NULL)
+        return;
+    if (doubts_is_current(g)) {
+        if (doubts_vote_is_stray(g))
+            doubts_withdraw(g);
+        if (x != NULL && (x->foreseen == 0 || g->doubts.blocked))
+            doubts_pursue(g, x);
+    }
+    if (g->life.state != MK_GROUP_FAILED && !mk_rewind_runs(g))
+        doubts_send(g);
+}
+
+uint64_t mk_doubts_deadline(const struct mk_group *g)
+{
+    const uint64_t now = mk_now(g->env);
+
+    if (!mk_doubts_any(g) && !mk_state_in_doubt(g->st))
+        return UINT64_MAX;
+    return g->doubts.ask_ns > now ? g->doubts.ask_ns : now + DOUBTS_TICK_NS;
+}

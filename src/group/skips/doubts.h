@@ -1,0 +1,96 @@
+/* doubts.h - a member's part in skipping an input (spec/committees.md, "Skipped inputs").
+ * internal/apply.h has the rules. For a machine without `skips_inputs` all of it does nothing.
+ *
+ *   doubts.c     votes, withdraws, and decides when to try a run again
+ *   completed.c  how far this member has completed runs, which it then never votes to skip
+ *   stances.c    asks the others how a run has ended there; says when answers must wait
+ *   rewind.c     takes the state back to a snapshot
+ *   settle.c     the leader's steps before a roster change */
+#ifndef GROUP_DOUBTS_H
+#define GROUP_DOUBTS_H
+
+#include "group/group_int.h"
+#include "state/runs.h"
+
+/* --- doubts.c --------------------------------------------------------------------------------- */
+
+void mk_doubts_open(struct mk_group *g);  /* reads what is stored */
+void mk_doubts_erase(struct mk_group *g); /* from the store: the log is dropped */
+void mk_doubts_close(struct mk_group *g);
+/** Shows the committed entries to the state. Before they are applied. */
+void mk_doubts_look_ahead(struct mk_group *g);
+/** May that entry be applied next? A member in doubt stops before a roster change. */
+bool mk_doubts_allow(struct mk_group *g, const struct mk_entry *e);
+/** An entry was applied. true: a run was abandoned in it. */
+bool mk_doubts_applied(struct mk_group *g);
+void mk_doubts_replaced(struct mk_group *g); /* the state was rewound, or a snapshot installed */
+void mk_doubts_turn(struct mk_group *g);
+uint64_t mk_doubts_deadline(const struct mk_group *g);
+/** A ballot for the log, from that member or from one whose ballot it says is overdue. */
+void mk_doubts_ballot_received(struct mk_member *m, const struct mk_skip_ballot *b);
+
+/** Is the state in doubt, or is a decision or this member's own vote not final yet? */
+bool mk_doubts_any(const struct mk_group *g);
+/** Also true while a completed run has no quorum of results, since it could still be skipped. */
+bool mk_doubts_possible(const struct mk_group *g);
+/** Would this member never vote for its first doubt? */
+bool mk_doubts_abstains(const struct mk_group *g);
+/** Does it lag behind, since it cannot run an input that the others will not skip? */
+bool mk_doubts_lags(const struct mk_group *g, char ret[MK_REASON_MAX]);
+
+/* --- completed.c ------------------------------------------------------------------------------ */
+
+void mk_completed_open(struct mk_group *g); /* after the recorded results */
+void mk_completed_erase(struct mk_group *g);
+void mk_completed_applied(struct mk_group *g);
+/** Stores it without a sync of its own: other records are about to be written. */
+void mk_completed_store(struct mk_group *g);
+/** The lsn that must be durable before the present results are reported. */
+uint64_t mk_completed_before_report(struct mk_group *g);
+/** The skips in the state are final: what was completed on the way to them does not count. */
+void mk_completed_void(struct mk_group *g);
+
+/* --- stances.c -------------------------------------------------------------------------------- */
+
+/** What the others have said of the run that this member asks about. */
+struct mk_stance_count {
+    unsigned completed;               /* they will not vote for it */
+    bool answered;                    /* one that is heard now may have answered */
+    bool awaited;                     /* one may still say so */
+    const struct mk_member *finisher; /* one that has completed it and is heard now, or NULL */
+};
+void mk_stances_ask(struct mk_group *g, const struct mk_run_place *p);
+struct mk_stance_count mk_stances_count(const struct mk_group *g);
+void mk_stances_received(struct mk_member *m, const struct mk_run_stance *s);
+/** As the leader: may this member, or one that it hears, have answered after that run? */
+bool mk_stances_forbid(const struct mk_group *g, const struct mk_run_place *p);
+void mk_stances_open(struct mk_group *g); /* consensus has opened */
+/** The results up to this entry must have a quorum before the present state is shown. */
+uint64_t mk_stances_needed(const struct mk_group *g);
+/** May the state be shown that had that need? */
+bool mk_stances_allow(const struct mk_group *g, uint64_t needed);
+/** The state after that entry may have been shown to somebody. */
+void mk_stances_shown(struct mk_group *g, uint64_t index);
+/** Releases what has waited; after the results' turn. */
+void mk_stances_turn(struct mk_group *g);
+
+/* --- rewind.c --------------------------------------------------------------------------------- */
+
+/** Does the stored snapshot come before the first entry in doubt? */
+bool mk_rewind_is_possible(const struct mk_group *g);
+/** Restores the stored snapshot, after which the entries are applied again. The member may fail. */
+void mk_rewind(struct mk_group *g);
+/** Is the state still behind where it was? */
+bool mk_rewind_runs(const struct mk_group *g);
+
+/* --- settle.c --------------------------------------------------------------------------------- */
+
+/** As the leader: may a Propose be queued now? If not, the log is brought to rest, and the caller
+ * asks again. */
+bool mk_settle_for_change(struct mk_group *g);
+/** Are commands and clock readings kept out of the log for that? */
+bool mk_settle_holds(const struct mk_group *g);
+/** May that queued entry be proposed? Not a Propose after which the log has moved. */
+bool mk_settle_permits(const struct mk_group *g, const struct mk_blob *entry);
+
+#endif
