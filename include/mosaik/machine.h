@@ -177,6 +177,8 @@ struct mk_machine_ops {
 
     /** The committee may skip an input whose rule does not finish. Only the library sets this. */
     bool skips_inputs;
+    /** Appends its layouts up to a revision, which members store. Only the library sets this. */
+    void (*describe)(const struct mk_machine *m, uint16_t revision, struct mk_buf *out);
 };
 
 /** Base of a machine's own struct. */

@@ -426,7 +426,8 @@ struct mk_machine_ops organism_machine_ops(const struct coa_organism *author)
                                    .revision = author->revision,
                                    .skips_inputs = true,
                                    .revised = machine_revised,
-                                   .caps = machine_caps};
+                                   .caps = machine_caps,
+                                   .describe = organism_describe};
 }
 
 struct organism_machine *organism_machine_new(const struct organism *o, const void *content)

@@ -54,4 +54,7 @@ int organism_machine_miss(struct organism_machine *m, struct mk_apply *a, unsign
                           struct mk_fault *reterr);
 struct mk_bytes organism_gap_input(uint64_t first, uint64_t last, struct mk_arena *arena);
 
+/* describe.c */
+void organism_describe(const struct mk_machine *m, uint16_t revision, struct mk_buf *out);
+
 #endif

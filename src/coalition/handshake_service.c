@@ -3,6 +3,7 @@
 #include "coalition/handshake.h"
 
 #include <coalition/service.h>
+#include <internal/description.h>
 #include <mosaik/retention.h>
 
 json_t *coa_handshake_datum(const struct mk_type *t, const void *value)
@@ -40,6 +41,7 @@ static void handshake_machine(json_t *o, const struct coa_service *service,
 {
     struct mk_fault ignored;
     struct mk_machine *m;
+    struct mk_buf layouts = {0};
     struct mk_id signature;
 
     if (service == NULL || service->machine == NULL || service->machine(&m, s, &ignored) != 0)
@@ -48,6 +50,10 @@ static void handshake_machine(json_t *o, const struct coa_service *service,
     json_object_set_new(o, "machine",
                         json_pack("{s:s, s:I, s:o}", "name", m->ops->name, "version",
                                   (json_int_t)m->ops->version, "signature", json_id(&signature)));
+    if (mk_description_of(&layouts, m, MK_REVISION_ANY))
+        json_object_set_new(json_object_get(o, "machine"), "layouts",
+                            json_text(mk_buf_str(&layouts)));
+    mk_buf_done(&layouts);
     json_object_set_new(o, "retention", handshake_retention(m->ops));
     m->ops->free(m);
 }

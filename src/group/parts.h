@@ -6,6 +6,7 @@
 #include "collections/seal.h"
 #include "consensus/consensus.h"
 #include "group/group.h"
+#include "group/member/described.h"
 #include "group/transport/hub.h"
 #include "group/readers/serve.h"
 #include "state/requests.h"
@@ -617,6 +618,7 @@ struct mk_group {
     struct mk_gate gate;
     const struct mk_wallet *wallet; /* what we show; own_wallet, or the network's */
     struct mk_wallet own_wallet;
+    struct mk_described described;
     bool adopted; /* the log named no machine; ours is recorded there now (written.h) */
     struct {      /* as in struct mk_group_options */
         bool found, join, gathers;

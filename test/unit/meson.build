@@ -19,6 +19,7 @@ unit_tests = {
   'store_damage': ['store_bed.c'],
   'store_snapshots': ['store_bed.c'],
   'state': [],
+  'description': [],
   'later_surfaces': [],
   'writes': [],
   'surface': [],

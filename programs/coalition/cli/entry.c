@@ -7,7 +7,9 @@
 #include "project.h"
 
 #include <coalition/main.h>
+#include <internal/description.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 int coa_main(int argc, char **argv, const struct coa_service *const *services,
@@ -25,6 +27,8 @@ int coa_main(int argc, char **argv, const struct coa_service *const *services,
         return complain(STATUS_USAGE,
                         "coalition: a command is missing; `coalition --help` lists them");
     init_if_first();
+    if (getenv(MK_ACCEPT_LAYOUTS) != NULL)
+        mk_process_accept_layouts();
     project_note_arguments(argv);
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0)
         argv[1] = version;

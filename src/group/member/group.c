@@ -259,8 +259,10 @@ static void group_scrubbed(void *arg, const char *why, bool in_log)
 static int group_judge_written(struct mk_group *g, struct mk_fault *reterr)
 {
     const struct mk_machine_ops *ops = mk_state_machine(g->st)->ops;
-    int rv = mk_written_check(g->disk, ops, reterr);
+    int rv = mk_described_check(g->disk, mk_state_machine(g->st), &g->described.warnings, reterr);
 
+    if (rv == 0)
+        rv = mk_written_check(g->disk, ops, reterr);
     if (rv != MK_ENOTFOUND)
         return rv;
     g->adopted = true;
@@ -405,6 +407,7 @@ static void group_close_parts(struct mk_group *g)
     mk_heads_close(g);
     mk_results_close(g);
     mk_doubts_close(g);
+    mk_buf_done(&g->described.warnings);
     mk_seals_close(g);
     mk_rejoin_close(g);
     mk_trace_close(g);

@@ -143,6 +143,7 @@ static void turn_run_founded(struct mk_group *g)
     mk_snap_release(g);
     mk_seals_turn(g);
     mk_results_record(g);
+    mk_described_turn(g);
     mk_rejoin_turn(g);
     mk_withheld_turn(g);
     mk_snap_check_turn(g);

@@ -43,6 +43,15 @@ void mk_written_put(struct mk_store_group *disk, const struct mk_machine_ops *op
     mk_buf_done(&b);
 }
 
+bool mk_written_names(const struct mk_store_group *disk, const char *name)
+{
+    const size_t at = 1 + sizeof(struct mk_id) + 8;
+    struct mk_bytes v;
+
+    return mk_store_get(disk, &v, FACT_MACHINE) == 0 && v.n >= at &&
+           mk_str_is((struct mk_str){(const char *)v.p + at, v.n - at}, name);
+}
+
 int mk_written_check(const struct mk_store_group *disk, const struct mk_machine_ops *ops,
                      struct mk_fault *reterr)
 {

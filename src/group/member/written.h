@@ -33,5 +33,7 @@ void mk_written_put(struct mk_store_group *disk, const struct mk_machine_ops *op
  * both machines in reterr: another one's. */
 int mk_written_check(const struct mk_store_group *disk, const struct mk_machine_ops *ops,
                      struct mk_fault *reterr);
+/** Does the log say that a machine of this name wrote it? */
+bool mk_written_names(const struct mk_store_group *disk, const char *name);
 
 #endif

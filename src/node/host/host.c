@@ -13,6 +13,7 @@
 #include "node/host/countdown.h"
 #include "node/page.h"
 
+#include <internal/description.h>
 #include <mosaik/standing.h>
 #include <stdio.h>
 #include <string.h>
@@ -555,6 +556,12 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
         mk_node_log(n, h, "adopted", /* warning= */ false,
                     "an earlier build wrote the log and named no machine: assuming %s version %u",
                     h->machine->ops->name, h->machine->ops->version);
+    for (struct mk_str rest = mk_str_of(mk_group_layout_warnings(h->group)); rest.n > 0;) {
+        const struct mk_str line = mk_str_cut(&rest, '\n');
+
+        mk_node_log(n, h, "layout", /* warning= */ true, MK_PHRASE_CHANGED_LAYOUT "%.*s",
+                    (int)line.n, line.p);
+    }
     mk_node_list(h);
     host_want_members(h, o);
     h->watch.changed = host_group_changed;

@@ -6,6 +6,7 @@
 #include "group/roster/fork.h"
 #include "state/image.h"
 #include "store/snap_source.h"
+#include "group/member/described.h"
 #include "group/member/written.h"
 #include "base/assert.h"
 #include "base/protocol.h"
@@ -237,7 +238,9 @@ static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_rep
         return mk_fault(r->reterr, MK_ECORRUPT, "%s", mk_store_damage(r->group));
     if (r->group == NULL || (r->stored.last_index == 0 && r->stored.snapshot_index == 0))
         return mk_fault(r->reterr, MK_ENOTFOUND, "nothing of this component is stored here");
-    rv = mk_written_check(r->group, o->machine->ops, r->reterr);
+    rv = mk_described_check(r->group, o->machine, NULL, r->reterr);
+    if (rv == 0)
+        rv = mk_written_check(r->group, o->machine->ops, r->reterr);
     if (rv != 0 && rv != MK_ENOTFOUND)
         return rv;
     replay_read_conflicts(r, e, &o->deployment);

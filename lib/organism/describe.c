@@ -1,0 +1,68 @@
+/* describe.c - an organism's layouts as text (internal/description.h). */
+#include "organism/machine.h"
+
+#include <string.h>
+
+static void describe_begin(struct mk_buf *out, const char *kind, const char *name, unsigned since)
+{
+    mk_buf_printf(out, "%s\t%.*s\t%u\t", kind, (int)strcspn(name, "\t\n"), name, since);
+}
+
+static void describe_surface(struct mk_buf *out, const struct mk_surface_spec *s, uint16_t revision)
+{
+    mk_buf_put_u8(out, '\t');
+    if (s->key != NULL) {
+        mk_layout_at(out, s->key, revision);
+        mk_buf_put_u8(out, '>');
+    }
+    mk_layout_at(out, s->value, revision);
+    mk_buf_put_str(out, "\t\n");
+}
+
+static void describe_handlers(struct mk_buf *out, const char *kind, const struct coa_handler *v,
+                              unsigned n, uint16_t revision)
+{
+    for (const struct coa_handler *h = v; n > 0 && h->since <= revision; h++, n--) {
+        describe_begin(out, kind, h->name, h->since);
+        mk_buf_put_u8(out, '\t');
+        mk_layout_at(out, organism_type_or_empty(h->input), revision);
+        mk_buf_put_u8(out, '\t');
+        if (h->answer != NULL)
+            mk_layout_at(out, h->answer, revision);
+        mk_buf_put_u8(out, '\n');
+    }
+}
+
+/* In the framework's order, which is the one that the log and the snapshots depend on. What a
+ * source's type gains is the observed organism's matter, and is left out. */
+static void describe_sources(struct mk_buf *out, const struct organism *o, unsigned since)
+{
+    for (unsigned role = 0; role < MK_COUNT(o->span.cited); role++) {
+        for (unsigned i = 0; i < SPAN_CITED_MAX; i++) {
+            const struct mk_surface_spec *s = o->span.cited[role][i].spec;
+
+            if (s == NULL || o->span.since[role][i] != since)
+                continue;
+            describe_begin(out, "source", s->name, since);
+            mk_buf_printf(out, "%u", role);
+            describe_surface(out, s, 0);
+        }
+    }
+}
+
+void organism_describe(const struct mk_machine *m, uint16_t revision, struct mk_buf *out)
+{
+    const struct organism *o = organism_machine_of(m)->organism;
+    const struct coa_organism *a = o->author;
+
+    mk_buf_printf(out, "revision\t%u\n", revision);
+    for (unsigned i = 0; i < a->n_specs && a->specs[i].since <= revision; i++) {
+        describe_begin(out, a->specs[i].key != NULL ? "map" : "stream", a->specs[i].name,
+                       a->specs[i].since);
+        describe_surface(out, &a->specs[i], revision);
+    }
+    describe_handlers(out, "command", a->commands, a->n_commands, revision);
+    describe_handlers(out, "query", a->queries, a->n_queries, revision);
+    for (unsigned since = 0; a->n_sources > 0 && since <= revision; since++)
+        describe_sources(out, o, since);
+}
