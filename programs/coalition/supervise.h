@@ -17,7 +17,7 @@ struct child {
     pid_t pid;                      /* 0: not running */
     unsigned starts;
     int last_status;      /* as from waitpid */
-    char reason[400];     /* why it ended or could not be started last; "" before that */
+    char reason[640];     /* why it ended or could not be started last; "" before that */
     unsigned same;        /* how often it ended by itself, soon and for this very reason */
     uint64_t started_ms;  /* monotonic */
     uint64_t log_from;    /* where this run's part of the log begins */

@@ -1,6 +1,7 @@
 /* network.c - the checks that ask the hosts. They use the survey and the health verdict behind
  * `coalition status`, under a fresh key, so that a running node or gateway keeps its links. */
 #include "doctor.h"
+#include "known_services.h"
 #include "gateway/directory/proxy.h"
 #include "gateway/directory/roots.h"
 #include "examined.h"
@@ -250,11 +251,15 @@ static void network_check_clock(struct doctor *d, const struct round *r, const j
                     network_host(d, node));
 }
 
+/* An organism's program has a build id of its own, so only its release can be compared. */
 static void network_check_build(struct doctor *d, const json_t *node)
 {
     const char *theirs = text_at(node, "build");
     char ours[MK_BUILD_ID_TEXT];
 
+    if ((flag_at(node, "own_program") || *coa_added_services() != NULL) &&
+        strcmp(text_at(node, "release"), MK_RELEASE) == 0)
+        return;
     if (theirs[0] != '\0' && strcmp(theirs, mk_build_id(ours)) != 0)
         doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING,
                     "if a feature is missing, upgrade the older side and restart it",

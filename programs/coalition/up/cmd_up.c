@@ -32,6 +32,17 @@ static void up_on_signal(int signo)
     stopping = 1;
 }
 
+static int up_check_start(const struct up *u, struct mk_fault *reterr)
+{
+    const char *why = up_start_failure(u);
+
+    return why == NULL ? 0
+                       : mk_fault(reterr, MK_EREFUSED,
+                                  "%.240s; fix that rule, or change the file's [content] and use "
+                                  "another --dir",
+                                  why);
+}
+
 /* --- cards ----------------------------------------------------------------------------------- */
 
 static struct atlas_card up_card_of(struct up *u, const struct coa_atlas_member *m)
@@ -73,6 +84,8 @@ static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *ret
         up_tend(u);
         if (up_data_is_incompatible(u))
             return mk_fault(reterr, MK_ENOTSUP, UP_CANNOT_OPEN, u->dir);
+        if (up_check_start(u, reterr) != 0)
+            return MK_EREFUSED;
     } while (rv == MK_EUNREACHABLE && left_until(deadline) > 1 && !stopping);
     if (stopping || rv == 0)
         return 0;
@@ -187,7 +200,7 @@ static void up_wait_newest_rules(struct up *u, struct agent *a, const struct mk_
             break;
         agent_pause(a, ASK_AGAIN_MS);
     }
-    if (!newest && !stopping)
+    if (!newest && !stopping && up_start_failure(u) == NULL)
         complain(STATUS_DONE,
                  "warning: %.*s may refuse commands until all of its members are linked; "
                  "see `coalition status %s`",
@@ -203,7 +216,7 @@ static void up_wait_restored(struct up *u, struct agent *a, const struct mk_refe
     bool listens = true;
 
     mk_survey_add(survey, r);
-    while (listens && !stopping && left_until(deadline) > 1) {
+    while (listens && !stopping && up_start_failure(u) == NULL && left_until(deadline) > 1) {
         struct health h;
 
         mk_survey_ask(survey, SLICE_MS);
@@ -226,7 +239,8 @@ static int up_wait_replayed(struct up *u, struct agent *a, const struct mk_refer
     bool replayed = false;
 
     mk_survey_add(survey, r);
-    while (!replayed && !stopping && !up_data_is_incompatible(u) && left_until(deadline) > 1) {
+    while (!replayed && !stopping && up_start_failure(u) == NULL && !up_data_is_incompatible(u) &&
+           left_until(deadline) > 1) {
         struct health h;
 
         mk_survey_ask(survey, SLICE_MS);
@@ -258,7 +272,8 @@ static int up_wait_ready(struct up *u, struct agent *a)
             return STATUS_CHECK;
         if (mk_bond_open(a->net, &bond, &c.reference, &fault) != 0 ||
             up_wait_bond(u, bond, &fault) != 0)
-            return complain(STATUS_TIMEOUT, "%s: %s", u->parts[i].name, fault.text);
+            return complain(up_start_failure(u) != NULL ? STATUS_CHECK : STATUS_TIMEOUT, "%s: %s",
+                            u->parts[i].name, fault.text);
         u->parts[i].retired = up_is_retired(u, &u->parts[i], bond);
         if (u->fresh)
             up_wait_newest_rules(u, a, &c.reference, organism_of(u->parts[i].service) != NULL,
@@ -275,6 +290,7 @@ static int up_wait_ready(struct up *u, struct agent *a)
 static int up_run(struct up *u)
 {
     struct agent a;
+    struct mk_fault fault = {{0}};
     struct reach r = {0};
     char attest[PATH_MAX + 16];
     int rv;
@@ -298,11 +314,13 @@ static int up_run(struct up *u)
             up_complain_ends(u);
         mk_network_close(a.net); /* it would displace a command that has the operator's key */
         a.net = NULL;
-        if (rv == 0 && !stopping)
+        if (rv == 0 && !stopping && up_start_failure(u) == NULL)
             up_say_ready(u);
         while (rv == 0 && !stopping) {
             mk_loop_turn(a.loop, SLICE_MS);
             up_tend(u);
+            if (up_check_start(u, &fault) != 0)
+                rv = complain(STATUS_CHECK, "%s", fault.text);
         }
         agent_close(&a);
     }

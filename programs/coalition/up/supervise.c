@@ -178,7 +178,7 @@ static void supervise_note_reason(struct child *c, const char *text, bool by_its
 
 static void supervise_note_end(struct child *c)
 {
-    char line[300], text[400];
+    char line[sizeof c->reason], text[sizeof c->reason];
     int status = c->last_status;
 
     supervise_last_line(c, line, sizeof line);

@@ -4,6 +4,7 @@
 #include "project.h"
 
 #include <internal/code.h>
+#include <internal/description.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -89,9 +90,35 @@ static void member_report_start(void *arg, struct child *c)
            u->in.http ? ", " : "", url);
 }
 
+static bool member_has_other_layout(const struct child *c)
+{
+    return strstr(c->reason, MK_PHRASE_OTHER_LAYOUT) != NULL;
+}
+
+/* A member that could not run the rule, for lack of memory say, gets another try. */
+static const char *member_start_failure(const struct child *c)
+{
+    const char *why = strstr(c->reason, "the rule start ");
+
+    return why != NULL &&
+                   (c->same >= AGAIN || mk_str_starts(mk_str_of(why), "the rule start failed"))
+               ? why
+               : NULL;
+}
+
+const char *up_start_failure(const struct up *u)
+{
+    const char *why = NULL;
+
+    for (unsigned i = 0; i < u->children.n && why == NULL; i++)
+        why = member_start_failure(&u->children.v[i]);
+    return why;
+}
+
 static bool member_is_incompatible(const struct child *c)
 {
-    return strstr(c->reason, "the log was written by machine") != NULL;
+    return member_has_other_layout(c) ||
+           strstr(c->reason, "the log was written by machine") != NULL;
 }
 
 static bool member_has_edited_rule(const struct child *c)
@@ -105,7 +132,7 @@ bool up_data_is_incompatible(const struct up *u)
         return true;
     /* Only members that have a leader replay, so the last ones would never say so. */
     for (unsigned i = 0; i < u->children.n; i++) {
-        if (member_has_edited_rule(&u->children.v[i]))
+        if (member_has_edited_rule(&u->children.v[i]) || member_has_other_layout(&u->children.v[i]))
             return true;
     }
     for (unsigned i = 0; i < u->children.n; i++) {
@@ -172,6 +199,15 @@ static void member_report_failure(struct up *u, const struct child *c, const cha
              c->log_path);
 }
 
+/* The first member speaks for all. */
+static void member_report_layout(struct up *u, const struct child *c, const char *line)
+{
+    const char *text = strstr(line, MK_PHRASE_CHANGED_LAYOUT);
+
+    if (text != NULL && c == u->children.v && strstr(line, " the rule ") == NULL)
+        complain(STATUS_DONE, "warning: %.*s", (int)strcspn(text, "\n"), text);
+}
+
 /* All members run this program, so one report is enough. */
 static void member_report_downgrade(struct up *u, const struct child *c, const char *line)
 {
@@ -202,6 +238,7 @@ static void member_follow_log(struct up *u, struct child *c)
         c->log_read += (uint64_t)n;
         member_report_failure(u, c, line);
         member_report_downgrade(u, c, line);
+        member_report_layout(u, c, line);
         if (strstr(line, ": outside, term ") != NULL)
             complain(STATUS_DONE,
                      "warning: %s is not on the roster, and has no vote (log: %s). `up` starts the "

@@ -14,6 +14,7 @@
 #include "node/status.h"
 #include "state/retirement.h"
 
+#include <mosaik/version.h>
 #include <mosaik/pins.h>
 
 #include <stdio.h>
@@ -389,6 +390,16 @@ static json_t *status_replica_of(const struct mk_mirror *m)
     return o;
 }
 
+/* Only an author's organism describes its layouts. */
+static bool status_runs_own_program(struct mk_node *n)
+{
+    bool found = mk_process_code().runtime[0] != '\0';
+
+    mk_list_each_of (struct mk_host, h, &n->hosts, node)
+        found |= h->machine != NULL && mk_machine_innermost(h->machine)->ops->describe != NULL;
+    return found;
+}
+
 void mk_node_status(struct mk_node *n, struct mk_buf *json)
 {
     json_t *o = mk_network_json(n->network), *components = json_array(), *replicas = json_array();
@@ -396,6 +407,8 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     char build[MK_BUILD_ID_TEXT];
 
     json_object_set_new(o, "build", json_string(mk_build_id(build)));
+    json_object_set_new(o, "release", json_string(MK_RELEASE));
+    json_object_set_new(o, "own_program", json_boolean(status_runs_own_program(n)));
     json_object_set_new(o, "code", status_code_of(&code));
     mk_json_u64(o, "oldest_protocol", mk_net_protocols(n->network->net).oldest);
     mk_json_u64(o, "newest_protocol", mk_net_protocols(n->network->net).newest);
