@@ -26,9 +26,9 @@ if python_loads_library
          suite: name in python_heavy ? ['live', 'heavy'] : 'live',
          timeout: 600, priority: 1)
   endforeach
-  foreach name : ['Tools', 'Members', 'Mistakes']
-    test('python_organism_' + name.to_lower(), python,
-         args: [apart, files('tests/run.py'), 'test_organism_live.' + name],
+  foreach name : ['live.Tools', 'live.Members', 'live.Mistakes', 'check.Inputs', 'check.Versions', 'check.Layouts']
+    test('python_organism_' + name.split('.')[1].to_lower(), python,
+         args: [apart, files('tests/run.py'), 'test_organism_' + name],
          depends: [mosaik_ffi, coalition_exe, counter_exe], env: python_env + ['COUNTER=' + counter_exe.full_path()],
          protocol: 'tap', suite: ['live', 'heavy'], timeout: 600, priority: 1)
   endforeach

@@ -34,6 +34,8 @@ const char *mk_os_program(char out[PATH_MAX]);
 unsigned long long mk_os_thread_id(void);
 /** Makes all threads share one heap, where the allocator would give each its own. */
 void mk_os_share_heap(void);
+/** The most bytes that this process has had resident. A signal handler may call it. */
+uint64_t mk_os_peak_memory(void);
 void mk_os_forbid_core_files(void);
 /** Raises the limit on open descriptors as far as the system allows. */
 void mk_os_raise_file_limit(void);

@@ -2,12 +2,15 @@
  * keys of earlier ones; the rest are extremes. They depend only on the layout. */
 #include "organism/script.h"
 
+#include <internal/growth.h>
+
 #define ITEMS_MAX 256u /* in all lists of one value */
 
 struct generator {
     uint64_t *state;
     struct mk_buf out;
     uint64_t items_left;
+    unsigned revision;
 };
 
 uint64_t organism_random(uint64_t *state, uint64_t below)
@@ -76,6 +79,16 @@ static void generate_real(struct generator *g, size_t bytes)
         mk_buf_put_u64le(&g->out, (uint64_t)top[1] << 48);
 }
 
+size_t organism_fields_at(const struct mk_type *t, unsigned revision)
+{
+    size_t n = t->n_fields;
+
+    while (n > 0 && t->fields[n - 1].since > revision)
+        n--;
+    return n;
+}
+
+/* In the flat encoding, where a field of a later revision is an absent option. */
 static void generate_value(struct generator *g, const struct mk_type *t)
 {
     const struct mk_field *variant;
@@ -107,10 +120,14 @@ static void generate_value(struct generator *g, const struct mk_type *t)
         break;
     case MK_KIND_STRUCT:
         for (size_t i = 0; i < t->n_fields; i++)
-            generate_value(g, t->fields[i].type);
+            if (t->fields[i].since <= g->revision)
+                generate_value(g, t->fields[i].type);
+            else
+                mk_put_varint(&g->out, 0);
         break;
     case MK_KIND_ENUM:
-        variant = &t->fields[organism_random(g->state, t->n_fields)];
+        variant =
+            &t->fields[organism_random(g->state, mk_max(organism_fields_at(t, g->revision), 1))];
         mk_put_varint(&g->out, variant->tag);
         if (variant->type != &mk_unit_type)
             generate_value(g, variant->type);
@@ -121,11 +138,18 @@ static void generate_value(struct generator *g, const struct mk_type *t)
     }
 }
 
-struct mk_bytes organism_generate(uint64_t *state, const struct mk_type *t, struct mk_arena *a)
+struct mk_bytes organism_generate(uint64_t *state, const struct mk_type *t, unsigned revision,
+                                  struct mk_arena *a)
 {
-    struct generator g = {.state = state, .items_left = ITEMS_MAX};
+    struct generator g = {.state = state, .items_left = ITEMS_MAX, .revision = revision};
+    struct mk_bytes flat;
+    void *value;
 
     if (t != NULL)
         generate_value(&g, t);
-    return mk_arena_keep_bytes(a, &g.out);
+    flat = mk_arena_keep_bytes(a, &g.out);
+    if (t == NULL || mk_type_newest(t) == NULL)
+        return flat;
+    value = mk_arena_take(a, t->size);
+    return mk_decode_flat(value, t, flat, a, NULL) == 0 ? mk_encode_in(a, t, value) : flat;
 }

@@ -2,99 +2,9 @@
  * cost of a snapshot at every step does not grow with their number. */
 #include "organism/script.h"
 
-#include <mosaik/text.h>
-
 #include <inttypes.h>
-#include <string.h>
 
 #define COMMITTEE_STEPS 200u
-
-static void script_add(struct mk_buf *list, struct organism_step step)
-{
-    mk_buf_put(list, &step, sizeof step);
-}
-
-static size_t script_count(const struct mk_buf *list)
-{
-    return list->n / sizeof(struct organism_step);
-}
-
-/* --- the author's samples --------------------------------------------------------------------- */
-
-/* One enum of the commands and then the queries, numbered from 0. */
-static struct mk_type script_sample_type(struct organism_script *s)
-{
-    const struct mk_type *parts[] = {organism_type_or_empty(s->organism->service.command),
-                                     organism_type_or_empty(s->organism->service.query)};
-    struct mk_field *v =
-        mk_arena_take(&s->arena, (parts[0]->n_fields + parts[1]->n_fields) * sizeof *v);
-    uint32_t n = 0;
-
-    for (size_t p = 0; p < MK_COUNT(parts); p++) {
-        for (size_t i = 0; i < parts[p]->n_fields; i++, n++) {
-            v[n] = parts[p]->fields[i];
-            v[n].tag = n;
-        }
-    }
-    return (struct mk_type){MK_KIND_ENUM, "Sample", mk_max(parts[0]->size, parts[1]->size),
-                            .fields = v, .n_fields = n};
-}
-
-static int script_read_line(struct organism_script *s, const struct mk_type *t, struct mk_str line,
-                            struct mk_fault *reterr)
-{
-    const unsigned n_commands = s->organism->author->n_commands;
-    struct organism_step step = {.sender = "alice"};
-    uint32_t *value = mk_arena_take(&s->arena, t->size);
-
-    if (mk_str_skip(&line, "wait ")) {
-        const char *quoted;
-        struct mk_buf text = {0};
-
-        mk_print_json_str(&text, mk_str_trim(line));
-        quoted = mk_arena_str(&s->arena, mk_buf_str(&text)).p;
-        mk_buf_done(&text);
-        step.kind = ORGANISM_TIMER;
-        if (coa_read_json(&step.ms, &coa_ms_type, "", mk_str_of(quoted), &s->arena, reterr) != 0)
-            return MK_EMALFORMED;
-    } else {
-        if (line.p[0] != '{' && line.p[0] != '"' && memchr(line.p, ' ', line.n) != NULL)
-            step.sender = mk_arena_str(&s->arena, mk_str_cut(&line, ' ')).p;
-        if (coa_read_json(value, t, "", line, &s->arena, reterr) != 0)
-            return MK_EMALFORMED;
-        step.kind = *value < n_commands ? ORGANISM_COMMAND : ORGANISM_QUERY;
-        step.index = *value < n_commands ? *value : *value - n_commands;
-        if (organism_encode_input(s->organism, &step.value, step.kind, step.index,
-                                  (char *)value + t->fields[*value].offset, &s->arena, reterr) != 0)
-            return MK_EMALFORMED;
-    }
-    script_add(&s->samples, step);
-    return 0;
-}
-
-int organism_script_read(struct organism_script *s, const char *file, struct mk_str text,
-                         struct mk_fault *reterr)
-{
-    const struct mk_type t = script_sample_type(s);
-    struct mk_fault why = {{0}};
-
-    text = mk_bytes_str(mk_without_bom(mk_str_bytes(text)));
-    if (!mk_utf8_valid(text.p, text.n) || (text.n > 0 && memchr(text.p, 0, text.n) != NULL))
-        return mk_fault(reterr, MK_EMALFORMED, "%s: save it as UTF-8", file);
-    for (size_t number = 1; text.p != NULL; number++) {
-        const struct mk_str line = mk_str_trim(mk_str_cut(&text, '\n'));
-
-        if (line.n == 0 || line.p[0] == '#')
-            continue;
-        if (script_count(&s->samples) == ORGANISM_SAMPLES_MAX)
-            return mk_fault(reterr, MK_ELIMIT, "%s has over %u samples; split it", file,
-                            ORGANISM_SAMPLES_MAX);
-        if (script_read_line(s, &t, line, &why) != 0)
-            return mk_fault(reterr, MK_EMALFORMED, "%s:%zu: %s", file, number,
-                            why.text + strspn(why.text, ":0123456789 "));
-    }
-    return 0;
-}
 
 /* --- generated steps -------------------------------------------------------------------------- */
 
@@ -116,7 +26,7 @@ static struct organism_step script_random_gap(struct organism_script *s, struct 
     return step;
 }
 
-static struct organism_step script_random_step(struct organism_script *s)
+static struct organism_step script_random_step(struct organism_script *s, unsigned revision)
 {
     const struct coa_organism *o = s->organism->author;
     const struct organism_step *samples = (const void *)s->samples.p;
@@ -127,8 +37,8 @@ static struct organism_step script_random_step(struct organism_script *s)
 
     if (choice == 0 || n_rules == 0)
         return script_random_wait(s);
-    if (choice < 4 && script_count(&s->samples) > 0)
-        return samples[organism_random(&s->random, script_count(&s->samples))];
+    if (choice < 4 && organism_steps_count(&s->samples) > 0)
+        return samples[organism_random(&s->random, organism_steps_count(&s->samples))];
     step.index = (unsigned)organism_random(&s->random, n_rules);
     if (step.index >= n_calls) {
         step.kind = ORGANISM_SOURCE;
@@ -137,13 +47,14 @@ static struct organism_step script_random_step(struct organism_script *s)
             return script_random_gap(s, step);
         key = o->sources[step.index].surface.key;
         value = o->sources[step.index].surface.value;
+        revision = MK_REVISION_ANY; /* its type has the revisions of the observed organism */
     } else {
         step.kind = step.index < o->n_commands ? ORGANISM_COMMAND : ORGANISM_QUERY;
         step.index -= step.kind == ORGANISM_QUERY ? o->n_commands : 0;
         value = organism_handler(s->organism, step.kind, step.index)->input;
     }
-    step.key = organism_generate(&s->random, key, &s->arena);
-    step.value = organism_generate(&s->random, value, &s->arena);
+    step.key = organism_generate(&s->random, key, revision, &s->arena);
+    step.value = organism_generate(&s->random, value, revision, &s->arena);
     return step;
 }
 
@@ -153,33 +64,36 @@ static void script_add_committee(struct organism_script *s, uint64_t n)
     const unsigned n_revisions = s->organism->author->revision + 1u;
     uint64_t done = 0;
 
-    script_add(&s->steps, (struct organism_step){ORGANISM_START, .ms = COA_TEST_START_MS});
+    organism_steps_add(&s->steps, ORGANISM_STEP_START);
     for (unsigned revision = 0; revision < n_revisions; revision++) {
         if (revision > 0)
-            script_add(&s->steps, (struct organism_step){ORGANISM_UPGRADE, revision});
+            organism_steps_add(&s->steps, (struct organism_step){ORGANISM_UPGRADE, revision});
         for (; done < n * (revision + 1) / n_revisions; done++)
-            script_add(&s->steps, script_random_step(s));
+            organism_steps_add(&s->steps, script_random_step(s, revision));
     }
 }
 
 size_t organism_script_make(struct organism_script *s, const struct organism_step **ret,
                             uint64_t count)
 {
-    if (s->samples.n > 0 || count == 0) {
+    if (s->names_revisions)
+        organism_steps_add(&s->steps, ORGANISM_STEP_START);
+    else if (s->lines.n > 0 || count == 0)
         script_add_committee(s, 0);
-        mk_buf_put(&s->steps, s->samples.p, s->samples.n);
-    }
+    mk_buf_put(&s->steps, s->lines.p, s->lines.n);
     for (; count > 0; count = mk_sub_sat(count, COMMITTEE_STEPS)) {
         script_add_committee(s, mk_min(count, COMMITTEE_STEPS));
-        script_add(&s->steps, (struct organism_step){ORGANISM_TIMER, .ms = 4000 * COA_DAY_MS});
+        organism_steps_add(&s->steps,
+                           (struct organism_step){ORGANISM_TIMER, .ms = 4000 * COA_DAY_MS});
     }
     *ret = (const void *)s->steps.p;
-    return script_count(&s->steps);
+    return organism_steps_count(&s->steps);
 }
 
 void organism_script_done(struct organism_script *s)
 {
     mk_buf_done(&s->samples);
+    mk_buf_done(&s->lines);
     mk_buf_done(&s->steps);
     mk_arena_done(&s->arena);
 }
@@ -198,15 +112,24 @@ static void script_print_value(struct mk_buf *out, const struct mk_type *t, stru
     mk_arena_done(&arena);
 }
 
+static void script_print_input(struct mk_buf *out, const struct mk_type *t, struct mk_bytes encoded)
+{
+    struct mk_buf whole = {0};
+
+    script_print_value(&whole, t, encoded);
+    organism_repeats_shorten(out, mk_buf_str(&whole));
+    mk_buf_done(&whole);
+}
+
 static void script_print_commit(struct mk_buf *out, const struct mk_surface_spec *s,
                                 const struct organism_step *step)
 {
     mk_buf_printf(out, "observed commit of %s ", s->name);
     if (s->key != NULL) {
-        script_print_value(out, s->key, step->key);
+        script_print_input(out, s->key, step->key);
         mk_buf_put_str(out, " = ");
     }
-    script_print_value(out, s->value, step->value);
+    script_print_input(out, s->value, step->value);
 }
 
 static void script_print_gap(struct mk_buf *out, const struct mk_surface_spec *s,
@@ -228,7 +151,7 @@ void organism_step_print(struct mk_buf *out, const struct organism *o,
     case ORGANISM_QUERY:
         mk_buf_printf(out, "%s {\"%s\":", step->kind == ORGANISM_QUERY ? "query" : "command",
                       h->name);
-        script_print_value(out, organism_type_or_empty(h->input), step->value);
+        script_print_input(out, organism_type_or_empty(h->input), step->value);
         mk_buf_put_u8(out, '}');
         if (step->kind == ORGANISM_COMMAND)
             mk_buf_printf(out, " from %s", step->sender);

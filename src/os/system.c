@@ -64,6 +64,18 @@ void mk_os_share_heap(void)
 }
 
 /* Children inherit only the limit, and Linux's core handler behind a pipe obeys only the flag. */
+uint64_t mk_os_peak_memory(void)
+{
+    struct rusage usage = {0};
+
+    getrusage(RUSAGE_SELF, &usage);
+#ifdef __APPLE__
+    return (uint64_t)usage.ru_maxrss;
+#else
+    return (uint64_t)usage.ru_maxrss << 10;
+#endif
+}
+
 void mk_os_forbid_core_files(void)
 {
     setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});

@@ -14,6 +14,7 @@
 #include "web/json.h"
 #include "web/retry.h"
 
+#include <internal/description.h>
 #include <internal/libc.h>
 #include <mosaik/text.h>
 
@@ -192,6 +193,26 @@ static int small_rule(struct coa_context *c, const void *input)
     F(S, mk_u64, n)
 COA_STRUCT(small_input, "Input", SMALL_INPUT)
 
+/* A sample that is printed and read again is the same step. */
+static void small_samples_repeat(const struct organism_script *s)
+{
+    for (size_t i = 0; i < organism_steps_count(&s->samples); i++) {
+        const struct organism_step *step = &organism_steps(&s->samples)[i];
+        struct organism_step copy = *step;
+        struct organism_script again = {s->organism};
+        struct mk_buf line = {0};
+
+        copy.sender = "bob";
+        if (step->kind != ORGANISM_TIMER) {
+            organism_sample_print(&line, s->organism, &copy);
+            FUZZ_CHECK(organism_script_read(&again, "again", mk_buf_str(&line), NULL) == 0);
+            FUZZ_CHECK(mk_bytes_eq(organism_steps(&again.samples)->value, step->value));
+        }
+        organism_script_done(&again);
+        mk_buf_done(&line);
+    }
+}
+
 /* The samples of `check organism`. Each call must be one that its rule can decode. */
 static bool small_samples(struct mk_str text, struct mk_arena *a)
 {
@@ -209,6 +230,7 @@ static bool small_samples(struct mk_str text, struct mk_arena *a)
     FUZZ_CHECK(coa_organism_define(&service, &author, NULL) == 0);
     s.organism = organism_of(service);
     accepted = organism_script_read(&s, "samples", text, NULL) == 0;
+    small_samples_repeat(&s);
     for (size_t i = organism_script_make(&s, &steps, 0); i-- > 0;) {
         FUZZ_CHECK(steps[i].index == 0);
         FUZZ_CHECK(steps[i].kind == ORGANISM_COMMAND
@@ -217,6 +239,20 @@ static bool small_samples(struct mk_str text, struct mk_arena *a)
     }
     organism_script_done(&s);
     coa_organism_undefine(service);
+    return accepted;
+}
+
+/* Two descriptions of layouts, with a zero between them. None differs from itself. */
+static bool small_descriptions(struct mk_str text, struct mk_arena *a)
+{
+    const struct mk_str first = mk_str_cut(&text, '\0');
+    struct mk_buf warnings = {0};
+    bool accepted;
+
+    (void)a;
+    FUZZ_CHECK(mk_description_compare(first, first, &warnings, NULL) == 0 && warnings.n == 0);
+    accepted = mk_description_compare(first, text, &warnings, NULL) == 0;
+    mk_buf_done(&warnings);
     return accepted;
 }
 
@@ -242,6 +278,9 @@ static const struct {
     {small_query, VALID("größe\t\"two words\" x")},
     {small_git_hook, VALID("#!/usr/bin/env bash -e\nexit 0\n")},
     {small_gitignore, VALID("keys/a [b]*\n.key\0# mine\r\n/keys/*.pem\n!/x")},
+    {small_samples, VALID("revision 0\n{\"Add\":{\"name\":\"[\"*99+\"\\n\"*50,\"n\":1}}")},
+    {small_descriptions, VALID("revision\t0\nmap\tm\t0\t\tstr>A{a:*(B=0{c:u8})}\t\n\0"
+                               "revision\t1\nmap\tm\t0\t\tstr>A{a:*(B=0{c:u8},C@1=1)}\t\n")},
 };
 
 bool fuzz_small_parsers(const uint8_t *p, size_t n)

@@ -1,256 +1,216 @@
-/* check_organism.c - `coalition check organism`: do replicas of an author's organism agree? */
-#include "audit/check.h"
-#include "replica.h"
+/* check_organism.c - `coalition check organism`: its options, its phases (checker.h) and its
+ * summary. */
+#include "checker.h"
 #include "target.h"
 
-#include <inttypes.h>
+#include <mosaik/text.h>
+
+#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define COUNT_DEFAULT 1000u
 #define COUNT_MAX 200000u
-#define DAY_S INT64_C(86400)
 
-#define ANOTHER_PROCESS                                                                            \
-    "another process", "look for the clock, random numbers, addresses, and the order of a set or " \
-                       "hash table"
-#define ANOTHER_DATE \
-    "another date and time zone", "use machine time in UTC instead of the clock, and sort sets"
-
-/* Each has its own hash seed, since one seed orders a set of two alike half of the time. */
-static const struct replica_kind kinds[] = {
-    {ANOTHER_PROCESS},
-    {ANOTHER_PROCESS},
-    {ANOTHER_PROCESS},
-    {ANOTHER_PROCESS},
-    {ANOTHER_DATE, 4060 * DAY_S + 31037, "EAST-13:45"},
-    {ANOTHER_DATE, -(3825 * DAY_S + 27143), "WEST+11"},
-    {"restored snapshots", "keep all state in maps and streams, and none in global variables",
-     .restores = true},
+struct organism_check {
+    struct checker checker;
+    struct checker_pythons pythons;
+    const char *samples, *against;
+    uint64_t replica, steps_fd; /* replica: counts from 1; 0 in the first process */
+    size_t n_extremes;
+    bool json, partial;
 };
 
-struct check {
-    const char *file, *samples;
-    uint64_t count, seed, replica; /* replica: counts from 1; 0 in the first process */
-    uint32_t timeout_ms;
-    bool verbose;
-    struct replica_plan plan;
-    struct replica_record *expected;   /* from the first replica */
-    struct replica_record last, wrong; /* wrong: the earliest that failed or differs, if `done` */
-    size_t n_done;
-};
-
-static void organism_print_step(const struct check *c, FILE *to, size_t step)
+void checker_progress(const char *what)
 {
-    struct mk_buf text = {0};
-
-    organism_step_print(&text, c->plan.organism, &c->plan.steps[step]);
-    fprintf(to, "step %zu: %s\n", step + 1, mk_buf_text(&text));
-    mk_buf_done(&text);
-}
-
-static void organism_print_result(FILE *to, const char *replica, const struct replica_record *r)
-{
-    fprintf(to, "  %s: state %.16s, %s%s\n", replica, MK_HEX(&r->state),
-            r->status == MK_EREFUSED  ? "refused: "
-            : r->status != 0          ? ""
-            : r->text.text[0] != '\0' ? "answer "
-                                      : "accepted",
-            r->text.text);
-}
-
-static bool organism_take(void *arg, const struct replica_record *r)
-{
-    struct check *c = arg;
-    struct replica_record *expected;
-
-    if (r->step >= c->plan.n_steps)
-        return false;
-    c->last = *r;
-    if (!r->done)
-        return true;
-    c->n_done++;
-    expected = &c->expected[r->step];
-    if (!expected->done && c->verbose) {
-        organism_print_step(c, stdout, r->step);
-        organism_print_result(stdout, "result", r);
-    }
-    if (!expected->done)
-        *expected = *r;
-    if ((r->status == MK_EINVALID || r->status != expected->status ||
-         !mk_id_eq(&r->state, &expected->state) || !mk_id_eq(&r->result, &expected->result)) &&
-        (!c->wrong.done || r->step < c->wrong.step))
-        c->wrong = *r;
-    return r->status != MK_EINVALID;
-}
-
-static int organism_report_wrong(const struct check *c, const struct replica_kind *kind)
-{
-    organism_print_step(c, stderr, c->wrong.step);
-    if (kind == &kinds[0])
-        return complain(STATUS_CHECK, "%s; fix the rule, or make it refuse this input",
-                        c->wrong.text.text);
-    organism_print_result(stderr, "the first replica", &c->expected[c->wrong.step]);
-    organism_print_result(stderr, kind->differs, &c->wrong);
-    return complain(STATUS_CHECK,
-                    "replicas differ at this step, so a rule is not deterministic: %s",
-                    kind->advice);
-}
-
-static int organism_launch(struct check *c, unsigned replica, struct mk_fault *reterr)
-{
-    char number[32], count[32], seed[32];
-    const char *with_samples = c->samples != NULL ? "--commands" : NULL;
-    const char *arguments[] = {"check", "organism",   c->file,    number, count,
-                               seed,    with_samples, c->samples, NULL};
-
-    snprintf(number, sizeof number, "--replica=%u", replica + 1);
-    snprintf(count, sizeof count, "--count=%" PRIu64, c->count);
-    snprintf(seed, sizeof seed, "--seed=%" PRIu64, c->seed);
-    c->n_done = 0;
-    c->last = (struct replica_record){.done = true};
-    return replica_launch(&kinds[replica], (uint32_t)(c->seed * MK_COUNT(kinds) + replica),
-                          arguments, c->timeout_ms, organism_take, c, reterr);
-}
-
-static int organism_compare(struct check *c, unsigned replica)
-{
-    const struct replica_kind *kind = &kinds[replica];
-    struct mk_fault fault = {"the process ended early"};
-    const int rv = organism_launch(c, replica, &fault);
-
-    if (c->wrong.done)
-        return organism_report_wrong(c, kind);
-    if (!c->last.done)
-        organism_print_step(c, stderr, c->last.step);
-    if (rv != 0 || c->n_done != c->plan.n_steps * (kind->restores ? 2 : 1))
-        return complain(STATUS_CHECK, "%s", fault.text);
-    if (kind->clock_shift_s > 0 && c->last.unix_s < unix_now() + DAY_S)
-        complain(STATUS_DONE, "warning: the date cannot be changed on this system, so a rule that "
-                              "reads the clock coarsely may pass");
-    return STATUS_DONE;
+    if (isatty(STDERR_FILENO))
+        (void)fprintf(stderr, "running %s\n", what);
 }
 
 /* Generated input may never get past a rule's first condition. */
-static void organism_warn_untested(const struct check *c, enum organism_kind kind)
+static void organism_warn_untested(const struct checker *c, enum organism_kind kind)
 {
+    const struct organism_step *steps = organism_steps(&c->script.steps);
     const struct coa_handler *h;
 
-    for (unsigned index = 0; (h = organism_handler(c->plan.organism, kind, index)) != NULL;
-         index++) {
+    for (unsigned index = 0; (h = organism_handler(c->organism, kind, index)) != NULL; index++) {
         bool accepted = false;
 
-        for (size_t i = 0; i < c->plan.n_steps && !accepted; i++)
-            accepted = c->plan.steps[i].kind == kind && c->plan.steps[i].index == index &&
-                       c->expected[i].status == 0;
+        for (size_t i = 0; i < c->n_generated && !accepted; i++)
+            accepted = steps[i].kind == kind && steps[i].index == index &&
+                       checker_expected(c)[i].status == 0;
         if (!accepted)
             complain(STATUS_DONE, "warning: no %s was accepted; give samples with --commands",
                      h->name);
     }
 }
 
-static void organism_print_summary(const struct check *c, bool json)
+static void organism_print_pythons(const struct checker_pythons *p)
 {
+    const size_t n = json_array_size(p->ran);
+
+    for (size_t i = 0; i < n; i++)
+        printf("%s%s", i == 0 ? "ran under Python " : ", ",
+               json_string_value(json_array_get(p->ran, i)));
+    if (n > 0)
+        puts(n > 1 ? ", which agree" : " only");
+    for (size_t i = 0, on_line = 0; i < json_array_size(p->not_run); i++) {
+        const char *reason = text_at(json_array_get(p->not_run, i), "reason");
+
+        printf("%s%s", on_line++ == 0 ? "not run under Python " : ", ",
+               text_at(json_array_get(p->not_run, i), "version"));
+        if (strcmp(reason, text_at(json_array_get(p->not_run, i + 1), "reason")) != 0) {
+            printf(": %s\n", reason);
+            on_line = 0;
+        }
+    }
+}
+
+static void organism_print_json(const struct organism_check *x, size_t refused,
+                                const struct mk_id *hash)
+{
+    json_t *o = json_pack("{s:I, s:I, s:s, s:I, s:b}", "steps", (json_int_t)x->checker.n_generated,
+                          "refused", (json_int_t)refused, "state_hash", MK_HEX(hash), "extremes",
+                          (json_int_t)x->n_extremes, "all_extremes", !x->partial);
+
+    if (x->pythons.ran != NULL)
+        json_object_set_new(
+            o, "python",
+            json_pack("{s:O, s:O}", "ran", x->pythons.ran, "not_run", x->pythons.not_run));
+    print_json(o);
+}
+
+static void organism_print_summary(const struct organism_check *x)
+{
+    const struct checker *c = &x->checker;
     size_t refused = 0;
     struct mk_hasher h;
     struct mk_id hash;
 
     mk_hasher_init(&h);
-    for (size_t i = 0; i < c->plan.n_steps; i++) {
-        refused += c->expected[i].status != 0;
-        mk_hasher_put(&h, c->expected[i].state.b, sizeof hash.b);
-        mk_hasher_put(&h, c->expected[i].result.b, sizeof hash.b);
+    for (size_t i = 0; i < c->n_generated; i++) {
+        refused += checker_expected(c)[i].status != 0;
+        mk_hasher_put(&h, checker_expected(c)[i].state.b, sizeof hash.b);
+        mk_hasher_put(&h, checker_expected(c)[i].result.b, sizeof hash.b);
     }
     hash = mk_hasher_end(&h);
     organism_warn_untested(c, ORGANISM_COMMAND);
     organism_warn_untested(c, ORGANISM_QUERY);
-    if (json)
-        print_json(json_pack("{s:I, s:I, s:s}", "steps", (json_int_t)c->plan.n_steps, "refused",
-                             (json_int_t)refused, "state_hash", MK_HEX(&hash)));
-    else
-        printf("%zu replicas agree on %zu steps, of which %zu were refused\n"
-               "a snapshot restores at every step\nstate hash %s\n",
-               MK_COUNT(kinds), c->plan.n_steps, refused, MK_HEX(&hash));
+    if (x->json) {
+        organism_print_json(x, refused, &hash);
+        return;
+    }
+    printf("%u replicas agree on %zu steps, of which %zu were refused\n"
+           "a snapshot restores at every step\n",
+           CHECKER_REPLICAS, c->n_generated, refused);
+    if (c->count > 0)
+        printf("no rule fails on %zu large, deep and empty inputs%s\n", x->n_extremes,
+               x->partial ? "; a higher --count tries more" : "");
+    if (x->against != NULL)
+        printf("its layouts are compatible with %s\n", x->against);
+    organism_print_pythons(&x->pythons);
+    printf("state hash %s\n", MK_HEX(&hash));
 }
 
-static int organism_compare_all(struct check *c, bool json)
+static int organism_run_phases(struct organism_check *x)
 {
+    struct checker *c = &x->checker;
+    const struct organism_step *steps;
     int status = STATUS_DONE;
 
-    c->expected = mk_alloc(c->plan.n_steps * sizeof *c->expected);
-    for (unsigned i = 0; i < MK_COUNT(kinds) && status == STATUS_DONE; i++) {
-        if (isatty(STDERR_FILENO))
-            fprintf(stderr, "running replica %u of %zu\n", i + 1, MK_COUNT(kinds));
-        status = organism_compare(c, i);
+    c->n_generated = organism_script_make(&c->script, &steps, c->count);
+    for (unsigned i = 0; i < CHECKER_REPLICAS && status == STATUS_DONE; i++) {
+        checker_progress(
+            mk_arena_printf(&c->script.arena, "replica %u of %u", i + 1, CHECKER_REPLICAS));
+        status = compare_run(c, &(struct checker_run){i}, 0);
+    }
+    if (status == STATUS_DONE && c->count > 0) {
+        checker_progress("large, deep and empty inputs");
+        status = trials_run(c, &x->n_extremes, &x->partial);
     }
     if (status == STATUS_DONE)
-        organism_print_summary(c, json);
-    mk_free(c->expected);
+        status = pythons_compare(&x->pythons, c);
+    if (status == STATUS_DONE)
+        organism_print_summary(x);
     return status;
 }
 
-static int organism_check_file(struct check *c, const struct coa_organism_file *f, bool json)
+static int organism_check_file(struct organism_check *x, const struct coa_organism_file *f)
 {
-    struct organism_script script = {organism_of(f->service), c->seed};
+    struct checker *c = &x->checker;
     struct mk_fault fault = {{0}};
     struct mk_bytes text;
-    int status;
+    int status = STATUS_DONE;
 
-    if (script.organism == NULL)
+    c->organism = organism_of(f->service);
+    if (c->organism == NULL)
         return complain(STATUS_USAGE,
                         "%s: this command checks organisms of your own; run it with the program "
                         "that defines this type",
                         c->file);
-    if (c->samples != NULL &&
-        (load_kept(&script.arena, c->samples, &text, &fault) != 0 ||
-         organism_script_read(&script, c->samples, mk_bytes_str(text), &fault) != 0)) {
-        organism_script_done(&script);
-        return complain(STATUS_USAGE, "%s", fault.text);
-    }
-    c->plan = (struct replica_plan){script.organism, f->content};
-    c->plan.n_steps = organism_script_make(&script, &c->plan.steps, c->count);
-    status = c->replica > 0 ? replica_run(&c->plan, kinds[c->replica - 1].restores)
-                            : organism_compare_all(c, json);
-    organism_script_done(&script);
+    if (x->replica > 0)
+        return replica_run(c->organism, f->content, (int)x->steps_fd,
+                           compare_restores((unsigned)x->replica - 1), c->timeout_ms == 0);
+    c->script = (struct organism_script){c->organism, c->seed};
+    if (x->samples != NULL &&
+        (load_kept(&c->script.arena, x->samples, &text, &fault) != 0 ||
+         organism_script_read(&c->script, x->samples, mk_bytes_str(text), &fault) != 0))
+        status = complain(STATUS_USAGE, "%s", fault.text);
+    if (status == STATUS_DONE && x->against != NULL)
+        status = against_check(f, x->against);
+    if (status == STATUS_DONE)
+        status = pythons_find(&x->pythons);
+    if (status == STATUS_DONE)
+        status = organism_run_phases(x);
+    pythons_done(&x->pythons);
+    mk_buf_done(&c->expected);
+    organism_script_done(&c->script);
     return status;
-}
-
-static void organism_expect_file(const char *path)
-{
-    struct stat st;
-
-    if (path != NULL && (strcmp(path, "-") == 0 || (stat(path, &st) == 0 && !S_ISREG(st.st_mode))))
-        wrong_usage("%s must be a regular file, because each replica reads it", path);
 }
 
 int check_organism(int argc, char **argv)
 {
-    struct check c = {.count = COUNT_DEFAULT, .seed = 1, .timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct organism_check x = {.checker = {.count = COUNT_DEFAULT, .seed = 1}};
+    struct checker *c = &x.checker;
     const struct cli_option options[] = {
-        {"commands", 0, "FILE", "Also run the samples in this file", .text = &c.samples},
-        {"count", 0, "N", "Generate this many inputs (default: 1000)", .number = &c.count,
+        {"commands", 0, "FILE", "Also run the samples in this file", .text = &x.samples},
+        {"against", 0, "DIR",
+         "Also compare the layouts with a published handshake, or with the data of a node or of "
+         "`up`",
+         .text = &x.against},
+        {"count", 0, "N", "Generate this many inputs (default: 1000)", .number = &c->count,
          .max = COUNT_MAX},
-        {"seed", 0, "N", "Generate other inputs (default: 1)", .number = &c.seed,
+        {"seed", 0, "N", "Generate other inputs (default: 1)", .number = &c->seed,
          .max = UINT32_MAX},
-        {"verbose", 0, NULL, "Print each step and its result", .given = &c.verbose},
-        OPTION_TIMEOUT(&c, "one step"),
-        {"replica", 0, "N", "Run as this replica", .number = &c.replica, .max = MK_COUNT(kinds),
+        {"python", 0, "VERSION",
+         "Compare only with this Python, such as 3.12 or a path; may be repeated (default: all "
+         "that are installed)",
+         .text = x.pythons.chosen, .count = &x.pythons.n_chosen, .max = CHECKER_PYTHONS_MAX},
+        {"verbose", 0, NULL, "Print each step and its result", .given = &c->verbose},
+        {"timeout", 't', "S",
+         "How long to wait for one step (default: 5s of CPU time, and 2s for a query)",
+         .ms = &c->timeout_ms},
+        {"replica", 0, "N", "Run as this replica", .number = &x.replica, .max = CHECKER_REPLICAS,
          .hidden = true},
+        {"steps", 0, "FD", "Read a replica's steps from this descriptor", .number = &x.steps_fd,
+         .max = INT_MAX, .hidden = true},
         {0}};
     struct coa_organism_file file;
     struct words w;
+    struct stat st;
     int status;
 
     parse_command(&w, &(struct syntax){"FILE", options, JSON_ONE, .least = 1, .most = 1}, argc,
                   argv);
-    c.file = target_organism_file(w.v[0]);
-    organism_expect_file(c.file);
-    organism_expect_file(c.samples);
-    status = load_organism(&file, c.file);
+    x.json = w.json;
+    c->file = target_organism_file(w.v[0]);
+    if (strcmp(c->file, "-") == 0 || (stat(c->file, &st) == 0 && !S_ISREG(st.st_mode)))
+        wrong_usage("%s must be a regular file, because each replica reads it", c->file);
+    status = load_organism(&file, c->file);
     if (status != STATUS_DONE)
         return status;
-    status = organism_check_file(&c, &file, w.json);
+    status = organism_check_file(&x, &file);
     coa_organism_file_done(&file);
     return status;
 }

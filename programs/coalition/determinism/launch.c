@@ -17,6 +17,27 @@
 extern const unsigned char false_clock_bytes[];
 extern const unsigned false_clock_size;
 
+int launch_temporary_file(void)
+{
+    int file = mk_os_memory_file("check-organism"), inherited;
+    FILE *on_disk = file < 0 ? tmpfile() : NULL;
+
+    if (file < 0 && on_disk == NULL)
+        return -1;
+    inherited = dup(on_disk != NULL ? fileno(on_disk) : file);
+    (void)(on_disk != NULL ? fclose(on_disk) : close(file));
+    return inherited;
+}
+
+void launch_read_file(struct mk_buf *out, int fd)
+{
+    char block[1u << 16];
+    ssize_t n;
+
+    for (off_t at = 0; (n = pread(fd, block, sizeof block, at)) > 0; at += n)
+        mk_buf_put(out, block, (size_t)n);
+}
+
 /* Returns a descriptor of false_clock.c's library that a child inherits, or -1. */
 static int launch_open_clock(void)
 {
@@ -48,20 +69,18 @@ static void launch_script(struct mk_buf *out, const struct replica_kind *kind, u
 }
 
 /* What the rules print is dropped, since every replica would repeat it. Returns 0 or an errno. */
-static int launch_spawn(pid_t *ret, const struct replica_kind *kind, uint32_t hash_seed,
-                        const char *const *arguments, int records)
+static int launch_spawn(pid_t *ret, const struct replica_launch *l, int records, int errors)
 {
-    const int stdio[] = {records, MK_OS_DEV_NULL, STDERR_FILENO};
-    const int clock_fd = kind->clock_shift_s != 0 ? launch_open_clock() : -1;
+    const int stdio[] = {records, MK_OS_DEV_NULL, errors >= 0 ? errors : STDERR_FILENO};
+    const int clock_fd = l->kind->clock_shift_s != 0 ? launch_open_clock() : -1;
     const char *shell[] = {"/bin/sh", "-c", NULL, "sh", NULL};
     struct mk_buf script = {0};
     struct mk_arena a = {0};
     int error;
 
-    launch_script(&script, kind, hash_seed, clock_fd);
+    launch_script(&script, l->kind, l->hash_seed, clock_fd);
     shell[2] = mk_buf_text(&script);
-    error =
-        mk_os_spawn(ret, words_join(&a, shell, words_join(&a, self_command(), arguments)), stdio);
+    error = mk_os_spawn(ret, words_join(&a, shell, l->words), stdio);
     if (clock_fd >= 0)
         close(clock_fd);
     mk_buf_done(&script);
@@ -101,26 +120,39 @@ static int launch_end(pid_t child, int last_read, struct mk_fault *reterr)
     return mk_fault(reterr, MK_EIO, "the process exited with status %d", WEXITSTATUS(status));
 }
 
-int replica_launch(const struct replica_kind *kind, uint32_t hash_seed,
-                   const char *const *arguments, uint32_t timeout_ms,
-                   bool (*take)(void *arg, const struct replica_record *r), void *arg,
-                   struct mk_fault *reterr)
+static void launch_keep_last_line(struct replica_launch *l, int errors)
+{
+    struct mk_buf all = {0};
+    struct mk_str line = MK_STR("");
+
+    launch_read_file(&all, errors);
+    for (struct mk_str rest = mk_str_trim(mk_buf_str(&all)); rest.p != NULL && rest.n > 0;)
+        line = mk_str_cut(&rest, '\n');
+    mk_fault(&l->last_line, 0, "%.*s", (int)mk_min(line.n, MK_FAULT_MAX), line.p);
+    mk_buf_done(&all);
+    close(errors);
+}
+
+int replica_launch(struct replica_launch *l, struct mk_fault *reterr)
 {
     struct replica_record record = {.done = true};
-    int fds[2], error, rv = 0;
+    int fds[2], errors, error, rv = 0;
     pid_t child;
 
     if (mk_os_pipe(fds) != 0)
         return mk_fault(reterr, MK_EIO, "a replica cannot start: %s", strerror(errno));
-    error = launch_spawn(&child, kind, hash_seed, arguments, fds[1]);
+    errors = l->quiet ? launch_temporary_file() : -1;
+    error = launch_spawn(&child, l, fds[1], errors);
     close(fds[1]);
     while (error == 0) {
-        rv = launch_read(fds[0], &record, record.done ? START_TIMEOUT_MS : timeout_ms);
-        if (rv != 0 || !take(arg, &record))
+        rv = launch_read(fds[0], &record, record.done ? START_TIMEOUT_MS : l->timeout_ms);
+        if (rv != 0 || !l->take(l->arg, &record))
             break;
     }
     rv = error == 0 ? launch_end(child, rv, reterr)
                     : mk_fault(reterr, MK_EIO, "a replica cannot start: %s", strerror(error));
     close(fds[0]);
+    if (errors >= 0)
+        launch_keep_last_line(l, errors);
     return rv;
 }

@@ -1,4 +1,5 @@
-coalition_src += files('check_organism.c', 'launch.c', 'replica.c')
+coalition_src += files('against.c', 'check_organism.c', 'compare.c', 'extremes.c', 'launch.c', 'meter.c',
+                       'pythons.c', 'replica.c', 'shrink.c', 'trials.c')
 # The program carries this library inside itself, so that it is there wherever an author's program runs.
 false_clock = []
 if host_machine.system() == 'linux' and cc.get_define('__GLIBC__', prefix: '#include <limits.h>') != ''

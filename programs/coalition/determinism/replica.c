@@ -9,6 +9,56 @@
 #include <string.h>
 #include <unistd.h>
 
+struct replica_plan {
+    const struct organism *organism;
+    const void *content;
+    const struct organism_step *steps;
+    size_t n_steps;
+};
+
+/* --- the file of steps ------------------------------------------------------------------------ */
+
+/* Both ends run the same library, so a step travels as it is in memory. Its sender, with a
+ * terminator, and its key and value follow it. */
+int replica_write_steps(const struct organism_step *steps, size_t n)
+{
+    const int fd = launch_temporary_file();
+    struct mk_buf out = {0};
+    bool written = fd >= 0;
+
+    for (size_t i = 0; i < n && written; i++) {
+        mk_buf_clear(&out);
+        organism_steps_add(&out, steps[i]);
+        mk_buf_put_str(&out, steps[i].sender != NULL ? steps[i].sender : "");
+        mk_buf_put_u8(&out, 0);
+        mk_buf_put(&out, steps[i].key.p, steps[i].key.n);
+        mk_buf_put(&out, steps[i].value.p, steps[i].value.n);
+        written = write(fd, out.p, out.n) == (ssize_t)out.n;
+    }
+    mk_buf_done(&out);
+    if (!written && fd >= 0)
+        close(fd);
+    return written ? fd : -1;
+}
+
+/* The steps borrow from the file. */
+static void replica_read_steps(struct mk_buf *steps, struct mk_bytes file)
+{
+    struct mk_reader in = {file.p, file.n};
+    struct organism_step step;
+
+    while (in.n > sizeof step && !in.failed) {
+        memcpy(&step, mk_read_bytes(&in, sizeof step).p, sizeof step);
+        step.sender = (const char *)mk_read_bytes(&in, strnlen((const char *)in.p, in.n) + 1).p;
+        step.key = mk_read_bytes(&in, step.key.n);
+        step.value = mk_read_bytes(&in, step.value.n);
+        if (!in.failed)
+            organism_steps_add(steps, step);
+    }
+}
+
+/* --- running them ----------------------------------------------------------------------------- */
+
 static void replica_write(const struct replica_record *r)
 {
     if (write(STDIN_FILENO, r, sizeof *r) != (ssize_t)sizeof *r)
@@ -24,7 +74,9 @@ static void replica_step(const struct replica_plan *plan, struct coa_test *t, si
     r.step = step;
     r.unix_s = unix_now();
     replica_write(&r);
+    meter_enter(plan->organism, &plan->steps[step], &r);
     r.status = organism_step_run(t, &text, &plan->steps[step]);
+    r.cpu_ms = meter_leave();
     r.done = true;
     r.state = coa_test_hash(t);
     r.result = mk_hash(mk_buf_bytes(&text));
@@ -71,19 +123,47 @@ static int replica_run_backwards(const struct replica_plan *plan)
     return status;
 }
 
-int replica_run(const struct replica_plan *plan, bool restores)
+static int replica_run_forwards(const struct replica_plan *plan)
 {
+    struct mk_fault fault = {{0}};
+    struct mk_buf saved = {0};
     struct coa_test *t = NULL;
+    int rv = 0;
 
-    if (restores)
-        return replica_run_backwards(plan);
-    for (size_t i = 0; i < plan->n_steps; i++) {
-        if (plan->steps[i].kind == ORGANISM_START) {
+    for (size_t i = 0; i < plan->n_steps && rv == 0; i++) {
+        const struct organism_step *step = &plan->steps[i];
+
+        if (t == NULL || step->kind == ORGANISM_START || step->rewinds) {
             coa_test_close(t);
             t = organism_test_new(plan->organism, plan->content);
         }
-        replica_step(plan, t, i);
+        if (step->rewinds)
+            rv = mk_solo_restore(t->solo, mk_buf_bytes(&saved), &fault);
+        if (rv == 0)
+            replica_step(plan, t, i);
+        if (rv == 0 && step->saves) {
+            mk_buf_clear(&saved);
+            mk_solo_snapshot(t->solo, &saved);
+        }
     }
     coa_test_close(t);
-    return STATUS_DONE;
+    mk_buf_done(&saved);
+    return complain_of(rv, &fault);
+}
+
+int replica_run(const struct organism *o, const void *content, int steps_fd, bool restores,
+                bool timed)
+{
+    struct mk_buf file = {0}, steps = {0};
+    struct replica_plan plan;
+    int status;
+
+    launch_read_file(&file, steps_fd);
+    replica_read_steps(&steps, mk_buf_bytes(&file));
+    plan = (struct replica_plan){o, content, organism_steps(&steps), organism_steps_count(&steps)};
+    meter_start(timed);
+    status = restores ? replica_run_backwards(&plan) : replica_run_forwards(&plan);
+    mk_buf_done(&steps);
+    mk_buf_done(&file);
+    return status;
 }

@@ -10,7 +10,8 @@ import sys
 from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, Optional
 
 from .._datum import _a
-from . import _code
+from .._library import library
+from . import _code, _versions
 from ._definition import Definition, Form
 from ._driver import Driver
 from ._native import COMMAND, GAP, NEVER, SOURCE, native
@@ -181,5 +182,7 @@ class Organism(metaclass=_Frozen):
             sys.stdout.reconfigure(line_buffering=True)  # the library may exit without returning
         source = _code.source((cls, *others))
         native.set_code(_code.runtime().encode(), source, len(source))
+        if 'check' in sys.argv:
+            _versions.announce(library._c._name)
         sys.setswitchinterval(_SWITCH_INTERVAL_S)
         sys.exit(native.main(len(sys.argv), argv, handles, command))
