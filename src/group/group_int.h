@@ -568,6 +568,9 @@ unsigned mk_snap_begin(struct mk_group *g);
 /** Writes the image of that index, which is taken. sealed is copied; NULL: it has no seals. */
 void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, unsigned trailing,
                    const struct mk_sealed_copy *sealed);
+/** A whole file of that index, which came from another member, becomes the stored snapshot. */
+void mk_snap_adopt(struct mk_group *g, uint64_t index, const struct mk_snap_info *info,
+                   const struct mk_sealed_copy *sealed);
 /** Our entries hold the log's oldest slot: frees it now, unless a new snapshot can and must. */
 void mk_snap_unpin(struct mk_group *g, bool can_take);
 void mk_snap_applied(struct mk_group *g, size_t bytes); /* an entry of that size */
@@ -595,6 +598,9 @@ bool mk_snap_gives(const struct mk_group *g);
 /* snap_fetch.c */
 #define MK_SNAP_HANDLE 40u /* bytes: u64le size, root */
 void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from);
+/** The same beside consensus, for bypass.c. It ends if it pauses. */
+void mk_snap_fetch_beside(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from);
+void mk_snap_fetch_stop_beside(struct mk_group *g);
 void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta);
 void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struct mk_snap_chunk *c);
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m);

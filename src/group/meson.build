@@ -11,7 +11,8 @@ mosaik_src += files('readers/replica.c', 'readers/serve.c', 'readers/serve_reade
 mosaik_src += files('recovery/mend.c', 'recovery/recover.c', 'recovery/rejoin.c', 'recovery/rollback.c')
 mosaik_src += files('recovery/diverged.c', 'recovery/restored.c', 'roster/ended.c')
 mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_agree.c',
-  'removal/removal_ask.c', 'removal/removal_log.c', 'removal/removal_restart.c', 'removal/removal_talk.c')
+  'removal/removal_ask.c', 'removal/removal_doubt.c',
+  'removal/removal_log.c', 'removal/removal_restart.c', 'removal/removal_talk.c')
 mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/candidacy.c',
   'replication/drive.c', 'replication/gather.c', 'replication/placement.c', 'replication/quiet.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pending.c',
@@ -20,7 +21,7 @@ mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/found.c', 'rost
   'roster/lineage.c', 'roster/members.c', 'roster/operate.c', 'roster/prepare.c', 'roster/reseat.c',
   'roster/fork.c', 'roster/reserved.c', 'roster/standby.c', 'roster/unlisted.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'snapshots/snap_carry.c')
-mosaik_src += files('skips/completed.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/settle.c',
+mosaik_src += files('skips/bypass.c', 'skips/completed.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/settle.c',
   'skips/stances.c')
 mosaik_src += files('snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapshots/snap_give.c',
   'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')

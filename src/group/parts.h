@@ -424,7 +424,14 @@ struct mk_stances_part {
 
 /** Applying the log again. */
 struct mk_rewind_part {
-    uint64_t until; /* where the state was */
+    uint64_t from, until; /* the snapshot's index, and where the state was */
+};
+
+/** Snapshots for a member that has the whole log. */
+struct mk_bypass_part {
+    uint64_t ask_ns, take_ns; /* not before */
+    unsigned asked;           /* the slot of the last one */
+    uint64_t fetched;         /* the index of the last */
 };
 
 /** Bringing the log to rest before a roster change. */
@@ -544,6 +551,7 @@ struct mk_snap_give_part {
 struct mk_snap_fetch_part {
     struct mk_fetching *running; /* NULL: none */
     struct mk_installing *installing;
+    bool beside;       /* that one is not for consensus */
     bool owes_request; /* the leader waits for us to install what a full disk refused */
     uint64_t n_installed;
     uint64_t bytes;
@@ -677,6 +685,7 @@ struct mk_group {
     struct mk_completed_part completed;
     struct mk_stances_part stances;
     struct mk_rewind_part rewind;
+    struct mk_bypass_part bypass;
     struct mk_settle_part settle;
     struct mk_seals_part seals;
     struct mk_withheld_part withheld;

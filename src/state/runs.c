@@ -227,6 +227,16 @@ void mk_runs_decided(struct mk_state *s, const struct mk_skip *skip)
         mk_buf_clear(&s->runs.doubts);
 }
 
+void mk_state_skip_doubts(struct mk_state *s)
+{
+    const struct mk_doubt *x;
+
+    MK_ASSERT(!mk_state_must_rewind(s));
+    for (size_t i = 0; (x = mk_state_doubt(s, i)) != NULL; i++)
+        mk_tally_skip(&s->tally, &x->place, s->index + 1);
+    mk_buf_clear(&s->runs.doubts);
+}
+
 static void runs_check_hint(struct mk_state *s)
 {
     size_t n;

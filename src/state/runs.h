@@ -65,6 +65,8 @@ const struct mk_run_note *mk_state_note(const struct mk_state *s, const struct m
 void mk_state_add_note(struct mk_state *s, const struct mk_run_note *note);
 /** After the next rewind that run is started again, as the next attempt. */
 void mk_state_retry(struct mk_state *s, const struct mk_doubt *d);
+/** Counts all doubts as skipped, by the decision of a removal. mk_state_order() must follow. */
+void mk_state_skip_doubts(struct mk_state *s);
 void mk_state_forget_notes(struct mk_state *s);
 
 const char *mk_run_cause_name(enum mk_run_cause c); /* "time", "memory", "stack", "crash", "halt" */

@@ -17,6 +17,7 @@ struct mk_tally {
  * seats. false: it does not count. */
 bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, uint64_t index,
                     const struct mk_skip_ballot *b);
+void mk_tally_skip(struct mk_tally *t, const struct mk_run_place *place, uint64_t index);
 /** The skip that the entry at that index has just decided; NULL: none. */
 const struct mk_skip *mk_tally_decided(const struct mk_tally *t, uint64_t index);
 bool mk_tally_voids(const struct mk_tally *t, uint64_t index);

@@ -114,7 +114,7 @@ static unsigned skips_votes(const struct mk_tally *t, const struct mk_state *s,
     return n;
 }
 
-static void skips_decide(struct mk_tally *t, const struct mk_run_place *place, uint64_t index)
+void mk_tally_skip(struct mk_tally *t, const struct mk_run_place *place, uint64_t index)
 {
     if (t->n_recent == MK_SKIPS_KEPT)
         memmove(t->recent, t->recent + 1, --t->n_recent * sizeof *t->recent);
@@ -145,7 +145,7 @@ bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, uint64_t index
     t->n_ballots = mk_max(t->n_ballots, slot + 1);
     if (!b->withdrawn && skips_votes(t, s, &b->place) + MK_PLANTED(FEW_VOTES) >=
                              mk_trust_quorum(&s->trust, &s->roster))
-        skips_decide(t, &b->place, index);
+        mk_tally_skip(t, &b->place, index);
     return true;
 }
 

@@ -549,13 +549,19 @@ static void seals_offer(struct mk_member *m, const struct mk_sealed_copy *s)
         mk_member_send(m, &msg);
 }
 
-void mk_seals_greet(struct mk_group *g, struct mk_member *m)
+void mk_seals_greet(struct mk_member *m)
 {
+    if (m->heard != NULL)
+        m->heard->spoke = false;
+    mk_seals_repeat(m);
+}
+
+void mk_seals_repeat(struct mk_member *m)
+{
+    struct mk_group *g = m->g;
     struct mk_sealed_copy snapshot;
     struct mk_buf seals = {0};
 
-    if (m->heard != NULL)
-        m->heard->spoke = false;
     if (g->drive.raft == NULL)
         return;
     if (mk_seals_stored(g, &snapshot, FACT_SNAPSHOT_SEALS))

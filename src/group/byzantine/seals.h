@@ -22,7 +22,8 @@ void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t byt
 void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s);
 void mk_seals_rewound(struct mk_group *g); /* the state was taken back */
 void mk_seals_turn(struct mk_group *g);
-void mk_seals_greet(struct mk_group *g, struct mk_member *m);
+void mk_seals_greet(struct mk_member *m);
+void mk_seals_repeat(struct mk_member *m); /* it is sent the newest seals again */
 void mk_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_log_seals *seals);
 void mk_seals_offered(struct mk_group *g, struct mk_member *m, const struct mk_sealed *s);
 /** Has it sent a seal or a sealed point since it was last greeted? Then it has a log. */

@@ -240,6 +240,11 @@ void mk_results_greet(struct mk_member *m)
         return;
     mk_member_send(m, &(struct mk_member_message){.tag = mk_member_message_Code,
                                                   .u.code = mk_code_to_wire(&m->g->code)});
+    mk_results_repeat(m);
+}
+
+void mk_results_repeat(struct mk_member *m)
+{
     if (!results_are_withheld(m->g))
         results_send_points(m, 0);
 }
@@ -329,6 +334,8 @@ void mk_results_rewind(struct mk_group *g)
     mk_results_replaced(g);
     mk_recorded_rewind(g);
     g->results.reported = 0;
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_buf_done(&g->members.v[i]->results.early);
 }
 
 void mk_results_void(struct mk_group *g, uint64_t from)

@@ -32,6 +32,7 @@ bool mk_results_may_differ(const struct mk_member *m);
 /** Says why nothing is certified, if differing results are the cause. */
 bool mk_results_block(const struct mk_group *g, char ret[MK_REASON_MAX]);
 void mk_results_greet(struct mk_member *m);
+void mk_results_repeat(struct mk_member *m); /* it is sent the newest reports again */
 void mk_results_received(struct mk_member *m, const struct mk_result_report *r);
 void mk_results_code_received(struct mk_member *m, const struct mk_wire_code *code);
 void mk_results_forget(struct mk_member *m);  /* its slot is free */

@@ -87,11 +87,13 @@ MK_STRUCT_DECLARE(mk_log_slice, MK_LOG_SLICE_TABLE)
     F(S, mk_wire_chunk, bytes)
 MK_STRUCT_DECLARE(mk_sealed_chunk, MK_SEALED_CHUNK_TABLE)
 
-#define MK_REMOVAL_MESSAGE_TABLE(F, S)    \
-    F(S, Stance, 0, mk_stance, stance)    \
-    F(S, Want, 1, mk_log_want, want)      \
-    F(S, Entries, 2, mk_log_slice, slice) \
-    F(S, Chunk, 3, mk_sealed_chunk, chunk)
+/* Abandoned, from protocol 6 on: a hash of the runs that the sender would skip; ZERO: none. */
+#define MK_REMOVAL_MESSAGE_TABLE(F, S)     \
+    F(S, Stance, 0, mk_stance, stance)     \
+    F(S, Want, 1, mk_log_want, want)       \
+    F(S, Entries, 2, mk_log_slice, slice)  \
+    F(S, Chunk, 3, mk_sealed_chunk, chunk) \
+    F(S, Abandoned, 4, mk_id, abandoned)
 MK_ENUM_DECLARE(mk_removal_message, MK_REMOVAL_MESSAGE_TABLE)
 
 enum mk_vote { MK_VOTE_CONFIRM, MK_VOTE_ACCEPT };

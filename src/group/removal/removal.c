@@ -187,7 +187,7 @@ static void removal_run(struct mk_task *t)
     if (r->lsn > mk_store_durable(g->store))
         mk_store_wait(g->store, &r->wait, r->lsn);
     else
-        at = mk_min(at, mk_talk_tell(r));
+        at = mk_min(mk_min(at, mk_talk_tell(r)), mk_rebuild_tell(r));
     if (r->wish_ns != 0)
         at = mk_min(at, r->wish_ns);
     if (at == UINT64_MAX)

@@ -5,6 +5,7 @@
  *   removal_agree.c    proposing, confirming, accepting, deciding
  *   removal_ask.c      the owner's requests
  *   removal_log.c      the state at the order's point, from our log or another's
+ *   removal_doubt.c    runs before that point which do not finish
  *   removal_restart.c  the change, and a fresh Raft */
 #ifndef GROUP_REMOVAL_INT_H
 #define GROUP_REMOVAL_INT_H
@@ -28,14 +29,16 @@ struct mk_party {
     uint64_t judged;         /* the epoch in which that was verified; 0: it was not */
     struct mk_stance stance; /* as far as it is true; all zero: none */
     struct mk_arena mem;
+    struct mk_id abandoned; /* as it has said last */
 };
 
 /** The search for the state at a point. */
 struct mk_rebuild {
     enum mk_rebuild_step {
         MK_REBUILD_NONE,
-        MK_REBUILD_OWN,     /* our entries are applied */
-        MK_REBUILD_LACKING, /* they do not lead there */
+        MK_REBUILD_OWN,      /* our entries are applied */
+        MK_REBUILD_DOUBTING, /* they lead there, but a run has not finished */
+        MK_REBUILD_LACKING,  /* they do not lead there */
         MK_REBUILD_FETCHING,
         MK_REBUILD_REACHED
     } step;
@@ -47,6 +50,9 @@ struct mk_rebuild {
     unsigned overruns;      /* attempts that ended so */
     struct mk_buf snapshot; /* the chunks that have come */
     uint64_t chunk;
+    uint64_t doubt_ns, tell_ns;
+    bool tells; /* the others: */
+    struct mk_id abandoned;
 };
 
 struct mk_restart {
@@ -163,6 +169,12 @@ uint64_t mk_rebuild_turn(struct mk_removal *r, bool fetch);
 bool mk_rebuild_pristine(struct mk_removal *r);
 void mk_rebuild_received(struct mk_party *p, const struct mk_removal_message *m);
 void mk_rebuild_close(struct mk_removal *r);
+
+/* --- removal_doubt.c ------------------------------------------------------------------------ */
+
+/** Both return when to go on, ns. */
+uint64_t mk_rebuild_doubt_turn(struct mk_removal *r);
+uint64_t mk_rebuild_tell(struct mk_removal *r);
 
 /* --- removal_restart.c ---------------------------------------------------------------------- */
 

@@ -10,6 +10,7 @@
  * begins again. */
 #include "group/removal/removal_int.h"
 #include "group/certificates/results.h"
+#include "group/skips/doubts.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 
@@ -108,15 +109,47 @@ static bool log_load_own(struct mk_removal *r)
 }
 
 /* false: the log goes on at a protocol that is not known here. */
-static bool log_apply(struct mk_state *s, bool command, struct mk_bytes bytes)
+static bool log_apply(struct mk_group *g, bool command, struct mk_bytes bytes)
 {
+    struct mk_state *s = g->st;
     struct mk_applied a = {0};
 
     if (command)
         mk_state_apply(s, mk_state_index(s) + 1, bytes, &a);
     else
         mk_state_skip(s, mk_state_index(s) + 1);
+    (void)mk_doubts_note_abandoned(g);
     return a.beyond == NULL;
+}
+
+static void log_doubt(struct mk_removal *r)
+{
+    r->rebuild.step = MK_REBUILD_DOUBTING;
+    r->rebuild.doubt_ns = mk_clock(r->g->env);
+}
+
+/* true: the next entry is a roster change, which a state in doubt must not reach. */
+static bool log_stops_before(struct mk_removal *r, bool command, struct mk_bytes bytes)
+{
+    if (!command || mk_doubts_allow(r->g, bytes))
+        return false;
+    log_doubt(r);
+    return true;
+}
+
+/* A member that signs this state must never choose to skip a run in it. */
+static void log_reach(struct mk_removal *r)
+{
+    const struct mk_removal_order *o = mk_removal_pending(r);
+
+    /* A change under way is completed at its Propose, before which there is no doubt. */
+    if (mk_state_in_doubt(r->g->st) && (mk_state_draft(r->g->st) == NULL || o->change.some)) {
+        log_doubt(r);
+        return;
+    }
+    mk_completed_applied(r->g);
+    r->lsn = mk_max(r->lsn, mk_completed_before_report(r->g));
+    r->rebuild.step = MK_REBUILD_REACHED;
 }
 
 static void log_give_up(struct mk_removal *r)
@@ -136,8 +169,10 @@ static bool log_arrives(struct mk_removal *r)
     if (mk_state_index(r->g->st) < r->rebuild.target.index)
         return false;
     mk_state_point(r->g->st, !mk_id_is_zero(&r->rebuild.target.state), &at);
+    if (mk_state_in_doubt(r->g->st))
+        at.state = r->rebuild.target.state;
     if (mk_log_point_eq(&at, &r->rebuild.target))
-        r->rebuild.step = MK_REBUILD_REACHED;
+        log_reach(r);
     else
         log_give_up(r);
     return true;
@@ -145,10 +180,18 @@ static bool log_arrives(struct mk_removal *r)
 
 void mk_rebuild_begin(struct mk_removal *r, const struct mk_log_point *target)
 {
+    const struct mk_entry *e;
+
     mk_buf_done(&r->rebuild.snapshot);
     r->rebuild = (struct mk_rebuild){.step = MK_REBUILD_OWN, .target = *target};
-    if (!log_load_own(r))
+    mk_doubts_replaced(r->g);
+    if (!log_load_own(r)) {
         log_give_up(r);
+        return;
+    }
+    for (uint64_t i = r->first; i <= target->index && (e = log_entry(r, i)) != NULL; i++)
+        if (e->type == MK_ENTRY_COMMAND)
+            (void)mk_state_foresee(r->g->st, i, MK_BYTES(e->blob->p, e->blob->n));
 }
 
 static void log_apply_own(struct mk_removal *r)
@@ -156,8 +199,11 @@ static void log_apply_own(struct mk_removal *r)
     for (unsigned i = 0; i < SLICE_ENTRIES && !log_arrives(r); i++) {
         const struct mk_entry *e = log_entry(r, mk_state_index(r->g->st) + 1);
 
+        if (e != NULL &&
+            log_stops_before(r, e->type == MK_ENTRY_COMMAND, MK_BYTES(e->blob->p, e->blob->n)))
+            return;
         if (e == NULL ||
-            !log_apply(r->g->st, e->type == MK_ENTRY_COMMAND, MK_BYTES(e->blob->p, e->blob->n)) ||
+            !log_apply(r->g, e->type == MK_ENTRY_COMMAND, MK_BYTES(e->blob->p, e->blob->n)) ||
             !mk_recorded_verify(r->g, &(struct mk_activity){mk_state_index(r->g->st)})) {
             log_give_up(r);
             return;
@@ -195,6 +241,7 @@ static void log_attempt(struct mk_removal *r)
         log_give_up(r);
         return;
     }
+    mk_doubts_replaced(r->g);
     based = attempt / r->n_parties % 2 == 0 ? log_load_own(r) : mk_rebuild_pristine(r);
     r->rebuild.step = MK_REBUILD_FETCHING;
     r->rebuild.source = p->peer;
@@ -209,6 +256,8 @@ uint64_t mk_rebuild_turn(struct mk_removal *r, bool fetch)
 
     if (b->step == MK_REBUILD_OWN)
         log_apply_own(r);
+    if (b->step == MK_REBUILD_DOUBTING)
+        return mk_rebuild_doubt_turn(r);
     if (b->step == MK_REBUILD_FETCHING && (now >= mk_min(b->until_ns, b->over_ns) || !fetch)) {
         b->overruns += now >= b->over_ns && b->overruns < DOUBLINGS_MAX;
         log_give_up(r);
@@ -223,8 +272,14 @@ static void log_take_entries(struct mk_party *p, const struct mk_log_slice *slic
     struct mk_removal *r = p->r;
     bool good = slice->items.n > 0 && slice->from == mk_state_index(r->g->st) + 1;
 
+    for (size_t i = 0; good && i < slice->items.n && slice->from + i <= r->rebuild.target.index;
+         i++)
+        if (slice->items.v[i].command)
+            (void)mk_state_foresee(r->g->st, slice->from + i, slice->items.v[i].bytes);
     for (size_t i = 0; good && i < slice->items.n; i++) {
-        good = log_apply(r->g->st, slice->items.v[i].command, slice->items.v[i].bytes) &&
+        if (log_stops_before(r, slice->items.v[i].command, slice->items.v[i].bytes))
+            return;
+        good = log_apply(r->g, slice->items.v[i].command, slice->items.v[i].bytes) &&
                !mk_recorded_contradicts(r->g);
         if (good && log_arrives(r))
             return;
@@ -351,6 +406,8 @@ void mk_rebuild_received(struct mk_party *p, const struct mk_removal_message *m)
 
     if (m->tag == mk_removal_message_Want)
         log_give(p, &m->u.want);
+    else if (m->tag == mk_removal_message_Abandoned)
+        p->abandoned = m->u.abandoned;
     else if (b->step != MK_REBUILD_FETCHING || !mk_peer_eq(&b->source, &p->peer))
         return;
     else if (m->tag == mk_removal_message_Entries)

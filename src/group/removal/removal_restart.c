@@ -224,6 +224,7 @@ void mk_restart_stop(struct mk_removal *r)
 
     r->restart = (struct mk_restart){0};
     r->rebuild.step = MK_REBUILD_NONE;
+    r->rebuild.tells = false;
     if (w == NULL)
         return;
     w->r = NULL;
@@ -315,7 +316,8 @@ static uint64_t restart_rebuild(struct mk_removal *r)
 
     if (r->rebuild.step == MK_REBUILD_REACHED)
         restart_sign(r, mk_removal_pending(r));
-    else if (r->rebuild.step == MK_REBUILD_LACKING && restart_is_certified(r))
+    else if ((r->rebuild.step == MK_REBUILD_LACKING || r->rebuild.step == MK_REBUILD_DOUBTING) &&
+             restart_is_certified(r))
         restart_empty(r, mk_removal_pending(r)->next.epoch);
     else
         return at;

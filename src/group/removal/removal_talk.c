@@ -77,6 +77,7 @@ static void talk_forget(struct mk_party *p)
     talk_replace_stance(p, &(struct mk_stance){0});
     mk_arena_done(&p->mem);
     mk_buf_done(&p->said);
+    p->abandoned = MK_ZERO_ID;
     p->in = NULL;
 }
 

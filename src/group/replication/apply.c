@@ -193,7 +193,7 @@ void mk_apply_turn(struct mk_group *g)
 
         if (e == NULL)
             break; /* a snapshot that covers it is being fetched */
-        if (!mk_doubts_allow(g, e))
+        if (e->type == MK_ENTRY_COMMAND && !mk_doubts_allow(g, MK_BYTES(e->blob->p, e->blob->n)))
             break;
         g->apply.yielded = !apply_is_prepared(g, e);
         if (g->apply.yielded)

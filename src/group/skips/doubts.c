@@ -5,8 +5,8 @@
  * attempt
  *
  * A member that completed a run which is then skipped rewinds as well. One that fails again and
- * again at a run which the others have completed waits ever longer between attempts, and sends its
- * clients to the others meanwhile.
+ * again at a run which the others have completed waits ever longer between attempts. Meanwhile it
+ * sends its clients to the others, and asks for their snapshot (bypass.c).
  *
  * Failure modes: a leader that drops ballots is replaced like one that drops writes
  * (censorship.c). While nobody has completed the run, a vote stands for as long as it takes. */
@@ -26,9 +26,10 @@
 
 #define DOUBTS_TICK_NS (250 * MK_MS) /* between questions, and between copies of a ballot */
 #define DOUBTS_OVERDUE_MS 2000u
-#define DOUBTS_PATIENCE_MS 5000u   /* for the other votes, besides the time limit of the run */
-#define DOUBTS_PAUSE_NS (5 * MK_S) /* before the third attempt, and four times as long each time \
-                                    */
+#define DOUBTS_PATIENCE_MS 5000u /* for the other votes, besides the time limit of the run */
+#define DOUBTS_PAUSE_NS                                                      \
+    (5 * MK_S) /* before the third attempt, and four times as long each time \
+                */
 #define DOUBTS_PAUSE_MAX_NS (600 * MK_S)
 
 MK_STRUCT_DEFINE(mk_stored_run, "StoredRun", MK_STORED_RUN_TABLE)
@@ -85,6 +86,7 @@ void mk_doubts_open(struct mk_group *g)
 void mk_doubts_erase(struct mk_group *g)
 {
     mk_store_put(g->disk, NULL, FACT_DOUBTS, MK_BYTES(NULL, 0));
+    mk_store_put(g->disk, NULL, FACT_ORDER_SKIPS, MK_BYTES(NULL, 0));
     mk_completed_erase(g);
 }
 
@@ -113,11 +115,10 @@ void mk_doubts_look_ahead(struct mk_group *g)
 }
 
 /* The change would name heads that the others do not have. It also ends all voting. */
-bool mk_doubts_allow(struct mk_group *g, const struct mk_entry *e)
+bool mk_doubts_allow(struct mk_group *g, struct mk_bytes entry)
 {
-    g->doubts.blocked = g->options.skips && mk_state_in_doubt(g->st) &&
-                        e->type == MK_ENTRY_COMMAND &&
-                        mk_state_would_change(g->st, MK_BYTES(e->blob->p, e->blob->n));
+    g->doubts.blocked =
+        g->options.skips && mk_state_in_doubt(g->st) && mk_state_would_change(g->st, entry);
     return !g->doubts.blocked;
 }
 
@@ -140,33 +141,33 @@ static void doubts_follow_own_ballot(struct mk_group *g)
         d->ended_at = mk_state_index(g->st);
 }
 
-/* A member whose disk is newer than an entry does not know what it has signed after that. */
-static void doubts_note_seat(struct mk_group *g)
-{
-    if (mk_state_seat(g->st, mk_net_self(g->net)) != g->found.raft_id)
-        g->doubts.unseated_at = mk_state_index(g->st);
-}
-
-bool mk_doubts_applied(struct mk_group *g)
+bool mk_doubts_note_abandoned(struct mk_group *g)
 {
     const uint64_t index = mk_state_index(g->st);
     const struct mk_doubt *x;
     bool abandoned = false;
 
-    if (!g->options.skips)
-        return false;
-    doubts_follow_own_ballot(g);
-    mk_completed_applied(g);
-    if (!mk_group_withholds(g))
-        mk_stances_shown(g, index);
     if (!mk_state_in_doubt(g->st))
         return false;
-    doubts_note_seat(g);
+    /* A member whose disk is newer than an entry does not know what it has signed after that. */
+    if (mk_state_seat(g->st, mk_net_self(g->net)) != g->found.raft_id)
+        g->doubts.unseated_at = index;
     for (size_t i = 0; (x = mk_state_doubt(g->st, i)) != NULL; i++)
         abandoned |= x->place.index == index && x->foreseen == 0;
     if (abandoned)
         doubts_store(g);
     return abandoned;
+}
+
+bool mk_doubts_applied(struct mk_group *g)
+{
+    if (!g->options.skips)
+        return false;
+    doubts_follow_own_ballot(g);
+    mk_completed_applied(g);
+    if (!mk_group_withholds(g))
+        mk_stances_shown(g, mk_state_index(g->st));
+    return mk_doubts_note_abandoned(g);
 }
 
 void mk_doubts_replaced(struct mk_group *g)
@@ -180,7 +181,7 @@ void mk_doubts_replaced(struct mk_group *g)
 /* --- what is final ---------------------------------------------------------------------------- */
 
 /* The entry before a blocked Propose holds seals on the whole log. */
-static bool doubts_is_final(const struct mk_group *g, uint64_t index)
+bool mk_doubts_is_final(const struct mk_group *g, uint64_t index)
 {
     return !mk_state_tolerates_liars(g->st) || g->doubts.blocked || MK_PLANTED(UNSEALED_BALLOT) ||
            (index <= g->seals.durable && g->seals.durable <= mk_state_index(g->st));
@@ -191,7 +192,7 @@ static bool doubts_skips_are_final(const struct mk_group *g)
     const struct mk_skips skips = mk_state_skips(g->st);
     const uint64_t last = skips.n > 0 ? skips.v[skips.n - 1].decided_at : 0;
 
-    return last <= g->doubts.final_at || doubts_is_final(g, last) ||
+    return last <= g->doubts.final_at || mk_doubts_is_final(g, last) ||
            (g->drive.raft != NULL && last <= mk_consensus_snapshot(g->drive.raft));
 }
 
@@ -214,7 +215,7 @@ static void doubts_note_final(struct mk_group *g)
     const struct mk_skips skips = mk_state_skips(g->st);
 
     if (d->open && (d->blocked ? d->ballot.place.epoch <= mk_state_roster(g->st)->epoch
-                               : d->ended_at != 0 && doubts_is_final(g, d->ended_at))) {
+                               : d->ended_at != 0 && mk_doubts_is_final(g, d->ended_at))) {
         d->open = false;
         doubts_store(g);
         mk_group_changed(g);
@@ -354,10 +355,11 @@ static bool doubts_may_vote(const struct mk_group *g, const struct mk_doubt *x,
     if (g->doubts.open || doubts_has_voted(g, x) || mk_doubts_abstains(g) ||
         !doubts_skips_are_final(g))
         return false;
-    return mk_state_tolerates_liars(g->st) ? doubts_is_final(g, x->place.index) : !others->awaited;
+    return mk_state_tolerates_liars(g->st) ? mk_doubts_is_final(g, x->place.index)
+                                           : !others->awaited;
 }
 
-static uint64_t doubts_pause_ns(const struct mk_group *g, const struct mk_doubt *x)
+uint64_t mk_doubts_pause_ns(const struct mk_group *g, const struct mk_doubt *x)
 {
     if (x->attempt == 0 || g->doubts.other_code)
         return 0;
@@ -393,6 +395,7 @@ static void doubts_step_aside(struct mk_group *g, const struct mk_member *finish
 
     if (mk_group_leads(g) && finisher != NULL)
         (void)mk_group_transfer(g, &finisher->peer);
+    mk_bypass_ask(g);
     if (g->doubts.lags)
         return;
     g->doubts.lags = true;
@@ -413,6 +416,13 @@ bool mk_doubts_lags(const struct mk_group *g, char ret[MK_REASON_MAX])
     }
     if (!g->doubts.lags)
         return false;
+    if (mk_state_doubt(g->st, 0) == NULL) {
+        (void)snprintf(ret, MK_REASON_MAX,
+                       "this member's snapshot holds the input at entry %" PRIu64
+                       ", which the others have skipped; it fetches theirs",
+                       mk_state_doubt_index(g->st));
+        return true;
+    }
     mk_run_place_rule(&g->doubts.place, rule);
     (void)snprintf(
         ret, MK_REASON_MAX,
@@ -426,16 +436,20 @@ bool mk_doubts_lags(const struct mk_group *g, char ret[MK_REASON_MAX])
     return true;
 }
 
+void mk_doubts_next_attempt(struct mk_group *g, const struct mk_doubt *x)
+{
+    mk_state_retry(g->st, x);
+    g->doubts.other_code = false;
+    doubts_store(g);
+}
+
 static void doubts_retry(struct mk_group *g, const struct mk_doubt *x)
 {
     if (doubts_has_voted(g, x))
         doubts_withdraw(g);
-    if ((g->doubts.open && doubts_has_voted(g, x)) || !doubts_skips_are_final(g) ||
-        !mk_rewind_is_possible(g))
+    if ((g->doubts.open && doubts_has_voted(g, x)) || !doubts_skips_are_final(g))
         return;
-    mk_state_retry(g->st, x);
-    g->doubts.other_code = false;
-    doubts_store(g);
+    mk_doubts_next_attempt(g, x);
     mk_rewind(g);
 }
 
@@ -446,7 +460,7 @@ static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
     const uint64_t now = mk_now(g->env);
     struct mk_stance_count others;
     unsigned against;
-    bool hopeless, late;
+    bool hopeless, late, due;
 
     doubts_begin(g, x);
     if (now >= d->ask_ns) {
@@ -458,12 +472,13 @@ static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
         others.completed + (mk_doubts_abstains(g) && g->members.v[g->members.self]->in_roster);
     hopeless = doubts_is_closed(g, x) || against > spare || others.answered;
     late = against > 0 && now >= mk_max(d->since_ns, d->signed_ns) + doubts_patience_ns(g, x);
+    due = now >= d->since_ns + mk_doubts_pause_ns(g, x) && mk_rewind_is_possible(g) &&
+          g->snap_fetch.running == NULL;
     if (!hopeless && doubts_may_vote(g, x, &others))
         doubts_sign(g, doubts_vote_for(g, x));
-    else if ((doubts_has_voted(g, x) && d->ballot.withdrawn) ||
-             ((hopeless || late) && now >= d->since_ns + doubts_pause_ns(g, x)))
+    else if (due && (hopeless || late || (doubts_has_voted(g, x) && d->ballot.withdrawn)))
         doubts_retry(g, x);
-    else if (hopeless)
+    else if (hopeless && (x->attempt > 0 || !mk_rewind_is_possible(g)))
         doubts_step_aside(g, others.finisher);
 }
 
@@ -487,6 +502,16 @@ static bool doubts_is_current(const struct mk_group *g)
            (g->doubts.since_ns != 0 && !mk_rewind_runs(g));
 }
 
+static void doubts_leave_wrong_state(struct mk_group *g)
+{
+    if (!doubts_skips_are_final(g))
+        return;
+    if (mk_rewind_is_possible(g))
+        mk_rewind(g);
+    else
+        doubts_step_aside(g, NULL);
+}
+
 void mk_doubts_turn(struct mk_group *g)
 {
     const struct mk_doubt *x;
@@ -495,13 +520,12 @@ void mk_doubts_turn(struct mk_group *g)
         return;
     doubts_note_final(g);
     x = mk_state_doubt(g->st, 0);
-    if (x == NULL) {
+    if (x == NULL)
         g->doubts.since_ns = 0;
+    if (!mk_state_in_doubt(g->st))
         g->doubts.lags = false;
-    }
-    if (x == NULL && mk_state_must_rewind(g->st)) {
-        if (doubts_skips_are_final(g) && mk_rewind_is_possible(g))
-            mk_rewind(g);
+    if (mk_bypass_is_ready(g) || (x == NULL && mk_state_must_rewind(g->st))) {
+        doubts_leave_wrong_state(g);
         return;
     }
     if (!mk_doubts_any(g) && x == NULL)

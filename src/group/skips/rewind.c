@@ -8,6 +8,7 @@
 
 #include "group/byzantine/seals.h"
 #include "group/certificates/results.h"
+#include "group/roster/handover.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 
@@ -21,7 +22,7 @@ static uint64_t rewind_snapshot_index(const struct mk_group *g)
 
 bool mk_rewind_is_possible(const struct mk_group *g)
 {
-    return rewind_snapshot_index(g) < mk_state_doubt_index(g->st) &&
+    return (rewind_snapshot_index(g) < mk_state_doubt_index(g->st) || mk_bypass_is_ready(g)) &&
            g->snap_fetch.installing == NULL;
 }
 
@@ -56,7 +57,8 @@ static bool rewind_apply_up_to(struct mk_group *g, uint64_t last)
         struct mk_applied a = {0};
 
         mk_doubts_look_ahead(g);
-        if (e == NULL || !mk_doubts_allow(g, e))
+        if (e == NULL ||
+            (e->type == MK_ENTRY_COMMAND && !mk_doubts_allow(g, MK_BYTES(e->blob->p, e->blob->n))))
             return false;
         if (e->type == MK_ENTRY_COMMAND)
             mk_state_apply(g->st, i, MK_BYTES(e->blob->p, e->blob->n), &a);
@@ -77,11 +79,13 @@ void mk_rewind(struct mk_group *g)
     int rv;
 
     MK_ASSERT(from <= mk_state_index(g->st) && mk_rewind_is_possible(g));
+    g->rewind.from = rewind_snapshot_index(g);
     g->rewind.until = mk_max(g->rewind.until, mk_state_index(g->st));
     mk_exec_dismiss(g, why);
     mk_serve_dismiss(g->serve, why);
     mk_pending_forget_held(g);
     mk_snap_take_stop(g);
+    mk_snap_fetch_stop_beside(g);
     mk_results_rewind(g);
     mk_state_recall(g->st, g->completed.index, g->recorded.own.index);
     rv = rewind_restore(g, &fault);
@@ -98,5 +102,7 @@ void mk_rewind(struct mk_group *g)
     mk_serve_replaced(g->serve);
     if (members_at >= from || mk_state_membership_index(g->st) != members_at)
         mk_reseat_applied(g);
+    mk_group_note_operator(g);
+    mk_stances_rewound(g);
     mk_group_changed(g);
 }

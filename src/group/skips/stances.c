@@ -106,6 +106,11 @@ void mk_stances_received(struct mk_member *m, const struct mk_run_stance *s)
         return;
     if (s->kind == MK_STANCE_ASKS) {
         stances_reply(m, *s);
+    } else if (s->kind == MK_STANCE_WANTS_SNAPSHOT) {
+        mk_bypass_wanted(m, s->index);
+    } else if (s->kind == MK_STANCE_REWOUND) {
+        mk_results_repeat(m);
+        mk_seals_repeat(m);
     } else if (s->skips == asked->skips && s->index == asked->index && s->number == asked->number) {
         m->stance = s->kind;
         m->stance_ns = mk_now(g->env);
@@ -129,6 +134,12 @@ void mk_stances_ask(struct mk_group *g, const struct mk_run_place *p)
         }
     }
     mk_member_send_all(g, &(struct mk_member_message){mk_member_message_Stance, .u.stance = s});
+}
+
+void mk_stances_rewound(struct mk_group *g)
+{
+    mk_member_send_all(g, &(struct mk_member_message){mk_member_message_Stance,
+                                                      .u.stance = {.kind = MK_STANCE_REWOUND}});
 }
 
 struct mk_stance_count mk_stances_count(const struct mk_group *g)

@@ -93,6 +93,7 @@ static void fetch_forget(struct mk_group *g)
     if (f == NULL)
         return;
     g->snap_fetch.running = NULL;
+    g->snap_fetch.beside = false;
     f->g = NULL;
     fetch_close(f);
     if (f->working)
@@ -176,6 +177,9 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
     } else if ((rv = mk_snap_judge_whole(g, index, &f->sealed, f->filling, &why)) != 0 ||
                mk_rollback_refuses_snapshot(g, f->from, index, f->filling)) {
         fetch_reject(g, rv, why.text);
+    } else if (g->snap_fetch.beside) {
+        mk_bypass_fetched(g, index, &f->info, &f->sealed);
+        fetch_forget(g);
     } else if (mk_consensus_fetched(g->drive.raft, index, mk_drive_now_ms(g)) != 0) {
         mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
     }
@@ -413,10 +417,27 @@ static bool fetch_is_same(const struct mk_fetching *f, const struct mk_snapshot_
            mk_id_eq(&info.hash, &f->info.hash);
 }
 
+void mk_snap_fetch_beside(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from)
+{
+    MK_ASSERT(g->snap_fetch.running == NULL);
+    if (mk_now(g->env) < g->full_disk.fetch.until_ns || fetch_new(g, meta, from) != 0)
+        return;
+    g->snap_fetch.beside = true;
+    g->snap_fetch.running->heard_ns = mk_now(g->env);
+    fetch_more(g);
+}
+
+void mk_snap_fetch_stop_beside(struct mk_group *g)
+{
+    if (g->snap_fetch.beside)
+        fetch_forget(g);
+}
+
 void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from)
 {
     int rv = 0;
 
+    mk_snap_fetch_stop_beside(g);
     if (!fetch_is_same(g->snap_fetch.running, meta)) {
         fetch_forget(g);
         rv = mk_now(g->env) < g->full_disk.fetch.until_ns ? MK_EFULL : fetch_new(g, meta, from);
@@ -558,7 +579,10 @@ void mk_snap_stalled(struct mk_group *g)
     }
     if (f == NULL)
         return;
-    if (mk_state_index(g->st) >= f->index && f->stage != FETCH_FINISHING) {
+    if (g->snap_fetch.beside && (f->paused || !mk_state_in_doubt(g->st))) {
+        fetch_forget(g);
+    } else if (!g->snap_fetch.beside && mk_state_index(g->st) >= f->index &&
+               f->stage != FETCH_FINISHING) {
         /* the log was faster; consensus takes the next offer only when it knows that */
         mk_consensus_fetch_failed(g->drive.raft, f->index);
         fetch_forget(g);

@@ -69,7 +69,7 @@ int mk_snap_judge_seals(const struct mk_group *g, uint64_t index, const struct m
         return 0;
     if (s->point.index != index || mk_id_is_zero(&s->point.state))
         return mk_fault(reterr, MK_ESIGNATURE, "it has no seals");
-    if (index <= mk_seals_floor(g) || mk_removal_refuses(g, &s->point))
+    if ((index <= mk_seals_floor(g) && !g->snap_fetch.beside) || mk_removal_refuses(g, &s->point))
         return mk_fault(reterr, MK_ESTALE, "this member has sealed a later entry, or is paused");
     if (s->point.epoch != mk_reseat_epoch(g))
         return judge_ended(g, &sealed, reterr);

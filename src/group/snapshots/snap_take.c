@@ -451,6 +451,20 @@ void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, u
     take_slice_next(s);
 }
 
+void mk_snap_adopt(struct mk_group *g, uint64_t index, const struct mk_snap_info *info,
+                   const struct mk_sealed_copy *sealed)
+{
+    struct mk_snapshot_meta meta;
+    struct mk_snapping *s;
+
+    if (g->snap_take.running != NULL || mk_consensus_describe(g->drive.raft, &meta, index) != 0)
+        return;
+    g->snap_take.running = s = mk_alloc(sizeof *s);
+    *s = (struct mk_snapping){
+        g, meta, g->options.trailing, .sealed = *sealed, .info = *info, .held = true};
+    mk_snap_release(g);
+}
+
 void mk_snap_take_stop(struct mk_group *g)
 {
     struct mk_snapping *s = g->snap_take.running;

@@ -103,7 +103,8 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         mk_results_code_received(m, &msg->u.code);
         break;
     case mk_member_message_SnapOffer:
-        break; /* the handle of a snapshot travels in its raft message */
+        mk_bypass_offered(m, &msg->u.snap_offer); /* a leader's offer travels in a raft message */
+        break;
     case mk_member_message_SnapWant:
         mk_snap_wanted(g, m, &msg->u.snap_want);
         break;

@@ -134,7 +134,7 @@ static void peers_member_up(struct mk_member *m)
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);
-    mk_seals_greet(g, m);
+    mk_seals_greet(m);
     mk_rejoin_greet(m);
     mk_reserved_greet(m);
     mk_pending_routes_changed(g);

@@ -170,7 +170,9 @@ enum mk_stance_kind {
     MK_STANCE_WAITS,
     MK_STANCE_UNKNOWN,
     MK_STANCE_COMPLETED,
-    MK_STANCE_ANSWERED
+    MK_STANCE_ANSWERED,
+    MK_STANCE_REWOUND,        /* send your newest results and seals again */
+    MK_STANCE_WANTS_SNAPSHOT, /* of `index` or later; answered with a SnapOffer */
 };
 #define MK_RUN_STANCE_TABLE(F, S) \
     F(S, mk_u64, skips)           \
