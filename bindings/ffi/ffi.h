@@ -43,6 +43,7 @@ struct mkf_agent {
     bool asking;
     struct mk_buf calls;               /* mkf_bound_calls() */
     struct credentials_attest *attest; /* NULL: it shows and verifies no quotes */
+    struct mk_buf grown;               /* mkf_bound_grown() */
 };
 
 MKF const char *mkf_version(void);
@@ -214,6 +215,21 @@ MKF void mkf_bond_trace_end(struct mkf_agent *a, struct mk_bond *b, uint32_t tim
 MKF int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err);
 /** Is it the layout of one type? MK_EMALFORMED. */
 MKF int mkf_layout_check(const char *layout, char *err);
+
+/* --- layouts with fields that revisions added, such as "A{n:u8,memo@1:?str}" (growth.c) ------- */
+
+/* A binding works with the flat encoding, which is postcard with every field in its place. */
+enum mkf_conversion {
+    MKF_FROM_FLAT,     /* to the encoding that is stored and sent */
+    MKF_TO_FLAT,       /* back */
+    MKF_KNOWN_TO_FLAT, /* the same, skipping fields that are newer than the layout */
+};
+/** conversion is an enum mkf_conversion. ret is given: mkf_free(). MK_EMALFORMED, MK_ELIMIT. */
+MKF int mkf_value_convert(const char *layout, uint32_t conversion, const uint8_t *p, size_t n,
+                          struct mkf_bytes *ret, char *err);
+/** Right after mkf_bind_file(): a line "name|layout" for each surface whose types can grow, with
+ * the additions that the file knows. Only these are read with MKF_KNOWN_TO_FLAT. */
+MKF void mkf_bound_grown(const struct mkf_agent *a, struct mkf_bytes *ret);
 
 /* --- commands and queries of any machine (commands.c) ----------------------------------------- */
 
@@ -525,6 +541,8 @@ MKF void mkf_file_describe(const struct mkf_file *f, struct mkf_bytes *ret);
 /** The stable id of what coa_file_component() finds. */
 MKF int mkf_file_find(const struct mkf_file *f, const char *component, struct mk_id *ret,
                       char *err);
+/** The lines of mkf_bound_grown() for a component; given: mkf_free(). */
+MKF void mkf_file_grown(const struct mkf_file *f, const char *component, struct mkf_bytes *ret);
 /** coa_proof_check(). ret: {stable_id:id,surface:id,deployment:id,version:u64,time_ms:u64,
  * key:bytes,value:?bytes}. */
 MKF int mkf_file_check_entry(const struct mkf_file *f, const uint8_t *proof, size_t n,

@@ -9,6 +9,7 @@
 #include <coalition/report.h>
 #include <coalition/service.h>
 #include <internal/calls.h>
+#include <internal/growth.h>
 #include <mosaik/health.h>
 #include <mosaik/proof.h>
 
@@ -68,7 +69,7 @@ int mkf_layout_check(const char *layout, char *err)
 {
     const struct mk_type *key = NULL;
     struct mk_arena arena = {0};
-    int rv = mk_type_of_layout(&key, NULL, mk_str_of(layout), &arena, mkf_fault(err));
+    int rv = mk_type_of_grown_layout(&key, NULL, mk_str_of(layout), &arena, mkf_fault(err));
 
     if (rv == 0 && key != NULL)
         rv = mk_fault(mkf_fault(err), MK_EMALFORMED, "these are two types; name one");
@@ -165,6 +166,9 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
     }
     if (rv == 0 && c.is_module && c.kind == COA_ATLAS)
         files_put_catalogue(&a->lent, f, &arena);
+    mk_buf_clear(&a->grown);
+    if (rv == 0)
+        mkf_put_grown(&a->grown, c.surfaces);
     mk_buf_clear(&a->calls);
     if (rv == 0)
         mk_json_write(&a->calls,

@@ -11,6 +11,7 @@
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <internal/libc.h>
+#include <internal/growth.h>
 #include <mosaik/clock.h>
 #include <mosaik/issuers.h>
 #include <mosaik/standing.h>
@@ -156,6 +157,7 @@ void mkf_agent_close(struct mkf_agent *a)
     mk_key_done(&a->key);
     mk_buf_done(&a->lent);
     mk_buf_done(&a->calls);
+    mk_buf_done(&a->grown);
     mk_arena_done(&a->arena);
     mk_free(a);
 }
@@ -378,9 +380,13 @@ int mkf_bond_time(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeo
 
 const struct mk_type *mkf_type(const char *name, struct mk_arena *arena)
 {
-    const struct mk_type *t = NULL;
+    const struct mk_type *key = NULL, *t = NULL;
 
-    return name != NULL && coa_type_of(&t, coa_known_services(), mk_str_of(name), arena, NULL) == 0
+    if (name == NULL)
+        return NULL;
+    if (coa_type_of(&t, coa_known_services(), mk_str_of(name), arena, NULL) == 0)
+        return t;
+    return mk_type_of_grown_layout(&key, &t, mk_str_of(name), arena, NULL) == 0 && key == NULL
                ? t
                : NULL;
 }

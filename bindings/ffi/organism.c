@@ -2,6 +2,7 @@
 #include "organism.h"
 
 #include "organism/driver.h"
+#include "organism/growth.h"
 #include "organism/guard.h"
 #include "organism/testing.h"
 
@@ -125,7 +126,8 @@ static const struct mk_type *organism_layout(struct mkf_organism *o, const struc
     const struct mk_type *key = NULL, *t = NULL;
     struct mk_fault why;
 
-    if (layout != NULL && mk_type_of_layout(&key, &t, mk_str_of(layout), &o->arena, &why) != 0)
+    if (layout != NULL &&
+        mk_type_of_grown_layout(&key, &t, mk_str_of(layout), &o->arena, &why) != 0)
         mk_fault(&o->mistake, 0, "the layout of %s, %s: %s", name, why.text, layout);
     if (ret_key != NULL)
         *ret_key = key;
@@ -250,6 +252,23 @@ void mkf_organism_source(struct mkf_organism *o, const char *role, const char *n
     mkf_organism_source_since(o, role, name, layout, 0);
 }
 
+void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16_t since)
+{
+    struct coa_observed *last;
+    struct coa_adoption *all;
+
+    if (o->service != NULL || o->sources.n == 0) {
+        mk_fault(&o->mistake, 0, "an adoption must follow its source");
+        return;
+    }
+    last = (struct coa_observed *)(void *)(o->sources.p + o->sources.n) - 1;
+    all = mk_arena_take(&o->arena, (last->n_adopts + 1) * sizeof *all);
+    for (unsigned i = 0; i < last->n_adopts; i++)
+        all[i] = last->adopts[i];
+    all[last->n_adopts++] = (struct coa_adoption){source_revision, since};
+    last->adopts = all;
+}
+
 void mkf_organism_gaps(struct mkf_organism *o)
 {
     o->author.gap = organism_rule;
@@ -306,14 +325,15 @@ int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
 static bool organism_take(struct organism_run *run, struct mk_bytes *ret, const struct mk_type *t,
                           const uint8_t *p, size_t n)
 {
+    void *value = mk_arena_take(&run->arena, t->size);
     struct mk_fault why;
 
-    if (mk_decode(mk_arena_take(&run->arena, t->size), t, MK_BYTES(p, n), &run->arena, &why) != 0) {
+    if (mk_decode(value, t, MK_BYTES(p, n), &run->arena, &why) != 0) {
         coa_fail(&run->context, why.text);
         return false;
     }
     *ret = mk_arena_bytes(&run->arena, MK_BYTES(p, n));
-    return true;
+    return organism_run_may_use(run, t, value);
 }
 
 bool mkf_rule_get(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key)

@@ -1,7 +1,8 @@
 /* organism.h - coalition/organism.h for other languages, which has the meaning of each function.
  *
- * Types are layouts, and values are their encoded bytes. Texts are terminated UTF-8. Arguments are
- * copied. Inputs have been checked against their layouts, and outputs are checked here. */
+ * Types are layouts, with additions as mk_layout_at() writes them, and values are their encoded
+ * bytes (mkf_value_convert() of ffi.h). Texts are terminated UTF-8. Arguments are copied. Inputs
+ * have been checked against their layouts, and outputs are checked here. */
 #ifndef MOSAIK_FFI_ORGANISM_H
 #define MOSAIK_FFI_ORGANISM_H
 
@@ -67,6 +68,8 @@ void mkf_organism_source(struct mkf_organism *o, const char *role, const char *n
 /** The same for a source that a revision added. */
 void mkf_organism_source_since(struct mkf_organism *o, const char *role, const char *name,
                                const char *layout, uint16_t since);
+/** Adds a struct coa_adoption to the source that was declared last. */
+void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16_t since);
 /** The rule also gets MKF_RULE_GAP, a kind that older bindings do not know. */
 void mkf_organism_gaps(struct mkf_organism *o);
 /* A node ends a rule that exceeds its limits. Without one of these two calls, it can do so only by

@@ -12,6 +12,9 @@ void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const voi
 const struct mk_surface_spec *mkf_spec(const struct mkf_surface *s);
 /** NULL: none of that name, and no layout. One of a layout is built in arena. */
 const struct mk_type *mkf_type(const char *name, struct mk_arena *arena);
+struct coa_surfaces;
+/** Appends the lines of mkf_bound_grown(). */
+void mkf_put_grown(struct mk_buf *out, struct coa_surfaces surfaces);
 int mkf_parse_id(struct mk_id *ret, const char *what, const char *hex, char *err);
 struct coa_coalition_file;
 /** Reads a file and compares its fingerprint unless expect is NULL. End it with _done in any case.

@@ -3,6 +3,7 @@
 
 #include "signer/client.h"
 
+#include <internal/growth.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
@@ -80,12 +81,14 @@ int mkf_query_begin(struct mk_bond *b, const uint8_t *query, size_t n, uint32_t 
 
 /* --- writes ----------------------------------------------------------------------------------- */
 
-/* Members do not look inside a value, and one of another type would stop every typed reader. */
+/* Members do not look inside a value, and one of another type would stop every typed reader. A
+ * collection has no revisions, so its values have no additions. */
 static int request_check_datum(const struct mk_surface_spec *spec, const struct mk_type *t,
                                struct mk_bytes datum, struct mk_arena *arena, char *err)
 {
     struct mk_fault why = {{0}};
-    int rv = mk_decode(mk_arena_take(arena, t->size), t, datum, arena, &why);
+    int rv =
+        mk_decode_at(mk_arena_take(arena, t->size), t, datum, 0, /* open= */ false, arena, &why);
 
     return rv == 0 ? 0
                    : mk_fault(mkf_fault(err), rv, "%s: not of the surface's layout: %.200s",

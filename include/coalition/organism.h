@@ -6,7 +6,7 @@
  * no clock, randomness, I/O or global variable. `coalition check organism` tests that.
  *
  * Use designated initialisers. Surfaces, commands and queries are named by their position in their
- * list, and later revisions only append to these lists. */
+ * list, and later revisions only append to these lists, and to types as datum.h says. */
 #ifndef COALITION_ORGANISM_H
 #define COALITION_ORGANISM_H
 
@@ -99,6 +99,13 @@ struct coa_handler {
     uint16_t since; /* the revision that added it */
 };
 
+/** From this organism's revision `since` on, a source's rule sees what its source added up to
+ * `source_revision`. Before that, such fields are absent, and such a variant makes a gap. */
+struct coa_adoption {
+    uint16_t source_revision, since;
+};
+#define COA_ADOPTS(array) .adopts = (array), .n_adopts = MK_COUNT(array)
+
 /** A map or stream of the members that the organism's file lists in a role. The rule gets each
  * appended item or inserted value once, after its certificate was verified. */
 struct coa_observed {
@@ -108,9 +115,14 @@ struct coa_observed {
     /** The revision of this organism that added it; `surface.since` is ignored. The file lists
      * nobody in a role that a revision added: the operator uses `coalition enrol`. */
     uint16_t since;
+    /** Needed if the types have additions, which keep the source's own `since`: COA_ADOPTS(array).
+     */
+    const struct coa_adoption *adopts;
+    unsigned n_adopts;
 };
 
-/** Commits that a source's member no longer retained when the committee needed them. */
+/** Commits that a source's member no longer retained when the committee needed them, or one with a
+ * variant that this organism has not adopted. */
 struct coa_gap {
     unsigned source;      /* its position in `sources` */
     uint64_t first, last; /* a stream's items or a map's changes, counting from 1 */

@@ -22,6 +22,8 @@ struct coa_call {
     int64_t outer_tag;               /* of the variant that carries it as bytes; -1: none does */
     const struct mk_type *arguments; /* NULL: none */
     const struct mk_type *answer;    /* NULL: not stated */
+    uint16_t withheld; /* arguments added in this revision or later cannot be given; 0: all can */
+    bool first_answer; /* it does not ask for the fields that the answer has gained */
 };
 struct coa_calls {
     const struct coa_call *v;
@@ -37,7 +39,8 @@ struct coa_calls coa_module_calls(const struct coa_service *const *services, uns
                                   struct mk_arena *a);
 /** From a list of coa_calls_json(), which may be a stranger's. Lent from a. */
 struct coa_calls coa_calls_parse(const json_t *list, struct mk_arena *a);
-/** A list of {kind, name, arguments?, answer?, tag?, outer_tag?, evidenced?}; given. */
+/** A list of {kind, name, arguments?, answer?, tag?, outer_tag?, evidenced?, grown_arguments?,
+ * grown_answer?}; given. Only the last two have what revisions added. */
 json_t *coa_calls_json(struct coa_calls calls);
 
 /** Are two names equal, apart from case, '-' and '_'? */
@@ -46,6 +49,9 @@ bool coa_call_name_matches(const char *a, const char *b);
 const struct coa_call *coa_call_find(struct coa_calls calls, const char *name, bool only_queries);
 /** A hash of the component, the call's name, and everything that decides which bytes it sends. */
 struct mk_id coa_call_pin(const struct coa_call *c, const struct mk_id *stable_id);
+/** Is `pin` that of the call, now or before it gained arguments? Those are then withheld, since
+ * whoever made the pin has not seen them. */
+bool coa_call_take_pin(struct coa_call *io, const struct mk_id *stable_id, const struct mk_id *pin);
 /** "Add {name:str,amount:u64} -> u64"; lent from a. */
 const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a);
 
@@ -55,8 +61,11 @@ const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a);
  * may quote names from the layout. */
 int coa_call_encode(const struct coa_call *c, struct mk_bytes *ret, struct mk_str arguments,
                     struct mk_arena *a, struct mk_fault *reterr);
+/** Did the committee refuse the call because its answer has not gained its fields yet? Then nothing
+ * was applied, and *io is changed so that it can be encoded and sent again. */
+bool coa_call_fall_back(struct coa_call *io, int status, const struct mk_fault *fault);
 /** An answer as JSON text, lent from a: null if it is empty, and {"hex": ...} if its type is not
- * stated, does not fit, or would give more than about 8 MiB. */
+ * stated, does not fit, or would give more than about 8 MiB. An unknown variant adds "error". */
 struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, struct mk_arena *a);
 
 /* --- the neutral form of an organism file (neutral.c) ----------------------------------------- */

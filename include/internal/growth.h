@@ -6,13 +6,21 @@
 #ifndef INTERNAL_GROWTH_H
 #define INTERNAL_GROWTH_H
 
-#include <mosaik/datum.h>
+#include <mosaik/machine.h>
 
 /* In mk_type.flags of an outermost type: mk_decode() treats it as mk_decode_known() does. Readers
  * set it on the values and answers of an author's organism, and on nothing else. */
 #define MK_TYPE_OPEN 16u
 
 #define MK_GROWTHS_MAX 64u /* revisions that add fields to one type */
+
+/* Added to the number of a command or query, it asks for the answer with its added fields. Without
+ * it the answer is the base alone, which every earlier client decodes. */
+#define MK_FULL_ANSWER_TAG 500000u
+
+/* How a decoder that skips unknown fields reports an unknown variant. */
+#define MK_LATER_VARIANT \
+    "unknown variant; if a later revision added it, fetch the new handshake or update your types"
 
 /* --- types ------------------------------------------------------------------------------------ */
 
@@ -31,10 +39,14 @@ int mk_growth_check(const struct mk_type *t, enum mk_growth_place place, struct 
 
 /** The addition with the highest `since` anywhere in t; NULL if there is none, or t is NULL. */
 const struct mk_field *mk_type_newest(const struct mk_type *t);
+/** The same among those up to a revision. */
+const struct mk_field *mk_type_newest_at(const struct mk_type *t, uint16_t revision);
 /** The last revision, up to `revision`, that added a field to t; 0: none did. */
 uint16_t mk_type_grown_at(const struct mk_type *t, uint16_t revision);
 /** t with MK_TYPE_OPEN, lent from a and t; t itself if it is NULL or holds no struct or enum. */
 const struct mk_type *mk_type_open(const struct mk_type *t, struct mk_arena *a);
+/** The same for the key and the value of a surface. */
+void mk_surface_open(struct mk_surface_spec *io, struct mk_arena *a);
 
 /* --- values ----------------------------------------------------------------------------------- */
 
@@ -46,6 +58,8 @@ const struct mk_field *mk_value_after(const struct mk_type *t, const void *value
  * it skips later fields, as mk_decode_known() does; without, it rejects them. */
 int mk_decode_at(void *ret, const struct mk_type *t, struct mk_bytes in, uint16_t revision,
                  bool open, struct mk_arena *arena, struct mk_fault *reterr);
+/** Does this error of a decoder say MK_LATER_VARIANT? */
+bool mk_is_later_variant(const struct mk_fault *fault);
 /** Appends the base alone, which a program with the first layout decodes. */
 void mk_encode_base(struct mk_buf *out, const struct mk_type *t, const void *value);
 

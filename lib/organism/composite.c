@@ -4,11 +4,50 @@
  * author's struct followed by a frame, of which a file states only `members` and `enrol`. An
  * organism whose first source came with a revision keeps the content that it had, and so its ids.
  */
-#include "organism/machine.h"
+#include "organism/growth.h"
 
 #include <string.h>
 
 #define ROLES_MAX ((unsigned)SPAN_FABRIC)
+
+/* A commit's item, or the key that it sets followed by the value; lent from a and payload. */
+static int composite_entry(struct mk_bytes *ret, const struct coa_observed *source,
+                           uint16_t revision, struct mk_bytes payload, struct mk_arena *a,
+                           struct mk_fault *reterr)
+{
+    const struct mk_type *t = source->surface.key;
+    const struct mk_map_op *op = t != NULL ? mk_decode_in(a, &mk_map_op_type, payload) : NULL;
+    struct mk_bytes key, value;
+    struct mk_buf entry = {0};
+
+    if (t == NULL) {
+        *ret = payload;
+        return 0;
+    }
+    if (op == NULL || (op->tag != mk_map_op_Insert && op->tag != mk_map_op_CompareSet))
+        return MK_ENOTFOUND;
+    key = op->tag == mk_map_op_Insert ? op->u.insert.key : op->u.compare_set.key;
+    value = op->tag == mk_map_op_Insert ? op->u.insert.value : op->u.compare_set.value;
+    revision = organism_adopted(source, revision);
+    if (mk_decode_at(mk_arena_take(a, t->size), t, key, revision, /* open= */ false, a, NULL) !=
+        0) {
+        mk_decode_at(mk_arena_take(a, t->size), t, key, revision, /* open= */ true, a, reterr);
+        return MK_EMALFORMED;
+    }
+    mk_buf_put(&entry, key.p, key.n);
+    mk_buf_put(&entry, value.p, value.n);
+    *ret = mk_arena_keep_bytes(a, &entry);
+    return 0;
+}
+
+/* Builds before SPAN_REVISION_GROWTH drop a value that has unknown fields, so all members do until
+ * none can have such a build. None of them has late sources or adoptions either. */
+static bool composite_knows_growth(const struct coa_observed *source, const struct span *s,
+                                   uint16_t revision)
+{
+    return span_revision(s) >= SPAN_REVISION_GROWTH || source->since > 0 ||
+           organism_adopted(source, revision) > 0;
+}
 
 static int composite_commit(struct mk_machine *base, struct span *s, struct mk_apply *a,
                             const struct span_datum *d, struct mk_buf *ret_key)
@@ -16,27 +55,39 @@ static int composite_commit(struct mk_machine *base, struct span *s, struct mk_a
     struct organism_machine *m = organism_machine_of(base);
     const struct coa_observed *source =
         mk_container_of(d->commit->spec, struct coa_observed, surface);
-    struct mk_bytes key = {0}, value = d->commit->payload;
-    struct mk_buf input = {0};
+    const bool knows_growth = composite_knows_growth(source, s, base->revision);
+    struct mk_arena *arena = mk_apply_arena(a);
+    struct mk_fault why = {{0}};
+    struct mk_bytes entry = {0};
+    const int rv = composite_entry(&entry, source, base->revision, d->commit->payload, arena, &why);
 
-    (void)s;
     (void)ret_key;
-    if (source->surface.key != NULL) {
-        const struct mk_map_op *op = mk_decode_in(mk_apply_arena(a), &mk_map_op_type, value);
-
-        if (op == NULL || (op->tag != mk_map_op_Insert && op->tag != mk_map_op_CompareSet))
-            return MK_ENOTFOUND;
-        key = op->tag == mk_map_op_Insert ? op->u.insert.key : op->u.compare_set.key;
-        value = op->tag == mk_map_op_Insert ? op->u.insert.value : op->u.compare_set.value;
-        if (mk_decode_in(mk_apply_arena(a), source->surface.key, key) == NULL)
-            return MK_ENOTFOUND;
-    }
-    mk_buf_put(&input, key.p, key.n);
-    mk_buf_put(&input, value.p, value.n);
-    organism_machine_observe(m, a, (unsigned)(source - m->organism->author->sources),
-                             &d->commit->stable_id, mk_buf_bytes(&input), NULL);
-    mk_buf_done(&input);
+    if (rv == 0 && knows_growth)
+        organism_trim_entry(&entry, source, base->revision, entry, arena, &why);
+    if (knows_growth && mk_is_later_variant(&why))
+        span_report_unreadable(s, a, d->commit);
+    else if (rv == 0)
+        organism_machine_observe(m, a, (unsigned)(source - m->organism->author->sources),
+                                 &d->commit->stable_id, entry, NULL);
     return MK_ENOTFOUND; /* it belongs to none of the framework's cases */
+}
+
+static bool composite_needs_growth(const struct mk_machine *base, const struct span *s,
+                                   const struct mk_surface_spec *spec, struct mk_bytes payload)
+{
+    const struct coa_observed *source = mk_container_of(spec, struct coa_observed, surface);
+    struct mk_bytes entry = {0}, trimmed = {0};
+    struct mk_arena arena = {0};
+    struct mk_fault why = {{0}};
+    bool needs;
+
+    if (composite_knows_growth(source, s, base->revision))
+        return false;
+    needs = composite_entry(&entry, source, base->revision, payload, &arena, &why) == 0 &&
+            organism_trim_entry(&trimmed, source, base->revision, entry, &arena, &why) == 0 &&
+            trimmed.n < entry.n;
+    mk_arena_done(&arena);
+    return needs || mk_is_later_variant(&why);
 }
 
 static void composite_missed(struct mk_machine *base, struct mk_apply *a,
@@ -202,6 +253,7 @@ int organism_compose(struct organism *o, struct mk_fault *reterr)
                                   .command = composite_command,
                                   .advanced = composite_advanced,
                                   .missed = composite_missed,
+                                  .needs_growth = composite_needs_growth,
                                   .unwrapped = organism_began_composite(o->author)};
     if (composite_cite(o, &role, reterr) != 0)
         return MK_EINVALID;

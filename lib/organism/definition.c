@@ -1,5 +1,6 @@
 /* definition.c - checks an author's definition and builds its service. */
 #include "organism/driver.h"
+#include "organism/growth.h"
 
 #include <string.h>
 
@@ -106,7 +107,7 @@ static int definition_check(const struct coa_organism *o, struct mk_fault *reter
         rv = definition_check_handlers(o->commands, o->n_commands, o->revision, reterr);
     if (rv == 0)
         rv = definition_check_handlers(o->queries, o->n_queries, o->revision, reterr);
-    return rv;
+    return rv != 0 ? rv : organism_check_growth(o, reterr);
 }
 
 static const struct mk_type *definition_enum(struct mk_arena *a, const char *name,
@@ -171,7 +172,7 @@ int coa_organism_define(const struct coa_service **ret, const struct coa_organis
                                       .about = author->about != NULL ? author->about : "",
                                       .content = author->content,
                                       .settings = author->settings,
-                                      .specs = author->specs,
+                                      .specs = organism_open_surfaces(author, &o->arena),
                                       .n_specs = author->n_specs,
                                       .machine = definition_open_machine,
                                       .driver = organism_driver_open,
@@ -220,10 +221,15 @@ const struct coa_handler *organism_handler(const struct organism *o, enum organi
 }
 
 int organism_put_call(const struct organism *o, struct mk_buf *out, enum organism_kind kind,
-                      unsigned index, struct mk_bytes input, struct mk_fault *reterr)
+                      unsigned index, uint16_t revision, struct mk_bytes input,
+                      struct mk_fault *reterr)
 {
-    if (organism_handler(o, kind, index) == NULL)
+    const struct coa_handler *h = organism_handler(o, kind, index);
+
+    if (h == NULL)
         return mk_fault(reterr, MK_EINVALID, "there is no command or query %u", index);
+    if (organism_has_full_answer(h, revision))
+        index += MK_FULL_ANSWER_TAG;
     mk_put_varint(out, kind == ORGANISM_COMMAND ? o->first_tag + index : index);
     mk_buf_put(out, input.p, input.n);
     return 0;

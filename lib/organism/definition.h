@@ -54,9 +54,11 @@ const struct organism *organism_of(const struct coa_service *s);
 /** A command or query; NULL if there is no such one. */
 const struct coa_handler *organism_handler(const struct organism *o, enum organism_kind kind,
                                            uint64_t index);
-/** Appends a command or query as it travels. MK_EINVALID: there is no such one. */
+/** Appends a command or query as it travels. It asks for all fields that its answer has at that
+ * revision. MK_EINVALID: there is no such one. */
 int organism_put_call(const struct organism *o, struct mk_buf *out, enum organism_kind kind,
-                      unsigned index, struct mk_bytes input, struct mk_fault *reterr);
+                      unsigned index, uint16_t revision, struct mk_bytes input,
+                      struct mk_fault *reterr);
 /** Encodes its input into a. MK_EINVALID as above, or for an invalid value. */
 int organism_encode_input(const struct organism *o, struct mk_bytes *ret, enum organism_kind kind,
                           unsigned index, const void *input, struct mk_arena *a,

@@ -49,6 +49,7 @@ struct coa_io {
     pthread_t thread;
     /* Shared. */
     atomic_bool leads;
+    _Atomic uint16_t revision; /* in force */
     pthread_mutex_t lock;
     pthread_cond_t answered;
     struct mk_list queue;
@@ -110,7 +111,7 @@ int organism_io_call(struct coa_io *io, struct mk_buf *ret_answer, enum organism
                      unsigned index, struct mk_bytes input, struct mk_fault *reterr)
 {
     struct mk_buf call = {0};
-    int rv = organism_put_call(io->organism, &call, kind, index, input, reterr);
+    int rv = organism_put_call(io->organism, &call, kind, index, io->revision, input, reterr);
     struct request r = {.kind = kind == ORGANISM_QUERY ? REQUEST_QUERY : REQUEST_COMMAND,
                         .bytes = mk_buf_bytes(&call),
                         .answer = ret_answer,
@@ -252,6 +253,7 @@ void organism_io_changed(struct coa_io *io, struct mk_host *h)
     int rv;
 
     io->leads = mk_host_leads(h);
+    io->revision = io->machine->base.revision;
     if (io->host != NULL || !io->machine->started)
         return;
     rv = pthread_create(&io->thread, NULL, io_thread, io); /* tidy: ok, see the top of the file */

@@ -2,6 +2,7 @@
  *
  * Machine time normally stands still while a committee is idle. A rule would then see last night's
  * time, and its timers would fire at once, so this machine always asks for the next second. */
+#include "organism/growth.h"
 #include "organism/guard.h"
 
 #include <internal/apply.h>
@@ -118,23 +119,28 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
 }
 
 /* A command of a later revision is refused in the same words as by a build that lacks it. */
-static void machine_call(struct organism_run *r, struct mk_apply *a, uint64_t index,
+static void machine_call(struct organism_run *r, struct mk_apply *a, uint64_t tag,
                          struct mk_reader in)
 {
+    const bool full = tag >= MK_FULL_ANSWER_TAG;
+    const uint64_t index = full ? tag - MK_FULL_ANSWER_TAG : tag;
     const struct coa_handler *h = organism_handler(r->machine->organism, r->kind, index);
     const void *input;
 
-    if (in.failed || h == NULL || h->since > r->context.revision) {
+    if (in.failed || h == NULL || h->since > r->context.revision ||
+        (full && !organism_has_full_answer(h, r->context.revision))) {
         coa_refuse(&r->context, "command: unknown variant at revision %u", r->context.revision);
         return;
     }
     r->index = (unsigned)index;
     r->input = MK_BYTES(in.p, in.n);
-    input = mk_decode_in(&r->arena, organism_type_or_empty(h->input), r->input);
+    input = organism_run_arguments(r, h);
     if (input == NULL)
         coa_refuse(&r->context, "command: the arguments do not fit its layout");
     else
         machine_run(r, a, h->name, h->rule, input);
+    if (!full)
+        organism_run_shorten_answer(r, h);
 }
 
 static void machine_enter_revision(struct organism_machine *m, struct mk_apply *a,
@@ -164,19 +170,6 @@ static void machine_start(struct organism_machine *m, struct mk_apply *a)
         machine_enter_revision(m, a, revision);
 }
 
-/* Decodes a key that is followed by its value, and returns the value or NULL. */
-static const void *machine_decode_entry(struct organism_run *r, const struct mk_surface_spec *s)
-{
-    const size_t align = _Alignof(max_align_t), at = (s->key->size + align - 1) / align * align;
-    const struct mk_field fields[] = {{"key", s->key, 0}, {"value", s->value, at}};
-    const struct mk_type entry = {MK_KIND_STRUCT, "Entry", at + s->value->size, .fields = fields,
-                                  .n_fields = MK_COUNT(fields)};
-    const char *decoded = mk_decode_in(&r->arena, &entry, r->input);
-
-    r->context.source_key = decoded;
-    return decoded != NULL ? decoded + at : NULL;
-}
-
 int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, unsigned source,
                              const struct mk_id *member, struct mk_bytes input,
                              struct mk_fault *reterr)
@@ -191,8 +184,7 @@ int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, uns
     r.index = source;
     r.input = input;
     r.context.source = member;
-    value = s->surface.key != NULL ? machine_decode_entry(&r, &s->surface)
-                                   : mk_decode_in(&r.arena, s->surface.value, input);
+    value = organism_run_commit_value(&r, s, m->in_test);
     if (value == NULL)
         coa_refuse(&r.context, "source: the commit does not fit its layout");
     else

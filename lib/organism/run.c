@@ -2,6 +2,8 @@
  * of refusals here are part of every organism's replicated behaviour, and must never change. */
 #include "organism/run.h"
 
+#include "organism/growth.h"
+
 #include <internal/guard.h>
 #include <internal/surfaces.h>
 
@@ -206,6 +208,13 @@ static bool run_encode(struct organism_run *r, struct mk_bytes *ret, const struc
     return true;
 }
 
+/* For what is stored or answered. Looking up a key of a later revision is harmless. */
+static bool run_encode_output(struct organism_run *r, struct mk_bytes *ret, const struct mk_type *t,
+                              const void *value)
+{
+    return run_encode(r, ret, t, value) && organism_run_may_use(r, t, value);
+}
+
 /* Stored bytes fail to decode if a later build has lowered a limit of the type. */
 static bool run_decode(struct organism_run *r, void *ret, const struct mk_type *t,
                        struct mk_bytes stored)
@@ -249,8 +258,8 @@ void coa_set(struct coa_context *c, unsigned map, const void *key, const void *v
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_SET, map};
 
-    if (s != NULL && run_encode(r, &change.key, s->key, key) &&
-        run_encode(r, &change.value, s->value, value))
+    if (s != NULL && run_encode_output(r, &change.key, s->key, key) &&
+        run_encode_output(r, &change.value, s->value, value))
         organism_run_write(r, change);
 }
 
@@ -261,7 +270,7 @@ void coa_delete(struct coa_context *c, unsigned map, const void *key)
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_DELETE, map};
 
-    if (s != NULL && run_encode(r, &change.key, s->key, key))
+    if (s != NULL && run_encode_output(r, &change.key, s->key, key))
         organism_run_write(r, change);
 }
 
@@ -272,7 +281,7 @@ void coa_append(struct coa_context *c, unsigned stream, const void *item)
     const struct mk_surface_spec *s = organism_run_surface(r, stream, MK_SURFACE_STREAM);
     struct organism_change change = {ORGANISM_APPEND, stream};
 
-    if (s != NULL && run_encode(r, &change.value, s->value, item))
+    if (s != NULL && run_encode_output(r, &change.value, s->value, item))
         organism_run_write(r, change);
 }
 
@@ -283,7 +292,7 @@ int coa_answer(struct coa_context *c, const void *value)
     const struct mk_type *t = organism_run_answer_type(r);
     struct mk_bytes answer;
 
-    if (t != NULL && run_encode(r, &answer, t, value))
+    if (t != NULL && run_encode_output(r, &answer, t, value))
         organism_run_answer(r, answer);
     return 0;
 }

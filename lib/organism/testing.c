@@ -106,7 +106,7 @@ int organism_test_call(struct coa_test *t, struct mk_bytes *ret_answer, enum org
         mk_put_varint(&call, index);
         mk_buf_put(&call, input.p, input.n);
     } else {
-        rv = organism_put_call(t->organism, &call, kind, index, input, reterr);
+        rv = organism_put_call(t->organism, &call, kind, index, m->revision, input, reterr);
     }
     mk_arena_done(&t->reading.arena);
     if (rv == 0 && kind == ORGANISM_QUERY) {

@@ -189,7 +189,8 @@ static const struct span_waiting *driver_first(const struct span_driver *d,
 {
     const struct span_waiting *w = span_source_next(src, NULL);
 
-    if (w == NULL || src->sent != NULL || src->handed_over || (w->burst != NULL && !src->runs))
+    if (w == NULL || src->sent != NULL || src->handed_over || src->grown ||
+        (w->burst != NULL && !src->runs))
         return NULL;
     /* A burst takes many commands, which the others leave to a leader that makes progress. */
     return driver_may_send(d, w->burst != NULL ? driver_stalled_ns(src, w) : w->since_ns) &&

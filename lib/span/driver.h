@@ -60,6 +60,7 @@ struct span_source {
     uint64_t no_room_ns;        /* since when span_rules.backlog_room is 0; 0: it is not */
     size_t run_items;           /* that the next Run may have */
     bool runs;                  /* the revision in force had Runs at the last sync */
+    bool grown;                 /* a queued commit waits for SPAN_REVISION_GROWTH */
     uint64_t paused_ns;         /* after a failure it is left alone until then */
     bool failed;                /* a feed has ended with an error */
     const struct mk_exec *sent; /* the command in flight that has something of it, or NULL */

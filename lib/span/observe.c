@@ -144,6 +144,14 @@ static void observe_gap(struct span *s, struct mk_apply *a, const struct span_se
         s->rules.missed(s->inner, a, &gap);
 }
 
+void span_report_unreadable(struct span *s, struct mk_apply *a, const struct mk_resolved *c)
+{
+    struct mk_resolved next = *c;
+
+    next.index++;
+    observe_gap(s, a, span_seat_find(s, &c->pointer.member), c->index - 1, &next);
+}
+
 void span_pass(struct span *s, struct mk_apply *a, const struct span_seat *seat,
                struct span_cursor *cursor, const struct mk_resolved *c)
 {

@@ -78,6 +78,22 @@ static bool source_is_full(const struct span_source *src)
     return src->queued >= QUEUE_COMMITS_MAX || src->queued_bytes >= QUEUE_BYTES_MAX;
 }
 
+static bool source_needs_growth(const struct span_source *src, const struct span_waiting *w)
+{
+    const struct span *s = src->driver->span;
+    const struct mk_surface_spec *spec = source_cited(src)[w->surface].spec;
+
+    if (s->rules.needs_growth == NULL || span_revision(s) >= SPAN_REVISION_GROWTH)
+        return false;
+    if (w->burst == NULL)
+        return s->rules.needs_growth(s->inner, s, spec, w->exhibit.payload);
+    for (size_t i = 0; i < w->burst->n; i++) {
+        if (s->rules.needs_growth(s->inner, s, spec, w->burst->v[i].payload))
+            return true;
+    }
+    return false;
+}
+
 static void source_enqueue(struct span_feed *f, const struct mk_exhibit *e)
 {
     struct span_waiting *w = mk_alloc(sizeof *w);
@@ -87,6 +103,8 @@ static void source_enqueue(struct span_feed *f, const struct mk_exhibit *e)
     source_append(f, w, e->index);
     if (mk_decode(&w->exhibit, &mk_exhibit_type, copy, &w->arena, NULL) != 0)
         source_drop(f->source, w);
+    else
+        f->source->grown |= source_needs_growth(f->source, w);
 }
 
 /* Queues the commits from `first` on, until the queue is full. */
@@ -202,6 +220,7 @@ static void source_enqueue_burst(struct span_feed *f, struct mk_burst *b)
     *w = (struct span_waiting){.size = b->bytes, .exhibit = b->shared, .burst = b};
     w->exhibit.index = span_burst_next(b, first);
     source_append(f, w, b->first + b->n - 1);
+    f->source->grown |= source_needs_growth(f->source, w);
 }
 
 static void source_burst(struct coa_follower *follower, struct mk_burst *b)
@@ -436,6 +455,21 @@ static void source_check_queue(struct span_source *src)
     }
 }
 
+static void source_check_growth(struct span_source *src)
+{
+    const struct span_waiting *w = NULL;
+
+    if (!src->grown)
+        return;
+    do
+        w = span_source_next(src, w);
+    while (w != NULL && !source_needs_growth(src, w));
+    src->grown = w != NULL;
+    if (src->grown)
+        source_note(src, "its values have gained fields or variants, which wait until every "
+                         "member of this committee is upgraded and running");
+}
+
 void span_source_sync(struct span_source *src)
 {
     mk_buf_clear(&src->command);
@@ -447,6 +481,7 @@ void span_source_sync(struct span_source *src)
     }
     source_drop_observed(src);
     source_check_queue(src);
+    source_check_growth(src);
     source_note_progress(src);
     if (src->bond == NULL && mk_now(src->driver->loop) >= src->paused_ns)
         source_bind(src);

@@ -261,9 +261,16 @@ struct span_rules {
      * lists nobody in a role that was added, so the operator enrols its members, even if `enrol` is
      * fixed. */
     uint16_t since[SPAN_ROLES][SPAN_CITED_MAX];
+    /** Would key() drop this commit now, for something that its source has added? The driver then
+     * waits for SPAN_REVISION_GROWTH. May be NULL. */
+    bool (*needs_growth)(const struct mk_machine *m, const struct span *s,
+                         const struct mk_surface_spec *spec, struct mk_bytes payload);
 };
 
-#define SPAN_REVISION_RUNS 3u /* from which backlogs are observed whole, and gaps reported */
+#define SPAN_REVISION_RUNS 3u   /* from which backlogs are observed whole, and gaps reported */
+#define SPAN_REVISION_GROWTH 3u /* from which fields that a source has added are skipped */
+/** In key(): reports the commit as a gap of its own. */
+void span_report_unreadable(struct span *s, struct mk_apply *a, const struct mk_resolved *c);
 /** The revision of the frame's rules that is in force (machine.h). */
 uint16_t span_revision(const struct span *s);
 

@@ -2,10 +2,13 @@
 from __future__ import annotations
 
 import re
-from typing import Any
+import warnings
+from typing import Any, Callable
 
 from ._checked import named
 from ._datum import BYTES, varint
+from ._growth import FULL_ANSWER_TAG, KNOWN_TO_FLAT, can_grow, convert, has_added_fields, skipping_later_fields
+from ._library import Refused
 from .layout import type_of
 
 Call = dict[str, Any]
@@ -22,19 +25,23 @@ def find(calls: list[Call], name: str) -> Call:
     return found[0]
 
 
+def _layout(call: Call, part: str) -> str:
+    return str(call.get('grown_' + part, call.get(part, '')))
+
+
 def arguments_of(call: Call, whole: Any, fields: dict[str, Any]) -> Any:
     if whole is not None and fields:
         raise TypeError('call(): give the arguments either as one value or by keyword')
-    if whole is None and re.search(r'\btimeout\b', call.get('arguments', '')):  # call() would have taken that keyword
+    if whole is None and re.search(r'\btimeout\b', _layout(call, 'arguments')):  # call() would have taken that keyword
         raise TypeError(f'call(): {call["name"]} has a field `timeout`, so give its arguments as a dict')
     return fields if whole is None else whole
 
 
-def encode(call: Call, arguments: Any) -> bytes:
-    data = varint(call['tag']) if 'tag' in call else b''
-    if 'arguments' in call:
+def encode(call: Call, arguments: Any, full_answer: bool = False) -> bytes:
+    data = varint(call['tag'] + (FULL_ANSWER_TAG if full_answer else 0)) if 'tag' in call else b''
+    if layout := _layout(call, 'arguments'):
         try:
-            data += type_of(call['arguments']).encode(arguments)
+            data += type_of(layout).encode(arguments)
         except (TypeError, ValueError) as e:
             raise named(e, call['name']) from None
     elif arguments != {}:
@@ -44,10 +51,34 @@ def encode(call: Call, arguments: Any) -> bytes:
     return BYTES.encode(data) + varint(0) if call.get('evidenced') else data
 
 
+def _warn_of_later_variant(call: Call, layout: str, data: bytes) -> None:
+    try:
+        convert(layout, KNOWN_TO_FLAT, data)
+    except ValueError as e:
+        if 'unknown variant' in str(e):
+            warnings.warn(f'the answer of {call["name"]} is returned as bytes: {e}', RuntimeWarning, stacklevel=6)
+
+
 def answer(call: Call, data: bytes) -> Any:
     """Never raises: an exception would suggest that the command was not applied."""
-    decode = type_of(call['answer']).decode if 'answer' in call else None
-    try:
-        return decode(data) if decode else data or None
-    except ValueError:
+    layout = _layout(call, 'answer')
+    if not layout:
         return data or None
+    decode = (skipping_later_fields(type_of(layout)) if has_added_fields(layout) else type_of(layout)).decode
+    assert decode
+    try:
+        return decode(data)
+    except ValueError:
+        if can_grow(layout):
+            _warn_of_later_variant(call, layout, data)
+        return data or None
+
+
+def make(call: Call, arguments: Any, send: Callable[[bytes], bytes]) -> Any:
+    if has_added_fields(_layout(call, 'answer')):
+        try:
+            return answer(call, send(encode(call, arguments, full_answer=True)))
+        except Refused as e:  # perhaps the revision that adds those fields is not in force yet
+            if 'command: unknown variant at revision' not in str(e):
+                raise
+    return answer(call, send(encode(call, arguments)))

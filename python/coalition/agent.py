@@ -12,7 +12,7 @@ from ctypes import byref
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
-from . import _calls
+from . import _calls, _growth
 from ._checked import checked, judge, named, whole
 from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, fail,
                        handle, library, text, texts)
@@ -128,6 +128,7 @@ class Surface:
     retain_commits, retain_bytes: how much of its past the members of one's own component keep for
     readers that come back (0: 65,536 commits, 16 MiB); readers need not say it.
     """
+    _skips = False
 
     @checked
     def __init__(self, kind: str, name: str, value: Type, key: Optional[Type] = None,
@@ -147,6 +148,14 @@ class Surface:
         if bool(two) != (kind in ('map', 'queue')):
             raise ValueError(f'the layout of a {kind} has {"one type" if two else "two types, K>V"}')
         return Surface(kind, name, type_of(value), type_of(key) if two else None, capacity)
+
+    def _skipping_later_fields(self) -> Surface:
+        if self._skips:
+            return self
+        key = _growth.skipping_later_fields(self.key) if self.kind == 'map' else None
+        surface = Surface(self.kind, self.name, _growth.skipping_later_fields(self.value), key)
+        surface._skips = True
+        return surface
 
     def encode_lookup(self, key: Any) -> bytes:
         """What a look-up asks for: a key, a set's element, and nothing of a cell or once."""
@@ -358,6 +367,8 @@ class Agent:
                 bond._revised[name] = layout
             else:
                 bond._declared[name] = kind, layout
+        library.bound_grown(self.handle, byref(out))
+        bond._grown = _growth.layouts_of(out.take())
         library.bound_calls(self.handle, byref(out))
         bond._calls = json.loads(out.take())
         return bond
@@ -445,6 +456,7 @@ class Bond(Part):
         self._declared: dict[str, tuple[str, str]] = {}  # name: kind and layout
         self._catalogue: dict[str, str] = {}  # of an Atlas: the members' names by stable id
         self._revised: dict[str, str] = {}  # layouts of maps that older committees lack
+        self._grown: dict[str, str] = {}  # of surfaces whose types can grow: the newest layout that is known
         self._calls: list[dict[str, Any]] = []
 
     @property
@@ -458,7 +470,10 @@ class Bond(Part):
         if name not in self._declared:
             raise KeyError(f'no surface "{name}" is declared; there are: {", ".join(self._declared) or "none"}')
         kind, layout = self._declared[name]
-        return Surface.of_layout(kind, name, layout)
+        return self._for_reading(Surface.of_layout(kind, name, self._grown.get(name, layout)))
+
+    def _for_reading(self, surface: Surface) -> Surface:
+        return surface._skipping_later_fields() if surface.name in self._grown else surface
 
     @checked
     def open(self, name: str, timeout: float = 10) -> Any:
@@ -500,9 +515,8 @@ class Bond(Part):
         Values are as for layout.type_of(). An answer without a fitting layout is bytes, or None if empty.
         After KeyError, TypeError and ValueError nothing was sent; the other errors are those of execute()."""
         call = _calls.find(self._calls, operation)
-        data = _calls.encode(call, _calls.arguments_of(call, arguments, fields))
-        outcome = self.query(data, timeout) if call['kind'] == 'query' else self.execute(data, timeout)
-        return _calls.answer(call, outcome.answer)
+        send = self.query if call['kind'] == 'query' else self.execute
+        return _calls.make(call, _calls.arguments_of(call, arguments, fields), lambda data: send(data, timeout).answer)
 
     def _call(self, function: Callable[..., int], data: bytes, strong: bool, timeout: float) -> Outcome:
         out = Bytes()

@@ -69,6 +69,7 @@ class Collection(Part):
                  certified: bool = True) -> None:
         if surface.kind != self.kind:
             raise ValueError(f'{surface.name} is a {surface.kind}, not a {self.kind}')
+        surface = bond._for_reading(surface)
         super().__init__(bond.agent, handle(library.collection_open, bond.handle, OUT,
                                             surface.handle))
         bond._on.append(self)
@@ -449,6 +450,6 @@ def lookup(bond: Bond, surface: Union[Surface, str], key: Any = None, *, max_age
               milliseconds(max_age), milliseconds(timeout), byref(out))
     except NotFound as e:
         raise NotFound(e.code, f'{surface.kind} "{surface.name}": proven not to be there') from None
-    return decode(agent, surface.value, out.take())
+    return decode(agent, bond._for_reading(surface).value, out.take())
 
 

@@ -16,6 +16,7 @@ from typing import Any, Callable, NamedTuple
 
 from ._checked import checked
 from ._datum import BOOL, BYTES, Type, _a, _bool, _fixed, _Reader, _whole, sequence, varint
+from ._growth import FROM_FLAT, TO_FLAT, convert, has_added_fields
 from ._library import Malformed, check, library, text
 
 __all__ = ['type_of']
@@ -105,10 +106,15 @@ def _list(item: _Codec) -> _Codec:
     return _Codec(put, lambda r: [item.read(r) for _ in range(_length(r.varint(), 'items'))])
 
 
+def _name(tokens: deque[str]) -> str:
+    """Of a field or variant, without the revision that added it."""
+    return tokens.popleft().partition('@')[0]
+
+
 def _struct(tokens: deque[str]) -> _Codec:
     fields: dict[str, _Codec] = {}
     while tokens.popleft() != '}':
-        name = tokens.popleft()
+        name = _name(tokens)
         if name in fields:
             raise ValueError(f'the field "{name}" appears twice, which a dict cannot hold')
         fields[name] = _parse(tokens)
@@ -127,14 +133,19 @@ def _struct(tokens: deque[str]) -> _Codec:
 def _enum(tokens: deque[str]) -> _Codec:
     tags: dict[str, int] = {}
     payloads: dict[str, _Codec] = {}
+    once_bare = set()  # variants whose fields were all added later
     while tokens.popleft() != ')':
-        variant = tokens.popleft()
+        variant = _name(tokens)
         tags[variant] = int(tokens.popleft())
         if tokens[0] == '{':
+            if '@' in tokens[1]:
+                once_bare.add(variant)
             payloads[variant] = _struct(tokens)
     names = {tag: name for name, tag in tags.items()}
 
     def put(value: Any) -> bytes:
+        if isinstance(value, str) and value in once_bare:
+            value = {value: {}}
         bare = isinstance(_a('str or a dict', value, str, dict), str)
         name = value if bare else next(iter(value)) if len(value) == 1 else ''
         if name not in tags or bare == (name in payloads):
@@ -174,13 +185,23 @@ def _parse(tokens: deque[str]) -> _Codec:
     return _parse(tokens) if is_name else _PLAIN[token]
 
 
+def _outermost(layout: str, flat: _Codec) -> _Codec:
+    """The codec of a whole value, whose added fields follow the others."""
+    if not has_added_fields(layout):
+        return flat
+
+    def read(reader: _Reader) -> Any:
+        return flat.read(_Reader(convert(layout, TO_FLAT, reader.take(len(reader.data) - reader.at))))
+    return _Codec(lambda value: convert(layout, FROM_FLAT, flat.put(value)), read, flat.optional)
+
+
 @functools.lru_cache(maxsize=256)
 def _type_of(layout: str) -> Type:
     try:
         check(library.layout_check, text(layout))
     except Malformed as e:
         raise ValueError(f'the layout "{layout[:80]}": {e}') from None
-    whole = _parse(deque(re.findall(r'\[\d+\]u8|\w+|[^:=]', layout)))
+    whole = _outermost(layout, _parse(deque(re.findall(r'\[\d+\]u8|[\w@]+|[^:=]', layout))))
     return Type(layout, whole.put, _whole(whole.read))
 
 

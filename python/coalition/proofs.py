@@ -13,6 +13,7 @@ from ctypes import byref
 from dataclasses import dataclass
 from typing import Any, Optional, Union
 
+from . import _growth
 from ._checked import checked
 from ._library import Bytes, MosaikError, check, fail, library, text
 from .agent import Bond, Path, Surface, milliseconds
@@ -92,7 +93,11 @@ def check_proof(proof: Union[bytes, str], trust: Path, *, component: Optional[st
           _ms('max_age', max_age), _ms('now', time.time() if now is None else now), byref(out))
     said = json.loads(out.take())
     library.free(out.p)
-    of = Surface.of_layout(said['kind'], said['surface'], said.pop('layout'))
+    layout = said.pop('layout')
+    grown = _growth.can_grow(layout) and _growth.layouts_in(os.fspath(trust), said['stable_id']).get(said['surface'])
+    of = Surface.of_layout(said['kind'], said['surface'], grown or layout)
+    if grown:
+        of = of._skipping_later_fields()
     if surface not in (None, of.name):
         raise fail(_REFUSED, f'it is for another surface, "{of.name}"')
     key_type = {'map': of.key, 'queue': of.key, 'set': of.value}.get(of.kind)

@@ -58,6 +58,7 @@ class Feed(Part):
     @checked
     def __init__(self, bond: Bond, surface: Surface, *, from_newest: bool = False,
                  after: Optional[str] = None) -> None:
+        surface = bond._for_reading(surface)
         super().__init__(bond.agent, handle(library.feed_open, bond.handle, OUT, surface.handle,
                                             int(from_newest), text(after)))
         bond._on.append(self)

@@ -42,8 +42,7 @@ class Watch(Part):
     @checked
     def __init__(self, bond: Bond, surface: Union[Surface, str], key: Any = None, *,
                  prefix: Union[str, bytes] = '', timeout: float = 10) -> None:
-        if isinstance(surface, str):
-            surface = bond.surface(surface)
+        surface = bond.surface(surface) if isinstance(surface, str) else bond._for_reading(surface)
         if surface.kind != 'map':
             raise ValueError(f'{surface.name} is a {surface.kind}, not a map')
         if key is not None and prefix:

@@ -5,6 +5,7 @@
 #include "coalition/toml.h"
 
 #include <coalition/service.h>
+#include <internal/growth.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -16,6 +17,7 @@
 static int call_put_arguments(const struct coa_call *c, struct mk_buf *out, struct mk_str text,
                               struct mk_arena *a, struct mk_fault *reterr)
 {
+    const struct mk_field *withheld = NULL;
     struct coa_tree given = {0};
     void *value;
     int rv;
@@ -28,6 +30,13 @@ static int call_put_arguments(const struct coa_call *c, struct mk_buf *out, stru
     }
     value = mk_arena_take(a, c->arguments->size);
     rv = coa_read_json(value, c->arguments, "arguments", text, a, reterr);
+    if (rv == 0 && c->withheld > 0)
+        withheld = mk_value_after(c->arguments, value, c->withheld - 1);
+    if (withheld != NULL)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "%s was added after this call was allowed; the owner can allow it with "
+                        "`coalition call FILE ROLE NAME --mandate RATE`",
+                        withheld->name);
     if (rv == 0)
         mk_encode(out, c->arguments, value);
     return rv;
@@ -43,6 +52,21 @@ static void call_wrap(struct mk_buf *io, int64_t tag, struct mk_arena *a)
     mk_encode(io, &mk_blob_type, &inner);
 }
 
+static bool call_asks_full_answer(const struct coa_call *c)
+{
+    return !c->first_answer && c->tag >= 0 && c->answer != NULL &&
+           mk_type_grown_at(c->answer, MK_REVISION_ANY) > 0;
+}
+
+bool coa_call_fall_back(struct coa_call *io, int status, const struct mk_fault *fault)
+{
+    if (status != MK_EREFUSED || !call_asks_full_answer(io) ||
+        strstr(fault->text, "command: unknown variant at revision") == NULL)
+        return false;
+    io->first_answer = true;
+    return true;
+}
+
 int coa_call_encode(const struct coa_call *c, struct mk_bytes *ret, struct mk_str arguments,
                     struct mk_arena *a, struct mk_fault *reterr)
 {
@@ -52,7 +76,7 @@ int coa_call_encode(const struct coa_call *c, struct mk_bytes *ret, struct mk_st
     if (arguments.n > ARGUMENTS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "the arguments are larger than 1 MiB");
     if (c->tag >= 0)
-        mk_put_varint(&out, (uint64_t)c->tag);
+        mk_put_varint(&out, (uint64_t)c->tag + (call_asks_full_answer(c) ? MK_FULL_ANSWER_TAG : 0));
     rv = call_put_arguments(c, &out, mk_str_trim(arguments).n > 0 ? arguments : MK_STR("{}"), a,
                             reterr);
     if (c->outer_tag >= 0)
@@ -98,13 +122,20 @@ static uint64_t call_names_size(const struct mk_type *t, const uint8_t *value)
 struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, struct mk_arena *a)
 {
     void *value = c->answer != NULL ? mk_arena_take(a, c->answer->size) : NULL;
+    const bool full = call_asks_full_answer(c);
+    struct mk_fault why = {{0}};
     struct mk_buf text = {0};
 
     if (answer.n == 0)
         return MK_STR("null");
-    if (value != NULL && mk_decode(value, c->answer, answer, a, NULL) == 0 &&
+    if (value != NULL &&
+        (full ? mk_decode_known : mk_decode)(value, c->answer, answer, a, NULL) == 0 &&
         call_names_size(c->answer, value) <= NAMES_MAX)
         mk_print_json(&text, c->answer, value);
+    else if (value != NULL && mk_decode_known(value, c->answer, answer, a, &why) != 0 &&
+             mk_is_later_variant(&why))
+        mk_buf_printf(&text, "{\"hex\":\"%s\",\"error\":\"" MK_LATER_VARIANT "\"}",
+                      mk_arena_hex(a, answer.p, answer.n));
     else
         mk_buf_printf(&text, "{\"hex\":\"%s\"}", mk_arena_hex(a, answer.p, answer.n));
     return mk_arena_keep(a, &text);

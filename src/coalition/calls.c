@@ -4,6 +4,7 @@
 #include "codec/scalar.h"
 
 #include <coalition/service.h>
+#include <internal/growth.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
@@ -144,19 +145,31 @@ struct coa_calls coa_module_calls(const struct coa_service *const *services, uns
 /* --- as published ----------------------------------------------------------------------------- */
 
 /* A type's own name changes no byte, and differs between languages, so it is replaced. */
-static const char *calls_layout(const struct mk_type *t, const char *name, struct mk_arena *a)
+static const char *calls_layout(const struct mk_type *t, const char *name, uint16_t revision,
+                                struct mk_arena *a)
 {
     struct mk_buf text = {0};
     struct mk_type renamed;
 
-    if (t == NULL)
+    if (t == NULL || (t->kind == MK_KIND_STRUCT && t->fields[0].since > revision))
         return NULL;
     for (; t->kind == MK_KIND_OPTION || t->kind == MK_KIND_SEQ; t = t->inner)
         mk_buf_put_u8(&text, t->kind == MK_KIND_OPTION ? '?' : '*');
     renamed = *t;
     renamed.name = t->kind == MK_KIND_STRUCT || t->kind == MK_KIND_ENUM ? name : NULL;
-    mk_layout(&text, &renamed);
+    mk_layout_at(&text, &renamed, revision);
     return mk_arena_keep(a, &text).p;
+}
+
+static const char *calls_grown_layout(const struct mk_type *t, const char *name, struct mk_arena *a)
+{
+    return mk_type_newest(t) != NULL ? calls_layout(t, name, MK_REVISION_ANY, a) : NULL;
+}
+
+/* NULL if it has none, or all are withheld. */
+static const char *calls_allowed_arguments(const struct coa_call *c, struct mk_arena *a)
+{
+    return calls_layout(c->arguments, "", c->withheld > 0 ? c->withheld - 1 : MK_REVISION_ANY, a);
 }
 
 json_t *coa_calls_json(struct coa_calls calls)
@@ -168,25 +181,38 @@ json_t *coa_calls_json(struct coa_calls calls)
         const struct coa_call *c = &calls.v[i];
 
         json_array_append_new(
-            list, json_pack("{s:s,s:s,s:s*,s:s*,s:o*,s:o*,s:o*}", "kind", calls_kind(c), "name",
-                            c->name, "arguments", calls_layout(c->arguments, c->name, &arena),
-                            "answer", calls_layout(c->answer, "Answer", &arena), "tag",
-                            c->tag >= 0 ? json_integer(c->tag) : NULL, "outer_tag",
-                            c->outer_tag >= 0 ? json_integer(c->outer_tag) : NULL, "evidenced",
-                            c->evidenced ? json_true() : NULL));
+            list,
+            json_pack("{s:s,s:s,s:s*,s:s*,s:o*,s:o*,s:o*,s:s*,s:s*}", "kind", calls_kind(c), "name",
+                      c->name, "arguments", calls_layout(c->arguments, c->name, 0, &arena),
+                      "answer", calls_layout(c->answer, "Answer", 0, &arena), "tag",
+                      c->tag >= 0 ? json_integer(c->tag) : NULL, "outer_tag",
+                      c->outer_tag >= 0 ? json_integer(c->outer_tag) : NULL, "evidenced",
+                      c->evidenced ? json_true() : NULL, "grown_arguments",
+                      calls_grown_layout(c->arguments, c->name, &arena), "grown_answer",
+                      calls_grown_layout(c->answer, "Answer", &arena)));
     }
     mk_arena_done(&arena);
     return list;
 }
 
-static const struct mk_type *calls_parse_type(const json_t *layout, struct mk_arena *a)
+static const struct mk_type *calls_parse_layout(const json_t *layout, struct mk_arena *a)
 {
     const struct mk_str text = {json_string_value(layout), json_string_length(layout)};
     const struct mk_type *key = NULL, *t = NULL;
 
     if (text.n > 0 && text.n <= LAYOUT_MAX)
-        mk_type_of_layout(&key, &t, text, a, NULL);
+        mk_type_of_grown_layout(&key, &t, text, a, NULL);
     return key == NULL ? t : NULL;
+}
+
+/* The first layout still serves if this build cannot use the grown one. */
+static const struct mk_type *calls_parse_type(const json_t *o, const char *first, const char *grown,
+                                              struct mk_arena *a)
+{
+    const struct mk_type *t = calls_parse_layout(json_object_get(o, grown), a);
+
+    return t != NULL && calls_is_usable(t, 0) ? t
+                                              : calls_parse_layout(json_object_get(o, first), a);
 }
 
 static bool calls_parse_tag(int64_t *ret, const json_t *tag)
@@ -206,8 +232,8 @@ static bool calls_parse_one(struct coa_call *ret, const json_t *o, struct mk_are
     *ret = (struct coa_call){.name = mk_arena_str(a, mk_str_of(name)).p,
                              .is_query = strcmp(kind, "query") == 0,
                              .evidenced = json_is_true(json_object_get(o, "evidenced")),
-                             .arguments = calls_parse_type(arguments, a),
-                             .answer = calls_parse_type(json_object_get(o, "answer"), a)};
+                             .arguments = calls_parse_type(o, "arguments", "grown_arguments", a),
+                             .answer = calls_parse_type(o, "answer", "grown_answer", a)};
     return strcmp(kind, calls_kind(ret)) == 0 && (arguments == NULL || ret->arguments != NULL) &&
            calls_parse_tag(&ret->tag, json_object_get(o, "tag")) &&
            calls_parse_tag(&ret->outer_tag, json_object_get(o, "outer_tag"));
@@ -258,24 +284,45 @@ const struct coa_call *coa_call_find(struct coa_calls calls, const char *name, b
 struct mk_id coa_call_pin(const struct coa_call *c, const struct mk_id *stable_id)
 {
     struct mk_arena arena = {0};
-    const char *text = mk_arena_printf(
-        &arena, "coalition.call.v1|%s|%s|%s|%" PRId64 "|%" PRId64 "|%d|%s", MK_HEX(stable_id),
-        calls_kind(c), c->name, c->tag, c->outer_tag, c->evidenced,
-        c->arguments != NULL ? calls_layout(c->arguments, "", &arena) : "");
+    const char *arguments = calls_allowed_arguments(c, &arena);
+    const char *text =
+        mk_arena_printf(&arena, "coalition.call.v1|%s|%s|%s|%" PRId64 "|%" PRId64 "|%d|%s",
+                        MK_HEX(stable_id), calls_kind(c), c->name, c->tag, c->outer_tag,
+                        c->evidenced, arguments != NULL ? arguments : "");
     const struct mk_id pin = mk_hash(MK_BYTES(text, strlen(text)));
 
     mk_arena_done(&arena);
     return pin;
 }
 
+bool coa_call_take_pin(struct coa_call *io, const struct mk_id *stable_id, const struct mk_id *pin)
+{
+    struct coa_call c = *io;
+
+    for (uint16_t revision = MK_REVISION_ANY;; revision = c.withheld - 1) {
+        const struct mk_field *newest = mk_type_newest_at(c.arguments, revision);
+        const struct mk_id own = coa_call_pin(&c, stable_id);
+
+        if (mk_id_eq(&own, pin)) {
+            *io = c;
+            return true;
+        }
+        if (newest == NULL)
+            return false;
+        c.withheld = newest->since;
+    }
+}
+
 const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a)
 {
+    const char *arguments = calls_allowed_arguments(c, a);
+    const char *answer = calls_layout(c->answer, "", MK_REVISION_ANY, a);
     struct mk_buf text = {0};
 
     mk_buf_put_str(&text, c->name);
-    if (c->arguments != NULL)
-        mk_buf_printf(&text, " %s", calls_layout(c->arguments, "", a));
-    if (c->answer != NULL)
-        mk_buf_printf(&text, " -> %s", calls_layout(c->answer, "", a));
+    if (arguments != NULL)
+        mk_buf_printf(&text, " %s", arguments);
+    if (answer != NULL)
+        mk_buf_printf(&text, " -> %s", answer);
     return mk_arena_keep(a, &text).p;
 }

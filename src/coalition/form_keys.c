@@ -40,7 +40,7 @@ static void keys_takes(struct mk_buf *out, const struct mk_type *t)
                             : t == &coa_text_id_type ? "str"
                                                      : "dollars");
     } else {
-        mk_layout(out, t);
+        mk_layout_at(out, t, MK_REVISION_ANY);
     }
 }
 

@@ -7,6 +7,7 @@
  * of `missing`; silence would be ambiguous. There is no time in it: the same files give the same
  * bytes. */
 #include "coalition/handshake.h"
+#include "coalition/neutral.h"
 
 #include <coalition/service.h>
 #include <mosaik/pins.h>
@@ -87,10 +88,10 @@ static json_t *handshake_surface_list(const struct coa_surfaces *s, const struct
     for (size_t i = 0; i < s->n; i++) {
         struct mk_id id = coa_surface_id_of(&s->v[i], stable_id);
 
-        json_array_append_new(list,
-                              json_pack("{s:o, s:o, s:o, s:o}", "kind", json_text(s->v[i].kind),
-                                        "name", json_text(s->v[i].name), "surface_id", json_id(&id),
-                                        "layout", json_text(s->v[i].layout)));
+        json_array_append_new(
+            list, json_pack("{s:o, s:o, s:o, s:o, s:o*}", "kind", json_text(s->v[i].kind), "name",
+                            json_text(s->v[i].name), "surface_id", json_id(&id), "layout",
+                            json_text(s->v[i].layout), "grown", coa_neutral_grown(&s->v[i])));
     }
     return list;
 }

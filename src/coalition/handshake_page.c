@@ -127,7 +127,7 @@ static void page_put_value(struct mk_buf *out, const json_t *v);
 
 static bool page_is_screen_only(const char *key)
 {
-    return strcmp(key, "layout") == 0 || strcmp(key, "signature") == 0;
+    return strcmp(key, "layout") == 0 || strcmp(key, "grown") == 0 || strcmp(key, "signature") == 0;
 }
 
 /* An object within a row, on as few lines as it takes; what is null there does not apply. */

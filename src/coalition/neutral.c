@@ -102,6 +102,11 @@ static struct mk_id neutral_check(struct mk_bytes text, struct mk_bytes content)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
+json_t *coa_neutral_grown(const struct coa_surface *s)
+{
+    return s->grown.n > 0 && !mk_str_eq(s->grown, s->layout) ? json_text(s->grown) : NULL;
+}
+
 static void neutral_put_line(struct mk_buf *out, const struct coa_organism_file *f,
                              struct mk_bytes text)
 {
@@ -113,8 +118,9 @@ static void neutral_put_line(struct mk_buf *out, const struct coa_organism_file 
         const struct coa_surface *s = &f->surfaces.v[i];
 
         json_array_append_new(surfaces,
-                              json_pack("{s:o,s:o,s:o}", "kind", json_text(s->kind), "name",
-                                        json_text(s->name), "layout", json_text(s->layout)));
+                              json_pack("{s:o,s:o,s:o,s:o*}", "kind", json_text(s->kind), "name",
+                                        json_text(s->name), "layout", json_text(s->layout), "grown",
+                                        coa_neutral_grown(s)));
     }
     form = json_pack("{s:o,s:o,s:o,s:o}", "content",
                      json_hex(f->config.content.p, f->config.content.n), "check", json_id(&check),
@@ -163,24 +169,29 @@ static struct mk_str neutral_text(const json_t *o, const char *key)
     return mk_str_of(text != NULL ? text : "");
 }
 
-static bool neutral_read_surface(struct mk_surface_spec *ret, const json_t *o, struct mk_arena *a)
+static bool neutral_read_surface(struct mk_surface_spec *ret, const json_t *o, bool foreign,
+                                 struct mk_arena *a)
 {
-    const struct coa_surface s = {neutral_text(o, "kind"), neutral_text(o, "name"),
-                                  neutral_text(o, "layout")};
+    struct coa_surface s = {neutral_text(o, "kind"), neutral_text(o, "name"),
+                            neutral_text(o, "layout"), neutral_text(o, "grown")};
 
+    if (s.grown.n > NEUTRAL_LAYOUT_MAX || (s.grown.n == 0 && foreign))
+        s.grown = s.layout;
     return s.name.n <= MK_NAME_MAX && mk_text_rule(&mk_name_type, s.name) == NULL &&
            s.layout.n <= NEUTRAL_LAYOUT_MAX && coa_surface_spec(ret, &s, a, NULL) == 0 &&
            (ret->key != NULL) == (ret->kind == MK_SURFACE_MAP || ret->kind == MK_SURFACE_QUEUE);
 }
 
 /* A surface of a kind or layout that this build does not know is left out. */
-static void neutral_read_surfaces(struct coa_service *io, const json_t *list, struct mk_arena *a)
+static void neutral_read_surfaces(struct coa_service *io, const json_t *list, bool foreign,
+                                  struct mk_arena *a)
 {
     const size_t n = mk_min(json_array_size(list), MK_SURFACES_MAX);
     struct mk_surface_spec *specs = mk_arena_take(a, (n + 1) * sizeof *specs);
 
     for (size_t i = 0; i < n; i++) {
-        bool usable = neutral_read_surface(&specs[io->n_specs], json_array_get(list, i), a);
+        bool usable =
+            neutral_read_surface(&specs[io->n_specs], json_array_get(list, i), foreign, a);
 
         for (unsigned k = 0; usable && k < io->n_specs; k++)
             usable = strcmp(specs[k].name, specs[io->n_specs].name) != 0;
@@ -190,7 +201,7 @@ static void neutral_read_surfaces(struct coa_service *io, const json_t *list, st
 }
 
 static int neutral_read(struct coa_organism_file *f, const json_t *form, struct mk_bytes text,
-                        struct mk_fault *reterr)
+                        bool foreign, struct mk_fault *reterr)
 {
     const struct mk_str hex = neutral_text(form, "content");
     uint8_t *content = mk_arena_take(&f->arena, hex.n / 2 + 1);
@@ -203,7 +214,7 @@ static int neutral_read(struct coa_organism_file *f, const json_t *form, struct 
     if (!mk_str_is(neutral_text(form, "check"), MK_HEX(&check)))
         return mk_fault(reterr, MK_EMALFORMED, "does not match [content]");
     n->service.type = f->content_type.p;
-    neutral_read_surfaces(&n->service, json_object_get(form, "surfaces"), &f->arena);
+    neutral_read_surfaces(&n->service, json_object_get(form, "surfaces"), foreign, &f->arena);
     n->calls = coa_calls_parse(json_object_get(form, "calls"), &f->arena);
     f->config.content = MK_BYTES(content, hex.n / 2);
     f->published = &n->service;
@@ -213,7 +224,8 @@ static int neutral_read(struct coa_organism_file *f, const json_t *form, struct 
     return 0;
 }
 
-int coa_neutral_take(struct coa_organism_file *f, struct mk_bytes text, struct mk_fault *reterr)
+int coa_neutral_take(struct coa_organism_file *f, struct mk_bytes text, bool foreign,
+                     struct mk_fault *reterr)
 {
     const struct mk_str line = neutral_find(mk_bytes_str(text));
     json_t *form;
@@ -224,7 +236,7 @@ int coa_neutral_take(struct coa_organism_file *f, struct mk_bytes text, struct m
     if (line.n > NEUTRAL_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "is larger than 1 MiB");
     form = json_loadb(line.p, line.n, JSON_REJECT_DUPLICATES, NULL);
-    rv = neutral_read(f, form, text, reterr);
+    rv = neutral_read(f, form, text, foreign, reterr);
     json_decref(form);
     return rv;
 }

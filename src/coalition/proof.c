@@ -1,6 +1,7 @@
 /* proof.c - the proof of a look-up, judged by what a file states (coalition/bind.h). */
 #include <coalition/bind.h>
-#include <mosaik/proof.h>
+#include <coalition/service.h>
+#include <internal/proof_types.h>
 
 static int proof_component(struct coa_component *ret, struct mk_bytes proof,
                            const struct coa_coalition_file *f, struct mk_arena *arena,
@@ -30,6 +31,23 @@ static bool proof_is_declared(const struct mk_proven *p, struct coa_surfaces dec
     return declared.n == 0;
 }
 
+/* The file's types for the surface that the proof names, if that one can grow; else NULL. */
+static const struct mk_surface_spec *
+proof_grown_surface(struct mk_bytes proof, struct coa_surfaces declared, struct mk_arena *arena)
+{
+    struct mk_surface_spec spec;
+    struct mk_proof p;
+
+    if (mk_proof_decode(&p, proof, arena, NULL) != 0)
+        return NULL;
+    for (size_t i = 0; i < declared.n; i++) {
+        if (declared.v[i].grown.n > 0 && mk_str_eq(p.surface, declared.v[i].name) &&
+            coa_surface_spec(&spec, &declared.v[i], arena, NULL) == 0)
+            return mk_arena_copy(arena, &spec, sizeof spec);
+    }
+    return NULL;
+}
+
 int coa_proof_check(struct mk_proven *ret, struct mk_bytes proof,
                     const struct coa_coalition_file *f, const char *component,
                     const struct mk_proof_rules *rules, struct mk_arena *arena,
@@ -41,7 +59,8 @@ int coa_proof_check(struct mk_proven *ret, struct mk_bytes proof,
                                : proof_component(&c, proof, f, arena, reterr);
 
     if (rv == 0)
-        rv = mk_proof_check(&proven, proof, &c.reference, rules, arena, reterr);
+        rv = mk_proof_check_as(&proven, proof, &c.reference, rules,
+                               proof_grown_surface(proof, c.surfaces, arena), arena, reterr);
     if (rv != 0)
         return rv;
     if (!proof_is_declared(&proven, c.surfaces))

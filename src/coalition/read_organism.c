@@ -15,6 +15,7 @@
 #include "coalition/referenced.h"
 
 #include <internal/calls.h>
+#include <internal/growth.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -229,7 +230,7 @@ static int organism_take_content(struct reader *r, const struct organism_input *
     const int rv = organism_take_typed(r, &in->content, f);
     const bool known = organism_kind_matches(f->service);
     struct mk_fault why;
-    const int neutral = rv != 0 ? coa_neutral_take(f, in->text, &why) : MK_ENOTFOUND;
+    const int neutral = rv != 0 ? coa_neutral_take(f, in->text, !known, &why) : MK_ENOTFOUND;
 
     if (neutral == 0 && known)
         coa_reader_warn(r, in->content.table->at,
@@ -308,6 +309,19 @@ static int organism_check_surface(struct reader *r, const struct surface_input *
     return 0;
 }
 
+static struct mk_str organism_layout_at(const struct mk_surface_spec *s, uint16_t revision,
+                                        struct mk_arena *a)
+{
+    struct mk_buf layout = {0};
+
+    if (s->key != NULL) {
+        mk_layout_at(&layout, s->key, revision);
+        mk_buf_put_u8(&layout, '>');
+    }
+    mk_layout_at(&layout, s->value, revision);
+    return mk_arena_keep(a, &layout);
+}
+
 /* What follows from the content, as texts. */
 static size_t organism_put_surfaces(struct reader *r, const struct coa_organism_file *f,
                                     struct coa_surface *ret)
@@ -316,17 +330,12 @@ static size_t organism_put_surfaces(struct reader *r, const struct coa_organism_
     size_t n = coa_service_surfaces(coa_organism_interface(f), specs, f->content, r->arena);
 
     for (size_t i = 0; i < n; i++) {
-        struct mk_buf layout = {0};
+        const struct mk_surface_spec *s = &specs[i];
 
-        if (specs[i].key != NULL) {
-            mk_layout(&layout, specs[i].key);
-            mk_buf_put_u8(&layout, '>');
-        }
-        mk_layout(&layout, specs[i].value);
-        ret[i] = (struct coa_surface){mk_str_of(mk_surface_kind_name(specs[i].kind)),
-                                      mk_str_of(specs[i].name),
-                                      mk_arena_str(r->arena, mk_buf_str(&layout))};
-        mk_buf_done(&layout);
+        ret[i] = (struct coa_surface){mk_str_of(mk_surface_kind_name(s->kind)), mk_str_of(s->name),
+                                      organism_layout_at(s, 0, r->arena)};
+        if (((s->value->flags | (s->key != NULL ? s->key->flags : 0)) & MK_TYPE_OPEN) != 0)
+            ret[i].grown = organism_layout_at(s, MK_REVISION_ANY, r->arena);
     }
     return n;
 }

@@ -1,6 +1,7 @@
 /* service.c - finding services and types by their names, and the types with their own notation in
  * files (coalition/service.h). */
 #include <coalition/service.h>
+#include <internal/growth.h>
 
 #include <mosaik/standing.h>
 
@@ -86,6 +87,22 @@ int coa_type_of(const struct mk_type **ret, const struct coa_service *const *ser
     return key == NULL ? 0 : mk_fault(reterr, MK_EMALFORMED, "these are two types; name one");
 }
 
+/* A text that this build cannot read, or that is of another surface, leaves the first layout. */
+static void service_take_grown(struct mk_surface_spec *io, struct mk_str layout, struct mk_arena *a)
+{
+    const struct mk_id first = mk_surface_schema(io);
+    struct mk_surface_spec grown = *io;
+
+    if (mk_type_of_grown_layout(&grown.key, &grown.value, layout, a, NULL) == 0 &&
+        (grown.key != NULL) == (io->key != NULL)) {
+        const struct mk_id schema = mk_surface_schema(&grown);
+
+        if (mk_id_eq(&schema, &first))
+            *io = grown;
+    }
+    mk_surface_open(io, a);
+}
+
 int coa_surface_spec(struct mk_surface_spec *ret, const struct coa_surface *s, struct mk_arena *a,
                      struct mk_fault *reterr)
 {
@@ -98,6 +115,8 @@ int coa_surface_spec(struct mk_surface_spec *ret, const struct coa_surface *s, s
                         s->kind.p);
     if (mk_type_of_layout(&spec.key, &spec.value, s->layout, a, reterr) != 0)
         return MK_EMALFORMED;
+    if (s->grown.n > 0 && (spec.key != NULL) == (spec.kind == MK_SURFACE_MAP))
+        service_take_grown(&spec, s->grown, a);
     spec.name = mk_arena_str(a, s->name).p;
     *ret = spec;
     return 0;

@@ -307,10 +307,7 @@ static int decode_enum(struct input *in, const struct mk_type *t, void *ret)
         return rv;
     variant = mk_variant_of(t, (uint64_t)tag);
     if (variant == NULL || variant->since > in->revision)
-        return decode_fail(in, MK_EMALFORMED,
-                           in->open ? "unknown variant; a later revision may have added it, so "
-                                      "fetch the new handshake or update your types"
-                                    : "unknown variant");
+        return decode_fail(in, MK_EMALFORMED, in->open ? MK_LATER_VARIANT : "unknown variant");
     *(uint32_t *)ret = (uint32_t)tag;
     if (mk_variant_payload(variant) == NULL)
         return 0;

@@ -3,6 +3,8 @@
 
 #include "codec/scalar.h"
 
+#include <string.h>
+
 /* NOLINTBEGIN(misc-no-recursion): types are not recursive */
 
 static bool growth_has_inner(const struct mk_type *t)
@@ -21,18 +23,26 @@ static const struct mk_field *growth_newer(const struct mk_field *a, const struc
     return b != NULL && b->since > (a != NULL ? a->since : 0) ? b : a;
 }
 
-const struct mk_field *mk_type_newest(const struct mk_type *t)
+const struct mk_field *mk_type_newest_at(const struct mk_type *t, uint16_t revision)
 {
     const struct mk_field *newest = NULL;
 
     if (t == NULL)
         return NULL;
     if (growth_has_inner(t))
-        return mk_type_newest(t->inner);
-    for (size_t i = 0; i < growth_n_parts(t); i++)
-        newest =
-            growth_newer(growth_newer(newest, &t->fields[i]), mk_type_newest(t->fields[i].type));
+        return mk_type_newest_at(t->inner, revision);
+    for (size_t i = 0; i < growth_n_parts(t); i++) {
+        const struct mk_field *f = &t->fields[i];
+
+        if (f->since <= revision)
+            newest = growth_newer(growth_newer(newest, f), mk_type_newest_at(f->type, revision));
+    }
     return newest;
+}
+
+const struct mk_field *mk_type_newest(const struct mk_type *t)
+{
+    return mk_type_newest_at(t, MK_REVISION_ANY);
 }
 
 uint16_t mk_type_grown_at(const struct mk_type *t, uint16_t revision)
@@ -65,6 +75,17 @@ const struct mk_type *mk_type_open(const struct mk_type *t, struct mk_arena *a)
     open = mk_arena_copy(a, t, sizeof *t);
     open->flags |= MK_TYPE_OPEN;
     return open;
+}
+
+void mk_surface_open(struct mk_surface_spec *io, struct mk_arena *a)
+{
+    io->key = mk_type_open(io->key, a);
+    io->value = mk_type_open(io->value, a);
+}
+
+bool mk_is_later_variant(const struct mk_fault *fault)
+{
+    return strstr(fault->text, MK_LATER_VARIANT) != NULL;
 }
 
 const struct mk_field *mk_value_after(const struct mk_type *t, const void *value, uint16_t revision)

@@ -31,6 +31,7 @@ fuzz_src = files(
   'files.c',
   'frame.c',
   'gossip.c',
+  'growth.c',
   'guards.c',
   'guest.c',
   'handshake.c',

@@ -19,7 +19,7 @@ if python_loads_library
   test('released_upgrade_retention', python, args: [apart, files('test_upgrade_retention.py'), coalition_exe, clock_shift],
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
-  foreach name : ['upgrade_board', 'upgrade_python']
+  foreach name : ['upgrade_board', 'upgrade_layouts', 'upgrade_python']
     test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
          env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
          protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)

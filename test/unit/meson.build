@@ -40,6 +40,7 @@ unit_tests = {
   'datum': [],
   'discovery': ['discovery_bed.c'],
   'form': files('../fuzz/datum.c', '../fuzz/random.c'),
+  'growth': files('../fuzz/datum.c', '../fuzz/growth.c', '../fuzz/random.c'),
   'follow': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_copies': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_forged': ['reader_bed.c', 'reader_bed_client.c'],

@@ -47,7 +47,9 @@ static const char *catalog_free_name(struct door_catalog *c, struct mk_str role)
 void door_catalog_put_surface(struct door_catalog *c, struct door_component *of,
                               const struct coa_surface *declared)
 {
-    struct door_surface s = {.component = of, .layout = declared->layout}, **at = &c->surfaces;
+    struct door_surface s = {.component = of,
+                             .layout = declared->grown.n > 0 ? declared->grown : declared->layout},
+                        **at = &c->surfaces;
     struct mk_id chunks;
 
     if (coa_surface_spec(&s.spec, declared, &c->arena, NULL) != 0)

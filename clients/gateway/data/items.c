@@ -6,6 +6,7 @@
 #include "gateway/data/catalog.h"
 #include "price-feed/price_feed.h"
 
+#include <internal/growth.h>
 #include <string.h>
 
 #define HEX_KEY "hex:"
@@ -100,9 +101,11 @@ static json_t *items_decode(const struct mk_type *t, struct mk_bytes encoded,
 {
     struct mk_arena arena = {0};
     void *value = mk_arena_take(&arena, t->size);
-    json_t *v = mk_decode(value, t, encoded, &arena, NULL) == 0
+    struct mk_fault why;
+    json_t *v = mk_decode(value, t, encoded, &arena, &why) == 0
                     ? items_value(t, value, found)
-                    : json_pack("{s:o}", "malformed", web_json_hex(encoded));
+                    : json_pack("{s:o,s:s*}", "malformed", web_json_hex(encoded), "error",
+                                mk_is_later_variant(&why) ? MK_LATER_VARIANT : NULL);
 
     mk_arena_done(&arena);
     return v;

@@ -63,13 +63,11 @@ static struct pinned call_resolve(struct door_call *c, const json_t *entry)
                                    "this member is disabled, because its config cannot be read"};
     calls = call_all_of(c, k);
     for (size_t i = 0; i < calls.n; i++) {
-        struct mk_id pin;
+        struct coa_call call = calls.v[i];
 
-        if (!coa_call_name_matches(calls.v[i].name, web_get_text(entry, "name")))
-            continue;
-        pin = coa_call_pin(&calls.v[i], &k->reference.stable_id);
-        if (mk_id_eq(&pin, &wanted))
-            return (struct pinned){k, &calls.v[i]};
+        if (coa_call_name_matches(call.name, web_get_text(entry, "name")) &&
+            coa_call_take_pin(&call, &k->reference.stable_id, &wanted))
+            return (struct pinned){k, mk_arena_copy(&c->arena, &call, sizeof call)};
     }
     return (struct pinned){.why_not = "its config has no call with the layout that mandate.toml "
                                       "pins; the owner can renew that with `coalition call FILE "
@@ -206,6 +204,20 @@ static void call_send(struct door_call *c, json_t *entry)
     (p.call->is_query ? door_query_bytes : door_send_bytes)(c, p.component, bytes);
 }
 
+/* True if the call was refused for asking for fields of the answer that do not exist yet, and is
+ * now sent without that. */
+static bool call_send_again(struct door_call *c)
+{
+    struct call_sent *sent = call_sent(c);
+    struct mk_bytes bytes;
+
+    if (!coa_call_fall_back(&sent->call, c->status, &c->fault))
+        return false;
+    if (call_encode(c, &bytes, &sent->call))
+        (sent->call.is_query ? door_query_bytes : door_send_bytes)(c, sent->component, bytes);
+    return true;
+}
+
 static bool call_only_lists(const json_t *arguments)
 {
     return !web_has(arguments, "name");
@@ -216,7 +228,8 @@ static void call_step(struct door_call *c)
     if (call_only_lists(c->arguments)) {
         call_list(c);
     } else if (c->sent || c->queried) {
-        call_conclude(c);
+        if (!call_send_again(c))
+            call_conclude(c);
     } else {
         json_t *entry = call_entry(c);
 

@@ -27,3 +27,10 @@ if python_loads_library
        protocol: 'tap', suite: 'rust', timeout: 900)
 endif
 runaway_exe = executable('runaway', 'runaway.c', dependencies: program_dep)
+bank_exe = executable('bank', 'bank.c', dependencies: program_dep)
+if python_loads_library
+  test('live_organism_growth', python, args: [apart, files('live_growth.py'), coalition_exe, bank_exe], depends: mosaik_ffi,
+       env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+endif
+test('rust_bank', python, args: [files('test_banks.py'), bank_exe], depends: mosaik_ffi,
+     env: rust_env + ['PYTHONPATH=' + ':'.join([harness, root / 'test/rust'])], protocol: 'tap', suite: 'rust', timeout: 900)

@@ -23,6 +23,7 @@ struct calling {
     struct mk_str arguments;
     struct component component;
     struct coa_calls calls; /* those that are meant */
+    struct coa_call one;    /* the one that NAME selects */
 };
 
 static void call_parse(struct calling *c, int argc, char **argv)
@@ -108,7 +109,8 @@ static int call_select(struct calling *c)
         return 0;
     one = coa_call_find(c->calls, c->name, c->only_queries);
     if (one != NULL) {
-        c->calls = (struct coa_calls){one, 1};
+        c->one = *one;
+        c->calls = (struct coa_calls){&c->one, 1};
         return 0;
     }
     for (size_t i = 0; i < c->calls.n; i++) {
@@ -156,7 +158,8 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
 
     if (mk_str_is(c->arguments, "-") && load_kept(arena, "-", &text, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
-    if (coa_call_encode(c->calls.v, ret, mk_bytes_str(text), arena, &fault) != 0)
+    c->arguments = mk_bytes_str(text); /* standard input can be read only once */
+    if (coa_call_encode(c->calls.v, ret, c->arguments, arena, &fault) != 0)
         return complain(STATUS_USAGE, "%s; the call is: %s", fault.text,
                         coa_call_signature(c->calls.v, arena));
     return 0;
@@ -170,6 +173,16 @@ static void call_print_answer(struct calling *c, struct mk_bytes answer, bool ce
         printf("{\"answer\":%s,\"certified\":%s}\n", text, certified ? "true" : "false");
     else
         printf("%s\n", answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
+}
+
+static int call_exchange(struct calling *c, struct mk_bond *bond, struct mk_bytes bytes,
+                         uint64_t deadline, struct mk_outcome *ret, struct mk_fault *reterr)
+{
+    struct mk_arena *a = &c->agent.arena;
+
+    if (c->one.is_query)
+        return mk_query_wait(bond, ret, bytes, MK_READ_LINEAR, left_until(deadline), a, reterr);
+    return mk_execute_wait(bond, ret, bytes, MK_STEP_CERTIFIED, left_until(deadline), a, reterr);
 }
 
 static int call_send(struct calling *c)
@@ -187,10 +200,9 @@ static int call_send(struct calling *c)
         rv = agent_bond_by(a, c->role, &deadline, &c->component, &bond);
     if (rv != 0)
         return rv;
-    rv = is_query ? mk_query_wait(bond, &outcome, bytes, MK_READ_LINEAR, left_until(deadline),
-                                  &a->arena, &fault)
-                  : mk_execute_wait(bond, &outcome, bytes, MK_STEP_CERTIFIED, left_until(deadline),
-                                    &a->arena, &fault);
+    rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
+    if (coa_call_fall_back(&c->one, rv, &fault) && call_encode(c, &bytes) == 0)
+        rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
     if (!is_query && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT,
                         "%s; the command may have been applied, so check before you repeat it",

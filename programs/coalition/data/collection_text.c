@@ -3,6 +3,7 @@
 #include "names.h"
 
 #include <coalition/service.h>
+#include <internal/growth.h>
 
 #include <ctype.h>
 #include <string.h>
@@ -89,7 +90,7 @@ static int text_parse_json(struct mk_bytes *ret, const struct mk_type *t, const 
     if (rv == 0) {
         *ret = mk_encode_in(arena, t, value);
     } else {
-        mk_layout(&b, t);
+        mk_layout_at(&b, t, MK_REVISION_ANY);
         rv = complain(STATUS_USAGE, "%s; the type is %.*s", fault.text, (int)b.n, (char *)b.p);
     }
     mk_buf_done(&b);
@@ -146,7 +147,9 @@ json_t *datum_json(const struct mk_type *t, struct mk_bytes b)
     if (t == &mk_text_type) /* the layout `str` has no limit but that of a value */
         wide.limit = MK_VALUE_MAX;
     if (mk_decode(value, &wide, b, &arena, &fault) != 0) {
-        complain(STATUS_DONE, "warning: bytes that are not of their type are shown as hex: %s",
+        complain(STATUS_DONE, "warning: %s shown as hex: %s",
+                 mk_is_later_variant(&fault) ? "a value that cannot be decoded is"
+                                             : "bytes that are not of their type are",
                  fault.text);
     } else {
         mk_print_json(&text, t, value);

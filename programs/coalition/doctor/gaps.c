@@ -59,7 +59,9 @@ void doctor_check_gaps(struct doctor *d, const json_t *component)
                     mk_arena_printf(&d->arena,
                                     "correct what depends on them, %sand then run `coalition "
                                     "accept-gaps @ %s %s --missing %lld --key FILE`",
-                                    exact ? "consider a longer `retention` at the source, " : "",
+                                    exact ? "consider a longer `retention` at the source, or adopt "
+                                            "the variants that it has added, "
+                                          : "",
                                     name, id, missing),
                     "%s %s commits of its source %s (%.16s)%s", name,
                     exact ? mk_arena_printf(&d->arena, "has missed %lld", missing)

@@ -4,6 +4,7 @@ from __future__ import annotations
 import collections.abc
 import dataclasses
 import dis
+import enum
 import functools
 import inspect
 import json
@@ -11,22 +12,18 @@ import re
 from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optional, TypeVar, get_args, get_origin,
                     overload)
 
-from ..layout import _put_at, type_of
-from ._hints import Fields, Shape, hints_of, shape_of
+from .._growth import has_added_fields
+from ..layout import _Codec, _outermost, _put_at, type_of
+from ._hints import Fields, Shape, additions, hints_of, outermost, shape_of, since_of
 from ._native import COMMAND, GAP, QUERY, SOURCE
 from ._state import Context, Map, Stream
 
 F = TypeVar('F', bound=Callable[..., Any])
+E = TypeVar('E', bound=type[enum.Enum])
 HOOKS = {'on_start': ['self'], 'on_timer': ['self', 'name'], 'on_upgrade': ['self'], 'drive': ['self', 'io']}
 _OVERRIDABLE = ('deployment',)  # names that Organism gained after authors could already use them
 _MUTABLE = (collections.abc.MutableMapping, collections.abc.MutableSequence, collections.abc.MutableSet)
 _NOT_REPLICATED = 'is neither replicated nor saved; keep state in a Map'
-
-
-@dataclasses.dataclass(frozen=True)
-class Since:
-    """Marks a surface or a field of the content that a revision added: Annotated[Map[str, u64], Since(1)]."""
-    revision: int
 
 
 class _Mark(NamedTuple):
@@ -34,6 +31,7 @@ class _Mark(NamedTuple):
     since: int = 0
     role: str = ''
     surface: str = ''
+    adopts: tuple[tuple[int, int], ...] = ()
 
     def put_on(self, method: Any) -> Any:
         if not inspect.isfunction(method) or hasattr(method, '_rule'):
@@ -74,10 +72,11 @@ def query(method: Any = None, /, *, since: int = 0) -> Any:
     return mark if method is None else mark(method)
 
 
-def observe(role: str, surface: str, *, since: int = 0) -> Callable[[F], F]:
+def observe(role: str, surface: str, *, since: int = 0, adopts: Optional[dict[int, int]] = None) -> Callable[[F], F]:
     """The method gets each certified item of a stream, or each key and value written to a map, of
-    the members that are listed or enrolled in this role. since: the revision that added it."""
-    return _Mark(SOURCE, since, role, surface).put_on
+    the members that are listed or enrolled in this role. since: the revision that added it.
+    adopts={1: 2}: it sees what the source's revision 1 added from this organism's revision 2 on."""
+    return _Mark(SOURCE, since, role, surface, tuple(sorted((adopts or {}).items()))).put_on
 
 
 def observe_gap(role: str, surface: str) -> Callable[[F], F]:
@@ -86,8 +85,15 @@ def observe_gap(role: str, surface: str) -> Callable[[F], F]:
     return _Mark(GAP, 0, role, surface).put_on
 
 
-def _since(hint: Any) -> int:
-    return next((note.revision for note in getattr(hint, '__metadata__', ()) if isinstance(note, Since)), 0)
+def added(*names: str, since: int) -> Callable[[E], E]:
+    """Marks the last members of an Enum as added by a revision: @added('FROZEN', since=1)."""
+    def mark(cls: E) -> E:
+        for name in names:
+            if name not in getattr(cls, '__members__', ()):
+                raise TypeError(f'@added goes on an Enum, and names its members; {cls.__name__} has no {name!r}')
+        setattr(cls, '__added__', {**getattr(cls, '__added__', {}), **dict.fromkeys(names, since)})
+        return cls
+    return mark
 
 
 def _check_synchronous(method: Any, path: str) -> None:
@@ -107,7 +113,7 @@ def _check_globals(method: Any, path: str) -> None:
 class Rule:
     """A method that is a command, a query or an observer."""
 
-    def __init__(self, name: str, method: Any, path: str) -> None:
+    def __init__(self, name: str, method: Any, path: str, forms: tuple[Any, ...]) -> None:
         self.name, self.method, self.signature = name, method, inspect.signature(method)
         self.mark: _Mark = method._rule
         self.variant = ''.join(word[:1].upper() + word[1:] for word in name.split('_'))
@@ -116,32 +122,34 @@ class Rule:
         hints, parameters = hints_of(method), list(self.signature.parameters.values())
         if not parameters or parameters[0].name != 'self':
             raise TypeError(f'{path}: its first parameter must be self')
-        self.shapes = {p.name: self._parameter(p, hints, f'{path}: {p.name}') for p in parameters[1:]}
-        self.fields = Fields(self.shapes)
+        self.shapes = {p.name: self._parameter(p, hints, f'{path}: {p.name}', forms) for p in parameters[1:]}
+        self.fields = Fields(self.shapes, additions(self.shapes, hints, f'{path}: ') if self.mark.kind in (COMMAND, QUERY) else {})
+        self.arguments = _outermost('Arguments' + self.fields.layout, _Codec(self.fields.put, self.fields.read))
         if 'return' not in hints:
             raise TypeError(f'{path}: it needs a return type; write "-> None" if it has no answer')
-        self.answer = None if hints['return'] is type(None) else shape_of(hints['return'], f'{path}: the answer')
+        self.answer = (None if hints['return'] is type(None) else
+                       outermost(shape_of(hints['return'], f'{path}: the answer', forms=forms)))
         if self.mark.kind == SOURCE and (self.answer or len(self.shapes) not in (1, 2)):
             raise TypeError(f'{path}: an observer takes the item of a stream, or the key and value of a map, and returns None')
         if self.mark.kind == GAP and (self.answer or [shape.layout for shape in self.shapes.values()] != ['u64', 'u64']):
             raise TypeError(f'{path}: write it as def {name}(self, first: u64, last: u64) -> None')
 
     @staticmethod
-    def _parameter(parameter: inspect.Parameter, hints: dict[str, Any], path: str) -> Shape:
+    def _parameter(parameter: inspect.Parameter, hints: dict[str, Any], path: str, forms: tuple[Any, ...]) -> Shape:
         if parameter.kind not in (parameter.POSITIONAL_ONLY, parameter.POSITIONAL_OR_KEYWORD):
             raise TypeError(f'{path}: a rule takes no *args, **kwargs or keyword-only parameters')
         if parameter.name not in hints:
             raise TypeError(f'{path}: it needs a type hint')
         if parameter.default not in (parameter.empty, None):
             raise TypeError(f'{path}: callers would not get this default; use Optional[...] = None')
-        return shape_of(hints[parameter.name], path)
+        return shape_of(hints[parameter.name], path, forms=forms)
 
     def stub(self, send: Callable[[bytes], bytes]) -> Callable[..., Any]:
         """A function like the bound method, which sends its arguments instead of running it."""
         def call(*args: Any, **kwargs: Any) -> Any:
             bound = self.signature.bind(None, *args, **kwargs)
             bound.apply_defaults()
-            answer = send(self.fields.put(bound.args[1:]))
+            answer = send(self.arguments.put(bound.args[1:]))
             return self.answer.decode(answer) if self.answer else None
         return call
 
@@ -163,7 +171,9 @@ class Form:
     def __init__(self, cls: Any, path: str) -> None:
         if not dataclasses.is_dataclass(cls):
             raise TypeError(f'{path}: it must be a dataclass')
-        self.shape, self._path, self._hints = shape_of(cls, path, stored=True), path, hints_of(cls)
+        self.shape, self._path, self._hints = shape_of(cls, path, stored=True, forms=(cls,)), path, hints_of(cls)
+        if has_added_fields(self.shape.layout):
+            raise TypeError(f'{path}: a class inside it cannot gain fields; append a field with Since() to {cls.__name__} itself')
         self.decode = functools.lru_cache(maxsize=64)(self.shape.decode)
         defaults = {}
         self.n_added = 0
@@ -172,10 +182,10 @@ class Form:
                 defaults[field.name] = field.default
             elif field.default_factory is not dataclasses.MISSING:
                 defaults[field.name] = field.default_factory()
-            added = _since(self._hints[field.name]) > 0
-            if (added or self.n_added) and not (added and field.name in defaults):
+            is_added = since_of(self._hints[field.name]) > 0
+            if (is_added or self.n_added) and not (is_added and field.name in defaults):
                 raise TypeError(f'{path}: {field.name}: fields with Since() stand last, and have a default')
-            self.n_added += added
+            self.n_added += is_added
         self.defaults = self.json(defaults)
 
     def json(self, values: dict[str, Any]) -> bytes:
@@ -209,6 +219,7 @@ class Definition:
             raise TypeError(f'{cls.__name__}: a revision is a number from 0 to 65535')
         members, hints = self._members(base), hints_of(cls)
         self.hooks = HOOKS.keys() & members
+        self._form_classes = hints.get('content'), hints.get('settings')
         for name in (*members, *hints):
             if name in vars(base) and name not in (*HOOKS, *_OVERRIDABLE) and not name.startswith('_'):
                 raise TypeError(f'{cls.__name__}.{name}: Organism uses this name; choose another')
@@ -249,7 +260,7 @@ class Definition:
             raise TypeError(f'{path}: it is of revision {since}; write class {self.cls.__name__}(Organism, revision={since})')
 
     def _read_annotation(self, name: str, hint: Any, has_value: bool) -> None:
-        path, since = f'{self.cls.__name__}.{name}', _since(hint)
+        path, since = f'{self.cls.__name__}.{name}', since_of(hint)
         hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
         origin = get_origin(hint) or hint
         if origin in (ClassVar, Final):
@@ -258,7 +269,8 @@ class Definition:
             self.forms[name] = Form(hint, path)
         elif origin in (Map, Stream) and get_args(hint) and not has_value:
             self._check_since(since, path)
-            self.surfaces.append(Surface(name, origin, [shape_of(arg, path, stored=True) for arg in get_args(hint)], since))
+            shapes = [outermost(shape_of(arg, path, stored=True, forms=self._form_classes)) for arg in get_args(hint)]
+            self.surfaces.append(Surface(name, origin, shapes, since))
         else:
             raise TypeError(f'{path}: state is a Map[K, V] or Stream[T] of coalition.organism, declared without a '
                             'value; mark a constant as ClassVar')
@@ -279,7 +291,7 @@ class Definition:
         elif hasattr(getattr(member, '__func__', None), '_rule'):
             raise TypeError(f'{path}: a rule cannot be a static method or a class method')
         elif hasattr(member, '_rule'):
-            rule = Rule(name, member, path)
+            rule = Rule(name, member, path, self._form_classes)
             self._check_since(rule.mark.since, path)
             self.rules[rule.mark.kind].append(rule)
 

@@ -6,10 +6,11 @@ import dataclasses
 import enum
 import re
 import types
-from typing import Annotated, Any, Callable, NamedTuple, Sequence, Union, get_args, get_origin, get_type_hints
+from typing import (Annotated, Any, Callable, Mapping, NamedTuple, Sequence, Union, get_args, get_origin,
+                    get_type_hints)
 
 from .._datum import _Reader, varint
-from ..layout import _PLAIN, _array, _Codec, _list, _option, _put_at, type_of
+from ..layout import _PLAIN, _array, _Codec, _list, _option, _outermost, _put_at, type_of
 
 _SCALARS = {bool: 'bool', str: 'str', bytes: 'bytes', int: 'i64'}
 _NARROWED = {int: r'[ui](8|16|32|64|128)', str: r'id|peer|\[\d+\]u8'}
@@ -22,6 +23,27 @@ _ADVICE = {
     tuple: 'write tuple[T, ...] for a sequence, and a dataclass or NamedTuple for fixed fields',
     list: 'name the type of the items, as in list[str]',
 }
+
+
+@dataclasses.dataclass(frozen=True)
+class Since:
+    """Marks what a revision added: a surface, as in Annotated[Map[str, u64], Since(1)]; a field of the
+    content; an optional field or argument, Annotated[Optional[str], Since(1)]; or a member of a Union."""
+    revision: int
+
+
+def since_of(hint: Any) -> int:
+    return next((note.revision for note in getattr(hint, '__metadata__', ()) if isinstance(note, Since)), 0)
+
+
+def since_of_field(hint: Any) -> int:
+    """The mark may stand inside Optional[], where Python 3.10 also puts it for a default of None."""
+    args = get_args(hint) if get_origin(hint) in _UNIONS else ()
+    return since_of(hint) or (max(map(since_of, args)) if len(args) == 2 and type(None) in args else 0)
+
+
+def _marked(name: str, since: int) -> str:
+    return f'{name}@{since}' if since else name
 
 
 class Shape(NamedTuple):
@@ -41,9 +63,10 @@ class Shape(NamedTuple):
 class Fields:
     """Named values in a row: the fields of a struct, or the parameters of a rule."""
 
-    def __init__(self, shapes: dict[str, Shape]) -> None:
+    def __init__(self, shapes: dict[str, Shape], since: Mapping[str, int]) -> None:
         self.names = tuple(shapes)
-        self.layout = '{%s}' % ','.join(f'{name}:{s.nested}' for name, s in shapes.items()) if shapes else ''
+        fields = (f'{_marked(name, since.get(name, 0))}:{shape.nested}' for name, shape in shapes.items())
+        self.layout = '{%s}' % ','.join(fields) if shapes else ''
         self._codecs = [s.codec for s in shapes.values()]
         self._reads = [s.codec.read for s in shapes.values()]
 
@@ -84,6 +107,7 @@ class _Place:
     """Where a hint stands. A stored value must be immutable: it is a copy, so a change would be lost."""
     path: str
     stored: bool
+    forms: tuple[Any, ...] = ()  # the classes of content and settings, whose own marks mean something else
     within: tuple[type, ...] = ()
 
     def error(self, text: str) -> TypeError:
@@ -136,8 +160,9 @@ class _Place:
         for name in (*names, *constants):
             if name not in hints:
                 raise self.error(f'{cls.__name__}.{name} needs a type hint')
-        fields = Fields({name: _Place(f'{self.path}: {cls.__name__}.{name}', self.stored,
-                                      (*self.within, cls)).shape(hints[name]) for name in names})
+        shapes = {name: _Place(f'{self.path}: {cls.__name__}.{name}', self.stored, self.forms,
+                               (*self.within, cls)).shape(hints[name]) for name in names}
+        fields = Fields(shapes, {} if cls in self.forms else additions(shapes, hints, f'{self.path}: {cls.__name__}.'))
 
         def put(value: Any) -> bytes:
             if type(value) is not cls:  # a subclass would lose its own fields
@@ -165,7 +190,8 @@ class _Place:
             if type(value) is not cls:
                 raise TypeError(f'expected {cls.__name__}, got {type(value).__name__}')
             return varint(tags[value])
-        nested = '(%s)' % ','.join(f'{member.name}={tag}' for tag, member in members.items())
+        since = getattr(cls, '__added__', {})
+        nested = '(%s)' % ','.join(f'{_marked(member.name, since.get(member.name, 0))}={tag}' for tag, member in members.items())
         return Shape(cls.__name__ + nested, nested, _Codec(put, lambda r: _lookup(members, r.varint(), _unknown_variant)))
 
     def union(self, hints: Sequence[Any], name: str) -> Shape:
@@ -173,6 +199,8 @@ class _Place:
             rest = [hint for hint in hints if hint is not type(None)]
             inner = self.shape(rest[0], name) if len(rest) == 1 else self.union(rest, name)
             return inner if inner.codec.optional else Shape('?' + inner.layout, '?' + inner.nested, _option(inner.codec))
+        since = list(map(since_of, hints))
+        hints = [get_args(hint)[0] if revision else hint for hint, revision in zip(hints, since)]
         if not all(map(_is_record, hints)):
             raise self.error('each member of a union must be a dataclass, or None')
         variants, tags = dict(enumerate(map(self.record, hints))), {cls: tag for tag, cls in enumerate(hints)}
@@ -181,16 +209,32 @@ class _Place:
         def put(value: Any) -> bytes:
             tag = _lookup(tags, type(value), lambda: TypeError(f'expected {" or ".join(names)}, got {type(value).__name__}'))
             return varint(tag) + variants[tag].codec.put(value)
-        nested = '(%s)' % ','.join(f'{names[tag]}={tag}{shape.nested}' for tag, shape in variants.items())
-        return Shape((name or 'Or'.join(names)) + nested, nested,
+        nested = '(%s)' % ','.join(f'{_marked(names[tag], since[tag])}={tag}{shape.nested}' for tag, shape in variants.items())
+        first_names = (name for name, revision in zip(names, since) if not revision)
+        return Shape((name or 'Or'.join(first_names)) + nested, nested,
                      _Codec(put, lambda r: _lookup(variants, r.varint(), _unknown_variant).codec.read(r)))
 
 
-def shape_of(hint: Any, path: str, stored: bool = False) -> Shape:
+def additions(shapes: dict[str, Shape], hints: dict[str, Any], prefix: str) -> dict[str, int]:
+    """The revision that added each field or argument."""
+    since = {name: since_of_field(hints[name]) for name in shapes}
+    for name, revision in since.items():
+        if revision and not shapes[name].codec.optional:
+            raise TypeError(f'{prefix}{name}: older values lack it, so it must be optional; write '
+                            f'Annotated[Optional[...], Since({revision})] = None')
+    return since
+
+
+def shape_of(hint: Any, path: str, stored: bool = False, forms: tuple[Any, ...] = ()) -> Shape:
     """TypeError, which begins with `path`: the hint has no layout."""
-    shape = _Place(path, stored).shape(hint)
+    shape = _Place(path, stored, forms).shape(hint)
     try:
         type_of(shape.layout)
     except ValueError as e:
         raise TypeError(f'{path}: {e}') from None
     return shape
+
+
+def outermost(shape: Shape) -> Shape:
+    """The shape of a whole value, as opposed to a part of one."""
+    return shape._replace(codec=_outermost(shape.layout, shape.codec))

@@ -47,6 +47,7 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'organism_command': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_query': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_source_since': (None, [_A, _S, _S, _S, c_uint16]),
+    'organism_adopt': (None, [_A, c_uint16, c_uint16]),
     'organism_gaps': (None, [_A]),
     'organism_interpreted': (c_int, [_A, _A]),
     'organism_service': (c_int, [_A, POINTER(_A), _S]),

@@ -64,6 +64,8 @@ class Service(Context):
             layout = '>'.join(shape.layout for shape in rule.shapes.values())
             native.organism_source_since(self.organism, text(rule.mark.role), text(rule.mark.surface), text(layout),
                                          rule.mark.since)
+            for source_revision, since in rule.mark.adopts:
+                native.organism_adopt(self.organism, source_revision, since)
         if definition.gaps:
             native.organism_gaps(self.organism)
 
@@ -94,7 +96,7 @@ class Service(Context):
             self._run_hook(call.index, data)
             return
         rule = self._rules[self._kind][call.index]
-        answer = rule.method(self._instance, *rule.fields.read(_Reader(data)))
+        answer = rule.method(self._instance, *rule.arguments.read(_Reader(data)))
         if rule.answer is not None:
             raw = _put_at(f'the answer of {rule.name}()', rule.answer.codec, answer)
             native.rule_answer(address, raw, len(raw))
@@ -120,7 +122,7 @@ class Service(Context):
         elif self._kind == UPGRADE:
             self._instance.on_upgrade()
         elif self._kind == GAP and (rule := self._definition.gaps.get(index)):
-            rule.method(self._instance, *rule.fields.read(_Reader(data)))
+            rule.method(self._instance, *rule.arguments.read(_Reader(data)))
 
     def _drive(self, _: object, io: int, content: int, n_content: int, settings: int, n_settings: int, fault: int) -> int:
         try:

@@ -8,7 +8,7 @@ use std::{fmt, ptr};
 use crate::agent::{Agent, Completion, Handle, Local, milliseconds};
 use crate::streams::Stream;
 use crate::{Component, Datum, Error, ErrorKind, File, Map, Network, Result};
-use crate::{Raw, Surface, SurfaceKind, UniqueId, sys};
+use crate::{Raw, Surface, SurfaceKind, UniqueId, datum, growth, sys};
 
 /// A bond with one component's committee. It fails over between members by itself, and follows
 /// new rosters and deployments. Clones share it.
@@ -17,6 +17,8 @@ pub struct Bond {
     pub(crate) handle: Handle<sys::Bond>,
     pub(crate) file: File,
     pub(crate) timeout: Duration,
+    /// Whether a revision can add fields and variants to its values.
+    pub(crate) can_grow: bool,
     component: Arc<Component>,
 }
 
@@ -42,7 +44,7 @@ impl Bond {
         let open = move |on: &Local| {
             let (path, name, expect) = (path.as_ptr(), name.as_ptr(), expect.as_ptr());
             let pin = pin.as_ref().map_or(ptr::null(), ptr::from_ref);
-            let mut lines = sys::Bytes::NONE;
+            let (mut lines, mut grown) = (sys::Bytes::NONE, sys::Bytes::NONE);
             // SAFETY: this is the agent's thread. The bond copies its arguments, and the lines are
             // copied before the agent's next call.
             unsafe {
@@ -50,12 +52,14 @@ impl Bond {
                     sys::mkf_bind_pinned(on.agent, ret, path, name, expect, pin, err)
                 })?;
                 sys::mkf_bound_surfaces(on.agent, &mut lines);
-                Ok((Handle::new(agent, bond, sys::mkf_bond_close, ()), lines.to_vec()))
+                sys::mkf_bound_grown(on.agent, &mut grown);
+                Ok((Handle::new(agent, bond, sys::mkf_bond_close, ()), lines.to_vec(), grown.n > 0))
             }
         };
-        let (handle, lines) = network.agent.call(open).await?;
+        let (handle, lines, can_grow) = network.agent.call(open).await?;
         let component = Component { surfaces: parse_surfaces(&lines), ..component.clone() }.into();
-        let bond = Self { handle, file: file.clone(), timeout: network.timeout, component };
+        let bond =
+            Self { handle, file: file.clone(), timeout: network.timeout, can_grow, component };
         bond.wait().await.map(|()| bond)
     }
 
@@ -99,17 +103,35 @@ impl Bond {
     /// Sends a command to its machine, and gives the answer once the command is certified.
     /// A command is executed once, however often it is retried within the timeout.
     pub async fn execute<C: Datum, A: Datum>(&self, command: &C) -> Result<A> {
-        A::from_bytes(&self.execute_bytes(command.to_bytes()?).await?)
+        self.ask(command.to_bytes()?, |command| self.execute_bytes(command)).await
     }
 
     /// A linearizable query. The answer comes from one member, without a proof.
     pub async fn query<Q: Datum, A: Datum>(&self, query: &Q) -> Result<A> {
-        let query = query.to_bytes()?;
+        self.ask(query.to_bytes()?, |query| self.query_bytes(query)).await
+    }
+
+    async fn ask<A: Datum, F: Future<Output = Result<Vec<u8>>>>(
+        &self,
+        call: Vec<u8>,
+        send: impl Fn(Vec<u8>) -> F,
+    ) -> Result<A> {
+        if let Some(full) = A::has_added_fields().then(|| growth::ask_full_answer(&call)).flatten()
+        {
+            match send(full).await {
+                Err(why) if growth::lacks_full_answer(&why) => {}
+                answer => return A::from_newer_bytes(&answer?),
+            }
+        }
+        datum::read(&send(call).await?, self.can_grow)
+    }
+
+    async fn query_bytes(&self, query: Vec<u8>) -> Result<Vec<u8>> {
         // SAFETY: request() gives an open bond, on its thread; the query is copied.
-        let answer = self.request(move |b, c| unsafe {
+        self.request(move |b, c| unsafe {
             sys::mkf_query_begin(b, query.as_ptr(), query.len(), c.timeout_ms, c.done, c.arg, c.err)
-        });
-        A::from_bytes(&answer.await?)
+        })
+        .await
     }
 
     pub(crate) async fn execute_bytes(&self, command: Vec<u8>) -> Result<Vec<u8>> {

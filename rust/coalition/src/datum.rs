@@ -5,17 +5,27 @@ use std::any::type_name;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::{Error, ErrorKind, Result};
+use crate::{Error, ErrorKind, Result, growth};
 
 /// What streams and maps hold: any serde type whose fields are the layout's, in order; or [`Raw`].
 ///
 /// The encoding is postcard, which carries no names. So a type with the same shape and another
-/// meaning goes unnoticed, and `#[serde(skip, flatten, untagged)]` do not work.
+/// meaning goes unnoticed, and `#[serde(skip, flatten, untagged)]` do not work. A field or
+/// variant that revision 1 of an organism added is marked as `#[serde(rename = "memo@1")]`.
 pub trait Datum: Sized + Send + 'static {
     /// Its encoding.
     fn to_bytes(&self) -> Result<Vec<u8>>;
     /// It fails if any bytes are left over.
     fn from_bytes(bytes: &[u8]) -> Result<Self>;
+    /// The same for a value of an organism whose revision may be newer than this type: it skips
+    /// the fields that were added since.
+    fn from_newer_bytes(bytes: &[u8]) -> Result<Self> {
+        Self::from_bytes(bytes)
+    }
+    /// Whether it has fields that a revision added.
+    fn has_added_fields() -> bool {
+        false
+    }
     /// It fails if the type visibly differs from a layout such as `Sale{what:str,cents:u64}`.
     /// Serde types are compared up to their first enum or map; by default every layout fits.
     fn check_layout(_layout: &str) -> Result<()> {
@@ -25,11 +35,19 @@ pub trait Datum: Sized + Send + 'static {
 
 impl<T: Serialize + DeserializeOwned + Send + 'static> Datum for T {
     fn to_bytes(&self) -> Result<Vec<u8>> {
-        encode(self)
+        growth::encode(self)
     }
 
     fn from_bytes(bytes: &[u8]) -> Result<Self> {
-        decode(bytes)
+        growth::decode(bytes)
+    }
+
+    fn from_newer_bytes(bytes: &[u8]) -> Result<Self> {
+        growth::decode_known(bytes)
+    }
+
+    fn has_added_fields() -> bool {
+        growth::has_added_fields::<T>()
     }
 
     fn check_layout(layout: &str) -> Result<()> {
@@ -49,6 +67,11 @@ impl Datum for Raw {
     fn from_bytes(bytes: &[u8]) -> Result<Self> {
         Ok(Self(bytes.to_vec()))
     }
+}
+
+/// Only the values of an organism that is not built in can gain fields.
+pub(crate) fn read<T: Datum>(bytes: &[u8], can_grow: bool) -> Result<T> {
+    if can_grow { T::from_newer_bytes(bytes) } else { T::from_bytes(bytes) }
 }
 
 pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>> {

@@ -15,7 +15,7 @@ pub struct Excerpt {
     pub deployment: UniqueId,
     /// The index of the first item.
     pub first: u64,
-    /// The encoded items, at least one; [`Datum::from_bytes`] reads them.
+    /// The encoded items, at least one; [`Datum::from_bytes`] or [`Datum::from_newer_bytes`] reads them.
     pub items: Vec<Vec<u8>>,
     /// For [`File::check_excerpt`]. It has 33 bytes for each commit up to the newest certificate.
     pub proof: Vec<u8>,

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::datum::decode;
+use crate::datum::{decode, read};
 use crate::{CoalitionConfig, Datum, Error, ErrorKind, Hasher, Result, UniqueId, sys};
 
 /// The shape of a surface. The crate has handles for streams and maps.
@@ -232,15 +232,25 @@ impl File {
         let component = self.components.iter().filter(|c| c.stable_id == p.stable_id);
         let mut surfaces = component.flat_map(|c| &c.surfaces);
         surfaces.find(|s| s.id(p.stable_id) == p.surface).map_or(Ok(()), Surface::check::<K, V>)?;
+        let can_grow = self.can_grow(p.stable_id);
         Ok(ProvenEntry {
             stable_id: p.stable_id,
             surface: p.surface,
             deployment: p.deployment,
             version: p.version,
             time_ms: p.time_ms,
-            key: K::from_bytes(&p.key)?,
-            value: p.value.as_deref().map(V::from_bytes).transpose()?,
+            key: read(&p.key, can_grow)?,
+            value: p.value.map(|value| read(&value, can_grow)).transpose()?,
         })
+    }
+
+    fn can_grow(&self, stable_id: UniqueId) -> bool {
+        let mut lines = sys::Bytes::NONE;
+        // SAFETY: the file is open, the id outlives the call, and the result is given to us.
+        unsafe {
+            sys::mkf_file_grown(self.raw(), sys::hex(stable_id).as_ptr(), &mut lines);
+            !lines.take().is_empty()
+        }
     }
 
     /// Valid on any thread while `self` lives.

@@ -89,7 +89,8 @@ impl<'a> Parts<'a> {
     }
 }
 
-struct Fields<'p, 'a>(&'p mut Parts<'a>, usize);
+/// So many fields, and then those that revisions added, which are not in the layout.
+struct Fields<'p, 'a>(&'p mut Parts<'a>, usize, usize);
 
 impl<'de> de::SeqAccess<'de> for Fields<'_, '_> {
     type Error = Stop;
@@ -98,7 +99,11 @@ impl<'de> de::SeqAccess<'de> for Fields<'_, '_> {
     where
         S: DeserializeSeed<'de>,
     {
-        let Some(left) = self.1.checked_sub(1) else { return Ok(None) };
+        let Some(left) = self.1.checked_sub(1) else {
+            let Some(added) = self.2.checked_sub(1) else { return Ok(None) };
+            self.2 = added;
+            return seed.deserialize(de::value::UnitDeserializer::new()).map(Some);
+        };
         self.1 = left;
         seed.deserialize(&mut *self.0).map(Some)
     }
@@ -142,11 +147,11 @@ impl<'de> de::Deserializer<'de> for &mut Parts<'_> {
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         self.take(&[Part::Length], "a list")?;
-        visitor.visit_seq(Fields(self, 1))
+        visitor.visit_seq(Fields(self, 1, 0))
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, n: usize, visitor: V) -> Result<V::Value, Stop> {
-        visitor.visit_seq(Fields(self, n))
+        visitor.visit_seq(Fields(self, n, 0))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -155,7 +160,8 @@ impl<'de> de::Deserializer<'de> for &mut Parts<'_> {
         fields: &[&str],
         visitor: V,
     ) -> Result<V::Value, Stop> {
-        visitor.visit_seq(Fields(self, fields.len()))
+        let added = fields.iter().filter(|name| name.contains('@')).count();
+        visitor.visit_seq(Fields(self, fields.len() - added, added))
     }
 
     fn deserialize_newtype_struct<V>(self, _: &str, visitor: V) -> Result<V::Value, Stop>

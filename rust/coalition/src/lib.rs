@@ -38,6 +38,7 @@ mod error;
 mod excerpt;
 mod file;
 mod follow;
+mod growth;
 mod hasher;
 mod id;
 mod key;

@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use crate::agent::{Completion, POLL};
 use crate::bond::BoundSurface;
-use crate::datum::{decode, encode};
+use crate::datum::{decode, encode, read};
 use crate::follow::{Event, Follower};
 use crate::{Datum, Error, ErrorKind, Result, UniqueId, sys};
 
@@ -53,7 +53,7 @@ impl<K: Datum, V: Datum> Map<K, V> {
     /// member, who may lag behind those of others; see [`sync`](Self::sync).
     pub async fn get(&self, key: &K) -> Result<Option<V>> {
         let (_, value) = self.look_up(key.to_bytes()?).await?;
-        value.as_deref().map(V::from_bytes).transpose()
+        value.map(|value| read(&value, self.0.bond.can_grow)).transpose()
     }
 
     /// Makes the reads that follow linearizable: [`get`](Self::get), [`prove`](Self::prove),
@@ -116,7 +116,7 @@ impl<K: Datum, V: Datum> Map<K, V> {
 
     /// Follows it: a snapshot, then the changes.
     pub async fn watch(&self) -> Result<Watch<K, V>> {
-        Ok(Watch(Follower::open(&self.0, false, None).await?, PhantomData))
+        Ok(Watch(Follower::open(&self.0, false, None).await?, self.0.bond.can_grow, PhantomData))
     }
 }
 
@@ -134,22 +134,21 @@ pub enum Change<K, V> {
 }
 
 /// The changes of a map, in order and verified.
-pub struct Watch<K, V>(Follower, PhantomData<fn() -> (K, V)>);
+pub struct Watch<K, V>(Follower, bool, PhantomData<fn() -> (K, V)>);
 
 impl<K: Datum, V: Datum> Watch<K, V> {
     /// The next change. It is safe to cancel. Errors other than [`ErrorKind::Malformed`] are final.
     pub async fn recv(&self) -> Result<Change<K, V>> {
         Ok(match self.0.recv().await? {
             Event::Snapshot { version, entries } => {
-                let entries =
-                    entries.iter().map(|(k, v)| Ok((K::from_bytes(k)?, V::from_bytes(v)?)));
+                let entries = entries.iter().map(|(k, v)| Ok((read(k, self.1)?, read(v, self.1)?)));
                 Change::Snapshot { version, entries: entries.collect::<Result<_>>()? }
             }
             Event::Change { version, key, value: Some(value) } => {
-                Change::Insert { version, key: K::from_bytes(&key)?, value: V::from_bytes(&value)? }
+                Change::Insert { version, key: read(&key, self.1)?, value: read(&value, self.1)? }
             }
             Event::Change { version, key, value: None } => {
-                Change::Remove { version, key: K::from_bytes(&key)? }
+                Change::Remove { version, key: read(&key, self.1)? }
             }
             Event::Item { .. } => unreachable!("a map has no items"),
         })

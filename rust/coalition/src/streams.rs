@@ -9,7 +9,7 @@ use std::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use crate::bond::BoundSurface;
-use crate::datum::{decode, encode};
+use crate::datum::{decode, encode, read};
 use crate::follow::{Event, Follower};
 use crate::tickets::Filter;
 use crate::{Datum, Error, ErrorKind, Result, SurfaceKind, UniqueId, sys};
@@ -141,7 +141,7 @@ impl<T: Datum> Stream<T> {
         if newest {
             follower.placed(Instant::now() + self.0.bond.timeout).await?;
         }
-        Ok(Subscription::new(follower))
+        Ok(Subscription { can_grow: self.0.bond.can_grow, ..Subscription::new(follower) })
     }
 
     /// Appends an item, and gives its index once it is certified.
@@ -195,12 +195,13 @@ impl<T: Datum> Stream<T> {
 pub struct Subscription<T> {
     follower: Follower,
     filter: Filter,
+    can_grow: bool,
     item: PhantomData<fn() -> T>,
 }
 
 impl<T: Datum> Subscription<T> {
     pub(crate) fn new(follower: Follower) -> Self {
-        Self { follower, filter: Filter::default(), item: PhantomData }
+        Self { follower, filter: Filter::default(), can_grow: false, item: PhantomData }
     }
 
     pub(crate) fn filtered(self, filter: Filter) -> Self {
@@ -215,7 +216,7 @@ impl<T: Datum> Subscription<T> {
         let mut lost_before = 0;
         loop {
             if let Event::Item { index, lost, at, cursor, value } = self.follower.recv().await? {
-                let value = T::from_bytes(&value)?;
+                let value: T = read(&value, self.can_grow)?;
                 lost_before += lost;
                 if self.filter.admits(&value)? {
                     let cursor = Cursor(String::from_utf8_lossy(&cursor).into());

@@ -125,6 +125,9 @@ unsafe extern "C" {
     pub fn mkf_error(code: c_int) -> Text;
     pub safe fn mkf_skip_cleanup_at_exit();
     pub fn mkf_free(given: *mut c_void);
+    pub fn mkf_value_convert(layout: Text, conversion: u32, p: *const u8, n: usize, ret: *mut Bytes, err: Err) -> c_int;
+    pub fn mkf_bound_grown(a: *const Agent, ret: *mut Bytes);
+    pub fn mkf_file_grown(f: *const File, component: Text, ret: *mut Bytes);
     pub fn mkf_key_parse(file: *const u8, n: usize, seed: *mut u8) -> c_int;
     pub fn mkf_key_peer(seed: *const u8, hex: *mut c_char);
     pub fn mkf_quote_measurements(quote: *const u8, n: usize, ret: *mut Bytes) -> bool;

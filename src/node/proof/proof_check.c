@@ -9,6 +9,8 @@
 #include "collections/view.h"
 #include "node/evidence.h"
 
+#include <internal/growth.h>
+#include <internal/proof_types.h>
 #include <mosaik/deployment.h>
 
 #include <ctype.h>
@@ -101,9 +103,25 @@ static int proof_key(const struct mk_proof *p, const struct mk_surface_spec *s,
 {
     const struct mk_type *t = s->kind == MK_SURFACE_SET ? s->value : s->key;
 
-    if (t != NULL && mk_decode(mk_arena_take(arena, t->size), t, p->key, arena, NULL) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "its key is not of the type that %s has", s->name);
-    return 0;
+    /* A key never has added fields, so it is decoded as strictly as ever. */
+    if (t == NULL || mk_decode_at(mk_arena_take(arena, t->size), t, p->key, MK_REVISION_ANY,
+                                  /* open= */ false, arena, NULL) == 0)
+        return 0;
+    return mk_fault(reterr, MK_EMALFORMED, "its key is not of the type that %s has%s", s->name,
+                    (t->flags & MK_TYPE_OPEN) != 0
+                        ? "; if a later revision added a variant, fetch the new handshake"
+                        : "");
+}
+
+static void proof_take_types(struct mk_surface_spec *io, const struct mk_proof *p,
+                             const struct mk_surface_spec *known)
+{
+    const struct mk_id id = mk_surface_id(known, &p->stable_id);
+
+    if (mk_id_eq(&id, &p->certificate.head.surface)) {
+        io->key = known->key;
+        io->value = known->value;
+    }
 }
 
 static int proof_subject(const struct mk_proof *p, const struct mk_reference *anchor,
@@ -217,6 +235,14 @@ int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof, const struct mk
                    const struct mk_proof_rules *rules, struct mk_arena *arena,
                    struct mk_fault *reterr)
 {
+    return mk_proof_check_as(ret, proof, anchor, rules, NULL, arena, reterr);
+}
+
+int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
+                      const struct mk_reference *anchor, const struct mk_proof_rules *rules,
+                      const struct mk_surface_spec *known, struct mk_arena *arena,
+                      struct mk_fault *reterr)
+{
     static const struct mk_proof_rules none;
     struct mk_proven proven = {0};
     struct mk_proof p;
@@ -234,6 +260,8 @@ int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof, const struct mk
         rv = proof_subject(&p, anchor, rules, reterr);
     if (rv == 0)
         rv = proof_surface(&proven.surface, &p, arena, reterr);
+    if (rv == 0 && known != NULL)
+        proof_take_types(&proven.surface, &p, known);
     if (rv == 0)
         rv = proof_key(&p, &proven.surface, arena, reterr);
     if (rv == 0)

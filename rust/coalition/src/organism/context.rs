@@ -9,7 +9,8 @@ use serde::Serialize;
 
 use super::definition::Declarations;
 use super::{Value, must, sys};
-use crate::datum::{decode, encode};
+use crate::datum::encode as encode_key;
+use crate::growth::{decode, encode};
 use crate::{PeerId, UniqueId};
 
 macro_rules! surface {
@@ -120,7 +121,7 @@ impl<C: Value> Context<C> {
         K: Value + Borrow<Q>,
         Q: Serialize + ?Sized,
     {
-        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode(key)));
+        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode_key(key)));
         // SAFETY: raw is valid, and the value is decoded before the next call.
         unsafe {
             let found = sys::mkf_rule_get(self.raw, map, key.as_ptr(), key.len());
@@ -158,7 +159,7 @@ impl<C: Value> Context<C> {
         Q: Serialize + ?Sized,
     {
         let map = self.declared.surface::<Map<K, V>>(map.0);
-        let (k, v) = (must(encode(key)), must(encode(value)));
+        let (k, v) = (must(encode_key(key)), must(encode(value)));
         // SAFETY: raw is valid, and the bytes are copied.
         unsafe { sys::mkf_rule_set(self.raw, map, k.as_ptr(), k.len(), v.as_ptr(), v.len()) };
     }
@@ -169,7 +170,7 @@ impl<C: Value> Context<C> {
         K: Value + Borrow<Q>,
         Q: Serialize + ?Sized,
     {
-        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode(key)));
+        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode_key(key)));
         // SAFETY: raw is valid, and the bytes are copied.
         unsafe { sys::mkf_rule_delete(self.raw, map, key.as_ptr(), key.len()) };
     }

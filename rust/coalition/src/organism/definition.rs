@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use super::schema::Schema;
 use super::service::Service;
 use super::{Command, Context, Io, Map, Query, Refusal, Stream, Value, must, sys};
-use crate::datum::{decode, encode};
+use crate::growth::{decode, encode};
 use crate::{Error, ErrorKind, UniqueId};
 
 type Done = Result<(), Refusal>;
@@ -24,6 +24,8 @@ pub struct Surface {
     pub name: &'static str,
     pub layout: String,
     pub since: u16,
+    /// Of a source: its revision, and the one of this organism from which the rule sees it.
+    pub adopts: Vec<(u16, u16)>,
 }
 
 /// A command or a query.
@@ -97,12 +99,26 @@ impl Declarations {
 
     fn map<K: Value, V: Value>(&mut self, role: &'static str, name: &'static str) -> Surface {
         let layout = format!("{}>{}", self.stored_layout::<K>(name), self.stored_layout::<V>(name));
-        Surface { id: TypeId::of::<Map<K, V>>(), role, name, layout, since: self.revision }
+        Surface {
+            id: TypeId::of::<Map<K, V>>(),
+            role,
+            name,
+            layout,
+            since: self.revision,
+            adopts: Vec::new(),
+        }
     }
 
     fn stream<T: Value>(&mut self, role: &'static str, name: &'static str) -> Surface {
         let layout = self.stored_layout::<T>(name);
-        Surface { id: TypeId::of::<Stream<T>>(), role, name, layout, since: self.revision }
+        Surface {
+            id: TypeId::of::<Stream<T>>(),
+            role,
+            name,
+            layout,
+            since: self.revision,
+            adopts: Vec::new(),
+        }
     }
 
     fn add_call<I: Value, A: Value>(&mut self, kind: u32) {
@@ -230,6 +246,16 @@ impl<C: Value> Organism<C> {
         match self.declared.sources.last_mut() {
             Some(source) => source.since = revision,
             None => self.declared.mistakes.push("source_since must follow observe".into()),
+        }
+        self
+    }
+
+    /// Says that from this organism's revision `since` on, the source that was declared last is
+    /// read with the fields and variants that it added up to its own `source_revision`.
+    pub fn adopts(mut self, source_revision: u16, since: u16) -> Self {
+        match self.declared.sources.last_mut() {
+            Some(source) => source.adopts.push((source_revision, since)),
+            None => self.declared.mistakes.push("adopts must follow observe".into()),
         }
         self
     }

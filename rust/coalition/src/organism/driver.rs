@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::definition::Declarations;
 use super::{Command, Query, Value, sys};
 use crate::Result;
-use crate::datum::{decode, encode};
+use crate::growth::{decode, encode};
 use crate::sys::check;
 
 /// A [driver](super::Organism::driver)'s handle on its member. Calls block; threads may share it.

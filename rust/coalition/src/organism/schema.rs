@@ -35,6 +35,24 @@ pub struct Schema {
 
 impl Schema {
     pub fn of<T: DeserializeOwned>() -> Result<Self, String> {
+        let schema = Self::trace::<T>().and_then(|schema| match schema.has_tuple() {
+            true => Err(unnamed_fields().to_string()),
+            false => Ok(schema),
+        });
+        schema.map_err(|why| format!("{} has no layout: {why}", type_name::<T>()))
+    }
+
+    /// A layout with the encoding of `T`, if that has added fields. It may hold tuples, as a
+    /// command's number with its arguments does, or a key with its value.
+    pub fn grown_layout<T: DeserializeOwned>() -> Option<String> {
+        let schema = Self::trace::<T>().ok().filter(Self::has_added_fields)?;
+        Some(match schema.kind {
+            Kind::Option | Kind::List => format!("Value{{value:{}}}", schema.text(false)),
+            _ => format!("Value{}", schema.text(false)),
+        })
+    }
+
+    fn trace<T: DeserializeOwned>() -> Result<Self, String> {
         let mut schema = Self::default();
         let mut seen = 0;
         while !schema.is_complete() {
@@ -45,7 +63,7 @@ impl Schema {
                 Ok(_) => "not all of its fields are read; #[serde(alias)] is not supported".into(),
                 Err(why) => why.to_string(),
             };
-            return Err(format!("{} has no layout: {why}", type_name::<T>()));
+            return Err(why);
         }
         Ok(schema)
     }
@@ -71,6 +89,19 @@ impl Schema {
         self.kind == Kind::Plain("u8")
     }
 
+    fn is_tuple(&self) -> bool {
+        self.kind == Kind::Array && !self.parts.iter().all(Self::is_byte)
+    }
+
+    fn has_tuple(&self) -> bool {
+        self.is_tuple() || self.parts.iter().any(Self::has_tuple)
+    }
+
+    fn has_added_fields(&self) -> bool {
+        matches!(self.kind, Kind::Struct(_, fields) if fields.iter().any(|f| f.contains('@')))
+            || self.parts.iter().any(Self::has_added_fields)
+    }
+
     fn is_complete(&self) -> bool {
         self.kind != Kind::Unseen && self.parts.iter().all(Self::is_complete)
     }
@@ -85,6 +116,7 @@ impl Schema {
         match self.kind {
             Kind::Unseen => unreachable!("the schema is complete"),
             Kind::Plain(name) => name.into(),
+            Kind::Array if self.is_tuple() => self.tuple_text(),
             Kind::Array => format!("[{}]u8", self.parts.len()),
             Kind::Option => format!("?{}", self.parts[0].text(outermost)),
             Kind::List if self.parts[0].is_byte() => "bytes".into(),
@@ -103,6 +135,16 @@ impl Schema {
                 format!("{}({})", shown(name), Vec::from_iter(variants).join(","))
             }
         }
+    }
+
+    /// A last struct is written as its fields, because all of them may be additions.
+    fn tuple_text(&self) -> String {
+        let parts = self.parts.iter().enumerate().filter(|(_, part)| !part.is_empty());
+        let fields = parts.map(|(i, part)| match (part.text(false), part.kind) {
+            (text, Kind::Struct(..)) if i + 1 == self.parts.len() => text[1..text.len() - 1].into(),
+            (text, _) => format!("_{i}:{text}"),
+        });
+        format!("{{{}}}", Vec::<String>::from_iter(fields).join(","))
     }
 
     /// A variant holds named fields or nothing.
@@ -288,9 +330,7 @@ impl<'de> de::Deserializer<'de> for Tracer<'_> {
             name if name == type_name::<PeerId>() => Kind::Plain("peer"),
             _ => Kind::Array,
         };
-        let Self { schema, enclosing } = self;
-        let value = v.visit_seq(Tracer { schema, enclosing }.record(kind, n))?;
-        schema.parts.iter().all(Schema::is_byte).then_some(value).ok_or_else(unnamed_fields)
+        v.visit_seq(self.record(kind, n))
     }
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(

@@ -94,6 +94,9 @@ unsafe fn declare(o: *mut sys::Organism, d: &Declarations) {
             let [role, name, layout] = [s.role, s.name, &s.layout].map(lossy);
             let (role, name, layout) = (role.as_ptr(), name.as_ptr(), layout.as_ptr());
             sys::mkf_organism_source_since(o, role, name, layout, s.since);
+            for &(source_revision, since) in &s.adopts {
+                sys::mkf_organism_adopt(o, source_revision, since);
+            }
         }
         if d.gaps {
             sys::mkf_organism_gaps(o);

@@ -57,6 +57,7 @@ unsafe extern "C" {
     pub fn mkf_organism_command(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
     pub fn mkf_organism_query(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
     pub fn mkf_organism_source_since(o: *mut Organism, role: Text, name: Text, layout: Text, since: u16);
+    pub fn mkf_organism_adopt(o: *mut Organism, source_revision: u16, since: u16);
     pub fn mkf_organism_gaps(o: *mut Organism);
     pub fn mkf_organism_compiled(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::service::Service;
 use super::{Command, Context, Gap, Map, Organism, Query, Refusal, Stream, Value, must, sys};
-use crate::datum::{decode, encode};
+use crate::growth::{decode, encode};
 use crate::sys::{Bytes, check, lent, make};
 use crate::{ErrorKind, Key, PeerId, UniqueId};
 

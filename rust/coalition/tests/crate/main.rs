@@ -4,6 +4,7 @@
 mod attested;
 mod collections;
 mod examples;
+mod growth;
 mod identity;
 mod layouts;
 mod organisms;

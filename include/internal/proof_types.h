@@ -1,0 +1,15 @@
+/* proof_types.h - verifies a look-up's proof with the verifier's own types. It is not installed. */
+#ifndef INTERNAL_PROOF_TYPES_H
+#define INTERNAL_PROOF_TYPES_H
+
+#include <mosaik/proof.h>
+
+/** mk_proof_check(). A proof states only a surface's first layout, so if it is for the surface
+ * `known`, the key is checked against that one's types, and ret->surface borrows them. known may be
+ * NULL. */
+int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
+                      const struct mk_reference *anchor, const struct mk_proof_rules *rules,
+                      const struct mk_surface_spec *known, struct mk_arena *arena,
+                      struct mk_fault *reterr);
+
+#endif
