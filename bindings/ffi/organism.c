@@ -353,6 +353,11 @@ void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret)
     *ret = *RUN_OF(r)->context.deployment;
 }
 
+void mkf_rule_caller(struct mkf_rule *r, uint8_t ret[32])
+{
+    memcpy(ret, coa_caller(&RUN_OF(r)->context), sizeof(struct mk_peer));
+}
+
 uint64_t mkf_rule_count(struct mkf_rule *r, unsigned surface)
 {
     return coa_count(&RUN_OF(r)->context, surface);

@@ -92,6 +92,7 @@ bool mkf_rule_get(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n
 bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32]);
 void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret);
 uint64_t mkf_rule_count(struct mkf_rule *r, unsigned surface);
+void mkf_rule_caller(struct mkf_rule *r, uint8_t ret[32]);
 void mkf_rule_set(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key,
                   const uint8_t *value, size_t n_value);
 void mkf_rule_delete(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key);

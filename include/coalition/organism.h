@@ -24,7 +24,7 @@ extern "C" {
 /** One run of a rule. It is lent until the rule returns, as is everything read through it. */
 struct coa_context {
     const void *content;          /* the parameters in the organism's file */
-    const struct mk_peer *sender; /* of a command; else NULL */
+    const struct mk_peer *sender; /* of a command; else NULL. See also coa_caller() */
     uint64_t time_ms;             /* machine time, in Unix ms; it moves about once a second */
     uint16_t revision;            /* in force; the first one is 0 */
     bool from_member;             /* the sender is on the committee, as a driver is */
@@ -47,6 +47,12 @@ int coa_fail(struct coa_context *c, const char *why);
 /** Reports trouble of this process alone, such as a failed allocation. The member stops without
  * deciding anything, and applies the input again when it restarts. */
 int coa_halt(struct coa_context *c, const char *why);
+
+/** Who sent this command or query; never NULL. For a query it is the key that the client proved to
+ * the answering member, or that member's own if its driver asks. If a member of release 0.4 or
+ * earlier passed the query on, the key is unknown: the query is then refused, whatever the rule
+ * returns. In any other rule this has the effect of coa_fail(). Both give a key of zeros. */
+const struct mk_peer *coa_caller(struct coa_context *c);
 
 /* Keys and values have the types of the surface, and are copied. Reads see the rule's own changes.
  * A wrong surface, an invalid value or a write in a query has the effect of coa_fail(), and
@@ -179,6 +185,9 @@ int coa_test_execute(struct coa_test *t, void *ret_answer, const char *sender, u
                      const void *input, struct mk_fault *reterr);
 int coa_test_query(struct coa_test *t, void *ret_answer, unsigned query, const void *input,
                    struct mk_fault *reterr);
+/** The same with a sender; that of coa_test_query() is "client". */
+int coa_test_query_as(struct coa_test *t, void *ret_answer, const char *sender, unsigned query,
+                      const void *input, struct mk_fault *reterr);
 /** Delivers a commit of a source as if it were proven. key is NULL for a stream. */
 int coa_test_observe(struct coa_test *t, unsigned source, const struct mk_id *member,
                      const void *key, const void *value, struct mk_fault *reterr);

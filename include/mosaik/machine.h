@@ -128,6 +128,7 @@ struct mk_machine;
 struct mk_caps;   /* cap.h */
 struct mk_blocks; /* blocks.h */
 struct mk_source;
+struct mk_query_hooks;
 
 struct mk_machine_ops {
     const char *name; /* "atlas" */
@@ -179,6 +180,8 @@ struct mk_machine_ops {
     bool skips_inputs;
     /** Appends its layouts up to a revision, which members store. Only the library sets this. */
     void (*describe)(const struct mk_machine *m, uint16_t revision, struct mk_buf *out);
+    /** Set by <coalition/organism.h>; leave it NULL. */
+    const struct mk_query_hooks *query_hooks;
 };
 
 /** Base of a machine's own struct. */

@@ -6,6 +6,7 @@
 #include "organism/driver.h"
 
 #include <internal/os.h>
+#include <internal/queries.h>
 #include <mosaik/embed.h>
 
 #include <errno.h>
@@ -27,6 +28,7 @@ enum request_kind { REQUEST_COMMAND, REQUEST_QUERY, REQUEST_LOG };
 struct request {
     struct mk_list node;
     struct mk_exec exec;
+    struct mk_ask ask;
     struct coa_io *io;
     enum request_kind kind;
     struct mk_bytes bytes;
@@ -47,6 +49,7 @@ struct coa_io {
     struct mk_host *host; /* NULL until the thread runs */
     struct mk_fd_watch watch;
     pthread_t thread;
+    struct mk_list asking; /* queries that the member has */
     /* Shared. */
     atomic_bool leads;
     _Atomic uint16_t revision; /* in force */
@@ -200,9 +203,20 @@ static void io_executed(struct mk_exec *x, int status, const struct mk_outcome *
     io_finish(r, status);
 }
 
+static void io_answered(struct mk_ask *x, int status, struct mk_bytes answer)
+{
+    struct request *r = mk_container_of(x, struct request, ask);
+
+    if (status == 0)
+        mk_buf_put(r->answer, answer.p, answer.n);
+    else
+        mk_fault(r->fault, status, "%.*s", (int)answer.n, (const char *)answer.p);
+    mk_list_del(&r->node);
+    io_finish(r, status);
+}
+
 static void io_serve(struct coa_io *io, struct request *r)
 {
-    struct mk_machine *m = &io->machine->base;
     int rv;
 
     switch (r->kind) {
@@ -213,7 +227,11 @@ static void io_serve(struct coa_io *io, struct request *r)
             io_executed(&r->exec, rv, NULL, NULL);
         break;
     case REQUEST_QUERY:
-        io_finish(r, m->ops->query(m, mk_host_surfaces(io->host), r->bytes, r->answer, r->fault));
+        r->ask.cb = io_answered;
+        mk_list_add_tail(&io->asking, &r->node);
+        rv = mk_host_query(io->host, &r->ask, r->bytes);
+        if (rv != 0)
+            io_answered(&r->ask, rv, mk_str_bytes(MK_STR("the member has stopped")));
         break;
     case REQUEST_LOG:
         mk_host_log(io->host, "the driver failed and will be started again: %.*s", (int)r->bytes.n,
@@ -288,6 +306,7 @@ int organism_io_open(struct coa_io **ret, struct organism_machine *m, const void
     pthread_mutex_init(&io->lock, NULL);
     pthread_cond_init(&io->answered, NULL);
     mk_list_init(&io->queue);
+    mk_list_init(&io->asking);
     *ret = io;
     return 0;
 }
@@ -304,6 +323,8 @@ static bool io_join(struct coa_io *io)
 void organism_io_close(struct coa_io *io)
 {
     mk_fd_watch_stop(&io->watch);
+    mk_list_each_of (struct request, r, &io->asking, node)
+        mk_ask_cancel(&r->ask);
     io->leads = false;
     shutdown(io->fds[LOOP_END], SHUT_WR);
     pthread_mutex_lock(&io->lock);

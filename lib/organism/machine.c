@@ -4,6 +4,7 @@
  * time, and its timers would fire at once, so this machine always asks for the next second. */
 #include "organism/growth.h"
 #include "organism/guard.h"
+#include "organism/queries.h"
 
 #include <internal/apply.h>
 #include <mosaik/roster.h>
@@ -418,6 +419,7 @@ struct mk_machine_ops organism_machine_ops(const struct coa_organism *author)
                                    .revision = author->revision,
                                    .skips_inputs = true,
                                    .revised = machine_revised,
+                                   .query_hooks = &organism_query_hooks,
                                    .caps = machine_caps,
                                    .describe = organism_describe};
 }

@@ -28,6 +28,7 @@ struct organism_machine {
     struct organism_timers timers;
     struct organism_failures failures;
     /* Of this process alone. */
+    const struct mk_peer *query_sender; /* of the query that runs; NULL: unknown */
     bool halted;           /* the rest of the entry must not run without the skipped input */
     bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */

@@ -110,7 +110,9 @@ int organism_test_call(struct coa_test *t, struct mk_bytes *ret_answer, enum org
     }
     mk_arena_done(&t->reading.arena);
     if (rv == 0 && kind == ORGANISM_QUERY) {
+        t->machine->query_sender = sender;
         rv = m->ops->query(m, mk_solo_surfaces(t->solo), mk_buf_bytes(&call), &answer, reterr);
+        t->machine->query_sender = NULL;
         *ret_answer = mk_arena_keep_bytes(&t->reading.arena, &answer);
     } else if (rv == 0) {
         rv = mk_solo_execute(t->solo, ret_answer, sender, mk_buf_bytes(&call), reterr);
@@ -146,7 +148,15 @@ int coa_test_execute(struct coa_test *t, void *ret_answer, const char *sender, u
 int coa_test_query(struct coa_test *t, void *ret_answer, unsigned query, const void *input,
                    struct mk_fault *reterr)
 {
-    return testing_call_typed(t, ret_answer, ORGANISM_QUERY, query, NULL, input, reterr);
+    return coa_test_query_as(t, ret_answer, "client", query, input, reterr);
+}
+
+int coa_test_query_as(struct coa_test *t, void *ret_answer, const char *sender, unsigned query,
+                      const void *input, struct mk_fault *reterr)
+{
+    const struct mk_peer peer = coa_test_peer(sender);
+
+    return testing_call_typed(t, ret_answer, ORGANISM_QUERY, query, &peer, input, reterr);
 }
 
 int coa_test_observe(struct coa_test *t, unsigned source, const struct mk_id *member,

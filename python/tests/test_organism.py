@@ -293,6 +293,35 @@ class Rules(unittest.TestCase):
         replica.advance(1)
         self.assertEqual(ann.totals, {})
 
+    def test_commands_and_queries_know_their_caller(self):
+        class Notes(Organism):
+            notes: Map[Peer, str]
+
+            @command
+            def write(self, text: str) -> None:
+                self.notes[self.caller] = text
+
+            @query
+            def mine(self) -> Optional[str]:
+                return self.notes.get(self.caller)
+
+        replica = Replica(Notes)
+        replica.client('alice').write('hello')
+        self.assertEqual([replica.client(name).mine() for name in ('alice', 'bob')], ['hello', None])
+        self.assertIn(replica.peer('alice'), replica.client().notes)
+
+    def test_a_class_may_have_its_own_caller(self):
+        class Calls(Organism):
+            caller: Map[str, u64]
+
+            @command
+            def ring(self, name: str) -> None:
+                self.caller[name] = 1
+
+        client = Replica(Calls).client()
+        client.ring('alice')
+        self.assertEqual(dict(client.caller), {'alice': 1})
+
     def test_a_revision_adds_to_the_state_and_keeps_the_old_hashes(self):
         class Next(Counter, type='counter', revision=2):
             sums: Annotated[Stream[u64], Since(2)]

@@ -118,6 +118,8 @@ struct mk_member {
     struct mk_tracked_write *tracked; /* censorship.c: a write that it finds overdue, or NULL */
     struct mk_peer complains_of;
     uint64_t complains_until_ns;
+    uint64_t querying_ns; /* pacing.c: when it last said that it runs queries; 0: it runs none */
+    uint64_t pausing_ns;  /* ... the end of its pause after a slow one */
 };
 
 void mk_members_open(struct mk_group *g);
@@ -310,9 +312,9 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
                     enum mk_read read, struct mk_bytes query);
 void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index);
 void mk_query_applied(struct mk_group *g);
-void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome *outcome);
+void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_outcome *outcome);
 void mk_query_role_changed(struct mk_group *g);
-void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const struct mk_member *m);
+void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, struct mk_member *m);
 void mk_query_init(struct mk_group *g);
 void mk_query_close(struct mk_group *g);
 void mk_query_turn(struct mk_group *g);
@@ -487,6 +489,8 @@ int mk_drive_open(struct mk_group *g, const struct mk_consensus_start *start,
 int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr);
 void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes raft);
 void mk_drive_turn(struct mk_group *g);
+/** The leader tells m of the commit index, in its next turn, if m may lack it. */
+void mk_drive_tell_commit(struct mk_group *g, struct mk_member *m);
 void mk_drive_link(struct mk_group *g, struct mk_member *m, bool up);
 /** Tells consensus again which members it may speak to. */
 void mk_drive_relink(struct mk_group *g);

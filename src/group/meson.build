@@ -16,7 +16,7 @@ mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_ag
 mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/candidacy.c',
   'replication/drive.c', 'replication/gather.c', 'replication/placement.c', 'replication/quiet.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pending.c',
-  'requests/proving.c', 'requests/query.c', 'requests/signed.c')
+  'requests/pacing.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c')
 mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/found.c', 'roster/handover.c',
   'roster/lineage.c', 'roster/members.c', 'roster/operate.c', 'roster/prepare.c', 'roster/reseat.c',
   'roster/fork.c', 'roster/reserved.c', 'roster/standby.c', 'roster/unlisted.c')

@@ -310,12 +310,38 @@ struct mk_proving_part {
     uint64_t rounds; /* of answers, so far */
 };
 
+/** One client's paced queries that could run now. Lanes take turns. */
+struct mk_query_lane {
+    struct mk_list node, queries; /* only while n > 0 */
+    unsigned n;
+};
+
+/** When an author's queries may run. */
+struct mk_pacing_part {
+    uint64_t pause_ns, rest_ns; /* when they end */
+    uint64_t suspect, closed;   /* rules, as bits */
+    struct mk_peer culprit;     /* of the last slow query, */
+    uint64_t culprit_ns;        /* who waits so much longer */
+    uint64_t *quick;            /* fingerprints of quick queries; NULL: none yet */
+    uint64_t told_ns;           /* when the others were told that queries run here; 0: none do */
+    struct mk_timer idle;
+};
+
 /** Reads that are not answered yet. */
 struct mk_query_part {
     struct mk_list all;
     unsigned n;
     uint64_t due_ns;
     uint64_t n_leased; /* answered under a lease */
+    struct mk_list lanes;
+    struct mk_query_lane members_lane, driver_lane;
+    struct query *begun; /* it runs when the timer ends; or NULL */
+    struct mk_timer timer;
+    struct mk_kept_outcome { /* of the last slow query, whose client may have lost its link */
+        struct mk_peer sender;
+        uint64_t id, arguments;
+        struct mk_buf outcome; /* empty: none */
+    } kept;
 };
 
 /** Signatures and certificates. */
@@ -677,6 +703,7 @@ struct mk_group {
     struct mk_exec_part exec;
     struct mk_proving_part proving;
     struct mk_query_part query;
+    struct mk_pacing_part pacing;
     struct mk_heads_part heads;
     struct mk_results_part results;
     struct mk_recorded_part recorded;

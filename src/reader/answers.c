@@ -47,6 +47,11 @@ static bool answers_is_again(int status)
            status == MK_ENOMAJORITY || status == MK_ECANCELED;
 }
 
+bool mk_client_asks_again(const struct mk_outcome *o)
+{
+    return answers_is_again(-(int)o->status);
+}
+
 static bool answers_is_carried(const struct mk_client_call *k, const struct mk_outcome *o)
 {
     const int status = mk_str_starts(o->rule, MK_PHRASE_CLAUSE) ? MK_EREFUSED : MK_ERETIRED;
@@ -89,7 +94,7 @@ static bool answers_learn_to_sign(struct mk_client *c, const struct mk_outcome *
     return c->component.trust.rule != MK_TRUST_ALL || o->status == (uint32_t)-MK_ENOTSUP;
 }
 
-static void answers_on_committed(struct mk_client_call *k, const struct mk_outcome *o)
+void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o)
 {
     int status = -(int)o->status;
 
@@ -246,6 +251,13 @@ static void answers_on_time(struct mk_client_call *k, const struct mk_exec_answe
         answers_call_again(k, MK_ETIMEDOUT, a->outcome.rule);
 }
 
+static void answers_on_begun(struct mk_client *c, struct mk_client_call *k,
+                             const struct mk_outcome *o)
+{
+    c->begun = k;
+    mk_begun_note(k, &c->peer, o->answer);
+}
+
 void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
 {
     struct mk_client_call *k = answers_call_find(c, a->id);
@@ -287,10 +299,14 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     }
     if (c->moving)
         mk_client_wake(c);
-    if (a->step == 0)
+    if (a->step == 1)
+        mk_begun_release(k);
+    if (a->step == MK_EXEC_STEP_BEGUN && k->query && c->begun == NULL)
+        answers_on_begun(c, k, &a->outcome);
+    else if (a->step == 0)
         snprintf(k->said, sizeof k->said, "%.*s", (int)a->outcome.rule.n, a->outcome.rule.p);
     else if (a->step == 1 && !k->is_signed)
-        answers_on_committed(k, &a->outcome);
+        mk_client_conclude(k, &a->outcome);
     else if (a->step == 1 && !k->certified)
         answers_on_applied(k, &a->outcome, /* proven= */ false);
     else if (a->step == MK_EXEC_STEP_TURNED_AWAY && k->is_signed && a->outcome.status != 0)

@@ -85,6 +85,7 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
         client_record(k, &outcome->commits.v[i]);
     if (c->calls.next == &k->node)
         c->oldest_ns = mk_now(c->env);
+    mk_begun_release(k);
     mk_list_del(&k->node);
     c->n_calls--;
     mk_client_session_give(c, k->session, known);
@@ -112,6 +113,11 @@ static void client_call_expire(struct mk_client_call *k)
     char hex[MK_ID_HEX];
     int status;
 
+    if (k->begun.is_held) {
+        status = mk_begun_why(k, &fault);
+        mk_client_call_end(k, status, NULL, &fault);
+        return;
+    }
     status = mk_chooser_why(&k->client->chooser, &why);
     if (!k->sent) {
         mk_client_call_end(k, status, NULL, &why);
@@ -147,6 +153,15 @@ static void client_leave_member(struct mk_client *c)
     mk_client_wake(c);
 }
 
+static void client_close_conv(struct mk_client *c, unsigned close, const char *detail)
+{
+    if (c->begun != NULL)
+        mk_begun_keep(c->begun, c->conv);
+    else
+        mk_conv_close(c->conv, close, detail);
+    c->begun = NULL;
+}
+
 /* Bytes of the calls that the member has; 0: nobody waits. */
 static size_t client_bytes_out(const struct mk_client *c)
 {
@@ -168,7 +183,7 @@ void mk_client_move(struct mk_client *c)
     if (!mk_chooser_prefer(&c->chooser, &c->leader))
         return;
     c->moved_ns = mk_now(c->env);
-    mk_conv_close(c->conv, MK_CLOSE_NONE, "to the leader");
+    client_close_conv(c, MK_CLOSE_NONE, "to the leader");
     client_leave_member(c);
 }
 
@@ -183,7 +198,9 @@ void mk_client_drop_member(struct mk_client *c, unsigned close, const char *deta
     char text[MK_REASON_MAX];
 
     snprintf(text, sizeof text, "%s%.240s", lied ? "dropped: " : "", detail);
-    mk_conv_close(c->conv, close, detail);
+    if (c->begun != NULL && close != MK_CLOSE_NONE) /* its answer would not be believed */
+        mk_begun_release(c->begun);
+    client_close_conv(c, close, detail);
     client_lose_member(c, close, text, lied);
 }
 
@@ -214,7 +231,12 @@ static void client_writable_cb(struct mk_conv *conv)
 
 static void client_closed_cb(struct mk_conv *conv, unsigned close, const char *detail)
 {
-    client_lose_member(conv->owner, close, detail, /* lied= */ false);
+    struct mk_client *c = conv->owner;
+
+    if (c->begun != NULL)
+        mk_begun_lost(c->begun);
+    c->begun = NULL;
+    client_lose_member(c, close, detail, /* lied= */ false);
 }
 
 static const struct mk_conv_cbs client_conv_cbs = {
@@ -222,18 +244,23 @@ static const struct mk_conv_cbs client_conv_cbs = {
 
 /* --- asking ---------------------------------------------------------------------------------- */
 
-static void client_open_conv(struct mk_client *c, struct mk_link *link)
+int mk_client_greet(struct mk_client *c, struct mk_link *link, struct mk_conv **ret,
+                    const struct mk_conv_cbs *cbs, void *owner)
 {
     struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_exec_hello hello = {.deployment = c->component.deployment,
                                   .stable_id = c->component.stable_id,
                                   .tickets = mk_component_tickets(&c->component, shown),
                                   .epoch = mk_reader_epoch(c->memory)};
-    int rv;
+
+    return mk_conv_open_datum(link, ret, "exec", &mk_exec_hello_type, &hello, cbs, owner);
+}
+
+static void client_open_conv(struct mk_client *c, struct mk_link *link)
+{
+    const int rv = mk_client_greet(c, link, &c->conv, &client_conv_cbs, c);
 
     c->peer = *mk_link_peer(link);
-    rv = mk_conv_open_datum(link, &c->conv, "exec", &mk_exec_hello_type, &hello, &client_conv_cbs,
-                            c);
     c->heard_ns = c->oldest_ns = mk_now(c->env);
     if (rv != 0)
         client_lose_member(c, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
@@ -246,7 +273,8 @@ static void client_send(struct mk_client *c)
 
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
         put_off = put_off || k->put_off > 0;
-        if (!k->with_member && k->again_ns <= now && !c->blocked && !c->moving) {
+        if (!k->with_member && !k->begun.is_held && k->again_ns <= now && !c->blocked &&
+            !c->moving) {
             bool signs = c->component.trust.rule != MK_TRUST_ALL && !k->query;
 
             if ((signs ? mk_signing_send(k) : mk_conv_send(c->conv, mk_buf_bytes(&k->request))) !=
@@ -348,10 +376,14 @@ static uint64_t client_stuck_ns(const struct mk_client *c)
     return since + (STUCK_MS << c->stuck) * MK_MS + client_patience_ns(c);
 }
 
+/* Of the calls that are for the member in use; or NULL. */
 static struct mk_client_call *client_oldest(const struct mk_client *c)
 {
-    MK_ASSERT(c->n_calls > 0);
-    return mk_container_of(c->calls.next, struct mk_client_call, node);
+    mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        if (!k->begun.is_held)
+            return k;
+    }
+    return NULL;
 }
 
 /* A call with a short timeout keeps half of it for another member. The result is exact only if it
@@ -376,6 +408,8 @@ static void client_arm(struct mk_client *c)
 
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
         at = mk_min(at, k->deadline_ns);
+        if (k->begun.is_held)
+            at = mk_min(at, mk_begun_deadline(k));
         if (!k->with_member && k->again_ns > now)
             at = mk_min(at, k->again_ns);
     }
@@ -383,7 +417,7 @@ static void client_arm(struct mk_client *c)
         at = mk_min(at, mk_chooser_retry_ns(&c->chooser));
     else if (client_bytes_out(c) > 0)
         at = mk_min(at, mk_min(client_silent_ns(c), client_stuck_ns(c)));
-    if (c->conv != NULL && c->n_calls > 0)
+    if (c->conv != NULL && client_oldest(c) != NULL)
         at = mk_min(at, client_overdue_ns(c, at));
     mk_timer_stop(&c->timer);
     if (at != UINT64_MAX)
@@ -411,7 +445,7 @@ static void client_leave_unhelpful(struct mk_client *c)
 {
     struct mk_client_call *k = client_oldest(c);
 
-    if (c->conv == NULL)
+    if (c->conv == NULL || k == NULL)
         return;
     if (mk_now(c->env) >= client_overdue_ns(c, mk_now(c->env))) {
         k->overdue += k->overdue < STUCK_DOUBLINGS;
@@ -434,6 +468,10 @@ static void client_advance(struct mk_client *c)
         mk_client_drop_member(c, MK_CLOSE_EXPIRED, detail, /* lied= */ false);
     if (c->conv != NULL && c->turned_away[0] != '\0')
         mk_client_drop_member(c, MK_CLOSE_NONE, c->turned_away, /* lied= */ false);
+    mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        if (k->begun.is_held)
+            mk_begun_advance(k);
+    }
     client_expire_calls(c);
     if (c->stays && !c->closed)
         client_retire_reads(c);
@@ -582,6 +620,7 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
         mk_conv_close(c->conv, MK_CLOSE_NONE, NULL);
     client_leave_member(c);
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        mk_begun_release(k);
         k->inherited = (k->inherited || k->exposed) && !k->query && !k->barrier && !k->retired;
         k->exposed = k->retired = k->asks_time = false;
         k->tries = k->overdue = 0;

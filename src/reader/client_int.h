@@ -40,7 +40,8 @@ struct mk_client {
     struct mk_conv *conv;
     struct mk_peer peer; /* the member in use */
     bool blocked;
-    bool stays; /* see mk_client_stay() */
+    struct mk_client_call *begun; /* the query that this member runs; or NULL */
+    bool stays;                   /* see mk_client_stay() */
     uint64_t heard_ns;
     uint64_t answered_ns; /* a call, or when they began to wait */
     uint64_t oldest_ns;   /* since when the oldest call is that, at this member */
@@ -68,6 +69,18 @@ struct mk_client_session {
     uint64_t id, number, used_ns;
 };
 
+/** A query that a member has begun (begun.c). */
+struct mk_begun {
+    struct mk_peer member;
+    bool runs, was_quick;
+    bool is_held;         /* the client has left that member, and sends the query to no other */
+    struct mk_conv *conv; /* with that member, while it is held; or NULL */
+    uint64_t late_ns;     /* the query's deadline there */
+    uint64_t until_ns;    /* when the member is given up */
+    uint64_t ask_ns;      /* when it is asked again */
+    unsigned losses;      /* runs that gave no answer */
+};
+
 /** A command or query in flight. */
 struct mk_client_call {
     struct mk_list node;
@@ -91,6 +104,7 @@ struct mk_client_call {
     bool inherited;   /* an earlier deployment may have applied it */
     int last;         /* status of the last "ask again" */
     char said[MK_CALL_SAID_MAX];
+    struct mk_begun begun;
     /* signing.c */
     bool is_signed; /* when it was last sent */
     bool asks_time; /* a Time request was sent in its place */
@@ -128,6 +142,27 @@ int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o
 /** The member in use turned the call away. Have so many done that, alike, that one is honest? */
 bool mk_signing_turned_away(struct mk_client_call *k, int status);
 
+/** step is the answer of a MK_EXEC_STEP_BEGUN. */
+void mk_begun_note(struct mk_client_call *k, const struct mk_peer *member, struct mk_bytes step);
+/** The client leaves the member that runs k, and k takes the conversation. */
+void mk_begun_keep(struct mk_client_call *k, struct mk_conv *conv);
+/** The conversation with that member has ended. */
+void mk_begun_lost(struct mk_client_call *k);
+/** k no longer belongs to a member. Safe for any call. */
+void mk_begun_release(struct mk_client_call *k);
+/* For a call that is held. One that must fail gets a deadline of now, and mk_begun_why() has the
+ * reason and the status. */
+void mk_begun_advance(struct mk_client_call *k);
+uint64_t mk_begun_deadline(const struct mk_client_call *k);
+int mk_begun_why(const struct mk_client_call *k, struct mk_fault *ret);
+
+/** Opens a conversation under "exec". As mk_conv_open(). */
+int mk_client_greet(struct mk_client *c, struct mk_link *link, struct mk_conv **ret,
+                    const struct mk_conv_cbs *cbs, void *owner);
+/** Does this step 1 mean "ask again"? */
+bool mk_client_asks_again(const struct mk_outcome *o);
+/** Step 1 of a call that is not signed. */
+void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o);
 void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a);
 /** Frees k, and calls its user. */
 void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,

@@ -97,6 +97,17 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
  * the links from its first commit on a surface to the certificate. A piece begins at the commit at
  * which the last one ended. Its id is 0, so a client that does not know this step ignores it. */
 #define MK_EXEC_STEP_PIECE 9u
+/* From protocol 6 on, just before a query of an author's runs. The answer is the query's deadline
+ * in ms as a varint, and a byte that is 1 if such a query has been quick here (reader/begun.c). */
+#define MK_EXEC_STEP_BEGUN 10u
+#define MK_PROTOCOL_QUERIES 6u
+/* Flags in a query's `read`, for the member that has begun it. That gives the outcome if it has
+ * kept it. Otherwise it runs the query again, or with both flags refuses it. */
+#define MK_READ_AGAIN 0x80u
+#define MK_READ_NO_RUN 0x40u
+#define MK_QUERY_LOST_TEXT                                                                       \
+    "failed: the member stopped while it ran this query, so the query is not repeated; see the " \
+    "log of member"
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \
     F(S, mk_u8, step)              \

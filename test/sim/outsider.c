@@ -15,11 +15,17 @@ static void said(struct mk_client_report *report, const struct mk_peer *peer, un
 struct outsider *outsider_with_key(struct cluster *c, const struct mk_key *key, struct issuer *o,
                                    uint64_t exp_s)
 {
+    return outsider_on_node(c, OUTSIDER_NODE, key, o, exp_s);
+}
+
+struct outsider *outsider_on_node(struct cluster *c, unsigned node, const struct mk_key *key,
+                                  struct issuer *o, uint64_t exp_s)
+{
     struct outsider *x = mk_alloc(sizeof *x);
     char address[32];
 
     x->c = c;
-    x->env = world_node(c->w, OUTSIDER_NODE);
+    x->env = world_node(c->w, node);
     x->key = *key;
     mk_env_vouch(x->env, &x->key.peer);
     assert_int_equal(mk_net_open(x->env, &x->net,

@@ -31,6 +31,9 @@ struct outsider {
 struct outsider *outsider_new(struct cluster *c, struct issuer *o, uint64_t exp_s);
 struct outsider *outsider_with_key(struct cluster *c, const struct mk_key *key, struct issuer *o,
                                    uint64_t exp_s);
+/** For several at a time, each on a node of its own. */
+struct outsider *outsider_on_node(struct cluster *c, unsigned node, const struct mk_key *key,
+                                  struct issuer *o, uint64_t exp_s);
 void outsider_free(struct outsider *x);
 /** These two run the world until the answer, and return its status. */
 int outsider_execute(struct outsider *x, const char *command);

@@ -50,6 +50,13 @@ static uint64_t sim_now(struct mk_env *e)
     return sim_life_now(sim_life_of(e));
 }
 
+static uint64_t sim_clock(struct mk_env *e)
+{
+    const struct sim_life *l = sim_life_of(e);
+
+    return sim_life_now(l) + mk_sub_sat(l->busy_until_ns, l->w->now_ns);
+}
+
 static uint64_t wall_ms_of(const struct world *w, const struct sim_node *n)
 {
     return (uint64_t)((int64_t)(WALL_START_MS + w->now_ns / MK_MS) + n->wall_offset_ms);
@@ -129,6 +136,10 @@ void sim_life_end_turn(struct sim_life *l)
 {
     const struct mk_heap_slot *top;
 
+    if (l->busy_until_ns > l->w->now_ns) {
+        sim_event_at(l->w, l, &l->turn, l->busy_until_ns);
+        return;
+    }
     do {
         mk_env_run_tasks(&l->base);
         sim_net_flush(l);
@@ -278,6 +289,7 @@ static const struct mk_files_ops sim_files = {sim_files_read, sim_files_write, s
 
 static const struct mk_env_ops sim_ops = {
     .now = sim_now,
+    .clock = sim_clock,
     .wall_ms = sim_wall_ms,
     .timer_start = sim_timer_start,
     .timer_stop = sim_timer_stop,

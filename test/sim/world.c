@@ -170,6 +170,10 @@ static void step_top(struct world *w, const struct mk_heap_slot *top)
     MK_ASSERT(w->running == NULL);
     MK_ASSERT(top->at >= w->now_ns);
     w->now_ns = top->at;
+    if (ev->life != NULL && ev->life->busy_until_ns > w->now_ns) {
+        mk_heap_put(&w->heap, &ev->item, ev->life->busy_until_ns);
+        return;
+    }
     if (ev->life == NULL || !ev->life->node->paused) {
         event_fire(w, ev);
         return;
@@ -407,6 +411,12 @@ void world_resume(struct world *w, unsigned i)
 
         mk_heap_put(&w->heap, &ev->item, w->now_ns);
     }
+}
+
+void world_compute(struct world *w, uint64_t ms)
+{
+    MK_ASSERT(w->running != NULL);
+    w->running->busy_until_ns = mk_max(w->running->busy_until_ns, w->now_ns) + ms * MK_MS;
 }
 
 void world_suspend(struct world *w, unsigned i, uint64_t ms)

@@ -137,6 +137,7 @@ struct sim_life {
     struct mk_heap timers;
     uint64_t armed_seq; /* which timer the event stands for */
     struct sim_event timer, turn;
+    uint64_t busy_until_ns; /* true time; see world_compute() */
     struct mk_list events, backlog;
     struct mk_list socks, dirty, listeners, files, inputs, casts, children;
     bool vouched;

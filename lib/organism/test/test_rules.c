@@ -259,6 +259,45 @@ static void test_a_new_build_behaves_like_the_old_one_until_the_upgrade(void **s
     coa_test_close(t[1]);
 }
 
+static int rules_caller(struct coa_context *c, const void *input)
+{
+    (void)input;
+    return coa_answer(c, coa_caller(c));
+}
+
+static int rules_query_caller(struct coa_context *c, const void *input)
+{
+    assert_null(c->sender); /* by this, released rules tell a query from a command */
+    assert_false(c->from_member || c->from_operator);
+    return rules_caller(c, input);
+}
+
+static void test_commands_and_queries_know_their_caller(void **state)
+{
+    const struct coa_handler commands[] = {{"Caller", NULL, &mk_peer_type, rules_caller}};
+    const struct coa_handler queries[] = {{"Caller", NULL, &mk_peer_type, rules_query_caller}};
+    struct coa_organism o = {"caller", .revision = 1, COA_SURFACES(surfaces),
+                             COA_COMMANDS(commands), COA_QUERIES(queries)};
+    const struct mk_peer alice = coa_test_peer("alice"), member = coa_test_peer("member");
+    struct coa_test *t = rules_open(&o, 0);
+    struct mk_bytes answer;
+    struct mk_peer caller;
+
+    (void)state;
+    assert_int_equal(coa_test_execute(t, &caller, "alice", 0, NULL, &fault), 0);
+    assert_true(mk_peer_eq(&caller, &alice));
+    assert_int_equal(coa_test_query_as(t, &caller, "member", 0, NULL, &fault), 0);
+    assert_true(mk_peer_eq(&caller, &member));
+    assert_int_equal(
+        organism_test_call(t, &answer, ORGANISM_QUERY, 0, NULL, MK_BYTES(NULL, 0), &fault),
+        MK_EREFUSED);
+    assert_true(mk_fault_is(&fault, "caller"));
+    coa_test_close(t);
+    o.start = rules_caller;
+    assert_int_equal(coa_test_open(&t, &o, NULL, 0, &fault), MK_EINVALID);
+    assert_non_null(strstr(fault.text, "only a command or a query has a caller"));
+}
+
 static void test_start_comes_before_commands_and_upgrades(void **state)
 {
     struct coa_test *started = rules_open(&organism, 0);
@@ -363,6 +402,7 @@ int main(void)
         cmocka_unit_test(test_timers_fire_once_and_in_order),
         cmocka_unit_test(test_a_timer_runs_again_after_a_failure_but_not_a_refusal),
         cmocka_unit_test(test_a_new_build_behaves_like_the_old_one_until_the_upgrade),
+        cmocka_unit_test(test_commands_and_queries_know_their_caller),
         cmocka_unit_test(test_start_comes_before_commands_and_upgrades),
         cmocka_unit_test(test_nothing_runs_after_a_failed_upgrade),
         cmocka_unit_test(test_clients_cannot_send_reserved_commands),

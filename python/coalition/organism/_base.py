@@ -26,14 +26,17 @@ class _Frozen(type):
         __setattr__ = no_assignment
 
 
-class _Deployment:
+class _Id:
     """Unlike a property, it gives way to an author's own map of that name."""
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        self._name = name
 
     def __get__(self, organism: Optional[Organism], owner: object = None) -> str:
         if organism is None:
-            raise AttributeError('deployment: only a rule or a client of a Replica has one')
+            raise AttributeError(f'{self._name}: the class itself has none')
         out = ctypes.create_string_buffer(32)
-        native.rule_deployment(organism._context.address(), out)
+        getattr(native, f'rule_{self._name}')(organism._context.address(), out)
         return out.raw.hex()
 
 
@@ -110,7 +113,10 @@ class Organism(metaclass=_Frozen):
     @property
     def sender(self) -> str:
         """In a command: the peer id of its sender."""
-        return self._origin((COMMAND,), 'only a @command has a sender')
+        return self._origin((COMMAND,), 'only a @command has a sender; in a @query, use self.caller')
+
+    caller = _Id()
+    """In a command or a query: the peer id of its sender."""
 
     @property
     def source(self) -> str:
@@ -137,7 +143,7 @@ class Organism(metaclass=_Frozen):
         """The revision in force, from 0."""
         return int(self._context.call().revision)
 
-    deployment = _Deployment()
+    deployment = _Id()
     """This organism's deployment id, the usual domain of signatures. A rotation changes it."""
 
     def set_timer(self, name: str, at_ms: int) -> None:

@@ -21,7 +21,7 @@ from ._state import Context, Map, Stream
 F = TypeVar('F', bound=Callable[..., Any])
 E = TypeVar('E', bound=type[enum.Enum])
 HOOKS = {'on_start': ['self'], 'on_timer': ['self', 'name'], 'on_upgrade': ['self'], 'drive': ['self', 'io']}
-_OVERRIDABLE = ('deployment',)  # names that Organism gained after authors could already use them
+_OVERRIDABLE = ('caller', 'deployment')  # names that Organism gained after authors could already use them
 _MUTABLE = (collections.abc.MutableMapping, collections.abc.MutableSequence, collections.abc.MutableSet)
 _NOT_REPLICATED = 'is neither replicated nor saved; keep state in a Map'
 

@@ -54,6 +54,7 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'rule_get': (c_bool, [_A, c_uint, _S, _N]),
     'rule_next': (c_bool, [_A, c_uint, _S]),
     'rule_deployment': (None, [_A, _S]),
+    'rule_caller': (None, [_A, _A]),
     'rule_count': (c_uint64, [_A, c_uint]),
     'rule_set': (None, [_A, c_uint, _S, _N, _S, _N]),
     'rule_delete': (None, [_A, c_uint, _S, _N]),

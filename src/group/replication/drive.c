@@ -472,6 +472,15 @@ static bool drive_may_nudge(const struct mk_group *g, uint64_t commit, bool due)
     return due && mk_state_tolerates_liars(g->st) && drive_commit_is_awaited(g);
 }
 
+void mk_drive_tell_commit(struct mk_group *g, struct mk_member *m)
+{
+    const uint64_t commit = mk_consensus_commit(g->drive.raft);
+
+    if (m->up && m->told_commit < commit &&
+        mk_consensus_tell_commit(g->drive.raft, m->raft_id, mk_drive_now_ms(g)))
+        m->told_commit = commit;
+}
+
 static void drive_nudge(struct mk_group *g)
 {
     uint64_t commit = mk_consensus_commit(g->drive.raft);
@@ -486,9 +495,7 @@ static void drive_nudge(struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
 
-        if (m->up && m->told_commit < commit &&
-            mk_consensus_tell_commit(g->drive.raft, m->raft_id, mk_drive_now_ms(g)))
-            m->told_commit = commit;
+        mk_drive_tell_commit(g, m);
         behind = behind || (m->up && m->told_commit < commit);
     }
     /* A follower from which entries were held has only just been sent them. */

@@ -10,5 +10,7 @@ struct mk_group;
 /** As mk_host_ask(). */
 int mk_group_ask(struct mk_group *g, struct mk_ask *x, const struct mk_peer *member,
                  struct mk_bytes query);
+/** As mk_host_query(). */
+int mk_group_query(struct mk_group *g, struct mk_ask *x, struct mk_bytes query);
 
 #endif

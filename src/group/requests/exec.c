@@ -385,8 +385,10 @@ static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
         exec_deny(x, q->id);
     else if (x->n_waiting >= MK_EXECUTING_MAX)
         exec_plain_error(x, q->id, MK_EFULL, "too many requests of this client in flight");
-    else
+    else if ((q->read & MK_READ_AGAIN) == 0 || !mk_link_speaks(x->conv->link, MK_PROTOCOL_QUERIES))
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read), q->query);
+    else if (!mk_query_recall(x, q))
+        mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read ^ MK_READ_AGAIN), q->query);
 }
 
 static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)

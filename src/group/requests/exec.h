@@ -11,6 +11,7 @@ struct mk_exec_conv {
     struct mk_conv *conv;
     struct mk_outbox out;
     struct mk_list waiters;
+    struct mk_query_lane lane;
     unsigned n_waiting; /* commands and queries in flight */
     bool may_write, may_read;
     uint64_t epoch;                    /* the newest that it knows */
@@ -34,6 +35,8 @@ void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
 void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text);
 /** The chain of rosters comes before the first answer that needs it. */
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id);
+/** Answers a query with MK_READ_AGAIN (query.c). false: it is to be run. */
+bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request);
 /** Answers a Time request (proving.c). */
 void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request);
 /** Frees a client's waiter, which makes room for another of its requests. */

@@ -8,19 +8,31 @@
  *                   \---> CONFIRMING --> APPLYING --> answer
  *
  * A change of role or link sends everything back to WAITS: a read can be repeated. A driver's query
- * to one member (ask.h) stays ASKED until that member answers or its time is up. */
+ * to one member (ask.h) stays ASKED until that member answers or its time is up.
+ *
+ * An author's query is paced (pacing.h), and only the member that the client has asked runs it. A
+ * follower asks the leader only up to where it must apply. So no member names a sender to another,
+ * and a change of leader repeats nothing.
+ *
+ *   FORWARDED --> APPLYING --> READY --> BEGUN (the client is told) --> answer */
 #include "group/requests/ask.h"
 #include "group/requests/exec.h"
+#include "group/requests/pacing.h"
+#include "group/skips/doubts.h"
 #include "reader/newest.h"
 #include "state/retirement.h"
 
+#include <mosaik/values.h>
 #include <string.h>
 
 #define QUERY_LIFE_NS (10 * MK_S)
-#define QUERY_RETRY_NS (100 * MK_MS) /* and the client is told that it waits */
+#define QUERY_RETRY_NS (100 * MK_MS)  /* and the client is told that it waits */
+#define QUERY_WITHHELD_NS (5 * MK_MS) /* until the state is looked at again */
 #define QUERIES_MAX 65536u
+/* From a member. The answer is the index, as a varint, at which a read is linearizable. */
+#define QUERY_INDEX MK_STR("mosaik.read-index.v1")
 
-enum where { WAITS, FORWARDED, CONFIRMING, APPLYING, ASKED };
+enum where { WAITS, FORWARDED, CONFIRMING, APPLYING, ASKED, READY, BEGUN };
 
 struct query {
     struct mk_list node;
@@ -32,6 +44,12 @@ struct query {
     enum mk_read read;
     uint64_t ticket, index, forward_id;
     uint64_t since_ns;
+    struct mk_member *asked; /* to which it was forwarded */
+    bool wants_index;        /* of that one, and not an answer */
+    bool is_paced, is_local; /* the latter: of this member's driver */
+    bool has_sender;
+    struct mk_paced paced;
+    struct mk_list in_lane; /* while it is READY */
     size_t n;
     uint8_t p[];
 };
@@ -58,8 +76,29 @@ static void query_answer_to(struct mk_exec_conv *x, struct mk_member *m, uint64_
         query_answer_member(m, id, outcome);
 }
 
+static struct mk_query_lane *query_lane(struct mk_group *g, const struct query *q)
+{
+    if (q->x != NULL)
+        return &q->x->lane;
+    return q->is_local ? &g->query.driver_lane : &g->query.members_lane;
+}
+
+static void query_leave_lane(struct mk_group *g, struct query *q)
+{
+    struct mk_query_lane *lane = query_lane(g, q);
+
+    mk_list_del(&q->in_lane);
+    if (--lane->n == 0)
+        mk_list_del(&lane->node);
+    q->where = WAITS;
+}
+
 static void query_free(struct mk_group *g, struct query *q)
 {
+    if (q->where == READY)
+        query_leave_lane(g, q);
+    if (g->query.begun == q)
+        g->query.begun = NULL;
     if (q->x != NULL)
         q->x->n_waiting--;
     if (q->ask != NULL)
@@ -69,16 +108,6 @@ static void query_free(struct mk_group *g, struct query *q)
     mk_free(q);
 }
 
-static void query_answer(struct mk_group *g, struct query *q, struct mk_bytes outcome)
-{
-    struct mk_exec_conv *x = q->x;
-    struct mk_member *m = q->m;
-    uint64_t id = q->id;
-
-    query_free(g, q);
-    query_answer_to(x, m, id, outcome);
-}
-
 static void query_end_ask(struct mk_group *g, struct query *q, int status, struct mk_bytes answer)
 {
     struct mk_ask *x = q->ask;
@@ -86,6 +115,30 @@ static void query_end_ask(struct mk_group *g, struct query *q, int status, struc
     query_free(g, q);
     if (x != NULL)
         x->cb(x, status, answer);
+}
+
+static void query_answer_driver(struct mk_group *g, struct query *q, struct mk_bytes outcome)
+{
+    struct mk_arena arena = {0};
+    const struct mk_outcome *o = mk_decode_in(&arena, &mk_outcome_type, outcome);
+
+    MK_ASSERT(o != NULL);
+    query_end_ask(g, q, -(int)o->status, o->status == 0 ? o->answer : mk_str_bytes(o->rule));
+    mk_arena_done(&arena);
+}
+
+static void query_answer(struct mk_group *g, struct query *q, struct mk_bytes outcome)
+{
+    struct mk_exec_conv *x = q->x;
+    struct mk_member *m = q->m;
+    uint64_t id = q->id;
+
+    if (q->is_local) {
+        query_answer_driver(g, q, outcome);
+        return;
+    }
+    query_free(g, q);
+    query_answer_to(x, m, id, outcome);
 }
 
 static void query_fail(struct mk_group *g, struct query *q, int err, const char *text)
@@ -122,17 +175,24 @@ static void query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_
     mk_buf_done(&answer);
 }
 
+/* The surface that a query for the newest commit names; NULL: it is another query. */
+static const struct mk_surface *query_newest_surface(struct mk_group *g, struct mk_id *ret_id,
+                                                     struct mk_bytes query)
+{
+    const size_t prefix = sizeof MK_QUERY_NEWEST - 1;
+
+    if (query.n != prefix + sizeof ret_id->b || memcmp(query.p, MK_QUERY_NEWEST, prefix) != 0)
+        return NULL;
+    memcpy(ret_id->b, query.p + prefix, sizeof ret_id->b);
+    return mk_surfaces_find(mk_state_surfaces(g->st), ret_id);
+}
+
 /* false: it is a query for the machine. */
 static bool query_newest(struct mk_group *g, struct mk_bytes query, struct mk_buf *outcome)
 {
-    const size_t prefix = sizeof MK_QUERY_NEWEST - 1;
-    const struct mk_surface *s;
     struct mk_commit_ref last;
+    const struct mk_surface *s = query_newest_surface(g, &last.surface, query);
 
-    if (query.n != prefix + sizeof last.surface.b || memcmp(query.p, MK_QUERY_NEWEST, prefix) != 0)
-        return false;
-    memcpy(last.surface.b, query.p + prefix, sizeof last.surface.b);
-    s = mk_surfaces_find(mk_state_surfaces(g->st), &last.surface);
     if (s == NULL)
         return false;
     last.index = s->index;
@@ -141,11 +201,202 @@ static bool query_newest(struct mk_group *g, struct mk_bytes query, struct mk_bu
     return true;
 }
 
+static bool query_asks_index(const struct mk_group *g, const struct query *q)
+{
+    return q->m != NULL && q->read != MK_READ_WEAK && mk_pacing_hooks(g) != NULL &&
+           mk_bytes_eq(MK_BYTES(q->p, q->n), mk_str_bytes(QUERY_INDEX));
+}
+
+/* The follower would otherwise learn of that commit some milliseconds later. */
+static void query_index(struct mk_group *g, const struct query *q, struct mk_buf *outcome)
+{
+    uint8_t bytes[16];
+    struct mk_buf index = {.p = bytes, .cap = sizeof bytes};
+
+    mk_drive_tell_commit(g, q->m);
+    mk_group_wake(g);
+    mk_put_varint(&index, q->index);
+    mk_outcome_put(outcome, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&index));
+}
+
+/* --- paced queries ---------------------------------------------------------------------------- */
+
+static void query_evaluate_for(struct mk_group *g, const struct mk_peer *sender,
+                               struct mk_bytes query, struct mk_buf *outcome)
+{
+    const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
+
+    hooks->set_sender(mk_pacing_machine(g), sender);
+    query_evaluate(g, query, outcome);
+    hooks->set_sender(mk_pacing_machine(g), NULL);
+}
+
+static bool query_is_kept(const struct mk_group *g, uint64_t id, const struct mk_paced *q)
+{
+    const struct mk_kept_outcome *k = &g->query.kept;
+
+    return k->outcome.n > 0 && k->id == id && k->arguments == q->by_arguments &&
+           mk_peer_eq(&k->sender, &q->sender);
+}
+
+static void query_run_begun(struct mk_group *g, struct query *q)
+{
+    const uint64_t began_ns = mk_clock(g->env);
+    struct mk_kept_outcome *k = &g->query.kept;
+    struct mk_buf b = {0};
+
+    mk_stances_shown(g, mk_state_index(g->st));
+    query_evaluate_for(g, q->has_sender ? &q->paced.sender : NULL, MK_BYTES(q->p, q->n), &b);
+    if (mk_pacing_end(g, &q->paced, began_ns) && q->x != NULL) {
+        *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};
+        mk_buf_clear(&k->outcome);
+        mk_buf_put(&k->outcome, b.p, b.n);
+    }
+    query_answer(g, q, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request)
+{
+    struct mk_group *g = x->g;
+    const struct mk_paced paced = mk_pacing_describe(mk_link_peer(x->conv->link), request->query);
+    struct mk_fault why;
+
+    if (query_is_kept(g, request->id, &paced)) {
+        mk_exec_plain(x, request->id, 1, mk_buf_bytes(&g->query.kept.outcome));
+        return true;
+    }
+    if ((request->read & MK_READ_NO_RUN) == 0)
+        return false;
+    mk_fault(&why, 0, MK_QUERY_LOST_TEXT " %.16s", MK_HEX(mk_net_self(g->net)));
+    mk_exec_error(x, request->id, 1, MK_EREFUSED, why.text);
+    return true;
+}
+
+static void query_say_begun(struct mk_group *g, const struct query *q)
+{
+    uint8_t bytes[16];
+    struct mk_buf step = {.p = bytes, .cap = sizeof bytes}, b = {0};
+
+    if (q->x == NULL || q->x->conv == NULL ||
+        !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES))
+        return;
+    mk_put_varint(&step, mk_pacing_hooks(g)->deadline_ms(mk_pacing_machine(g)));
+    mk_buf_put_u8(&step, mk_pacing_was_quick(g, &q->paced));
+    mk_outcome_put(&b, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&step));
+    mk_exec_plain(q->x, q->id, MK_EXEC_STEP_BEGUN, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+/* A client asks again, and soon another member. The driver has no other, so its query waits. */
+static void query_put_off(struct mk_group *g, struct query *q, uint64_t rest_ns)
+{
+    struct mk_fault why;
+
+    mk_fault(&why, 0, "busy: this query has been slow, so it is paused; try again in %llu s",
+             (unsigned long long)((rest_ns + MK_S - 1) / MK_S));
+    if (q->is_local)
+        mk_group_wake(g);
+    else
+        query_fail(g, q, MK_EFULL, why.text);
+}
+
+/* The first query of the next lane, which then goes to the back. */
+static struct query *query_take_ready(struct mk_group *g)
+{
+    struct mk_list *first = mk_list_pop(&g->query.lanes);
+    struct mk_query_lane *lane = mk_container_of(first, struct mk_query_lane, node);
+    struct query *q = mk_container_of(lane->queries.next, struct query, in_lane);
+
+    mk_list_add_tail(&g->query.lanes, &lane->node);
+    query_leave_lane(g, q);
+    return q;
+}
+
+/* Announces the next query. It runs in the loop's next turn, when the announcement has left. */
+static void query_begin_next(struct mk_group *g)
+{
+    const uint64_t now = mk_now(g->env);
+    const uint64_t next_ns = mk_group_withholds(g) ? now + QUERY_WITHHELD_NS : mk_pacing_next_ns(g);
+
+    while (next_ns <= now && g->query.begun == NULL && !mk_list_empty(&g->query.lanes)) {
+        struct query *q = query_take_ready(g);
+        const uint64_t rest_ns = mk_pacing_rest_ns(g, &q->paced);
+
+        if (rest_ns > 0) {
+            query_put_off(g, q, rest_ns);
+            continue;
+        }
+        if (query_is_kept(g, q->id, &q->paced)) /* a new client counts its ids from 1 again */
+            mk_buf_clear(&g->query.kept.outcome);
+        q->where = BEGUN;
+        g->query.begun = q;
+        mk_pacing_begin(g);
+        query_say_begun(g, q);
+    }
+    if (g->query.begun != NULL || !mk_list_empty(&g->query.lanes))
+        mk_timer_start(g->env, &g->query.timer, mk_max(now, next_ns));
+}
+
+/* The state may have changed since the query was announced. */
+static bool query_may_run(struct mk_group *g, const struct query *q)
+{
+    return !mk_group_withholds(g) && q->index <= mk_state_index(g->st) &&
+           (q->is_local || g->life.state != MK_GROUP_DAMAGED);
+}
+
+static void query_timer_cb(struct mk_timer *t)
+{
+    struct mk_group *g = mk_container_of(t, struct mk_group, query.timer);
+    struct query *q = g->query.begun;
+
+    if (g->life.state == MK_GROUP_FAILED)
+        return;
+    if (q != NULL && query_may_run(g, q)) {
+        query_run_begun(g, q);
+    } else if (q != NULL && q->is_local) {
+        g->query.begun = NULL;
+        q->where = WAITS;
+        mk_group_wake(g);
+    } else if (q != NULL) {
+        query_fail(g, q, MK_ENOTLEADER, "this member cannot show its state at present");
+    }
+    query_begin_next(g);
+}
+
+static void query_make_ready(struct mk_group *g, struct query *q)
+{
+    struct mk_query_lane *lane = query_lane(g, q);
+    /* The first query after a pause may be slow again. */
+    const bool goes_first =
+        mk_pacing_next_ns(g) > mk_now(g->env) && mk_pacing_was_quick(g, &q->paced);
+
+    if (lane->n++ == 0) {
+        mk_list_init(&lane->queries);
+        mk_list_add_tail(goes_first ? g->query.lanes.next : &g->query.lanes, &lane->node);
+    }
+    mk_list_add_tail(&lane->queries, &q->in_lane);
+    q->where = READY;
+    /* Nothing may be answered here, since the caller may be going through the list of all. */
+    if (!g->query.timer.armed)
+        mk_timer_start(g->env, &g->query.timer, mk_now(g->env));
+}
+
+/* --- running ---------------------------------------------------------------------------------- */
+
 static void query_run(struct mk_group *g, struct query *q)
 {
     struct mk_buf b = {0};
 
-    if (!query_newest(g, MK_BYTES(q->p, q->n), &b))
+    if (q->is_paced) {
+        query_make_ready(g, q);
+        return;
+    }
+    if (mk_group_withholds(g) && !query_asks_index(g, q))
+        return; /* it stays APPLYING */
+    if (query_asks_index(g, q))
+        query_index(g, q, &b);
+    else if (!query_newest(g, MK_BYTES(q->p, q->n), &b))
         query_evaluate(g, MK_BYTES(q->p, q->n), &b);
     query_answer(g, q, mk_buf_bytes(&b));
     mk_buf_done(&b);
@@ -161,7 +412,9 @@ static void query_forward(struct mk_group *g, struct query *q, struct mk_member 
     f->id = q->forward_id = mk_members_forward_id(g);
     f->query = (uint8_t)q->read;
     f->execute.sender = *mk_net_self(g->net);
-    f->execute.command = MK_BYTES(q->p, q->n);
+    q->asked = leader;
+    q->wants_index = q->is_paced && mk_link_speaks(leader->conv->link, MK_PROTOCOL_QUERIES);
+    f->execute.command = q->wants_index ? mk_str_bytes(QUERY_INDEX) : MK_BYTES(q->p, q->n);
     q->where = mk_member_send(leader, &msg) ? FORWARDED : WAITS;
 }
 
@@ -189,10 +442,12 @@ static void query_route(struct mk_group *g, struct query *q)
 {
     struct mk_member *leader = mk_member_leader(g);
 
-    if (q->where == ASKED)
+    if (q->where == ASKED || q->where == READY || q->where == BEGUN)
         return;
     q->where = WAITS;
-    if (mk_group_leads(g)) {
+    if (q->read == MK_READ_WEAK) {
+        query_run(g, q);
+    } else if (mk_group_leads(g)) {
         query_confirm(g, q);
     } else if (q->m != NULL) {
         query_fail(g, q, MK_ENOTLEADER, "not the leader");
@@ -201,29 +456,10 @@ static void query_route(struct mk_group *g, struct query *q)
     }
 }
 
-void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member *m, uint64_t id,
-                    enum mk_read read, struct mk_bytes query)
+static struct query *query_new(struct mk_group *g, enum mk_read read, struct mk_bytes query)
 {
-    struct mk_buf b = {0};
-    struct query *q;
+    struct query *q = mk_alloc(sizeof *q + query.n);
 
-    if (read == MK_READ_WEAK && x != NULL && g->restored.listens)
-        read = MK_READ_LINEAR; /* nothing is applied yet, and the log may be outdated */
-    if (read == MK_READ_WEAK || g->query.n >= QUERIES_MAX) {
-        if (g->life.state == MK_GROUP_DAMAGED)
-            mk_outcome_plain(&b, MK_ENOTLEADER, g->mend.damage);
-        else if (read != MK_READ_WEAK)
-            mk_outcome_plain(&b, MK_EFULL, "too many reads in flight here");
-        else
-            query_evaluate(g, query, &b);
-        query_answer_to(x, m, id, mk_buf_bytes(&b));
-        mk_buf_done(&b);
-        return;
-    }
-    q = mk_alloc(sizeof *q + query.n);
-    q->x = x;
-    q->m = m;
-    q->id = id;
     q->read = read;
     q->since_ns = mk_now(g->env);
     q->n = query.n;
@@ -231,9 +467,68 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
         q->p[i] = query.p[i];
     mk_list_add_tail(&g->query.all, &q->node);
     g->query.n++;
+    return q;
+}
+
+/* sender is the peer of the link. A member that forwards a query does not speak for its client. */
+static void query_pace(struct mk_group *g, struct query *q, const struct mk_peer *sender)
+{
+    const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
+    const struct mk_bytes query = MK_BYTES(q->p, q->n);
+    struct mk_id surface;
+
+    q->is_paced = hooks != NULL && !query_asks_index(g, q) &&
+                  (q->read == MK_READ_WEAK || query_newest_surface(g, &surface, query) == NULL);
+    if (q->is_paced) {
+        q->has_sender = q->m == NULL || q->read == MK_READ_WEAK;
+        q->paced = mk_pacing_describe(sender, query);
+    }
+    query_route(g, q);
+}
+
+void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member *m, uint64_t id,
+                    enum mk_read read, struct mk_bytes query)
+{
+    struct mk_buf b = {0};
+    struct query *q;
+    bool at_once;
+
+    if (read == MK_READ_WEAK && x != NULL && g->restored.listens)
+        read = MK_READ_LINEAR; /* nothing is applied yet, and the log may be outdated */
+    at_once =
+        read == MK_READ_WEAK && (mk_pacing_hooks(g) == NULL || g->life.state == MK_GROUP_DAMAGED);
+    if (at_once || g->query.n >= QUERIES_MAX) {
+        if (g->life.state == MK_GROUP_DAMAGED)
+            mk_outcome_plain(&b, MK_ENOTLEADER, g->mend.damage);
+        else if (!at_once)
+            mk_outcome_plain(&b, MK_EFULL, "too many reads in flight here");
+        else
+            query_evaluate(g, query, &b);
+        query_answer_to(x, m, id, mk_buf_bytes(&b));
+        mk_buf_done(&b);
+        return;
+    }
+    q = query_new(g, read, query);
+    q->x = x;
+    q->m = m;
+    q->id = id;
     if (x != NULL)
         x->n_waiting++;
-    query_route(g, q);
+    query_pace(g, q, x != NULL ? mk_link_peer(x->conv->link) : &m->peer);
+}
+
+int mk_group_query(struct mk_group *g, struct mk_ask *x, struct mk_bytes query)
+{
+    struct query *q;
+
+    MK_ASSERT(mk_pacing_hooks(g) != NULL);
+    if (g->life.state == MK_GROUP_FAILED)
+        return MK_ECLOSED;
+    x->impl = q = query_new(g, MK_READ_WEAK, query);
+    q->ask = x;
+    q->is_local = true;
+    query_pace(g, q, mk_net_self(g->net));
+    return 0;
 }
 
 int mk_group_ask(struct mk_group *g, struct mk_ask *x, const struct mk_peer *member,
@@ -252,6 +547,7 @@ int mk_group_ask(struct mk_group *g, struct mk_ask *x, const struct mk_peer *mem
         return MK_EUNREACHABLE;
     x->impl = q = mk_alloc(sizeof *q);
     q->ask = x;
+    q->asked = m;
     q->where = ASKED;
     q->forward_id = msg.u.forward.id;
     q->since_ns = mk_now(g->env);
@@ -295,12 +591,23 @@ void mk_query_applied(struct mk_group *g)
     }
 }
 
-void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome *outcome)
+static void query_await_index(struct mk_group *g, struct query *q, struct mk_bytes answer)
 {
+    struct mk_reader in = {answer.p, answer.n};
+
+    q->index = mk_read_varint(&in);
+    q->where = in.failed ? WAITS : APPLYING;
+    if (q->where == APPLYING && q->index <= mk_state_index(g->st))
+        query_run(g, q);
+}
+
+void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_outcome *outcome)
+{
+    struct mk_group *g = from->g;
     struct mk_buf b = {0};
 
     mk_list_each_of (struct query, q, &g->query.all, node) {
-        if ((q->where != FORWARDED && q->where != ASKED) || q->forward_id != id)
+        if ((q->where != FORWARDED && q->where != ASKED) || q->forward_id != id || q->asked != from)
             continue;
         if (q->where == ASKED) {
             query_end_ask(g, q, (int)(0u - outcome->status), outcome->answer);
@@ -308,6 +615,10 @@ void mk_query_forwarded(struct mk_group *g, uint64_t id, const struct mk_outcome
         }
         if (outcome->status == (uint32_t)-MK_ENOTLEADER) {
             q->where = WAITS;
+            break;
+        }
+        if (q->wants_index && outcome->status == 0) {
+            query_await_index(g, q, outcome->answer);
             break;
         }
         mk_encode(&b, &mk_outcome_type, outcome);
@@ -323,6 +634,14 @@ void mk_query_role_changed(struct mk_group *g)
         query_route(g, q);
 }
 
+static const char *query_why(const struct mk_group *g, const struct query *q, const char *otherwise)
+{
+    if (mk_group_withholds(g))
+        return "the members have not yet agreed on the result of a slow or failed rule";
+    return q->where == READY || q->where == BEGUN ? "busy: it waits behind slow queries"
+                                                  : otherwise;
+}
+
 void mk_query_turn(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env);
@@ -334,8 +653,9 @@ void mk_query_turn(struct mk_group *g)
     g->query.due_ns = now + QUERY_RETRY_NS;
     mk_group_why(g, why);
     mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (now >= q->since_ns + QUERY_LIFE_NS && !mk_exec_in_time(g, q->since_ns))
-            query_fail(g, q, MK_ETIMEDOUT, why);
+        if (now >= q->since_ns + QUERY_LIFE_NS && !mk_exec_in_time(g, q->since_ns) &&
+            !q->is_local && q->where != BEGUN)
+            query_fail(g, q, MK_ETIMEDOUT, query_why(g, q, why));
         else if (q->where == WAITS)
             query_route(g, q);
     }
@@ -343,7 +663,7 @@ void mk_query_turn(struct mk_group *g)
         if (now < q->since_ns + QUERY_RETRY_NS)
             break;
         if (q->x != NULL)
-            mk_exec_say(q->x, q->id, said++, why, mk_exec_in_time(g, q->since_ns));
+            mk_exec_say(q->x, q->id, said++, query_why(g, q, why), mk_exec_in_time(g, q->since_ns));
     }
 }
 
@@ -352,8 +672,10 @@ uint64_t mk_query_deadline(const struct mk_group *g)
     return mk_list_empty(&g->query.all) ? UINT64_MAX : g->query.due_ns;
 }
 
-void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const struct mk_member *m)
+void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, struct mk_member *m)
 {
+    if (m != NULL)
+        mk_pacing_member_down(m);
     mk_list_each_of (struct query, q, &g->query.all, node) {
         if (q->where != ASKED && q->x == x && q->m == m)
             query_free(g, q);
@@ -363,10 +685,19 @@ void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, const str
 void mk_query_init(struct mk_group *g)
 {
     mk_list_init(&g->query.all);
+    mk_list_init(&g->query.lanes);
+    g->query.timer.cb = query_timer_cb;
 }
 
 void mk_query_close(struct mk_group *g)
 {
-    mk_list_each_of (struct query, q, &g->query.all, node)
-        query_free(g, q);
+    mk_list_each_of (struct query, q, &g->query.all, node) {
+        if (q->is_local)
+            query_fail(g, q, MK_ECANCELED, "the member is stopping or starting over");
+        else
+            query_free(g, q);
+    }
+    mk_timer_stop(&g->query.timer);
+    mk_buf_done(&g->query.kept.outcome);
+    mk_pacing_close(g);
 }

@@ -6,6 +6,7 @@
 #include "group/certificates/results.h"
 #include "group/leader/leader_checks.h"
 #include "group/requests/ask.h"
+#include "group/requests/pacing.h"
 #include "group/signed.h"
 #include "group/roster/carry.h"
 #include "group/roster/handover.h"
@@ -38,7 +39,7 @@ static void dispatch_forwarded_in(struct mk_member *m, const struct mk_forward *
 static void dispatch_answer_in(struct mk_member *m, const struct mk_forwarded *f)
 {
     mk_pending_forwarded(m->g, m, f->id, &f->outcome);
-    mk_query_forwarded(m->g, f->id, &f->outcome);
+    mk_query_forwarded(m, f->id, &f->outcome);
     mk_mend_answered(m->g, f->id, &f->outcome);
 }
 
@@ -80,6 +81,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Carried:
         mk_carry_received(m, &msg->u.carried);
+        break;
+    case mk_member_message_Querying:
+        mk_pacing_received(m, msg->u.querying);
         break;
     case mk_member_message_Raft:
         mk_drive_received(g, m, msg->u.raft);

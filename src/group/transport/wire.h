@@ -225,6 +225,7 @@ MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
     F(S, Code, 37, mk_wire_code, code)                    \
     F(S, SeatIsFree, 38, mk_bool, seat_is_free)           \
     F(S, Carried, 39, mk_carried, carried)                \
+    F(S, Querying, 40, mk_bool, querying)                 \
     F(S, Ballot, 41, mk_skip_ballot, ballot)              \
     F(S, Stance, 42, mk_run_stance, stance)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)

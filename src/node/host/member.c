@@ -3,6 +3,7 @@
 #include "group/requests/ask.h"
 #include "node/node.h"
 
+#include <internal/queries.h>
 #include <mosaik/redeploy.h>
 #include <mosaik/text.h>
 
@@ -16,6 +17,11 @@ int mk_host_ask(struct mk_host *h, struct mk_ask *x, const struct mk_peer *membe
                 struct mk_bytes query)
 {
     return h->group != NULL ? mk_group_ask(h->group, x, member, query) : MK_EUNREACHABLE;
+}
+
+int mk_host_query(struct mk_host *h, struct mk_ask *x, struct mk_bytes query)
+{
+    return h->group != NULL ? mk_group_query(h->group, x, query) : MK_ECLOSED;
 }
 
 const struct mk_bytes *mk_network_tickets(const struct mk_network *n, size_t *ret_n)

@@ -87,6 +87,17 @@ impl<C: Value> Context<C> {
         if rule.kind == sys::COMMAND { rule.sender.into() } else { PeerId::ZERO }
     }
 
+    /// Who sent the command or the query. Any other rule fails if it calls this.
+    ///
+    /// A query that a member of release 0.4 or earlier passed on has no known sender. It is then
+    /// refused, whatever the rule returns.
+    pub fn caller(&self) -> PeerId {
+        let mut key = [0; 32];
+        // SAFETY: raw is the running rule, and there is room for a key.
+        unsafe { sys::mkf_rule_caller(self.raw, key.as_mut_ptr()) };
+        key.into()
+    }
+
     /// Whether the sender is on the committee, as a driver is.
     pub fn is_from_member(&self) -> bool {
         self.rule().from_member

@@ -63,15 +63,26 @@ impl<C: Value> Test<C> {
         self.call(sys::COMMAND, index, self.peer(sender).bytes(), input)
     }
 
-    /// Runs a declared query.
+    /// Runs a declared query, whose caller is `"client"`.
     #[track_caller]
     pub fn query<I: Value, A: Value>(
         &mut self,
+        rule: Query<C, I, A>,
+        input: I,
+    ) -> Result<A, Refusal> {
+        self.query_as("client", rule, input)
+    }
+
+    /// Runs a declared query for a sender.
+    #[track_caller]
+    pub fn query_as<I: Value, A: Value>(
+        &mut self,
+        sender: &str,
         _rule: Query<C, I, A>,
         input: I,
     ) -> Result<A, Refusal> {
         let index = must(self.service.declared().call::<I, A>(sys::QUERY));
-        self.call(sys::QUERY, index, PeerId::ZERO.bytes(), input)
+        self.call(sys::QUERY, index, self.peer(sender).bytes(), input)
     }
 
     /// Delivers an item of an observed stream as if it were certified.

@@ -136,6 +136,18 @@ fn a_revision_adds_a_command_and_a_map() {
 }
 
 #[test]
+fn a_query_knows_its_caller() {
+    #[derive(Serialize, Deserialize)]
+    struct Who;
+    fn who(cx: &Context, _: Who) -> Result<(PeerId, PeerId), Refusal> {
+        Ok((cx.caller(), cx.sender()))
+    }
+    let mut test = Test::new(shop().query(who), "");
+    assert_eq!(test.query_as("buyer", who, Who).unwrap(), (test.peer("buyer"), PeerId::ZERO));
+    assert_eq!(test.query(who, Who).unwrap().0, test.peer("client"));
+}
+
+#[test]
 fn a_composite_gets_each_source_with_its_member() {
     let shop = shop()
         .observe("supplier", LOG, |cx, member, line| log(cx, &format!("{member:.4} {line}")))

@@ -1,0 +1,24 @@
+/* queries.h - a state machine whose queries run an author's code, and so may be slow or crash.
+ *
+ * A member runs such a query for its own client, tells the client before it begins, and paces slow
+ * ones (group/requests/pacing.h). Each query must begin with a varint that selects its rule. */
+#ifndef INTERNAL_QUERIES_H
+#define INTERNAL_QUERIES_H
+
+#include <mosaik/ask.h>
+#include <mosaik/machine.h>
+
+/** mk_machine_ops.query_hooks. They are called on the innermost machine, so wrappers need none. */
+struct mk_query_hooks {
+    /** Names the sender of the queries that follow; borrowed until the next call. NULL: unknown. */
+    void (*set_sender)(struct mk_machine *m, const struct mk_peer *sender);
+    /** After how long a query is ended. */
+    uint32_t (*deadline_ms)(const struct mk_machine *m);
+};
+
+/** A driver's query (copied) to its own member, whose machine has these hooks. It waits for its
+ * turn without a time limit. After an error, the callback's answer is the error's text.
+ * mk_ask_cancel() applies. MK_ECLOSED: the member has stopped. */
+int mk_host_query(struct mk_host *h, struct mk_ask *x, struct mk_bytes query);
+
+#endif

@@ -1,0 +1,50 @@
+/* pacing.h - when a member may run a query of an author's (internal/queries.h).
+ *
+ * Such a query blocks the member, and nobody knows beforehand for how long. So:
+ *
+ *   pause   After a query that took d, none begins for d/4. Links and the log are served then.
+ *   rest    A query is slow from 100 ms on. It adds at least 4d to a debt that time pays off, and
+ *           makes its rule suspect. During that rest, a suspect rule is run only for a sender or
+ *           with arguments for which it has been quick. If such a run is slow too, the rule is
+ *           closed to these as well. So slow queries get a quarter of the time, after at most two
+ *           runs of each rule, and the other rules are still answered.
+ *   hold    Members tell each other while they run queries. One that then falls silent counts as
+ *           blocked. While blocked members cost the committee its quorum, nobody begins a query,
+ *           so writes wait for one deadline and not for several in a row. While one member is
+ *           blocked, suspect rules rest on the others.
+ *
+ * None of this is replicated, and safety does not depend on it. */
+#ifndef GROUP_PACING_H
+#define GROUP_PACING_H
+
+#include "group/group_int.h"
+
+#include <internal/queries.h>
+
+/** What pacing needs to know of one query. */
+struct mk_paced {
+    uint64_t rule; /* one bit */
+    uint64_t by_sender, by_arguments;
+    struct mk_peer sender;
+};
+
+/** NULL: the machine's queries are not paced. */
+const struct mk_query_hooks *mk_pacing_hooks(const struct mk_group *g);
+struct mk_machine *mk_pacing_machine(const struct mk_group *g); /* that the hooks take */
+struct mk_paced mk_pacing_describe(const struct mk_peer *sender, struct mk_bytes query);
+
+/** The time before which no query begins. */
+uint64_t mk_pacing_next_ns(const struct mk_group *g);
+/** For how much longer this query is not run here; 0: it may begin. */
+uint64_t mk_pacing_rest_ns(struct mk_group *g, const struct mk_paced *q);
+bool mk_pacing_was_quick(const struct mk_group *g, const struct mk_paced *q);
+/** A query will run in the next turn of the loop, after what is sent now has left. */
+void mk_pacing_begin(struct mk_group *g);
+/** It ran from began_ns until now. True: that was slow. */
+bool mk_pacing_end(struct mk_group *g, const struct mk_paced *q, uint64_t began_ns);
+
+void mk_pacing_received(struct mk_member *m, bool querying);
+void mk_pacing_member_down(struct mk_member *m);
+void mk_pacing_close(struct mk_group *g);
+
+#endif
