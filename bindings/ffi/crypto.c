@@ -98,7 +98,7 @@ int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proo
     struct mk_surface_spec spec = {MK_SURFACE_MAP, map};
     struct mk_arena arena = {0};
     struct mk_buf flat = {0};
-    struct mk_proof p;
+    struct mk_proof p = {0};
     const struct mk_head *head = &p.certificate.head;
     int rv;
 
