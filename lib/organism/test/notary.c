@@ -34,6 +34,8 @@ COA_STRUCT(permit, "Permit", PERMIT)
     F(S, permit, permit) \
     F(S, mk_blob, signature)
 COA_STRUCT(present, "Present", PRESENT)
+#define RECEIPT(F, S) F(S, mk_peer, owner) F(S, opt_text, memo, .since = 1)
+COA_STRUCT(receipt, "Receipt", RECEIPT)
 
 #define PROVE(F, S)    \
     F(S, mk_text, key) \
@@ -78,10 +80,13 @@ static int notary_present(struct coa_context *c, const void *input)
 {
     const struct present *p = input;
     const struct mk_id digest = coa_digest(&permit_type, &p->permit);
+    const struct mk_id receipt =
+        coa_digest(&receipt_type, &(struct receipt){p->permit.owner, p->permit.memo});
     const bool valid =
         coa_verify(&p->permit.owner, c->deployment, &permit_type, &p->permit, p->signature);
 
     coa_append(c, HASHES, &digest);
+    coa_append(c, HASHES, &receipt);
     coa_append(c, VERDICTS, &valid);
     return 0;
 }

@@ -3,7 +3,7 @@ from dataclasses import dataclass
 from typing import Annotated, Optional, Union
 
 from coalition import crypto
-from coalition.organism import Id, Map, Organism, Peer, Refusal, Stream, command, i128, u64
+from coalition.organism import Id, Map, Organism, Peer, Refusal, Since, Stream, command, i128, u64
 
 
 @dataclass(frozen=True)
@@ -27,6 +27,12 @@ class Permit:
     amounts: tuple[i128, ...]
     uses: Union[Always, Once]
     memo: Optional[str]
+
+
+@dataclass(frozen=True)
+class Receipt:
+    owner: Peer
+    memo: Annotated[Optional[str], Since(1)] = None
 
 
 @dataclass(frozen=True)
@@ -58,6 +64,7 @@ class Notary(Organism):
     @command
     def present(self, permit: Permit, signature: bytes) -> None:
         self.hashes.append(crypto.digest(permit).hex())
+        self.hashes.append(crypto.digest(Receipt(permit.owner, permit.memo)).hex())
         self.verdicts.append(crypto.verify(permit.owner, self.deployment, permit, signature))
 
     @command

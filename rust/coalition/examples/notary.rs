@@ -63,9 +63,18 @@ struct Present {
     signature: Vec<u8>,
 }
 
+/// While `memo` is `None`, its digest is the one that it had without that field.
+#[derive(Serialize, Deserialize)]
+struct Receipt {
+    owner: PeerId,
+    #[serde(rename = "memo@1")]
+    memo: Option<String>,
+}
+
 fn present(cx: &mut Context<Content>, p: Present) -> Result<(), Refusal> {
     let valid = crypto::verify(p.permit.owner, cx.deployment(), &p.permit, &p.signature);
     cx.append(HASHES, &crypto::digest(&p.permit));
+    cx.append(HASHES, &crypto::digest(&Receipt { owner: p.permit.owner, memo: p.permit.memo }));
     cx.append(VERDICTS, &valid);
     Ok(())
 }
