@@ -18,6 +18,7 @@ unit_tests = {
   'store_crash': ['store_bed.c'],
   'store_damage': ['store_bed.c'],
   'store_snapshots': ['store_bed.c'],
+  'skips': [],
   'state': [],
   'description': [],
   'later_surfaces': [],
