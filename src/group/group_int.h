@@ -114,6 +114,7 @@ struct mk_member {
     uint64_t report_ns;
     uint8_t stance; /* stances.c: enum mk_stance_kind; ASKS: it has not replied */
     uint64_t stance_ns;
+    unsigned unanswered;              /* questions since then */
     uint64_t ballot_ns;               /* doubts.c: no other ballot of it is logged before */
     struct mk_tracked_write *tracked; /* censorship.c: a write that it finds overdue, or NULL */
     struct mk_peer complains_of;

@@ -462,9 +462,9 @@ struct mk_bypass_part {
 
 /** Bringing the log to rest before a roster change. */
 struct mk_settle_part {
-    uint64_t until_ns; /* commands wait until then */
-    uint64_t check;    /* the index of the Check that was proposed for it */
-    uint64_t last;     /* the end of the log when a Propose was allowed */
+    uint64_t until_ns, span_ns; /* commands wait until then, and for so long */
+    uint64_t check;             /* the index of the Check that was proposed for it */
+    uint64_t last;              /* the end of the log when a Propose was allowed */
 };
 
 /** Seals, where a minority may lie. */

@@ -19,8 +19,7 @@ void mk_batch_add(struct mk_group *g, struct mk_blob *blob)
     struct extra *x;
 
     /* A log that cannot be sealed cannot be cut either, so it must not grow with time alone. */
-    if (blob->n > 1 && blob->p[1] == mk_logged_Advance &&
-        (mk_seals_stalled(g) || mk_settle_holds(g))) {
+    if (blob->n > 1 && blob->p[1] == mk_logged_Advance && mk_seals_stalled(g)) {
         mk_blob_unref(blob);
         return;
     }
@@ -47,7 +46,7 @@ static unsigned batch_gather(struct mk_group *g, struct mk_blob **blobs)
         struct extra *x = mk_container_of(at, struct extra, node);
 
         x->blob->p[0] |= MK_ENTRY_MARK;
-        if (mk_settle_permits(g, x->blob))
+        if (mk_settle_permits(g, x->blob, n))
             blobs[n++] = x->blob;
         else
             mk_blob_unref(x->blob);

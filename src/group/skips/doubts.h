@@ -111,9 +111,9 @@ bool mk_bypass_is_ready(const struct mk_group *g);
 /** As the leader: may a Propose be queued now? If not, the log is brought to rest, and the caller
  * asks again. */
 bool mk_settle_for_change(struct mk_group *g);
-/** Are commands and clock readings kept out of the log for that? */
+/** Are commands kept out of the log for that? */
 bool mk_settle_holds(const struct mk_group *g);
-/** May that queued entry be proposed? Not a Propose after which the log has moved. */
-bool mk_settle_permits(const struct mk_group *g, const struct mk_blob *entry);
+/** May that entry of the group's own be the nth of the next batch? If not, it is dropped. */
+bool mk_settle_permits(const struct mk_group *g, const struct mk_blob *entry, unsigned nth);
 
 #endif

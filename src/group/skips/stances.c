@@ -14,6 +14,7 @@
 #include "group/certificates/results.h"
 
 #define STANCES_SILENT_MS 3000u
+#define STANCES_SILENT_ASKS 10u /* also, since this member may have spent that time in a rule */
 
 /* --- showing the state ------------------------------------------------------------------------ */
 
@@ -114,6 +115,7 @@ void mk_stances_received(struct mk_member *m, const struct mk_run_stance *s)
     } else if (s->skips == asked->skips && s->index == asked->index && s->number == asked->number) {
         m->stance = s->kind;
         m->stance_ns = mk_now(g->env);
+        m->unanswered = 0;
         mk_group_wake(g);
     }
 }
@@ -131,8 +133,11 @@ void mk_stances_ask(struct mk_group *g, const struct mk_run_place *p)
         for (unsigned i = 0; i < g->members.n; i++) {
             g->members.v[i]->stance = MK_STANCE_ASKS;
             g->members.v[i]->stance_ns = x->asked_ns;
+            g->members.v[i]->unanswered = 0;
         }
     }
+    for (unsigned i = 0; i < g->members.n; i++)
+        g->members.v[i]->unanswered += g->members.v[i]->unanswered < STANCES_SILENT_ASKS;
     mk_member_send_all(g, &(struct mk_member_message){mk_member_message_Stance, .u.stance = s});
 }
 
@@ -150,7 +155,8 @@ struct mk_stance_count mk_stances_count(const struct mk_group *g)
 
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
-        const bool heard = mk_now(g->env) < m->stance_ns + silent_ns;
+        const bool heard =
+            mk_now(g->env) < m->stance_ns + silent_ns || m->unanswered < STANCES_SILENT_ASKS;
         const bool completed = m->stance == MK_STANCE_COMPLETED || m->stance == MK_STANCE_ANSWERED;
 
         if (i == g->members.self || !m->used || !m->in_roster)
