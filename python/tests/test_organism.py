@@ -347,6 +347,20 @@ class Rules(unittest.TestCase):
         client.total('a', 300)
         self.assertEqual(client.seen, {'a': f'300 {Replica.peer("east")}'})
 
+    def test_a_revision_adds_the_first_source_and_keeps_the_old_hashes(self):
+        class Next(Counter, type='counter', revision=2):
+            @observe('council', 'approved', since=2)
+            def approved(self, name: str) -> None:
+                self.totals[name] = 1
+        old, new = Replica(Counter), Replica(Next, revision=1)
+        for replica in old, new:
+            replica.client().add('a', 7)
+        self.assertEqual(old.state_hash(), new.state_hash())
+        self.assertRaisesRegex(Refusal, 'not observed at revision 1', new.client().approved, 'b')
+        new.upgrade()
+        new.client().approved('b')
+        self.assertEqual(new.client().totals, {'a': 7, 'b': 1})
+
     def test_a_gap_reaches_the_method_of_its_source(self):
         class Books(Organism):
             lost: Stream[str]

@@ -159,6 +159,21 @@ fn a_composite_gets_each_source_with_its_member() {
 }
 
 #[test]
+fn a_source_waits_for_its_revision_only_if_it_says_so() {
+    let shop = shop()
+        .revision(1)
+        .observe("supplier", LOG, |cx, _, line| log(cx, &line))
+        .observe("council", LOG, |cx, _, line| log(cx, &line))
+        .source_since(1);
+    let (mut test, member) = (Test::at_revision(shop, "", 0), UniqueId::from([1; 32]));
+    test.observe("supplier", LOG, member, "sent".into()).unwrap();
+    test.observe("council", LOG, member, "early".into()).unwrap_err();
+    test.upgrade();
+    test.observe("council", LOG, member, "approved".into()).unwrap();
+    assert_eq!(test.items(LOG), ["sent", "approved"]);
+}
+
+#[test]
 fn a_gap_names_its_source() {
     let shop = shop()
         .observe("supplier", LOG, |_, _, _| Ok(()))
