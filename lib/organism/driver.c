@@ -66,6 +66,22 @@ static void driver_sent(struct mk_exec *x, int status, const struct mk_outcome *
     driver_compare_failures(d, now_ns);
 }
 
+/* A driver does not act while its member is in doubt, so the committee has decided by now. */
+static void driver_log_upgrade(struct organism_driver *d)
+{
+    struct organism_machine *m = d->machine;
+
+    if (m->failed_revision > m->base.revision) {
+        mk_host_log(d->host, "the rule upgrade to revision %u failed: %s", m->failed_revision,
+                    m->upgrade_error.text);
+        mk_host_log(d->host,
+                    "revision %u stays in force; correct the program or the data, try it with "
+                    "`coalition check upgrade`, and restart the members one at a time",
+                    m->base.revision);
+    }
+    m->failed_revision = 0;
+}
+
 /* Machine time moves every second, so whatever is put off here needs no timer. */
 static void driver_changed(struct mk_driver *base)
 {
@@ -77,6 +93,7 @@ static void driver_changed(struct mk_driver *base)
         d->n_logged = d->machine->n_errors;
         d->log_ns = now_ns + LOG_GAP_NS;
     }
+    driver_log_upgrade(d);
     driver_compare_failures(d, now_ns);
     if (d->observer != NULL)
         d->observer->ops->changed(d->observer);

@@ -64,17 +64,34 @@ static void guard_report_death(struct mk_fault *ret, const struct organism_death
     mk_arena_done(&a);
 }
 
-int organism_guard_open(struct mk_fault *ret_previous, const struct coa_rule_limits *limits,
-                        const char *dir, const char *const *command, struct mk_fault *reterr)
+void organism_guard_set_limits(const struct coa_rule_limits *limits)
 {
     const uint64_t share_mib = (mk_guard_host_memory() >> 20) / GUARD_HOST_SHARE;
-    struct organism_death last;
 
     guard_limits = (struct coa_rule_limits){
         limits->time_ms != 0 ? limits->time_ms : GUARD_TIME_MS,
         limits->query_ms != 0 ? limits->query_ms : GUARD_QUERY_MS,
         limits->memory_mib != 0 ? limits->memory_mib
                                 : (uint32_t)mk_min(GUARD_MEMORY_MIB, share_mib)};
+}
+
+const char *organism_guard_describe(struct mk_arena *a, struct mk_guard_outcome death)
+{
+    return guard_describe(a, death.cause, death.signo, /* is_query= */ false);
+}
+
+int organism_guard_open_trial(void (*dies)(struct mk_guard_outcome why), struct mk_fault *reterr)
+{
+    organism_note_open_in_memory();
+    return mk_guard_start((const char *const[]){"", NULL}, dies, reterr);
+}
+
+int organism_guard_open(struct mk_fault *ret_previous, const struct coa_rule_limits *limits,
+                        const char *dir, const char *const *command, struct mk_fault *reterr)
+{
+    struct organism_death last;
+
+    organism_guard_set_limits(limits);
     if (organism_note_open(&last, dir, reterr) != 0)
         return MK_EIO;
     if (last.times > 0)

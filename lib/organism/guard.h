@@ -1,12 +1,15 @@
 /* guard.h - runs one of an author's rules under the node's limits, and says how it ended.
  *
- * Only `coalition node` turns the limits on. In coa_test_*, `check organism` and `replay`, a rule
- * runs as a plain call, and can end only by returning or by coa_halt(). The limits are local: they
- * make a member abandon a run, and only the committee can then skip it (internal/apply.h). */
+ * Only `node` and `check upgrade` turn the limits on. In coa_test_*, `check organism` and `replay`,
+ * a rule runs as a plain call, and can end only by returning or by coa_halt(). The limits are
+ * local: they make a member abandon a run, and only the committee can then skip it
+ * (internal/apply.h). */
 #ifndef ORGANISM_GUARD_H
 #define ORGANISM_GUARD_H
 
 #include "organism/run.h"
+
+#include <internal/guard.h>
 
 #define ORGANISM_OUT_OF_STACK "it overflowed the stack"
 #define ORGANISM_OUT_OF_MEMORY "it ran out of memory"
@@ -17,6 +20,12 @@ struct coa_rule_limits;
  * a restart executes. If a rule ended the previous process, *ret_previous says so. MK_EIO. */
 int organism_guard_open(struct mk_fault *ret_previous, const struct coa_rule_limits *limits,
                         const char *dir, const char *const *command, struct mk_fault *reterr);
+/** The same for a trial, which writes no file and does not restart. `dies` is called instead, in a
+ * signal handler or on another thread, and must end the process. */
+int organism_guard_open_trial(void (*dies)(struct mk_guard_outcome why), struct mk_fault *reterr);
+void organism_guard_set_limits(const struct coa_rule_limits *limits);
+/** Why a rule of an entry has ended its process. The text is static, or lent from a. */
+const char *organism_guard_describe(struct mk_arena *a, struct mk_guard_outcome death);
 /** Makes the next process forget what has gone wrong in this one. */
 void organism_guard_close(void);
 /** The time limit of a query. */

@@ -22,16 +22,20 @@
 
 /* --- running a rule --------------------------------------------------------------------------- */
 
-/* These rules run only once. To go on without one would leave the state unconverted for good. */
+/* A new committee has no earlier state with which it could go on. */
 static bool machine_must_succeed(const struct organism_run *r)
 {
-    return r->kind == ORGANISM_START || r->kind == ORGANISM_UPGRADE;
+    return r->machine->starting;
 }
 
 static const char *machine_describe(struct organism_run *r, const char *name)
 {
-    return mk_arena_printf(&r->arena, "the rule %s %s: %s", name,
-                           r->result == ORGANISM_HALTED ? "could not run here" : "failed", r->why);
+    const char *verb = r->result == ORGANISM_HALTED ? "could not run here" : "failed";
+
+    if (r->kind == ORGANISM_UPGRADE && !r->machine->in_test)
+        return mk_arena_printf(&r->arena, "the rule %s %s: %s (revision %u)", name, verb, r->why,
+                               r->context.revision);
+    return mk_arena_printf(&r->arena, "the rule %s %s: %s", name, verb, r->why);
 }
 
 static void machine_note_error(struct organism_run *r, struct mk_apply *a, const char *name)
@@ -55,6 +59,38 @@ static void machine_note_error(struct organism_run *r, struct mk_apply *a, const
                                  r->cause != NULL ? r->cause : "see the member's log");
 }
 
+static bool machine_guard(const struct organism_call *c, struct mk_apply *a,
+                          struct mk_attempt *attempt)
+{
+    struct organism_watch *w = c->run->machine->watch;
+    bool expensive;
+
+    if (w != NULL)
+        w->begins(w, c->name, attempt);
+    expensive = organism_guard_entry(c, &mk_apply_roster(a)->deployment, attempt);
+    if (w != NULL)
+        w->ended(w, c->run);
+    return expensive;
+}
+
+/* Whatever went wrong, the committee must not go on with unconverted state. So the member abandons
+ * the run, and the revision begins only if a quorum completes it. */
+static void machine_abandon_upgrade(struct organism_run *r)
+{
+    struct organism_machine *m = r->machine;
+
+    if (r->result != ORGANISM_HALTED) {
+        r->result = ORGANISM_FAILED;
+        r->halt_cause = MK_RUN_HALT;
+    }
+    m->failed_revision = r->context.revision;
+    mk_fault(&m->upgrade_error, 0, "%s", r->why);
+    if (m->in_test) {
+        m->n_errors++;
+        mk_fault(&m->error, 0, "%s", machine_describe(r, "upgrade"));
+    }
+}
+
 /* Neither the outcome nor its text may depend on the cause, which can differ between members. */
 static void machine_attempt(const struct organism_call *c, struct mk_apply *a)
 {
@@ -62,15 +98,19 @@ static void machine_attempt(const struct organism_call *c, struct mk_apply *a)
     struct mk_attempt attempt;
 
     if (mk_run_enter(a, c->name, &attempt)) {
-        const bool expensive = organism_guard_entry(c, &mk_apply_roster(a)->deployment, &attempt);
+        const bool expensive = machine_guard(c, a, &attempt);
 
-        if (r->result != ORGANISM_HALTED) {
+        if (r->kind == ORGANISM_UPGRADE && r->result != ORGANISM_OK) {
+            machine_abandon_upgrade(r);
+        } else if (r->result != ORGANISM_HALTED) {
             mk_run_leave(a, expensive);
             return;
         }
         if (!mk_run_abandon(a, r->halt_cause, organism_guard_entry_ms(r, &attempt),
-                            machine_describe(r, c->name)))
+                            machine_describe(r, c->name))) {
+            r->result = ORGANISM_HALTED;
             return;
+        }
     }
     r->result = ORGANISM_FAILED;
     r->skipped = true;
@@ -79,11 +119,11 @@ static void machine_attempt(const struct organism_call *c, struct mk_apply *a)
 
 static void machine_invoke(const struct organism_call *c, struct mk_apply *a)
 {
-    const struct organism_machine *m = c->run->machine;
+    const struct organism_run *r = c->run;
 
     if (a == NULL) {
         organism_guard_query(c);
-    } else if (m->in_test || m->watch != NULL || machine_must_succeed(c->run)) {
+    } else if (machine_must_succeed(r) || (r->machine->in_test && r->kind != ORGANISM_UPGRADE)) {
         mk_apply_name_rule(a, c->name);
         organism_guard_plain(c);
     } else {
@@ -101,16 +141,12 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         coa_refuse(&r->context, "halted: this member has stopped");
         return;
     }
-    if (r->machine->watch != NULL)
-        r->machine->watch->begins(r->machine->watch, name);
     if (rule != NULL)
         machine_invoke(&(struct organism_call){r, name, rule, input}, a);
     if (r->skipped)
         return;
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");
-    if (r->machine->watch != NULL)
-        r->machine->watch->ended(r->machine->watch, r);
     if (r->result == ORGANISM_REFUSED && machine_must_succeed(r))
         r->result = ORGANISM_FAILED;
     if (r->result == ORGANISM_FAILED || r->result == ORGANISM_HALTED)
@@ -144,6 +180,15 @@ static void machine_call(struct organism_run *r, struct mk_apply *a, uint64_t ta
         organism_run_shorten_answer(r, h);
 }
 
+static int machine_do_nothing(struct coa_context *c, const void *input)
+{
+    (void)c;
+    (void)input;
+    return 0;
+}
+
+/* Each Revise entry has a run, even if there is nothing to convert yet. A program that lacks the
+ * revision counts on that (state/revision.c). */
 static void machine_enter_revision(struct organism_machine *m, struct mk_apply *a,
                                    unsigned revision)
 {
@@ -156,7 +201,8 @@ static void machine_enter_revision(struct organism_machine *m, struct mk_apply *
     if (revision == 0)
         machine_run(&r, a, "start", o->start, NULL);
     else
-        machine_run(&r, a, "upgrade", o->upgrade, NULL);
+        machine_run(&r, a, "upgrade",
+                    m->started && o->upgrade != NULL ? o->upgrade : machine_do_nothing, NULL);
     mk_arena_done(&r.arena);
 }
 
@@ -166,9 +212,10 @@ static void machine_start(struct organism_machine *m, struct mk_apply *a)
 {
     if (m->started)
         return;
-    m->started = true;
+    m->started = m->starting = true;
     for (unsigned revision = 0; revision <= m->base.revision; revision++)
         machine_enter_revision(m, a, revision);
+    m->starting = false;
 }
 
 int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, unsigned source,
@@ -334,8 +381,7 @@ static uint64_t machine_waits_for(const struct mk_machine *base)
 
 static void machine_revised(struct mk_machine *base, struct mk_apply *a)
 {
-    if (organism_machine_of(base)->started)
-        machine_enter_revision(organism_machine_of(base), a, base->revision);
+    machine_enter_revision(organism_machine_of(base), a, base->revision);
 }
 
 /* --- snapshots, opening and closing ----------------------------------------------------------- */

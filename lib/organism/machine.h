@@ -7,11 +7,12 @@
 #include "organism/failures.h"
 #include "organism/timers.h"
 
+struct mk_attempt;
 struct organism_run;
 
-/** Sees each rule begin, and end before its changes are made. */
+/** Sees each run that could be skipped begin, and end before its changes are made. */
 struct organism_watch {
-    void (*begins)(struct organism_watch *w, const char *name);
+    void (*begins)(struct organism_watch *w, const char *name, struct mk_attempt *io_limits);
     void (*ended)(struct organism_watch *w, struct organism_run *r);
 };
 
@@ -34,7 +35,10 @@ struct organism_machine {
     uint64_t n_errors;     /* rules that failed or halted, including queries */
     struct mk_fault error; /* the last of them */
 
-    struct organism_watch *watch; /* of `check upgrade`; else NULL */
+    bool starting;                 /* `start` and a new committee's upgrades are running */
+    uint16_t failed_revision;      /* whose upgrade was abandoned last; 0: none, or it is logged */
+    struct mk_fault upgrade_error; /* why */
+    struct organism_watch *watch;  /* of `check upgrade`; else NULL */
 };
 
 static inline struct organism_machine *organism_machine_of(const struct mk_machine *m)

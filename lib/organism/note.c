@@ -124,6 +124,13 @@ int organism_note_open(struct organism_death *ret_last, const char *dir, struct 
     return rv;
 }
 
+void organism_note_open_in_memory(void)
+{
+    static struct note in_memory;
+
+    note = &in_memory;
+}
+
 /* The mapping stays, since the watchdog may still use it. */
 void organism_note_close(void)
 {

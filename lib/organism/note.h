@@ -27,6 +27,8 @@ struct organism_death {
 /** Maps the file in dir, whose lock the caller holds. *ret_last is how the previous process ended;
  * its `times` is 0 if no rule was involved. MK_EIO. */
 int organism_note_open(struct organism_death *ret_last, const char *dir, struct mk_fault *reterr);
+/** For a process that has no successor. */
+void organism_note_open_in_memory(void);
 /** Removes the file, and with it all that was noted. */
 void organism_note_close(void);
 

@@ -47,7 +47,7 @@ coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/node
   'operate/status_proposals.c')
 coalition_src += files('node/rotation_kind.c', 'operate/rotate_draft.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
-coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c')
+coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',
   'up/up_dir.c', 'up/up_lattices.c', 'up/up_lay_out.c', 'up/up_members.c', 'up/up_nodes.c',
   'up/up_operators.c', 'up/up_parts.c', 'up/up_seats.c', 'up/up_tickets.c')

@@ -368,6 +368,9 @@ struct mk_group_check {
 };
 /** The last one that was applied here since the start; false: none was. */
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret);
+/** Has the upgrade to the next revision failed with this program? The cause is static. */
+bool mk_group_failed_upgrade(const struct mk_group *g, uint16_t *ret_revision,
+                             const char **ret_cause);
 /** As mk_hosted_revise_first(). */
 void mk_group_revise_first(struct mk_group *g);
 

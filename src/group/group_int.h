@@ -460,6 +460,8 @@ bool mk_revise_due(const struct mk_group *g);
 bool mk_revise_holds_time(struct mk_group *g);
 uint64_t mk_revise_time_deadline(const struct mk_group *g);
 void mk_revise_propose(struct mk_group *g);
+/** A Revise entry was applied or refused. */
+void mk_revise_applied(struct mk_group *g);
 
 /* --- the rest -------------------------------------------------------------------------------- */
 

@@ -521,8 +521,9 @@ struct mk_overdue_part {
     struct mk_waiting *surfaces;
 };
 
-/** The delay of this member's first clock reading while a revision is pending. */
+/** A pending revision: its failed upgrade, and the delay of this member's first clock reading. */
 struct mk_revise_part {
+    uint16_t failed; /* the revision whose upgrade this process has abandoned; 0: none */
     bool holds_time;
     uint64_t held_since_ns; /* when it could first have proposed a reading */
 };

@@ -43,27 +43,73 @@ unsigned mk_revision_surfaces(const struct mk_machine *m)
     return n;
 }
 
+static void revision_set(struct mk_state *s, struct mk_machine *m, uint16_t revision)
+{
+    m->revision = revision;
+    s->surfaces.dormant = s->surfaces.n - mk_revision_surfaces(s->machine);
+}
+
+/* A build that lacks the revision can pass its entry if the upgrade is skipped. It may not have the
+ * votes yet, so it abandons the run once. If the run comes back, or this member has completed it
+ * before, the revision has begun. */
+static bool revision_passes_unknown(struct mk_state *s, const struct mk_machine *m, const char *why)
+{
+    struct mk_attempt attempt;
+
+    if (m == NULL || m->inner != NULL || !mk_state_skips_inputs(s) || s->level < MK_PROTOCOL_SKIPS)
+        return false;
+    mk_apply_begin(&s->apply, s, s->index, NULL);
+    if (!mk_run_enter(&s->apply, "upgrade", &attempt))
+        return true;
+    if (attempt.factor == 1 && !s->only_replays)
+        return mk_run_abandon(&s->apply, MK_RUN_HALT, 0, why);
+    mk_run_leave(&s->apply, /* expensive= */ false);
+    return false;
+}
+
+const struct mk_run_note *mk_state_abandoned_last(const struct mk_state *s)
+{
+    const struct mk_doubt *last = NULL;
+    const struct mk_run_note *note;
+
+    for (size_t i = 0; mk_state_doubt(s, i) != NULL; i++)
+        last = mk_state_doubt(s, i);
+    if (last == NULL || last->place.index != s->index || last->foreseen != 0)
+        return NULL;
+    note = mk_state_note(s, &last->place);
+    return note != NULL && note->abandoned ? note : NULL;
+}
+
 void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret)
 {
     struct mk_machine *m = revision_machine(s->machine, r->machine);
+    struct mk_fault unknown;
 
     ret->refused = s->level < MK_PROTOCOL_REVISIONS || mk_state_retired(s) ||
                    r->revision != (m != NULL ? m->revision : 0) + 1;
     if (ret->refused)
         return;
     if (m == NULL || r->revision > m->ops->revision) {
-        revision_unknown(&s->beyond, m, r);
-        ret->beyond = s->beyond.text;
+        revision_unknown(&unknown, m, r);
+        ret->refused = revision_passes_unknown(s, m, unknown.text);
+        if (!ret->refused) {
+            s->beyond = unknown;
+            ret->beyond = s->beyond.text;
+        }
         return;
     }
-    m->revision = r->revision;
-    s->surfaces.dormant = s->surfaces.n - mk_revision_surfaces(s->machine);
+    revision_set(s, m, r->revision);
     if (m->ops->revised == NULL)
         return;
     mk_apply_begin(&s->apply, s, s->index, NULL);
     m->ops->revised(m, &s->apply);
     mk_arena_done(&s->apply.arena);
     ret->changed = s->apply.changed;
+    ret->refused = mk_run_was_skipped(&s->apply);
+    if (ret->refused) {
+        MK_ASSERT(!s->apply.mutated);
+        revision_set(s, m, (uint16_t)(r->revision - 1));
+    }
 }
 
 void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)

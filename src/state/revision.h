@@ -8,7 +8,12 @@
 
 #include "state/state.h"
 
+struct mk_run_note;
+
+/** The entry is refused, and the revision stays, if the run of its `upgrade` is skipped. */
 void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret);
+/** How this member abandoned the last run of the last entry, while that is undecided; else NULL. */
+const struct mk_run_note *mk_state_abandoned_last(const struct mk_state *s);
 /** How many of the machine's surfaces exist at its present revision. */
 unsigned mk_revision_surfaces(const struct mk_machine *m);
 

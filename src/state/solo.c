@@ -20,7 +20,7 @@ static void solo_apply(struct mk_solo *s, struct mk_logged e)
     mk_encode(&entry, &mk_logged_type, &e);
     mk_state_apply(s->state, mk_state_index(s->state) + 1, mk_buf_bytes(&entry), &applied);
     mk_buf_done(&entry);
-    MK_ASSERT(!applied.refused);
+    MK_ASSERT(!applied.refused || e.tag == mk_logged_Revise); /* its upgrade may be skipped */
 }
 
 struct mk_solo *mk_solo_new(struct mk_machine *m, const struct mk_key *member,

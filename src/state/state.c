@@ -42,6 +42,7 @@ struct mk_state *mk_state_new(const struct mk_state_options *o)
     mk_sessions_init(&s->sessions, o->seed);
     mk_writes_init(s);
     s->retain = o->retain;
+    s->only_replays = o->only_replays;
     mk_surfaces_init(&s->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
     s->surfaces.dormant = ops->n_surfaces - mk_revision_surfaces(s->machine);
     mk_surfaces_retain(&s->surfaces, &s->retain, &s->time_ms);

@@ -58,6 +58,7 @@ struct mk_state {
     struct mk_fault beyond;        /* what mk_applied.beyond points to */
     bool halted, wants_compaction; /* requests.c */
     char rule[MK_RULE_NAME_MAX];   /* likewise */
+    bool only_replays;
     uint64_t time_ms;
     struct mk_retention retain;
     uint64_t last_ms[MK_ROSTER_MAX]; /* in roster order */

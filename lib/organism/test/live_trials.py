@@ -45,9 +45,9 @@ def check_report(folder, target):
 def check_failures(folder, target):
     assert fails(folder, target, '2 strict', 'it refused: name 3 is empty') == [1]
     assert fails(folder, target, '2 fail', 'it has a bug') == [1, 2]
-    assert fails(folder, target, '1 loop', 'did not end', '--timeout', '1s') == [1]
-    assert fails(folder, target, '1 crash', 'it ended the process') == [1]
-    assert fails(folder, target, '1 large', 'the changes have over') == [1]
+    assert fails(folder, target, '1 loop', 'exceeded the time limit', '--timeout', '1s') == [1]
+    assert fails(folder, target, '1 crash', 'it crashed') == [1]
+    assert fails(folder, target, '1 large', 'the changes have over', '--timeout', 600) == [1]
 
 
 def trials(folder):

@@ -317,7 +317,7 @@ static int rules_fail(struct coa_context *c, const void *input)
     return coa_fail(c, "a bug");
 }
 
-static void test_nothing_runs_after_a_failed_upgrade(void **state)
+static void test_a_failed_upgrade_leaves_the_old_revision(void **state)
 {
     struct coa_organism broken = organism;
     struct coa_test *t;
@@ -325,8 +325,29 @@ static void test_nothing_runs_after_a_failed_upgrade(void **state)
     (void)state;
     broken.upgrade = rules_fail;
     t = rules_open(&broken, 0);
-    t->machine->in_test = false;
     assert_int_equal(coa_test_upgrade(t, &fault), MK_EINVALID);
+    assert_string_equal(fault.text, "the rule upgrade failed: a bug");
+    assert_int_equal(coa_test_state(t)->revision, 0);
+    broken.upgrade = organism.upgrade;
+    assert_int_equal(coa_test_upgrade(t, &fault), 0);
+    rules_expect_events(t, 1000, "start upgrade");
+    coa_test_close(t);
+}
+
+static void test_nothing_runs_after_a_failed_upgrade_of_a_new_committee(void **state)
+{
+    struct coa_organism broken = organism;
+    const struct coa_service *service;
+    struct coa_test *t;
+
+    (void)state;
+    broken.upgrade = rules_fail;
+    assert_int_equal(coa_organism_define(&service, &broken, &fault), 0);
+    t = organism_test_new(organism_of(service), NULL);
+    t->owned = service;
+    t->machine->in_test = false;
+    assert_int_equal(coa_test_upgrade(t, &fault), 0);
+    assert_int_equal(coa_test_advance(t, COA_TEST_START_MS, &fault), MK_EINVALID);
     assert_int_equal(rules_send(t, STORE, 1), MK_EREFUSED);
     assert_true(mk_fault_is(&fault, "halted"));
     coa_test_close(t);
@@ -404,7 +425,8 @@ int main(void)
         cmocka_unit_test(test_a_new_build_behaves_like_the_old_one_until_the_upgrade),
         cmocka_unit_test(test_commands_and_queries_know_their_caller),
         cmocka_unit_test(test_start_comes_before_commands_and_upgrades),
-        cmocka_unit_test(test_nothing_runs_after_a_failed_upgrade),
+        cmocka_unit_test(test_a_failed_upgrade_leaves_the_old_revision),
+        cmocka_unit_test(test_nothing_runs_after_a_failed_upgrade_of_a_new_committee),
         cmocka_unit_test(test_clients_cannot_send_reserved_commands),
         cmocka_unit_test(test_damaged_snapshots_are_refused_or_load),
         cmocka_unit_test(test_wrong_definitions_are_explained),

@@ -17,15 +17,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define UPGRADE_LOOK_MS 100
-#define UPGRADE_PROGRESS_NS (3 * MK_S)
+#define UPGRADE_PROGRESS_MS 3000
 #define UPGRADE_VALUE_SHOWN 120u
-#define UPGRADE_MS_DEFAULT 10000u
 
 struct upgrade_check {
     struct upgrade_trial trial;
     const char *store_key;
-    uint32_t timeout_ms;
     struct mk_buf lines; /* from the child */
     struct mk_arena arena;
 };
@@ -42,28 +39,22 @@ static void upgrade_print_progress(const struct upgrade_progress *p, uint64_t se
                  p->component, (uint64_t)p->rules, seconds);
 }
 
-/* Reads until the child closes the pipe. False: a rule ran out of time first. */
-static bool upgrade_collect(struct upgrade_check *c, int fd)
+/* Reads until the child closes the pipe. */
+static void upgrade_collect(struct upgrade_check *c, int fd)
 {
     const uint64_t began_ns = mk_os_clock_ns();
-    uint64_t shown_ns = began_ns;
 
     for (;;) {
-        const uint64_t rule_ns = c->trial.progress->rule_ns, now_ns = mk_os_clock_ns();
         char chunk[4096];
         ssize_t n;
 
-        if (rule_ns != 0 && now_ns - rule_ns > c->timeout_ms * MK_MS)
-            return false;
-        if (now_ns - shown_ns >= UPGRADE_PROGRESS_NS) {
-            upgrade_print_progress(c->trial.progress, (now_ns - began_ns) / MK_S);
-            shown_ns = now_ns;
-        }
-        if (poll(&(struct pollfd){fd, POLLIN, 0}, 1, UPGRADE_LOOK_MS) <= 0)
+        if (poll(&(struct pollfd){fd, POLLIN, 0}, 1, UPGRADE_PROGRESS_MS) <= 0) {
+            upgrade_print_progress(c->trial.progress, (mk_os_clock_ns() - began_ns) / MK_S);
             continue;
+        }
         n = mk_os_read(fd, chunk, sizeof chunk);
         if (n <= 0)
-            return true;
+            return;
         mk_buf_put(&c->lines, chunk, (size_t)n);
     }
 }
@@ -85,8 +76,8 @@ static void upgrade_be_child(const struct upgrade_check *c, int fd)
 /* Returns the child's own status. If it could not report, ret_death says why. */
 static int upgrade_run_child(struct upgrade_check *c, struct mk_fault *ret_death)
 {
+    const struct upgrade_progress *p = c->trial.progress;
     int fds[2], ended;
-    bool in_time;
     pid_t child;
 
     (void)fflush(NULL);
@@ -100,22 +91,17 @@ static int upgrade_run_child(struct upgrade_check *c, struct mk_fault *ret_death
         close(fds[0]);
         return complain(STATUS_CHECK, "cannot start a process: %s", strerror(errno));
     }
-    in_time = upgrade_collect(c, fds[0]);
-    if (!in_time)
-        kill(child, SIGKILL);
+    upgrade_collect(c, fds[0]);
     ended = mk_os_wait(child);
     mk_os_untie(child);
     close(fds[0]);
-    if (!in_time)
-        mk_fault(ret_death, 0, "it did not end within %" PRIu32 " ms (--timeout)", c->timeout_ms);
-    else if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGINT)
-        return complain(STATUS_CHECK, "interrupted");
-    else if (WIFSIGNALED(ended))
-        mk_fault(ret_death, 0, "it ended the process: %s", strsignal(WTERMSIG(ended)));
-    else if (c->trial.progress->rule_ns != 0)
-        mk_fault(ret_death, 0, "it ended the process with status %d", WEXITSTATUS(ended));
-    else
+    organism_guard_set_limits(&p->limits);
+    if (p->death.cause != MK_GUARD_FINISHED)
+        mk_fault(ret_death, 0, "%s", organism_guard_describe(&c->arena, p->death));
+    else if (!WIFSIGNALED(ended))
         return WEXITSTATUS(ended);
+    else
+        return complain(STATUS_CHECK, "the trial was ended: %s", strsignal(WTERMSIG(ended)));
     return STATUS_DONE;
 }
 
@@ -194,7 +180,7 @@ static json_t *upgrade_results(const struct upgrade_check *c, const struct mk_fa
     return all;
 }
 
-static int upgrade_report(const struct upgrade_check *c, json_t *taken, bool json)
+static int upgrade_report(json_t *taken, bool json)
 {
     int status = STATUS_DONE;
 
@@ -203,8 +189,6 @@ static int upgrade_report(const struct upgrade_check *c, json_t *taken, bool jso
         const bool ok = json_is_null(json_object_get(u, "error"));
 
         json_object_set_new(u, "ok", json_boolean(ok));
-        mk_json_u64(u, "limit_ms", c->timeout_ms);
-        mk_json_u64(u, "limit_bytes", ORGANISM_WRITTEN_MAX);
         if (!json)
             upgrade_print(u);
         (void)fflush(stdout);
@@ -214,7 +198,7 @@ static int upgrade_report(const struct upgrade_check *c, json_t *taken, bool jso
                          "%s: the upgrade to revision %lld failed: %s; fix the rule or the "
                          "data before you deploy",
                          text_at(u, "component"), number_of(u, "revision"), text_at(u, "error"));
-        else if (number_of(u, "rule_ms") > c->timeout_ms / 2)
+        else if (number_of(u, "rule_ms") > number_of(u, "limit_ms") / 2)
             complain(STATUS_DONE, "warning: the rule used over half of its time, so it may fail on "
                                   "a slower or busier host");
     }
@@ -238,11 +222,11 @@ static int upgrade_check(struct upgrade_check *c, bool json)
     c->trial.progress = p;
     status = upgrade_run_child(c, &death);
     if (status == STATUS_DONE && death.text[0] != '\0' && p->revision == 0)
-        status = complain(STATUS_CHECK, "%s: %s: this program cannot replay the log: %s%s: %s",
-                          p->member, p->component, p->rule_ns != 0 ? "the rule " : "",
-                          p->rule_ns != 0 ? p->rule : "reading it", death.text);
+        status = complain(STATUS_CHECK,
+                          "%s: %s: this program cannot replay the log: the rule %s failed: %s",
+                          p->member, p->component, p->rule, death.text);
     if (status == STATUS_DONE)
-        status = upgrade_report(c, upgrade_results(c, &death), json);
+        status = upgrade_report(upgrade_results(c, &death), json);
     munmap(p, sizeof *p);
     return status;
 }
@@ -274,13 +258,14 @@ static int upgrade_check_backup(struct upgrade_check *c, bool json)
 
 int check_upgrade(int argc, char **argv)
 {
-    struct upgrade_check c = {.trial.examples = 3, .timeout_ms = UPGRADE_MS_DEFAULT};
+    struct upgrade_check c = {.trial.examples = 3};
     const struct cli_option options[] = {
         {"component", 'c', "NAME", "Try only this organism", .text = &c.trial.component},
         {"examples", 0, "N", "Show this many examples of each kind of change (default: 3)",
          .number = &c.trial.examples, .max = UINT32_MAX},
         {"store-key", 0, "FILE", "The key of an encrypted backup", .text = &c.store_key},
-        OPTION_TIMEOUT(&c, "one rule"),
+        {"timeout", 't', "S", "The time limit of a rule (default: that of the node)",
+         .ms = &c.trial.timeout_ms},
         {0}};
     struct words w;
     int status;

@@ -1,6 +1,7 @@
 /* upgrade.h - what the files of `coalition check upgrade` share.
  *
- * The author's rules run in a child process, so that one which loops or crashes can be reported.
+ * The author's rules run in a child process, under the node's limits, so that a crash can be
+ * reported.
  *
  *   check_upgrade.c   the parent: options, watching the child, the report
  *   upgrade_trial.c   the child: finds the logs, replays them, and runs the upgrades
@@ -9,23 +10,25 @@
 #define PROGRAMS_UPGRADE_H
 
 #include "node_keys.h"
-#include "organism/run.h"
+#include "organism/guard.h"
 #include "program.h"
 
 #include <stdatomic.h>
 
 /** Where the child is. Both processes map it, and only the child writes it. */
 struct upgrade_progress {
-    _Atomic uint64_t rule_ns;  /* when the running rule began; 0: none runs */
     _Atomic uint64_t rules;    /* that were replayed */
     _Atomic uint32_t revision; /* that is being tried; 0: the log is being replayed */
     uint64_t entry;            /* the last of the log */
     char member[256], component[128], rule[64];
+    struct coa_rule_limits limits;
+    struct mk_guard_outcome death; /* if a rule has ended the child */
 };
 
 struct upgrade_trial {
     const char *path, *component; /* as given; component may be NULL */
     uint64_t examples;
+    uint32_t timeout_ms; /* 0: the node's */
     /* Of a node's backup: */
     const char *unpacked; /* the folder with its files; NULL: it is none */
     json_t *manifest;

@@ -1,5 +1,6 @@
 /* upgrade_trial.c - replays each organism's log, and runs its pending upgrades (upgrade.h). */
 #include "known_services.h"
+#include "node/node_guard.h"
 #include "operate/backup.h"
 #include "releases.h"
 #include "target.h"
@@ -13,6 +14,12 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+/* The committee may have raised its limits for a rule that is in the log. */
+#define TRIAL_REPLAY_FACTOR 10u
+
+static struct upgrade_progress *trial_progress; /* for a signal handler */
 
 struct trial {
     struct organism_watch watch;
@@ -22,7 +29,8 @@ struct trial {
     struct mk_env *loop; /* of the member that is being read */
     json_t *replayed;    /* deployments, as keys */
     json_t *result;      /* of the upgrade that runs; else NULL */
-    uint64_t comparing_ns;
+    uint64_t began_ns, comparing_ns;
+    struct mk_fault unfinished; /* the first rule of the log that did not finish */
     unsigned n_tried;
     struct mk_fault why_none; /* why the last organism was not tried */
     struct mk_arena arena;
@@ -52,23 +60,39 @@ void upgrade_warn_pending(const struct mk_component_options *replayed)
 
 /* --- one organism ----------------------------------------------------------------------------- */
 
-static void trial_rule_begins(struct organism_watch *w, const char *name)
+static void trial_dies(struct mk_guard_outcome why)
 {
-    struct upgrade_progress *p = mk_container_of(w, struct trial, watch)->progress;
+    trial_progress->death = why;
+    _exit(STATUS_CHECK);
+}
 
-    (void)snprintf(p->rule, sizeof p->rule, "%s", name);
-    p->rule_ns = mk_os_clock_ns();
+static void trial_rule_begins(struct organism_watch *w, const char *name,
+                              struct mk_attempt *io_limits)
+{
+    struct trial *t = mk_container_of(w, struct trial, watch);
+
+    (void)snprintf(t->progress->rule, sizeof t->progress->rule, "%s", name);
+    io_limits->factor = t->result != NULL ? 1 : TRIAL_REPLAY_FACTOR;
+    t->began_ns = mk_os_clock_ns();
 }
 
 static void trial_rule_ended(struct organism_watch *w, struct organism_run *r)
 {
     struct trial *t = mk_container_of(w, struct trial, watch);
-    const uint64_t now_ns = mk_os_clock_ns(), began_ns = atomic_exchange(&t->progress->rule_ns, 0);
+    const uint64_t now_ns = mk_os_clock_ns();
 
-    t->progress->rules++;
-    if (t->result == NULL)
+    if (t->result == NULL) {
+        t->progress->rules++;
+        if (t->unfinished.text[0] == '\0' &&
+            (r->result == ORGANISM_HALTED ||
+             (r->result != ORGANISM_OK && r->kind == ORGANISM_UPGRADE)))
+            mk_fault(&t->unfinished, 0, "the rule %s failed: %s", t->progress->rule, r->why);
         return;
-    mk_json_u64(t->result, "rule_ms", (now_ns - began_ns) / MK_MS);
+    }
+    mk_json_u64(t->result, "rule_ms", (now_ns - t->began_ns) / MK_MS);
+    mk_json_u64(t->result, "limit_ms",
+                organism_guard_entry_ms(r, &(struct mk_attempt){.factor = 1}));
+    mk_json_u64(t->result, "limit_bytes", ORGANISM_WRITTEN_MAX);
     mk_json_u64(t->result, "bytes", r->written_bytes);
     if (r->result == ORGANISM_OK)
         upgrade_changes_put(t->result, r, t->options->examples);
@@ -149,9 +173,12 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
     rv = mk_replay_open(t->loop, &replay, &ro, &why);
     if (rv == MK_ENOTFOUND) /* another member may have it */
         return 0;
-    if (rv != 0)
+    if (rv != 0 || t->unfinished.text[0] != '\0') {
+        mk_replay_close(replay);
         return mk_fault(reterr, MK_ECONFLICT, "%s: %s: this program cannot replay the log: %s",
-                        t->progress->member, t->progress->component, why.text);
+                        t->progress->member, t->progress->component,
+                        rv != 0 ? why.text : t->unfinished.text);
+    }
     json_object_set_new(t->replayed, MK_HEX(&o->deployment), json_true());
     trial_revise_all(t, replay, m);
     mk_replay_close(replay);
@@ -165,8 +192,14 @@ static int trial_components(struct trial *t, const char *config, const struct co
 {
     const struct component_use use = {trial_component, t};
     struct releases *releases = releases_new(t->loop, config, f, NULL);
-    int rv = each_component(config, f, use, &t->arena, reterr);
+    struct coa_rule_limits *limits = &t->progress->limits;
+    int rv;
 
+    *limits = f->rules;
+    node_guard_override(limits);
+    limits->time_ms = t->options->timeout_ms != 0 ? t->options->timeout_ms : limits->time_ms;
+    organism_guard_set_limits(limits);
+    rv = each_component(config, f, use, &t->arena, reterr);
     releases_scan(releases);
     if (rv == 0)
         rv = releases_start(releases, use, reterr);
@@ -272,7 +305,10 @@ int upgrade_trial_run(const struct upgrade_trial *options, FILE *results)
     t.replayed = json_object();
     mk_fault(&t.why_none, 0, "%s has no log of an organism that this program defines%s",
              options->path, options->component != NULL ? " and that --component names" : "");
-    rv = trial_all(&t, &fault);
+    trial_progress = options->progress;
+    rv = organism_guard_open_trial(trial_dies, &fault);
+    if (rv == 0)
+        rv = trial_all(&t, &fault);
     json_decref(t.replayed);
     mk_arena_done(&t.arena);
     if (rv != 0)

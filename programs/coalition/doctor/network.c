@@ -10,6 +10,7 @@
 #include "operate/status_conflict.h"
 #include "operate/status_proposals.h"
 #include "operate/status_results.h"
+#include "operate/status_upgrade.h"
 
 #include <internal/reach.h>
 #include <internal/roots.h>
@@ -290,7 +291,14 @@ static void network_check_component(struct doctor *d, const json_t *component)
     }
     json_array_foreach(json_object_get(component, "revisions"), i, x)
     {
-        if (number_of(x, "in_force") < number_of(x, "known"))
+        const json_t *failed = json_object_get(x, "failed");
+
+        if (failed != NULL)
+            doctor_note(d, DOCTOR_VERSIONS, DOCTOR_PROBLEM, UPGRADE_FAILED_ADVICE,
+                        "%s stays at revision %lld, because its upgrade to %lld %s", name,
+                        number_of(x, "in_force"), number_of(failed, "revision"),
+                        upgrade_cause_text(failed));
+        else if (number_of(x, "in_force") < number_of(x, "known"))
             doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING, "upgrade and start every member",
                         "%s still runs revision %lld instead of %lld", name,
                         number_of(x, "in_force"), number_of(x, "known"));

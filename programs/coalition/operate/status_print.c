@@ -3,6 +3,7 @@
 #include "host_names.h"
 #include "owners.h"
 #include "status_driver.h"
+#include "status_upgrade.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -130,7 +131,13 @@ static void status_print_revisions(const json_t *c)
 
     json_array_foreach(json_object_get(c, "revisions"), i, r)
     {
-        if (number_of(r, "in_force") < number_of(r, "known"))
+        const json_t *failed = json_object_get(r, "failed");
+
+        if (failed != NULL)
+            printf("    warning: %s stays at revision %lld, because its upgrade to %lld %s; %s\n",
+                   shown_at(r, "machine"), number_of(r, "in_force"), number_of(failed, "revision"),
+                   upgrade_cause_text(failed), UPGRADE_FAILED_ADVICE);
+        else if (number_of(r, "in_force") < number_of(r, "known"))
             printf("    %s works by revision %lld; %lld begins once every member is upgraded and "
                    "linked\n",
                    shown_at(r, "machine"), number_of(r, "in_force"), number_of(r, "known"));

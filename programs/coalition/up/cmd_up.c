@@ -164,7 +164,8 @@ static bool up_has_newest_rules(const struct health_member *m)
     for (size_t i = 0; i < json_array_size(revisions); i++) {
         const json_t *r = json_array_get(revisions, i);
 
-        newest &= number_of(r, "in_force") >= number_of(r, "known");
+        newest &= number_of(r, "in_force") >= number_of(r, "known") ||
+                  json_object_get(r, "failed") != NULL;
     }
     return newest;
 }

@@ -156,7 +156,7 @@ int up_start_members(struct up *u);
 int up_check_members(struct up *u);
 /** Do the members refuse their data, because another program wrote it or gave other results? */
 bool up_data_is_incompatible(const struct up *u);
-/** Why the rule `start` has failed, which no restart can fix; else NULL. */
+/** Why `start` or `upgrade` has stopped a member, which no restart can fix; else NULL. */
 const char *up_start_failure(const struct up *u);
 /** When the whole fails: a line for each member that ended, with its reason. */
 void up_complain_ends(struct up *u);

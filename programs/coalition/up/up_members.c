@@ -99,7 +99,10 @@ static bool member_has_other_layout(const struct child *c)
 static const char *member_start_failure(const struct child *c)
 {
     const char *why = strstr(c->reason, "the rule start ");
+    const char *upgrade = strstr(c->reason, "the rule upgrade failed");
 
+    if (upgrade != NULL) /* it stops a member only where the committee cannot skip it */
+        return upgrade;
     return why != NULL &&
                    (c->same >= AGAIN || mk_str_starts(mk_str_of(why), "the rule start failed"))
                ? why

@@ -98,6 +98,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     }
     if (a.kind == mk_logged_Genesis && !a.refused)
         mk_found_compare(g);
+    if (a.kind == mk_logged_Revise)
+        mk_revise_applied(g);
     if (a.kind == mk_logged_Handover)
         mk_group_note_operator(g);
     if (mk_state_tolerates_liars(g->st))

@@ -128,9 +128,9 @@ static void peers_member_up(struct mk_member *m)
     if (g->hub.joined != NULL)
         mk_beats_meet(g->hub.joined, &m->peer);
     mk_drive_link(g, m, true);
-    mk_revise_greet(g, m);
     mk_conflicts_greet(m);
     mk_results_greet(m);
+    mk_revise_greet(g, m); /* after the code that knows these revisions */
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);

@@ -250,12 +250,22 @@ static json_t *status_course_of(const struct mk_host *h)
 static json_t *status_revisions_of(const struct mk_host *h)
 {
     json_t *list = json_array();
+    const char *cause;
+    uint16_t failed;
 
-    for (const struct mk_machine *m = h->machine; m != NULL; m = m->inner)
+    for (const struct mk_machine *m = h->machine; m != NULL; m = m->inner) {
+        /* The rule's own text may quote private data, and anybody may ask for the status. */
+        const bool has_failed =
+            m->inner == NULL && mk_group_failed_upgrade(h->group, &failed, &cause);
+
         if (m->ops->revision > 0)
-            json_array_append_new(list,
-                                  json_pack("{s:s, s:i, s:i}", "machine", m->ops->name, "in_force",
-                                            m->revision, "known", m->ops->revision));
+            json_array_append_new(
+                list,
+                json_pack("{s:s, s:i, s:i, s:o*}", "machine", m->ops->name, "in_force", m->revision,
+                          "known", m->ops->revision, "failed",
+                          has_failed ? json_pack("{s:i, s:s}", "revision", failed, "cause", cause)
+                                     : NULL));
+    }
     return list;
 }
 
