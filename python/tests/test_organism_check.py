@@ -15,7 +15,7 @@ OWN = '%d.%d' % sys.version_info[:2]
 HEAD = '''import json, sys
 from dataclasses import dataclass
 from enum import Enum
-from typing import Annotated, Optional
+from typing import Annotated, Optional, Union
 from coalition.organism import *
 '''
 
@@ -92,6 +92,28 @@ class Demo(Organism, revision=1):
         for id, name in self.names.items():
             self.ids[name] = id
 ''', 'the rule upgrade failed: size: a key', 'revision 0', r'\{"Add":\{"name":"a"\*65536\}\}', 'revision 1')
+
+    def test_a_field_and_a_variant_are_tried_from_their_revision_on(self):
+        self.finds('''
+@dataclass(frozen=True)
+class Old:
+    n: u8
+
+@dataclass(frozen=True)
+class New:
+    n: u8
+
+class Demo(Organism, revision=1):
+    memos: Map[u8, str]
+
+    @command
+    def note(self, kind: Union[Old, Annotated[New, Since(1)]], memo: Annotated[Optional[str], Since(1)] = None) -> None:
+        if isinstance(kind, New) and memo:
+            self.memos[kind.n] = memo + '!'
+''', 'the rule Note failed', 'revision 0', 'revision 1', r'\{"Note":\{"kind":\{"New":\{"n":\d+\}\},"memo":"a"\*65536\}\}')
+        steps = self.check('--count', '40', '--verbose', '--python', OWN, status=1).partition('the upgrade to revision 1')[0]
+        self.assertIn('"memo":null', steps)
+        self.assertNotRegex(steps, 'New|"memo":"|refused')
 
     def test_a_timer_that_fails_on_an_observed_value(self):
         self.finds('''

@@ -95,8 +95,10 @@ static void organism_print_summary(const struct organism_check *x)
         mk_hasher_put(&h, checker_expected(c)[i].result.b, sizeof hash.b);
     }
     hash = mk_hasher_end(&h);
-    organism_warn_untested(c, ORGANISM_COMMAND);
-    organism_warn_untested(c, ORGANISM_QUERY);
+    if (c->count > 0 || x->against == NULL) { /* else only the layouts were of interest */
+        organism_warn_untested(c, ORGANISM_COMMAND);
+        organism_warn_untested(c, ORGANISM_QUERY);
+    }
     if (x->json) {
         organism_print_json(x, refused, &hash);
         return;

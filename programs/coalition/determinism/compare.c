@@ -185,9 +185,10 @@ int compare_run(struct checker *c, struct checker_run *run, size_t first)
     run->why = l.last_line.text[0] != '\0' ? l.last_line : fault;
     if (!run->began && run->python != NULL)
         return STATUS_CHECK;
-    if (rv != 0 || (!x.out_of_time && run->n_done != x.n * (l.kind->restores ? 2 : 1)))
+    if (rv != 0 ||
+        (!x.out_of_time && run->n_done != x.n * (compare_restores(run->replica) ? 2 : 1)))
         return complain(STATUS_CHECK, "%s", fault.text);
-    if (l.kind->clock_shift_s > 0 && x.last.unix_s < unix_now() + DAY_S)
+    if (kinds[run->replica].clock_shift_s > 0 && x.last.unix_s < unix_now() + DAY_S)
         complain(STATUS_DONE, "warning: the date cannot be changed on this system, so a rule that "
                               "reads the clock coarsely may pass");
     return STATUS_DONE;

@@ -22,7 +22,7 @@ static json_t *pythons_list(const struct checker_pythons *p, const char *script)
     const int out = launch_temporary_file();
     struct mk_buf text = {0};
     json_t *found = NULL;
-    pid_t child;
+    pid_t child = 0;
     int error;
 
     memcpy((void *)(words + 3), (const void *)p->chosen, p->n_chosen * sizeof *p->chosen);

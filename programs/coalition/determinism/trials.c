@@ -20,6 +20,7 @@
 #define COST_BYTES 2048u
 #define COST_PER_COUNT 20u /* of a round, for each generated input */
 #define COST_MAX 60000u
+#define COST_LIMIT 200000u /* with all that is added to the variants */
 #define RANKS_ALWAYS 3u
 #define CROWD_MAX 10000u /* inputs of one rule */
 #define CROWDS 4u        /* more rules than this share as many inputs */
@@ -64,6 +65,13 @@ static void trials_add(struct trials *t, struct organism_step step)
     t->rewinds = false;
     t->cost += trials_cost(&step);
     organism_steps_add(t->steps, step);
+}
+
+/* The states that the bases met cost steps too, and the author's samples in them may be large. */
+static bool trials_has_room(struct trials *t)
+{
+    t->partial |= t->cost >= COST_LIMIT;
+    return t->cost < COST_LIMIT;
 }
 
 static bool trials_was_accepted(const struct trials *t, size_t step)
@@ -217,7 +225,8 @@ static void trials_add_variants(struct trials *t)
             if (b->revision == newest || b->step.kind != ORGANISM_QUERY)
                 trials_make_variants(t, b, rank);
     }
-    for (const struct trials_base *b = t->bases + t->n_bases; b-- > t->bases;) {
+    for (const struct trials_base *b = t->bases + t->n_bases;
+         b-- > t->bases && trials_has_room(t);) {
         bool begun = false;
 
         for (struct trials_variant *v = t->variants; v < t->variants + t->n_variants; v++) {
@@ -350,7 +359,8 @@ static void trials_add_sequels(struct trials *t)
             cost += 2 * trials_cost(&v->step) + 2 * followers;
     }
     t->partial |= n < t->n_variants;
-    for (const struct trials_base *b = t->bases + t->n_bases; b-- > t->bases;) {
+    for (const struct trials_base *b = t->bases + t->n_bases;
+         b-- > t->bases && trials_has_room(t);) {
         bool begun = false;
         unsigned runs = 0;
 
@@ -386,7 +396,7 @@ static void trials_add_crowd(struct trials *t, const struct trials_base *b, uint
     const struct extremes e = trials_extremes(b, t->arena);
     void *input = organism_step_input(b->type, &b->step, t->arena);
 
-    if (input == NULL || trials_cost(&b->step) > 1)
+    if (input == NULL || trials_cost(&b->step) > 1 || !trials_has_room(t))
         return;
     trials_add_prefix(t, b);
     for (uint32_t i = 0; i < n; i++) {

@@ -48,7 +48,7 @@ def announce(library: str) -> None:
     folders = [folder for folder in sys.path if not os.path.isfile(os.path.join(folder, 'os.py')) and
                os.path.basename(folder) != 'lib-dynload' and os.path.isdir(folder)]
     os.environ[_SCRIPT] = os.path.abspath(__file__)
-    os.environ[_PATHS] = json.dumps([os.path.abspath(library) if os.sep in library else library, *map(os.path.abspath, folders)])
+    os.environ[_PATHS] = json.dumps([os.path.abspath(library) if os.sep in library else library, *(os.path.abspath(folder) for folder in folders)])
 
 
 def _prefixes() -> Iterator[str]:
@@ -65,7 +65,7 @@ def _prefixes() -> Iterator[str]:
         yield from (root, f'{root}/envs/*')
     try:
         with open(os.path.expanduser('~/.conda/environments.txt'), errors='replace') as known:
-            yield from map(glob.escape, known.read().splitlines())
+            yield from (glob.escape(line) for line in known.read().splitlines())
     except OSError:
         pass
     yield from ('/opt/homebrew/opt/python@3*', '/usr/local/opt/python@3*', '/Library/Frameworks/Python.framework/Versions/3*')
@@ -73,9 +73,9 @@ def _prefixes() -> Iterator[str]:
 
 def _installed() -> list[str]:
     """Relative folders are left out, so that nothing runs only because it is in the current one."""
-    folders = [*map(glob.escape, os.get_exec_path()), *(f'{prefix}/bin' for prefix in _prefixes())]
+    folders = [glob.escape(folder) for folder in os.get_exec_path()] + [f'{prefix}/bin' for prefix in _prefixes()]
     paths = {os.path.realpath(sys.executable): ''}
-    for folder in filter(os.path.isabs, folders):
+    for folder in (folder for folder in folders if os.path.isabs(folder)):
         for path in sorted(glob.glob(f'{folder}/py*3*')):
             # A version manager's shims only lead to the folders above.
             if re.fullmatch(r'(python|pypy)3(\.\d+)?', os.path.basename(path)) and '/shims/' not in path:
