@@ -24,7 +24,7 @@ static void snapshot_check_timers(struct organism_timers *t)
 
     FUZZ_CHECK(t->by_name.n <= ORGANISM_TIMERS_MAX);
     for (size_t left = t->by_name.n; left > 0; left--) {
-        FUZZ_CHECK(organism_timers_take(t, COA_NEVER - 1, &name));
+        FUZZ_CHECK(organism_timers_take(t, COA_NEVER - 1, &name, &(uint8_t){0}));
         FUZZ_CHECK(name.n <= MK_KEY_MAX && mk_utf8_valid(name.p, name.n));
         FUZZ_CHECK(!organism_timers_has(t, mk_buf_bytes(&name)));
         mk_buf_clear(&name);
