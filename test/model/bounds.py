@@ -121,11 +121,13 @@ BOUNDS = [
           | each('no_doubt no_sealed_decision', 'skips_agree')
           | each('no_durable_doubt no_durable_completion no_attempt_number no_sealed_withdrawal', 'result_stays')
           | each('no_all_but_one no_withdrawal no_larger_budget no_rewind', 'goes_on')),
-    Bound('skip', THREE + 'attempts=2 wipes=1', SKIP,
+    Bound('skip', THREE + 'attempts=2 wipes=1', 'result_stays skips_agree',
           without=each('no_earlier_seat no_dropped_vote no_catching_up', 'result_stays')),
     Bound('skip', THREE + 'attempts=2 early=1', SKIP + ' goes_on', reaches='retried overruled',
           without=each('no_late_answer no_veto', 'result_stays')),
-    Bound('skip', THREE + 'attempts=2 early=1 unreachable=1', fails='result_stays'),
+    Bound('skip', THREE + 'attempts=2 early=1 unreachable=1', 'certificate_stays', fails='result_stays'),
+    Bound('skip', THREE + 'attempts=2 early=1 forgets=1', 'certificate_stays', fails='result_stays',
+          without=each('no_record', 'certificate_stays')),
     Bound('skip', THREE + 'liars=1 attempts=2', fails='result_stays good_runs'),
 
     Bound('founding', FOUR + 'young=4', FOUNDING + ' completes', nightly=True),

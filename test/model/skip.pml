@@ -5,13 +5,17 @@
  * sealed. A liar reports both results and votes whenever that suits it.
  *
  * There is no clock. A run of a borderline input may end either way, which covers members of any
- * speed. Only the last attempt is assumed to have enough budget, and enough time for the votes. */
+ * speed. Only the last attempt is assumed to have enough budget, and enough time for the votes.
+ *
+ * It has one run and one roster. Several undecided runs, snapshots, and the steps before a roster
+ * change are left to the simulator (test/sim/skips). */
 #include "committee.pml"
 
 SETTING(attempts)    /* at most 3 */
 SETTING(wipes)       /* members that lose their disk, or are replaced by newcomers */
 SETTING(early)       /* the default trust: a cheap run is answered before its result is agreed */
 SETTING(unreachable) /* the others stop waiting for a member that may have answered */
+SETTING(forgets)     /* a member restarts before it has stored that it completed a cheap run */
 
 /* Each of these leaves out one clause. */
 SETTING(no_vote_quorum)        /* 12: as many votes decide as it takes to forge */
@@ -20,6 +24,7 @@ SETTING(no_vote_signature)     /* 12: the leader can invent a vote */
 SETTING(no_doubt)              /* 12: a member signs the failure that it assumes for now */
 SETTING(no_durable_doubt)      /* 12: a restart forgets an abandoned run */
 SETTING(no_durable_completion) /* 12: a result is reported before the disk says that it completed */
+SETTING(no_record)             /* 12: nor does it say so before the result is signed */
 SETTING(no_withdrawal)         /* 12 */
 SETTING(no_larger_budget)      /* 12 */
 SETTING(no_attempt_number)     /* 12: a withdrawn vote counts again if it is logged again */
@@ -33,10 +38,11 @@ SETTING(no_late_answer)        /* 12: an expensive run is answered at once too *
 SETTING(no_veto)               /* 12: a member that may have answered does not prevent the skip */
 
 /* Properties. */
-SETTING(result_stays) /* no input is skipped whose result was signed or acknowledged */
-SETTING(skips_agree)  /* a member acts on a skip only if the sealed log decides it */
-SETTING(good_runs)    /* an input that only one honest member abandons is not skipped */
-SETTING(goes_on)      /* without the liars' help, all honest members come to sign the same */
+SETTING(result_stays)      /* no input is skipped whose result was signed or acknowledged */
+SETTING(certificate_stays) /* nor one whose result has a quorum of signatures */
+SETTING(skips_agree)       /* a member acts on a skip only if the sealed log decides it */
+SETTING(good_runs)         /* an input that only one honest member abandons is not skipped */
+SETTING(goes_on)           /* without the liars' help, all honest members come to sign the same */
 
 /* Goals. */
 SETTING(skipped_late) /* an input is skipped after a withdrawal */
@@ -57,13 +63,13 @@ SETTING(overruled)    /* a member that completed the input signs the skip */
 #define WITHDRAWAL(a) (2 * (a) + 2)
 
 typedef Member {
-    byte state;                        /* in memory */
+    byte state;                                   /* in memory */
     byte attempt, abandoned, completed, answered; /* on its disk */
-    byte slow, blank, newcomer;        /* blank: its new disk has no seat yet */
-    byte came_late;                    /* its seat follows the decision in the log */
-    byte statements, reported, heads;  /* what it has sent; heads is a set of states */
-    byte holds_back;                   /* it has told the others that it awaits agreement */
-    byte logged                        /* its last statement in the sealed log */
+    byte slow, blank, newcomer;                   /* blank: its new disk has no seat yet */
+    byte came_late;                               /* its seat follows the decision in the log */
+    byte statements, reported, heads;             /* what it has sent; heads is a set of states */
+    byte holds_back;                              /* it has told the others that it awaits agreement */
+    byte logged                                   /* its last statement in the sealed log */
 }
 Member m[HONEST_MAX];
 
@@ -80,6 +86,7 @@ byte calm; /* from now on nothing fails, and the liars are silent */
 #define REPORTED(k, unused) m[k].reported
 #define SIGNED(k, s) HAS(m[k].heads, s)
 #define SETTLED(k, s) (m[k].state == s && SIGNED(k, s))
+#define AGAINST(k, unused) (m[k].state == COMPLETED || m[k].completed || m[k].newcomer)
 #define SLOW(k, unused) m[k].slow
 #define HOLDS_BACK(k, unused) m[k].holds_back
 #define RETRIED(k, unused) (m[k].attempt && SIGNED(k, COMPLETED))
@@ -113,7 +120,7 @@ proctype member(byte i)
             acknowledged = acknowledged || no_late_answer)
     :: STEP(RUNS && MAY_COMPLETE && early && !me.holds_back && SPEAKS,
             printf("%d completes it cheaply, and answers\n", i);
-            me.state = COMPLETED; me.completed = 1; me.answered = 1; acknowledged = 1)
+            me.state = COMPLETED; me.completed = me.completed || !forgets; me.answered = !forgets; acknowledged = 1)
     :: STEP(RUNS && MAY_ABANDON,
             printf("%d abandons attempt %d\n", i, me.attempt);
             me.state = ABANDONED; me.abandoned = !no_durable_doubt; me.slow = input == GOOD; me.holds_back = early)
@@ -123,7 +130,8 @@ proctype member(byte i)
     :: STEP(MAY_VOTE && !HAS_VOTED,
             printf("%d signs the vote of attempt %d\n", i, me.attempt);
             me.statements = me.statements | BIT(VOTE(me.attempt)))
-    :: STEP(me.state == ABANDONED && !LAST && !no_withdrawal && !HAS(me.statements, WITHDRAWAL(me.attempt)),
+    :: STEP(me.state == ABANDONED && !LAST && !no_withdrawal && !HAS(me.statements, WITHDRAWAL(me.attempt)) &&
+            (HELP || COUNT(AGAINST, 0)),
             printf("%d signs the withdrawal of attempt %d\n", i, me.attempt);
             me.statements = me.statements | BIT(WITHDRAWAL(me.attempt)))
     :: STEP(me.state == ABANDONED && !LAST && !decided && (HAS_WITHDRAWN || me.newcomer && !no_earlier_seat),
@@ -138,7 +146,7 @@ proctype member(byte i)
             me.reported = 1)
     :: STEP(me.state == COMPLETED && SPEAKS && !SIGNED(i, COMPLETED) && HELP + COUNT(REPORTED, 0) >= quorum,
             printf("%d signs the result, and answers\n", i);
-            me.heads = me.heads | BIT(COMPLETED); acknowledged = 1)
+            me.completed = me.completed || !no_record; me.heads = me.heads | BIT(COMPLETED); acknowledged = 1)
     :: STEP((me.state == SKIPPED || me.state == ABANDONED && no_doubt) && !SIGNED(i, SKIPPED),
             printf("%d signs the failure\n", i);
             me.heads = me.heads | BIT(SKIPPED))
@@ -178,6 +186,7 @@ proctype world()
     :: d_step {
         !calm ->
         ALWAYS(result_stays, !decided || !acknowledged);
+        ALWAYS(certificate_stays, !decided || liars + COUNT(SIGNED, COMPLETED) < quorum);
         ALWAYS(skips_agree, decided || !COUNT(SIGNED, SKIPPED));
         ALWAYS(good_runs, !decided || input != GOOD);
         REACH(skipped_late, decided && COUNT(WITHDREW, 0));
@@ -195,8 +204,11 @@ init {
 
     atomic {
         READ_SETTINGS;
-        select (n : GOOD .. ENDLESS);
-        input = n;
+        if /* a borderline input allows every step that the others allow */
+        :: input = BORDERLINE
+        :: good_runs -> input = GOOD
+        :: goes_on -> input = ENDLESS
+        fi;
         for (i : 0 .. HONEST - 1) {
             run member(i);
             for (n : 1 .. VOTE(attempts - 1)) {
