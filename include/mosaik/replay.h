@@ -2,7 +2,8 @@
  *
  * The directory of a member is read and left as it is; the member may be running. A compacted log
  * begins with a snapshot. The last entries may never have been committed, which one disk alone
- * cannot tell. */
+ * cannot tell. An input that the log skips is not run. If the member did not finish a rule and the
+ * log has no decision on it, the replay ends before that entry. */
 #ifndef MOSAIK_REPLAY_H
 #define MOSAIK_REPLAY_H
 

@@ -13,7 +13,7 @@ coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collectio
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c')
 coalition_src += files('cli/confirm.c', 'cli/examined.c', 'cli/target.c', 'cli/target_words.c')
 coalition_src += files('doctor/cmd_doctor.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
-coalition_src += files('doctor/gaps.c', 'doctor/up_logs.c')
+coalition_src += files('doctor/gaps.c', 'doctor/skips.c', 'doctor/up_logs.c')
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
   'files/cmd_anchor.c',
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',

@@ -5,7 +5,8 @@ mosaik_src += files('client/bond.c', 'client/bond_status.c',
   'client/rosters.c', 'client/standing.c', 'client/stream.c', 'client/succession.c', 'client/transaction.c')
 mosaik_src += files('host/certified.c', 'host/collections_machine.c', 'host/countdown.c', 'host/driver.c',
   'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c', 'host/mirror.c',
-  'host/node.c', 'host/notes.c', 'host/operate.c', 'host/relaying.c', 'host/reserved.c', 'host/replay.c', 'host/trace.c')
+  'host/node.c', 'host/notes.c', 'host/operate.c', 'host/relaying.c', 'host/reserved.c', 'host/replay.c', 'host/trace.c',
+  'host/replay_skips.c', 'status/runs.c', 'status/skips.c')
 mosaik_src += files('client/carried.c', 'host/carry.c')
 mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_commits.c',
   'monitor/page_history.c', 'monitor/page_overview.c', 'monitor/page_token.c', 'monitor/series.c',

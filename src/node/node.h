@@ -67,6 +67,11 @@ struct mk_host {
     bool failed;                    /* the group has stopped, and the log says why */
     enum mk_group_state seen_state; /* what the log said last */
     uint64_t seen_term, refusals_logged, damages_logged, mended_logged;
+    struct mk_skips_logged {
+        uint64_t n_skips;
+        uint64_t index; /* with the next two: the last doubt */
+        uint32_t number, attempt;
+    } skips_logged;
     char estranged[MK_REASON_MAX]; /* what was logged of members of another version */
     uint64_t refused_ns;           /* when it last told of a refusal */
     struct mk_timer retry;

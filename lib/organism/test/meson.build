@@ -34,3 +34,6 @@ if python_loads_library
 endif
 test('rust_bank', python, args: [files('test_banks.py'), bank_exe], depends: mosaik_ffi,
      env: rust_env + ['PYTHONPATH=' + ':'.join([harness, root / 'test/rust'])], protocol: 'tap', suite: 'rust', timeout: 900)
+test('live_organism_skips', python, args: [apart, files('live_skips.py'), runaway_exe], depends: clock_shift,
+     env: [organisms_path, 'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
+     suite: ['live', 'services', 'heavy'], timeout: 600)

@@ -7,6 +7,7 @@
 #include <coalition/organism.h>
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -75,8 +76,20 @@ static uint64_t runaway_add(struct coa_context *c, struct mk_str how)
     return count;
 }
 
+/* Does the folder RUNAWAY_UNLUCKY have a file with this process's id as its name? */
+static bool runaway_is_unlucky(void)
+{
+    const char *folder = getenv("RUNAWAY_UNLUCKY");
+    char path[4096];
+
+    return folder != NULL && snprintf(path, sizeof path, "%s/%d", folder, (int)getpid()) > 0 &&
+           access(path, F_OK) == 0;
+}
+
 static int runaway_act(struct coa_context *c, const void *input)
 {
+    if (mk_str_is(((const struct how *)input)->how, "unlucky") && runaway_is_unlucky())
+        return coa_halt(c, "this host is unlucky");
     return coa_answer(c, &(uint64_t){runaway_add(c, ((const struct how *)input)->how)});
 }
 

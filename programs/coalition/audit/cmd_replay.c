@@ -15,6 +15,7 @@
 #include "target.h"
 #include "upgrade.h"
 
+#include <internal/skips.h>
 #include <mosaik/loop.h>
 #include <mosaik/replay.h>
 
@@ -261,13 +262,43 @@ static json_t *replay_result_json(struct replayed *x)
 {
     const struct mk_replay_step *v;
     size_t n = mk_replay_steps(x->r, &v);
-    json_t *surfaces = json_array();
+    json_t *surfaces = json_array(), *o;
 
     for (unsigned i = 0; i < mk_replay_surfaces(x->r); i++)
         json_array_append_new(surfaces, replay_surface_json(x, i));
-    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "member", x->member, "component", x->label,
-                     "snapshot", (json_int_t)mk_replay_snapshot(x->r), "entries", (json_int_t)n,
-                     "last", (json_int_t)replayed_last(x), "surfaces", surfaces);
+    o = json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "member", x->member, "component", x->label,
+                  "snapshot", (json_int_t)mk_replay_snapshot(x->r), "entries", (json_int_t)n,
+                  "last", (json_int_t)replayed_last(x), "surfaces", surfaces);
+    if (json_array_size(mk_replay_skipped(x->r)) > 0)
+        json_object_set(o, "skipped", mk_replay_skipped(x->r));
+    if (mk_replay_undecided(x->r) != NULL)
+        json_object_set(o, "undecided", mk_replay_undecided(x->r));
+    return o;
+}
+
+static void replay_print_skips(const struct replayed *x)
+{
+    const json_t *skipped = mk_replay_skipped(x->r), *undecided = mk_replay_undecided(x->r);
+    struct mk_buf text = {0};
+
+    for (size_t i = 0; i < json_array_size(skipped); i++) {
+        mk_buf_put_str(&text, "  skipped: ");
+        mk_run_text(&text, json_array_get(skipped, i));
+        mk_buf_printf(&text, "; decided in entry %lld\n",
+                      number_of(json_array_get(skipped, i), "decided_at"));
+    }
+    if (undecided != NULL) {
+        mk_buf_put_str(&text, "  undecided: ");
+        mk_run_text(&text, undecided);
+        mk_buf_printf(&text,
+                      "\n    It did not finish, and this log has %lld of the %lld votes that "
+                      "would skip it. The last %lld entries were not replayed.\n"
+                      "    Replay again once the committee has decided.\n",
+                      number_of(undecided, "votes"), number_of(undecided, "quorum"),
+                      number_of(undecided, "left_out"));
+    }
+    printf("%s", mk_buf_text(&text));
+    mk_buf_done(&text);
 }
 
 static void replay_print_result(struct replayed *x)
@@ -288,6 +319,7 @@ static void replay_print_result(struct replayed *x)
         printf("  %-6s %-14s %" PRIu64 " commits, commit %s, state %s\n", s.kind, s.name, s.index,
                MK_HEX(&s.commit), MK_HEX(&s.state));
     }
+    replay_print_skips(x);
 }
 
 /** A log that is empty beside one that is not: how many entries each has. */

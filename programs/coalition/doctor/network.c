@@ -336,6 +336,7 @@ static void network_check_unlisted(struct doctor *d, const struct round *r, cons
 
     json_array_foreach(json_object_get(node, "components"), i, c)
     {
+        const struct health_member own = {.node = (json_t *)node, .component = c};
         const char *why = health_own_problem(c);
 
         if (json_object_get(r->deployments, text_at(c, "deployment")) != NULL ||
@@ -345,6 +346,9 @@ static void network_check_unlisted(struct doctor *d, const struct round *r, cons
             why != NULL)
             doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM, "see `coalition status --node @`",
                         "%s: %s", text_at(c, "component"), why);
+        (void)doctor_check_undecided(d, text_at(c, "component"),
+                                     flag_at(json_object_get(c, "undecided"), "blocks"), &own, 1);
+        doctor_check_skipped(d, text_at(c, "component"), c, &own, 1);
         network_check_component(d, c);
     }
 }
@@ -369,6 +373,8 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
     const bool retired = health_is_retired(h);
     json_t *conflict = status_conflict_of(h, &c->component.reference.trust);
     const bool differ = network_check_results(d, name, status_results_of(h));
+    const bool undecided =
+        doctor_check_undecided(d, name, !v->majority || v->writes_blocked, h->members, h->n);
 
     if (conflict != NULL)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
@@ -382,13 +388,15 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
     else if (retired)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING, "ask its operator for the present file",
                     "%s is retired", name);
-    else if (h->n > 0 && v->why[0] != '\0' && !differ)
+    else if (h->n > 0 && v->why[0] != '\0' && !differ && !undecided)
         doctor_note(d, DOCTOR_COMMITTEES,
                     v->majority && !v->edited && !v->writes_blocked ? DOCTOR_WARNING
                                                                     : DOCTOR_PROBLEM,
                     network_committee_advice(d, h), "%s: %s", name, v->why);
-    if (h->best != NULL && !retired)
+    if (h->best != NULL && !retired) {
+        doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         network_check_component(d, h->best->component);
+    }
     json_decref(conflict);
 }
 

@@ -5,6 +5,7 @@
 #include "fork/fork.h"
 
 #include <internal/fork.h>
+#include <internal/skips.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -98,6 +99,22 @@ static int choose_open_copy(struct fork *f, struct fork_part *p, struct mk_fault
                                    reterr);
 }
 
+static void choose_warn_undecided(const struct fork_part *p)
+{
+    const json_t *run = mk_replay_undecided(p->copy.replay);
+    struct mk_buf text = {0};
+
+    if (run == NULL)
+        return;
+    mk_run_text(&text, run);
+    complain(STATUS_DONE,
+             "warning: %s: a run did not finish, and the log has not skipped it: %s. The fork "
+             "leaves out the last %lld entries, from that one on; if another member has completed "
+             "the run, fork from its directory instead",
+             p->name, mk_buf_text(&text), number_of(run, "left_out"));
+    mk_buf_done(&text);
+}
+
 static void choose_replay(struct fork *f, struct fork_part *p)
 {
     const struct mk_reference *r = &p->component.reference;
@@ -124,6 +141,7 @@ static void choose_replay(struct fork *f, struct fork_part *p)
     } else {
         p->retired |= mk_replay_marker(p->copy.replay).n > 0;
         mk_replay_position(p->copy.replay, &p->index, &p->state);
+        choose_warn_undecided(p);
     }
 }
 

@@ -5,6 +5,8 @@
 #include "status_driver.h"
 #include "status_upgrade.h"
 
+#include <internal/skips.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -156,6 +158,27 @@ const char *status_name_among(const json_t *c, const json_t *all, char out[STATU
     return out;
 }
 
+static void status_print_skips(const json_t *c)
+{
+    const json_t *recent = json_object_get(json_object_get(c, "skipped"), "recent");
+    const json_t *undecided = json_object_get(c, "undecided");
+    struct mk_buf text = {0};
+
+    if (json_array_size(recent) > 0) {
+        mk_run_text(&text, json_array_get(recent, json_array_size(recent) - 1));
+        print_named("    warning: skipped %s; %lld in all; see `coalition doctor`\n",
+                    mk_buf_text(&text), number_of(json_object_get(c, "skipped"), "total"));
+    }
+    if (flag_at(undecided, "own")) {
+        mk_buf_clear(&text);
+        mk_run_text(&text, undecided);
+        print_named("    undecided: %s; %lld of %lld votes to skip it; see `coalition doctor`\n",
+                    mk_buf_text(&text), number_of(undecided, "votes"),
+                    number_of(undecided, "quorum"));
+    }
+    mk_buf_done(&text);
+}
+
 static void status_print_component(const json_t *c, const json_t *all)
 {
     char name[STATUS_NAME_MAX];
@@ -185,6 +208,7 @@ static void status_print_component(const json_t *c, const json_t *all)
         print_named("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
     if (json_is_string(json_object_get(c, "unpinned")))
         printf("    warning: acl: %s\n", shown_at(c, "unpinned"));
+    status_print_skips(c);
     status_print_damage(c);
     status_print_bonds(c);
     status_print_paths(c);

@@ -4,6 +4,7 @@
 
 #include "group/transport/wire.h"
 
+#define FACT_SIGNED "result" /* pc(RecordedResult) */
 #define MK_TRAIL_MAX 64u
 
 /** The result after the entry at index, and the code that gave it. A signed one has its tips

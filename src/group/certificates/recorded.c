@@ -19,7 +19,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FACT_SIGNED "result"          /* pc(RecordedResult) */
 #define FACT_OUTVOTED "result-quorum" /* pc(RecordedResult) */
 #define FACT_TRAIL "result-trail"     /* pc(Seq(ResultSample)), by index */
 

@@ -6,6 +6,7 @@
 #include "group/group_int.h"
 #include "group/member/full_disk.h"
 #include "group/member/replaying.h"
+#include "group/member/undecided.h"
 #include "group/roster/prepare.h"
 #include "group/roster/reserved.h"
 #include "group/roster/standby.h"
@@ -217,6 +218,8 @@ static void status_why_not(const struct mk_group *g, char out[256])
         status_why_blank(g, out, 256);
         return;
     }
+    if (mk_undecided_why(g, out, /* only_blocking= */ false))
+        return;
     for (unsigned i = 0; i < g->members.n; i++)
         reachable += g->members.v[i]->in_roster && i != g->members.self &&
                      status_hears(g->members.v[i]) && !status_has_lost_disk(g, g->members.v[i]) &&

@@ -5,6 +5,7 @@
 #include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/member/full_disk.h"
+#include "group/member/undecided.h"
 #include "group/leader/leader_checks.h"
 #include "group/byzantine/seals.h"
 #include "state/retirement.h"
@@ -169,7 +170,7 @@ bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
     unsigned linked;
     const struct mk_peer *slowest = warning_slowest(g, &linked);
 
-    if (mk_results_block(g, ret))
+    if (mk_undecided_why(g, ret, /* only_blocking= */ true) || mk_results_block(g, ret))
         return true;
     if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) || g->drive.leader == 0)
         return false;

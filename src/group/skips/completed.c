@@ -9,8 +9,7 @@
 
 #include "group/byzantine/seals.h"
 #include "group/certificates/results.h"
-
-#define FACT_COMPLETED "completed" /* pc(u64) */
+#include "group/skips/record.h"
 
 void mk_completed_open(struct mk_group *g)
 {

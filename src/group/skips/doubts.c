@@ -22,8 +22,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FACT_DOUBTS "doubts" /* pc(StoredDoubts) */
-
 #define DOUBTS_TICK_NS (250 * MK_MS) /* between questions, and between copies of a ballot */
 #define DOUBTS_OVERDUE_MS 2000u
 #define DOUBTS_PATIENCE_MS 5000u /* for the other votes, besides the time limit of the run */

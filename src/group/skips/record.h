@@ -4,6 +4,9 @@
 
 #include "group/transport/wire.h"
 
+#define FACT_DOUBTS "doubts"       /* pc(StoredDoubts) */
+#define FACT_COMPLETED "completed" /* pc(u64) */
+
 /** A struct mk_run_note (state/runs.h). */
 #define MK_STORED_RUN_TABLE(F, S) \
     F(S, mk_u64, index)           \

@@ -12,6 +12,7 @@
 #include "node/host/carry.h"
 #include "node/host/countdown.h"
 #include "node/page.h"
+#include "node/skips.h"
 
 #include <internal/description.h>
 #include <mosaik/standing.h>
@@ -323,6 +324,7 @@ static void host_log_differences(struct mk_host *h)
 static void host_log_changes(struct mk_host *h, const struct mk_group_status *s)
 {
     host_log_differences(h);
+    mk_skips_log(h);
     host_log_conflicts(h);
     host_log_damage(h, s);
     host_log_roles(h, s);

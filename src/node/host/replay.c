@@ -1,6 +1,8 @@
 /* replay.c - see replay.h: a read-only store, a state, nothing else.
  *
- * Entries are committed or will be replaced; whatever is stored is applied in order. */
+ * Entries are committed or will be replaced; whatever is stored is applied in order. If a run does
+ * not finish and the log has not skipped it, a second pass ends before that entry. */
+#include "node/host/replay_skips.h"
 #include "node/proof/inquiry.h"
 #include "group/certificates/conflicts.h"
 #include "group/roster/fork.h"
@@ -20,7 +22,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define HASHED_PER_ENTRY (64u << 10) /* bytes of state, on average */
+#define HASHED_PER_ENTRY (64u << 10)       /* bytes of state, on average */
+#define REPLAY_PASSES_MAX MK_RUN_NOTES_MAX /* each further pass has learnt of one more run */
 
 /** The commits of one surface that the log and its snapshot's history hold. */
 struct made {
@@ -46,7 +49,10 @@ struct mk_replay {
     struct mk_store_group *group;
     struct mk_state *state;
     struct mk_store_state stored;
-    uint64_t began; /* index of the snapshot it began with */
+    uint64_t began;      /* index of the snapshot it began with */
+    uint64_t until;      /* the first entry that is left out */
+    struct mk_buf blank; /* the state before the first entry, if it may be needed again */
+    struct mk_replay_skips skips;
     struct mk_replay_step *steps;
     size_t n_steps, cap_steps;
     uint64_t state_bytes; /* when it was last hashed */
@@ -85,6 +91,8 @@ static void replay_walk_entry(struct mk_replay *r, const struct mk_store_entry *
         return;
     if (r->entries.links.n == 0)
         r->entries.run = (struct mk_run){mk_log_surface(), e->index - 1, *before};
+    if (e->index <= r->entries.run.index + r->entries.links.n / sizeof link)
+        return; /* an earlier pass has come this far */
     if (e->type == MK_ENTRY_COMMAND)
         link.payload = mk_hash(e->bytes);
     mk_buf_put(&r->entries.links, &link, sizeof link);
@@ -204,13 +212,17 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
 
     if (e->index <= mk_state_index(r->state))
         return 0; /* kept behind the snapshot, for followers */
+    if (e->index >= r->until)
+        return 0;
     if (e->index != mk_state_index(r->state) + 1)
         return mk_fault(r->reterr, MK_ECORRUPT, "entry %" PRIu64 " is missing",
                         mk_state_index(r->state) + 1);
     if (e->type == MK_ENTRY_COMMAND) {
+        mk_replay_skips_foresee(&r->skips, r->state);
         mk_state_apply(r->state, e->index, e->bytes, &a);
         if (a.beyond != NULL)
             return mk_fault(r->reterr, MK_ENOTSUP, "entry %" PRIu64 ": %s", e->index, a.beyond);
+        mk_replay_skips_applied(&r->skips, r->state);
         replay_note_made(r);
         replay_note_cites(r, e->index, &a);
         for (unsigned i = 0; i < a.n_commands; i++)
@@ -221,6 +233,60 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
     replay_walk_entry(r, e, &before);
     replay_note_step(r, e);
     return 0;
+}
+
+static int replay_pass(struct mk_replay *r, bool again)
+{
+    int rv = 0;
+
+    if (r->stored.snapshot_index > 0)
+        rv = replay_begin_with_snapshot(r);
+    else if (again)
+        rv = mk_state_restore(r->state, mk_buf_bytes(&r->blank), r->reterr);
+    else if (mk_state_skips_inputs(r->state))
+        mk_state_snapshot(r->state, &r->blank);
+    if (rv != 0)
+        return rv;
+    r->n_steps = r->n_cites = 0;
+    for (unsigned i = 0; i < MK_SURFACES_MAX; i++) {
+        r->made[i].n = 0;
+        mk_buf_clear(&r->commits[i].links);
+    }
+    mk_replay_skips_begin(&r->skips, r->state);
+    replay_note_made(r);
+    return mk_store_each_entry(r->group, replay_apply_entry, r);
+}
+
+/* A skip whose decision is among the entries that were left out is decided all the same. */
+static const struct mk_doubt *replay_open_doubt(const struct mk_replay *r)
+{
+    const struct mk_doubt *d;
+
+    for (size_t i = 0; (d = mk_state_doubt(r->state, i)) != NULL; i++)
+        if (d->foreseen == 0)
+            break;
+    return d;
+}
+
+static int replay_passes(struct mk_replay *r)
+{
+    mk_replay_skips_open(&r->skips, r->group, r->state);
+    r->until = UINT64_MAX;
+    for (unsigned pass = 0; pass < REPLAY_PASSES_MAX; pass++) {
+        int rv = replay_pass(r, /* again= */ pass > 0);
+        const struct mk_doubt *d = rv == 0 ? replay_open_doubt(r) : NULL;
+
+        if (d != NULL) {
+            r->until = d->place.index;
+            rv = mk_replay_skips_give_up(&r->skips, r->state, &d->place, r->reterr);
+            mk_json_u64(r->skips.undecided, "left_out", r->stored.last_index + 1 - r->until);
+        }
+        if (rv != 0 || (d == NULL && !mk_state_must_rewind(r->state)))
+            return rv;
+    }
+    return mk_fault(r->reterr, MK_ECORRUPT,
+                    "the votes to skip entry %" PRIu64 " do not fit the entries before them",
+                    mk_state_doubt_index(r->state));
 }
 
 static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_replay_options *o)
@@ -244,10 +310,7 @@ static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_rep
     if (rv != 0 && rv != MK_ENOTFOUND)
         return rv;
     replay_read_conflicts(r, e, &o->deployment);
-    rv = r->stored.snapshot_index > 0 ? replay_begin_with_snapshot(r) : 0;
-    if (rv == 0)
-        replay_note_made(r);
-    return rv != 0 ? rv : mk_store_each_entry(r->group, replay_apply_entry, r);
+    return replay_passes(r);
 }
 
 int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_replay_options *o,
@@ -290,6 +353,8 @@ void mk_replay_close(struct mk_replay *r)
     }
     mk_buf_done(&r->entries.links);
     mk_buf_done(&r->conflicts);
+    mk_buf_done(&r->blank);
+    mk_replay_skips_done(&r->skips);
     mk_free(r->cites);
     mk_free(r);
 }
@@ -372,12 +437,39 @@ void mk_replay_surface(struct mk_replay *r, struct mk_replay_surface *ret, unsig
                                       .state = head.state};
 }
 
+json_t *mk_replay_skipped(const struct mk_replay *r)
+{
+    return r->skips.skipped;
+}
+
+json_t *mk_replay_undecided(const struct mk_replay *r)
+{
+    return r->skips.undecided;
+}
+
+/* The last entry that both logs have; 0: there is none. */
+static uint64_t replay_last_shared(const struct mk_replay *a, const struct mk_replay *b)
+{
+    for (size_t i = a->n_steps; i > 0; i--) {
+        const struct mk_replay_step *x = &a->steps[i - 1];
+
+        if (x->index > b->began && x->index - b->began <= b->n_steps &&
+            b->steps[x->index - b->began - 1].term == x->term)
+            return x->index;
+    }
+    return 0;
+}
+
 bool mk_replay_differ(const struct mk_replay *a, const struct mk_replay *b,
                       struct mk_replay_step *ret_a, struct mk_replay_step *ret_b)
 {
+    /* A log that ends before a decision may have run the input that the other one skips. */
+    const uint64_t shared = replay_last_shared(a, b);
+    const uint64_t end = mk_min(mk_replay_skips_beyond(&a->skips, shared),
+                                mk_replay_skips_beyond(&b->skips, shared));
     size_t i = 0, k = 0;
 
-    while (i < a->n_steps && k < b->n_steps) {
+    while (i < a->n_steps && k < b->n_steps && a->steps[i].index < end) {
         const struct mk_replay_step *x = &a->steps[i], *y = &b->steps[k];
 
         i += x->index <= y->index;

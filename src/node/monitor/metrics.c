@@ -11,6 +11,7 @@
 #include "node/caps.h"
 #include "node/node.h"
 #include "node/series.h"
+#include "node/skips.h"
 #include "streams/consumer.h"
 #include "streams/producer.h"
 #include <mosaik/issuance.h>
@@ -514,6 +515,7 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
     metrics_put_timeouts(out, v, n_facts);
     metrics_put_surfaces(out, v, n_facts);
     metrics_put_uncertified(out, v, n_facts);
+    mk_skips_metrics(&hosts, n_facts, out);
     mk_caps_metrics(&hosts, &n->network->capped, out);
     mk_drivers_metrics(&hosts, out);
     mk_subjects_done(&hosts);

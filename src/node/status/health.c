@@ -4,6 +4,7 @@
  * lists a stopped member as a voter. So each member must answer for itself, and the leader must
  * hear it too. A driver that keeps data beside the log says whether it has all of it. */
 #include <internal/code.h>
+#include <internal/skips.h>
 #include <mosaik/health.h>
 
 #include "state/writes.h"
@@ -291,7 +292,7 @@ static void health_check_writes(struct mk_health *h, const struct health_member 
 
         h->writes_blocked = cause[0] != '\0';
         if (h->writes_blocked)
-            health_say(h, "writes are blocked: %.200s", cause);
+            health_say(h, "writes are blocked: %.255s", cause);
     }
     for (unsigned i = 0; i < h->n && r->trust.rule != MK_TRUST_ALL; i++)
         health_check_clock(h, members, &members[i]);
@@ -309,6 +310,35 @@ static void health_check_results(struct mk_health *h, const struct health_member
                        health_text(other, "peer"));
             return;
         }
+    }
+}
+
+/* Members that run a slow rule answer nothing, so they look as if they were down. */
+static void health_explain_minority(struct mk_health *h, const struct health_member *members)
+{
+    for (unsigned i = 0; i < h->n; i++) {
+        const char *cause = health_text(members[i].component, "writes_blocked");
+
+        if (json_object_get(members[i].component, "undecided") != NULL && cause[0] != '\0') {
+            health_say(h, "writes are blocked: %.255s", cause);
+            return;
+        }
+    }
+    health_say(h, "no majority");
+}
+
+/* Such a member signs nothing, so the committee cannot spare another. */
+static void health_check_runs(struct mk_health *h, const struct health_member *members)
+{
+    for (unsigned i = 0; i < h->n && h->majority && !h->writes_blocked; i++) {
+        const json_t *run = json_object_get(members[i].component, "undecided");
+        struct mk_buf text = {0};
+
+        if (!json_is_true(json_object_get(run, "own")))
+            continue;
+        mk_run_text(&text, run);
+        health_say(h, "%.16s did not finish %s", members[i].address.p, mk_buf_text(&text));
+        mk_buf_done(&text);
     }
 }
 
@@ -331,7 +361,7 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     for (unsigned i = 0; i < h->n; i++)
         health_check_disk(h, &members[i]);
     if (!h->majority)
-        health_say(h, "no majority");
+        health_explain_minority(h, members);
     else if (!health_leads(best))
         health_judge_leaderless(h, members);
     else if (health_number(best->component, "applied") == 0 ||
@@ -343,6 +373,7 @@ static void health_judge(struct mk_health *h, const struct health_member *member
         health_judge_member(h, &members[i], best);
     health_check_writes(h, members, r);
     health_check_results(h, members);
+    health_check_runs(h, members);
     if (h->why[0] == '\0' && h->n > 2)
         health_judge_links(h, members);
     if (!health_leads(best) && h->n - h->lost <= h->n / 2)
