@@ -386,7 +386,7 @@ static void doubts_begin(struct mk_group *g, const struct mk_doubt *x)
     mk_group_changed(g);
 }
 
-/* Clients and the lead go to members that have the result. */
+/* Clients and the lead go to members that have the result. finisher may be NULL. */
 static void doubts_step_aside(struct mk_group *g, const struct mk_member *finisher)
 {
     char why[MK_REASON_MAX];
@@ -458,10 +458,11 @@ static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
     const uint64_t now = mk_now(g->env);
     struct mk_stance_count others;
     unsigned against;
-    bool hopeless, late, due;
+    bool hopeless, late, due, ticks;
 
     doubts_begin(g, x);
-    if (now >= d->ask_ns) {
+    ticks = now >= d->ask_ns;
+    if (ticks) {
         d->ask_ns = now + DOUBTS_TICK_NS;
         mk_stances_ask(g, &x->place);
     }
@@ -477,7 +478,7 @@ static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
     else if (due && (hopeless || late || (doubts_has_voted(g, x) && d->ballot.withdrawn)))
         doubts_retry(g, x);
     else if (hopeless && (x->attempt > 0 || !mk_rewind_is_possible(g)))
-        doubts_step_aside(g, others.finisher);
+        doubts_step_aside(g, ticks ? others.finisher : NULL); /* a transfer asks for a turn */
 }
 
 /* --- the turn --------------------------------------------------------------------------------- */
