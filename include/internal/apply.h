@@ -11,6 +11,10 @@ void mk_apply_halt(struct mk_apply *a, const char *why);
 void mk_apply_compact(struct mk_apply *a);
 /** Names the rule that runs now, for the message if its result differs. name is copied. */
 void mk_apply_name_rule(struct mk_apply *a, const char *name);
+/** Visits, until `visit` returns false, the sender of each session of the last hour whose last
+ * command succeeded, the newest first. The sessions are replicated, so all members see the same. */
+void mk_apply_each_satisfied(const struct mk_apply *a,
+                             bool (*visit)(void *arg, const struct mk_peer *sender), void *arg);
 
 /* --- runs that may not finish (spec/committees.md, "Skipped inputs") --------------------------
  *

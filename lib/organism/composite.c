@@ -100,6 +100,13 @@ static void composite_missed(struct mk_machine *base, struct mk_apply *a,
                           organism_gap_input(gap->first, gap->last, mk_apply_arena(a)), NULL);
 }
 
+static bool composite_holds(const struct mk_machine *base, const struct mk_id *stable_id)
+{
+    const struct organism_machine *m = organism_machine_of(base);
+
+    return organism_penalties_hold_source(&m->penalties, stable_id, m->time_ms);
+}
+
 static int composite_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
                              struct mk_bytes command)
 {
@@ -253,6 +260,7 @@ int organism_compose(struct organism *o, struct mk_fault *reterr)
                                   .command = composite_command,
                                   .advanced = composite_advanced,
                                   .missed = composite_missed,
+                                  .holds = composite_holds,
                                   .needs_growth = composite_needs_growth,
                                   .unwrapped = organism_began_composite(o->author)};
     if (composite_cite(o, &role, reterr) != 0)

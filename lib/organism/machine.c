@@ -91,6 +91,55 @@ static void machine_abandon_upgrade(struct organism_run *r)
     }
 }
 
+static struct organism_suspect machine_suspect(const struct organism_run *r)
+{
+    const struct coa_context *c = &r->context;
+    struct organism_suspect s = {ORGANISM_TIMERS, .command = r->index, .input = r->input};
+
+    if (r->kind == ORGANISM_COMMAND) {
+        s.origin = c->from_member || c->from_operator ? ORGANISM_INSIDERS : ORGANISM_STRANGERS;
+        s.sender = *c->sender;
+    } else if (c->source != NULL) {
+        s.origin = ORGANISM_SOURCES;
+        memcpy(s.sender.b, c->source->b, sizeof s.sender.b);
+    }
+    return s;
+}
+
+/* Refuses a command that must not run now. Timers and sources are held back earlier. */
+static bool machine_is_paused(struct organism_run *r)
+{
+    const struct organism_machine *m = r->machine;
+    struct organism_suspect s;
+    struct mk_fault why;
+
+    if (r->kind != ORGANISM_COMMAND || m->penalties.n == 0)
+        return false;
+    s = machine_suspect(r);
+    if (organism_penalties_admit(&m->penalties, &s, m->time_ms, &why) == 0)
+        return false;
+    coa_refuse(&r->context, "%s", why.text);
+    return true;
+}
+
+static void machine_account(const struct organism_run *r, const struct mk_apply *a)
+{
+    struct organism_machine *m = r->machine;
+
+    if (a == NULL || r->kind == ORGANISM_START)
+        return;
+    if (r->kind == ORGANISM_UPGRADE) {
+        if (r->result == ORGANISM_OK)
+            organism_penalties_clear(&m->penalties); /* the bug may be fixed */
+    } else if (r->skipped) {
+        const struct organism_suspect s = machine_suspect(r);
+
+        organism_penalties_charge(&m->penalties, &s, a, m->time_ms);
+    } else if (r->result == ORGANISM_OK && r->kind != ORGANISM_TIMER) {
+        organism_penalties_succeeded(&m->penalties);
+    }
+}
+
 /* Neither the outcome nor its text may depend on the cause, which can differ between members. */
 static void machine_attempt(const struct organism_call *c, struct mk_apply *a)
 {
@@ -141,8 +190,11 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         coa_refuse(&r->context, "halted: this member has stopped");
         return;
     }
+    if (machine_is_paused(r))
+        return;
     if (rule != NULL)
         machine_invoke(&(struct organism_call){r, name, rule, input}, a);
+    machine_account(r, a);
     if (r->skipped)
         return;
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
@@ -365,9 +417,12 @@ static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
     uint8_t skips;
 
     m->time_ms = mk_apply_time_ms(a);
+    organism_penalties_expire(&m->penalties, m->time_ms);
     machine_start(m, a);
     for (unsigned i = 0;
-         i < TIMERS_PER_TICK && organism_timers_take(&m->timers, m->time_ms, &name, &skips); i++) {
+         i < TIMERS_PER_TICK && !organism_penalties_hold_timers(&m->penalties, m->time_ms) &&
+         organism_timers_take(&m->timers, m->time_ms, &name, &skips);
+         i++) {
         machine_fire(m, a, mk_buf_str(&name), skips);
         mk_buf_clear(&name);
     }
@@ -394,6 +449,7 @@ static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
     mk_put_varint(out, m->time_ms);
     organism_failures_save(&m->failures, out);
     organism_timers_save(&m->timers, out);
+    organism_penalties_save(&m->penalties, out);
 }
 
 static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
@@ -408,6 +464,7 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
     m->time_ms = mk_read_varint(&in);
     organism_failures_load(&m->failures, &in);
     organism_timers_load(&m->timers, &in);
+    organism_penalties_load(&m->penalties, &in);
     if (in.failed || in.n != 0 || started > 1)
         return mk_fault(reterr, MK_EMALFORMED, "the snapshot of %s is malformed", base->ops->name);
     return 0;
@@ -426,6 +483,7 @@ static void machine_free(struct mk_machine *base)
     struct organism_machine *m = organism_machine_of(base);
 
     organism_timers_clear(&m->timers);
+    organism_penalties_clear(&m->penalties);
     mk_buf_done(&m->scratch);
     mk_arena_done(&m->arena);
     mk_free(m);

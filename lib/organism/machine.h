@@ -5,6 +5,7 @@
 #include "organism/changes.h"
 #include "organism/definition.h"
 #include "organism/failures.h"
+#include "organism/penalties.h"
 #include "organism/timers.h"
 
 struct mk_attempt;
@@ -28,6 +29,7 @@ struct organism_machine {
     bool started;
     struct organism_timers timers;
     struct organism_failures failures;
+    struct organism_penalties penalties;
     /* Of this process alone. */
     const struct mk_peer *query_sender; /* of the query that runs; NULL: unknown */
     bool halted;           /* the rest of the entry must not run without the skipped input */

@@ -111,6 +111,8 @@ size_t span_allowance(const struct span *s, const struct span_seat *seat)
 {
     const struct span_activity *x = &seat->activity;
 
+    if (s->rules.holds != NULL && s->rules.holds(s->inner, &seat->member.stable_id))
+        return 0;
     if (span_revision(s) == 0 || !observe_paced(s, seat))
         return SIZE_MAX;
     if (!observe_has_case_share(s, seat))

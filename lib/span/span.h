@@ -257,6 +257,8 @@ struct span_rules {
     /** How many commits of a backlog the machine has room for in one command. At 0 the driver waits
      * up to a minute, and then goes on regardless. May be NULL. */
     size_t (*backlog_room)(const struct mk_machine *m);
+    /** Must this member's commits wait? Its cursor then stays. Replicated. May be NULL. */
+    bool (*holds)(const struct mk_machine *m, const struct mk_id *stable_id);
     /** The revision of the machine that added each of `cited`; they rise along a role. A content
      * lists nobody in a role that was added, so the operator enrols its members, even if `enrol` is
      * fixed. */

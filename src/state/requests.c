@@ -31,6 +31,20 @@ void mk_apply_name_rule(struct mk_apply *a, const char *name)
     a->s->rule[n] = '\0';
 }
 
+void mk_apply_each_satisfied(const struct mk_apply *a,
+                             bool (*visit)(void *arg, const struct mk_peer *sender), void *arg)
+{
+    const struct mk_list *order = &a->s->sessions.order;
+
+    for (const struct mk_list *at = order->prev; at != order; at = at->prev) {
+        const struct mk_session *x = mk_container_of(at, struct mk_session, order);
+
+        /* An outcome begins with its status. */
+        if (x->n > 0 && x->outcome[0] == 0 && !visit(arg, &x->peer))
+            return;
+    }
+}
+
 const char *mk_state_rule(const struct mk_state *s)
 {
     return s->rule;

@@ -2,6 +2,9 @@
 test('organism_rules', executable('test_rules', 'test_rules.c', include_directories: organisms_test_inc,
                                   dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+test('organism_penalties', executable('test_penalties', 'test_penalties.c', include_directories: organisms_test_inc,
+                                      dependencies: [organisms_dep, cmocka_dep]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 faulty_exe = executable('faulty', 'faulty.c', dependencies: program_dep)
 test('organism_check', python, args: [apart, files('test_determinism.py'), faulty_exe, counter_exe],
      env: [organisms_path], protocol: 'tap', suite: 'program', timeout: 600)
@@ -25,6 +28,10 @@ if python_loads_library
   test('rust_notary', python, args: [files('test_notaries.py'), notary_exe], depends: mosaik_ffi,
        env: rust_env + python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python', root / 'test/rust'])],
        protocol: 'tap', suite: 'rust', timeout: 900)
+endif
+if python_loads_library
+  test('live_organism_slow', python, args: [apart, files('live_slow.py', 'slow.py')], depends: mosaik_ffi,
+       env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endif
 runaway_exe = executable('runaway', 'runaway.c', dependencies: program_dep)
 bank_exe = executable('bank', 'bank.c', dependencies: program_dep)
