@@ -26,7 +26,15 @@ class Demo(Project):
         Path('demo.toml').write_text(POLL_TOML.replace('poll', 'demo'))
 
     def check(self, *words, status=0, **options):
-        return self.run_command('./demo.py', 'check', 'organism', 'demo.toml', *words, status=status, **options)
+        ran = subprocess.run(['./demo.py', 'check', 'organism', 'demo.toml', *words], capture_output=True, text=True,
+                             timeout=4 * PATIENCE, **options)
+        self.assertEqual(ran.returncode, status, ran.stdout + ran.stderr)
+        if status != 0:
+            return ran.stdout + ran.stderr
+        if '--json' in words:
+            return ran.stdout
+        self.assertRegex(ran.stdout, r'\A7 replicas agree .*\na snapshot restores at every step\nstate hash \w{64}\n\Z')
+        return ran.stdout + ran.stderr
 
 
 class Inputs(Demo):

@@ -46,25 +46,38 @@ static void organism_warn_untested(const struct checker *c, enum organism_kind k
     }
 }
 
-static void organism_print_pythons(const struct checker_pythons *p)
+static void organism_print_pythons(FILE *to, const struct checker_pythons *p)
 {
     const size_t n = json_array_size(p->ran);
 
     for (size_t i = 0; i < n; i++)
-        printf("%s%s", i == 0 ? "ran under Python " : ", ",
-               json_string_value(json_array_get(p->ran, i)));
+        (void)fprintf(to, "%s%s", i == 0 ? "ran under Python " : ", ",
+                      json_string_value(json_array_get(p->ran, i)));
     if (n > 0)
-        puts(n > 1 ? ", which agree" : " only");
+        (void)fputs(n > 1 ? ", which agree\n" : " only\n", to);
     for (size_t i = 0, on_line = 0; i < json_array_size(p->not_run); i++) {
         const char *reason = text_at(json_array_get(p->not_run, i), "reason");
 
-        printf("%s%s", on_line++ == 0 ? "not run under Python " : ", ",
-               text_at(json_array_get(p->not_run, i), "version"));
+        (void)fprintf(to, "%s%s", on_line++ == 0 ? "not run under Python " : ", ",
+                      text_at(json_array_get(p->not_run, i), "version"));
         if (strcmp(reason, text_at(json_array_get(p->not_run, i + 1), "reason")) != 0) {
-            printf(": %s\n", reason);
+            (void)fprintf(to, ": %s\n", reason);
             on_line = 0;
         }
     }
+}
+
+/* Scripts expect exactly three lines on standard output. */
+static void organism_print_extras(const struct organism_check *x)
+{
+    FILE *to = isatty(STDOUT_FILENO) ? stdout : stderr;
+
+    if (x->checker.count > 0)
+        (void)fprintf(to, "no rule fails on %zu large, deep and empty inputs%s\n", x->n_extremes,
+                      x->partial ? "; a higher --count tries more" : "");
+    if (x->against != NULL)
+        (void)fprintf(to, "its layouts are compatible with %s\n", x->against);
+    organism_print_pythons(to, &x->pythons);
 }
 
 static void organism_print_json(const struct organism_check *x, size_t refused,
@@ -106,12 +119,7 @@ static void organism_print_summary(const struct organism_check *x)
     printf("%u replicas agree on %zu steps, of which %zu were refused\n"
            "a snapshot restores at every step\n",
            CHECKER_REPLICAS, c->n_generated, refused);
-    if (c->count > 0)
-        printf("no rule fails on %zu large, deep and empty inputs%s\n", x->n_extremes,
-               x->partial ? "; a higher --count tries more" : "");
-    if (x->against != NULL)
-        printf("its layouts are compatible with %s\n", x->against);
-    organism_print_pythons(&x->pythons);
+    organism_print_extras(x);
     printf("state hash %s\n", MK_HEX(&hash));
 }
 
