@@ -8,7 +8,7 @@
 #include <string.h>
 #ifdef __APPLE__
 #include <mach-o/dyld.h>
-#include <mach-o/getsect.h>
+#include <mach-o/loader.h>
 #include <sys/ucontext.h>
 #else
 #include <link.h>
@@ -23,11 +23,17 @@ static uintptr_t context_code, context_code_bytes; /* of the main executable */
 void mk_guard_context_prepare(void)
 {
     const struct mach_header_64 *file = (const void *)_dyld_get_image_header(0);
-    unsigned long n = 0;
+    const struct load_command *command = (const void *)(file + 1);
 
-    if (file != NULL && file->filetype == MH_EXECUTE)
-        context_code = (uintptr_t)getsegmentdata(file, "__TEXT", &n);
-    context_code_bytes = n;
+    for (uint32_t i = 0; file->filetype == MH_EXECUTE && i < file->ncmds; i++) {
+        const struct segment_command_64 *segment = (const void *)command;
+
+        if (command->cmd == LC_SEGMENT_64 && strcmp(segment->segname, SEG_TEXT) == 0) {
+            context_code = (uintptr_t)file; /* that segment begins with the header */
+            context_code_bytes = segment->vmsize;
+        }
+        command = (const void *)((const char *)command + command->cmdsize);
+    }
 }
 #else
 /* The first object is the main executable. Without an interpreter it is linked statically. */
