@@ -44,8 +44,8 @@ int coa_refuse(struct coa_context *c, const char *fmt, ...) __attribute__((forma
 /** Reports a bug that every member meets alike. The sender gets a fixed refusal, `why` goes to the
  * node's log, and the committee continues. */
 int coa_fail(struct coa_context *c, const char *why);
-/** Reports trouble of this process alone, such as a failed allocation. The member stops without
- * deciding anything, and applies the input again when it restarts. */
+/** Reports trouble of this process alone, such as a failed allocation. The member abandons the run.
+ * If a quorum does so, the input is skipped; otherwise the member runs it again. */
 int coa_halt(struct coa_context *c, const char *why);
 
 /** Who sent this command or query; never NULL. For a query it is the key that the client proved to
