@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define NOTE_FORMAT UINT64_C(0x31656c7572616f63)
-#define NOTE_DEATHS (2 * MK_DOUBTS_MAX)
+#define NOTE_DEATHS ((size_t)2 * MK_DOUBTS_MAX)
 #define NOTE_QUERY_BITS 4096u /* two queries may share one, which only makes the other slower */
 
 struct note {

@@ -236,10 +236,9 @@ class Members(Project):
         self.assertEqual(lookup(ann, ann.surface('ballots'), ann.agent.peer), 'tea')
 
         self.assertEqual(self.bind(up).call('vote', option='halt'), 1)
-        up.wait(lambda: up.ended, 'the member with the error to stop')
-        self.assertEqual(list(up.ended), ['poll-2'])
         self.wait_for_log(up, 'FileNotFoundError')
         marker.touch()
+        self.assertFalse(up.ended)
         self.assertEqual(up.stop(), 0)
 
         self.script('poll', first.replace('(Organism)', '(Organism, revision=1)').replace('\nif __name__', SECOND_REVISION))

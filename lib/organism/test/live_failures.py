@@ -37,15 +37,25 @@ def agree(up):
     until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
 
 
-def trouble_on_one(up, folder, how, state, logged):
+def halt_on_one(up, folder):
+    victim = member(up, 'leading')
+    marker = write(folder, f'halt-{up.pid(victim)}', '')
+    assert answer(up, 'count', 'halt') == 1
+    until(lambda: 'could not run here: out of memory' in dict(up.logs())[victim], 'the reason in its log')
+    os.remove(marker)
+    assert answer(up, 'count', 'halt') == 2
+    agree(up)
+    assert not up.ended
+
+
+def failure_on_one(up, folder, state):
     victim = member(up, state)
     starts = up.members[victim]['starts']
-    write(folder, f'{how}-{up.pid(victim)}', '')
-    status, _, lines = run(*words(up, 'count', how + state))
-    assert status == 0 or how == 'fail', lines  # the victim may have been asked
+    write(folder, f'fail-{up.pid(victim)}', '')
+    run(*words(up, 'count', state))  # it fails if the victim is asked
     up.wait(lambda: up.members[victim]['starts'] > starts, 'the member to stop and restart')
-    assert logged in dict(up.logs())[victim]
-    assert answer(up, 'count', how + state) == 2
+    assert 'division by zero' in dict(up.logs())[victim]
+    assert answer(up, 'count', state) == 2
     agree(up)
 
 
@@ -64,13 +74,13 @@ def bug_and_fix(up, folder):
 
 
 def failures(folder, keys=''):
-    """a member that fails alone restarts and agrees again; a bug on all is a refusal that outlasts its fix"""
+    """a member that halts or fails alone agrees again; a bug on all is a refusal that outlasts its fix"""
     with start(folder, keys) as up:
         assert answer(up, 'count', 'first') == 1
         agree(up)
-        trouble_on_one(up, folder, 'halt', 'leading', 'could not run here: out of memory')
-        trouble_on_one(up, folder, 'fail', 'following', 'division by zero')
-        trouble_on_one(up, folder, 'fail', 'leading', 'division by zero')
+        halt_on_one(up, folder)
+        failure_on_one(up, folder, 'following')
+        failure_on_one(up, folder, 'leading')
         bug_and_fix(up, folder)
 
 
@@ -93,7 +103,7 @@ def lost_disk_after_fix(folder):
 
 
 def crash(folder):
-    """an input that crashes members is applied once by the fixed program"""
+    """an input during which each member is killed once is not skipped, and is applied once"""
     with start(folder) as up:
         assert answer(up, 'count', 'first') == 1
         write(folder, 'fixed-0', '')  # for the processes that start from now on

@@ -8,15 +8,16 @@ import re
 import signal
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
-from frame import PATIENCE, PROGRAM, facts, main, refused, run, until
+from frame import PATIENCE, PROGRAM, facts, main, refused, run, until, write
 from live_bed import nodes
 from service_bed import Running, coalition_of, organism
 
 LIMITS = {'COALITION_RULES_TIME_MS': '1000', 'COALITION_RULES_QUERY_MS': '500', 'COALITION_RULES_MEMORY_MIB': '64'}
 IS_PYTHON = PROGRAM.endswith('.py')
 IS_RUST = os.path.basename(os.path.dirname(PROGRAM)) == 'examples'
-CAUSES = {'loop': 'time limit', 'block': 'time limit', 'read': 'time limit', 'deaf': 'time limit', 'grow': 'memory limit',
+CAUSES = {'loop': 'time limit', 'block': 'time limit', 'read': 'time limit', 'deaf': 'time limit', 'scan': 'time limit', 'grow': 'memory limit',
           'crash': r'crashed \(', 'stack': 'overflowed the stack', 'exit': 'SystemExit' if IS_PYTHON else 'ended its process'}
 
 
@@ -29,7 +30,7 @@ def answer(*args):
 
 
 def configure(limits=LIMITS, **more):
-    for name in *LIMITS, 'RUNAWAY_UPGRADE':
+    for name in *LIMITS, 'RUNAWAY_UPGRADE', 'RUNAWAY_GATES':
         os.environ.pop(name, None)
     os.environ.update(limits, **more)
 
@@ -67,7 +68,7 @@ def survive(up, how):
     assert answer(up, 'act', 'good') == count + 1
     seconds = time.monotonic() - before
     assert answer(up, 'get', how) == 0, 'what the rule wrote must not count'
-    assert count_logs(up, f'Act.*{CAUSES[how]}') >= 3, how
+    until(lambda: count_logs(up, f'Act.*{CAUSES[how]}') >= 3, f'the logs to name the rule and the cause of {how}')
     return seconds
 
 
@@ -97,7 +98,7 @@ def rare_commands(folder):
 
 
 def timer_and_upgrade(folder):
-    """after a timer and an upgrade that loop, the next write succeeds, and so does the next timer"""
+    """after a timer that loops and an upgrade that exhausts memory, the next write succeeds, and so does the next timer"""
     configure()
     with start(folder) as up:
         answer(up, 'later', 'loop')
@@ -129,7 +130,7 @@ def observed(folder):
         answer(up, 'emit', 'last')
         until(lambda: answer(up, 'get', 'last', 'observer') == 1, 'a later item')
         assert [answer(up, 'get', how, 'observer') for how in ('before', 'crash', 'after')] == [1, 0, 1]
-        assert count_logs(up, 'names.*crashed') >= 3
+        until(lambda: count_logs(up, 'names.*crashed') >= 3, 'the logs to name the source')
         assert all(log.count('the node restarted') <= 1 for _, log in up.logs()), 'the item must not be sent again'
 
 
@@ -147,6 +148,7 @@ def queries(folder):
             assert answer(up, 'act', 'good') == count
             assert answer(up, f'ask{count}', 'good') == count
         until(lambda: count_logs(up, 'Ask1.*time limit'), 'the log to name the query')
+        assert count_logs(up, 'Ask1.*time limit') == 1
         assert starts(up) == 4
 
 
@@ -180,6 +182,63 @@ def ended_by_others(folder):
         until(lambda: count_logs(up, r'node \w+ stops'), 'the node to stop')
     finally:
         up.stop()
+
+
+def allowances(folder):
+    """a scan earns time, but an endless loop over the same state does not; leaks end in a restart"""
+    configure(COALITION_RULES_MEMORY_MIB='400')
+    with start_alone(folder) as up:
+        assert answer(up, 'act', 'fill') == 1
+        assert answer(up, 'act', 'scan') == 1
+        expect_refusal(up, 'ask1', 'scan')
+        refused(1, 'failed:', *words(up, 'act', 'loop'))
+        refused(1, 'failed:', *words(up, 'act', 'leak'))
+        until(lambda: count_logs(up, 'restarted to free'), 'the leak to be freed')
+        assert answer(up, 'act', 'scan') == 2 and not up.ended
+
+
+def owner_signals(folder):
+    """time under SIGSTOP does not count against a rule, and a restart does not swallow SIGTERM"""
+    def begin(how):
+        result = pool.submit(run, *words(up, 'act', 'wait, then ' + how))
+        until(lambda: os.path.exists(os.path.join(folder, how)), 'the rule to begin')
+        return result
+
+    limit_s = 3
+    configure(COALITION_RULES_TIME_MS=f'{limit_s}000', RUNAWAY_GATES=folder)
+    with ThreadPoolExecutor() as pool, start_alone(folder) as up:
+        member, = up.members
+        result = begin('return')
+        up.signal(member, signal.SIGSTOP)
+        stopped = time.monotonic()
+        until(lambda: time.monotonic() > stopped + limit_s + 0.5, 'the limit to pass')
+        up.signal(member, signal.SIGCONT)
+        until(lambda: time.monotonic() > stopped + limit_s + 0.8, 'the watchdog to look at the rule')
+        write(folder, 'return/open', '')
+        assert result.result()[0] == 0
+        result = begin('crash')
+        up.signal(member, signal.SIGTERM)
+        write(folder, 'crash/open', '')
+        up.wait(lambda: up.ended, 'the node to end')
+        assert result.result()[0] == 1
+
+
+def settings(folder):
+    """the node file sets the limits, and a bad value there or in the environment is refused"""
+    configure({})
+    with start_alone(folder) as up:
+        member, = up.members
+        config = os.path.join(up.dir, member, 'node.toml')
+        with open(config, 'a', encoding='utf-8') as file:
+            file.write('\n[rules]\nquery_ms = 123\n')
+        up.kill([member])
+        assert 'query_ms = 123' in run(*words(up, 'ask1', 'loop'))[2][0]
+    configure({}, COALITION_RULES_TIME_MS='1s')
+    refused(2, 'COALITION_RULES_TIME_MS must be a whole number', 'node', config)
+    configure({})
+    with open(config, 'a', encoding='utf-8') as file:
+        file.write('memory_mib = 0\n')
+    refused(2, 'memory_mib', 'node', config)
 
 
 def defaults(folder):

@@ -34,6 +34,20 @@ if python_loads_library
        env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endif
 runaway_exe = executable('runaway', 'runaway.c', dependencies: program_dep)
+runaway_cases = ['commands', 'timer_and_upgrade', 'queries', 'fatal_queries']
+foreach name, cases : {'c': runaway_cases, 'rare': ['rare_commands', 'observed'],
+                       'alone': ['allowances', 'owner_signals', 'ended_by_others', 'settings']}
+  test('live_runaway_' + name, python, args: [apart, files('live_runaway.py'), runaway_exe, cases],
+       env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+endforeach
+if python_loads_library
+  test('live_runaway_python', python, args: [apart, files('live_runaway.py', 'runaway.py'), runaway_cases],
+       depends: mosaik_ffi, env: python_env + [organisms_path], protocol: 'tap',
+       suite: ['live', 'services', 'heavy'], timeout: 600)
+  test('rust_runaway', python, args: [files('live_runaway_rust.py'), runaway_cases], depends: mosaik_ffi,
+       env: rust_env + python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python', root / 'test/rust'])],
+       protocol: 'tap', suite: 'rust', timeout: 900)
+endif
 bank_exe = executable('bank', 'bank.c', dependencies: program_dep)
 if python_loads_library
   test('live_organism_growth', python, args: [apart, files('live_growth.py'), coalition_exe, bank_exe], depends: mosaik_ffi,

@@ -6,13 +6,17 @@
 #include <coalition/main.h>
 #include <coalition/organism.h>
 
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define MIB (1u << 20)
+#define LEAK_BYTES (300u << 20)
+#define FILL_ENTRIES 24000u
 #define GROW_MAX_MIB 1400u /* even if nothing ends the rule */
 
 #define HOW(F, S) F(S, mk_text, how)
@@ -42,8 +46,48 @@ static void runaway_block_signals(void)
     sigprocmask(SIG_BLOCK, &all, NULL);
 }
 
+/* Creates the folder GATES/HOW, and waits until it holds the file `open`. */
+static void runaway_wait(const char *gates, struct mk_str how)
+{
+    struct mk_buf path = {0};
+
+    mk_buf_printf(&path, "%s/%.*s", gates, (int)how.n, how.p);
+    mkdir(mk_buf_text(&path), 0700);
+    mk_buf_put_str(&path, "/open");
+    while (access(mk_buf_text(&path), F_OK) != 0)
+        poll(NULL, 0, 10);
+    mk_buf_done(&path);
+}
+
+/* It takes at least 1 ms for 16 entries. */
+static void runaway_scan(struct coa_context *c)
+{
+    struct mk_id cursor = {{0}};
+
+    for (unsigned i = 0; coa_next(c, COUNTS, &cursor, NULL, NULL); i++)
+        if (i % 16 == 0)
+            poll(NULL, 0, 1);
+}
+
+static void runaway_fill(struct coa_context *c)
+{
+    for (uint64_t i = 0; i < FILL_ENTRIES; i++) {
+        char name[2 * sizeof i + 1];
+
+        coa_set(c, COUNTS, &(struct mk_str){mk_hex(name, &i, sizeof i), 2 * sizeof i}, &i);
+    }
+}
+
 static void runaway_misbehave(struct coa_context *c, struct mk_str how)
 {
+    const char *gates = getenv("RUNAWAY_GATES");
+
+    if (gates != NULL && mk_str_skip(&how, "wait, then "))
+        runaway_wait(gates, how);
+    if (mk_str_is(how, "fill"))
+        runaway_fill(c);
+    if (mk_str_is(how, "scan"))
+        runaway_scan(c);
     if (mk_str_is(how, "crash"))
         (void)raise(SIGSEGV);
     if (mk_str_is(how, "exit"))
@@ -56,11 +100,13 @@ static void runaway_misbehave(struct coa_context *c, struct mk_str how)
         runaway_block_signals();
     for (unsigned i = 0; mk_str_is(how, "grow") && i < GROW_MAX_MIB; i++)
         kept = memset(mk_alloc(MIB), 1, MIB);
+    if (mk_str_is(how, "leak"))
+        kept = memset(mk_alloc(LEAK_BYTES), 1, LEAK_BYTES);
     while (forever && mk_str_is(how, "block"))
         pause();
     while (forever && mk_str_is(how, "read"))
         coa_count(c, COUNTS);
-    if (mk_str_is(how, "loop") || mk_str_is(how, "deaf"))
+    if (mk_str_is(how, "loop") || mk_str_is(how, "deaf") || mk_str_is(how, "leak"))
         while (forever)
             continue;
 }

@@ -6,7 +6,6 @@ import itertools
 import json
 import os
 import re
-import signal
 import sys
 import time
 
@@ -21,8 +20,6 @@ def misbehave(how: str) -> None:
         ctypes.string_at(0)
     if how == 'exit':
         sys.exit(0)
-    if how == 'kill':
-        signal.raise_signal(signal.SIGKILL)
     if how == 'stack':
         json.loads('[' * 200_000)
     if how == 'deaf':

@@ -219,6 +219,56 @@ static void test_a_timer_runs_again_after_a_failure_but_not_a_refusal(void **sta
     coa_test_close(t);
 }
 
+static unsigned rules_halts;
+
+static int rules_halt_unless_other(struct coa_context *c, const void *name)
+{
+    if (mk_str_is(*(const struct mk_str *)name, "moved")) {
+        coa_append(c, EVENTS, name);
+        return 0;
+    }
+    rules_halts++;
+    return coa_halt(c, "it does not finish");
+}
+
+static void rules_restore_from_snapshot(struct mk_machine *m)
+{
+    struct mk_buf saved = {0};
+
+    m->ops->snapshot(m, &saved);
+    assert_int_equal(m->ops->restore(m, mk_buf_bytes(&saved), NULL), 0);
+    mk_buf_done(&saved);
+}
+
+static void test_a_skipped_timer_backs_off_across_snapshots(void **state)
+{
+    static const unsigned minutes[] = {1, 4, 16, 64, 256, 256};
+    struct coa_organism halting = organism;
+    struct coa_test *t;
+
+    (void)state;
+    halting.timer = rules_halt_unless_other;
+    t = rules_open(&halting, 0);
+    t->machine->in_test = false;
+    assert_int_equal(rules_send(t, SCHEDULE, 0), 0);
+    rules_expect_events(t, 1000, "start");
+    rules_expect_events(t, 1, "start moved");
+    for (unsigned i = 0; i < MK_COUNT(minutes); i++) {
+        rules_restore_from_snapshot(&t->machine->base);
+        rules_expect_events(t, minutes[i] * (uint64_t)COA_MINUTE_MS - 1 - (i == 0), "start moved");
+        assert_int_equal(rules_halts, i + 1);
+        rules_expect_events(t, 1, "start moved");
+        assert_int_equal(rules_halts, i + 2);
+    }
+    /* After two skips in a row, the others wait for a minute. */
+    assert_int_equal(rules_send(t, SCHEDULE, 0), 0);
+    organism_timers_set(&t->machine->timers, mk_str_bytes(MK_STR("first")), COA_NEVER);
+    rules_restore_from_snapshot(&t->machine->base);
+    rules_expect_events(t, COA_MINUTE_MS - 1, "start moved");
+    rules_expect_events(t, 1, "start moved moved");
+    coa_test_close(t);
+}
+
 static void test_a_new_build_behaves_like_the_old_one_until_the_upgrade(void **state)
 {
     struct coa_organism first = organism;
@@ -422,6 +472,7 @@ int main(void)
         cmocka_unit_test(test_mistakes_and_limits_change_nothing),
         cmocka_unit_test(test_timers_fire_once_and_in_order),
         cmocka_unit_test(test_a_timer_runs_again_after_a_failure_but_not_a_refusal),
+        cmocka_unit_test(test_a_skipped_timer_backs_off_across_snapshots),
         cmocka_unit_test(test_a_new_build_behaves_like_the_old_one_until_the_upgrade),
         cmocka_unit_test(test_commands_and_queries_know_their_caller),
         cmocka_unit_test(test_start_comes_before_commands_and_upgrades),

@@ -5,7 +5,7 @@
 //! says.
 
 use std::hint::black_box;
-use std::process::{self, Command, ExitCode};
+use std::process::{self, ExitCode};
 use std::time::Duration;
 use std::{env, thread};
 
@@ -34,7 +34,6 @@ fn misbehave(cx: &Context, how: &str) {
     match how {
         "crash" => process::abort(),
         "exit" => process::exit(0),
-        "kill" => drop(Command::new("sh").args(["-c", "kill -KILL $PPID"]).status()),
         "stack" => _ = black_box(recurse(&[0; 256])),
         "grow" => _ = black_box((0..GROW_MAX_MIB).map(|_| vec![1u8; 1 << 20]).collect::<Vec<_>>()),
         "block" => thread::sleep(Duration::from_secs(1_000_000)),
@@ -65,6 +64,10 @@ fn ask(cx: &Context, how: &str) -> Result<u64, Refusal> {
     get(cx, how)
 }
 
+fn upgrade(cx: &mut Context) -> Result<(), Refusal> {
+    act(cx, &env::var("RUNAWAY_UPGRADE").unwrap_or_default()).map(drop)
+}
+
 fn main() -> ExitCode {
     let organism = Organism::new("runaway", "Misbehaves on request.")
         .map(COUNTS)
@@ -77,7 +80,7 @@ fn main() -> ExitCode {
         .query(|cx: &Context, Ask4 { how }| ask(cx, &how))
         .on_timer(|cx: &mut Context, name: &str| act(cx, name).map(drop));
     match env::var("RUNAWAY_UPGRADE") {
-        Ok(how) => organism.revision(1).on_upgrade(move |cx| act(cx, &how).map(drop)).main(),
+        Ok(_) => organism.revision(1).on_upgrade(upgrade).main(),
         Err(_) => organism.main(),
     }
 }
