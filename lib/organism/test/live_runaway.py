@@ -18,7 +18,8 @@ LIMITS = {'COALITION_RULES_TIME_MS': '1000', 'COALITION_RULES_QUERY_MS': '500', 
 IS_PYTHON = PROGRAM.endswith('.py')
 IS_RUST = os.path.basename(os.path.dirname(PROGRAM)) == 'examples'
 CAUSES = {'loop': 'time limit', 'block': 'time limit', 'read': 'time limit', 'deaf': 'time limit', 'scan': 'time limit', 'grow': 'memory limit',
-          'crash': r'crashed \(', 'stack': 'overflowed the stack', 'exit': 'SystemExit' if IS_PYTHON else 'ended its process'}
+          'crash': r'crashed \(', 'stack': '(overflowed the stack|RecursionError)',
+          'exit': 'SystemExit' if IS_PYTHON else 'ended its process'}
 
 
 def words(up, call, how, role='runaway'):
