@@ -11,6 +11,11 @@
 
 static char version[64];
 
+static uint16_t revised_newest(void)
+{
+    return (uint16_t)(version[0] - '0');
+}
+
 static bool revised_upgrade_is(const char *word)
 {
     return strstr(version, word) != NULL;
@@ -70,7 +75,7 @@ static int revised_upgrade(struct coa_context *c, const void *input)
     uint64_t id;
 
     (void)input;
-    if (c->revision == strtoul(version, NULL, 10) || revised_upgrade_is("each"))
+    if (c->revision == revised_newest())
         revised_misbehave(c);
     coa_append(c, NOTES, &(uint64_t){c->revision});
     coa_set_timer(c, MK_STR("later"), COA_NEVER - c->revision);
@@ -209,7 +214,7 @@ static void revised_read_version(void)
     (void)fclose(file);
     mk_process_set_code("C", mk_str_bytes(mk_str_of(version)));
     for (unsigned i = ORGANISM_NAMES; i <= ORGANISM_BOOKS; i++)
-        organisms[i].revision = (uint16_t)strtoul(version, NULL, 10);
+        organisms[i].revision = revised_newest();
     if (organisms[ORGANISM_NAMES].revision > 0)
         return;
     organisms[ORGANISM_NAMES].n_specs = INITIALS;

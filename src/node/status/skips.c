@@ -12,6 +12,18 @@ static bool skips_is_recent(const struct mk_host *h, const struct mk_skip *skip)
     return mk_sub_sat(mk_wall_ms(h->of->env), skip->place.time_ms) < SKIPS_RECENT_MS;
 }
 
+/* An upgrade's error may quote stored data, and anybody may ask for the status. */
+static json_t *skips_for_anybody(json_t *run)
+{
+    const char *rule = json_string_value(json_object_get(run, "rule"));
+    const char *cause = json_string_value(json_object_get(run, "cause"));
+
+    if (cause != NULL && strcmp(rule, "upgrade") == 0 &&
+        strcmp(cause, mk_run_cause_name(MK_RUN_HALT)) == 0)
+        json_object_set_new(run, "why", json_string("see the member's log"));
+    return run;
+}
+
 void mk_skips_put_status(json_t *o, const struct mk_host *h)
 {
     const struct mk_state *s = mk_group_state(h->group);
@@ -23,13 +35,13 @@ void mk_skips_put_status(json_t *o, const struct mk_host *h)
 
         for (size_t i = 0; i < all.n; i++)
             if (skips_is_recent(h, &all.v[i]))
-                json_array_append_new(recent, mk_skipped_json(s, &all.v[i]));
+                json_array_append_new(recent, skips_for_anybody(mk_skipped_json(s, &all.v[i])));
         json_object_set_new(
             o, "skipped",
             json_pack("{s:I, s:o}", "total", (json_int_t)mk_state_n_skips(s), "recent", recent));
     }
     if (mk_group_undecided(h->group, &u)) {
-        json_t *run = mk_undecided_json(s, &u.place);
+        json_t *run = skips_for_anybody(mk_undecided_json(s, &u.place));
 
         json_object_set_new(run, "own", json_boolean(u.own));
         json_object_set_new(run, "blocks", json_boolean(u.blocks));
