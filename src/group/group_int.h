@@ -506,6 +506,8 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n);
 void mk_marks_leads(struct mk_group *g); /* we lead from now on */
 /** What was marked last was not proposed after all; so many entries were without a mark before. */
 void mk_marks_refused(struct mk_group *g, unsigned unmarked);
+/** Proposes a mark, unless the log has one from that index on that is not a Check. */
+void mk_marks_plain_from(struct mk_group *g, uint64_t index);
 void mk_marks_interest(struct mk_group *g, int more);
 void mk_marks_turn(struct mk_group *g);
 /** Somebody may wait for certificates, here or at another member. */
@@ -528,6 +530,8 @@ uint64_t mk_quiet_deadline(const struct mk_group *g);
 void mk_quiet_close(struct mk_group *g);
 
 void mk_apply_turn(struct mk_group *g);
+/** Nothing is applied before the loop's next turn, when what is sent now has left. */
+void mk_apply_yield(struct mk_group *g);
 /** A new turn of the loop has begun, so the next slice may be applied. */
 void mk_apply_resume(struct mk_group *g);
 uint64_t mk_apply_deadline(const struct mk_group *g);

@@ -154,6 +154,21 @@ void mk_marks_leads(struct mk_group *g)
     g->marks.due_ns = mk_now(g->env) + MARK_NS;
 }
 
+void mk_marks_plain_from(struct mk_group *g, uint64_t index)
+{
+    const struct mk_entry *e = mk_consensus_entry(g->drive.raft, index);
+
+    if (e == NULL || g->marks.unmarked > 0)
+        return;
+    for (; e != NULL; e = mk_consensus_entry(g->drive.raft, ++index))
+        if (e->type == MK_ENTRY_COMMAND && e->blob->n > 0 && (e->blob->p[0] & MK_ENTRY_MARK) != 0 &&
+            (e->blob->n < 2 || e->blob->p[1] != mk_logged_Check))
+            return;
+    g->marks.unmarked = 1;
+    g->marks.due_ns = mk_now(g->env);
+    mk_group_wake(g);
+}
+
 void mk_marks_interest(struct mk_group *g, int more)
 {
     g->marks.interest += (unsigned)more;

@@ -217,6 +217,11 @@ void mk_apply_turn(struct mk_group *g)
     mk_group_changed(g);
 }
 
+void mk_apply_yield(struct mk_group *g)
+{
+    g->apply.yielded = true;
+}
+
 void mk_apply_resume(struct mk_group *g)
 {
     g->apply.yielded = false;

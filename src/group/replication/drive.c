@@ -530,8 +530,9 @@ static void drive_tell_before_applying(struct mk_group *g)
     busy = g->drive.told_term == term && now < g->drive.committed_ns + NUDGE_IDLE_NS;
     g->drive.told_term = term;
     g->drive.committed_ns = now;
-    if (busy && drive_has_successors(g))
+    if (g->members.n == 1 || (busy && drive_has_successors(g)))
         return;
+    mk_apply_yield(g);
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
 

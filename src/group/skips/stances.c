@@ -88,10 +88,19 @@ static enum mk_stance_kind stances_own(const struct mk_group *g, uint64_t skips,
     return index <= g->stances.started_with ? MK_STANCE_ANSWERED : MK_STANCE_COMPLETED;
 }
 
+/* A member votes only on a sealed entry, and in doubt it cannot seal a Check. */
+static void stances_help_to_seal(struct mk_group *g, uint64_t index)
+{
+    if (mk_group_leads(g) && mk_state_tolerates_liars(g->st) &&
+        index > g->seals.sealed.point.index && !mk_settle_holds(g))
+        mk_marks_plain_from(g, index);
+}
+
 static void stances_reply(struct mk_member *m, struct mk_run_stance s)
 {
     struct mk_group *g = m->g;
 
+    stances_help_to_seal(g, s.index);
     s.kind = (uint8_t)stances_own(g, s.skips, s.index, s.number);
     if (!mk_trusted_doubts(g) && s.kind != MK_STANCE_ANSWERED)
         g->stances.promised = mk_max(g->stances.promised, s.index);
@@ -127,6 +136,7 @@ void mk_stances_ask(struct mk_group *g, const struct mk_run_place *p)
     const struct mk_run_stance s = {p->skips, p->index, p->number, MK_STANCE_ASKS};
     struct mk_stances_part *x = &g->stances;
 
+    stances_help_to_seal(g, p->index);
     if (x->asked_ns != g->doubts.since_ns) {
         x->asked = s;
         x->asked_ns = g->doubts.since_ns;

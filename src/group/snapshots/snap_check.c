@@ -12,6 +12,7 @@
  * another. Nothing can be sealed while our entries hold the oldest part of the process's log: they
  * are written again at its end. */
 #include "group/byzantine/seals.h"
+#include "group/skips/doubts.h"
 #include "state/image.h"
 
 #include <string.h>
@@ -85,7 +86,7 @@ static void check_ask(struct mk_group *g)
 bool mk_snap_check_can_seal(const struct mk_group *g)
 {
     return g->drive.leader != 0 && mk_state_draft(g->st) == NULL && !mk_seals_stalled(g) &&
-           !g->seals.paused && g->life.state != MK_GROUP_OUTSIDE;
+           !g->seals.paused && !mk_doubts_any(g) && g->life.state != MK_GROUP_OUTSIDE;
 }
 
 void mk_snap_check_turn(struct mk_group *g)
