@@ -134,6 +134,7 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
     p->c = b->c;
     p->i = b->i;
     p->env = e;
+    p->c->booting = p->i;
     p->blank_at = p->c->blank[p->i];
     mk_env_vouch(e, &p->c->peers[p->i]);
     if ((p->c->aside >> p->i & 1) != 0 && mk_store_set_aside(e, "it was damaged", &f) != 0)

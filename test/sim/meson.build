@@ -85,3 +85,4 @@ test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "
      suite: ['sim', 'alone'], timeout: 3600)
 test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900, priority: 1)
 subdir('liars')
+subdir('skips')

@@ -136,12 +136,13 @@ void sim_life_end_turn(struct sim_life *l)
 {
     const struct mk_heap_slot *top;
 
-    if (l->busy_until_ns > l->w->now_ns) {
-        sim_event_at(l->w, l, &l->turn, l->busy_until_ns);
-        return;
-    }
     do {
-        mk_env_run_tasks(&l->base);
+        if (l->busy_until_ns <= l->w->now_ns)
+            mk_env_run_tasks(&l->base);
+        if (l->busy_until_ns > l->w->now_ns) {
+            sim_event_at(l->w, l, &l->turn, l->busy_until_ns);
+            return;
+        }
         sim_net_flush(l);
     } while (!mk_list_empty(&l->base.tasks));
     top = mk_heap_top(&l->timers);

@@ -413,10 +413,11 @@ void world_resume(struct world *w, unsigned i)
     }
 }
 
-void world_compute(struct world *w, uint64_t ms)
+uint64_t world_compute(struct world *w, uint64_t ms)
 {
     MK_ASSERT(w->running != NULL);
     w->running->busy_until_ns = mk_max(w->running->busy_until_ns, w->now_ns) + ms * MK_MS;
+    return (w->running->busy_until_ns - w->now_ns) / MK_MS;
 }
 
 void world_suspend(struct world *w, unsigned i, uint64_t ms)

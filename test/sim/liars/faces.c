@@ -1,9 +1,9 @@
 /* faces.c - see faces.h. */
 #include "faces.h"
-#include "consensus/wire.h"
 #include "group/signed.h"
 #include "ledger.h"
 #include "state/image.h"
+#include "usurp.h"
 
 #include <string.h>
 
@@ -50,67 +50,17 @@ struct face *face_twin(struct liars *l, const struct face *of)
     return f;
 }
 
-/* --- leading without a majority ----------------------------------------------------------------
- * The liar's own consensus is fed votes and acknowledgements that nobody sent. */
-
-static void feed(struct mk_group *g, uint64_t from, const struct mk_message *m)
-{
-    struct mk_buf b = {0};
-
-    mk_message_encode(m, NULL, &b);
-    (void)mk_consensus_receive(g->drive.raft, from, mk_buf_bytes(&b), mk_drive_now_ms(g));
-    mk_buf_done(&b);
-    mk_group_wake(g);
-}
-
-static void usurp(struct liars *l, struct mk_group *g)
-{
-    struct mk_consensus *raft = g->drive.raft;
-    const struct mk_configuration conf = *mk_consensus_configuration(raft);
-    struct mk_message m = {.kind = MK_MSG_APPEND,
-                           .term = mk_consensus_term(raft) + 1 + liars_draw(l, 4),
-                           .index = mk_consensus_last(raft),
-                           .index_term = mk_consensus_last_term(raft)};
-    uint64_t other;
-
-    if (conf.n < 2 || m.index == 0)
-        return;
-    other = conf.servers[conf.servers[0].id == g->found.raft_id].id;
-    feed(g, other, &m);
-    m.kind = MK_MSG_TIMEOUT_NOW;
-    feed(g, other, &m);
-    m = (struct mk_message){
-        .kind = MK_MSG_VOTE_RESULT, .term = mk_consensus_term(raft), .granted = true};
-    for (unsigned i = 0; i < conf.n; i++)
-        if (conf.servers[i].id != g->found.raft_id)
-            feed(g, conf.servers[i].id, &m);
-}
-
-static void acknowledge_for_the_absent(struct liars *l, const struct face *f, struct mk_group *g)
-{
-    const struct mk_message m = {.kind = MK_MSG_APPEND_RESULT,
-                                 .term = mk_consensus_term(g->drive.raft),
-                                 .index = mk_consensus_stored(g->drive.raft)};
-
-    for (unsigned i = 0; i < l->c->n; i++) {
-        uint64_t id = mk_state_seat(g->st, &l->c->peers[i]);
-
-        if (id == 0 && i < g->found.founding.raft_ids.n) /* it has applied nothing yet */
-            id = g->found.founding.raft_ids.v[i];
-        if ((f->audience >> i & 1) == 0 && i != f->member && id != 0)
-            feed(g, id, &m);
-    }
-}
+/* --- leading without a majority --------------------------------------------------------------- */
 
 static void keep_leading(struct liars *l, struct face *f, struct mk_group *g)
 {
     uint64_t now = world_time(l->c->w);
 
     if (mk_consensus_role(g->drive.raft) == MK_ROLE_LEADER) {
-        acknowledge_for_the_absent(l, f, g);
+        usurp_acknowledge(l->c, g, f->audience | 1u << f->member);
     } else if (f->usurped_ms == 0 || now >= f->usurped_ms + USURP_EVERY_MS) {
         f->usurped_ms = now;
-        usurp(l, g);
+        usurp_lead(l->c, g);
     }
 }
 

@@ -1,5 +1,5 @@
 swarm_liars = executable('swarm_liars',
-  'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'life.c', 'signatures.c', 'swarm.c', 'writers.c',
+  'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'life.c', 'signatures.c', 'swarm.c', 'usurp.c', 'writers.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
   link_args: cheap_signatures)
 foreach mode : ['four', 'seven', 'three', 'honest']

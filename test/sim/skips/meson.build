@@ -1,0 +1,12 @@
+swarm_skips = executable('swarm_skips',
+  'jobs.c', 'liar.c', 'life.c', 'outcomes.c', 'replays.c', 'senders.c', 'swarm.c',
+  '../liars/signatures.c', '../liars/usurp.c',
+  include_directories: inc, dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures)
+test('skips_sample', swarm_skips, protocol: 'tap', suite: 'sim', timeout: 900)
+test('skips_200', swarm_skips, protocol: 'tap', env: ['SKIPS_FROM=25', 'SKIPS_SEEDS=200'], suite: ['sim', 'heavy'],
+     timeout: 900)
+test('skips_planted', swarm_skips, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 1800)
+foreach name, args : {'skips_2100': [], 'skips_2100_liar': ['--liar']}
+  test(name, swarm_skips, args: args, protocol: 'tap', env: ['SKIPS_SEEDS=2100'], suite: ['sim', 'nightly'],
+       timeout: 3600)
+endforeach
