@@ -70,6 +70,8 @@ void mk_replay_skips_begin(struct mk_replay_skips *k, struct mk_state *s)
 
     mk_state_forget_foreseen(s);
     k->shown = 0;
+    if (k->undecided != NULL)
+        return; /* this pass will end early, so the list of the last one is kept */
     json_decref(k->skipped);
     k->skipped = json_array();
     for (size_t i = 0; i < before.n; i++)
@@ -92,7 +94,7 @@ void mk_replay_skips_applied(struct mk_replay_skips *k, const struct mk_state *s
 {
     const struct mk_skips all = mk_state_skips(s);
 
-    if (all.n > 0 && all.v[all.n - 1].decided_at == mk_state_index(s))
+    if (k->undecided == NULL && all.n > 0 && all.v[all.n - 1].decided_at == mk_state_index(s))
         json_array_append_new(k->skipped, mk_skipped_json(s, &all.v[all.n - 1]));
 }
 
