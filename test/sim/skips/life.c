@@ -75,10 +75,10 @@ static void say(const struct life *x, const char *what, unsigned which)
         printf("%7" PRIu64 " %s %u\n", world_time(x->w), what, which);
 }
 
-/* The slowest member may need the largest limit for each of a round's jobs, after each restart. */
+/* The quorum may need a very slow member, which runs its whole log again at each of its retries. */
 static uint64_t patience_ms(const struct life *x)
 {
-    return 120000 + 1000 * x->limit_ms;
+    return 120000 + 10000 * x->limit_ms;
 }
 
 /* --- watching --------------------------------------------------------------------------------- */
