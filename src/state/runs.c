@@ -34,13 +34,45 @@ static struct mk_run_note *runs_find_note(const struct mk_state *s, struct mk_ru
     return NULL;
 }
 
+/* Of little use are the notes of runs that are over, and those of runs that were only tried while
+ * an earlier one was in doubt. A member that forgets an early retry instead may never get past it.
+ */
+static unsigned runs_worth(const struct mk_state *s, const struct mk_run_note *note)
+{
+    const struct mk_doubt *first = mk_state_doubt(s, 0);
+
+    if (first != NULL && note == mk_state_note(s, &first->place))
+        return 3;
+    if (note->id.index <= s->runs.completed ||
+        (note->abandoned && note->id.skips < mk_state_n_skips(s)))
+        return 0;
+    return note->id.attempt == 0 && note->decided_at == 0 && note->false_hint == 0 ? 1 : 2;
+}
+
+/* The oldest of the worthless ones, or else the latest in the log of those with the least worth. */
+static void runs_drop_note(struct mk_state *s)
+{
+    struct mk_run_note *v = (struct mk_run_note *)(void *)s->runs.notes.p;
+    const size_t n = s->runs.notes.n / sizeof *v;
+    size_t least = 0;
+
+    for (size_t i = 1; i < n; i++) {
+        const unsigned worth = runs_worth(s, &v[i]), lowest = runs_worth(s, &v[least]);
+
+        if (worth < lowest || (worth == lowest && worth > 0 && v[i].id.index > v[least].id.index))
+            least = i;
+    }
+    memmove(v + 1, v, least * sizeof *v);
+    mk_buf_drop_front(&s->runs.notes, sizeof *v);
+}
+
 static struct mk_run_note *runs_note(struct mk_state *s, struct mk_run_id id)
 {
     const struct mk_run_note fresh = {id};
 
     if (runs_find_note(s, id) == NULL) {
         if (s->runs.notes.n == MK_RUN_NOTES_MAX * sizeof fresh)
-            mk_buf_drop_front(&s->runs.notes, sizeof fresh);
+            runs_drop_note(s);
         mk_buf_put(&s->runs.notes, &fresh, sizeof fresh);
     }
     return runs_find_note(s, id);
