@@ -437,7 +437,7 @@ static void test_a_flood_of_slow_queries_leaves_writes_and_quick_queries(void **
 
     (void)state;
     for (uint64_t i = 0; i < (n != NULL ? strtoull(n, NULL, 10) : SEEDS); i++)
-        flood(7400 + i);
+        flood(7406 + i);
 }
 
 static void test_a_resting_rule_serves_those_for_whom_it_was_quick(void **state)

@@ -84,10 +84,11 @@ static uint64_t pacing_pause_ns(uint64_t took_ns)
 /* For how long it has been blocked by a query; 0: it is not. */
 static uint64_t pacing_blocked_ns(const struct mk_member *m)
 {
+    const struct mk_link *link = m->conv != NULL ? m->conv->link : NULL;
     const uint64_t silent_ns = mk_now(m->g->env) - m->querying_ns;
 
-    if (m->querying_ns == 0 || m->conv == NULL ||
-        silent_ns < PACING_SILENT_MS * MK_MS + mk_link_patience_ns(m->conv->link, 0, 1) ||
+    if (m->querying_ns == 0 ||
+        silent_ns < PACING_SILENT_MS * MK_MS + mk_link_patience_ns(link, 0, 1) ||
         silent_ns > pacing_deadline_ns(m->g) + PACING_GRACE_MS * MK_MS)
         return 0;
     return silent_ns;
@@ -122,9 +123,11 @@ void mk_pacing_received(struct mk_member *m, bool querying)
     m->querying_ns = querying ? now : 0;
 }
 
+/* The link of a blocked member is often replaced just as it wakes, and its pause still counts. */
 void mk_pacing_member_down(struct mk_member *m)
 {
-    m->querying_ns = m->pausing_ns = 0;
+    if (m->querying_ns != 0)
+        mk_pacing_received(m, /* querying= */ false);
 }
 
 static void pacing_tell(struct mk_group *g, bool querying)
