@@ -169,6 +169,8 @@ static bool jobs_run_on(struct host *h, struct mk_apply *a, const struct mk_atte
     if (note != NULL || h->dies_at_ms != 0)
         return jobs_abandon(a, note != NULL ? note->cause : MK_RUN_CRASH, limit_ms);
     all.counts->retries += run->id.attempt > 0;
+    if (h->settings.fails)
+        return jobs_abandon(a, MK_RUN_MEMORY, 0);
     if (j->kind == JOB_CRASH)
         jobs_doom(h, &run->id, MK_RUN_CRASH);
     if (j->kind == JOB_CRASH || j->kind == JOB_HALT)

@@ -37,6 +37,7 @@ struct job_host {
     unsigned slowness; /* a factor on the time of its runs */
     bool restarts;     /* a run that times out can only be ended with the process */
     bool reckless;     /* a liar's: any run ends either way, at once */
+    bool fails;        /* every run is abandoned at once */
     bool upgraded;     /* from its next start on, it has revision 1 */
 };
 

@@ -1,0 +1,428 @@
+/* Skipping an input, in the cases that a seeded life seldom or never reaches. */
+#include "base/protocol.h"
+#include "group/group_int.h"
+#include "jobs.h"
+#include "outcomes.h"
+#include "state/runs.h"
+
+#include <inttypes.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define LIMIT_MS 500u
+#define DEFAULT_LIMIT_MS 15000u
+#define PATIENCE_MS 300000u
+#define HOPELESS 100000u /* a slowness at which no limit is enough */
+
+static struct cluster *c;
+static struct job_counts counts;
+
+static void ignore(void *process, uint64_t index)
+{
+    (void)process;
+    (void)index;
+}
+
+static struct mk_state *state_of(unsigned i)
+{
+    return cluster_group(c, i)->st;
+}
+
+/* --- commands, as a member's driver sends them ------------------------------------------------ */
+
+struct sent {
+    struct mk_submit submit;
+    bool ended;
+    int status;
+};
+
+static void sent_ended(struct mk_submit *s, int status, const struct mk_outcome *o)
+{
+    struct sent *x = mk_container_of(s, struct sent, submit);
+
+    (void)o;
+    x->ended = true;
+    x->status = status;
+}
+
+static struct sent *send_job(unsigned member, struct job j)
+{
+    static struct sent all[JOBS_MAX];
+    const uint32_t job = jobs_add(j);
+
+    all[job] = (struct sent){{sent_ended}};
+    assert_int_equal(mk_group_submit(cluster_group(c, member), &all[job].submit, job + 1, 1,
+                                     MK_BYTES(&job, sizeof job)),
+                     0);
+    return &all[job];
+}
+
+static void run_until(bool (*holds)(void *arg), void *arg)
+{
+    struct mk_group_status s;
+
+    if (world_run_until(c->w, holds, arg, PATIENCE_MS))
+        return;
+    for (unsigned i = 0; i < c->n; i++) {
+        if (cluster_group(c, i) == NULL)
+            continue;
+        cluster_status(c, i, &s);
+        print_error("member %u: %s, applied %" PRIu64 " of %" PRIu64 ": %s\n", i,
+                    mk_group_state_name(s.state), s.applied, s.last, s.why);
+    }
+    fail_msg("seed %" PRIu64 ", %u members, trust %d", c->o.seed, c->n, c->o.trust);
+}
+
+static bool has_ended(void *sent)
+{
+    return ((struct sent *)sent)->ended;
+}
+
+static int await(struct sent *x)
+{
+    run_until(has_ended, x);
+    return x->status;
+}
+
+/* --- conditions ------------------------------------------------------------------------------- */
+
+static bool all_agree(void *members)
+{
+    const unsigned bits = *(unsigned *)members;
+    struct mk_id first = MK_ZERO_ID;
+
+    for (unsigned i = 0; i < c->n; i++) {
+        const struct mk_group *g = cluster_group(c, i);
+        struct mk_id hash;
+
+        if ((bits >> i & 1) == 0)
+            continue;
+        if (g == NULL || g->drive.raft == NULL || mk_group_withholds(g) ||
+            mk_group_level(g) < MK_PROTOCOL_SKIPS ||
+            mk_state_index(g->st) < mk_consensus_last(g->drive.raft))
+            return false;
+        hash = mk_state_hash(g->st);
+        if (!mk_id_is_zero(&first) && !mk_id_eq(&first, &hash))
+            return false;
+        first = hash;
+    }
+    return cluster_leader(c) >= 0;
+}
+
+static void await_agreement(unsigned bits)
+{
+    run_until(all_agree, &bits);
+}
+
+static bool one_has_skipped(void *n)
+{
+    for (unsigned i = 0; i < c->n; i++)
+        if (cluster_group(c, i) != NULL && mk_state_n_skips(state_of(i)) >= *(uint64_t *)n)
+            return true;
+    return false;
+}
+
+static void await_skips(uint64_t n)
+{
+    run_until(one_has_skipped, &n);
+}
+
+static bool is_certified(void *member)
+{
+    struct mk_group *g = cluster_group(c, *(unsigned *)member);
+    const struct mk_surface *steps = mk_state_surface(g->st, 0);
+    const struct mk_certificate *newest;
+
+    return mk_group_certificate(g, &steps->id, &newest) == 0 && newest->head.index == steps->index;
+}
+
+static void expect_writes(unsigned member)
+{
+    assert_int_equal(await(send_job(member, (struct job){JOB_GOOD})), 0);
+    run_until(is_certified, &member);
+}
+
+/* --- committees ------------------------------------------------------------------------------- */
+
+static unsigned found(struct cluster_options o, uint64_t limit_ms)
+{
+    const unsigned all = (1u << o.n) - 1;
+
+    o.applied = ignore;
+    counts = (struct job_counts){0};
+    c = jobs_open(o, limit_ms, &counts);
+    outcomes_open(c, 0);
+    for (unsigned i = 0; i < c->n; i++)
+        jobs_host(i)->slowness = 1;
+    await_agreement(all);
+    expect_writes(0);
+    world_run(c->w, 2000);
+    await_agreement(all);
+    return all;
+}
+
+static void end(void)
+{
+    jobs_close();
+    outcomes_close();
+}
+
+static unsigned leader(void)
+{
+    assert_true(cluster_leader(c) >= 0);
+    return (unsigned)cluster_leader(c);
+}
+
+static void drop_ballots(unsigned member)
+{
+    for (unsigned i = 0; i < cluster_group(c, member)->members.n; i++)
+        cluster_group(c, member)->members.v[i]->ballot_ns = UINT64_MAX;
+}
+
+/* --- how long an endless loop costs ----------------------------------------------------------- */
+
+enum { ONE_DOWN = 1, BUSY = 2, RESTARTS = 4, CIRCUMSTANCES = 8 };
+
+static void lose_one_limit(unsigned n, enum mk_trust_rule trust, unsigned how)
+{
+    unsigned up = found((struct cluster_options){how + 1, n, .trust = trust}, DEFAULT_LIMIT_MS);
+    const unsigned first = leader(), down = (first + 1) % n;
+    uint64_t began;
+
+    if ((how & ONE_DOWN) != 0) {
+        world_kill(c->w, down);
+        world_run(c->w, 5000);
+        up &= ~(1u << down);
+    }
+    for (unsigned i = 0; i < n; i++)
+        jobs_host(i)->restarts = (how & RESTARTS) != 0;
+    for (unsigned i = 0; i < 20 && (how & BUSY) != 0; i++)
+        assert_int_equal(await(send_job(first, (struct job){JOB_GOOD})), 0);
+    began = world_time(c->w);
+    send_job(first, (struct job){JOB_ENDLESS});
+    await_skips(1);
+    expect_writes(leader());
+    if (world_time(c->w) - began > DEFAULT_LIMIT_MS + 7000)
+        fail_msg("%u members, trust %d, circumstances %u: %" PRIu64 " ms", n, trust, how,
+                 world_time(c->w) - began);
+    await_agreement(up);
+    assert_int_equal(counts.retries, 0);
+    end();
+}
+
+static void a_quorum_spends_the_time_limit_at_once(void **state)
+{
+    (void)state;
+    for (unsigned how = 0; how < 3 * CIRCUMSTANCES; how++) { /* which is also the seed */
+        lose_one_limit(4, MK_TRUST_MAJORITY, how);
+        for (unsigned n = 3; n <= 5; n++)
+            lose_one_limit(n, MK_TRUST_ALL, how);
+    }
+}
+
+static void a_committee_of_one_skips_alone(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 1}, LIMIT_MS);
+    assert_int_equal(await(send_job(0, (struct job){JOB_ENDLESS})), MK_EREFUSED);
+    expect_writes(0);
+    end();
+}
+
+/* --- members that cannot follow --------------------------------------------------------------- */
+
+static void a_small_host_fetches_a_snapshot(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 4; i++) {
+        const enum mk_trust_rule trust = i % 2 == 0 ? MK_TRUST_ALL : MK_TRUST_MAJORITY;
+        const unsigned all = found((struct cluster_options){i + 1, 4, .trust = trust}, LIMIT_MS);
+        const unsigned small = i < 2 ? leader() : (leader() + 1) % 4, other = (small + 1) % 4;
+
+        jobs_host(small)->slowness = HOPELESS;
+        assert_int_equal(await(send_job(other, (struct job){JOB_GOOD, 5})), 0);
+        await_agreement(all);
+        assert_int_equal(mk_state_n_skips(state_of(small)), 0);
+        assert_int_equal(counts.retries, 1);
+        world_kill(c->w, other);
+        expect_writes(small);
+        end();
+    }
+}
+
+static bool has_no_doubt(void *member)
+{
+    return !mk_group_withholds(cluster_group(c, *(unsigned *)member));
+}
+
+static void a_member_that_once_completed_a_run_waits_ever_longer(void **state)
+{
+    unsigned only = 0;
+
+    (void)state;
+    found((struct cluster_options){1, 1}, LIMIT_MS);
+    assert_int_equal(await(send_job(0, (struct job){JOB_HALT})), MK_EREFUSED);
+    expect_writes(0);
+    world_kill(c->w, 0);
+    jobs_host(0)->fails = true;
+    jobs_start(0);
+    world_run(c->w, 3600 * 1000);
+    assert_int_equal(mk_state_n_skips(state_of(0)), 1);
+    assert_in_range(counts.retries, 3, 12);
+    jobs_host(0)->fails = false;
+    assert_true(world_run_until(c->w, has_no_doubt, &only, 2 * 600 * 1000));
+    expect_writes(0);
+    end();
+}
+
+static bool has_agreed_on_last_run(void *member)
+{
+    const struct mk_group *g = cluster_group(c, *(unsigned *)member);
+
+    return g->results.agreed >= mk_state_ran_at(g->st);
+}
+
+static bool has_snapshot(void *member)
+{
+    return mk_consensus_snapshot(cluster_group(c, *(unsigned *)member)->drive.raft) > 0;
+}
+
+static bool is_open(void *member)
+{
+    return cluster_group(c, *(const unsigned *)member) != NULL;
+}
+
+/* false: the follower's record has survived the power failure. */
+static bool forget_a_completed_run(uint64_t seed)
+{
+    const unsigned all = found((struct cluster_options){seed, 3}, 5000);
+    unsigned first = leader();
+    unsigned forgets = (first + 1) % 3, slow = (first + 2) % 3;
+    uint64_t index;
+
+    jobs_host(slow)->slowness = HOPELESS;
+    mk_marks_interest(cluster_group(c, first),
+                      1); /* so that no later entry stores the completion */
+    world_disk_speed(c->w, forgets, 200000, 200000);
+    assert_int_equal(await(send_job(first, (struct job){JOB_GOOD, 1})), 0);
+    index = mk_state_ran_at(state_of(first));
+    run_until(has_agreed_on_last_run, &first);
+    world_crash(c->w, forgets);
+    mk_group_snapshot(cluster_group(c, first));
+    run_until(has_snapshot, &first);
+    world_kill(c->w, first);
+    world_disk_speed(c->w, forgets, 100, 200);
+    jobs_host(forgets)->slowness = HOPELESS;
+    jobs_start(forgets);
+    run_until(is_open, &forgets);
+    if (cluster_group(c, forgets)->completed.index >= index)
+        return false;
+    await_skips(1);
+    jobs_start(first);
+    await_agreement(all);
+    world_kill(c->w, slow);
+    expect_writes(first);
+    return true;
+}
+
+/* The one way to lose an uncertified answer. The member that gave it must still recover. */
+static void a_member_whose_snapshot_holds_a_skipped_run_fetches_another(void **state)
+{
+    unsigned forgotten = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        forgotten += forget_a_completed_run(seed);
+        end();
+    }
+    assert_true(forgotten > 0);
+}
+
+/* --- leaders and rosters ---------------------------------------------------------------------- */
+
+static void a_leader_that_drops_ballots_is_replaced(void **state)
+{
+    const unsigned all =
+        found((struct cluster_options){1, 4, .trust = MK_TRUST_MAJORITY}, LIMIT_MS);
+    const unsigned liar = leader();
+
+    (void)state;
+    drop_ballots(liar);
+    assert_int_equal(await(send_job((liar + 1) % 4, (struct job){JOB_ENDLESS})), MK_EREFUSED);
+    await_agreement(all);
+    assert_int_not_equal(leader(), liar);
+    end();
+}
+
+static bool is_in_second_epoch(void *unused)
+{
+    (void)unused;
+    return cluster_leader(c) >= 0 && mk_group_roster(cluster_group(c, leader()))->epoch == 2 &&
+           mk_group_settled(cluster_group(c, leader()));
+}
+
+static void a_roster_changes_among_bad_inputs(void **state)
+{
+    (void)state;
+    for (unsigned steps = 0; steps < 400; steps += 10) {
+        const enum mk_trust_rule trust = steps % 20 == 0 ? MK_TRUST_ALL : MK_TRUST_MAJORITY;
+        const unsigned next =
+            found((struct cluster_options){steps + 1, 4, 1, .trust = trust}, 50) | 16;
+
+        assert_int_equal(cluster_propose(c, next), 0);
+        world_run(c->w, steps / 2);
+        send_job(leader(), (struct job){JOB_ENDLESS});
+        while (!world_run_until(c->w, is_in_second_epoch, NULL, 5000) &&
+               world_time(c->w) < PATIENCE_MS)
+            (void)cluster_propose(c, next);
+        await_skips(1);
+        await_agreement(next);
+        assert_true(is_in_second_epoch(NULL));
+        expect_writes(4);
+        end();
+    }
+}
+
+static void remove_after_open_run(struct job j, uint64_t n_skips)
+{
+    const unsigned stay =
+        found((struct cluster_options){1, 4, 1, .trust = MK_TRUST_MAJORITY}, LIMIT_MS) & ~1u;
+
+    for (unsigned i = 0; i < 4; i++)
+        drop_ballots(i);
+    send_job(1, j);
+    world_run(c->w, 2 * LIMIT_MS);
+    assert_true(mk_state_in_doubt(state_of(1)));
+    world_kill(c->w, 0);
+    assert_true(cluster_remove(c, stay, 1, 16, PATIENCE_MS));
+    await_agreement(stay | 16);
+    assert_int_equal(mk_state_n_skips(state_of(4)), n_skips);
+    expect_writes(1);
+    end();
+}
+
+static void a_removal_decides_a_run_whose_votes_were_never_logged(void **state)
+{
+    (void)state;
+    remove_after_open_run((struct job){JOB_ENDLESS}, 1);
+    remove_after_open_run((struct job){JOB_UNEVEN, .fast = 2}, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_quorum_spends_the_time_limit_at_once),
+        cmocka_unit_test(a_committee_of_one_skips_alone),
+        cmocka_unit_test(a_small_host_fetches_a_snapshot),
+        cmocka_unit_test(a_member_that_once_completed_a_run_waits_ever_longer),
+        cmocka_unit_test(a_member_whose_snapshot_holds_a_skipped_run_fetches_another),
+        cmocka_unit_test(a_leader_that_drops_ballots_is_replaced),
+        cmocka_unit_test(a_roster_changes_among_bad_inputs),
+        cmocka_unit_test(a_removal_decides_a_run_whose_votes_were_never_logged),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
