@@ -1,6 +1,7 @@
 /* growth.c - layouts that revisions have added to, for bindings that encode values themselves. */
 #include "private.h"
 
+#include <coalition/bind.h>
 #include <internal/growth.h>
 
 int mkf_value_convert(const char *layout, uint32_t conversion, const uint8_t *p, size_t n,

@@ -1,5 +1,5 @@
 /* describe.c - an organism's layouts as text (internal/description.h). */
-#include "organism/machine.h"
+#include "organism/growth.h"
 
 #include <string.h>
 
@@ -33,9 +33,41 @@ static void describe_handlers(struct mk_buf *out, const char *kind, const struct
     }
 }
 
-/* In the framework's order, which is the one that the log and the snapshots depend on. What a
- * source's type gains is the observed organism's matter, and is left out. */
-static void describe_sources(struct mk_buf *out, const struct organism *o, unsigned since)
+static uint16_t describe_adopted_since(const struct coa_observed *s, unsigned source_revision)
+{
+    const struct coa_adoption *first = s->adopts;
+
+    while (first->source_revision < source_revision)
+        first++;
+    return first->since;
+}
+
+/* Each addition is marked with the observer's revision that adopted it, not with the source's. */
+static void describe_observed(struct mk_buf *out, const struct coa_observed *s, uint16_t revision)
+{
+    struct mk_buf text = {0};
+    const char *rest;
+
+    describe_surface(&text, &s->surface, organism_adopted(s, revision));
+    rest = mk_buf_text(&text);
+    for (const char *mark; (mark = strchr(rest, '@')) != NULL;) {
+        unsigned source_revision = 0;
+        uint16_t since;
+
+        mk_buf_put(out, rest, (size_t)(mark - rest));
+        for (rest = mark + 1; *rest >= '0' && *rest <= '9'; rest++)
+            source_revision = source_revision * 10 + (unsigned)(*rest - '0');
+        since = describe_adopted_since(s, source_revision);
+        if (since > 0)
+            mk_buf_printf(out, "@%u", since);
+    }
+    mk_buf_put_str(out, rest);
+    mk_buf_done(&text);
+}
+
+/* In the framework's order, which is the one that the log and the snapshots depend on. */
+static void describe_sources(struct mk_buf *out, const struct organism *o, unsigned since,
+                             uint16_t revision)
 {
     for (unsigned role = 0; role < MK_COUNT(o->span.cited); role++) {
         for (unsigned i = 0; i < SPAN_CITED_MAX; i++) {
@@ -45,7 +77,7 @@ static void describe_sources(struct mk_buf *out, const struct organism *o, unsig
                 continue;
             describe_begin(out, "source", s->name, since);
             mk_buf_printf(out, "%u", role);
-            describe_surface(out, s, 0);
+            describe_observed(out, mk_container_of(s, struct coa_observed, surface), revision);
         }
     }
 }
@@ -64,5 +96,5 @@ void organism_describe(const struct mk_machine *m, uint16_t revision, struct mk_
     describe_handlers(out, "command", a->commands, a->n_commands, revision);
     describe_handlers(out, "query", a->queries, a->n_queries, revision);
     for (unsigned since = 0; a->n_sources > 0 && since <= revision; since++)
-        describe_sources(out, o, since);
+        describe_sources(out, o, since, revision);
 }

@@ -16,6 +16,7 @@
 
 #include <internal/calls.h>
 #include <internal/growth.h>
+#include <mosaik/text.h>
 
 #include <stdlib.h>
 #include <string.h>

@@ -404,8 +404,10 @@ static int decode_known_section(struct input *in, const struct mk_type *t, void 
     return rv;
 }
 
-/* Built-in services put the error for left-over bytes into refusals, so it must not change. */
-static int decode_trailer(struct input *in, const struct mk_type *t, void *io)
+/* Built-in services put the error for left-over bytes into refusals, so it must not change. It is
+ * not inlined, so that values without a trailer do not pay for its frame. */
+__attribute__((noinline)) static int decode_trailer(struct input *in, const struct mk_type *t,
+                                                    void *io)
 {
     const bool marked = *in->p == MK_TRAILER_MARK && in->in_place == 0;
     const uint16_t known = marked ? mk_type_grown_at(t, in->revision) : 0;

@@ -77,9 +77,7 @@ static void encode_integer(struct mk_buf *out, const struct mk_type *t, const vo
     mk_u128_d v = mk_scalar_is_signed(t->kind) ? mk_zigzag(mk_scalar_load_signed(t->kind, value))
                                                : mk_scalar_load_unsigned(t->kind, value);
 
-    if (t->kind == MK_KIND_U8 || t->kind == MK_KIND_I8)
-        mk_buf_put_u8(out, *(const uint8_t *)value);
-    else if (v <= UINT64_MAX)
+    if (v <= UINT64_MAX)
         mk_put_varint(out, (uint64_t)v);
     else
         encode_put_varint128(out, v);
@@ -174,11 +172,15 @@ static void encode_value(struct output *o, const struct mk_type *t, const void *
         encode_enum(o, t, value);
         break;
     case MK_KIND_U8:
+    case MK_KIND_I8:
+        mk_buf_put_u8(out, *p);
+        break;
+    case MK_KIND_U64:
+        mk_put_varint(out, *(const uint64_t *)value);
+        break;
     case MK_KIND_U16:
     case MK_KIND_U32:
-    case MK_KIND_U64:
     case MK_KIND_U128:
-    case MK_KIND_I8:
     case MK_KIND_I16:
     case MK_KIND_I32:
     case MK_KIND_I64:
@@ -212,8 +214,9 @@ static void encode_section(struct output *o, const struct mk_type *t, const void
     }
 }
 
-static void encode_trailer(struct mk_buf *out, const struct mk_type *t, const void *value,
-                           unsigned first)
+/* Not inlined, so that values without a trailer do not pay for its frame. */
+__attribute__((noinline)) static void encode_trailer(struct mk_buf *out, const struct mk_type *t,
+                                                     const void *value, unsigned first)
 {
     struct mk_buf section = {0};
     struct output o = {.buf = &section, .left_out = first};

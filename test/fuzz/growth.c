@@ -9,6 +9,7 @@
 
 #define REVISIONS 4u /* of the layouts that are made */
 #define LAYOUT_MAX 2048u
+#define VALUE_SIZE_MAX 16384u
 
 static void growth_check_revision(const struct mk_type *t, uint16_t revision, struct mk_bytes in,
                                   struct mk_arena *a)
@@ -56,7 +57,7 @@ bool fuzz_growth(const uint8_t *p, size_t n)
 
     if (layout.n > 0 && layout.n <= LAYOUT_MAX &&
         mk_type_of_grown_layout(&key, &t, layout, &a, NULL) == 0 && key == NULL &&
-        t->size <= LAYOUT_MAX * 8) {
+        t->size <= VALUE_SIZE_MAX) {
         mk_layout_at(&again, t, MK_REVISION_ANY);
         FUZZ_CHECK(mk_str_eq(mk_buf_str(&again), layout));
         accepted = fuzz_datum(t, in.p, in.n);

@@ -1,13 +1,16 @@
 """A revision adds a field, a variant and arguments to a running organism: live_growth.py PROGRAM BANK_IN_C. Speaks TAP."""
 import json
 import re
+import shutil
+import subprocess
 import sys
 import warnings
 
+from door_bed import Door
 from frame import main
 from growth_bed import HERE, STOCK, THIS, WAIT, Bed, Client, payment, run
 from service_bed import PYTHON
-from tap import PATIENCE, until
+from tap import PATIENCE, free_port, until
 
 from coalition import Agent, Surface, lookup
 from coalition.proofs import check_proof, prove
@@ -21,13 +24,26 @@ def account(balance, *recent, status='Open'):
     return {'status': status, 'recent': list(recent), 'balance': balance}
 
 
-def before_the_revision(new):
+def agent_home(bed, name, client):
+    """An agent whose mandate allows deposits as that client knows them."""
+    run(STOCK, 'agent', 'new', name, '-o', bed.folder / name)
+    (bed.folder / name / 'mandate.toml').write_text(client.run('call', 'bank', 'deposit', '--mandate', '60/h').stdout)
+    return str(bed.folder / name)
+
+
+def deposit_by(door, **arguments):
+    return door.tool('call', role='bank', name='Deposit', arguments={'name': 'ann', 'amount': 0, **arguments})['untrusted']
+
+
+def before_the_revision(new, home):
     """What is new is refused as by the first program, and the rest works with the new handshake."""
     assert new.refusal('deposit', name='ann', amount=1, memo='early').endswith('command: the arguments do not fit its layout')
     assert new.refusal('set_status', name='ann', status='Frozen').endswith('command: the arguments do not fit its layout')
     assert new.call('deposit', name='ann', amount=0)['recent'][-1] == payment(0, memo=None)
     with Agent() as agent:
         assert agent.bind_file(new.handshake, 'bank').call('deposit', name='ann', amount=0, timeout=PATIENCE)['balance'] == 5
+    with Door(str(new.handshake), '--home', home) as door:
+        assert deposit_by(door, name='cy')['recent'] == [payment(0, memo=None)]
 
 
 def raises(words, action):
@@ -44,7 +60,7 @@ def from_the_command_line(bed, old, new):
     assert old.call('deposit', name='ann', amount=1) == old.account('ann') == account(8, payment(2), payment(1))
     assert new.call('show', name='ann') == new.account('ann') == account(8, payment(2, memo='rent'), payment(1, memo=None))
     new.call('set_status', name='bob', status='Frozen')
-    assert (old.call('count'), new.call('count'), new.call('count', status='Frozen')) == (2, 2, 1)
+    assert (old.call('count'), new.call('count'), new.call('count', status='Frozen')) == (3, 3, 1)
     assert ADVICE in old.call('show', name='bob')['error'] and ADVICE in old.get('accounts', 'bob').stderr
     everything = old.run('get', '--component', 'bank', '--map', 'accounts')
     assert '"balance":8' in everything.stdout and ADVICE in everything.stderr, everything
@@ -66,12 +82,38 @@ def from_python(old, new):
             assert lookup(bond, Surface.of_layout('map', 'accounts', FIRST_LAYOUT), 'ann', timeout=PATIENCE) == first
             feed = bond.open('payments', PATIENCE)
             until(lambda: feed.next(PATIENCE).value == expected['recent'][0], 'the payment with a memo')
-        assert bond.call('deposit', name='cy', amount=4, memo='tip', timeout=PATIENCE)['recent'] == [payment(4, memo='tip')]
+        assert bond.call('deposit', name='cy', amount=4, memo='tip', timeout=PATIENCE)['recent'][-1] == payment(4, memo='tip')
         bond = agent.bind_file(old.handshake, 'bank').wait(PATIENCE)
         raises(ADVICE, lambda: lookup(bond, 'accounts', 'bob', timeout=PATIENCE))
         with warnings.catch_warnings(record=True) as warned:
             warnings.simplefilter('always')
             assert isinstance(bond.call('show', name='bob', timeout=PATIENCE), bytes) and ADVICE in str(warned[0].message)
+
+
+def from_a_gateway(old, new, home):
+    """The mandate was written before the revision."""
+    with Door(str(old.handshake), '--home', home) as door:
+        def read(key):
+            return door.tool('read', surface='bank:accounts', key=key)['items'][0]['untrusted']['value']
+        assert read('ann') == account(8, payment(2), payment(1)) and ADVICE in read('bob')['error']
+    with Door(str(new.handshake), '--home', home) as door:
+        assert deposit_by(door, name='cy')['recent'] == [payment(4, memo='tip'), payment(0, memo=None)]
+        error = door.fails('argument', 'call', role='bank', name='Deposit', arguments={'name': 'cy', 'amount': 0, 'memo': 'x'})
+        assert 'memo was added after this call was allowed' in error['untrusted'], error
+
+
+def through_a_replica(bed, old, new):
+    """The replica runs the first program."""
+    peer, listen = run(STOCK, 'key', 'new', bed.folder / 'replica.key').stdout.strip(), f'127.0.0.1:{free_port()}'
+    (bed.folder / 'replica.toml').write_text(f'key = "replica.key"\nlisten = "{listen}"\ndir = "replica"\n'
+                                             'components = [{ file = "first.toml", replica = true }]\n')
+    with subprocess.Popen([bed.folder / 'first', 'node', bed.folder / 'replica.toml'], stdout=sys.stderr) as node:
+        try:
+            for client, shown in (old, '[{"amount":2},'), (new, '[{"amount":2,"memo":"rent"},'):
+                words = '--component', 'bank', '--map', 'accounts', 'ann', '--watch', '--count', '1', '--through', f'{peer}@{listen}'
+                assert shown in client.run('get', *words).stdout
+        finally:
+            node.terminate()
 
 
 def rolling_upgrade(folder):
@@ -80,15 +122,20 @@ def rolling_upgrade(folder):
     with bed.running(THIS) as up:
         old = Client(STOCK, bed.handshake('old'))
         assert old.call('deposit', name='ann', amount=5) == account(5, payment(5))
+        shutil.copy(up.organism('bank'), bed.folder / 'first.toml')
+        shutil.copy(bed.script, bed.folder / 'first')
+        home = agent_home(bed, 'alice', old)
         bed.install('bank', THIS)
         new = Client(STOCK, bed.handshake('new'))
         bed.restart(bed.members('bank')[:2])
-        before_the_revision(new)
+        before_the_revision(new, home)
         bed.agree('bank')
         bed.restart(bed.members('bank')[2:])
         bed.wait_for_revision()
         from_the_command_line(bed, old, new)
         from_python(old, new)
+        from_a_gateway(old, new, home)
+        through_a_replica(bed, old, new)
         until(lambda: old.audited('cy') == 4, 'the observer to see the last deposit')
         assert (old.audited('ann'), old.audited('bob')) == (8, None)
         assert 'audit has missed 1 commits of its source bank' in run(STOCK, 'doctor', up.dir, *WAIT, status=1).stdout

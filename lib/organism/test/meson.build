@@ -48,13 +48,16 @@ if python_loads_library
        env: rust_env + python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python', root / 'test/rust'])],
        protocol: 'tap', suite: 'rust', timeout: 900)
 endif
-bank_exe = executable('bank', 'bank.c', dependencies: program_dep)
+grown_bank_exe = executable('bank', 'bank.c', dependencies: program_dep)
 if python_loads_library
-  test('live_organism_growth', python, args: [apart, files('live_growth.py'), coalition_exe, bank_exe], depends: mosaik_ffi,
+  test('live_organism_growth', python, args: [apart, files('live_growth.py'), coalition_exe, grown_bank_exe], depends: mosaik_ffi,
        env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endif
-test('rust_bank', python, args: [files('test_banks.py'), bank_exe], depends: mosaik_ffi,
+test('rust_bank', python, args: [files('test_banks.py'), grown_bank_exe], depends: mosaik_ffi,
      env: rust_env + ['PYTHONPATH=' + ':'.join([harness, root / 'test/rust'])], protocol: 'tap', suite: 'rust', timeout: 900)
 test('live_organism_skips', python, args: [apart, files('live_skips.py'), runaway_exe], depends: clock_shift,
      env: [organisms_path, 'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
      suite: ['live', 'services', 'heavy'], timeout: 600)
+test('organism_grown', executable('test_grown', 'test_grown.c', include_directories: organisms_test_inc,
+                                  dependencies: [organisms_dep, cmocka_dep]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
