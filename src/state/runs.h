@@ -14,7 +14,7 @@
 #include <internal/apply.h>
 
 #define MK_RUN_WHY_MAX 240u
-#define MK_RUN_NOTES_MAX (2 * MK_DOUBTS_MAX)
+#define MK_RUN_NOTES_MAX ((size_t)2 * MK_DOUBTS_MAX)
 
 struct mk_doubt {
     struct mk_run_place place;

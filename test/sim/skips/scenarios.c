@@ -269,11 +269,11 @@ static void a_member_that_once_completed_a_run_waits_ever_longer(void **state)
     world_kill(c->w, 0);
     jobs_host(0)->fails = true;
     jobs_start(0);
-    world_run(c->w, 3600 * 1000);
+    world_run(c->w, 3600000);
     assert_int_equal(mk_state_n_skips(state_of(0)), 1);
     assert_in_range(counts.retries, 3, 12);
     jobs_host(0)->fails = false;
-    assert_true(world_run_until(c->w, has_no_doubt, &only, 2 * 600 * 1000));
+    assert_true(world_run_until(c->w, has_no_doubt, &only, 1200000));
     expect_writes(0);
     end();
 }
@@ -394,7 +394,7 @@ static void remove_after_open_run(struct job j, uint64_t n_skips)
     for (unsigned i = 0; i < 4; i++)
         drop_ballots(i);
     send_job(1, j);
-    world_run(c->w, 2 * LIMIT_MS);
+    world_run(c->w, UINT64_C(2) * LIMIT_MS);
     assert_true(mk_state_in_doubt(state_of(1)));
     world_kill(c->w, 0);
     assert_true(cluster_remove(c, stay, 1, 16, PATIENCE_MS));
