@@ -72,7 +72,8 @@ static int paced_query(struct mk_machine *m, const struct mk_surfaces *s, struct
     if (query.p[0] == CRASH && (scene.crashed >> member_of(m) & 1) != 0)
         return mk_fault(reterr, MK_EREFUSED, "failed: it crashed");
     memcpy(text, query.p, mk_min(query.n, sizeof text - 1));
-    ms = mk_min(strtoull(text + 1, NULL, 10), DEADLINE_MS);
+    assert_int_equal(mk_str_u64(&ms, mk_str_of(text + 2), UINT32_MAX), 0);
+    ms = mk_min(ms, DEADLINE_MS);
     rule = text[0];
     scene.runs++;
     scene.n_slow += ms > 0;
@@ -399,7 +400,8 @@ static void attack(struct outsider **io, unsigned nth)
 
 static void flood(uint64_t seed)
 {
-    const uint64_t length_ms = 120000, free_ms = 2 * 2 * DEADLINE_MS; /* two runs of two rules */
+    const uint64_t length_ms = 120000,
+                   free_ms = UINT64_C(4) * DEADLINE_MS; /* two runs of two rules */
     struct cluster *c = begin((struct cluster_options){.seed = seed});
     struct outsider *attackers[ATTACKERS] = {0};
     struct user writer = {stranger(ATTACKERS)}, reader = {stranger(ATTACKERS + 1)};
@@ -433,10 +435,12 @@ static void flood(uint64_t seed)
 
 static void test_a_flood_of_slow_queries_leaves_writes_and_quick_queries(void **state)
 {
-    const char *n = getenv("QUERY_SEEDS");
+    const char *wanted = getenv("QUERY_SEEDS");
+    uint64_t n = SEEDS;
 
     (void)state;
-    for (uint64_t i = 0; i < (n != NULL ? strtoull(n, NULL, 10) : SEEDS); i++)
+    assert_true(wanted == NULL || mk_str_u64(&n, mk_str_of(wanted), UINT32_MAX) == 0);
+    for (uint64_t i = 0; i < n; i++)
         flood(7406 + i);
 }
 
@@ -452,10 +456,10 @@ static void test_a_resting_rule_serves_those_for_whom_it_was_quick(void **state)
     assert_int_equal(outcome(x), 0);
     ask(other, "s 9999", MK_READ_WEAK, 9000);
     assert_int_equal(outcome(other), MK_EREFUSED);
-    ask(other, "s 00", MK_READ_WEAK, 3000);
+    ask(other, "s 1", MK_READ_WEAK, 3000);
     assert_int_equal(outcome(other), MK_ETIMEDOUT);
     assert_non_null(strstr(other->text, "try again in"));
-    ask(x, "s 000", MK_READ_WEAK, 1000);
+    ask(x, "s 2", MK_READ_WEAK, 1000);
     assert_int_equal(outcome(x), 0);
     /* Whoever abuses that ends it for all, until the debt is paid. */
     ask(x, "s 9999", MK_READ_WEAK, 9000);

@@ -193,6 +193,7 @@ def allowances(folder):
         assert answer(up, 'act', 'scan') == 1
         expect_refusal(up, 'ask1', 'scan')
         refused(1, 'failed:', *words(up, 'act', 'loop'))
+        assert answer(up, 'act', 'good') == 1  # two skips in a row would pause the command
         refused(1, 'failed:', *words(up, 'act', 'leak'))
         until(lambda: count_logs(up, 'restarted to free'), 'the leak to be freed')
         assert answer(up, 'act', 'scan') == 2 and not up.ended

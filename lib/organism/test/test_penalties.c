@@ -13,7 +13,6 @@
 #include <mosaik/refusal.h>
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define SKIP_MS 15000u
@@ -182,9 +181,13 @@ static const char *penalties_send(struct mk_peer sender, unsigned command, uint6
 static uint64_t penalties_told_ms(void)
 {
     const char *text = strstr(w.fault.text, "try again in ");
+    struct mk_str rest;
+    uint64_t seconds = 0;
 
     assert_non_null(text);
-    return 1000 * strtoull(text + strlen("try again in "), NULL, 10);
+    rest = mk_str_of(text + strlen("try again in "));
+    assert_int_equal(mk_str_u64(&seconds, mk_str_cut(&rest, ' '), UINT32_MAX), 0);
+    return 1000 * seconds;
 }
 
 static size_t penalties_saved(void)
