@@ -55,6 +55,7 @@ void mk_guard_respect_stop_signals(void);
 /** Has the guard been started by this thread, and is no call running? */
 bool mk_guard_is_ready(void);
 
+/** Makes the call, and says how it ended. It does not return if the process restarts. */
 struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void (*call)(void *arg),
                                       void *arg);
 
@@ -67,16 +68,6 @@ void mk_guard_extend(uint64_t ns, uint64_t bytes);
  */
 void mk_guard_hold(void);
 void mk_guard_release(void);
-
-static inline void mk_guard_release_scope(const bool *scope)
-{
-    (void)scope;
-    mk_guard_release();
-}
-/** Holds until the enclosing block ends. */
-#define MK_GUARD_HOLD()                                                                   \
-    __attribute__((cleanup(mk_guard_release_scope), unused)) const bool mk_guard_scope_ = \
-        (mk_guard_hold(), true)
 
 struct mk_guard_child {
     pid_t (*fork)(void); /* NULL: the C library's */

@@ -6,7 +6,6 @@
 
 #include <internal/anchor.h>
 #include <internal/ecdsa.h>
-#include <internal/guard.h>
 #include <mosaik/crypto.h>
 
 #include <string.h>
@@ -21,7 +20,7 @@ struct mk_id coa_blake3(struct mk_bytes data)
 
 struct mk_id coa_sha256(struct mk_bytes data)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct mk_id hash;
 
     mk_sha256(hash.b, data);
@@ -140,7 +139,7 @@ struct mk_signature coa_sign(const struct mk_key *key, const struct mk_id *domai
 bool coa_verify(const struct mk_peer *signer, const struct mk_id *domain,
                 const struct mk_type *type, const void *value, struct mk_bytes signature)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     const struct mk_id digest = coa_digest(type, value);
 
     return signature.n == sizeof(struct mk_signature) &&
@@ -152,7 +151,7 @@ bool coa_verify(const struct mk_peer *signer, const struct mk_id *domain,
 
 bool coa_verify_ed25519(struct mk_bytes key, struct mk_bytes message, struct mk_bytes signature)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     return key.n == sizeof(struct mk_peer) && signature.n == sizeof(struct mk_signature) &&
            mk_verify((const struct mk_peer *)key.p, message,
                      (const struct mk_signature *)signature.p) == 0;
@@ -160,7 +159,7 @@ bool coa_verify_ed25519(struct mk_bytes key, struct mk_bytes message, struct mk_
 
 bool coa_verify_secp256k1(struct mk_bytes signer, struct mk_bytes digest, struct mk_bytes signature)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     return digest.n == 32 && mk_secp256k1_verify(signer, digest.p, signature);
 }
 
@@ -168,7 +167,7 @@ int coa_verify_proof(struct coa_context *c, struct coa_proven *ret, void *ret_va
                      struct mk_bytes proof, struct mk_bytes anchor,
                      const struct mk_surface_spec *map, const void *key, struct mk_fault *reterr)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct mk_arena *lent = &organism_run_of(c)->arena, scratch = {0};
     struct mk_proof p;
     const struct mk_head *head = &p.certificate.head;

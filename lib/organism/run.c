@@ -4,7 +4,6 @@
 
 #include "organism/growth.h"
 
-#include <internal/guard.h>
 #include <internal/surfaces.h>
 
 #include <stdio.h>
@@ -48,7 +47,7 @@ void organism_run_commit(const struct organism_run *r, struct mk_apply *a)
 
 static int run_end(struct coa_context *c, enum organism_result result, const char *why)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     struct mk_str text = {why, strnlen(why, MK_FAULT_MAX - 1)};
 
@@ -162,7 +161,7 @@ void organism_run_answer(struct organism_run *r, struct mk_bytes answer)
 
 uint64_t coa_count(struct coa_context *c, unsigned surface)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct coa_organism *o = r->machine->organism->author;
     const bool is_map = surface >= o->n_specs || o->specs[surface].kind == MK_SURFACE_MAP;
@@ -174,7 +173,7 @@ uint64_t coa_count(struct coa_context *c, unsigned surface)
 
 void coa_set_timer(struct coa_context *c, struct mk_str name, uint64_t at_ms)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct organism_timers *timers = &r->machine->timers;
     const struct mk_bytes key = mk_arena_bytes(&r->arena, mk_str_bytes(name));
@@ -229,7 +228,7 @@ static bool run_decode(struct organism_run *r, void *ret, const struct mk_type *
 
 bool coa_get(struct coa_context *c, unsigned map, const void *key, void *ret_value)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct mk_bytes encoded, value;
@@ -242,7 +241,7 @@ bool coa_get(struct coa_context *c, unsigned map, const void *key, void *ret_val
 bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *ret_key,
               void *ret_value)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct mk_bytes key, value;
@@ -253,7 +252,7 @@ bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *r
 
 void coa_set(struct coa_context *c, unsigned map, const void *key, const void *value)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_SET, map};
@@ -265,7 +264,7 @@ void coa_set(struct coa_context *c, unsigned map, const void *key, const void *v
 
 void coa_delete(struct coa_context *c, unsigned map, const void *key)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_DELETE, map};
@@ -276,7 +275,7 @@ void coa_delete(struct coa_context *c, unsigned map, const void *key)
 
 void coa_append(struct coa_context *c, unsigned stream, const void *item)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_surface_spec *s = organism_run_surface(r, stream, MK_SURFACE_STREAM);
     struct organism_change change = {ORGANISM_APPEND, stream};
@@ -287,7 +286,7 @@ void coa_append(struct coa_context *c, unsigned stream, const void *item)
 
 int coa_answer(struct coa_context *c, const void *value)
 {
-    MK_GUARD_HOLD();
+    ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct mk_type *t = organism_run_answer_type(r);
     struct mk_bytes answer;

@@ -5,6 +5,7 @@
 #include "organism/machine.h"
 
 #include <internal/apply.h>
+#include <internal/guard.h>
 
 #define ORGANISM_WRITTEN_MAX (256u << 20) /* replicated: it must never change */
 
@@ -37,6 +38,23 @@ static inline struct organism_run *organism_run_of(struct coa_context *c)
 {
     return mk_container_of(c, struct organism_run, context);
 }
+
+static inline bool organism_hold(void)
+{
+    mk_guard_hold();
+    return true;
+}
+
+static inline void organism_release(const bool *held)
+{
+    (void)held;
+    mk_guard_release();
+}
+
+/** Begins each function that a rule can call and that changes the library's data. The guard does
+ * not jump out of the rule until that function returns. */
+#define ORGANISM_HOLD() \
+    __attribute__((cleanup(organism_release), unused)) const bool held_ = organism_hold()
 
 /** The caller frees r->arena afterwards. */
 void organism_run_begin(struct organism_run *r, struct organism_machine *m,

@@ -165,6 +165,8 @@ def fatal_queries(folder):
                 expect_refusal(up, 'ask1', how)
         assert answer(up, 'ask1', 'good') == 1
         assert starts(up) == 2 and not up.ended
+        facts('backup', os.path.join(up.dir, *up.members), '-o', os.path.join(folder, 'backup'))
+        assert 'running-rule' not in os.listdir(os.path.join(folder, 'backup/data'))
 
 
 def ended_by_others(folder):

@@ -6,6 +6,8 @@
  */
 #include "backup_writer.h"
 
+#include "organism/note.h"
+
 #include <fnmatch.h>
 #include <string.h>
 
@@ -15,9 +17,10 @@
 /* With the mark of host.h, restored members would found a second history. */
 static bool backup_leaves_out(const char *name)
 {
-    static const char *const patterns[] = {"damaged/*", "diverged/*",       "listening/*",
-                                           "lock",      "found-once",       "*.tmp",
-                                           "*.part",    "notes/*.nobackup", (BACKUP_STAGE "/*")};
+    static const char *const patterns[] = {
+        "damaged/*",         "diverged/*",      "listening/*", "lock",
+        "found-once",        "*.tmp",           "*.part",      "notes/*.nobackup",
+        (BACKUP_STAGE "/*"), ORGANISM_NOTE_FILE};
 
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
         if (fnmatch(patterns[i], name, 0) == 0)
