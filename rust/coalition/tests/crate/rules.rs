@@ -139,12 +139,12 @@ fn a_revision_adds_a_command_and_a_map() {
 fn a_query_knows_its_caller() {
     #[derive(Serialize, Deserialize)]
     struct Who;
-    fn who(cx: &Context, _: Who) -> Result<(PeerId, PeerId), Refusal> {
-        Ok((cx.caller(), cx.sender()))
+    fn who(cx: &Context, _: Who) -> Result<Vec<PeerId>, Refusal> {
+        Ok(vec![cx.caller(), cx.sender()])
     }
     let mut test = Test::new(shop().query(who), "");
-    assert_eq!(test.query_as("buyer", who, Who).unwrap(), (test.peer("buyer"), PeerId::ZERO));
-    assert_eq!(test.query(who, Who).unwrap().0, test.peer("client"));
+    assert_eq!(test.query_as("buyer", who, Who).unwrap(), [test.peer("buyer"), PeerId::ZERO]);
+    assert_eq!(test.query(who, Who).unwrap()[0], test.peer("client"));
 }
 
 #[test]
