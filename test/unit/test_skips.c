@@ -443,7 +443,10 @@ static void limits_rise_with_each_attempt_and_end_at_a_recorded_result(void **st
     assert_int_equal(bed.slow.counter->started, 1);
     for (size_t i = 0; i < MK_COUNT(factors); i++) {
         mk_state_retry(bed.slow.s, mk_state_doubt(bed.slow.s, 0));
-        rewind_member(&bed.slow);
+        assert_int_equal(mk_state_restore(bed.slow.s, mk_buf_bytes(&bed.slow.empty), NULL), 0);
+        for (uint32_t k = 0; k < MK_RUN_NOTES_MAX; k++) /* later runs must not displace the retry */
+            mk_state_add_note(bed.slow.s, &(struct mk_run_note){{bed.n + 1, i + 1, k}, true});
+        catch_up(&bed.slow);
         assert_int_equal(bed.slow.counter->factor, factors[i]);
     }
     mk_state_recall(bed.fast.s, bed.n, bed.n);

@@ -130,6 +130,8 @@ static uint64_t jobs_duration_ms(const struct jobs_machine *m, const struct job 
                                      (80 + world_chaos(all.c->w, 41)) / 10000;
     case JOB_UNEVEN:
         return m->host == NULL || jobs_member(m->host) == j->fast ? 0 : 2 * all.limit_ms;
+    case JOB_FLAKY:
+        return all.limit_ms / 8;
     case JOB_DEPENDENT:
         return m->state.finished % 2 == 1 ? NEVER : 0;
     case JOB_ENDLESS:
@@ -171,6 +173,9 @@ static bool jobs_run_on(struct host *h, struct mk_apply *a, const struct mk_atte
     all.counts->retries += run->id.attempt > 0;
     if (h->settings.fails)
         return jobs_abandon(a, MK_RUN_MEMORY, 0);
+    if (j->kind == JOB_FLAKY && run->id.attempt == 0 && run->factor > 0 &&
+        world_chaos(all.c->w, 2) == 0)
+        return jobs_abandon(a, MK_RUN_HALT, limit_ms);
     if (j->kind == JOB_CRASH)
         jobs_doom(h, &run->id, MK_RUN_CRASH);
     if (j->kind == JOB_CRASH || j->kind == JOB_HALT)

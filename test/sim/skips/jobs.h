@@ -18,6 +18,7 @@ enum job_kind {
     JOB_GOOD,       /* at most a tenth of the limit, at speed 1 */
     JOB_BORDERLINE, /* up to three times the limit */
     JOB_UNEVEN,     /* free on one member, and twice the limit on the others */
+    JOB_FLAKY,      /* expensive, and half of its first attempts halt, also on a replay */
     JOB_ENDLESS,
     JOB_CRASH,
     JOB_HALT,

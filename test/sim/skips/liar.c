@@ -12,6 +12,7 @@
 #define BACKUP_NODE 24u
 #define LIES_PER_BALLOT 3u /* or it would fill the log while the others wait */
 #define FORK_STEP_MS 10u
+#define MOMENT_MS 200u
 
 /** A message that waits until the honest member's turn is over. */
 struct echo {
@@ -32,6 +33,7 @@ struct liar {
     uint32_t attempt;
     unsigned lies; /* that are left */
     bool due;
+    bool waits; /* it votes only afterwards, so that more honest votes are withdrawn */
 };
 
 static uint64_t liar_draw(const struct liar *l, uint64_t below)
@@ -132,7 +134,7 @@ static void liar_act(struct world *w, void *arg)
     for (size_t i = 0; g != NULL && i < l->echoes.n / sizeof *v; i++)
         liar_echo(l, g, &v[i]);
     mk_buf_clear(&l->echoes);
-    if (g != NULL && l->lies > 0 && liar_draw(l, 2) == 0) {
+    if (g != NULL && !l->waits && l->lies > 0 && liar_draw(l, 2) == 0) {
         l->lies--;
         liar_vote(l, g);
     }
@@ -213,6 +215,31 @@ void liar_lead(struct liar *l)
         (void)mk_group_transfer(g, &l->c->peers[l->member]);
 }
 
+void liar_revive_votes(struct liar *l)
+{
+    struct mk_group *g;
+
+    jobs_start(l->member);
+    world_run(l->c->w, MOMENT_MS);
+    liar_lead(l);
+    world_run(l->c->w, MOMENT_MS);
+    g = liar_group(l);
+    for (size_t at = 0; g != NULL && mk_group_leads(g) && at < l->ballots.n;
+         at += sizeof(struct mk_skip_ballot)) {
+        struct mk_skip_ballot b;
+
+        memcpy(&b, l->ballots.p + at, sizeof b);
+        if (b.withdrawn || b.place.skips != mk_state_n_skips(g->st))
+            continue;
+        liar_log(g, &b);
+        l->wanted = b.place;
+        b = liar_ballot(l, g, l->member);
+        liar_log(g, &b);
+        l->counts->replays++;
+    }
+    world_run(l->c->w, MOMENT_MS);
+}
+
 static void liar_cut(struct world *w, unsigned a, unsigned b)
 {
     world_cut(w, a, b);
@@ -252,7 +279,7 @@ struct liar *liar_new(struct cluster *c, unsigned member, struct liar_counts *co
 {
     struct liar *l = mk_alloc(sizeof *l);
 
-    *l = (struct liar){c, member, counts};
+    *l = (struct liar){c, member, counts, .waits = world_chaos(c->w, 3) == 0};
     return l;
 }
 

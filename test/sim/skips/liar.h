@@ -22,6 +22,9 @@ void liar_signed(struct liar *l, unsigned member, struct mk_bytes message);
 
 /** It asks for the lead, as any member may. */
 void liar_lead(struct liar *l);
+/** Runs the world while it takes the lead, and logs every vote that it has seen again, with its
+ * own. */
+void liar_revive_votes(struct liar *l);
 /** Runs the world for ms while it leads one member alone, and commits what that one sends. It then
  * returns to the others with its earlier disk. */
 void liar_fork(struct liar *l, unsigned victim, uint64_t ms);

@@ -166,8 +166,9 @@ static void give_up(const struct life *x, const char *what)
 static struct job draw_job(const struct life *x)
 {
     static const enum job_kind kinds[] = {
-        JOB_GOOD,    JOB_GOOD,  JOB_GOOD, JOB_BORDERLINE, JOB_BORDERLINE, JOB_BORDERLINE,
-        JOB_ENDLESS, JOB_CRASH, JOB_HALT, JOB_DEPENDENT,  JOB_UNEVEN};
+        JOB_GOOD,       JOB_GOOD,    JOB_GOOD,  JOB_BORDERLINE, JOB_BORDERLINE,
+        JOB_BORDERLINE, JOB_ENDLESS, JOB_CRASH, JOB_HALT,       JOB_DEPENDENT,
+        JOB_FLAKY,      JOB_FLAKY,   JOB_UNEVEN};
     const enum job_kind kind = kinds[draw(x, MK_COUNT(kinds) - (x->c->o.trust == MK_TRUST_ALL))];
     const uint64_t percent =
         kind == JOB_GOOD ? draw(x, 11) : 30 + draw(x, draw(x, 4) == 0 ? 270 : 80);
@@ -444,6 +445,23 @@ static bool settle(struct life *x)
     return false;
 }
 
+static bool is_answered(void *arg)
+{
+    return senders_was_answered(((const struct life *)arg)->senders, jobs_count() - 1);
+}
+
+/* A member that has answered is silent for a while, so it cannot prevent a skip. */
+static void send_and_silence(struct life *x)
+{
+    const unsigned leader = (unsigned)cluster_leader(x->c);
+
+    (void)send_job(x, 0, (struct job){JOB_FLAKY}, /* certified= */ false);
+    (void)world_run_until(x->w, is_answered, x, x->limit_ms);
+    world_isolate(x->w, leader);
+    world_run(x->w, 5000);
+    (void)settle(x);
+}
+
 /* The fast member answers at once, and so must keep the others from skipping the job. */
 static void send_uneven(struct life *x)
 {
@@ -563,9 +581,12 @@ static bool live(struct life *x)
         if ((round + 1 == ROUNDS || draw(x, 3) > 0) && !settle(x))
             return false;
     }
-    if (x->c->o.trust == MK_TRUST_ALL && draw(x, 2) == 0)
-        send_uneven(x);
-    return true;
+    if (x->c->o.trust == MK_TRUST_ALL)
+        (draw(x, 2) == 0 ? send_uneven : send_and_silence)(x);
+    if (x->liar == NULL)
+        return true;
+    liar_revive_votes(x->liar);
+    return settle(x);
 }
 
 uint64_t life_run(uint64_t seed, const struct life_options *o)

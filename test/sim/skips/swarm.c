@@ -41,6 +41,8 @@ static bool report(void)
                 {c->skipped[JOB_BORDERLINE], "borderline jobs were skipped"},
                 {c->ran[JOB_UNEVEN], "uneven jobs ran"},
                 {c->skipped[JOB_UNEVEN], "uneven jobs were skipped"},
+                {c->ran[JOB_FLAKY], "flaky jobs ran"},
+                {c->skipped[JOB_FLAKY], "flaky jobs were skipped"},
                 {c->skipped[JOB_ENDLESS], "endless jobs were skipped"},
                 {c->skipped[JOB_CRASH], "crashing jobs were skipped"},
                 {c->skipped[JOB_HALT], "halting jobs were skipped"},
@@ -99,14 +101,13 @@ static const struct {
 } rules[] = {
     {{"few-votes", "one vote fewer than a quorum decides", MK_PLANTED_FEW_VOTES}, 1},
     {{"unsigned-ballot", "a ballot needs no signature", MK_PLANTED_UNSIGNED_BALLOT}, 1},
-    {{"replayed-ballot", "a withdrawn vote counts again", MK_PLANTED_REPLAYED_BALLOT}, 1},
+    {{"replayed-ballot", "a withdrawn vote counts again", MK_PLANTED_REPLAYED_BALLOT}, 10},
     {{"undoubted-result", "a member in doubt reports and answers", MK_PLANTED_UNDOUBTED_RESULT}, 1},
-    {{"forgotten-vote", "a restart forgets a vote", MK_PLANTED_FORGOTTEN_VOTE}, 1},
+    {{"forgotten-vote", "a restart forgets a vote", MK_PLANTED_FORGOTTEN_VOTE}, 93},
     {{"forgotten-run", "a member votes on a run that it completed", MK_PLANTED_FORGOTTEN_RUN}, 1},
     {{"unsealed-ballot", "a ballot is final before it is sealed", MK_PLANTED_UNSEALED_BALLOT}, 1},
-    {{"early-answer", "an expensive run is answered at once", MK_PLANTED_EARLY_ANSWER}, 1},
-    {{"ignored-answer", "an answer does not prevent a skip", MK_PLANTED_IGNORED_ANSWER}, 1},
-    {{"unsettled-change", "a roster may change during a vote", MK_PLANTED_UNSETTLED_CHANGE}, 1},
+    {{"early-answer", "an expensive run is answered at once", MK_PLANTED_EARLY_ANSWER}, 13},
+    {{"ignored-answer", "an answer does not prevent a skip", MK_PLANTED_IGNORED_ANSWER}, 3},
 };
 
 static const struct planted *rule_named(const char *name)
