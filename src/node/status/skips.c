@@ -12,14 +12,12 @@ static bool skips_is_recent(const struct mk_host *h, const struct mk_skip *skip)
     return mk_sub_sat(mk_wall_ms(h->of->env), skip->place.time_ms) < SKIPS_RECENT_MS;
 }
 
-/* An upgrade's error may quote stored data, and anybody may ask for the status. */
+/* An author's own text may quote an input or stored data, and anybody may ask for the status. */
 static json_t *skips_for_anybody(json_t *run)
 {
-    const char *rule = json_string_value(json_object_get(run, "rule"));
     const char *cause = json_string_value(json_object_get(run, "cause"));
 
-    if (cause != NULL && strcmp(rule, "upgrade") == 0 &&
-        strcmp(cause, mk_run_cause_name(MK_RUN_HALT)) == 0)
+    if (cause != NULL && strcmp(cause, mk_run_cause_name(MK_RUN_HALT)) == 0)
         json_object_set_new(run, "why", json_string("see the member's log"));
     return run;
 }
