@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Annotated, NamedTuple, Optional, Union
 
 from coalition import crypto, peer_of
-from coalition.organism import Map, Organism, Refusal, Replica, Since, command, i64, query, u8, u64
+from coalition.organism import AddedIn, Map, Organism, Refusal, Replica, command, i64, query, u8, u64
 
 try:
     from cryptography.hazmat.primitives import hashes
@@ -150,8 +150,8 @@ class Values(unittest.TestCase):
 
     def test_a_grown_type_keeps_its_digests(self):
         old = make_dataclass('Bid', [('by', Union[Nobody, Named])])
-        new = make_dataclass('Bid', [('by', Union[Nobody, Named, Annotated[Order, Since(1)]]),
-                                     ('note', Annotated[Optional[str], Since(1)])])
+        new = make_dataclass('Bid', [('by', Union[Nobody, Named, Annotated[Order, AddedIn(1)]]),
+                                     ('note', Annotated[Optional[str], AddedIn(1)])])
         self.assertEqual(crypto.digest(old(Named('a'))), crypto.digest(new(Named('a'), None)))
         self.assertNotEqual(crypto.digest(old(Named('a'))), crypto.digest(new(Named('a'), '')))
 

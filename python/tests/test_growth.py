@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Annotated, Optional, Union
 
 from coalition import MosaikError, type_of
-from coalition.organism import Map, Organism, Refusal, Replica, Since, Stream, added, command, observe, query, u8, u64
+from coalition.organism import AddedIn, Map, Organism, Refusal, Replica, Since, Stream, added, command, observe, query, u8, u64
 from coalition.organism._hints import shape_of
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / 'lib/organism/test'))
@@ -22,7 +22,7 @@ class Opened:
 
 @dataclass(frozen=True)
 class Closed:
-    why: Annotated[Optional[str], Since(2)] = None
+    why: Annotated[Optional[str], AddedIn(2)] = None
 
 
 @dataclass(frozen=True)
@@ -94,7 +94,7 @@ class Revisions(unittest.TestCase):
 
 class Definitions(unittest.TestCase):
     def test_a_union_keeps_its_name_and_a_variant_can_gain_its_first_field(self):
-        layout = shape_of(Optional[Union[Opened, Closed, Annotated[Moved, Since(1)]]], 'it').layout
+        layout = shape_of(Optional[Union[Opened, Closed, Annotated[Moved, AddedIn(1)]]], 'it').layout
         self.assertEqual(layout, '?OpenedOrClosed(Opened=0{by:str},Closed=1{why@2:?str},Moved@1=2{to:str})')
         self.assertEqual(type_of(layout).encode('Closed'), b'\1\1')
         self.assertEqual(type_of(layout).decode(b'\1\1'), {'Closed': {'why': None}})
@@ -114,11 +114,18 @@ class Definitions(unittest.TestCase):
                 return self.content
         self.assertEqual(Replica(Shop, revision=0).client().terms(), Terms())
 
+    def test_since_on_a_field_leaves_the_layout_as_it_was_released(self):
+        @dataclass(frozen=True)
+        class Note:
+            memo: Annotated[Optional[str], Since(1)]
+            fee: Annotated[u64, Since(1)]
+        self.assertEqual(shape_of(Note, 'it').layout, 'Note{memo:?str,fee:u64}')
+
     def test_mistakes_name_the_place_and_the_reason(self):
         @dataclass(frozen=True)
         class Required:
             n: u8
-            fee: Annotated[u64, Since(1)] = 0
+            fee: Annotated[u64, AddedIn(1)] = 0
 
         @dataclass(frozen=True)
         class Nested:
@@ -129,7 +136,7 @@ class Definitions(unittest.TestCase):
         for words, revision, hints in [
                 ('Required.fee: older values lack it', 1, {'things': Map[str, Required]}),
                 ('memo cannot be added: keys', 1, {'things': Map[bank.Payment, str]}),
-                ('Mine.content: a class inside it cannot gain fields', 1, {'content': Nested}),
+                ('Mine.content: AddedIn.. does not apply here', 1, {'content': Nested}),
                 ('the item of things: memo has since = 1; raise the revision', 0, {'things': Stream[bank.Payment]})]:
             with self.assertRaisesRegex(TypeError, words):
                 define(revision, **hints)

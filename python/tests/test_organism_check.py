@@ -115,7 +115,7 @@ class Demo(Organism, revision=1):
     memos: Map[u8, str]
 
     @command
-    def note(self, kind: Union[Old, Annotated[New, Since(1)]], memo: Annotated[Optional[str], Since(1)] = None) -> None:
+    def note(self, kind: Union[Old, Annotated[New, AddedIn(1)]], memo: Annotated[Optional[str], AddedIn(1)] = None) -> None:
         if isinstance(kind, New) and memo:
             self.memos[kind.n] = memo + '!'
 ''', 'the rule Note failed', 'revision 0', 'revision 1', r'\{"Note":\{"kind":\{"New":\{"n":\d+\}\},"memo":"a"\*65536\}\}')
@@ -239,7 +239,7 @@ class Layouts(Demo):
             self.define(source)
             for earlier in 'run', 'site', 'old.json':
                 self.assertIn(change, self.check(*quick, earlier, status=1))
-        self.assertIn('mark it Since(2)', self.run_command('./demo.py', 'up', 'demo.toml', '--dir', 'run', status=3))
+        self.assertIn('mark it AddedIn(2)', self.run_command('./demo.py', 'up', 'demo.toml', '--dir', 'run', status=3))
         self.assertIn('it has no organism of the type demo', self.check(*quick, '.', status=2))
 
         self.define(retyped)

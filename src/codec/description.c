@@ -208,10 +208,11 @@ static void description_report_new(struct description_comparison *c,
 {
     const bool is_field = strcmp(m->noun, "field") == 0;
     const unsigned next = (unsigned)c->revision + 1;
-    const char *advice = mk_arena_printf(
-        &c->arena, "%s%smark it Since(%u) (since = %u), and raise the revision to %u",
-        is_last ? "" : "move it to the end, ",
-        is_field && !mk_str_starts(m->layout, "?") ? "make it optional, " : "", next, next, next);
+    const char *advice =
+        mk_arena_printf(&c->arena, "%s%smark it %s(%u) (since = %u), and raise the revision to %u",
+                        is_last ? "" : "move it to the end, ",
+                        is_field && !mk_str_starts(m->layout, "?") ? "make it optional, " : "",
+                        at->item != NULL ? "AddedIn" : "Since", next, next, next);
 
     if (is_field && strcmp(at->part, "key") == 0)
         advice = description_replace(c, at);

@@ -3,7 +3,7 @@ import enum
 from dataclasses import dataclass, replace
 from typing import Annotated, Optional
 
-from coalition.organism import Map, Organism, Since, Stream, added, command, query, u32, u64
+from coalition.organism import AddedIn, Map, Organism, Stream, added, command, query, u32, u64
 
 
 @added('Frozen', since=1)
@@ -16,7 +16,7 @@ class Status(enum.Enum):
 @dataclass(frozen=True)
 class Payment:
     amount: u32
-    memo: Annotated[Optional[str], Since(1)] = None
+    memo: Annotated[Optional[str], AddedIn(1)] = None
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ class Bank(Organism, revision=1):
     payments: Stream[Payment]
 
     @command
-    def deposit(self, name: str, amount: u32, memo: Annotated[Optional[str], Since(1)] = None) -> Account:
+    def deposit(self, name: str, amount: u32, memo: Annotated[Optional[str], AddedIn(1)] = None) -> Account:
         old = self.accounts.get(name, Account(Status.Open, (), 0))
         new = replace(old, recent=(*old.recent[-1:], Payment(amount, memo)), balance=old.balance + amount)
         self.accounts[name] = new
@@ -49,7 +49,7 @@ class Bank(Organism, revision=1):
         return self.accounts.get(name)
 
     @query
-    def count(self, status: Annotated[Optional[Status], Since(1)] = None) -> u64:
+    def count(self, status: Annotated[Optional[Status], AddedIn(1)] = None) -> u64:
         return sum(status in (None, account.status) for account in self.accounts.values())
 
 

@@ -3,7 +3,7 @@ from dataclasses import dataclass
 from typing import Annotated, Optional, Union
 
 from coalition import crypto
-from coalition.organism import Id, Map, Organism, Peer, Refusal, Since, Stream, command, i128, u64
+from coalition.organism import AddedIn, Id, Map, Organism, Peer, Refusal, Stream, command, i128, u64
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ class Permit:
 @dataclass(frozen=True)
 class Receipt:
     owner: Peer
-    memo: Annotated[Optional[str], Since(1)] = None
+    memo: Annotated[Optional[str], AddedIn(1)] = None
 
 
 @dataclass(frozen=True)

@@ -14,7 +14,7 @@ from typing import Annotated
 from ._base import Organism
 from ._definition import added, command, observe, observe_gap, query
 from ._driver import Driver
-from ._hints import Since
+from ._hints import AddedIn, Since
 from ._native import Refusal
 from ._replica import Replica
 from ._state import Map, Stream
@@ -32,5 +32,5 @@ i128 = Annotated[int, 'i128']
 Id = Annotated[str, 'id']
 Peer = Annotated[str, 'peer']
 
-__all__ = ['Driver', 'Id', 'Map', 'Organism', 'Peer', 'Refusal', 'Replica', 'Since', 'Stream', 'added', 'command',
+__all__ = ['AddedIn', 'Driver', 'Id', 'Map', 'Organism', 'Peer', 'Refusal', 'Replica', 'Since', 'Stream', 'added', 'command',
            'observe', 'observe_gap', 'query', 'i8', 'i16', 'i32', 'i64', 'i128', 'u8', 'u16', 'u32', 'u64', 'u128']

@@ -113,7 +113,7 @@ def _check_globals(method: Any, path: str) -> None:
 class Rule:
     """A method that is a command, a query or an observer."""
 
-    def __init__(self, name: str, method: Any, path: str, forms: tuple[Any, ...]) -> None:
+    def __init__(self, name: str, method: Any, path: str) -> None:
         self.name, self.method, self.signature = name, method, inspect.signature(method)
         self.mark: _Mark = method._rule
         self.variant = ''.join(word[:1].upper() + word[1:] for word in name.split('_'))
@@ -122,27 +122,27 @@ class Rule:
         hints, parameters = hints_of(method), list(self.signature.parameters.values())
         if not parameters or parameters[0].name != 'self':
             raise TypeError(f'{path}: its first parameter must be self')
-        self.shapes = {p.name: self._parameter(p, hints, f'{path}: {p.name}', forms) for p in parameters[1:]}
+        self.shapes = {p.name: self._parameter(p, hints, f'{path}: {p.name}') for p in parameters[1:]}
         self.fields = Fields(self.shapes, additions(self.shapes, hints, f'{path}: ') if self.mark.kind in (COMMAND, QUERY) else {})
         self.arguments = _outermost('Arguments' + self.fields.layout, _Codec(self.fields.put, self.fields.read))
         if 'return' not in hints:
             raise TypeError(f'{path}: it needs a return type; write "-> None" if it has no answer')
         self.answer = (None if hints['return'] is type(None) else
-                       outermost(shape_of(hints['return'], f'{path}: the answer', forms=forms)))
+                       outermost(shape_of(hints['return'], f'{path}: the answer')))
         if self.mark.kind == SOURCE and (self.answer or len(self.shapes) not in (1, 2)):
             raise TypeError(f'{path}: an observer takes the item of a stream, or the key and value of a map, and returns None')
         if self.mark.kind == GAP and (self.answer or [shape.layout for shape in self.shapes.values()] != ['u64', 'u64']):
             raise TypeError(f'{path}: write it as def {name}(self, first: u64, last: u64) -> None')
 
     @staticmethod
-    def _parameter(parameter: inspect.Parameter, hints: dict[str, Any], path: str, forms: tuple[Any, ...]) -> Shape:
+    def _parameter(parameter: inspect.Parameter, hints: dict[str, Any], path: str) -> Shape:
         if parameter.kind not in (parameter.POSITIONAL_ONLY, parameter.POSITIONAL_OR_KEYWORD):
             raise TypeError(f'{path}: a rule takes no *args, **kwargs or keyword-only parameters')
         if parameter.name not in hints:
             raise TypeError(f'{path}: it needs a type hint')
         if parameter.default not in (parameter.empty, None):
             raise TypeError(f'{path}: callers would not get this default; use Optional[...] = None')
-        return shape_of(hints[parameter.name], path, forms=forms)
+        return shape_of(hints[parameter.name], path)
 
     def stub(self, send: Callable[[bytes], bytes]) -> Callable[..., Any]:
         """A function like the bound method, which sends its arguments instead of running it."""
@@ -171,9 +171,9 @@ class Form:
     def __init__(self, cls: Any, path: str) -> None:
         if not dataclasses.is_dataclass(cls):
             raise TypeError(f'{path}: it must be a dataclass')
-        self.shape, self._path, self._hints = shape_of(cls, path, stored=True, forms=(cls,)), path, hints_of(cls)
+        self.shape, self._path, self._hints = shape_of(cls, path, stored=True), path, hints_of(cls)
         if has_added_fields(self.shape.layout):
-            raise TypeError(f'{path}: a class inside it cannot gain fields; append a field with Since() to {cls.__name__} itself')
+            raise TypeError(f'{path}: AddedIn() does not apply here; append a field with Since() to {cls.__name__} itself')
         self.decode = functools.lru_cache(maxsize=64)(self.shape.decode)
         defaults = {}
         self.n_added = 0
@@ -219,7 +219,6 @@ class Definition:
             raise TypeError(f'{cls.__name__}: a revision is a number from 0 to 65535')
         members, hints = self._members(base), hints_of(cls)
         self.hooks = HOOKS.keys() & members
-        self._form_classes = hints.get('content'), hints.get('settings')
         for name in (*members, *hints):
             if name in vars(base) and name not in (*HOOKS, *_OVERRIDABLE) and not name.startswith('_'):
                 raise TypeError(f'{cls.__name__}.{name}: Organism uses this name; choose another')
@@ -269,7 +268,7 @@ class Definition:
             self.forms[name] = Form(hint, path)
         elif origin in (Map, Stream) and get_args(hint) and not has_value:
             self._check_since(since, path)
-            shapes = [outermost(shape_of(arg, path, stored=True, forms=self._form_classes)) for arg in get_args(hint)]
+            shapes = [outermost(shape_of(arg, path, stored=True)) for arg in get_args(hint)]
             self.surfaces.append(Surface(name, origin, shapes, since))
         else:
             raise TypeError(f'{path}: state is a Map[K, V] or Stream[T] of coalition.organism, declared without a '
@@ -291,7 +290,7 @@ class Definition:
         elif hasattr(getattr(member, '__func__', None), '_rule'):
             raise TypeError(f'{path}: a rule cannot be a static method or a class method')
         elif hasattr(member, '_rule'):
-            rule = Rule(name, member, path, self._form_classes)
+            rule = Rule(name, member, path)
             self._check_since(rule.mark.since, path)
             self.rules[rule.mark.kind].append(rule)
 

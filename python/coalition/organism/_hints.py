@@ -27,19 +27,30 @@ _ADVICE = {
 
 @dataclasses.dataclass(frozen=True)
 class Since:
-    """Marks what a revision added: a surface, as in Annotated[Map[str, u64], Since(1)]; a field of the
-    content; an optional field or argument, Annotated[Optional[str], Since(1)]; or a member of a Union."""
+    """Marks a surface or a field of the content that a revision added: Annotated[Map[str, u64], Since(1)]."""
     revision: int
 
 
-def since_of(hint: Any) -> int:
-    return next((note.revision for note in getattr(hint, '__metadata__', ()) if isinstance(note, Since)), 0)
+# Released organisms may have Since() in these places, where it must stay without effect.
+@dataclasses.dataclass(frozen=True)
+class AddedIn:
+    """Marks what a revision added to a type: an optional field or argument, as in
+    Annotated[Optional[str], AddedIn(1)], or a member of a Union."""
+    revision: int
 
 
-def since_of_field(hint: Any) -> int:
+def since_of(hint: Any, mark: Union[type[Since], type[AddedIn]] = Since) -> int:
+    return next((note.revision for note in getattr(hint, '__metadata__', ()) if isinstance(note, mark)), 0)
+
+
+def _added_in(hint: Any) -> int:
+    return since_of(hint, AddedIn)
+
+
+def _field_added_in(hint: Any) -> int:
     """The mark may stand inside Optional[], where Python 3.10 also puts it for a default of None."""
     args = get_args(hint) if get_origin(hint) in _UNIONS else ()
-    return since_of(hint) or (max(map(since_of, args)) if len(args) == 2 and type(None) in args else 0)
+    return _added_in(hint) or (max(map(_added_in, args)) if len(args) == 2 and type(None) in args else 0)
 
 
 def _marked(name: str, since: int) -> str:
@@ -107,7 +118,6 @@ class _Place:
     """Where a hint stands. A stored value must be immutable: it is a copy, so a change would be lost."""
     path: str
     stored: bool
-    forms: tuple[Any, ...] = ()  # the classes of content and settings, whose own marks mean something else
     within: tuple[type, ...] = ()
 
     def error(self, text: str) -> TypeError:
@@ -160,9 +170,9 @@ class _Place:
         for name in (*names, *constants):
             if name not in hints:
                 raise self.error(f'{cls.__name__}.{name} needs a type hint')
-        shapes = {name: _Place(f'{self.path}: {cls.__name__}.{name}', self.stored, self.forms,
-                               (*self.within, cls)).shape(hints[name]) for name in names}
-        fields = Fields(shapes, {} if cls in self.forms else additions(shapes, hints, f'{self.path}: {cls.__name__}.'))
+        shapes = {name: _Place(f'{self.path}: {cls.__name__}.{name}', self.stored, (*self.within, cls)).shape(hints[name])
+                  for name in names}
+        fields = Fields(shapes, additions(shapes, hints, f'{self.path}: {cls.__name__}.'))
 
         def put(value: Any) -> bytes:
             if type(value) is not cls:  # a subclass would lose its own fields
@@ -199,7 +209,7 @@ class _Place:
             rest = [hint for hint in hints if hint is not type(None)]
             inner = self.shape(rest[0], name) if len(rest) == 1 else self.union(rest, name)
             return inner if inner.codec.optional else Shape('?' + inner.layout, '?' + inner.nested, _option(inner.codec))
-        since = list(map(since_of, hints))
+        since = list(map(_added_in, hints))
         hints = [get_args(hint)[0] if revision else hint for hint, revision in zip(hints, since)]
         if not all(map(_is_record, hints)):
             raise self.error('each member of a union must be a dataclass, or None')
@@ -217,17 +227,17 @@ class _Place:
 
 def additions(shapes: dict[str, Shape], hints: dict[str, Any], prefix: str) -> dict[str, int]:
     """The revision that added each field or argument."""
-    since = {name: since_of_field(hints[name]) for name in shapes}
+    since = {name: _field_added_in(hints[name]) for name in shapes}
     for name, revision in since.items():
         if revision and not shapes[name].codec.optional:
             raise TypeError(f'{prefix}{name}: older values lack it, so it must be optional; write '
-                            f'Annotated[Optional[...], Since({revision})] = None')
+                            f'Annotated[Optional[...], AddedIn({revision})] = None')
     return since
 
 
-def shape_of(hint: Any, path: str, stored: bool = False, forms: tuple[Any, ...] = ()) -> Shape:
+def shape_of(hint: Any, path: str, stored: bool = False) -> Shape:
     """TypeError, which begins with `path`: the hint has no layout."""
-    shape = _Place(path, stored, forms).shape(hint)
+    shape = _Place(path, stored).shape(hint)
     try:
         type_of(shape.layout)
     except ValueError as e:
