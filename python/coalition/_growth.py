@@ -40,9 +40,9 @@ def convert(layout: str, conversion: int, data: bytes) -> bytes:
 
 def skipping_later_fields(kind: Type) -> Type:
     """The type for reading an organism whose revision may be newer than it."""
-    strict = kind.decode
-    if strict is None or not can_grow(kind.name):
+    if kind.decode is None or not can_grow(kind.name):
         return kind
+    strict = kind.decode
 
     def decode(data: bytes) -> object:
         try:
