@@ -362,6 +362,8 @@ static int step_lead_with_barrier(struct mk_consensus *c)
 
     if (c->role != MK_ROLE_LEADER || mk_log_term(&c->log, mk_log_last(&c->log)) == c->term)
         return 0;
+    if (raft_transferee(&c->raft) != 0) /* a snapshot has emptied the log; the core would refuse */
+        return 0;
     e.blob = mk_blob_new(NULL, 0);
     rv = mk_core_submit(c, &e, 1);
     mk_blob_unref(e.blob);
