@@ -137,7 +137,8 @@ void mk_stances_ask(struct mk_group *g, const struct mk_run_place *p)
     struct mk_stances_part *x = &g->stances;
 
     stances_help_to_seal(g, p->index);
-    if (x->asked_ns != g->doubts.since_ns) {
+    if (x->asked_ns != g->doubts.since_ns || x->asked.skips != s.skips ||
+        x->asked.index != s.index || x->asked.number != s.number) {
         x->asked = s;
         x->asked_ns = g->doubts.since_ns;
         for (unsigned i = 0; i < g->members.n; i++) {

@@ -3,6 +3,10 @@ swarm_skips = executable('swarm_skips',
   '../liars/signatures.c', '../liars/usurp.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures)
 test('skips_sample', swarm_skips, protocol: 'tap', suite: 'sim', timeout: 900)
+# A snapshot emptied the log of a leader that was handing over.
+test('skips_emptied_log', swarm_skips, args: ['--seed', '933'], suite: 'sim')
+# Two doubts began at one reading of the clock.
+test('skips_one_instant', swarm_skips, args: ['--seed', '1708'], suite: 'sim')
 test('skips_200', swarm_skips, protocol: 'tap', env: ['SKIPS_FROM=25', 'SKIPS_SEEDS=200'], suite: ['sim', 'heavy'],
      timeout: 900)
 test('skips_planted', swarm_skips, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 1800)
