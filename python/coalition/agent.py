@@ -464,6 +464,11 @@ class Bond(Part):
         """The names of the surfaces that its file or its service declares."""
         return list(self._declared)
 
+    @property
+    def deployment(self) -> str:
+        """The id that its rules have as self.deployment, and so the usual domain of crypto.sign()."""
+        return str(self.status()['deployment'])
+
     @checked
     def surface(self, name: str) -> Surface:
         """A declared surface, with its types. KeyError names those that there are."""

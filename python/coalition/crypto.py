@@ -1,7 +1,7 @@
 """Hashes, signatures and proofs for the rules of an organism, and for its clients.
 
-    signature = crypto.sign(read_key('alice.key'), deployment, permit)      # a client
-    crypto.verify(permit.owner, self.deployment, permit, signature)        # a rule
+    signature = crypto.sign(read_key('alice.key'), bond.deployment, permit)  # a client
+    crypto.verify(permit.owner, self.deployment, permit, signature)          # a rule
 
 Each result depends only on the arguments, and is the same in C and Rust (docs/spec/cryptography.md).
 Public keys, signatures and ids are bytes or lowercase hex. A malformed one is rejected like a wrong one.
@@ -106,7 +106,7 @@ def keccak256(data: bytes) -> bytes:
 
 def digest(value: object) -> bytes:
     """The 32-byte hash of a dataclass, with the names of its class and fields. It stays the same when the
-    type gains a variant, or an optional field that is None."""
+    type gains a variant, or an optional field that is None. An Id is hex, so compare it with digest(...).hex()."""
     out = ctypes.create_string_buffer(32)
     _call(_digest, out, *_typed(value))
     return out.raw

@@ -8,6 +8,8 @@ then builds the two directions from a text that is known to be well formed.
 """
 from __future__ import annotations
 
+import dataclasses
+import enum
 import functools
 import re
 import struct
@@ -111,6 +113,17 @@ def _name(tokens: deque[str]) -> str:
     return tokens.popleft().partition('@')[0]
 
 
+def _is_record(value: Any) -> bool:
+    if isinstance(value, tuple):
+        return hasattr(value, '_fields')
+    return dataclasses.is_dataclass(value) and not isinstance(value, type)
+
+
+def _fields_of(record: Any) -> dict[str, Any]:
+    names = [field.name for field in dataclasses.fields(record)] if dataclasses.is_dataclass(record) else record._fields
+    return {name: getattr(record, name) for name in names}
+
+
 def _struct(tokens: deque[str]) -> _Codec:
     fields: dict[str, _Codec] = {}
     while tokens.popleft() != '}':
@@ -120,6 +133,8 @@ def _struct(tokens: deque[str]) -> _Codec:
         fields[name] = _parse(tokens)
 
     def put(value: Any) -> bytes:
+        if not isinstance(value, dict) and _is_record(value):  # its class may be of a later revision
+            value = {key: part for key, part in _fields_of(value).items() if key in fields or part is not None}
         for key in _a('a dict', value, dict):
             if key not in fields:
                 raise ValueError(f'unknown field {key!r}; expected one of {", ".join(fields)}')
@@ -144,6 +159,11 @@ def _enum(tokens: deque[str]) -> _Codec:
     names = {tag: name for name, tag in tags.items()}
 
     def put(value: Any) -> bytes:
+        if isinstance(value, enum.Enum) and not (isinstance(value, str) and value in tags):
+            value = value.name
+        elif not isinstance(value, (str, dict)) and _is_record(value):
+            variant = type(value).__name__
+            value = {variant: value} if variant in payloads or _fields_of(value) else variant
         if isinstance(value, str) and value in once_bare:
             value = {value: {}}
         bare = isinstance(_a('str or a dict', value, str, dict), str)
@@ -210,6 +230,7 @@ def type_of(layout: str) -> Type:
     """The type that a layout describes. ValueError: the text is no layout of one type.
 
     Numbers, bool, str and bytes are themselves; id, peer and [N]u8 are hex; ?T is None or a value;
-    *T is a list; a struct is a dict; an enum is 'Variant' or {'Variant': {...}}.
+    *T is a list; a struct is a dict; an enum is 'Variant' or {'Variant': {...}}. Encoding also
+    takes an organism's own classes: a dataclass or NamedTuple for a struct or a variant, and an Enum.
     """
     return _type_of(layout)

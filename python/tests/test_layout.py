@@ -1,6 +1,9 @@
 """Types from layout texts, held against the library's own decoder. Needs no network."""
+import enum
 import random
 import unittest
+from collections import namedtuple
+from dataclasses import make_dataclass
 
 import mosaik
 from mosaik import codec, type_of
@@ -62,6 +65,16 @@ class Layouts(unittest.TestCase):
                                     ({'state': 'Done'}, ValueError, "state: expected one of 'Open', {'Done'"),
                                     ({'state': {'Done': {}}}, ValueError, "state: Done: the field 'at' is missing")):
             self.assertRaisesRegex(error, said, job.encode, {**good, **change})
+
+    def test_an_organism_s_classes_encode_like_dicts(self):
+        Job = make_dataclass('Job', ['tries', 'state', ('later', str, None)])
+        Done, State = namedtuple('Done', 'at'), enum.Enum('State', 'Open Lost')
+        job = type_of('Job{tries:*{at:u8},state:(Open=0,Done=1{at:i16})}')
+        for state, plain_state in (State.Open, 'Open'), (make_dataclass('Open', [])(), 'Open'), (Done(7), {'Done': {'at': 7}}):
+            self.assertEqual(job.encode(Job([Done(1)], state)), job.encode({'tries': [{'at': 1}], 'state': plain_state}))
+        self.assertRaisesRegex(ValueError, "state: expected one of 'Open'", job.encode, Job([], State.Lost))
+        self.assertRaisesRegex(ValueError, "unknown field 'later'", job.encode, Job([], 'Open', 'set'))
+        self.assertRaisesRegex(TypeError, 'expected a dict, got type', job.encode, Job)
 
     def test_bytes_that_are_not_canonical(self):
         for layout, data in (('u16', b'\xff\xff\x04'), ('u32', b'\x80\0'), ('u64', b'\x80' * 99), ('?u8', b'\2\0'),
