@@ -192,6 +192,32 @@ static void test_a_slow_query_runs_once_and_is_answered(void **state)
     expect("s 3000", 0, "", 1);
 }
 
+static bool ends_with_good_disks(void *x)
+{
+    for (unsigned i = 0; i < scene.c->n; i++)
+        assert_false(cluster_warns(scene.c, i, "has not finished a write"));
+    return outsider_has_ended(x);
+}
+
+/* A write that ends meanwhile is noticed only afterwards. */
+static void test_a_slow_rule_is_not_blamed_on_the_disk(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 8; seed++) {
+        struct cluster *c = begin((struct cluster_options){.seed = 7300 + seed, .clients = 1});
+        const unsigned member = cluster_follower(c);
+        struct outsider *x = stranger_at(member);
+
+        world_disk_speed(c->w, member, 400000, 500000);
+        cluster_workload(c, 4, 10);
+        world_run(c->w, 1000);
+        ask(x, "s 3000", MK_READ_WEAK, 45000);
+        assert_true(world_run_until(c->w, ends_with_good_disks, x, 60000));
+        cluster_workload_stop(c);
+        end(x);
+    }
+}
+
 static void test_an_expired_query_runs_once(void **state)
 {
     (void)state;
@@ -476,6 +502,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_slow_query_runs_once_and_is_answered),
+        cmocka_unit_test(test_a_slow_rule_is_not_blamed_on_the_disk),
         cmocka_unit_test(test_an_expired_query_runs_once),
         cmocka_unit_test(test_a_query_that_ends_its_member_runs_once),
         cmocka_unit_test(test_a_query_takes_at_most_two_members_that_never_return),

@@ -82,6 +82,14 @@ void mk_slow_disk_turn(struct mk_group *g)
         slow_disk_hand_over(g, to, own_ns);
 }
 
+void mk_slow_disk_note_busy(struct mk_group *g)
+{
+    const uint64_t clock = mk_clock(g->env);
+
+    if (clock >= mk_now(g->env) + HANGS_NS / 2)
+        g->slow_disk.busy_ns = clock;
+}
+
 bool mk_slow_disk_persists(const struct mk_group *g)
 {
     return g->slow_disk.slow_sync_ns != 0 &&
@@ -92,7 +100,7 @@ bool mk_slow_disk_warning(const struct mk_group *g, char out[MK_REASON_MAX])
 {
     uint64_t since = mk_store_writing_ns(g->store), now = mk_now(g->env);
 
-    if (since != 0 && now >= since + HANGS_NS)
+    if (since != 0 && now >= mk_max(since, g->slow_disk.busy_ns) + HANGS_NS)
         snprintf(out, MK_REASON_MAX,
                  "the disk of member %.16s has not finished a write for %" PRIu64
                  " s: check that disk",

@@ -175,6 +175,7 @@ static void turn_run(struct mk_task *t)
             mk_removal_turn(g);
         mk_query_turn(g);
         mk_pending_old(g);
+        mk_slow_disk_note_busy(g);
     }
     if (g->life.state == MK_GROUP_FAILED) {
         mk_candidacy_close(g);

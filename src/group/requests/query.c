@@ -15,6 +15,7 @@
  * and a change of leader repeats nothing.
  *
  *   FORWARDED --> APPLYING --> READY --> BEGUN (the client is told) --> answer */
+#include "group/leader/leader_checks.h"
 #include "group/requests/ask.h"
 #include "group/requests/exec.h"
 #include "group/requests/pacing.h"
@@ -247,6 +248,7 @@ static void query_run_begun(struct mk_group *g, struct query *q)
 
     mk_stances_shown(g, mk_state_index(g->st));
     query_evaluate_for(g, q->has_sender ? &q->paced.sender : NULL, MK_BYTES(q->p, q->n), &b);
+    mk_slow_disk_note_busy(g);
     if (mk_pacing_end(g, &q->paced, began_ns) && q->x != NULL) {
         *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};
         mk_buf_clear(&k->outcome);
