@@ -119,6 +119,21 @@ static void upgrade_print_value(const char *before, const json_t *value)
     mk_buf_done(&text);
 }
 
+/* Of a struct, only the fields that differ from `other`: a long value would be cut before them. */
+static void upgrade_print_difference(const char *before, json_t *value, const json_t *other)
+{
+    json_t *shown = json_copy(value), *field;
+    const char *name;
+
+    json_object_foreach(value, name, field)
+    {
+        if (json_equal(field, json_object_get(other, name)))
+            json_object_del(shown, name);
+    }
+    upgrade_print_value(before, shown);
+    json_decref(shown);
+}
+
 static void upgrade_print_changes(const char *kind, const char *name, const json_t *changes)
 {
     const json_t *examples = json_object_get(changes, "examples");
@@ -128,13 +143,13 @@ static void upgrade_print_changes(const char *kind, const char *name, const json
            number_of(changes, "removed"));
     for (size_t i = 0; i < json_array_size(examples); i++) {
         const json_t *e = json_array_get(examples, i), *key = json_object_get(e, "key");
-        const json_t *before = json_object_get(e, "before");
+        json_t *before = json_object_get(e, "before"), *after = json_object_get(e, "after");
         const char *separator = key != NULL ? ": " : " ";
 
         printf("    %-7s", text_at(e, "change"));
         upgrade_print_value(" ", key);
-        upgrade_print_value(separator, before);
-        upgrade_print_value(before != NULL ? " -> " : separator, json_object_get(e, "after"));
+        upgrade_print_difference(separator, before, after);
+        upgrade_print_difference(before != NULL ? " -> " : separator, after, before);
         putchar('\n');
     }
 }
