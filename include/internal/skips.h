@@ -10,8 +10,11 @@
 #include <internal/json.h>
 #include <mosaik/replay.h>
 
-#define MK_SKIPPED_ADVICE \
-    "the input had no effect; correct the rule in a new revision, or raise its limits"
+/** In a node's log, before the run. */
+#define MK_PHRASE_SKIPPED "the committee skipped"
+
+/** What the author should do about a skipped run; static. */
+const char *mk_run_advice(const json_t *run);
 
 /** Appends a text such as "rule pay in entry 7, sent by 5c0a... (it ran for over 5 s)". The run may
  * come from another owner's node, so the text is made printable. */

@@ -58,6 +58,7 @@ def skipped(folder):
         assert sum(r.get('cause') == 'time' for r in runs) >= 3, runs
         text = f'rule Act in entry {runs[0]["entry"]}, sent by {sender[:16]}'
         assert logged(up, f'the committee skipped {text}.*correct the rule') == 4
+        until(lambda: f'warning: the committee skipped {text}' in up.said(), '`up` to report it')
         status, out, _ = run('status', up.dir)
         assert status == 0 and f'warning: skipped {text}' in out, out
         finding, = until(lambda: len(found := findings(up)) == 1 and found, 'a healthy committee')

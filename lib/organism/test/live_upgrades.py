@@ -48,6 +48,7 @@ def ways_out(folder):
         for command in 'status', 'doctor':
             said = ' '.join(run(command, up.dir)[1].split())
             assert 'its upgrade to 1 ended with an error' in said and 'one at a time' in said and 'is empty' not in said, said
+            assert 'in a new revision' not in said, said
         assert 'name 3 is empty' in facts('check', 'upgrade', up.dir, status=1)['upgrades'][0]['error']
         install(folder, '0')
         roll(up, everybody)

@@ -127,7 +127,8 @@ static const char *network_start_advice(const struct doctor *d, const json_t *no
                "reach another host, see `coalition society address --help`; if no majority is "
                "left, `coalition society fork --help`";
     if (d->kind == TARGET_UP)
-        return "start the nodes with `coalition up FILE --dir @`";
+        return "start the nodes with `coalition up FILE --dir @`; if that is running, see why the "
+               "member ends in @/MEMBER/log";
     return d->kind == TARGET_PROJECT
                ? "start the nodes with `coalition up @`"
                : "start `coalition node` on that machine, or ask its owner to";

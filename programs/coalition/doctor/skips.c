@@ -66,7 +66,7 @@ void doctor_check_skipped(struct doctor *d, const char *name, const json_t *comp
         }
         if (last == i)
             doctor_note(
-                d, DOCTOR_COMMITTEES, DOCTOR_WARNING, MK_SKIPPED_ADVICE,
+                d, DOCTOR_COMMITTEES, DOCTOR_WARNING, mk_run_advice(run),
                 "%s skipped %s%s within the last day", name,
                 skips_text(d, skips_with_cause(run, v, n)),
                 count > 1

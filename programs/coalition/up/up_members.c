@@ -4,6 +4,7 @@
 #include "project.h"
 
 #include <internal/code.h>
+#include <internal/skips.h>
 #include <internal/description.h>
 #include <ctype.h>
 #include <errno.h>
@@ -202,6 +203,15 @@ static void member_report_failure(struct up *u, const struct child *c, const cha
              c->log_path);
 }
 
+/* The first member speaks for all. An error in an upgrade is reported as a failure. */
+static void member_report_skip(struct up *u, const struct child *c, const char *line)
+{
+    const char *text = strstr(line, ": " MK_PHRASE_SKIPPED " rule ");
+
+    if (text != NULL && c == u->children.v && strstr(text, " failed: ") == NULL)
+        complain(STATUS_DONE, "warning%.*s", (int)strcspn(text, "\n"), text);
+}
+
 /* The first member speaks for all. */
 static void member_report_layout(struct up *u, const struct child *c, const char *line)
 {
@@ -242,6 +252,7 @@ static void member_follow_log(struct up *u, struct child *c)
         member_report_failure(u, c, line);
         member_report_downgrade(u, c, line);
         member_report_layout(u, c, line);
+        member_report_skip(u, c, line);
         if (strstr(line, ": outside, term ") != NULL)
             complain(STATUS_DONE,
                      "warning: %s is not on the roster, and has no vote (log: %s). `up` starts the "

@@ -1,6 +1,8 @@
 /* runs.c - see node/runs.h and internal/skips.h. */
 #include "node/runs.h"
 
+#include <string.h>
+
 static json_t *runs_json(const struct mk_state *s, const struct mk_run_place *p)
 {
     const struct mk_run_note *note = mk_state_note(s, p);
@@ -43,6 +45,17 @@ static void runs_put_printable(struct mk_buf *out, const json_t *run, const char
 
     for (size_t i = 0; text != NULL && i < most && text[i] != '\0'; i++)
         mk_buf_put_u8(out, (uint8_t)(text[i] >= ' ' && text[i] <= '~' ? text[i] : '?'));
+}
+
+const char *mk_run_advice(const json_t *run)
+{
+    const char *rule = json_string_value(json_object_get(run, "rule"));
+
+    if (rule != NULL && strcmp(rule, "upgrade") == 0 &&
+        !json_is_string(json_object_get(run, "sender")))
+        return "unless that revision has begun since, correct its program or the data, and keep "
+               "its number";
+    return "the input had no effect; correct the rule in a new revision, or raise its limits";
 }
 
 void mk_run_text(struct mk_buf *out, const json_t *run)

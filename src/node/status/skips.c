@@ -86,9 +86,11 @@ void mk_skips_log(struct mk_host *h)
         if (all.v[i].place.skips < h->skips_logged.n_skips)
             continue;
         h->skips_logged.n_skips = all.v[i].place.skips + 1;
-        if (skips_is_recent(h, &all.v[i]))
-            skips_log_run(h, "the committee skipped", mk_skipped_json(s, &all.v[i]),
-                          MK_SKIPPED_ADVICE);
+        if (skips_is_recent(h, &all.v[i])) {
+            json_t *run = mk_skipped_json(s, &all.v[i]);
+
+            skips_log_run(h, MK_PHRASE_SKIPPED, run, mk_run_advice(run));
+        }
     }
     skips_log_doubt(h, s);
 }
