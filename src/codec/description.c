@@ -202,6 +202,21 @@ static const char *description_replace(struct description_comparison *c,
                            (unsigned)c->revision + 1);
 }
 
+/* As Python writes it; C has `.since` for all. */
+static const char *description_mark(struct description_comparison *c,
+                                    const struct description_member *m, unsigned revision)
+{
+    const struct mk_str noun = mk_str_of(m->noun);
+
+    if (mk_str_is(noun, "variant"))
+        return mk_arena_printf(&c->arena, "AddedIn(%u) or @added (since = %u)", revision, revision);
+    if (mk_str_is(noun, "field"))
+        return mk_arena_printf(&c->arena, "AddedIn(%u) (since = %u)", revision, revision);
+    if (mk_str_is(noun, "map") || mk_str_is(noun, "stream"))
+        return mk_arena_printf(&c->arena, "Since(%u) (since = %u)", revision, revision);
+    return mk_arena_printf(&c->arena, "with since = %u", revision);
+}
+
 static void description_report_new(struct description_comparison *c,
                                    const struct description_place *at,
                                    const struct description_member *m, bool is_last)
@@ -209,10 +224,10 @@ static void description_report_new(struct description_comparison *c,
     const bool is_field = strcmp(m->noun, "field") == 0;
     const unsigned next = (unsigned)c->revision + 1;
     const char *advice =
-        mk_arena_printf(&c->arena, "%s%smark it %s(%u) (since = %u), and raise the revision to %u",
+        mk_arena_printf(&c->arena, "%s%smark it %s, and set the revision to %u",
                         is_last ? "" : "move it to the end, ",
                         is_field && !mk_str_starts(m->layout, "?") ? "make it optional, " : "",
-                        at->item != NULL ? "AddedIn" : "Since", next, next, next);
+                        description_mark(c, m, next), next);
 
     if (is_field && strcmp(at->part, "key") == 0)
         advice = description_replace(c, at);

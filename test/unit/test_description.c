@@ -89,7 +89,7 @@ static void other_changes_are_refused_with_names_and_advice(void **state)
         {",memo@1:?str", "", "field memo (?str) is gone"},
         {"owner:", "holder:", "is now named holder; keep its name"},
         {"Account{", "Balance{", "type Account is now named Balance"},
-        {"{n:u8})", "{n:u8},C=2)", "the variant kind.C is new; mark it AddedIn(2)"},
+        {"{n:u8})", "{n:u8},C=2)", "the variant kind.C is new; mark it AddedIn(2) or @added"},
         {"B=1", "B=2", "the variant kind.B had the number 1, and now has 2"},
         {"n:u8", "n:i8", "field kind.B.n was u8, and is now i8"},
         {"paid\t1\t\tu64", "paid\t1\t\tu128", "in the stream paid, the value was u64"},
