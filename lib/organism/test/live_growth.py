@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import sys
 import warnings
+from pathlib import Path
 
 from door_bed import Door
 from frame import main
@@ -17,6 +18,8 @@ from coalition.proofs import check_proof, prove
 from coalition.watches import Watch
 
 ADVICE = 'fetch the new handshake'
+TOO_EARLY = ('command: the arguments do not fit its layout; the revision that adds what you used may not be in force yet: '
+             'see `coalition status`')
 FIRST_LAYOUT = 'str>Account{status:(Open=0,Closed=1),recent:*{amount:u32},balance:u64}'
 
 
@@ -37,8 +40,8 @@ def deposit_by(door, **arguments):
 
 def before_the_revision(new, home):
     """What is new is refused as by the first program, and the rest works with the new handshake."""
-    assert new.refusal('deposit', name='ann', amount=1, memo='early').endswith('command: the arguments do not fit its layout')
-    assert new.refusal('set_status', name='ann', status='Frozen').endswith('command: the arguments do not fit its layout')
+    assert new.refusal('deposit', name='ann', amount=1, memo='early').endswith(TOO_EARLY)
+    assert new.refusal('set_status', name='ann', status='Frozen').endswith(TOO_EARLY)
     assert new.call('deposit', name='ann', amount=0)['recent'][-1] == payment(0, memo=None)
     with Agent() as agent:
         assert agent.bind_file(new.handshake, 'bank').call('deposit', name='ann', amount=0, timeout=PATIENCE)['balance'] == 5
@@ -116,6 +119,15 @@ def through_a_replica(bed, old, new):
             node.terminate()
 
 
+def with_the_layouts_of_up(bed, up):
+    count = 'call', up.dir, 'bank', 'count', '{"status": "Frozen"}', *WAIT
+    assert 'name your program with --program' in run(STOCK, *count, status=2).stderr
+    assert run(STOCK, *count, '--program', bed.script).stdout == '1\n'
+    with Agent() as agent:
+        ids = json.loads(run(STOCK, 'organism', Path(up.dir, 'bank.toml'), '--json').stdout)
+        assert agent.bind_file(up.file, 'bank').deployment == ids['organism_id']
+
+
 def rolling_upgrade(folder):
     """members agree during the upgrade, and afterwards old and new clients and an old observer work"""
     bed = Bed(folder)
@@ -136,6 +148,7 @@ def rolling_upgrade(folder):
         from_python(old, new)
         from_a_gateway(old, new, home)
         through_a_replica(bed, old, new)
+        with_the_layouts_of_up(bed, up)
         until(lambda: old.audited('cy') == 4, 'the observer to see the last deposit')
         assert (old.audited('ann'), old.audited('bob')) == (8, None)
         assert 'audit has missed 1 commits of its source bank' in run(STOCK, 'doctor', up.dir, *WAIT, status=1).stdout

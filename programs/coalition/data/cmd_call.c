@@ -2,6 +2,7 @@
 #include "agent.h"
 #include "gateway/directory/mandate.h"
 #include "known_services.h"
+#include "target.h"
 #include "toml_out.h"
 
 #include <internal/calls.h>
@@ -91,6 +92,16 @@ static int call_take_words(struct calling *c)
     return 0;
 }
 
+/* `up` writes the layouts when it starts, and its members may have been upgraded since. */
+static const char *call_advice_if_stale(const struct calling *c)
+{
+    const struct coa_organism_file *f = c->component.organism;
+
+    return f != NULL && f->published != NULL && target_kind_of(c->words.v[0]) == TARGET_UP
+               ? "; if a revision has added it since `up` started, name your program with --program"
+               : "";
+}
+
 static int call_select(struct calling *c)
 {
     const struct component *k = &c->component;
@@ -117,9 +128,9 @@ static int call_select(struct calling *c)
         if (c->calls.v[i].is_query || !c->only_queries)
             mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", c->calls.v[i].name);
     }
-    return complain(STATUS_USAGE, "%s has no %squery named \"%s\"; it has: %s", c->role,
+    return complain(STATUS_USAGE, "%s has no %squery named \"%s\"; it has: %s%s", c->role,
                     c->only_queries ? "" : "command or ", c->name,
-                    names.n > 0 ? mk_arena_keep(arena, &names).p : "none");
+                    names.n > 0 ? mk_arena_keep(arena, &names).p : "none", call_advice_if_stale(c));
 }
 
 static void call_list(struct calling *c)
@@ -155,14 +166,17 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
     struct mk_bytes text = mk_str_bytes(c->arguments);
     struct mk_arena *arena = &c->agent.arena;
     struct mk_fault fault = {{0}};
+    bool is_unknown;
 
     if (mk_str_is(c->arguments, "-") && load_kept(arena, "-", &text, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     c->arguments = mk_bytes_str(text); /* standard input can be read only once */
-    if (coa_call_encode(c->calls.v, ret, c->arguments, arena, &fault) != 0)
-        return complain(STATUS_USAGE, "%s; the call is: %s", fault.text,
-                        coa_call_signature(c->calls.v, arena));
-    return 0;
+    if (coa_call_encode(c->calls.v, ret, c->arguments, arena, &fault) == 0)
+        return 0;
+    is_unknown = strstr(fault.text, "unknown ") != NULL || strstr(fault.text, "takes no") != NULL;
+    return complain(STATUS_USAGE, "%s; the call is: %s%s", fault.text,
+                    coa_call_signature(c->calls.v, arena),
+                    is_unknown ? call_advice_if_stale(c) : "");
 }
 
 static void call_print_answer(struct calling *c, struct mk_bytes answer, bool certified)
@@ -206,6 +220,12 @@ static int call_send(struct calling *c)
     if (!is_query && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT,
                         "%s; the command may have been applied, so check before you repeat it",
+                        fault.text);
+    /* The members answer like a program that lacks the revision, so they cannot say this. */
+    if (rv == MK_EREFUSED && strstr(fault.text, "command: the arguments do not fit") != NULL)
+        return complain(status_of(rv),
+                        "%s; the revision that adds what you used may not be in force yet: see "
+                        "`coalition status`",
                         fault.text);
     if (rv == 0)
         call_print_answer(c, outcome.answer, !is_query && mk_bond_tolerates_liars(bond));
