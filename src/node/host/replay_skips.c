@@ -8,13 +8,19 @@
 
 static int replay_skips_collect(void *arg, const struct mk_store_entry *e)
 {
-    struct mk_buf *ballots = arg;
+    struct mk_replay_skips *k = arg;
+    struct mk_arena none = {0};
+    struct mk_skip_ballot b;
 
-    if (e->type == MK_ENTRY_COMMAND && e->bytes.n > 1 && e->bytes.p[1] == mk_logged_Ballot) {
-        mk_buf_put_u64le(ballots, e->index);
-        mk_buf_put_u64le(ballots, e->bytes.n);
-        mk_buf_put(ballots, e->bytes.p, e->bytes.n);
-    }
+    if (e->type != MK_ENTRY_COMMAND || e->bytes.n < 2 || e->bytes.p[1] != mk_logged_Ballot ||
+        mk_decode(&b, &mk_skip_ballot_type, MK_BYTES(e->bytes.p + 2, e->bytes.n - 2), &none,
+                  NULL) != 0)
+        return 0;
+    mk_buf_put_u64le(&k->ballots, e->index);
+    mk_buf_put_u64le(&k->ballots, e->bytes.n);
+    mk_buf_put(&k->ballots, e->bytes.p, e->bytes.n);
+    if (e->index > k->completed) /* a skip would change how the runs after it end */
+        k->certain = mk_min(k->certain, mk_sub_sat(b.place.index, 1));
     return 0;
 }
 
@@ -31,7 +37,7 @@ static void replay_skips_recall(const struct mk_replay_skips *k, struct mk_state
                                 const struct mk_stored_run *x)
 {
     struct mk_run_note note = {{x->index, x->skips, x->number, x->attempt, x->log},
-                               x->index > k->completed,
+                               x->index > (x->abandoned ? k->certain : k->completed),
                                (enum mk_run_cause)x->cause,
                                x->limit_ms};
 
@@ -47,10 +53,11 @@ void mk_replay_skips_open(struct mk_replay_skips *k, struct mk_store_group *log,
 
     if (!mk_state_skips_inputs(s))
         return;
-    (void)mk_store_each_entry(log, replay_skips_collect, &k->ballots);
     (void)replay_skips_read(log, &k->completed, FACT_COMPLETED, &mk_u64_type, &arena);
     if (replay_skips_read(log, &record, FACT_SIGNED, &mk_recorded_result_type, &arena))
         k->completed = mk_max(k->completed, record.index);
+    k->certain = k->completed;
+    (void)mk_store_each_entry(log, replay_skips_collect, k);
     if (replay_skips_read(log, &doubts, FACT_DOUBTS, &mk_stored_doubts_type, &arena))
         for (size_t i = 0; i < doubts.runs.n; i++)
             replay_skips_recall(k, s, &doubts.runs.v[i]);
@@ -105,7 +112,7 @@ int mk_replay_skips_give_up(struct mk_replay_skips *k, const struct mk_state *s,
 
     json_decref(k->undecided);
     k->undecided = mk_undecided_json(s, p);
-    if (p->index > k->completed)
+    if (p->index > k->certain)
         return 0;
     mk_run_text(&text, k->undecided);
     mk_fault(reterr, MK_ENOTSUP,

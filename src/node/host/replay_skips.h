@@ -12,6 +12,7 @@ struct mk_replay_skips {
     struct mk_buf ballots; /* the log's Ballot entries, each after its u64le index and length */
     size_t shown;          /* bytes of them that the state has seen */
     uint64_t completed;    /* the member has completed all runs up to this entry */
+    uint64_t certain;      /* and no later vote names a run up to this one */
     json_t *skipped, *undecided;
 };
 
