@@ -86,12 +86,13 @@ def undecided(folder):
         marks = [write(folder, str(up.pid(member)), '') for member in unlucky]
         assert run(*act(up, 'unlucky', 1))[0] != 0
         until(lambda: sum(c.get('undecided', {}).get('own', False) for c in components(up)) == 2, 'two members in doubt')
-        assert logged(up, 'this member did not finish rule Act') == 2
+        assert logged(up, 'this member did not finish rule Act.*this host is unlucky') == 2
 
         status, _, lines = until(lambda: (r := run('status', up.dir))[0] == 1 and r, 'blocked writes')
         assert 'rule Act in entry' in lines[0] and 'no majority' not in lines[0], lines
         problems = until(lambda: len(found := findings(up)) == 2 and found, 'doctor to name both')
-        assert all(f['verdict'] == 'problem' and 'this host is unlucky' in f['what'] and 'restart' in f['next'] for f in problems), problems
+        assert all(f['verdict'] == 'problem' and 'rule Act' in f['what'] and 'restart' in f['next'] for f in problems), problems
+        assert 'this host is unlucky' not in str(components(up)), "an author's text may quote data, and status is public"
         assert re.search(r'component_undecided\{.*rule="Act"\} [12]', metrics(up))
 
         def stopped_replays():

@@ -1,6 +1,7 @@
 /* replay_skips.c - see replay_skips.h. */
 #include "node/host/replay_skips.h"
 
+#include "consensus/consensus.h"
 #include "group/certificates/record.h"
 #include "group/skips/record.h"
 

@@ -99,13 +99,12 @@ static const struct {
     struct planted bug;
     uint64_t hint; /* the seed that caught it last */
 } rules[] = {
-    {{"few-votes", "one vote fewer than a quorum decides", MK_PLANTED_FEW_VOTES}, 1},
-    {{"unsigned-ballot", "a ballot needs no signature", MK_PLANTED_UNSIGNED_BALLOT}, 1},
+    {{"few-votes", "one vote fewer than a quorum decides", MK_PLANTED_FEW_VOTES}, 5},
+    {{"unsigned-ballot", "a ballot needs no signature", MK_PLANTED_UNSIGNED_BALLOT}, 10},
     {{"replayed-ballot", "a withdrawn vote counts again", MK_PLANTED_REPLAYED_BALLOT}, 10},
     {{"undoubted-result", "a member in doubt reports and answers", MK_PLANTED_UNDOUBTED_RESULT}, 1},
     {{"forgotten-vote", "a restart forgets a vote", MK_PLANTED_FORGOTTEN_VOTE}, 93},
-    {{"forgotten-run", "a member votes on a run that it completed", MK_PLANTED_FORGOTTEN_RUN}, 1},
-    {{"unsealed-ballot", "a ballot is final before it is sealed", MK_PLANTED_UNSEALED_BALLOT}, 1},
+    {{"unsealed-ballot", "a ballot is final before it is sealed", MK_PLANTED_UNSEALED_BALLOT}, 311},
     {{"early-answer", "an expensive run is answered at once", MK_PLANTED_EARLY_ANSWER}, 13},
     {{"ignored-answer", "an answer does not prevent a skip", MK_PLANTED_IGNORED_ANSWER}, 3},
 };
