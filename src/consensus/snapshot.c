@@ -62,10 +62,10 @@ int mk_consensus_compact(struct mk_consensus *c, const struct mk_snapshot_meta *
     return 0;
 }
 
-/* Do we have everything that the snapshot stands for? */
+/* Do we have everything that the snapshot stands for? The core decides by the same test. */
 static bool snapshot_covered(const struct mk_consensus *c, const struct mk_snapshot_meta *s)
 {
-    return s->index <= c->snap.index || mk_log_term(&c->log, s->index) >= s->term;
+    return s->index <= c->snap.index || mk_log_term(&c->log, s->index) == s->term;
 }
 
 /* It ends at an entry that is committed here under another term. */
