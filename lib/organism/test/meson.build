@@ -14,7 +14,7 @@ payments_exe = executable('payments', 'payments.c', dependencies: program_dep)
 test('live_organism_bursts', python, args: [apart, files('live_bursts.py'), payments_exe],
      env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 900)
 revised_exe = executable('revised', 'revised.c', dependencies: program_dep)
-foreach name : ['sources', 'trials', 'upgrades']
+foreach name : ['sources', 'upgrade_trials', 'upgrades']
   test('live_organism_' + name, python, args: [apart, files('live_' + name + '.py'), revised_exe],
        env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endforeach

@@ -72,7 +72,7 @@ static void organism_print_extras(const struct organism_check *x)
 {
     FILE *to = isatty(STDOUT_FILENO) ? stdout : stderr;
 
-    if (x->checker.count > 0)
+    if (x->checker.count > 0 && to == stdout)
         (void)fprintf(to, "no rule fails on %zu large, deep and empty inputs%s\n", x->n_extremes,
                       x->partial ? "; a higher --count tries more" : "");
     if (x->against != NULL)

@@ -1,4 +1,4 @@
-"""`coalition check upgrade` on real data: live_trials.py REVISED. Speaks TAP."""
+"""`coalition check upgrade` on real data: live_upgrade_trials.py REVISED. Speaks TAP."""
 import os
 import shutil
 from pathlib import Path
