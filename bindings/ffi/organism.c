@@ -18,7 +18,6 @@ struct mkf_organism {
     mkf_rule_cb *rule;
     mkf_driver_cb *driver;
     void *arg;
-    bool compiled;
     int (*fork)(void);
     struct mk_buf specs, commands, queries, sources; /* arrays, while they grow */
     const struct coa_service *service;
@@ -274,11 +273,6 @@ void mkf_organism_gaps(struct mkf_organism *o)
     o->author.gap = organism_rule;
 }
 
-void mkf_organism_compiled(struct mkf_organism *o)
-{
-    o->compiled = true;
-}
-
 int mkf_organism_interpreted(struct mkf_organism *o, int (*fork)(void))
 {
     o->fork = fork;
@@ -313,7 +307,7 @@ int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
     if (rv != 0)
         return rv;
     defined = (struct organism *)organism_of(o->service);
-    defined->language = o->compiled ? ORGANISM_COMPILED : ORGANISM_INTERPRETED;
+    defined->has_binding = true;
     defined->fork = o->fork;
     *ret = o->service;
     return 0;

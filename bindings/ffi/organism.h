@@ -72,13 +72,9 @@ void mkf_organism_source_since(struct mkf_organism *o, const char *role, const c
 void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16_t since);
 /** The rule also gets MKF_RULE_GAP, a kind that older bindings do not know. */
 void mkf_organism_gaps(struct mkf_organism *o);
-/* A node ends a rule that exceeds its limits. Without one of these two calls, it can do so only by
- * restarting. */
-/** The rules are machine code in the main executable, so a signal's handler may jump out of one. */
-void mkf_organism_compiled(struct mkf_organism *o);
 /** Returns the signal that the node's thread gets, repeatedly, while a rule is over a limit. Handle
- * it before mkf_main(), and end the rule if mkf_rule_expired(). fork is fork() for this language.
- */
+ * it before mkf_main(), and end the rule if mkf_rule_expired(). If the rule does not return, the
+ * node restarts. fork is fork() for this language. */
 int mkf_organism_interpreted(struct mkf_organism *o, int (*fork)(void));
 /** Ends the definition; the service is lent from o. It may be called again. MK_EINVALID. */
 int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,

@@ -27,8 +27,7 @@ enum mk_guard_cause {
     MK_GUARD_STACK,
     MK_GUARD_SIGNALED,
     MK_GUARD_EXITED,
-    MK_GUARD_LEAKED, /* only for a restart: calls that were ended have left too much memory behind
-                      */
+    MK_GUARD_LEAKED, /* only for a restart: ended calls have left too much memory behind */
 };
 
 struct mk_guard_outcome {
@@ -41,7 +40,7 @@ struct mk_guard_outcome {
 struct mk_guard_limits {
     uint64_t ms, bytes; /* bytes: by which the process's resident memory may grow */
     uint32_t factor;    /* multiplies both; 0: the call is never ended for time or memory */
-    bool may_jump;      /* the call is compiled code of the main executable */
+    bool may_jump;      /* the call is C code of the main executable */
 };
 
 /** Starts the watchdog, and handles the signals of a crash. Those that no guarded call has caused
@@ -64,8 +63,7 @@ struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void
 enum mk_guard_cause mk_guard_expired(void);
 /** Raises the call's limits. */
 void mk_guard_extend(uint64_t ns, uint64_t bytes);
-/** No jump happens between these two, which nest. mk_guard_release() may make the one that is due.
- */
+/** No jump happens between these two, which nest. mk_guard_release() makes one that is due. */
 void mk_guard_hold(void);
 void mk_guard_release(void);
 

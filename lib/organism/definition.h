@@ -23,12 +23,6 @@ enum organism_kind {
 #define ORGANISM_TAG_REPORT 999999u
 #define ORGANISM_TAG_COMPOSITE 1000000u /* a composite's first command */
 
-/* What its rules are written in decides how one of them can be ended. */
-enum organism_language {
-    ORGANISM_COMPILED,    /* by a jump out of it */
-    ORGANISM_INTERPRETED, /* only by its interpreter; also for a binding that does not say */
-};
-
 struct organism {
     struct coa_service service;
     const struct coa_organism *author;
@@ -37,7 +31,7 @@ struct organism {
     struct span_rules span; /* of a composite */
     size_t frame_offset;    /* of a composite's struct span_frame in its content */
     struct mk_id type_hash;
-    enum organism_language language;
+    bool has_binding;  /* its rules are not in C, so the guard must not jump out of one */
     int (*fork)(void); /* an interpreter's own, or NULL */
     struct mk_arena arena;
 };

@@ -132,11 +132,11 @@ static void guard_halt(struct organism_run *r, uint32_t cause, int signo)
 
 static struct mk_guard_limits guard_limits_of(const struct organism_run *r, uint32_t factor)
 {
-    return (struct mk_guard_limits){
-        .ms = r->kind == ORGANISM_QUERY ? guard_limits.query_ms : guard_limits.time_ms,
-        .bytes = (uint64_t)guard_limits.memory_mib << 20,
-        .factor = factor,
-        .may_jump = r->machine->organism->language == ORGANISM_COMPILED};
+    return (struct mk_guard_limits){.ms = r->kind == ORGANISM_QUERY ? guard_limits.query_ms
+                                                                    : guard_limits.time_ms,
+                                    .bytes = (uint64_t)guard_limits.memory_mib << 20,
+                                    .factor = factor,
+                                    .may_jump = !r->machine->organism->has_binding};
 }
 
 static struct mk_guard_outcome guard_watch(struct organism_call c,

@@ -79,7 +79,7 @@ def commands(folder):
     with start(folder) as up:
         assert len(up.members) == 4
         survive(up, 'loop')
-        assert starts(up) == 4, 'a loop needs no restart'
+        assert starts(up) == 4 or IS_RUST, 'a loop needs no restart'
         for how in 'crash', 'grow', 'stack':
             survive(up, how)
         assert not up.ended, 'the supervisor must have had no part in it'
@@ -144,7 +144,7 @@ def queries(folder):
     """a query that loops or blocks is refused by name; it runs once, restarts nobody, and writes go on"""
     configure()
     with start(folder) as up:
-        for count, how in enumerate(('loop', 'block', 'read'), 1):
+        for count, how in enumerate(('read',) if IS_RUST else ('loop', 'block', 'read'), 1):  # Rust unwinds only in a call
             expect_refusal(up, f'ask{count}', how)
             assert answer(up, 'act', 'good') == count
             assert answer(up, f'ask{count}', 'good') == count
@@ -160,9 +160,8 @@ def fatal_queries(folder):
         assert answer(up, 'act', 'good') == 1
         run(*words(up, 'ask1', 'crash'))
         until(lambda: count_logs(up, 'restarted after the query Ask1.*crashed'), 'the restart')
-        for how in 'crash', 'stack', 'grow', 'deaf':
-            if how != 'deaf' or not IS_RUST:
-                expect_refusal(up, 'ask1', how)
+        for how in 'crash', 'stack', 'grow', *(('loop', 'block') if IS_RUST else ('deaf',)):
+            expect_refusal(up, 'ask1', how)
         assert answer(up, 'ask1', 'good') == 1
         assert starts(up) == 2 and not up.ended
         facts('backup', os.path.join(up.dir, *up.members), '-o', os.path.join(folder, 'backup'))

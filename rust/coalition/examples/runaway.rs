@@ -4,6 +4,7 @@
 //! With RUNAWAY_UPGRADE in the environment it has a second revision, whose upgrade does what that
 //! says.
 
+use std::cell::RefCell;
 use std::hint::black_box;
 use std::process::{self, ExitCode};
 use std::time::Duration;
@@ -15,6 +16,11 @@ use serde::{Deserialize, Serialize};
 const COUNTS: Map<String, u64> = Map::new("counts");
 /// Even if nothing ends the rule.
 const GROW_MAX_MIB: usize = 1400;
+
+thread_local! {
+    /// Stands for a lock or a buffer of a library. If an ended rule kept it, later ones would panic.
+    static SCRATCH: RefCell<()> = const { RefCell::new(()) };
+}
 
 macro_rules! inputs {
     ($($name:ident),*) => {$(
@@ -31,7 +37,7 @@ fn recurse(above: &[u8; 256]) -> u8 {
 }
 
 fn misbehave(cx: &Context, how: &str) {
-    match how {
+    SCRATCH.with_borrow_mut(|()| match how {
         "crash" => process::abort(),
         "exit" => process::exit(0),
         "stack" => _ = black_box(recurse(&[0; 256])),
@@ -40,7 +46,7 @@ fn misbehave(cx: &Context, how: &str) {
         "read" => while black_box(cx.iter(COUNTS).count()) < usize::MAX {},
         "loop" => while black_box(true) {},
         _ => {}
-    }
+    })
 }
 
 fn act(cx: &mut Context, how: &str) -> Result<u64, Refusal> {

@@ -4,6 +4,7 @@ use std::borrow::Borrow;
 use std::cell::OnceCell;
 use std::marker::PhantomData;
 use std::sync::Arc;
+use std::{panic, thread};
 
 use serde::Serialize;
 
@@ -67,6 +68,15 @@ impl<C: Value> Context<C> {
     pub(super) fn rule(&self) -> sys::Rule {
         // SAFETY: raw is valid.
         unsafe { *self.raw }
+    }
+
+    /// `raw`, unless the rule has exceeded a limit of its node: then it unwinds. A jump would skip
+    /// destructors, so the node can end a rule that never gets here only by restarting.
+    fn raw_or_unwind(&self) -> *mut sys::Rule {
+        if sys::mkf_rule_expired() && !thread::panicking() {
+            panic::resume_unwind(Box::new("the node ended the rule"));
+        }
+        self.raw
     }
 
     /// The role and the surface of the source that this rule runs for.
@@ -135,7 +145,7 @@ impl<C: Value> Context<C> {
         let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode_key(key)));
         // SAFETY: raw is valid, and the value is decoded before the next call.
         unsafe {
-            let found = sys::mkf_rule_get(self.raw, map, key.as_ptr(), key.len());
+            let found = sys::mkf_rule_get(self.raw_or_unwind(), map, key.as_ptr(), key.len());
             found.then(|| must(decode(self.rule().value.as_slice())))
         }
     }
@@ -145,8 +155,8 @@ impl<C: Value> Context<C> {
         let (map, mut cursor) = (self.declared.surface::<Map<K, V>>(map.0), [0; 32]);
         // SAFETY: raw is valid, and the entry is decoded before the next call.
         std::iter::from_fn(move || unsafe {
-            let entry =
-                sys::mkf_rule_next(self.raw, map, cursor.as_mut_ptr()).then(|| self.rule())?;
+            let entry = sys::mkf_rule_next(self.raw_or_unwind(), map, cursor.as_mut_ptr())
+                .then(|| self.rule())?;
             Some((must(decode(entry.key.as_slice())), must(decode(entry.value.as_slice()))))
         })
     }
@@ -154,13 +164,17 @@ impl<C: Value> Context<C> {
     /// The number of a map's entries.
     pub fn len<K: Value, V: Value>(&self, map: Map<K, V>) -> u64 {
         // SAFETY: raw is valid.
-        unsafe { sys::mkf_rule_count(self.raw, self.declared.surface::<Map<K, V>>(map.0)) }
+        unsafe {
+            sys::mkf_rule_count(self.raw_or_unwind(), self.declared.surface::<Map<K, V>>(map.0))
+        }
     }
 
     /// The number of items that were ever appended to a stream.
     pub fn appended<T: Value>(&self, stream: Stream<T>) -> u64 {
         // SAFETY: raw is valid.
-        unsafe { sys::mkf_rule_count(self.raw, self.declared.surface::<Stream<T>>(stream.0)) }
+        unsafe {
+            sys::mkf_rule_count(self.raw_or_unwind(), self.declared.surface::<Stream<T>>(stream.0))
+        }
     }
 
     /// Sets a key.
@@ -172,7 +186,9 @@ impl<C: Value> Context<C> {
         let map = self.declared.surface::<Map<K, V>>(map.0);
         let (k, v) = (must(encode_key(key)), must(encode(value)));
         // SAFETY: raw is valid, and the bytes are copied.
-        unsafe { sys::mkf_rule_set(self.raw, map, k.as_ptr(), k.len(), v.as_ptr(), v.len()) };
+        unsafe {
+            sys::mkf_rule_set(self.raw_or_unwind(), map, k.as_ptr(), k.len(), v.as_ptr(), v.len())
+        };
     }
 
     /// Removes a key if it is there.
@@ -183,21 +199,23 @@ impl<C: Value> Context<C> {
     {
         let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode_key(key)));
         // SAFETY: raw is valid, and the bytes are copied.
-        unsafe { sys::mkf_rule_delete(self.raw, map, key.as_ptr(), key.len()) };
+        unsafe { sys::mkf_rule_delete(self.raw_or_unwind(), map, key.as_ptr(), key.len()) };
     }
 
     /// Appends an item to a stream.
     pub fn append<T: Value>(&mut self, stream: Stream<T>, item: &T) {
         let (stream, item) = (self.declared.surface::<Stream<T>>(stream.0), must(encode(item)));
         // SAFETY: raw is valid, and the bytes are copied.
-        unsafe { sys::mkf_rule_append(self.raw, stream, item.as_ptr(), item.len()) };
+        unsafe { sys::mkf_rule_append(self.raw_or_unwind(), stream, item.as_ptr(), item.len()) };
     }
 
     /// Sets or moves a timer. The rule of [`on_timer`](super::Organism::on_timer) runs once when
     /// [`time_ms`](Self::time_ms) reaches `at_ms`.
     pub fn set_timer(&mut self, name: &str, at_ms: u64) {
         // SAFETY: raw is valid, and the name is copied.
-        unsafe { sys::mkf_rule_set_timer(self.raw, name.as_ptr().cast(), name.len(), at_ms) };
+        unsafe {
+            sys::mkf_rule_set_timer(self.raw_or_unwind(), name.as_ptr().cast(), name.len(), at_ms)
+        };
     }
 
     /// Cancels a timer if it is set.

@@ -138,9 +138,6 @@ impl<C: Value> Service<C> {
         static STARTED: AtomicBool = AtomicBool::new(false);
         assert!(!STARTED.swap(true, Ordering::SeqCst), "Organism::main was called twice");
         panics::check_profile().map_err(|why| Error::new(ErrorKind::Invalid, why))?;
-        // SAFETY: the organism is open. The library may now jump out of a rule that does not end,
-        // which leaks what the rule owns; nothing outside the rule refers to its stack.
-        unsafe { sys::mkf_organism_compiled(self.raw) };
         // SAFETY: the organism is open.
         let service = make(|ret, err| unsafe { sys::mkf_organism_service(self.raw, ret, err) })?;
         let words = env::args_os().map(|word| text(word.into_vec()).map(CString::into_raw));

@@ -59,13 +59,13 @@ unsafe extern "C" {
     pub fn mkf_organism_source_since(o: *mut Organism, role: Text, name: Text, layout: Text, since: u16);
     pub fn mkf_organism_adopt(o: *mut Organism, source_revision: u16, since: u16);
     pub fn mkf_organism_gaps(o: *mut Organism);
-    pub fn mkf_organism_compiled(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;
 
     pub fn mkf_rule_get(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize) -> bool;
     pub fn mkf_rule_next(r: *mut Rule, map: c_uint, cursor: *mut u8) -> bool;
     pub fn mkf_rule_deployment(r: *mut Rule, ret: *mut u8);
     pub fn mkf_rule_caller(r: *mut Rule, ret: *mut u8);
+    pub safe fn mkf_rule_expired() -> bool;
     pub fn mkf_rule_count(r: *mut Rule, surface: c_uint) -> u64;
     pub fn mkf_rule_set(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize, value: *const u8, n_value: usize);
     pub fn mkf_rule_delete(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize);
