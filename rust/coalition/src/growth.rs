@@ -26,17 +26,25 @@ enum Conversion {
     FlattenKnown,
 }
 
+/// Whether a field's serde name ends with `@` and a revision.
+pub(crate) fn is_added(field: &str) -> bool {
+    field.rsplit_once('@').is_some_and(|(_, revision)| revision.parse::<u16>().is_ok())
+}
+
 /// `None` unless `T` has added fields.
-fn layout<T: DeserializeOwned + 'static>() -> Option<Rc<CString>> {
+fn layout<T: DeserializeOwned + 'static>() -> Result<Option<Rc<CString>>> {
     thread_local! {
         static LAYOUTS: RefCell<BTreeMap<TypeId, Option<Rc<CString>>>> = RefCell::default();
     }
-    if let Some(known) = LAYOUTS.with_borrow(|all| all.get(&TypeId::of::<T>()).cloned()) {
-        return known;
+    // The cache is gone if another thread-local's destructor encodes a value.
+    let id = TypeId::of::<T>();
+    if let Ok(Some(known)) = LAYOUTS.try_with(|all| all.borrow().get(&id).cloned()) {
+        return Ok(known);
     }
-    let found = Schema::grown_layout::<T>().and_then(|text| CString::new(text).ok()).map(Rc::new);
-    LAYOUTS.with_borrow_mut(|all| all.insert(TypeId::of::<T>(), found.clone()));
-    found
+    let text = Schema::grown_layout::<T>().map_err(|why| Error::new(ErrorKind::Invalid, why))?;
+    let found = text.map(sys::text).transpose()?.map(Rc::new);
+    _ = LAYOUTS.try_with(|all| all.borrow_mut().insert(id, found.clone()));
+    Ok(found)
 }
 
 fn convert<T>(layout: &CStr, how: Conversion, bytes: &[u8]) -> Result<Vec<u8>> {
@@ -54,19 +62,19 @@ fn convert<T>(layout: &CStr, how: Conversion, bytes: &[u8]) -> Result<Vec<u8>> {
 }
 
 pub(crate) fn has_added_fields<T: DeserializeOwned + 'static>() -> bool {
-    layout::<T>().is_some()
+    !matches!(layout::<T>(), Ok(None))
 }
 
 pub(crate) fn encode<T: Serialize + DeserializeOwned + 'static>(value: &T) -> Result<Vec<u8>> {
     let flat = datum::encode(value)?;
-    match layout::<T>() {
+    match layout::<T>()? {
         Some(layout) => convert::<T>(&layout, Conversion::Pack, &flat),
         None => Ok(flat),
     }
 }
 
 pub(crate) fn decode<T: DeserializeOwned + 'static>(bytes: &[u8]) -> Result<T> {
-    match layout::<T>() {
+    match layout::<T>()? {
         Some(layout) => datum::decode(&convert::<T>(&layout, Conversion::Flatten, bytes)?),
         None => datum::decode(bytes),
     }
@@ -74,7 +82,7 @@ pub(crate) fn decode<T: DeserializeOwned + 'static>(bytes: &[u8]) -> Result<T> {
 
 /// Skips fields that are newer than `T`.
 pub(crate) fn decode_known<T: DeserializeOwned + 'static>(bytes: &[u8]) -> Result<T> {
-    if let Some(layout) = layout::<T>() {
+    if let Some(layout) = layout::<T>()? {
         return datum::decode(&convert::<T>(&layout, Conversion::FlattenKnown, bytes)?);
     }
     // What follows any value must be a trailer, so the library checks it behind a placeholder.

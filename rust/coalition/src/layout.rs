@@ -89,8 +89,12 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// So many fields, and then those that revisions added, which are not in the layout.
-struct Fields<'p, 'a>(&'p mut Parts<'a>, usize, usize);
+struct Fields<'p, 'a> {
+    parts: &'p mut Parts<'a>,
+    left: usize,
+    /// Those that revisions added come last, and are not in the layout.
+    added: usize,
+}
 
 impl<'de> de::SeqAccess<'de> for Fields<'_, '_> {
     type Error = Stop;
@@ -99,13 +103,13 @@ impl<'de> de::SeqAccess<'de> for Fields<'_, '_> {
     where
         S: DeserializeSeed<'de>,
     {
-        let Some(left) = self.1.checked_sub(1) else {
-            let Some(added) = self.2.checked_sub(1) else { return Ok(None) };
-            self.2 = added;
+        let Some(left) = self.left.checked_sub(1) else {
+            let Some(added) = self.added.checked_sub(1) else { return Ok(None) };
+            self.added = added;
             return seed.deserialize(de::value::UnitDeserializer::new()).map(Some);
         };
-        self.1 = left;
-        seed.deserialize(&mut *self.0).map(Some)
+        self.left = left;
+        seed.deserialize(&mut *self.parts).map(Some)
     }
 }
 
@@ -147,11 +151,11 @@ impl<'de> de::Deserializer<'de> for &mut Parts<'_> {
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Stop> {
         self.take(&[Part::Length], "a list")?;
-        visitor.visit_seq(Fields(self, 1, 0))
+        visitor.visit_seq(Fields { parts: self, left: 1, added: 0 })
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, n: usize, visitor: V) -> Result<V::Value, Stop> {
-        visitor.visit_seq(Fields(self, n, 0))
+        visitor.visit_seq(Fields { parts: self, left: n, added: 0 })
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -160,8 +164,8 @@ impl<'de> de::Deserializer<'de> for &mut Parts<'_> {
         fields: &[&str],
         visitor: V,
     ) -> Result<V::Value, Stop> {
-        let added = fields.iter().filter(|name| name.contains('@')).count();
-        visitor.visit_seq(Fields(self, fields.len() - added, added))
+        let added = fields.iter().filter(|name| crate::growth::is_added(name)).count();
+        visitor.visit_seq(Fields { parts: self, left: fields.len() - added, added })
     }
 
     fn deserialize_newtype_struct<V>(self, _: &str, visitor: V) -> Result<V::Value, Stop>

@@ -116,7 +116,8 @@ impl<K: Datum, V: Datum> Map<K, V> {
 
     /// Follows it: a snapshot, then the changes.
     pub async fn watch(&self) -> Result<Watch<K, V>> {
-        Ok(Watch(Follower::open(&self.0, false, None).await?, self.0.bond.can_grow, PhantomData))
+        let follower = Follower::open(&self.0, false, None).await?;
+        Ok(Watch { follower, can_grow: self.0.bond.can_grow, entry: PhantomData })
     }
 }
 
@@ -134,21 +135,26 @@ pub enum Change<K, V> {
 }
 
 /// The changes of a map, in order and verified.
-pub struct Watch<K, V>(Follower, bool, PhantomData<fn() -> (K, V)>);
+pub struct Watch<K, V> {
+    follower: Follower,
+    can_grow: bool,
+    entry: PhantomData<fn() -> (K, V)>,
+}
 
 impl<K: Datum, V: Datum> Watch<K, V> {
     /// The next change. It is safe to cancel. Errors other than [`ErrorKind::Malformed`] are final.
     pub async fn recv(&self) -> Result<Change<K, V>> {
-        Ok(match self.0.recv().await? {
+        let grows = self.can_grow;
+        Ok(match self.follower.recv().await? {
             Event::Snapshot { version, entries } => {
-                let entries = entries.iter().map(|(k, v)| Ok((read(k, self.1)?, read(v, self.1)?)));
+                let entries = entries.iter().map(|(k, v)| Ok((read(k, grows)?, read(v, grows)?)));
                 Change::Snapshot { version, entries: entries.collect::<Result<_>>()? }
             }
             Event::Change { version, key, value: Some(value) } => {
-                Change::Insert { version, key: read(&key, self.1)?, value: read(&value, self.1)? }
+                Change::Insert { version, key: read(&key, grows)?, value: read(&value, grows)? }
             }
             Event::Change { version, key, value: None } => {
-                Change::Remove { version, key: read(&key, self.1)? }
+                Change::Remove { version, key: read(&key, grows)? }
             }
             Event::Item { .. } => unreachable!("a map has no items"),
         })

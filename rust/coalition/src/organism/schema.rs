@@ -8,6 +8,8 @@ use std::any::type_name;
 use serde::de::value::{Error, U32Deserializer};
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Error as _, Visitor};
 
+use super::panics;
+use crate::growth::is_added;
 use crate::{PeerId, UniqueId};
 
 type Name = &'static str;
@@ -35,29 +37,38 @@ pub struct Schema {
 
 impl Schema {
     pub fn of<T: DeserializeOwned>() -> Result<Self, String> {
-        let schema = Self::trace::<T>().and_then(|schema| match schema.has_tuple() {
-            true => Err(unnamed_fields().to_string()),
-            false => Ok(schema),
-        });
-        schema.map_err(|why| format!("{} has no layout: {why}", type_name::<T>()))
+        let mut schema = Self::default();
+        let why = match schema.trace::<T>() {
+            Ok(()) if schema.has_tuple() => unnamed_fields().to_string(),
+            Ok(()) => return Ok(schema),
+            Err(why) => why,
+        };
+        Err(format!("{} has no layout: {why}", type_name::<T>()))
     }
 
     /// A layout with the encoding of `T`, if that has added fields. It may hold tuples, as a
     /// command's number with its arguments does, or a key with its value.
-    pub fn grown_layout<T: DeserializeOwned>() -> Option<String> {
-        let schema = Self::trace::<T>().ok().filter(Self::has_added_fields)?;
-        Some(match schema.kind {
+    pub fn grown_layout<T: DeserializeOwned>() -> Result<Option<String>, String> {
+        let mut schema = Self::default();
+        // A client may use any serde type, including one that panics on a sample.
+        let traced = panics::catch(|| schema.trace::<T>()).and_then(|traced| traced);
+        if !schema.has_added_fields() {
+            return Ok(None);
+        }
+        traced.map_err(|why| {
+            format!("{} has added fields, but no layout: {why}", type_name::<T>())
+        })?;
+        Ok(Some(match schema.kind {
             Kind::Option | Kind::List => format!("Value{{value:{}}}", schema.text(false)),
             _ => format!("Value{}", schema.text(false)),
-        })
+        }))
     }
 
-    fn trace<T: DeserializeOwned>() -> Result<Self, String> {
-        let mut schema = Self::default();
+    fn trace<T: DeserializeOwned>(&mut self) -> Result<(), String> {
         let mut seen = 0;
-        while !schema.is_complete() {
-            let pass = T::deserialize(Tracer { schema: &mut schema, enclosing: Vec::new() });
-            let before = std::mem::replace(&mut seen, schema.seen());
+        while !self.is_complete() {
+            let pass = T::deserialize(Tracer { schema: self, enclosing: Vec::new() });
+            let before = std::mem::replace(&mut seen, self.seen());
             let why = match pass {
                 Ok(_) if seen > before => continue,
                 Ok(_) => "not all of its fields are read; #[serde(alias)] is not supported".into(),
@@ -65,7 +76,7 @@ impl Schema {
             };
             return Err(why);
         }
-        Ok(schema)
+        Ok(())
     }
 
     /// The name of a struct.
@@ -98,7 +109,7 @@ impl Schema {
     }
 
     fn has_added_fields(&self) -> bool {
-        matches!(self.kind, Kind::Struct(_, fields) if fields.iter().any(|f| f.contains('@')))
+        matches!(self.kind, Kind::Struct(_, fields) if fields.iter().any(|f| is_added(f)))
             || self.parts.iter().any(Self::has_added_fields)
     }
 

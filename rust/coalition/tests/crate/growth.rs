@@ -110,3 +110,40 @@ fn an_observer_sees_additions_once_it_has_adopted_them() {
     assert_eq!(test.state().get(MEMOS, "a"), Some(None));
     assert_eq!(test.state().get(MEMOS, "b"), Some(Some("rent".into())));
 }
+
+/// It panics on the sample from which a layout is derived.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "String")]
+struct Url(String);
+
+impl From<String> for Url {
+    fn from(text: String) -> Self {
+        assert!(text.contains(':'));
+        Self(text)
+    }
+}
+
+#[test]
+fn a_type_without_added_fields_is_plain_postcard() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Linked {
+        #[serde(rename = "@type")]
+        kind: u8,
+    }
+    assert_eq!(Linked { kind: 7 }.to_bytes(), Ok(vec![7]));
+    assert_eq!(Linked::from_bytes(&[7]), Ok(Linked { kind: 7 }));
+    assert!(Linked::check_layout("Linked{kind:u8}").is_ok());
+    assert_eq!(Url("a:".into()).to_bytes(), Ok(b"\x02a:".into()));
+}
+
+#[test]
+fn added_fields_are_not_encoded_without_a_layout() {
+    #[derive(Serialize, Deserialize)]
+    struct Page {
+        url: Url,
+        #[serde(rename = "title@1")]
+        title: Option<String>,
+    }
+    let page = Page { url: Url("a:".into()), title: None };
+    fails(page.to_bytes(), ErrorKind::Invalid, "Page has added fields, but no layout");
+}
