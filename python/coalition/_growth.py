@@ -6,13 +6,14 @@ encoding that is stored and sent, where added fields follow the value (docs/spec
 from __future__ import annotations
 
 import re
-from ctypes import byref, c_void_p
+from ctypes import byref, c_char_p, c_int, c_size_t, c_uint32, c_void_p
 
 from ._datum import Type
-from ._library import Bytes, MosaikError, check, library, text
+from ._library import Bytes, MosaikError, bind_for_rules, check, check_for_rules, library, take_given, text
 
 FROM_FLAT, TO_FLAT, KNOWN_TO_FLAT = range(3)  # enum mkf_conversion
 FULL_ANSWER_TAG = 500000  # added to a call's number, it asks for the added fields of the answer
+_convert = bind_for_rules('value_convert', c_int, c_char_p, c_uint32, c_char_p, c_size_t, c_void_p, c_char_p)
 
 
 def has_added_fields(layout: str) -> bool:
@@ -23,19 +24,13 @@ def can_grow(layout: str) -> bool:
     return '{' in layout or '(' in layout
 
 
-def _given(out: Bytes) -> bytes:
-    data = out.take()
-    library.free(out.p)
-    return data
-
-
 def convert(layout: str, conversion: int, data: bytes) -> bytes:
     out = Bytes()
     try:
-        check(library.value_convert, text(layout), conversion, data, len(data), byref(out))
+        check_for_rules(_convert, text(layout), conversion, data, len(data), byref(out))
     except MosaikError as e:
         raise ValueError(str(e)) from None
-    return _given(out)
+    return take_given(out)
 
 
 def skipping_later_fields(kind: Type) -> Type:
@@ -64,4 +59,4 @@ def layouts_in(path: str, component: str) -> dict[str, str]:
     check(library.file_new, byref(file), text(path))
     library.file_grown(file, text(component), byref(out))
     library.file_free(file)
-    return layouts_of(_given(out))
+    return layouts_of(take_given(out))

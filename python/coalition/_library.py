@@ -126,7 +126,6 @@ _SIGNATURES = {
     'file_free': (None, [_A]),
     'file_grown': (None, [_A, _S, POINTER(Bytes)]),
     'layout_check': (c_int, [_S, _S]),
-    'value_convert': (c_int, [_S, c_uint32, _S, c_size_t, POINTER(Bytes), _S]),
     'prove': (c_int, [_A, _A, _A, _S, c_size_t, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'proof_check': (c_int, [_S, c_size_t, _S, _S, c_uint64, c_uint64, POINTER(Bytes), _S]),
     'free': (None, [_A]),
@@ -412,6 +411,28 @@ def check(function: Callable[..., int], *arguments: Any) -> None:
         after_call.run()
     if code != 0:
         raise fail(code, err.value.decode(errors='replace'))
+
+
+def bind_for_rules(name: str, result: Any, *arguments: Any) -> Any:
+    """A function that never blocks. It keeps the GIL, which a busy driver would be slow to return."""
+    return ctypes.PYFUNCTYPE(result, *arguments)(('mkf_' + name, library._c))
+
+
+def check_for_rules(function: Callable[..., int], *arguments: Any) -> None:
+    """As check(), but it runs no work that an Agent has deferred, which differs between members."""
+    err = ctypes.create_string_buffer(ERR_ROOM)
+    if code := function(*arguments, err):
+        raise fail(code, err.value.decode(errors='replace'))
+
+
+_free = bind_for_rules('free', None, _A)
+
+
+def take_given(out: Bytes) -> bytes:
+    """Copies and frees bytes that the library has given away."""
+    data = out.take()
+    _free(out.p)
+    return data
 
 
 def handle(function: Callable[..., int], *arguments: Any) -> int:

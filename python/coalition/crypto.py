@@ -15,7 +15,7 @@ from ctypes import byref, c_bool, c_char_p, c_int, c_size_t, c_uint8, c_uint64, 
 from dataclasses import dataclass
 from typing import Any, Generic, Optional, TypeVar, Union, get_args, get_origin
 
-from ._library import ERR_ROOM, Bytes, Refused, fail, library, text
+from ._library import Bytes, Refused, bind_for_rules as _bind, check_for_rules as _call, take_given, text
 from .layout import _put_at
 from .organism import Map, Refusal
 from .organism._hints import Shape, _is_record, shape_of
@@ -34,11 +34,6 @@ class _Proven(ctypes.Structure):
                 ('deployment', c_uint8 * 32), ('present', c_bool)]
 
 
-def _bind(name: str, result: Any, *arguments: Any) -> Any:
-    """These keep the GIL, like the other functions that a rule calls."""
-    return ctypes.PYFUNCTYPE(result, *arguments)(('mkf_' + name, library._c))
-
-
 _A, _S, _N = c_void_p, c_char_p, c_size_t
 _blake3, _sha256, _keccak256 = (_bind(name, None, _S, _S, _N) for name in ('blake3', 'sha256', 'keccak256'))
 _digest = _bind('digest', c_int, _S, _S, _S, _N, _S)
@@ -46,13 +41,6 @@ _sign = _bind('sign', c_int, _S, _S, _S, _S, _S, _N, _S)
 _verify = _bind('verify', c_int, _A, _S, _S, _S, _S, _N, _S, _N, _S)
 _ed25519, _secp256k1 = (_bind(name, c_bool, _S, _N, _S, _N, _S, _N) for name in ('verify_ed25519', 'verify_secp256k1'))
 _verify_proof = _bind('verify_proof', c_int, _A, _S, _N, _S, _N, _S, _S, _S, _N, _S)
-
-
-def _call(function: Any, *arguments: Any) -> None:
-    """Unlike _library.check(), it runs no work that an Agent has deferred, which differs between members."""
-    why = ctypes.create_string_buffer(ERR_ROOM)
-    if code := function(*arguments, why):
-        raise fail(code, why.value.decode(errors='replace'))
 
 
 def _sized(name: str, data: bytes) -> tuple[bytes, int]:
@@ -173,7 +161,6 @@ def verify_proof(proof: bytes, anchor: BytesOrHex, name: str, types: type[Map[K,
               text(f'{keys.layout}>{values.layout}'), raw, len(raw))
     except Refused as refused:
         raise Refusal(str(refused)) from None
-    stored = out.value.take()
-    library.free(out.value.p)
+    stored = take_given(out.value)
     value = values.decode(stored) if out.present else None
     return Proven(out.present, value, out.version, out.time_ms, out.epoch, bytes(out.deployment).hex())

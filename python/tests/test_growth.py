@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Annotated, Optional, Union
 
 from coalition import MosaikError, type_of
+from coalition._library import after_call
 from coalition.organism import AddedIn, Map, Organism, Refusal, Replica, Since, Stream, added, command, observe, query, u8, u64
 from coalition.organism._hints import shape_of
 
@@ -45,6 +46,12 @@ class Revisions(unittest.TestCase):
         new.upgrade()
         self.assertEqual(new.client().deposit('ann', 1, memo='x').recent, (bank.Payment(5), bank.Payment(1, 'x')))
         self.assertEqual(list(new.client().payments), [bank.Payment(5), bank.Payment(1, 'x')])
+
+    def test_the_codec_that_rules_use_runs_no_work_that_an_agent_has_deferred(self):
+        codec = type_of('Payment{amount:u32,memo@1:?str}')
+        after_call.steps.append(self.fail)
+        self.addCleanup(after_call.steps.clear)
+        self.assertEqual(codec.decode(codec.encode({'amount': 1, 'memo': 'x'})), {'amount': 1, 'memo': 'x'})
 
     def test_a_rule_fails_if_it_stores_or_answers_something_too_early(self):
         class Early(Organism, revision=1):

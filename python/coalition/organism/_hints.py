@@ -31,7 +31,7 @@ class Since:
     revision: int
 
 
-# Released organisms may have Since() in these places, where it must stay without effect.
+# Since() cannot serve for this: organisms written for 0.4.0 may have it on a field, where it has no effect.
 @dataclasses.dataclass(frozen=True)
 class AddedIn:
     """Marks what a revision added to a type: an optional field or argument, as in
