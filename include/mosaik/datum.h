@@ -215,7 +215,7 @@ extern const struct mk_type mk_unit_type;
 /* A u8 with names, for files and for people; byte and layout are those of u8. TABLE(F, S) lists
  * F(S, Name, number); constants are S_Name. In a file: "name", in lower case with hyphens. */
 #define MK_CHOICE_N_(S, V, number) S##_##V = number,
-#define MK_CHOICE_T_(S, V, number) {#V, NULL, 0, number, NULL},
+#define MK_CHOICE_T_(S, V, number) {#V, NULL, 0, number, NULL, 0},
 #define MK_CHOICE_DECLARE(T, TABLE)          \
     enum T##_number{TABLE(MK_CHOICE_N_, T)}; \
     typedef uint8_t T##_d;                   \

@@ -39,6 +39,9 @@ def headers(folder):
         frame.write(folder, f'{n}.c', f'#include <{name}>\n')
     must(*CC, '-std=c17', '-Wall', '-Werror', '-fsyntax-only', *flags('--cflags'),
          *os.listdir(folder), cwd=folder)
+    choice = frame.write(folder, 'choice.c', '#include <mosaik/datum.h>\n#define TABLE(F, S) F(S, Red, 0)\n'
+                         'MK_CHOICE_DECLARE(color, TABLE)\nMK_CHOICE_DEFINE(color, TABLE)\n')
+    must(*CC, '-Werror', '-fsyntax-only', *flags('--cflags'), '-Wmissing-field-initializers', choice, cwd=folder)
 
 
 def cplusplus(folder):
