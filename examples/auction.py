@@ -1,8 +1,11 @@
 """A sealed-bid auction: python3 auction.py up auction.toml --dir run
 
 A bidder commits to crypto.digest(Bid(...)), and reveals the bid once bidding has ended. A timer ends each phase.
-The highest bid wins, and of equal ones the first that was revealed. No money moves, so a bidder loses nothing by
-not revealing. Revision 1 adds a reserve price, as an argument and a field, and the phase UNSOLD.
+The highest bid wins, and of equal ones the first that was revealed.
+Revision 1 adds a reserve price, as an argument and a field, and the phase UNSOLD.
+
+No money moves. So one bidder can commit with many keys, wait for the others' bids, and reveal only the lowest that wins.
+Commitments that are not revealed also stay in the map. A real auction takes a deposit for each, or has an `acl`.
 """
 from dataclasses import dataclass, replace
 from enum import Enum
@@ -44,13 +47,15 @@ class Entrant:
 
 
 class Auction(Organism, revision=1):
-    """Sells lots by sealed bids."""
+    """Sells the operator's lots by sealed bids."""
 
     lots: Map[u64, Lot]
     commitments: Map[Entrant, Id]
 
     @command
     def open(self, bid_ms: u32, reveal_ms: u32, reserve: Annotated[Optional[u64], AddedIn(1)] = None) -> u64:
+        if not self.from_operator:
+            raise Refusal('operator: only the operator may open a lot')
         lot = len(self.lots)
         self.lots[lot] = Lot(Phase.BIDDING, reveal_ms, reserve=reserve)
         self.set_timer(str(lot), self.time_ms + bid_ms)

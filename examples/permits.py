@@ -1,7 +1,10 @@
 """A token whose owners sign allowances offline: python3 permits.py up permits.toml --dir run
 
-Anybody can submit a permit. Its nonce prevents a replay, and its signature is valid only for this deployment.
+Anybody can submit a permit. Its nonce prevents a replay, and its signature is valid only for this deployment's id.
+Committees with the same file share that id, so change the name in permits.toml before you rely on it.
+To cancel a permit, submit another with the same nonce. A permit replaces the allowance, which the spender may use first.
 Revision 1 lets a permit expire. Earlier permits stay valid, because a field that is None is not signed.
+Nothing limits the size of the maps, so give a real token an `acl`.
 
 A client signs and submits one like this:
 
@@ -64,6 +67,8 @@ class Permits(Organism, revision=1):
 
     @command
     def transfer(self, owner: Peer, to: Peer, amount: u64) -> None:
+        if amount == 0:  # it would need neither an allowance nor a balance
+            raise Refusal('amount: it must be positive')
         if self.sender != owner:
             parties = Parties(owner, self.sender)
             left = self.allowances.pop(parties, 0) - amount

@@ -39,6 +39,7 @@ class Permits(unittest.TestCase):
             self.assertRaisesRegex(Refusal, '^signature:', self.token.approve, permit, wrong)
         self.token.approve(permit, self.sign(permit))
         self.assertRaisesRegex(Refusal, '^allowance:', self.token.transfer, ALICE, BOB, 1)
+        self.assertRaisesRegex(Refusal, '^amount:', self.token.transfer, ALICE, BOB, 0)
         bob.transfer(ALICE, BOB, 7)
         self.assertRaisesRegex(Refusal, '^nonce:', self.token.approve, permit, self.sign(permit))
         self.assertRaisesRegex(Refusal, '^allowance:', bob.transfer, ALICE, BOB, 4)
@@ -63,7 +64,7 @@ class Permits(unittest.TestCase):
 class Auctions(unittest.TestCase):
     def setUp(self):
         self.replica = Replica(Auction, revision=0)
-        self.seller = self.replica.client('seller')
+        self.seller = self.replica.client('operator')
 
     def commit(self, lot, **bids):
         for name, amount in bids.items():
@@ -78,6 +79,7 @@ class Auctions(unittest.TestCase):
 
     def test_only_a_bid_that_was_committed_in_time_counts(self):
         lot, alice, bob = self.seller.open(1000, 5000), self.replica.client('alice'), self.replica.client('bob')
+        self.assertRaisesRegex(Refusal, '^operator:', bob.open, 1000, 1000)
         self.commit(lot, alice=7)
         bob.commit(lot, crypto.digest(Bid(lot, ALICE, 7, SALT)))
         self.assertRaisesRegex(Refusal, '^phase:', alice.reveal, lot, 7, SALT)
