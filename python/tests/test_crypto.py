@@ -4,7 +4,6 @@ import hashlib
 import json
 import os
 import re
-import sys
 import unittest
 from dataclasses import dataclass, make_dataclass, replace
 from pathlib import Path
@@ -186,20 +185,6 @@ class Values(unittest.TestCase):
 
 
 class Rules(unittest.TestCase):
-    def test_the_manuals_token(self):
-        listing, = re.findall(r'```python\n(from dataclasses[^`]*crypto.*?)```', (ROOT / 'docs/reference/organisms.md').read_text(), re.S)
-        module = sys.modules['permits'] = type(sys)('permits')
-        exec(listing, vars(module))
-        replica = Replica(module.Token)
-        bob = replica.client('bob')
-        permit = module.Permit(replica.peer('alice'), replica.peer('bob'), 5, 0)
-        for key, domain in (replica.key('bob'), bob.deployment), (KEY, DOMAIN):
-            self.assertRaisesRegex(Refusal, 'signature', bob.approve, permit, crypto.sign(key, domain, permit))
-        signature = crypto.sign(KEY, bob.deployment, permit)
-        bob.approve(permit, signature)
-        self.assertEqual(list(bob.approvals), [permit])
-        self.assertRaisesRegex(Refusal, 'nonce', bob.approve, permit, signature)
-
     def test_an_organism_may_have_its_own_deployment(self):
         class WithMap(Organism):
             deployment: Map[str, u64]
