@@ -176,6 +176,7 @@ class Versions(Demo):
             self.assertRegex(self.check('--count', '5', status=1), r'(?s)"Add".*Python 3\.\S+ gives another result')
         else:
             self.assertIn(f'ran under Python {platform.python_version()}', self.check('--count', '5'))
+            self.skipTest('the difference needs one Python before 3.11 and one from 3.11 on')
 
     def test_a_chosen_interpreter_needs_no_package_and_must_agree(self):
         Path('bare').write_text(f'#!/bin/sh\nunset PYTHONPATH MOSAIK_LIBRARY\nexec "{sys.executable}" -S "$@"\n')
