@@ -1,8 +1,7 @@
 /* crypto.h - hashes, signatures and proofs for the rules of an organism, and for its clients.
  *
  * Each result depends only on the arguments, and is the same in every release and in Python and
- * Rust (spec/cryptography.md). Malformed keys, signatures and proofs are rejected like wrong ones.
- */
+ * Rust (spec/cryptography.md). A malformed key, signature or proof counts as a wrong one. */
 #ifndef COALITION_CRYPTO_H
 #define COALITION_CRYPTO_H
 

@@ -121,8 +121,7 @@ struct coa_observed {
     /** The revision of this organism that added it; `surface.since` is ignored. The file lists
      * nobody in a role that a revision added: the operator uses `coalition enrol`. */
     uint16_t since;
-    /** Needed if the types have additions, which keep the source's own `since`: COA_ADOPTS(array).
-     */
+    /** Set with COA_ADOPTS(array) if the types have additions. Those keep the source's `since`. */
     const struct coa_adoption *adopts;
     unsigned n_adopts;
 };

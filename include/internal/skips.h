@@ -1,5 +1,4 @@
-/* skips.h - skipped inputs, as status and replays report them (docs/reference/cli.md). Not
- * installed.
+/* skips.h - skipped inputs, as status and replays report them (docs/reference/cli.md).
  *
  * A run is the JSON object {entry, run, rule, sender, time_ms}. A member that has abandoned it adds
  * `cause` and `why`. A skipped run also has `decided_at`, and an undecided one `votes` and

@@ -2,8 +2,7 @@
  *
  * The author's roles take the numbers of the framework's first four. In memory the content is the
  * author's struct followed by a frame, of which a file states only `members` and `enrol`. An
- * organism whose first source came with a revision keeps the content that it had, and so its ids.
- */
+ * organism whose first source came with a revision keeps its content, and so its ids. */
 #include "organism/growth.h"
 
 #include <string.h>

@@ -28,8 +28,7 @@ void organism_run_shorten_answer(struct organism_run *r, const struct coa_handle
 /** True if a valid value uses nothing of a later revision. Otherwise the run fails. */
 bool organism_run_may_use(struct organism_run *r, const struct mk_type *t, const void *value);
 
-/* --- observed commits; an entry is an item, or a key followed by its value ---------------------
- */
+/* --- observed commits; an entry is an item, or a key followed by its value -------------------- */
 
 /** Removes the fields that s has not adopted at this revision; the result is lent from a or is
  * `entry`. MK_EMALFORMED, MK_ELIMIT: it does not fit even so. */

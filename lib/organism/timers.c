@@ -4,9 +4,8 @@
 #include <coalition/organism.h>
 
 #define TIMERS_SKIPS_MAX 5u
-/* Added to the number of timers in a snapshot that records skips. Any other keeps its released
- * form.
- */
+/* Added to the number of timers in a snapshot that records skips. A snapshot without skips has
+ * the format of 0.4.0. */
 #define TIMERS_WITH_SKIPS (1u << 20)
 
 #define NAMED_TABLE(F, S) \

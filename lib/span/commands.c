@@ -222,8 +222,7 @@ static const char *const accept_options[] = {
 
 static const char *const enrol_options[] = {
     "--as: The members' role: `voice` (a participant; the default), `judge`, `ranks` or `market`. "
-    "For "
-    "your own organism, a role's name, or its number from 0",
+    "For your own organism, a role's name, or its number from 0",
     NULL};
 
 const struct coa_command span_commands[] = {

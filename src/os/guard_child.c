@@ -1,5 +1,4 @@
-/* guard_child.c - makes a call in a child process, which can be killed anywhere (internal/guard.h).
- */
+/* guard_child.c - makes a call in a child process, which is safe to kill (internal/guard.h). */
 #include "os/guard_parts.h"
 
 #include <internal/os.h>

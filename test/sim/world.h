@@ -72,8 +72,7 @@ void world_restart(struct world *w, unsigned i);
 void world_pause(struct world *w, unsigned i);
 void world_resume(struct world *w, unsigned i);
 /** From inside a node's turn: it computes for so long. mk_clock() shows that at once, and the rest
- * of the turn, with all that it sends, follows when the time has passed. Returns the ms until then.
- */
+ * of the turn, with all that it sends, follows after that time. Returns the ms until then. */
 uint64_t world_compute(struct world *w, uint64_t ms);
 /** Runs the world while node i sleeps: its clocks go on, and its connections are silently lost. */
 void world_suspend(struct world *w, unsigned i, uint64_t ms);

@@ -52,7 +52,7 @@ bool compare_restores(unsigned replica);
 /** Runs the steps from `first` on. Their first run sets the expected results, and later ones must
  * repeat them. Returns an exit status, and complains unless another Python did not begin. */
 int compare_run(struct checker *c, struct checker_run *run, size_t first);
-/** Runs other steps without a word. Returns the first that fails, or n if none does. */
+/** Runs other steps, and prints nothing. Returns the first that fails, or n if none does. */
 size_t compare_find_failure(const struct checker *c, const struct organism_step *steps, size_t n,
                             bool *ret_slow);
 

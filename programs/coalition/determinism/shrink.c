@@ -1,8 +1,7 @@
 /* shrink.c - finds a few samples that repeat a failure of `check organism`.
  *
  * Starting a replica is slow, and so is each run of an endless loop. One process therefore tries
- * many shorter histories, each as a committee of its own, and stops at the first that still fails.
- */
+ * many shorter histories, each as a committee of its own, until one of them still fails. */
 #include "checker.h"
 
 #define HISTORY_MAX 500u /* steps; a longer one is not shortened */

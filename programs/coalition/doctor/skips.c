@@ -12,8 +12,7 @@
     "others, and restart them"
 #define SKIPS_BEHIND_ADVICE                                                                     \
     "wait while it tries again with larger limits. If this lasts, give it the program, memory " \
-    "and "                                                                                      \
-    "limits of the other members, and restart it"
+    "and limits of the other members, and restart it"
 
 static const char *skips_text(struct doctor *d, const json_t *run)
 {

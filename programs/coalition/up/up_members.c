@@ -203,7 +203,7 @@ static void member_report_failure(struct up *u, const struct child *c, const cha
              c->log_path);
 }
 
-/* The first member speaks for all. An error in an upgrade is reported as a failure. */
+/* Every member logs this, so only the first is reported. A failed upgrade is reported elsewhere. */
 static void member_report_skip(struct up *u, const struct child *c, const char *line)
 {
     const char *text = strstr(line, ": " MK_PHRASE_SKIPPED " rule ");
@@ -212,7 +212,7 @@ static void member_report_skip(struct up *u, const struct child *c, const char *
         complain(STATUS_DONE, "warning%.*s", (int)strcspn(text, "\n"), text);
 }
 
-/* The first member speaks for all. */
+/* Every member logs this, so only the first is reported. */
 static void member_report_layout(struct up *u, const struct child *c, const char *line)
 {
     const char *text = strstr(line, MK_PHRASE_CHANGED_LAYOUT);

@@ -5,7 +5,7 @@
  * a member first tells the others which runs it has abandoned, and signs once a quorum of those
  * that stay has named the same. That is stored before it signs.
  *
- * If another member has signed without such a word, it has completed the runs. This member then
+ * If another member has signed without naming any, it has completed the runs. This member then
  * tries larger limits, as it does for a run that it has completed before. */
 #include "group/removal/removal_int.h"
 #include "group/skips/doubts.h"

@@ -1,4 +1,4 @@
-/* pacing.h - when a member may run a query of an author's (internal/queries.h).
+/* pacing.h - when a member may run a query of an author's organism (internal/queries.h).
  *
  * Such a query blocks the member, and nobody knows beforehand for how long. So:
  *
