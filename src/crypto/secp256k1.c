@@ -196,8 +196,7 @@ int mk_evm_recover(uint8_t ret_address[20], const uint8_t digest[32], const uint
     return 0;
 }
 
-/* --- ECDSA for organisms' rules (spec/cryptography.md, "secp256k1") ----------------------------
- */
+/* --- ECDSA for organisms' rules (spec/cryptography.md, "secp256k1") --------------------------- */
 
 /* The library also reads the "hybrid" forms 06 and 07, which most others refuse. */
 static bool secp_parse_key(secp256k1_pubkey *ret, struct mk_bytes key)
