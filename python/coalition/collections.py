@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, Iterable, Iterator, Mapping, Optional, Tu
 
 from ._builder import THEN, Builder
 from ._checked import F, checked, whole
+from ._hashable import hashable
 from ._library import OUT, Bytes, MosaikError, NotFound, check, handle, library
 from .agent import _OPENERS, Agent, Bond, Part, Surface, milliseconds, wait_in_slices
 from .codec import option, sequence, sized, varint
@@ -189,7 +190,7 @@ class Map(Collection):
 
     def items(self) -> Iterator[Tuple[Any, Any]]:
         for key, value in self._entries():
-            yield decode(self.agent, self.surface.key, key), self._value(value)
+            yield hashable(decode(self.agent, self.surface.key, key)), self._value(value)
 
     def keys(self) -> Iterator[Any]:
         return (key for key, _ in self.items())
@@ -226,7 +227,7 @@ class Set(Collection):
         return self._get(self.surface.encode_value(element)) is not None
 
     def __iter__(self) -> Iterator[Any]:
-        return (self._value(value) for _, value in self._entries())
+        return (hashable(self._value(value)) for _, value in self._entries())
 
     @checked
     def issubset(self, other: Set) -> bool:

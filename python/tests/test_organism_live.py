@@ -251,6 +251,32 @@ class Members(Project):
         self.assertEqual(up.stop(), 0)
         self.run_command('./poll.py', 'replay', up.dir)
 
+    def test_a_reader_makes_a_dict_of_a_map_with_struct_keys(self):
+        self.script('pairs', '''from dataclasses import dataclass
+from coalition.organism import Map, Organism, u64
+
+@dataclass(frozen=True)
+class Pair:
+    owner: str
+    spenders: tuple[str, ...]
+
+class Pairs(Organism):
+    limits: Map[Pair, u64]
+
+    def on_start(self) -> None:
+        self.limits[Pair('ann', ('bob',))] = 7
+        assert dict(self.limits) == {Pair('ann', ('bob',)): 7}
+
+Pairs.main()
+''')
+        Path('pairs.toml').write_text(POLL_TOML.replace('poll', 'pairs'))
+        bond, key = self.bind(self.up('pairs.py', 'pairs.toml')), {'owner': 'ann', 'spenders': ['bob']}
+        with bond.open('limits', PATIENCE) as limits:
+            until(lambda: key in limits, 'the entry', lambda: bond.agent.run(0.05))
+            copy = dict(limits)
+            self.assertEqual(list(copy.items()), [(key, 7)])
+            self.assertEqual([copy[again] for again in limits], [7])
+
     def test_members_with_other_code_are_named_and_can_be_corrected(self):
         def restart(*members):
             up.kill([f'poll-{n}' for n in members])
