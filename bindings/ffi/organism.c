@@ -333,7 +333,7 @@ static bool organism_take(struct organism_run *run, struct mk_bytes *ret, const 
 bool mkf_rule_get(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key)
 {
     return organism_run_surface(RUN_OF(r), map, MK_SURFACE_MAP) != NULL &&
-           organism_changes_get(&RUN_OF(r)->changes, map, MK_BYTES(key, n_key), &r->value);
+           organism_run_get(RUN_OF(r), map, MK_BYTES(key, n_key), &r->value);
 }
 
 bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32])

@@ -41,6 +41,9 @@ struct mk_guard_limits {
     uint64_t ms, bytes; /* bytes: by which the process's resident memory may grow */
     uint32_t factor;    /* multiplies both; 0: the call is never ended for time or memory */
     bool may_jump;      /* the call is C code of the main executable */
+    /* The call is not ended for time before it has computed or slept for a fifth of its limit. The
+     * rest may be spent waiting for the CPU or the disk. Only Linux tells these apart. */
+    bool forgives_load;
 };
 
 /** Starts the watchdog, and handles the signals of a crash. Those that no guarded call has caused
@@ -48,6 +51,12 @@ struct mk_guard_limits {
  * before that, in a signal handler or on another thread. MK_EIO. */
 int mk_guard_start(const char *const *command, void (*restarting)(struct mk_guard_outcome why),
                    struct mk_fault *reterr);
+/** In a process that the guarded thread has forked: starts its own watchdog. MK_EIO. */
+int mk_guard_continue_in_child(void (*restarting)(struct mk_guard_outcome why),
+                               struct mk_fault *reterr);
+/** `overdue` is called on the watchdog's thread, once for each call that goes on only because of
+ * its factor. NULL: nothing is called. */
+void mk_guard_on_overdue(void (*overdue)(void));
 /** Call it once SIGTERM and SIGINT have handlers. After either, the process exits where it would
  * have restarted. */
 void mk_guard_respect_stop_signals(void);

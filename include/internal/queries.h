@@ -14,6 +14,8 @@ struct mk_query_hooks {
     void (*set_sender)(struct mk_machine *m, const struct mk_peer *sender);
     /** After how long a query is ended. */
     uint32_t (*deadline_ms)(const struct mk_machine *m);
+    /** Whether the next queries may have ended another member's process. May be NULL. */
+    void (*set_risky)(struct mk_machine *m, bool risky);
 };
 
 /** A driver's query (copied) to its own member, whose machine has these hooks. It waits for its

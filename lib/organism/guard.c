@@ -1,6 +1,7 @@
 /* guard.c - see guard.h. */
 #include "organism/guard.h"
 #include "organism/note.h"
+#include "organism/offline.h"
 
 #include <coalition/file.h>
 #include <mosaik/text.h>
@@ -132,24 +133,47 @@ static void guard_halt(struct organism_run *r, uint32_t cause, int signo)
 
 static struct mk_guard_limits guard_limits_of(const struct organism_run *r, uint32_t factor)
 {
-    return (struct mk_guard_limits){.ms = r->kind == ORGANISM_QUERY ? guard_limits.query_ms
-                                                                    : guard_limits.time_ms,
-                                    .bytes = (uint64_t)guard_limits.memory_mib << 20,
-                                    .factor = factor,
-                                    .may_jump = !r->machine->organism->has_binding};
+    return (struct mk_guard_limits){
+        .ms = r->kind == ORGANISM_QUERY ? guard_limits.query_ms : guard_limits.time_ms,
+        .bytes = (uint64_t)guard_limits.memory_mib << 20,
+        .factor = factor,
+        .may_jump = !r->machine->organism->has_binding,
+        .forgives_load = r->kind != ORGANISM_QUERY}; /* a query's client relies on the deadline */
+}
+
+void organism_guard_halt(struct organism_run *r, struct mk_guard_outcome outcome)
+{
+    guard_halt(r, outcome.cause, outcome.signo);
+}
+
+struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32_t factor)
+{
+    const struct mk_guard_limits limits = guard_limits_of(c->run, factor);
+    struct organism_call call = *c;
+    const struct mk_guard_outcome outcome = mk_guard_call(&limits, guard_call, &call);
+
+    if (outcome.cause != MK_GUARD_FINISHED)
+        organism_guard_halt(c->run, outcome);
+    return outcome;
+}
+
+void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,
+                          uint64_t entry)
+{
+    if (organism_offline_is_on())
+        organism_offline_run(c, deployment, &(struct mk_attempt){.id.index = entry});
+    else
+        organism_guard_plain(c);
 }
 
 static struct mk_guard_outcome guard_watch(struct organism_call c,
                                            const struct organism_place *place, uint32_t factor)
 {
-    const struct mk_guard_limits limits = guard_limits_of(c.run, factor);
     struct mk_guard_outcome outcome;
 
     organism_note_enter(place, c.name);
-    outcome = mk_guard_call(&limits, guard_call, &c);
+    outcome = organism_guard_run(&c, factor);
     organism_note_leave();
-    if (outcome.cause != MK_GUARD_FINISHED)
-        guard_halt(c.run, outcome.cause, outcome.signo);
     return outcome;
 }
 
@@ -159,6 +183,10 @@ bool organism_guard_entry(const struct organism_call *c, const struct mk_id *dep
     const struct organism_place place = {*deployment, attempt->id};
     const struct organism_death *death;
 
+    if (organism_offline_is_on()) {
+        organism_offline_run(c, deployment, attempt);
+        return false;
+    }
     if (!mk_guard_is_ready()) {
         organism_guard_plain(c);
         return false;
@@ -212,11 +240,12 @@ static void guard_take_result(struct organism_run *r, struct mk_reader in)
     r->answer = mk_str_bytes(guard_take(&r->arena, &in));
 }
 
-static void guard_isolate(struct organism_call c)
+/* True: the child did not finish the query. */
+static bool guard_isolate(struct organism_call c)
 {
     const struct mk_guard_child child = {c.run->machine->organism->fork, guard_query_in_child, &c};
     const struct mk_guard_limits limits = guard_limits_of(c.run, 1);
-    struct mk_guard_outcome outcome;
+    struct mk_guard_outcome outcome = {0};
     struct mk_buf result = {0};
     struct mk_fault why;
 
@@ -227,6 +256,18 @@ static void guard_isolate(struct organism_call c)
     else
         guard_take_result(c.run, (struct mk_reader){result.p, result.n});
     mk_buf_done(&result);
+    return outcome.cause != MK_GUARD_FINISHED;
+}
+
+/* A jump loses what the query has allocated. One that returns may have kept memory as well. */
+static void guard_query_in_place(const struct organism_call *c, const struct organism_place *place)
+{
+    const struct mk_guard_outcome outcome = guard_watch(*c, place, 1);
+
+    if (outcome.jumped)
+        organism_note_isolate(place);
+    else if (outcome.cause != MK_GUARD_FINISHED)
+        organism_note_suspect(place);
 }
 
 void organism_guard_query(const struct organism_call *c)
@@ -236,8 +277,8 @@ void organism_guard_query(const struct organism_call *c)
 
     if (!mk_guard_is_ready())
         organism_guard_plain(c);
-    else if (organism_note_is_isolated(&place))
-        guard_isolate(*c);
-    else if (guard_watch(*c, &place, 1).jumped)
-        organism_note_isolate(&place); /* so that it leaks only once */
+    else if (!organism_note_is_isolated(&place) && !c->run->machine->query_is_risky)
+        guard_query_in_place(c, &place);
+    else if (guard_isolate(*c))
+        organism_note_isolate(&place);
 }

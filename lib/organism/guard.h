@@ -1,9 +1,9 @@
 /* guard.h - runs one of an author's rules under the node's limits, and says how it ended.
  *
- * Only `node` and `check upgrade` turn the limits on. In coa_test_*, `check organism` and `replay`,
- * a rule runs as a plain call, and can end only by returning or by coa_halt(). The limits are
- * local: they make a member abandon a run, and only the committee can then skip it
- * (internal/apply.h). */
+ * `node` turns the limits on, and so do the commands that apply a stored log (offline.h). In
+ * coa_test_* and `check organism`, a rule runs as a plain call, and can end only by returning or by
+ * coa_halt(). The limits are local: they make a member abandon a run, and only the committee can
+ * then skip it (internal/apply.h). */
 #ifndef ORGANISM_GUARD_H
 #define ORGANISM_GUARD_H
 
@@ -43,13 +43,21 @@ struct organism_call {
 
 /** Runs it without any limit. A crash ends the process. */
 void organism_guard_plain(const struct organism_call *c);
+/** Runs it under so many times the limits. They must be on. */
+struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32_t factor);
+/** Ends a run without starting it, with the outcome that it had in another process. */
+void organism_guard_halt(struct organism_run *r, struct mk_guard_outcome outcome);
+/** For `start` and a new committee's upgrades, which have no limits in a node. */
+void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,
+                          uint64_t entry);
 /** For a rule of an entry. It does not run the rule if an earlier process died in that attempt.
  * True: it used over a tenth of a limit. */
 bool organism_guard_entry(const struct organism_call *c, const struct mk_id *deployment,
                           const struct mk_attempt *attempt);
 /** The time limit that such a run has had. */
 uint64_t organism_guard_entry_ms(const struct organism_run *r, const struct mk_attempt *attempt);
-/** A query that has once ended a process, or had to be left by a jump, runs in a child process. */
+/** A query that has once ended a process or left memory behind runs in a child process. So does one
+ * for which the machine's `query_is_risky` is set. */
 void organism_guard_query(const struct organism_call *c);
 
 #endif

@@ -67,7 +67,11 @@ static bool machine_guard(const struct organism_call *c, struct mk_apply *a,
 
     if (w != NULL)
         w->begins(w, c->name, attempt);
+    if (c->run->kind == ORGANISM_UPGRADE)
+        organism_reads_clear(&c->run->machine->reads);
     expensive = organism_guard_entry(c, &mk_apply_roster(a)->deployment, attempt);
+    if (c->run->kind == ORGANISM_UPGRADE && c->run->result != ORGANISM_OK)
+        organism_reads_explain(c->run);
     if (w != NULL)
         w->ended(w, c->run);
     return expensive;
@@ -174,7 +178,7 @@ static void machine_invoke(const struct organism_call *c, struct mk_apply *a)
         organism_guard_query(c);
     } else if (machine_must_succeed(r) || (r->machine->in_test && r->kind != ORGANISM_UPGRADE)) {
         mk_apply_name_rule(a, c->name);
-        organism_guard_plain(c);
+        organism_guard_start(c, &mk_apply_roster(a)->deployment, mk_apply_index(a));
     } else {
         machine_attempt(c, a);
     }
@@ -485,6 +489,7 @@ static void machine_free(struct mk_machine *base)
     organism_timers_clear(&m->timers);
     organism_penalties_clear(&m->penalties);
     mk_buf_done(&m->scratch);
+    organism_reads_clear(&m->reads);
     mk_arena_done(&m->arena);
     mk_free(m);
 }

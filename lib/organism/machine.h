@@ -6,6 +6,7 @@
 #include "organism/definition.h"
 #include "organism/failures.h"
 #include "organism/penalties.h"
+#include "organism/reads.h"
 #include "organism/timers.h"
 
 struct mk_attempt;
@@ -32,6 +33,7 @@ struct organism_machine {
     struct organism_penalties penalties;
     /* Of this process alone. */
     const struct mk_peer *query_sender; /* of the query that runs; NULL: unknown */
+    bool query_is_risky;                /* it may have ended another member's process */
     bool halted;           /* the rest of the entry must not run without the skipped input */
     bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */
@@ -40,6 +42,7 @@ struct organism_machine {
     bool starting;                 /* `start` and a new committee's upgrades are running */
     uint16_t failed_revision;      /* whose upgrade was abandoned last; 0: none, or it is logged */
     struct mk_fault upgrade_error; /* why */
+    struct organism_reads reads;   /* of the upgrade that runs */
     struct organism_watch *watch;  /* of `check upgrade`; else NULL */
 };
 

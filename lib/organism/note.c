@@ -20,7 +20,7 @@ struct note {
     _Atomic uint32_t running;
     uint32_t n_deaths; /* ever; the oldest is overwritten */
     struct organism_death current, deaths[NOTE_DEATHS];
-    uint8_t isolated[NOTE_QUERY_BITS / 8];
+    uint8_t isolated[NOTE_QUERY_BITS / 8], suspect[NOTE_QUERY_BITS / 8];
 };
 
 static struct note *note;
@@ -35,6 +35,11 @@ static unsigned note_bit(const struct organism_place *query)
 void organism_note_isolate(const struct organism_place *query)
 {
     note->isolated[note_bit(query) / 8] |= 1u << note_bit(query) % 8;
+}
+
+void organism_note_suspect(const struct organism_place *query)
+{
+    note->suspect[note_bit(query) / 8] |= 1u << note_bit(query) % 8;
 }
 
 bool organism_note_is_isolated(const struct organism_place *query)
@@ -64,8 +69,11 @@ static struct organism_death note_record_death(void)
 {
     struct organism_death last = note->current, *d;
 
-    if (last.cause == MK_GUARD_LEAKED)
+    if (last.cause == MK_GUARD_LEAKED) {
+        for (size_t i = 0; i < sizeof note->isolated; i++)
+            note->isolated[i] |= note->suspect[i];
         return (struct organism_death){.cause = MK_GUARD_LEAKED, .times = 1};
+    }
     if (!note->running)
         return (struct organism_death){0};
     last.rule[sizeof last.rule - 1] = '\0';

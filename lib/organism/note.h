@@ -41,6 +41,8 @@ const struct organism_death *organism_note_death(const struct organism_place *p)
 
 /** Marks a query as one that must run in a child process. So is one in which a process died. */
 void organism_note_isolate(const struct organism_place *query);
+/** Marks a query that was ended at a limit. It is isolated after a restart for leaked memory. */
+void organism_note_suspect(const struct organism_place *query);
 bool organism_note_is_isolated(const struct organism_place *query);
 
 #endif

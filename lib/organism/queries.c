@@ -29,4 +29,10 @@ static uint32_t queries_deadline_ms(const struct mk_machine *m)
     return organism_guard_query_ms();
 }
 
-const struct mk_query_hooks organism_query_hooks = {queries_set_sender, queries_deadline_ms};
+static void queries_set_risky(struct mk_machine *m, bool risky)
+{
+    organism_machine_of(m)->query_is_risky = risky;
+}
+
+const struct mk_query_hooks organism_query_hooks = {queries_set_sender, queries_deadline_ms,
+                                                    queries_set_risky};

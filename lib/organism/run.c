@@ -122,12 +122,28 @@ static uint64_t run_count_stored(const struct organism_run *r)
     return n;
 }
 
+bool organism_run_get(struct organism_run *r, unsigned map, struct mk_bytes key,
+                      struct mk_bytes *ret_value)
+{
+    if (!organism_changes_get(&r->changes, map, key, ret_value))
+        return false;
+    if (r->kind == ORGANISM_UPGRADE)
+        organism_reads_found(r, map, key);
+    return true;
+}
+
 /* The allowance is earned entry by entry, so a large state does not prolong other endless loops. */
 bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *cursor,
                        struct mk_bytes *ret_key, struct mk_bytes *ret_value)
 {
-    if (mk_guard_expired() != MK_GUARD_FINISHED ||
-        !organism_changes_next(&r->changes, map, cursor, ret_key, ret_value))
+    bool found;
+
+    if (mk_guard_expired() != MK_GUARD_FINISHED)
+        return false;
+    found = organism_changes_next(&r->changes, map, cursor, ret_key, ret_value);
+    if (r->kind == ORGANISM_UPGRADE)
+        organism_reads_iterated(r, map, found ? ret_key : NULL);
+    if (!found)
         return false;
     if (r->scanned++ == 0 && r->kind != ORGANISM_QUERY)
         r->stored = run_count_stored(r);
@@ -234,8 +250,7 @@ bool coa_get(struct coa_context *c, unsigned map, const void *key, void *ret_val
     struct mk_bytes encoded, value;
 
     return s != NULL && run_encode(r, &encoded, s->key, key) &&
-           organism_changes_get(&r->changes, map, encoded, &value) &&
-           run_decode(r, ret_value, s->value, value);
+           organism_run_get(r, map, encoded, &value) && run_decode(r, ret_value, s->value, value);
 }
 
 bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *ret_key,

@@ -67,6 +67,9 @@ const struct mk_surface_spec *organism_run_surface(struct organism_run *r, unsig
                                                    enum mk_surface_kind kind);
 /** The same for the type of the answer. */
 const struct mk_type *organism_run_answer_type(struct organism_run *r);
+/** organism_changes_get() that notes where an upgrade is. */
+bool organism_run_get(struct organism_run *r, unsigned map, struct mk_bytes key,
+                      struct mk_bytes *ret_value);
 /** organism_changes_next() that ends early once the run is over its limits. */
 bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *cursor,
                        struct mk_bytes *ret_key, struct mk_bytes *ret_value);

@@ -99,7 +99,7 @@ class Demo(Organism, revision=1):
     def on_upgrade(self) -> None:
         for id, name in self.names.items():
             self.ids[name] = id
-''', 'the rule upgrade failed: size: a key', 'revision 0', r'\{"Add":\{"name":"a"\*65536\}\}', 'revision 1')
+''', r'the rule upgrade failed: size: a key.*; it was reading names\[0\]', 'revision 0', r'\{"Add":\{"name":"a"\*65536\}\}', 'revision 1')
 
     def test_a_field_and_a_variant_are_tried_from_their_revision_on(self):
         self.finds('''
@@ -122,6 +122,27 @@ class Demo(Organism, revision=1):
         steps = self.check('--count', '40', '--verbose', '--python', OWN, status=1).partition('the upgrade to revision 1')[0]
         self.assertIn('"memo":null', steps)
         self.assertNotRegex(steps, 'New|"memo":"|refused')
+
+    def test_since_where_it_has_no_effect_is_a_warning(self):
+        self.define('''
+@dataclass(frozen=True)
+class Account:
+    memo: Annotated[Optional[str], Since(1)] = None
+
+@dataclass(frozen=True)
+class Content:
+    fee: Annotated[u64, Since(1)] = 0
+
+class Demo(Organism, revision=1):
+    content: Content
+    accounts: Annotated[Map[str, tuple[Account, ...]], Since(1)]
+
+    @command
+    def touch(self, account: Account, note: Optional[Annotated[str, Since(1)]] = None) -> None:
+        pass
+''')
+        said = self.check('--count', '10', '--python', OWN)
+        self.assertEqual(re.findall(r'warning: (.*): Since\(1\) has no effect.*AddedIn\(1\)', said), ['Account.memo', 'Demo.touch: note'])
 
     def test_a_timer_that_fails_on_an_observed_value(self):
         self.finds('''

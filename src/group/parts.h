@@ -325,6 +325,7 @@ struct mk_pacing_part {
     uint64_t culprit_ns;        /* who waits so much longer */
     uint64_t *quick;            /* fingerprints of quick queries; NULL: none yet */
     uint64_t told_ns;           /* when the others were told that queries run here; 0: none do */
+    uint64_t risky_ns;          /* until then, a query may be one that has ended another member */
     struct mk_timer idle;
 };
 

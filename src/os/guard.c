@@ -25,6 +25,7 @@
 
 #define GUARD_SECOND_TICKS (1000u / GUARD_TICK_MS)
 #define GUARD_LATE_MS 100u       /* of a tick's delay, no more than this counts */
+#define GUARD_OWN_SHARE 5u       /* see forgives_load */
 #define GUARD_GRACE_MS 2000u     /* for an expired call to end */
 #define GUARD_RETURN_MS 25u      /* for it to return by itself, before a jump */
 #define GUARD_REMIND_MS 100u     /* between signals to an interpreter */
@@ -50,7 +51,8 @@ static struct {
     _Atomic uint64_t state, ns, bytes;
     _Atomic uint32_t factor;
     _Atomic enum mk_guard_cause cause;
-    atomic_bool may_jump, asleep, stopping;
+    atomic_bool may_jump, forgives_load, asleep, stopping;
+    void (*_Atomic overdue)(void);
     pthread_mutex_t lock;
     pthread_cond_t wake;
 } guard = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
@@ -76,6 +78,9 @@ static void guard_restart(struct mk_guard_outcome why)
 
 struct guard_watch {
     uint64_t call, ns, resident; /* the call that it sees, for how long, and the memory before it */
+    uint64_t tick_ns, cpu_ns;    /* the last tick; the thread's CPU time before it */
+    uint64_t own_ns;             /* of ns, what the call has computed or slept */
+    bool is_overdue;
     unsigned idle_ticks;
     /* After an expired call. */
     uint64_t resident_before, leaked;
@@ -130,6 +135,29 @@ static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t
     }
 }
 
+/* The CPU time of a paused virtual machine may jump, so no more than the tick counts. */
+static bool guard_is_out_of_time(struct guard_watch *w, uint32_t factor)
+{
+    const struct mk_guard_thread thread = mk_guard_thread_sample();
+    const uint64_t limit_ns = guard_scale(GUARD_GET(ns), factor);
+
+    w->own_ns +=
+        thread.sleeps ? w->tick_ns : mk_min(mk_sub_sat(thread.cpu_ns, w->cpu_ns), w->tick_ns);
+    w->cpu_ns = thread.cpu_ns;
+    return w->ns > limit_ns &&
+           (!GUARD_GET(forgives_load) || w->own_ns > limit_ns / GUARD_OWN_SHARE);
+}
+
+static void guard_check_overdue(struct guard_watch *w, uint32_t factor)
+{
+    void (*overdue)(void) = guard.overdue;
+
+    if (overdue == NULL || w->is_overdue || factor == 1 || w->ns <= GUARD_GET(ns))
+        return;
+    w->is_overdue = true;
+    overdue();
+}
+
 static void guard_check_call(struct guard_watch *w, uint64_t state)
 {
     const uint32_t factor = GUARD_GET(factor);
@@ -138,7 +166,8 @@ static void guard_check_call(struct guard_watch *w, uint64_t state)
 
     if (w->ns > GUARD_GET(ns) / 10 || growth > GUARD_GET(bytes) / 10)
         marked |= GUARD_EXPENSIVE;
-    if (growth > memory_limit || w->ns > guard_scale(GUARD_GET(ns), factor)) {
+    guard_check_overdue(w, factor);
+    if (guard_is_out_of_time(w, factor) || growth > memory_limit) {
         guard.cause = growth > memory_limit ? MK_GUARD_MEMORY : MK_GUARD_TIME;
         marked |= GUARD_EXPIRED;
     }
@@ -187,7 +216,9 @@ static void *guard_watch(void *arg)
         if (running && call == w.call) {
             guard_check_call(&w, state);
         } else if (running) {
-            w.ns = 0;
+            w.ns = w.own_ns = 0;
+            w.is_overdue = false;
+            w.cpu_ns = mk_guard_thread_sample().cpu_ns;
             w.resident = mk_guard_resident(getpid());
         } else if (w.unsettled && w.settle_ticks == 0) {
             guard_settle(&w);
@@ -196,7 +227,8 @@ static void *guard_watch(void *arg)
             continue;
         }
         w.call = call;
-        w.ns += mk_guard_tick(-1, GUARD_TICK_MS);
+        w.tick_ns = mk_guard_tick(-1, GUARD_TICK_MS);
+        w.ns += w.tick_ns;
     }
     return NULL;
 }
@@ -307,13 +339,15 @@ static void guard_handle_signals(void)
 
 /* --- starting, and calls ---------------------------------------------------------------------- */
 
-static int guard_start_thread(void)
+static int guard_start_thread(struct mk_fault *reterr)
 {
     pthread_attr_t attributes;
     sigset_t all, before;
     pthread_t thread;
     int error;
 
+    mk_guard_memory_prepare();
+    mk_guard_thread_prepare();
     pthread_attr_init(&attributes);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     pthread_attr_setstacksize(&attributes, GUARD_STACK_BYTES);
@@ -322,14 +356,15 @@ static int guard_start_thread(void)
     error = pthread_create(&thread, &attributes, guard_watch, NULL);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
-    return error;
+    if (error != 0)
+        return mk_fault(reterr, MK_EIO, "the watchdog's thread cannot start: %s", strerror(error));
+    return 0;
 }
 
 int mk_guard_start(const char *const *command, void (*restarting)(struct mk_guard_outcome why),
                    struct mk_fault *reterr)
 {
     struct rlimit stack = {0};
-    int error;
 
     getrlimit(RLIMIT_STACK, &stack);
     guard.stack_bytes = mk_min(stack.rlim_cur, UINT32_MAX) + GUARD_FRAME_MAX;
@@ -338,14 +373,28 @@ int mk_guard_start(const char *const *command, void (*restarting)(struct mk_guar
     guard.restarting = restarting;
     guard.died = guard_restart;
     mk_guard_restart_prepare(command);
-    mk_guard_memory_prepare();
     mk_guard_context_prepare();
-    error = guard_start_thread();
-    if (error != 0)
-        return mk_fault(reterr, MK_EIO, "the watchdog's thread cannot start: %s", strerror(error));
+    if (guard_start_thread(reterr) != 0)
+        return MK_EIO;
     guard_handle_signals();
     guard.started = true;
     return 0;
+}
+
+/* The parent's watchdog may have held the lock, or waited for the condition. */
+int mk_guard_continue_in_child(void (*restarting)(struct mk_guard_outcome why),
+                               struct mk_fault *reterr)
+{
+    pthread_mutex_init(&guard.lock, NULL);
+    pthread_cond_init(&guard.wake, NULL);
+    guard.asleep = false;
+    guard.restarting = restarting;
+    return guard_start_thread(reterr);
+}
+
+void mk_guard_on_overdue(void (*overdue)(void))
+{
+    guard.overdue = overdue;
 }
 
 bool mk_guard_is_ready(void)
@@ -379,6 +428,7 @@ struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void
     GUARD_SET(bytes, limits->bytes);
     GUARD_SET(factor, limits->factor);
     GUARD_SET(may_jump, limits->may_jump);
+    GUARD_SET(forgives_load, limits->forgives_load);
     guard.state = idle | GUARD_RUNNING;
     if (guard.asleep) {
         pthread_mutex_lock(&guard.lock);

@@ -23,6 +23,15 @@ void mk_guard_memory_prepare(void);
 /** Returns the allocator's unused memory to the system. */
 void mk_guard_trim(void);
 
+/* guard_thread.c */
+struct mk_guard_thread {
+    uint64_t cpu_ns; /* that it has used so far */
+    bool sleeps;     /* by its own choice; also true if the system does not tell */
+};
+/** Chooses the calling thread as the one that any thread can then sample. */
+void mk_guard_thread_prepare(void);
+struct mk_guard_thread mk_guard_thread_sample(void);
+
 /* guard_context.c */
 void mk_guard_context_prepare(void);
 /** Was the thread in the main executable's code, or waiting in a system call? In both cases it is

@@ -31,7 +31,7 @@ def answer(*args):
 
 
 def configure(limits=LIMITS, **more):
-    for name in *LIMITS, 'RUNAWAY_UPGRADE', 'RUNAWAY_GATES':
+    for name in *LIMITS, 'RUNAWAY_UPGRADE', 'RUNAWAY_GATES', 'RUNAWAY_HOLD':
         os.environ.pop(name, None)
     os.environ.update(limits, **more)
 
@@ -166,6 +166,50 @@ def fatal_queries(folder):
         assert starts(up) == 2 and not up.ended
         facts('backup', os.path.join(up.dir, *up.members), '-o', os.path.join(folder, 'backup'))
         assert 'running-rule' not in os.listdir(os.path.join(folder, 'backup/data'))
+
+
+def one_restart(folder):
+    """a query that has crashed one member crashes no other, even if the first one stays away and the client moves on"""
+    configure(RUNAWAY_HOLD=os.path.join(folder, 'hold'))
+    with start(folder) as up:
+        assert answer(up, 'act', 'good') == 1
+        hold = write(folder, 'hold', '')
+        expect_refusal(up, 'ask1', 'crash')
+        os.remove(hold)
+        until(lambda: starts(up) >= 5, 'the member to return')
+        agree(up)
+        assert starts(up) == 5 and count_logs(up, 'restarted after the query') == 1
+
+
+def leaking_queries(folder):
+    """a query whose leak has restarted a member cannot do so again"""
+    configure(COALITION_RULES_MEMORY_MIB='400', COALITION_RULES_QUERY_MS='1000')
+    with start_alone(folder) as up:
+        assert answer(up, 'act', 'good') == 1
+        run(*words(up, 'ask1', 'leak'))
+        until(lambda: count_logs(up, 'restarted to free'), 'the leak to be freed')
+        member, = up.members
+        refused(1, 'did not finish', *words(up, 'ask1', 'leak'))
+        assert up.peak(member) < 300 << 20, 'the leak must stay in a child process'
+        assert starts(up) == 2
+
+
+def starved(folder):
+    """a cheap rule that hardly gets the CPU is not ended, although its time limit passes"""
+    def is_stopped():
+        with open(f'/proc/{up.pid(member)}/stat', encoding='utf-8') as stat:
+            return stat.read().rpartition(') ')[2][0] == 'T'
+
+    configure()
+    with ThreadPoolExecutor() as pool, start_alone(folder) as up:
+        member, = up.members
+        result = pool.submit(run, *words(up, 'act', 'stutter'))
+        while until(lambda: result.done() or is_stopped(), 'the rule to stop its process') and not result.done():
+            resume = time.monotonic() + 0.13
+            until(lambda: time.monotonic() > resume, 'the watchdog to be overdue')
+            up.signal(member, signal.SIGCONT)
+        assert result.result()[0] == 0, result.result()
+        assert not count_logs(up, 'time limit')
 
 
 def ended_by_others(folder):

@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
+import program
 from clocks import clock_variables, set_clock
 from frame import PATIENCE, facts, main, refused, run, until, write
 from service_bed import Running, organism
@@ -66,11 +67,11 @@ def skipped(folder):
         assert len(re.findall(r'component_skipped_total\{.*\} 1\n', metrics(up))) == 4
         assert len(re.findall(r'component_skipped_time_seconds\{.*rule="Act"\} [1-9]', metrics(up))) == 4
 
-        # A replay has no limits, so it would never end if it ran the input.
         result = facts('replay', up.dir, '--snapshots', '--live', up.dir)
         assert [[r['entry'] for r in one['skipped']] for one in result['replays']] == [[runs[0]['entry']]] * 4, result
         assert {c['verdict'] for c in result['certified']} == {'follows'}, result
-        assert f'skipped: {text}' in run('replay', up.dir)[1]
+        _, out, said = program.run('replay', up.dir)
+        assert f'skipped: {text}' in out and 'did not finish here' not in said, 'a replay must not run a skipped input'
         facts('backup', os.path.join(up.dir, min(up.members), 'node.toml'), '-o', os.path.join(folder, 'saved'))
 
         set_clock(os.path.join(folder, 'clock'), 25 * 3600)

@@ -43,7 +43,7 @@ def check_report(folder, target):
 
 
 def check_failures(folder, target):
-    assert fails(folder, target, '2 strict', 'it refused: name 3 is empty') == [1]
+    assert fails(folder, target, '2 strict', 'it refused: name 3 is empty; it was reading names[3]') == [1]
     assert fails(folder, target, '2 fail', 'it has a bug') == [1, 2]
     assert fails(folder, target, '1 loop', 'exceeded the time limit', '--timeout', '1s') == [1]
     assert fails(folder, target, '1 crash', 'it crashed') == [1]

@@ -2,7 +2,7 @@
 import os
 from unittest.mock import patch
 
-from frame import facts, main, run, until
+from frame import facts, main, on_terminal, run, until
 from live_bed import nodes
 from revised_bed import call, eventually, install, members, replays_alike, restart, revisions, wait_for_revision
 from service_bed import Running, organism
@@ -44,7 +44,7 @@ def ways_out(folder):
         restart(up, everybody)
         serves(up, revision=0, attempts=1)
         assert causes(up) == {(1, 'halt')}
-        until(lambda: any('revision 1 failed: name 3 is empty' in log and 'revision 0 stays' in log for _, log in up.logs()), 'the log')
+        until(lambda: any('revision 1 failed: name 3 is empty; it was reading names[3]' in log and 'revision 0 stays' in log for _, log in up.logs()), 'the log')
         for command in 'status', 'doctor':
             said = ' '.join(run(command, up.dir)[1].split())
             assert 'its upgrade to 1 ended with an error' in said and 'one at a time' in said and 'is empty' not in said, said
@@ -61,6 +61,8 @@ def ways_out(folder):
         restart(up, everybody)
         wait_for_revision(up, 'names', 2)
         assert not causes(up)
+        until(lambda: run('status', up.dir)[0] == 0, 'a healthy committee')
+        assert 'revision 2 is in force' in on_terminal('status', up.dir) and 'revision' not in run('status', up.dir)[1]
         replays_alike(up)
         install(folder, '0')
         status, _, lines = run('replay', up.dir)

@@ -36,12 +36,18 @@ endif
 runaway_exe = executable('runaway', 'runaway.c', dependencies: program_dep)
 runaway_cases = ['commands', 'timer_and_upgrade', 'queries', 'fatal_queries']
 foreach name, cases : {'c': runaway_cases, 'rare': ['rare_commands', 'observed'],
-                       'alone': ['allowances', 'owner_signals', 'ended_by_others', 'settings']}
+                       'alone': ['allowances', 'owner_signals', 'ended_by_others', 'settings'],
+                       'restarts': ['one_restart', 'starved']}
   test('live_runaway_' + name, python, args: [apart, files('live_runaway.py'), runaway_exe, cases],
        env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endforeach
+test('live_organism_offline', python, args: [apart, files('live_offline.py'), runaway_exe],
+     env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 if python_loads_library
-  test('live_runaway_python', python, args: [apart, files('live_runaway.py', 'runaway.py'), runaway_cases],
+  test('live_organism_offline_python', python, args: [apart, files('live_offline.py', 'runaway.py')],
+       depends: mosaik_ffi, env: python_env + [organisms_path], protocol: 'tap',
+       suite: ['live', 'services', 'heavy'], timeout: 600)
+  test('live_runaway_python', python, args: [apart, files('live_runaway.py', 'runaway.py'), runaway_cases, 'leaking_queries'],
        depends: mosaik_ffi, env: python_env + [organisms_path], protocol: 'tap',
        suite: ['live', 'services', 'heavy'], timeout: 600)
   test('rust_runaway', python, args: [files('live_runaway_rust.py'), runaway_cases], depends: mosaik_ffi,

@@ -2,7 +2,7 @@
  * composite that observes it. runaway.py and the Rust example `runaway` define the first one too.
  *
  * With RUNAWAY_UPGRADE in the environment it has a second revision, whose upgrade does what that
- * says. */
+ * says. `start` does what RUNAWAY_START says, and the input "$NAME" what the variable NAME says. */
 #include <coalition/main.h>
 #include <coalition/organism.h>
 
@@ -12,11 +12,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #define MIB (1u << 20)
 #define LEAK_BYTES (300u << 20)
 #define FILL_ENTRIES 24000u
+#define STUTTERS 20u
+#define NAP_MS 700
 #define GROW_MAX_MIB 1400u /* even if nothing ends the rule */
 
 #define HOW(F, S) F(S, mk_text, how)
@@ -78,16 +81,43 @@ static void runaway_fill(struct coa_context *c)
     }
 }
 
+/* It needs about 40 ms of CPU time, and stops its process after each 2 ms. */
+static void runaway_stutter(void)
+{
+    for (unsigned i = 0; i < STUTTERS; i++) {
+        for (const clock_t began = clock(); clock() - began < CLOCKS_PER_SEC / 500;)
+            continue;
+        (void)raise(SIGSTOP);
+    }
+}
+
+static struct mk_str runaway_expand(struct mk_str how)
+{
+    char name[64];
+    const char *value;
+
+    if (!mk_str_skip(&how, "$"))
+        return how;
+    (void)snprintf(name, sizeof name, "%.*s", (int)how.n, how.p);
+    value = getenv(name);
+    return mk_str_of(value != NULL ? value : "");
+}
+
 static void runaway_misbehave(struct coa_context *c, struct mk_str how)
 {
     const char *gates = getenv("RUNAWAY_GATES");
 
+    how = runaway_expand(how);
     if (gates != NULL && mk_str_skip(&how, "wait, then "))
         runaway_wait(gates, how);
     if (mk_str_is(how, "fill"))
         runaway_fill(c);
     if (mk_str_is(how, "scan"))
         runaway_scan(c);
+    if (mk_str_is(how, "stutter"))
+        runaway_stutter();
+    if (mk_str_is(how, "nap"))
+        poll(NULL, 0, NAP_MS);
     if (mk_str_is(how, "crash"))
         (void)raise(SIGSEGV);
     if (mk_str_is(how, "exit"))
@@ -172,6 +202,13 @@ static int runaway_note(struct coa_context *c, const void *how)
     return 0;
 }
 
+static int runaway_start(struct coa_context *c, const void *input)
+{
+    (void)input;
+    runaway_misbehave(c, MK_STR("$RUNAWAY_START"));
+    return 0;
+}
+
 static int runaway_upgrade(struct coa_context *c, const void *input)
 {
     const char *how = getenv("RUNAWAY_UPGRADE");
@@ -197,6 +234,7 @@ static struct coa_organism organisms[] = {{.type = "runaway",
                                            COA_SURFACES(surfaces),
                                            COA_COMMANDS(commands),
                                            COA_QUERIES(queries),
+                                           .start = runaway_start,
                                            .timer = runaway_note,
                                            .upgrade = runaway_upgrade},
                                           {.type = "observer",
@@ -208,7 +246,10 @@ static struct coa_organism organisms[] = {{.type = "runaway",
 int main(int argc, char **argv)
 {
     static const struct coa_service *services[MK_COUNT(organisms) + 1];
+    const char *hold = getenv("RUNAWAY_HOLD"); /* no node starts while that file exists */
 
+    while (hold != NULL && argc > 1 && strcmp(argv[1], "node") == 0 && access(hold, F_OK) == 0)
+        poll(NULL, 0, 10);
     organisms[0].revision = getenv("RUNAWAY_UPGRADE") != NULL;
     for (size_t i = 0; i < MK_COUNT(organisms); i++)
         if (coa_organism_define(&services[i], &organisms[i], NULL) != 0)

@@ -13,9 +13,25 @@ from coalition.organism import Driver, Map, Organism, Stream, command, query, u6
 
 GROW_MAX_MIB = 1400  # even if nothing ends the rule
 UPGRADE = os.environ.get('RUNAWAY_UPGRADE')
+HOARD = [b'']
+
+
+def wait(how: str) -> None:
+    gate = os.path.join(os.environ['RUNAWAY_GATES'], how)
+    os.makedirs(gate, exist_ok=True)
+    while not os.path.exists(os.path.join(gate, 'open')):
+        time.sleep(0.01)
 
 
 def misbehave(how: str) -> None:
+    if how.startswith('$'):
+        how = os.environ.get(how[1:], '')
+    if how.startswith('wait, then '):
+        wait(how := how.removeprefix('wait, then '))
+    if how == 'nap':
+        time.sleep(0.7)
+    if how == 'leak':
+        HOARD.append(b'x' * (300 << 20))
     if how == 'crash':
         ctypes.string_at(0)
     if how == 'exit':
@@ -30,7 +46,7 @@ def misbehave(how: str) -> None:
         time.sleep(1e6)
     if how == 'read':
         re.match('(a+)+$', 'a' * 99 + 'b')
-    while how == 'loop':
+    while how in ('loop', 'leak'):
         with contextlib.suppress(Exception):
             while True:
                 pass

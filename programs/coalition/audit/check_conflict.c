@@ -2,6 +2,7 @@
  * a committee exclude each other, and who signed both (mosaik/conflict.h). */
 #include "check.h"
 #include "components.h"
+#include "node/node_guard.h"
 #include "node_keys.h"
 #include "releases.h"
 
@@ -23,8 +24,9 @@ struct conflict_input {
 struct conflict_case {
     struct mk_inquiry *q;
     struct mk_id deployment;
-    struct mk_env *loop; /* of the store that is being read */
-    bool found;          /* the deployment in it */
+    struct coa_rule_limits limits; /* of the node that is being read */
+    struct mk_env *loop;           /* of the store that is being read */
+    bool found;                    /* the deployment in it */
     struct mk_arena arena;
 };
 
@@ -78,7 +80,9 @@ static int conflict_replay(void *arg, struct mk_component_options *o, struct mk_
         o->machine->ops->free(o->machine);
         return 0;
     }
+    node_guard_begin_replay(&c->limits, /* probe_all= */ false);
     rv = mk_replay_open(c->loop, &r, &ro, fault);
+    node_guard_end_replay(o->label);
     if (rv != 0)
         return rv;
     c->found = true;
@@ -101,6 +105,7 @@ static int conflict_read_store(struct conflict_case *c, const char *config,
         return rv;
     c->found = false;
     releases = releases_new(c->loop, config, f, NULL);
+    c->limits = f->rules;
     rv = each_component(config, f, use, &c->arena, fault);
     releases_scan(releases);
     if (rv == 0)

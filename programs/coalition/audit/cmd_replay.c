@@ -7,6 +7,7 @@
  * or empty, was compared with nothing: it is named, and the others are replayed all the same.
  * Pointers to what other components committed are followed to those (replay_evidence.c).
  * With --live, what the committees certify is compared with their logs (replay_audit.c). */
+#include "node/node_guard.h"
 #include "node_keys.h"
 #include "releases.h"
 #include "replay_audit.h"
@@ -57,6 +58,7 @@ struct replaying {
     bool released;      /* a release is being read, which also lists what other nodes run */
     const char *member; /* the directory that is being read */
     struct mk_env *loop;
+    struct coa_rule_limits limits; /* of that member */
     struct replayed v[REPLAYS_MAX];
     unsigned n;
     struct unread unread[REPLAYS_MAX];
@@ -87,6 +89,7 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
                                    .machine = o->machine,
                                    .trust = o->trust};
     struct mk_fault why = {{0}};
+    char name[MK_FAULT_MAX];
     int rv;
 
     if (o->replica) { /* it keeps no log */
@@ -95,7 +98,10 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     }
     if (all->n + all->n_unread == REPLAYS_MAX)
         return mk_fault(fault, MK_ELIMIT, "%s: more than %u components", all->member, REPLAYS_MAX);
+    node_guard_begin_replay(&all->limits, /* probe_all= */ false);
     rv = mk_replay_open(all->loop, &x->r, &ro, &why);
+    (void)snprintf(name, sizeof name, "%s: %.*s", all->member, (int)o->label.n, o->label.p);
+    node_guard_end_replay(mk_str_of(name));
     if (rv == MK_ENOTFOUND && all->released)
         return 0;
     if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND) {
@@ -132,7 +138,9 @@ static int replay_restless(void *arg, struct mk_component_options *o, struct mk_
         o->machine->ops->free(o->machine);
         return 0;
     }
+    node_guard_begin_replay(&all->limits, /* probe_all= */ false);
     rv = mk_replay_open(all->loop, &again, &ro, fault);
+    node_guard_end_replay(mk_str_of("with --snapshots"));
     if (rv == 0 && restless_failure(o->machine) != NULL)
         rv = mk_fault(fault, MK_ECONFLICT, "%s: %s: its machine refuses its own snapshot: %s",
                       x->member, x->label, restless_failure(o->machine));
@@ -191,6 +199,7 @@ static int replay_member(struct replaying *all, const char *member, struct mk_fa
     rv = load_node(&f, config, fault);
     if (rv != 0)
         return rv;
+    all->limits = f.rules;
     rv = replay_open_state(all, config, &f, fault);
     if (rv == 0) {
         all->loops[all->n_loops++] = all->loop;

@@ -2,6 +2,7 @@
 #include "known_services.h"
 #include "node/node_guard.h"
 #include "operate/backup.h"
+#include "organism/offline.h"
 #include "releases.h"
 #include "target.h"
 #include "upgrade.h"
@@ -15,9 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-/* The committee may have raised its limits for a rule that is in the log. */
-#define TRIAL_REPLAY_FACTOR 10u
 
 static struct upgrade_progress *trial_progress; /* for a signal handler */
 
@@ -72,7 +70,8 @@ static void trial_rule_begins(struct organism_watch *w, const char *name,
     struct trial *t = mk_container_of(w, struct trial, watch);
 
     (void)snprintf(t->progress->rule, sizeof t->progress->rule, "%s", name);
-    io_limits->factor = t->result != NULL ? 1 : TRIAL_REPLAY_FACTOR;
+    if (t->result != NULL)
+        io_limits->factor = 1;
     t->began_ns = mk_os_clock_ns();
 }
 
@@ -83,9 +82,8 @@ static void trial_rule_ended(struct organism_watch *w, struct organism_run *r)
 
     if (t->result == NULL) {
         t->progress->rules++;
-        if (t->unfinished.text[0] == '\0' &&
-            (r->result == ORGANISM_HALTED ||
-             (r->result != ORGANISM_OK && r->kind == ORGANISM_UPGRADE)))
+        if (t->unfinished.text[0] == '\0' && r->result != ORGANISM_OK &&
+            r->kind == ORGANISM_UPGRADE)
             mk_fault(&t->unfinished, 0, "the rule %s failed: %s", t->progress->rule, r->why);
         return;
     }
@@ -159,7 +157,7 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
     const struct mk_machine *m = mk_machine_innermost(o->machine);
     struct trial *t = arg;
     struct mk_replay *replay = NULL;
-    struct mk_fault why = {{0}};
+    struct mk_fault why = {{0}}, unfinished;
     int rv;
 
     if (!trial_wants(t, o)) {
@@ -170,14 +168,17 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
                    o->label.p);
     t->progress->rules = 0;
     organism_machine_of(m)->watch = &t->watch;
+    organism_offline_begin(&t->progress->limits, /* probe_all= */ true);
     rv = mk_replay_open(t->loop, &replay, &ro, &why);
+    if (organism_offline_end(&unfinished))
+        t->unfinished = unfinished;
     if (rv == MK_ENOTFOUND) /* another member may have it */
         return 0;
     if (rv != 0 || t->unfinished.text[0] != '\0') {
         mk_replay_close(replay);
         return mk_fault(reterr, MK_ECONFLICT, "%s: %s: this program cannot replay the log: %s",
                         t->progress->member, t->progress->component,
-                        rv != 0 ? why.text : t->unfinished.text);
+                        t->unfinished.text[0] != '\0' ? t->unfinished.text : why.text);
     }
     json_object_set_new(t->replayed, MK_HEX(&o->deployment), json_true());
     trial_revise_all(t, replay, m);

@@ -3,6 +3,7 @@
  * Rotations leave several deployments of one component on a node. The newest that has a log here is
  * chosen, unless --component names another by its id. Retired ones count only with --retired. */
 #include "fork/fork.h"
+#include "node/node_guard.h"
 
 #include <internal/fork.h>
 #include <internal/skips.h>
@@ -109,8 +110,8 @@ static void choose_warn_undecided(const struct fork_part *p)
     mk_run_text(&text, run);
     complain(STATUS_DONE,
              "warning: %s: a run did not finish, and the log has not skipped it: %s. The fork "
-             "leaves out the last %lld entries, from that one on; if another member has completed "
-             "the run, fork from its directory instead",
+             "leaves out the last %lld entries, from that one on. If a member has completed the "
+             "run, they may have been acknowledged, so fork from that member's directory instead",
              p->name, mk_buf_text(&text), number_of(run, "left_out"));
     mk_buf_done(&text);
 }
@@ -130,7 +131,9 @@ static void choose_replay(struct fork *f, struct fork_part *p)
         return;
     } else if (r->has_version0) {
         complain(STATUS_DONE, "reading the log of %s (%.16s)", p->name, MK_HEX(&r->deployment));
+        node_guard_begin_replay(&f->generations.node.rules, /* probe_all= */ true);
         rv = choose_open_copy(f, p, &why);
+        node_guard_end_replay(mk_str_of(p->name));
     } else {
         rv = MK_ENOTFOUND;
     }

@@ -5,7 +5,7 @@
 #include "project.h"
 #include "self.h"
 
-#include "organism/guard.h"
+#include "organism/offline.h"
 
 #include <stdlib.h>
 
@@ -56,4 +56,24 @@ int node_guard_open(const struct coa_rule_limits *limits, const char *dir, struc
 void node_guard_close(void)
 {
     organism_guard_close();
+}
+
+void node_guard_begin_replay(const struct coa_rule_limits *limits, bool probe_all)
+{
+    struct coa_rule_limits effective = *limits;
+
+    if (!node_guard_is_needed())
+        return;
+    node_guard_override(&effective);
+    organism_offline_begin(&effective, probe_all);
+}
+
+bool node_guard_end_replay(struct mk_str label)
+{
+    struct mk_fault why;
+
+    if (!organism_offline_end(&why))
+        return false;
+    complain(STATUS_DONE, "warning: %.*s: %s", (int)label.n, label.p, why.text);
+    return true;
 }

@@ -99,9 +99,9 @@ int backup_check_logs(const char *folder, const struct store_key *key, struct mk
 
 /* --- backup_load.c ---------------------------------------------------------------------------- */
 
-/** Loads each log in a folder into the machine that a node file names for it. It does not complain.
- * MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one that it names, is unreadable.
- */
+/** Loads each log in a folder into the machine that a node file names for it. It only warns, of a
+ * rule that does not finish. MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one
+ * that it names, is unreadable. */
 int backup_load_logs(const char *node_file, const char *folder, const struct store_key *key,
                      struct mk_fault *reterr);
 /** Fails if a society's host or agent could not read its membership from this folder. */

@@ -3,6 +3,7 @@
  * Checksums show that the bytes are those that were written, not that a machine takes them. */
 #include "backup.h"
 #include "chronicle/history.h"
+#include "node/node_guard.h"
 #include "releases.h"
 #include "society/records.h"
 
@@ -12,6 +13,7 @@
 
 struct loading {
     struct mk_env *loop;
+    const struct coa_rule_limits *limits;
     int status; /* of the first component that failed */
     struct mk_fault *reterr;
 };
@@ -30,7 +32,15 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
         o->machine->ops->free(o->machine);
         return 0;
     }
+    node_guard_begin_replay(l->limits, /* probe_all= */ true);
     rv = mk_replay_open(l->loop, &replay, &ro, &why);
+    /* That is a fault of the rule and not of the data, and a copy is needed most at such a time. */
+    if (node_guard_end_replay(o->label) && (rv == 0 || rv == MK_ENOTSUP)) {
+        complain(STATUS_DONE,
+                 "warning: %.*s: the copy is complete, but was loaded only up to that entry",
+                 (int)o->label.n, o->label.p);
+        rv = 0;
+    }
     if (rv == MK_ENOTFOUND) /* a blank member has nothing to load */
         return 0;
     if (rv == 0 && o->type != NULL && strcmp(o->type, "chronicle") == 0)
@@ -45,9 +55,9 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
 int backup_load_logs(const char *node_file, const char *folder, const struct store_key *key,
                      struct mk_fault *reterr)
 {
-    struct loading l = {.reterr = reterr};
-    const struct component_use use = {backup_load_component, &l};
     struct coa_node_file file = {0};
+    struct loading l = {.limits = &file.rules, .reterr = reterr};
+    const struct component_use use = {backup_load_component, &l};
     struct releases *releases = NULL;
     struct mk_fault why = {{0}};
     struct mk_arena arena = {0};

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is reported */
 
@@ -126,6 +127,7 @@ void status_print_tight_caps(const json_t *spanned)
     }
 }
 
+/* Wrappers, whose names have a "+", are of interest only while an upgrade is pending. */
 static void status_print_revisions(const json_t *c)
 {
     const json_t *r;
@@ -143,6 +145,8 @@ static void status_print_revisions(const json_t *c)
             printf("    %s works by revision %lld; %lld begins once every member is upgraded and "
                    "linked\n",
                    shown_at(r, "machine"), number_of(r, "in_force"), number_of(r, "known"));
+        else if (strchr(text_at(r, "machine"), '+') == NULL && isatty(STDOUT_FILENO))
+            printf("    revision %lld is in force\n", number_of(r, "in_force"));
     }
 }
 

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, Optional
 
 from .._datum import _a
 from .._library import library
-from . import _code, _versions
+from . import _code, _marks, _versions
 from ._definition import Definition, Form
 from ._driver import Driver
 from ._native import COMMAND, GAP, NEVER, SOURCE, native
@@ -190,5 +190,9 @@ class Organism(metaclass=_Frozen):
         native.set_code(_code.runtime().encode(), source, len(source))
         if 'check' in sys.argv:
             _versions.announce(library._c._name)
+        if sys.argv[1:3] == ['check', 'organism'] and not any(word.startswith('--replica') for word in sys.argv):
+            for organism in cls, *others:
+                for warning in _marks.misplaced(organism._definition):
+                    print('warning:', warning, file=sys.stderr)
         sys.setswitchinterval(_SWITCH_INTERVAL_S)
         sys.exit(native.main(len(sys.argv), argv, handles, command))

@@ -11,6 +11,7 @@
 #define PACING_TELL_NS (100 * MK_MS)
 #define PACING_SILENT_MS 300u /* over two PACING_TELL_NS and a query that is not slow */
 #define PACING_GRACE_MS 4000u /* past its deadline, a silent member is dead and not blocked */
+#define PACING_RISKY_MS 8000u /* past its deadline; a client waits 6 s for a lost member */
 #define PACING_QUICK_SLOTS 1024u
 
 struct mk_machine *mk_pacing_machine(const struct mk_group *g)
@@ -126,8 +127,25 @@ void mk_pacing_received(struct mk_member *m, bool querying)
 /* The link of a blocked member is often replaced just as it wakes, and its pause still counts. */
 void mk_pacing_member_down(struct mk_member *m)
 {
-    if (m->querying_ns != 0)
-        mk_pacing_received(m, /* querying= */ false);
+    if (m->querying_ns == 0)
+        return;
+    m->g->pacing.risky_ns = mk_now(m->g->env) + pacing_deadline_ns(m->g) + PACING_RISKY_MS * MK_MS;
+    mk_pacing_received(m, /* querying= */ false);
+}
+
+/* A client of release 0.4 leaves a silent member before that counts as blocked. */
+bool mk_pacing_is_risky(const struct mk_group *g, const struct mk_paced *q)
+{
+    const uint64_t now = mk_now(g->env), *quick = g->pacing.quick;
+    bool risky = now < g->pacing.risky_ns;
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        risky |= m->up && m->querying_ns != 0 && now > m->querying_ns + 2 * PACING_TELL_NS;
+    }
+    return risky &&
+           (quick == NULL || quick[q->by_arguments % PACING_QUICK_SLOTS] != q->by_arguments);
 }
 
 static void pacing_tell(struct mk_group *g, bool querying)

@@ -12,6 +12,9 @@
  *           blocked. While blocked members cost the committee its quorum, nobody begins a query,
  *           so writes wait for one deadline and not for several in a row. While one member is
  *           blocked, suspect rules rest on the others.
+ *   risk    A query may have crashed a member that is lost or silent while it runs queries, and its
+ *           client will bring it here. So for a while the machine is told to isolate queries,
+ *           except those whose arguments have been quick here.
  *
  * None of this is replicated, and safety does not depend on it. */
 #ifndef GROUP_PACING_H
@@ -38,6 +41,7 @@ uint64_t mk_pacing_next_ns(const struct mk_group *g);
 /** For how much longer this query is not run here; 0: it may begin. */
 uint64_t mk_pacing_rest_ns(struct mk_group *g, const struct mk_paced *q);
 bool mk_pacing_was_quick(const struct mk_group *g, const struct mk_paced *q);
+bool mk_pacing_is_risky(const struct mk_group *g, const struct mk_paced *q);
 /** A query will run in the next turn of the loop, after what is sent now has left. */
 void mk_pacing_begin(struct mk_group *g);
 /** It ran from began_ns until now. True: that was slow. */

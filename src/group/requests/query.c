@@ -222,13 +222,14 @@ static void query_index(struct mk_group *g, const struct query *q, struct mk_buf
 
 /* --- paced queries ---------------------------------------------------------------------------- */
 
-static void query_evaluate_for(struct mk_group *g, const struct mk_peer *sender,
-                               struct mk_bytes query, struct mk_buf *outcome)
+static void query_evaluate_paced(struct mk_group *g, const struct query *q, struct mk_buf *outcome)
 {
     const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
 
-    hooks->set_sender(mk_pacing_machine(g), sender);
-    query_evaluate(g, query, outcome);
+    if (hooks->set_risky != NULL)
+        hooks->set_risky(mk_pacing_machine(g), mk_pacing_is_risky(g, &q->paced));
+    hooks->set_sender(mk_pacing_machine(g), q->has_sender ? &q->paced.sender : NULL);
+    query_evaluate(g, MK_BYTES(q->p, q->n), outcome);
     hooks->set_sender(mk_pacing_machine(g), NULL);
 }
 
@@ -247,7 +248,7 @@ static void query_run_begun(struct mk_group *g, struct query *q)
     struct mk_buf b = {0};
 
     mk_stances_shown(g, mk_state_index(g->st));
-    query_evaluate_for(g, q->has_sender ? &q->paced.sender : NULL, MK_BYTES(q->p, q->n), &b);
+    query_evaluate_paced(g, q, &b);
     mk_slow_disk_note_busy(g);
     if (mk_pacing_end(g, &q->paced, began_ns) && q->x != NULL) {
         *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};

@@ -58,6 +58,7 @@ void mk_replay_skips_open(struct mk_replay_skips *k, struct mk_store_group *log,
     if (replay_skips_read(log, &record, FACT_SIGNED, &mk_recorded_result_type, &arena))
         k->completed = mk_max(k->completed, record.index);
     k->certain = k->completed;
+    mk_state_recall(s, k->completed, /* recorded= */ 0); /* so that every run has a limit */
     (void)mk_store_each_entry(log, replay_skips_collect, k);
     if (replay_skips_read(log, &doubts, FACT_DOUBTS, &mk_stored_doubts_type, &arena))
         for (size_t i = 0; i < doubts.runs.n; i++)

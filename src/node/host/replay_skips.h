@@ -1,7 +1,7 @@
 /* replay_skips.h - how a replay learns from the log which inputs were skipped.
  *
  * The votes follow the run in the log, so the state is shown them ahead of time (state/runs.h). A
- * replay has no limits, so it does not start a run that the member has abandoned either. */
+ * replay does not start a run that the member has abandoned either. */
 #ifndef NODE_REPLAY_SKIPS_H
 #define NODE_REPLAY_SKIPS_H
 
