@@ -54,7 +54,8 @@ void mk_apply_each_satisfied(const struct mk_apply *a,
  *  7. Under the default trust a member answers at once, unless a run was expensive or another
  *     member has said that it abandoned it; then it waits for a quorum of results. A member votes
  *     only when each of the others has said that it has not answered, or has been silent for
- *     three seconds.
+ *     three seconds. So like any uncertified answer, this one presumes that the rule behaves alike
+ *     on all members. If it is skipped all the same, the member that may have given it says so.
  *  8. A Propose follows only runs that are skipped or have a quorum of results. The leader waits
  *     for that, and where a minority may lie it proves it with a sealed state hash. So one roster
  *     decides each run. A removal decides open runs by the signatures under its change.
@@ -82,7 +83,7 @@ enum mk_run_cause { MK_RUN_TIME, MK_RUN_MEMORY, MK_RUN_STACK, MK_RUN_CRASH, MK_R
 
 /** Begins a run, and names its rule as mk_apply_name_rule() does. false: the input is skipped. */
 bool mk_run_enter(struct mk_apply *a, const char *rule, struct mk_attempt *ret);
-/** The rule has finished. expensive: it used over a tenth of a limit at factor 1. */
+/** The rule has finished. expensive: it used over a hundredth of a limit at factor 1. */
 void mk_run_leave(struct mk_apply *a, bool expensive);
 /** The rule has not finished, and has changed nothing. limit_ms is the time limit of this attempt,
  * which says how far behind the others may be. why is copied for the log. false: the committee is

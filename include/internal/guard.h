@@ -33,7 +33,7 @@ enum mk_guard_cause {
 struct mk_guard_outcome {
     enum mk_guard_cause cause;
     int signo;      /* of MK_GUARD_SIGNALED */
-    bool expensive; /* it used over a tenth of a limit, not counting the factor */
+    bool expensive; /* it used over a hundredth of a limit, not counting the factor */
     bool jumped;    /* it did not return, so what it had allocated is lost */
 };
 

@@ -51,7 +51,7 @@ void organism_guard_halt(struct organism_run *r, struct mk_guard_outcome outcome
 void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,
                           uint64_t entry);
 /** For a rule of an entry. It does not run the rule if an earlier process died in that attempt.
- * True: it used over a tenth of a limit. */
+ * True: it used over a hundredth of a limit. */
 bool organism_guard_entry(const struct organism_call *c, const struct mk_id *deployment,
                           const struct mk_attempt *attempt);
 /** The time limit that such a run has had. */

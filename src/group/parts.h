@@ -446,7 +446,9 @@ struct mk_stances_part {
     uint64_t asked_ns;
     uint64_t started_with; /* the end of the log when this process opened it */
     uint64_t shown;        /* the last entry whose state this process may have shown */
+    uint64_t shown_skips;  /* how many inputs that state had skipped */
     uint64_t promised;     /* it shows nothing until the results up to there are agreed */
+    uint64_t undone;       /* the last entry that it may have shown, and that was then skipped */
     bool withheld;         /* in the last turn */
 };
 

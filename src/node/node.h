@@ -71,6 +71,7 @@ struct mk_host {
         uint64_t n_skips;
         uint64_t index; /* with the next two: the last doubt */
         uint32_t number, attempt;
+        uint64_t undone; /* mk_group_undone() */
     } skips_logged;
     char estranged[MK_REASON_MAX]; /* what was logged of members of another version */
     uint64_t refused_ns;           /* when it last told of a refusal */

@@ -164,7 +164,7 @@ static void guard_check_call(struct guard_watch *w, uint64_t state)
     const uint64_t growth = guard_growth(w), memory_limit = guard_memory_limit(w, factor);
     uint64_t marked = state;
 
-    if (w->ns > GUARD_GET(ns) / 10 || growth > GUARD_GET(bytes) / 10)
+    if (w->ns > GUARD_GET(ns) / 100 || growth > GUARD_GET(bytes) / 100)
         marked |= GUARD_EXPENSIVE;
     guard_check_overdue(w, factor);
     if (guard_is_out_of_time(w, factor) || growth > memory_limit) {

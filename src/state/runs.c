@@ -35,8 +35,7 @@ static struct mk_run_note *runs_find_note(const struct mk_state *s, struct mk_ru
 }
 
 /* Of little use are the notes of runs that are over, and those of runs that were only tried while
- * an earlier one was in doubt. A member that forgets an early retry instead may never get past it.
- */
+ * an earlier one was in doubt. A member that forgot an early retry might never get past it. */
 static unsigned runs_worth(const struct mk_state *s, const struct mk_run_note *note)
 {
     const struct mk_doubt *first = mk_state_doubt(s, 0);

@@ -60,8 +60,7 @@ uint64_t mk_completed_before_report(struct mk_group *g)
     return g->completed.lsn;
 }
 
-/* The runs after a skipped one may now end otherwise, so the member must be free to vote on them.
- */
+/* The runs after a skipped one may now end otherwise, so the member must be free to vote again. */
 void mk_completed_void(struct mk_group *g)
 {
     const struct mk_skips skips = mk_state_skips(g->st);

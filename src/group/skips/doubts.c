@@ -1,8 +1,7 @@
 /* doubts.c - what a member does about a run that it has abandoned (doubts.h).
  *
  *   abandoned --> the others are asked --> a vote, stored and then sent --> decided, final: done
- *                      \--no quorum can or does form--> a withdrawal --final--> rewind, next
- * attempt
+ *                      \--no quorum forms--> a withdrawal --final--> rewind, next attempt
  *
  * A member that completed a run which is then skipped rewinds as well. One that fails again and
  * again at a run which the others have completed waits ever longer between attempts. Meanwhile it
@@ -25,9 +24,8 @@
 #define DOUBTS_TICK_NS (250 * MK_MS) /* between questions, and between copies of a ballot */
 #define DOUBTS_OVERDUE_MS 2000u
 #define DOUBTS_PATIENCE_MS 5000u /* for the other votes, besides the time limit of the run */
-#define DOUBTS_PAUSE_NS                                                      \
-    (5 * MK_S) /* before the third attempt, and four times as long each time \
-                */
+/* The pause before the third attempt. Each later one is four times as long. */
+#define DOUBTS_PAUSE_NS (5 * MK_S)
 #define DOUBTS_PAUSE_MAX_NS (600 * MK_S)
 
 MK_STRUCT_DEFINE(mk_stored_run, "StoredRun", MK_STORED_RUN_TABLE)

@@ -12,6 +12,7 @@
 #include "base/planted.h"
 #include "group/byzantine/seals.h"
 #include "group/certificates/results.h"
+#include "group/member/undecided.h"
 
 #define STANCES_SILENT_MS 3000u
 #define STANCES_SILENT_ASKS 10u /* also, since this member may have spent that time in a rule */
@@ -41,7 +42,18 @@ bool mk_group_withholds(const struct mk_group *g)
 
 void mk_stances_shown(struct mk_group *g, uint64_t index)
 {
+    const struct mk_skips skips = mk_state_skips(g->st);
+
+    for (size_t i = skips.n; i > 0 && skips.v[i - 1].place.skips >= g->stances.shown_skips; i--)
+        if (skips.v[i - 1].place.index <= g->stances.shown)
+            g->stances.undone = skips.v[i - 1].place.index;
     g->stances.shown = mk_max(g->stances.shown, index);
+    g->stances.shown_skips = mk_max(g->stances.shown_skips, mk_state_n_skips(g->st));
+}
+
+uint64_t mk_group_undone(const struct mk_group *g)
+{
+    return mk_state_tolerates_liars(g->st) ? 0 : g->stances.undone;
 }
 
 void mk_stances_turn(struct mk_group *g)

@@ -70,10 +70,26 @@ static void skips_log_doubt(struct mk_host *h, const struct mk_state *s)
         (d->place.index == last->index && d->place.number == last->number &&
          d->attempt == last->attempt))
         return;
-    *last = (struct mk_skips_logged){last->n_skips, d->place.index, d->place.number, d->attempt};
+    *last = (struct mk_skips_logged){last->n_skips, d->place.index, d->place.number, d->attempt,
+                                     last->undone};
     skips_log_run(h, "this member did not finish", mk_undecided_json(s, &d->place),
                   "it answers nothing until the committee has decided; if that lasts, run "
                   "`coalition doctor`");
+}
+
+static void skips_log_undone(struct mk_host *h)
+{
+    const uint64_t index = mk_group_undone(h->group);
+
+    if (index == 0 || index == h->skips_logged.undone)
+        return;
+    h->skips_logged.undone = index;
+    mk_node_log(
+        h->of, h, "skip", /* warning= */ true,
+        "this member finished the rule at entry %llu quickly, but the others could not, and "
+        "skipped it; uncertified answers that it gave from there on are void: give all "
+        "members the same program, and make the rule deterministic",
+        (unsigned long long)index);
 }
 
 /* A restart applies old skips again, and so does a rewind. */
@@ -93,6 +109,7 @@ void mk_skips_log(struct mk_host *h)
         }
     }
     skips_log_doubt(h, s);
+    skips_log_undone(h);
 }
 
 /* --- metrics ---------------------------------------------------------------------------------- */

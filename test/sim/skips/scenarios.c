@@ -1,6 +1,7 @@
 /* Skipping an input, in the cases that a seeded life seldom or never reaches. */
 #include "base/protocol.h"
 #include "group/group_int.h"
+#include "group/member/undecided.h"
 #include "jobs.h"
 #include "outcomes.h"
 #include "state/runs.h"
@@ -328,7 +329,7 @@ static bool forget_a_completed_run(uint64_t seed)
     return true;
 }
 
-/* The one way to lose an uncertified answer. The member that gave it must still recover. */
+/* The rule is free at first, and later never ends on the same member. */
 static void a_member_whose_snapshot_holds_a_skipped_run_fetches_another(void **state)
 {
     unsigned forgotten = 0;
@@ -339,6 +340,44 @@ static void a_member_whose_snapshot_holds_a_skipped_run_fetches_another(void **s
         end();
     }
     assert_true(forgotten > 0);
+}
+
+static void a_fast_member_waits_for_much_slower_ones(void **state)
+{
+    (void)state;
+    for (unsigned percent = 2; percent < 12; percent += 3) {
+        const unsigned all = found((struct cluster_options){percent, 3}, DEFAULT_LIMIT_MS);
+        const unsigned first = leader();
+        struct sent *x;
+
+        jobs_host((first + 1) % 3)->slowness = jobs_host((first + 2) % 3)->slowness = 150;
+        x = send_job(first, (struct job){JOB_GOOD, percent});
+        if (world_run_until(c->w, has_ended, x, DEFAULT_LIMIT_MS / 2))
+            fail_msg("answered before the others had finished, at %u%% of the limit", percent);
+        assert_int_equal(await(x), MK_EREFUSED);
+        await_agreement(all);
+        assert_int_equal(mk_group_undone(cluster_group(c, first)), 0);
+        end();
+    }
+}
+
+static void a_member_reports_an_answer_that_only_it_could_compute(void **state)
+{
+    const unsigned all = found((struct cluster_options){1, 3}, DEFAULT_LIMIT_MS);
+    const unsigned first = leader();
+    struct mk_skips skips;
+
+    (void)state;
+    assert_int_equal(await(send_job(first, (struct job){JOB_UNEVEN, .fast = first})), 0);
+    world_isolate(c->w, first);
+    world_run(c->w, 3 * DEFAULT_LIMIT_MS);
+    world_heal(c->w);
+    await_agreement(all);
+    skips = mk_state_skips(state_of(first));
+    assert_int_equal(skips.n, 1);
+    assert_int_equal(mk_group_undone(cluster_group(c, first)), skips.v[0].place.index);
+    assert_int_equal(mk_group_undone(cluster_group(c, (first + 1) % 3)), 0);
+    end();
 }
 
 /* --- leaders and rosters ---------------------------------------------------------------------- */
@@ -419,6 +458,8 @@ int main(void)
         cmocka_unit_test(a_small_host_fetches_a_snapshot),
         cmocka_unit_test(a_member_that_once_completed_a_run_waits_ever_longer),
         cmocka_unit_test(a_member_whose_snapshot_holds_a_skipped_run_fetches_another),
+        cmocka_unit_test(a_fast_member_waits_for_much_slower_ones),
+        cmocka_unit_test(a_member_reports_an_answer_that_only_it_could_compute),
         cmocka_unit_test(a_leader_that_drops_ballots_is_replaced),
         cmocka_unit_test(a_roster_changes_among_bad_inputs),
         cmocka_unit_test(a_removal_decides_a_run_whose_votes_were_never_logged),
