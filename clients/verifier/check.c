@@ -4,9 +4,11 @@
  * has members' names, which anybody can edit, so the verdict shows their keys instead. */
 #include "verifier/verifier.h"
 
-#include <mosaik/proof.h>
+#include <internal/growth.h>
+#include <internal/proof_types.h>
 
 #include <ctype.h>
+#include <string.h>
 
 static int check_fingerprint(const struct verifier_trust *t, struct mk_str typed,
                              struct mk_fault *reterr)
@@ -47,6 +49,32 @@ static json_t *check_verdict(const struct door_component *component, const char 
                      items);
 }
 
+/* Sets *io_newer if the bytes have more than the first layout. A key can gain only variants. */
+static json_t *check_decode(const struct mk_type *t, struct mk_bytes bytes, bool is_key,
+                            bool *io_newer)
+{
+    struct mk_arena a = {0};
+    void *value = mk_arena_take(&a, t->size);
+    struct mk_fault why = {{0}};
+    const bool fits = mk_decode(value, t, bytes, &a, NULL) == 0;
+    const bool has_fields = !fits && mk_decode_known(value, t, bytes, &a, &why) == 0 && !is_key;
+    json_t *shown = mk_is_later_variant(&why)
+                        ? json_pack("{s:o}", "hex", web_json_hex(bytes))
+                        : door_value(has_fields ? mk_type_open(t, &a) : t, bytes);
+
+    *io_newer |= has_fields || mk_is_later_variant(&why);
+    mk_arena_done(&a);
+    return shown;
+}
+
+/* Takes the item and the value, which is NULL if it is absent. */
+static json_t *check_item(json_t *item, json_t *value, bool newer)
+{
+    json_object_update_new(item, json_pack("{s:b,s:o*,s:o*}", "present", value != NULL, "value",
+                                           value, "newer_layout", newer ? json_true() : NULL));
+    return item;
+}
+
 /* The key of a list's entry has no type, and a cell has no key. value is NULL if it is absent. */
 static json_t *check_entry(const struct mk_type *key_type, struct mk_bytes key, json_t *value)
 {
@@ -54,7 +82,18 @@ static json_t *check_entry(const struct mk_type *key_type, struct mk_bytes key, 
                     : key.n > 0      ? web_json_hex(key)
                                      : NULL;
 
-    return json_pack("{s:o*,s:b,s:o*}", "key", shown, "present", value != NULL, "value", value);
+    return check_item(json_pack("{s:o*}", "key", shown), value, /* newer= */ false);
+}
+
+/* Of the shapes with entries, only a map can belong to an organism whose types grow. */
+static json_t *check_map_entry(const struct mk_surface_spec *s, struct mk_bytes key,
+                               struct mk_bytes stored)
+{
+    bool newer = false;
+    json_t *shown = check_decode(s->key, key, /* is_key= */ true, &newer);
+    json_t *value = check_decode(s->value, stored, /* is_key= */ false, &newer);
+
+    return check_item(json_pack("{s:o}", "key", shown), value, newer);
 }
 
 static json_t *check_lookup(struct door_catalog *c, struct mk_bytes bytes, struct mk_fault *reterr)
@@ -72,10 +111,13 @@ static json_t *check_lookup(struct door_catalog *c, struct mk_bytes bytes, struc
                  "the proof is from a service that the trust file does not list");
         return NULL;
     }
-    if (mk_proof_check(&p, bytes, &component->reference, NULL, &c->arena, reterr) != 0)
+    if (mk_proof_check_any_revision(&p, bytes, &component->reference, &c->arena, reterr) != 0)
         return NULL;
-    entry = check_entry(p.surface.kind == MK_SURFACE_SET ? p.surface.value : p.surface.key, p.key,
-                        p.present ? door_value(p.surface.value, p.value) : NULL);
+    if (p.surface.kind == MK_SURFACE_MAP && p.present)
+        entry = check_map_entry(&p.surface, p.key, p.value);
+    else
+        entry = check_entry(p.surface.kind == MK_SURFACE_SET ? p.surface.value : p.surface.key,
+                            p.key, p.present ? door_value(p.surface.value, p.value) : NULL);
     return check_verdict(component, p.surface.name, &proof.certificate, json_pack("[o]", entry));
 }
 
@@ -90,30 +132,64 @@ static json_t *check_result_items(const struct door_surface *s, const struct mk_
         /* Nothing has checked that an absent key is one that the surface could have. */
         if (e->value.some)
             json_array_append_new(
-                items, check_entry(s->spec.key, e->key, door_stored_value(s, e->value.v)));
+                items, s->spec.kind == MK_SURFACE_MAP && s->spec.key != NULL
+                           ? check_map_entry(&s->spec, e->key, e->value.v)
+                           : check_entry(s->spec.key, e->key, door_stored_value(s, e->value.v)));
     }
     for (size_t i = 0; p->tag == mk_answer_proof_Items && i <= run->payloads.n; i++) {
         const struct mk_bytes payload = i == 0 ? run->first.payload : run->payloads.v[i - 1];
         const uint64_t index = run->first.index + i;
+        bool newer = false;
+        json_t *value = check_decode(s->spec.value, payload, /* is_key= */ false, &newer);
 
-        json_array_append_new(items, json_pack("{s:o,s:b,s:o}", "index",
-                                               web_json_of(&mk_u64_type, &index), "present", true,
-                                               "value", door_value(s->spec.value, payload)));
+        json_array_append_new(
+            items, check_item(json_pack("{s:o}", "index", web_json_of(&mk_u64_type, &index)), value,
+                              newer));
     }
     return items;
 }
 
-static json_t *check_result(struct door_catalog *c, struct mk_bytes text, struct mk_fault *reterr)
+/* The gateway that showed a result may have skipped a surface's additions, or known them. */
+static int check_result_as(struct door_catalog *c, struct mk_answer_proof *ret,
+                           const struct verifier_trust *t, enum verifier_layouts layouts,
+                           json_t *result)
+{
+    struct door_catalog other = {0};
+    const struct door_surface *s;
+    int rv;
+
+    verifier_trust_catalog(t, &other, layouts);
+    rv = door_answer_proof(&other, ret, &s, result, &c->arena, NULL);
+    mk_arena_done(&other.arena);
+    return rv;
+}
+
+static json_t *check_result(struct door_catalog *c, const struct verifier_trust *t,
+                            struct mk_bytes text, struct mk_fault *reterr)
 {
     json_t *result = door_parse(text), *verdict = NULL;
-    const struct door_surface *s;
+    const struct door_surface *s = NULL;
     struct mk_answer_proof proof;
+    struct mk_fault why = {{0}};
 
-    if (result == NULL)
+    if (result == NULL) {
         mk_fault(reterr, MK_EMALFORMED, "the proof is damaged or cut off: it is not valid JSON");
-    else if (door_answer_proof(c, &proof, &s, result, &c->arena, reterr) == 0)
+        return NULL;
+    }
+    if (door_answer_proof(c, &proof, &s, result, &c->arena, &why) != 0 &&
+        strstr(why.text, DOOR_PHRASE_ITEM_DIFFERS) != NULL &&
+        (check_result_as(c, &proof, t, VERIFIER_GROWN, result) == 0 ||
+         check_result_as(c, &proof, t, VERIFIER_FIRST_OPEN, result) == 0))
+        s = door_surface_of(c, &mk_answer_certificate(&proof)->head.surface);
+    if (s != NULL)
         verdict = check_verdict(s->component, s->spec.name, mk_answer_certificate(&proof),
                                 check_result_items(s, &proof));
+    else
+        mk_fault(reterr, MK_EREFUSED, "%s%s", why.text,
+                 strstr(why.text, DOOR_PHRASE_ITEM_DIFFERS) != NULL
+                     ? "; if a revision has added fields since, its publisher must export the "
+                       "trust file again"
+                     : "");
     json_decref(result);
     return verdict;
 }
@@ -138,8 +214,8 @@ json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file, struct
 
     if (verifier_trust_read(&trust, trust_file, &c.arena, &fault) == 0 &&
         check_fingerprint(&trust, fingerprint, &fault) == 0) {
-        verifier_trust_catalog(&trust, &c);
-        proven = check_is_json(proof) ? check_result(&c, proof, &fault)
+        verifier_trust_catalog(&trust, &c, VERIFIER_FIRST_STRICT);
+        proven = check_is_json(proof) ? check_result(&c, &trust, proof, &fault)
                                       : check_lookup(&c, proof, &fault);
     }
     if (proven != NULL) {

@@ -15,14 +15,19 @@ MK_STRUCT_DEFINE(verifier_surface, "TrustSurface", VERIFIER_SURFACE_TABLE)
 MK_SEQ_DEFINE(verifier_surfaces, verifier_surface, SURFACES_MAX, 0)
 MK_STRUCT_DEFINE(verifier_trust, "TrustFile", VERIFIER_TRUST_TABLE)
 
+/* A surface that has grown has a second row, which earlier verifiers skip as invalid. */
 static void trust_list_surfaces(struct mk_buf *out, const struct door_catalog *c,
                                 const struct door_component *of, uint32_t anchor)
 {
     for (const struct door_surface *s = c->surfaces; s != NULL; s = s->next) {
-        const struct verifier_surface row = {anchor, mk_str_of(mk_surface_kind_name(s->spec.kind)),
-                                             mk_str_of(s->spec.name), s->layout};
+        struct verifier_surface row = {anchor, mk_str_of(mk_surface_kind_name(s->spec.kind)),
+                                       mk_str_of(s->spec.name), s->first_layout};
 
-        if (s->component == of)
+        if (s->component != of)
+            continue;
+        mk_buf_put(out, &row, sizeof row);
+        row.layout = s->layout;
+        if (!mk_str_eq(s->layout, s->first_layout))
             mk_buf_put(out, &row, sizeof row);
     }
 }
@@ -56,7 +61,22 @@ struct verifier_trust verifier_trust_of(const struct door_catalog *c, struct mk_
     return t;
 }
 
-void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog *ret)
+/* For coa_surface.grown, which is ignored unless it extends the row's own layout. */
+static struct mk_str trust_grown_layout(const struct verifier_trust *t, size_t row,
+                                        enum verifier_layouts layouts)
+{
+    const struct verifier_surface *s = &t->surfaces.v[row];
+
+    if (layouts == VERIFIER_FIRST_STRICT)
+        return (struct mk_str){0};
+    if (layouts == VERIFIER_GROWN && row + 1 < t->surfaces.n && s[1].anchor == s->anchor &&
+        mk_str_eq(s[1].name, s->name))
+        return s[1].layout;
+    return s->layout;
+}
+
+void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog *ret,
+                            enum verifier_layouts layouts)
 {
     struct door_component *components =
         mk_arena_take(&ret->arena, (t->anchors.n + 1) * sizeof *components);
@@ -82,13 +102,16 @@ void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog 
         const struct verifier_surface *s = &t->surfaces.v[i];
 
         if (s->anchor < t->anchors.n)
-            door_catalog_put_surface(ret, &components[s->anchor],
-                                     &(struct coa_surface){s->kind, s->name, s->layout});
+            door_catalog_put_surface(
+                ret, &components[s->anchor],
+                &(struct coa_surface){s->kind, s->name, s->layout,
+                                      .grown = trust_grown_layout(t, i, layouts)});
     }
 }
 
 /* Surfaces are left out, so that an upgrade that adds one keeps the fingerprint. They need no
- * protection: a certificate signs the hash of its surface's name and layout. */
+ * protection: a certificate signs the hash of its surface's name and first layout. Nothing covers
+ * the additions, so no verdict shows them. */
 struct mk_id verifier_trust_fingerprint(const struct verifier_trust *t)
 {
     const struct verifier_trust covered = {t->name, t->coalition_id, t->anchors};

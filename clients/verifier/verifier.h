@@ -43,8 +43,16 @@ MK_STRUCT_DECLARE(verifier_trust, VERIFIER_TRUST_TABLE)
 
 /** The components of a catalog that state a committee or an operator. Lent from c and a. */
 struct verifier_trust verifier_trust_of(const struct door_catalog *c, struct mk_arena *a);
-/** The reverse, into a zeroed catalog, which borrows from t. Afterwards, free only its arena. */
-void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog *ret);
+/** How a catalog decodes the values of a surface that may have grown. */
+enum verifier_layouts {
+    VERIFIER_FIRST_STRICT, /* by the first layout, which is the only one that is certified */
+    VERIFIER_FIRST_OPEN,   /* the same, but added fields are skipped */
+    VERIFIER_GROWN,        /* with the additions that the trust file lists */
+};
+/** The reverse of verifier_trust_of(), into a zeroed catalog, which borrows from t. Afterwards,
+ * free only its arena. */
+void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog *ret,
+                            enum verifier_layouts layouts);
 struct mk_id verifier_trust_fingerprint(const struct verifier_trust *t);
 /** Appends the text of a trust file. */
 void verifier_trust_write(struct mk_buf *out, const struct verifier_trust *t);

@@ -11,5 +11,10 @@ int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
                       const struct mk_reference *anchor, const struct mk_proof_rules *rules,
                       const struct mk_surface_spec *known, struct mk_arena *arena,
                       struct mk_fault *reterr);
+/** mk_proof_check() for a verifier that has no types of its own. It also accepts a map's entry
+ * whose key has a variant that the first layout lacks, so ret->key may not decode. */
+int mk_proof_check_any_revision(struct mk_proven *ret, struct mk_bytes proof,
+                                const struct mk_reference *anchor, struct mk_arena *arena,
+                                struct mk_fault *reterr);
 
 #endif

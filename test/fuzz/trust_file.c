@@ -27,7 +27,7 @@ static void trust_prepare(void)
     proof_bed_open(&trusted.bed);
     anchor = (struct verifier_anchor){MK_STR("b"), d->stable_id,
                                       .founding = {true, {d->content_hash, d->roster}}};
-    verifier_trust_catalog(&trust, &trusted.catalog);
+    verifier_trust_catalog(&trust, &trusted.catalog, VERIFIER_FIRST_STRICT);
     verifier_trust_write(&trusted.file, &trust);
     trusted.fingerprint = verifier_trust_fingerprint(&trust);
 }
@@ -59,7 +59,7 @@ static bool trust_try_file(const uint8_t *p, size_t n)
     bool accepted = verifier_trust_read(&trust, MK_BYTES(p, n), &catalog.arena, NULL) == 0;
 
     if (accepted) {
-        verifier_trust_catalog(&trust, &catalog);
+        verifier_trust_catalog(&trust, &catalog, VERIFIER_GROWN);
         verifier_trust_write(&text, &trust);
         FUZZ_CHECK(verifier_trust_read(&again, mk_buf_bytes(&text), &catalog.arena, NULL) == 0);
         FUZZ_CHECK(mk_bytes_eq(mk_encode_in(&catalog.arena, &verifier_trust_type, &trust),

@@ -163,7 +163,7 @@ static int answer_compare(struct answer *a, json_t *page, bool first_release,
 
     for (size_t i = 0; i < json_array_size(proven) && rv == 0; i++) {
         if (!json_equal(json_array_get(shown, i), json_array_get(proven, i)))
-            rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu, %s, is not as it was certified", i + 1,
+            rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu, %s, " DOOR_PHRASE_ITEM_DIFFERS, i + 1,
                           web_get_text(json_array_get(proven, i), "ref"));
     }
     if (rv == 0 && json_array_size(shown) > json_array_size(proven))

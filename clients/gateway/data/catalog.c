@@ -48,7 +48,8 @@ void door_catalog_put_surface(struct door_catalog *c, struct door_component *of,
                               const struct coa_surface *declared)
 {
     struct door_surface s = {.component = of,
-                             .layout = declared->grown.n > 0 ? declared->grown : declared->layout},
+                             .layout = declared->grown.n > 0 ? declared->grown : declared->layout,
+                             .first_layout = declared->layout},
                         **at = &c->surfaces;
     struct mk_id chunks;
 

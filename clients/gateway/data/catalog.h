@@ -30,7 +30,7 @@ struct door_surface {
     struct door_component *component;
     const char *name; /* "oracle:EUR/USD" */
     struct mk_surface_spec spec;
-    struct mk_str layout;
+    struct mk_str layout, first_layout; /* with and without what revisions added */
     struct mk_id id;
     struct mk_archive *archive; /* a running door's; NULL until it is first needed */
 };
@@ -134,6 +134,8 @@ const struct door_component *door_legend_member(const struct door_catalog *c, co
 /* --- saved answers (answer.c) ----------------------------------------------------------------- */
 
 #define DOOR_PROOF_KEY "coalition/proof"
+/* In the error for a result whose proof is valid, but gives other items than it shows. */
+#define DOOR_PHRASE_ITEM_DIFFERS "is not as it was certified"
 /** Judges the result of a tool or resource, bare or in its JSON-RPC answer. *ret is given: it
  * has `certified`, the number of items shown, their `signers`, and the roster's size as `members`.
  * `names` has the part of its legend that neither the proof nor the files bear out, if any.

@@ -44,6 +44,8 @@ def the_page_accepts_good_proofs_and_refuses_altered_ones(s):
             page('screen', width, scheme)
             page('audit', f'verifier-{scheme}')
         assert 'hello' in submit(s.present, *s.map_trust)
+        shown = submit(s.grown.entries['ann'], *s.grown.trust)
+        assert shown.startswith('Verified') and 'balance' in shown and 'newer layout' in shown, shown
         assert 'had no value' in submit(s.absent, *s.map_trust)
         assert submit(s.task.replace(b'parse.c', b'parse.h'), *s.team_trust).startswith('Not verified')
         assert submit(s.forged, *s.map_trust).startswith('Not verified')

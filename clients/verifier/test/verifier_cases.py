@@ -7,12 +7,17 @@ import tempfile
 import types
 from pathlib import Path
 
+import program
+from door_bed import Door
 from program import Up, run
-from tap import PATIENCE
+from service_bed import PYTHON
+from tap import PATIENCE, until
 from team_bed import running_team
 
 RESULT = 'See <img src=x onerror=alert(1)> src/\u202eparse.c \N{CHECK MARK}'
-MAP = (Path(__file__).resolve().parents[3] / 'examples/map.toml').read_text()
+ROOT = Path(__file__).resolve().parents[3]
+MAP = (ROOT / 'examples/map.toml').read_text()
+BANK = ROOT / 'lib/organism/test'
 
 
 def exported(source):
@@ -34,6 +39,44 @@ def map_proofs(folder, value):
 
 
 @contextlib.contextmanager
+def as_program(folder, module):
+    script, stock = folder / module, program.PROGRAM
+    script.write_text(f'#!/usr/bin/env -S {" ".join(PYTHON)}\nimport sys\nsys.path.insert(0, {str(BANK)!r})\n'
+                      f'from {module} import Bank\nBank.main()\n')
+    script.chmod(0o755)
+    program.use_program(str(script))
+    try:
+        yield
+    finally:
+        program.use_program(stock)
+
+
+def grown_proofs(folder):
+    """From an organism whose revision has added a field and a variant, with the handshakes from before and after it."""
+    def call(operation, **arguments):
+        return run('call', folder / 'new', 'bank', operation, json.dumps(arguments), '-t', PATIENCE).status == 0
+
+    folder.mkdir()
+    g = types.SimpleNamespace(entries={}, results={})
+    with contextlib.ExitStack() as stack:
+        with as_program(folder, 'bank'):
+            up = stack.enter_context(Up(str(folder), str(BANK / 'bank.toml')))
+            assert run('handshake', up.file, '--out', folder / 'new').status == 0
+        with as_program(folder, 'bank_first'):
+            assert run('handshake', up.file, '--out', folder / 'old').status == 0
+        until(lambda: call('set_status', name='bob', status='Frozen'), 'revision 1')
+        assert call('deposit', name='ann', amount=2, memo='rent') and call('deposit', name='cy', amount=3)
+        for name, key in ('accounts', 'ann'), ('accounts', 'bob'), ('accounts', 'cy'), ('last_set', 'Frozen'):
+            run('get', folder / 'new', '--map', name, key, '--proof', folder / key, '-t', PATIENCE)
+            g.entries[key] = (folder / key).read_bytes()
+        for handshake in 'old', 'new':
+            with Door(str(folder / handshake)) as gateway:
+                g.results[handshake] = json.dumps(gateway.call('read', {'surface': 'bank:accounts'})).encode()
+        g.old_trust, g.trust = exported(folder / 'old'), exported(folder / 'new')
+    return g
+
+
+@contextlib.contextmanager
 def proofs():
     with running_team() as team:
         s = types.SimpleNamespace(team=team, team_trust=exported(team.folder / 'team'))
@@ -46,6 +89,7 @@ def proofs():
             s.texts = json.dumps(gateway.call('read', {'surface': 'board:texts'})).encode()
         s.present, s.absent, s.map_trust = map_proofs(team.folder / 'map', 'hello')
         s.forged, _, s.forger_trust = map_proofs(team.folder / 'forger', 'forged')
+        s.grown = grown_proofs(team.folder / 'grown')
         yield s
 
 
@@ -70,6 +114,27 @@ def a_task_proof_shows_the_result_and_the_key_of_its_author(s):
     assert s.verify(s.texts, *s.team_trust)['items'] == [{'key': event['task'], 'present': True, 'value': 'Write the parser'}]
     renamed = s.task.replace(b'"bob', b'"eve')
     assert renamed != s.task and s.verify(renamed, *s.team_trust) == verdict
+
+
+def a_value_of_a_newer_layout_is_verified_and_marked(s):
+    def account(balance):
+        return {'status': 'Open', 'recent': [{'amount': balance}], 'balance': balance}
+
+    g = s.grown
+    items = [{'key': 'ann', 'present': True, 'value': account(2), 'newer_layout': True},
+             {'key': 'bob', 'present': True, 'value': {'hex': '020000'}, 'newer_layout': True},
+             {'key': 'cy', 'present': True, 'value': account(3)}]
+    assert g.old_trust[1] == g.trust[1]
+    for trust in g.old_trust, g.trust:
+        for item in items:
+            verdict = s.verify(g.entries[item['key']], *trust)
+            assert verdict.get('items') == [item], verdict
+        assert s.verify(g.entries['Frozen'], *trust).get('items') == [{'key': {'hex': '02'}, 'present': True, 'value': 'bob', 'newer_layout': True}]
+    for handshake, trust in ('old', g.old_trust), ('old', g.trust), ('new', g.trust):
+        verdict = s.verify(g.results[handshake], *trust)
+        assert sorted(verdict.get('items', []), key=lambda item: item['key']) == items, verdict
+    refused(s, 'export the trust file again', g.results['new'], *g.old_trust)
+    refused(s, 'not as it was certified', g.results['new'].replace(b'rent', b'gift'), *g.trust)
 
 
 def altered_proofs_are_refused(s):
@@ -123,5 +188,6 @@ def files_as_people_save_them_work_or_name_the_cause(s):
 
 
 CASES = [a_map_proof_shows_a_value_or_its_absence, a_task_proof_shows_the_result_and_the_key_of_its_author,
-         altered_proofs_are_refused, a_committee_with_the_same_name_is_refused, no_flipped_bit_changes_what_is_proven,
+         a_value_of_a_newer_layout_is_verified_and_marked, altered_proofs_are_refused,
+         a_committee_with_the_same_name_is_refused, no_flipped_bit_changes_what_is_proven,
          files_as_people_save_them_work_or_name_the_cause]

@@ -26,8 +26,10 @@ function render(value) {
     [element('dt', visible(name)), element('dd', render(field))]));
 }
 
-function renderItem({present, ...fields}) {
-  return element('section', render(fields), present ? '' : element('p', 'This key had no value.'));
+function renderItem({present, newer_layout: newer, ...fields}) {
+  return element('section', render(fields), present ? '' : element('p', 'This key had no value.'),
+    newer && element('p', 'This record is verified, but has a newer layout than a proof can name. Fields that were added '
+      + 'later are left out, and may change its meaning. A key or value with a new variant is shown as hex.'));
 }
 
 function show(verdict) {

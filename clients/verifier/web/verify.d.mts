@@ -8,6 +8,8 @@ export interface Item {
   present: boolean;
   /** Written by somebody else: treat it as untrusted. Integers above 2^53 are strings. */
   value?: unknown;
+  /** The item uses what a later revision added: such fields are left out, and a key or value with such a variant is `{hex}`. */
+  newer_layout?: true;
 }
 
 export interface Valid {

@@ -113,6 +113,17 @@ static int proof_key(const struct mk_proof *p, const struct mk_surface_spec *s,
                         : "");
 }
 
+/* Only a key that the map holds: any other would be proven absent (see above). */
+static bool proof_has_later_key(const struct mk_proof *p, const struct mk_surface_spec *s,
+                                struct mk_arena *arena)
+{
+    struct mk_fault why = {{0}};
+
+    return s->kind == MK_SURFACE_MAP && p->stored.some &&
+           mk_decode_known(mk_arena_take(arena, s->key->size), s->key, p->key, arena, &why) != 0 &&
+           mk_is_later_variant(&why);
+}
+
 static void proof_take_types(struct mk_surface_spec *io, const struct mk_proof *p,
                              const struct mk_surface_spec *known)
 {
@@ -231,17 +242,10 @@ static int proof_entry(struct mk_proven *io, const struct mk_proof *p, struct mk
                               reterr);
 }
 
-int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof, const struct mk_reference *anchor,
-                   const struct mk_proof_rules *rules, struct mk_arena *arena,
-                   struct mk_fault *reterr)
-{
-    return mk_proof_check_as(ret, proof, anchor, rules, NULL, arena, reterr);
-}
-
-int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
-                      const struct mk_reference *anchor, const struct mk_proof_rules *rules,
-                      const struct mk_surface_spec *known, struct mk_arena *arena,
-                      struct mk_fault *reterr)
+static int proof_check_whole(struct mk_proven *ret, struct mk_bytes proof,
+                             const struct mk_reference *anchor, const struct mk_proof_rules *rules,
+                             const struct mk_surface_spec *known, bool later_keys,
+                             struct mk_arena *arena, struct mk_fault *reterr)
 {
     static const struct mk_proof_rules none;
     struct mk_proven proven = {0};
@@ -262,7 +266,7 @@ int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
         rv = proof_surface(&proven.surface, &p, arena, reterr);
     if (rv == 0 && known != NULL)
         proof_take_types(&proven.surface, &p, known);
-    if (rv == 0)
+    if (rv == 0 && !(later_keys && proof_has_later_key(&p, &proven.surface, arena)))
         rv = proof_key(&p, &proven.surface, arena, reterr);
     if (rv == 0)
         rv = proof_entry(&proven, &p, reterr);
@@ -273,4 +277,27 @@ int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
     if (rv == 0)
         *ret = proven;
     return rv;
+}
+
+int mk_proof_check(struct mk_proven *ret, struct mk_bytes proof, const struct mk_reference *anchor,
+                   const struct mk_proof_rules *rules, struct mk_arena *arena,
+                   struct mk_fault *reterr)
+{
+    return mk_proof_check_as(ret, proof, anchor, rules, NULL, arena, reterr);
+}
+
+int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
+                      const struct mk_reference *anchor, const struct mk_proof_rules *rules,
+                      const struct mk_surface_spec *known, struct mk_arena *arena,
+                      struct mk_fault *reterr)
+{
+    return proof_check_whole(ret, proof, anchor, rules, known, /* later_keys= */ false, arena,
+                             reterr);
+}
+
+int mk_proof_check_any_revision(struct mk_proven *ret, struct mk_bytes proof,
+                                const struct mk_reference *anchor, struct mk_arena *arena,
+                                struct mk_fault *reterr)
+{
+    return proof_check_whole(ret, proof, anchor, NULL, NULL, /* later_keys= */ true, arena, reterr);
 }
