@@ -13,6 +13,8 @@
 #define MK_PHRASE_OTHER_LAYOUT "the stored data has another layout"
 /** In a node's log, before each change that it allows. */
 #define MK_PHRASE_CHANGED_LAYOUT "a layout has changed: "
+/** Begins the warning of mk_description_is_too_long(). */
+#define MK_PHRASE_LONG_LAYOUTS "this program's layouts are too long to be stored"
 #define MK_ACCEPT_LAYOUTS "COALITION_ACCEPT_LAYOUTS"
 
 /** Compares the description of a revision in force with that of a program's newest. MK_ENOTSUP with
@@ -24,6 +26,8 @@ int mk_description_compare(struct mk_str in_force, struct mk_str program, struct
 uint16_t mk_description_revision(struct mk_str description);
 /** Appends that of the innermost machine, up to a revision. False: it has none. */
 bool mk_description_of(struct mk_buf *out, const struct mk_machine *m, uint16_t revision);
+/** True, with a warning for the author, if members cannot store that of m's newest revision. */
+bool mk_description_is_too_long(const struct mk_machine *m, struct mk_fault *ret_warning);
 
 /** From now on, members of this process only warn of a change that is not allowed, and record the
  * new layouts. It is the way back after the wrong program has recorded its own. */

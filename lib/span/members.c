@@ -246,8 +246,8 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
         return mk_refuse(a, "role: this organism enrols nobody in that role");
     if (is_added && !mk_apply_operator(a).some)
         return mk_refuse(a,
-                         "enrol: only this organism's operator adds a %s, and it was founded "
-                         "without one",
+                         "enrol: only an operator adds a %.24s, and this organism was founded "
+                         "without one; `coalition fork --force` makes a copy that has one",
                          span_role_label(s, e->role));
     if ((s->frame.enrol != span_enrolment_Open || e->role != SPAN_VOICE) &&
         !span_sent_by_operator(a))

@@ -3,6 +3,8 @@ import json
 import os
 import platform
 import re
+import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -277,6 +279,31 @@ class Layouts(Demo):
         self.assertIn('in the query Count, the answer was u32, and is now i64', self.serve(2))
         self.define(SECOND % 'u8')
         self.assertIn('in the map third', self.check(*quick, 'run', status=1))
+
+    def test_layouts_that_are_too_long_to_store_give_a_warning(self):
+        fields = ''.join(f'    {"f" * 50}{i}: u8\n' for i in range(60))
+        commands = ''.join(f'    @command\n    def put{i}(self, wide: Wide) -> None: ...\n' for i in range(80))
+        source = f'@dataclass(frozen=True)\nclass Wide:\n{fields}\nclass Demo(Organism):\n    notes: Map[str, %s]\n{commands}'
+        warning = r'layouts are too long to be stored \(2\d\d KiB, the limit is 256\).*--against HANDSHAKE'
+        quick = '--count', '0', '--python', OWN
+        self.define(source % 'str')
+        self.assertRegex(self.check(*quick), warning)
+        with self.start('demo.py', 'demo.toml') as up:
+            self.wait_for_log(up, warning)
+        self.run_command('./demo.py', 'handshake', 'run', '-o', 'site')
+        self.define(source % 'u8')
+        self.assertIn('in the map notes', self.check(*quick, '--against', 'site', status=1))
+
+    def test_a_member_with_other_layouts_is_told_how_to_find_them(self):
+        self.define(BANK)
+        with self.start('demo.py', 'demo.toml') as up:
+            up.signal('demo-1', signal.SIGSTOP)
+            shutil.rmtree(Path(up.dir, 'demo-1/state'))
+            self.define(BANK.replace('balance: u64', 'balance: str'))
+            up.kill(['demo-1'])
+            status = STOCK, 'status', up.dir, '--json'
+            said = until(lambda: re.search('runs machine demo [^"]*', subprocess.run(status, capture_output=True, text=True).stdout), 'the refusal')
+            self.assertIn('`check organism --against` names what differs', said[0])
 
 
 if __name__ == '__main__':

@@ -1,8 +1,12 @@
 """A revision adds sources to running organisms: live_sources.py REVISED. Speaks TAP."""
+import contextlib
 import os
+import re
+import subprocess
+import sys
 from pathlib import Path
 
-from frame import PATIENCE, facts, main, refused, run, until, write
+from frame import PATIENCE, PROGRAM, facts, free_port, main, refused, run, until, write
 from live_bed import nodes
 from revised_bed import call, eventually, install, members, replays_alike, restart, wait_for_revision
 from service_bed import coalition_of, organism
@@ -92,4 +96,38 @@ def further_sources(folder):
     assert status != 0 and 'the role council came with revision 1' in ' '.join(lines), lines
 
 
-main(first_source, further_sources)
+@contextlib.contextmanager
+def serving(config, *options):
+    with subprocess.Popen([PROGRAM, 'node', config, *options], stdout=sys.stderr) as node:
+        try:
+            yield
+        finally:
+            node.terminate()
+
+
+def without_an_operator(folder):
+    """an organism without an operator cannot fill an added role, and the fork that the refusal advises can"""
+    def path(name):
+        return os.path.join(folder, name)
+
+    def enrol_in(file, key, role='token'):
+        return 'enrol', path(file), role, path('multisig.deployment'), '--as', 'council', '--key', path(key)
+    install(folder, '1')
+    os.mkdir(path('node'))
+    peer, listen = facts('key', 'new', path('node/peer.key'))['peer'], f'127.0.0.1:{free_port()}'
+    committee = f'committee = ["{peer}@{listen}"]'
+    organism(path('node'), 'token', 'token', keys=committee)
+    multisig = organism(folder, 'multisig', 'multisig', keys=f'{committee}\noperator = "{peer}"')
+    facts('deploy', multisig, '--component', 'multisig', '--key', path('node/peer.key'), '-o', path('multisig.deployment'))
+    write(folder, 'node/node.toml', f'key = "peer.key"\nlisten = "{listen}"\ndir = "state"\ncomponents = [{{ file = "token.toml" }}]\n')
+    with serving(path('node/node.toml'), '--found'):
+        facts('key', 'new', path('any.key'))
+        until(lambda: 'without one' in ' '.join(run(*enrol_in('node/token.toml', 'any.key'))[2]), 'the added role to be in force')
+        refused(1, '`coalition fork --force` makes a copy that has one', *enrol_in('node/token.toml', 'any.key'))
+        facts('fork', path('node'), '-o', path('fork'), '--force', '--at', f'127.0.0.1:{free_port()}')
+    with serving(path('fork/node.toml')):
+        role = re.search(r'token\.fork-\w+', ''.join(file.read_text() for file in Path(path('fork')).rglob('*.toml')))[0]
+        eventually(*enrol_in('fork', 'fork/operator.key', role))
+
+
+main(first_source, further_sources, without_an_operator)

@@ -203,3 +203,17 @@ int against_check(const struct coa_organism_file *f, const char *path)
                    : complain(rv == MK_ENOTSUP ? STATUS_CHECK : STATUS_USAGE, "%s: %s", path,
                               a.fault.text);
 }
+
+void against_warn_if_too_long(const struct coa_organism_file *f)
+{
+    struct coa_start start = {.folder = ".", .member = true};
+    struct mk_fault warning;
+    struct mk_machine *m;
+
+    coa_organism_start(&start, f);
+    if (f->service->machine(&m, &start, &warning) != 0)
+        return; /* the replicas report that */
+    if (mk_description_is_too_long(m, &warning))
+        complain(STATUS_DONE, "warning: %s", warning.text);
+    m->ops->free(m);
+}

@@ -167,6 +167,8 @@ static int organism_check_file(struct organism_check *x, const struct coa_organi
         (load_kept(&c->script.arena, x->samples, &text, &fault) != 0 ||
          organism_script_read(&c->script, x->samples, mk_bytes_str(text), &fault) != 0))
         status = complain(STATUS_USAGE, "%s", fault.text);
+    if (status == STATUS_DONE)
+        against_warn_if_too_long(f);
     if (status == STATUS_DONE && x->against != NULL)
         status = against_check(f, x->against);
     if (status == STATUS_DONE)

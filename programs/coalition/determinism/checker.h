@@ -35,6 +35,8 @@ void checker_progress(const char *what);
 /* against.c */
 /** Compares the layouts with a handshake or with stored data. Returns an exit status. */
 int against_check(const struct coa_organism_file *f, const char *path);
+/** Warns if members cannot store the layouts, and so cannot compare them. */
+void against_warn_if_too_long(const struct coa_organism_file *f);
 
 /* compare.c */
 /** One process that runs some steps. */

@@ -215,7 +215,8 @@ static void member_report_skip(struct up *u, const struct child *c, const char *
 /* Every member logs this, so only the first is reported. */
 static void member_report_layout(struct up *u, const struct child *c, const char *line)
 {
-    const char *text = strstr(line, MK_PHRASE_CHANGED_LAYOUT);
+    const char *changed = strstr(line, MK_PHRASE_CHANGED_LAYOUT);
+    const char *text = changed != NULL ? changed : strstr(line, MK_PHRASE_LONG_LAYOUTS);
 
     if (text != NULL && c == u->children.v && strstr(line, " the rule ") == NULL)
         complain(STATUS_DONE, "warning: %.*s", (int)strcspn(text, "\n"), text);

@@ -36,8 +36,24 @@ int mk_described_check(const struct mk_store_group *disk, const struct mk_machin
     return rv == 0 ? 0 : mk_fault(reterr, rv, MK_PHRASE_OTHER_LAYOUT ": %s", why.text);
 }
 
+bool mk_description_is_too_long(const struct mk_machine *m, struct mk_fault *ret_warning)
+{
+    struct mk_buf own = {0};
+    const bool too_long = mk_description_of(&own, m, MK_REVISION_ANY) && own.n > MK_STORE_VALUE_MAX;
+
+    if (too_long)
+        mk_fault(ret_warning, 0,
+                 MK_PHRASE_LONG_LAYOUTS
+                 " (%zu KiB, the limit is %u), so members may not notice when a later program "
+                 "changes one; keep this program's handshake, and compare each later program with "
+                 "`check organism FILE --against HANDSHAKE`",
+                 (own.n + 1023) >> 10, MK_STORE_VALUE_MAX >> 10);
+    mk_buf_done(&own);
+    return too_long;
+}
+
 /* A replay passes through earlier revisions, which must not replace a later one. A description that
- * is too long for a fact is not stored, and only the signature then protects the log. */
+ * is too long for a fact is not stored, of which the node warns when it starts. */
 static void described_store(struct mk_group *g, const struct mk_machine *m)
 {
     struct mk_bytes stored = {0};

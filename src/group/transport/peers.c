@@ -60,6 +60,18 @@ static unsigned peers_judge(struct mk_member *m)
     return v.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
 }
 
+/* A hello has only the hash of the layouts, so a member cannot name the difference itself. */
+static const char *peers_advice_on_machine(const struct mk_group *g,
+                                           const struct mk_member_hello *h)
+{
+    const struct mk_machine *own = mk_state_machine(g->st);
+
+    return mk_machine_innermost(own)->ops->describe != NULL &&
+                   mk_str_is(h->machine_name, own->ops->name)
+               ? "; `check organism --against` names what differs"
+               : "";
+}
+
 /* 0, or the close code that refuses it. */
 static unsigned peers_check_hello(struct mk_member *m, const struct mk_trust_hello *whole,
                                   uint16_t newest, char detail[MK_REASON_MAX])
@@ -71,11 +83,12 @@ static unsigned peers_check_hello(struct mk_member *m, const struct mk_trust_hel
     unsigned close;
 
     if (!mk_id_eq(&h->machine, &g->machine_id)) {
-        snprintf(detail, MK_REASON_MAX, "node %.16s runs machine %s, node %.16s %s",
+        snprintf(detail, MK_REASON_MAX, "node %.16s runs machine %s, node %.16s %s%s",
                  MK_HEX(mk_net_self(g->net)),
                  mk_machine_text(ours, mk_str_of(own->name), own->version, &g->machine_id),
                  MK_HEX(&m->peer),
-                 mk_machine_text(theirs, h->machine_name, h->machine_version, &h->machine));
+                 mk_machine_text(theirs, h->machine_name, h->machine_version, &h->machine),
+                 peers_advice_on_machine(g, h));
         close = MK_CLOSE_OTHER_VERSION;
     } else {
         close = mk_level_judge(m, h->level, newest, detail);

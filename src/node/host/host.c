@@ -289,6 +289,20 @@ static void host_log_warning(struct mk_host *h)
         mk_node_log(h->of, h, event, /* warning= */ true, "%s", text);
 }
 
+static void host_log_layouts(struct mk_host *h)
+{
+    struct mk_fault warning;
+
+    for (struct mk_str rest = mk_str_of(mk_group_layout_warnings(h->group)); rest.n > 0;) {
+        const struct mk_str line = mk_str_cut(&rest, '\n');
+
+        mk_node_log(h->of, h, "layout", /* warning= */ true, MK_PHRASE_CHANGED_LAYOUT "%.*s",
+                    (int)line.n, line.p);
+    }
+    if (mk_description_is_too_long(h->machine, &warning))
+        mk_node_log(h->of, h, "layout", /* warning= */ true, "%s", warning.text);
+}
+
 static void host_log_conflicts(struct mk_host *h)
 {
     const struct mk_conflict *c;
@@ -558,12 +572,7 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
         mk_node_log(n, h, "adopted", /* warning= */ false,
                     "an earlier build wrote the log and named no machine: assuming %s version %u",
                     h->machine->ops->name, h->machine->ops->version);
-    for (struct mk_str rest = mk_str_of(mk_group_layout_warnings(h->group)); rest.n > 0;) {
-        const struct mk_str line = mk_str_cut(&rest, '\n');
-
-        mk_node_log(n, h, "layout", /* warning= */ true, MK_PHRASE_CHANGED_LAYOUT "%.*s",
-                    (int)line.n, line.p);
-    }
+    host_log_layouts(h);
     mk_node_list(h);
     host_want_members(h, o);
     h->watch.changed = host_group_changed;
