@@ -22,6 +22,9 @@
 #define MK_LATER_VARIANT \
     "unknown variant; if a later revision added it, fetch the new handshake or update your types"
 
+/* In the warning of a member that refuses a composite of an older release, before the surface. */
+#define MK_PHRASE_OLDER_READER "runs an older release, and waits for"
+
 /* --- types ------------------------------------------------------------------------------------ */
 
 /** mk_type_of_layout() for a text of mk_layout_at(). It also applies mk_growth_check(). Nothing

@@ -16,6 +16,8 @@ struct mk_query_hooks {
     uint32_t (*deadline_ms)(const struct mk_machine *m);
     /** Whether the next queries may have ended another member's process. May be NULL. */
     void (*set_risky)(struct mk_machine *m, bool risky);
+    /** Whether the queries that follow are from a client below protocol 6. May be NULL. */
+    void (*set_older_client)(struct mk_machine *m, bool older);
 };
 
 /** A driver's query (copied) to its own member, whose machine has these hooks. It waits for its

@@ -23,7 +23,8 @@ uint16_t organism_adopted(const struct coa_observed *s, uint16_t revision);
 bool organism_has_full_answer(const struct coa_handler *h, uint16_t revision);
 /** Decodes r->input as a program of r's revision would; NULL if that refuses it. */
 const void *organism_run_arguments(struct organism_run *r, const struct coa_handler *h);
-/** Removes the added fields from r->answer, for a caller that did not ask for them. */
+/** Removes the added fields from r->answer, for a caller that did not ask for them. A query of an
+ * older client is refused if an added variant remains, since that client would show the bytes. */
 void organism_run_shorten_answer(struct organism_run *r, const struct coa_handler *h);
 /** True if a valid value uses nothing of a later revision. Otherwise the run fails. */
 bool organism_run_may_use(struct organism_run *r, const struct mk_type *t, const void *value);

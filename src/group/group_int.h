@@ -632,6 +632,8 @@ int mk_snap_recover(struct mk_group *g, const struct mk_snapshot_meta *meta,
 /* warning.c */
 /** Two processes use that member's key, or it says so of ours. May drop its conversation. */
 void mk_warning_copied_key(struct mk_member *m, const char *detail);
+/** That node is refused a surface, whose commits its release would lose. */
+void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface);
 /** What that member (may be NULL) said or sent is not believed. The text follows its name. */
 void mk_warning_doubt(struct mk_group *g, const struct mk_member *m, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

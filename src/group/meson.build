@@ -7,7 +7,7 @@ mosaik_src += files('leader/censorship.c', 'leader/neglect.c', 'leader/reports.c
 mosaik_src += files('member/group.c', 'member/level.c', 'member/life.c', 'member/revise.c', 'member/status.c',
   'member/stored.c', 'member/time.c', 'member/trace.c', 'member/trusted.c', 'member/turn.c',
   'member/warning.c', 'member/written.c', 'member/full_disk.c', 'member/undecided.c')
-mosaik_src += files('readers/replica.c', 'readers/serve.c', 'readers/serve_reader.c')
+mosaik_src += files('readers/replica.c', 'readers/serve.c', 'readers/serve_older.c', 'readers/serve_reader.c')
 mosaik_src += files('recovery/mend.c', 'recovery/recover.c', 'recovery/rejoin.c', 'recovery/rollback.c')
 mosaik_src += files('recovery/diverged.c', 'recovery/restored.c', 'roster/ended.c')
 mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_agree.c',

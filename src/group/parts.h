@@ -618,6 +618,8 @@ struct mk_warning_part {
     uint64_t key_until_ns;
     char doubt[MK_REASON_MAX]; /* what a member said or sent that is not believed */
     uint64_t doubt_until_ns;
+    char older[MK_REASON_MAX]; /* which node of an older release was last refused a surface */
+    uint64_t older_until_ns;
     unsigned told; /* the kind that was last given out as news */
     uint64_t told_ns;
 };

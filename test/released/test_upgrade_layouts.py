@@ -4,49 +4,93 @@
 """
 import json
 import os
-import signal
 import sys
 from pathlib import Path
 
 from builds import built, date_of, library
 from frame import main
+from live_bed import nodes
 from program import ROOT
 from tap import until
 
 sys.path.append(os.path.join(ROOT, 'lib/organism/test'))
-from growth_bed import STOCK, THIS, Bed, Build, Client, payment, run
+from growth_bed import STOCK, THIS, WAIT, Bed, Build, Client, payment, run
 
 RELEASE = Path('12b695db')
 IN_PYTHON = '''
 import json, sys, coalition
-with coalition.Agent() as agent:
-    bond = agent.bind_file(sys.argv[1], 'bank')
-    print(json.dumps(bond.call('show', name='ann', timeout=60)))
+from coalition.proofs import check_proof, prove
+from coalition.watches import Watch
+
+def attempt(action):
     try:
-        print(coalition.lookup(bond, 'accounts', 'ann', timeout=60))
-    except ValueError as e:
-        print(e)
+        return action()
+    except (ValueError, coalition.MosaikError) as e:
+        return f'error: {e}'
+
+with coalition.Agent() as agent:
+    bond = agent.bind_file(sys.argv[1], 'bank').wait(60)
+    copy, feed = bond.open('accounts', 60), bond.open('payments', 60)
+    readers = [lambda name: coalition.lookup(bond, 'accounts', name, timeout=60),
+               lambda name: copy[name],
+               lambda name: Watch(bond, 'accounts', name, timeout=60).next().value,
+               lambda name: check_proof(prove(bond, 'accounts', name, timeout=60), sys.argv[1]).value]
+    print(json.dumps({
+        'show': {name: attempt(lambda: bond.call('show', name=name, timeout=60)) for name in ('ann', 'bob')},
+        'deposit': type(bond.call('deposit', name='bob', amount=0, timeout=60)).__name__,
+        'read': {name: [attempt(lambda: read(name)) for read in readers] for name in ('ann', 'bob', 'dee')},
+        'feed': [attempt(lambda: feed.next(60).value) for _ in range(3)]}))
 '''
 
 
 def as_a_client(release, handshake):
     """Calls work. A value with something new is never shown as if it were complete."""
     client = Client(release.program, handshake)
-    assert client.call('deposit', name='dee', amount=0)['balance'] == client.account('dee')['balance'] == 0
-    assert client.call('count') == 4
+    plain = client.call('deposit', name='dee', amount=0)
+    assert plain == client.account('dee') and client.call('count') == 4
     first = client.call('show', name='ann')
     assert first == {'status': 'Open', 'recent': [payment(5), payment(2)], 'balance': 7}
-    assert list(client.call('show', name='bob')) == ['hex']
+    assert 'the variant Frozen' in client.refusal('show', name='bob')
+    assert list(client.call('deposit', name='bob', amount=0)) == ['hex']
     for name in 'ann', 'bob':
         got = client.get('accounts', name)
         assert 'shown as hex' in got.stderr and 'balance' not in got.stdout, got
     env = os.environ | {'PYTHONPATH': str(release.package), 'MOSAIK_LIBRARY': str(release.library)}
-    answer, error = run(sys.executable, '-c', IN_PYTHON, handshake, env=env).stdout.splitlines()
-    assert (json.loads(answer), error) == (first, 'bytes after the end')
+    got = json.loads(run(sys.executable, '-c', IN_PYTHON, handshake, env=env).stdout)
+    assert got['show']['ann'] == first and 'upgrade this client' in got['show']['bob'] and got['deposit'] == 'bytes'
+    assert got['read']['dee'] == [plain] * 4
+    assert all(str(value).startswith('error: ') for name in ('ann', 'bob') for value in got['read'][name])
+    assert got['feed'] == [payment(5), 'error: bytes after the end', payment(3)]
+
+
+def statuses(up, role):
+    return [(node, c) for node in nodes(up) for c in node['components'] if c['component'] == role]
+
+
+def wait_until_held(bed):
+    """The observer's members of the release say why they wait, and the source names one of them."""
+    def old_members():
+        return {node['peer'][:16]: c['driver']['members'][0].get('trouble', '')
+                for node, c in statuses(bed.up, 'audit') if node['newest_protocol'] == 5}
+
+    def names_one(text):
+        return any(f'node {peer} runs an older release' in text for peer in old)
+    until(lambda: all('upgrade this node' in trouble for trouble in old_members().values()), 'the old members to say why they wait')
+    old = old_members()
+    until(lambda: all(names_one(c.get('warning', '')) for _, c in statuses(bed.up, 'bank')), 'the source to name one')
+    assert all('runs an older release' in log for name, log in bed.up.logs() if name.startswith('bank'))
+    doctor = run(STOCK, 'doctor', bed.up.dir, *WAIT, status=None).stdout
+    assert names_one(doctor), doctor
+
+
+def lead_with_the_upgraded_member(bed):
+    peer, = (node['peer'] for node, _ in statuses(bed.up, 'audit') if node['newest_protocol'] > 5)
+    run(STOCK, 'committee', bed.up.file, '--component', 'audit', '--transfer', peer, '--key', bed.up.key, *WAIT)
+    until(lambda: all(c['leader'] == peer for _, c in statuses(bed.up, 'audit')), 'the upgraded member to lead')
 
 
 def upgrade(folder):
-    """mixed committees agree, an observer waits for its last upgrade, and the release's calls keep working"""
+    """mixed committees agree, an observer waits for its last upgrade and loses nothing, and the release's calls keep working"""
     date_of(RELEASE)
     release = Build(built(RELEASE), library(RELEASE).parents[3] / 'python', library(RELEASE))
     bed = Bed(folder)
@@ -56,25 +100,29 @@ def upgrade(folder):
         until(lambda: old.audited('ann') == 5, 'the first deposit to be observed')
         bed.install('bank', THIS)
         new = Client(STOCK, bed.handshake('new'))
-        bed.restart(bed.members('bank')[:2] + bed.members('audit')[:2])
+        bed.restart(bed.members('bank')[:2])
         assert 'do not fit' in new.refusal('deposit', name='ann', amount=1, memo='early')
         bed.agree('bank')
         bed.restart(bed.members('bank')[2:])
         bed.wait_for_revision()
+        new.call('set_status', name='cy', status='Open')
+        until(lambda: old.audited('cy') == 0, 'a commit without additions to be observed')
 
         new.call('deposit', name='ann', amount=2, memo='rent')
         new.call('deposit', name='cy', amount=3)
-        until(lambda: old.audited('cy') == 3, 'the member of the release to report both')
+        wait_until_held(bed)
+        first, second, last = bed.members('audit')
+        bed.restart([first])
+        lead_with_the_upgraded_member(bed)
+        bed.install('bank_first', release)
+        bed.restart([second])
+        wait_until_held(bed)
+        until(lambda: 'which wait until every member' in dict(up.logs())[first], 'the upgraded leader to wait')
         bed.agree('audit')
-        assert old.audited('ann') == 5
-
-        last = bed.members('audit')[2]
-        up.signal(last, signal.SIGSTOP)
-        new.call('deposit', name='cy', amount=1, memo='tip')
-        until(lambda: any('have gained fields or variants' in log for _, log in up.logs()), 'the upgraded members to wait')
-        up.kill([last])
-        up.stopped.discard(last)
-        until(lambda: old.audited('cy') == 4, 'the deposit to be observed after the last upgrade')
+        assert (old.audited('ann'), old.audited('cy')) == (5, 0)
+        bed.install('bank', THIS)
+        bed.restart([second, last])
+        until(lambda: (old.audited('ann'), old.audited('cy')) == (7, 3), 'both deposits to be observed after the last upgrade')
 
         new.call('set_status', name='bob', status='Frozen')
         for handshake in old.handshake, new.handshake:

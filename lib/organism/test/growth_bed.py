@@ -28,7 +28,7 @@ THIS = Build(STOCK, Path(program.ROOT, 'python'), Path(os.environ['MOSAIK_LIBRAR
 
 def run(*words, status=0, env=None):
     ran = subprocess.run(list(map(str, words)), capture_output=True, text=True, timeout=4 * PATIENCE, env=env)
-    assert ran.returncode == status, (words, ran.returncode, ran.stdout, ran.stderr)
+    assert status in (None, ran.returncode), (words, ran.returncode, ran.stdout, ran.stderr)
     return ran
 
 

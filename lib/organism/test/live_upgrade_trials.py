@@ -36,6 +36,7 @@ def check_report(folder, target):
     assert [counts(s) for s in first['surfaces']] == [(0, 1, 1), (1, 0, 0), (2, 0, 0)], first
     assert sorted(names['examples'], key=lambda e: e['key']) == [
         {'change': 'changed', 'key': 1, 'before': 'ann', 'after': 'Ann'}, {'change': 'removed', 'key': 3, 'before': ''}]
+    assert first['grown'] == second['grown'] == []
     assert notes['examples'] == [{'change': 'added', 'after': 1}] and len(initials['examples']) == 1
     assert [counts(s) for s in second['surfaces']] == [(0, 0, 0), (1, 0, 0), (0, 0, 0)], second
     assert counts(first['timers']) == (1, 0, 0) and 0 < first['bytes'] < first['limit_bytes'] == 256 << 20

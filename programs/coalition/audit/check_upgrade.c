@@ -195,6 +195,24 @@ static json_t *upgrade_results(const struct upgrade_check *c, const struct mk_fa
     return all;
 }
 
+static void upgrade_warn_of_growth(const json_t *u)
+{
+    const json_t *grown = json_object_get(u, "grown");
+    struct mk_buf names = {0};
+
+    for (size_t i = 0; i < json_array_size(grown); i++)
+        mk_buf_printf(&names, "%s%s", i > 0 ? ", " : "",
+                      json_string_value(json_array_get(grown, i)));
+    if (names.n > 0)
+        complain(STATUS_DONE,
+                 "warning: %s: revision %lld adds fields or variants to %s. Clients of release 0.4 "
+                 "cannot read values that use them, and a composite with a member of 0.4 waits at "
+                 "the first such commit; upgrade those first (docs/reference/revisions.md, \"Old "
+                 "clients\")",
+                 text_at(u, "component"), number_of(u, "revision"), mk_buf_text(&names));
+    mk_buf_done(&names);
+}
+
 static int upgrade_report(json_t *taken, bool json)
 {
     int status = STATUS_DONE;
@@ -207,6 +225,7 @@ static int upgrade_report(json_t *taken, bool json)
         if (!json)
             upgrade_print(u);
         (void)fflush(stdout);
+        upgrade_warn_of_growth(u);
         if (!ok)
             status =
                 complain(STATUS_CHECK,

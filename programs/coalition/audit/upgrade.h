@@ -40,7 +40,7 @@ struct upgrade_trial {
  * complaint; a failed upgrade is a result, and no error. */
 int upgrade_trial_run(const struct upgrade_trial *t, FILE *results);
 
-/** Adds `surfaces` and `timers` to a result, from a run that is not committed yet. */
+/** Adds `surfaces`, `timers` and `grown` to a result, from a run that is not committed yet. */
 void upgrade_changes_put(json_t *result, struct organism_run *r, uint64_t examples);
 
 /** Warns once for each deployment if its program knows a revision that is not in force. */

@@ -1,5 +1,6 @@
 /* upgrade_changes.c - compares the changes of a run with the state before it (upgrade.h). Only a
  * key's last change counts, and none that leaves it as it was. */
+#include "organism/growth.h"
 #include "upgrade.h"
 
 enum changes_effect { EFFECT_ADDED, EFFECT_CHANGED, EFFECT_REMOVED, EFFECTS };
@@ -112,6 +113,35 @@ static json_t *changes_json(json_t *o, const struct changes_tally *tally)
     return o;
 }
 
+static bool changes_grows(const struct mk_type *t, uint16_t revision)
+{
+    const struct mk_field *newest = mk_type_newest_at(t, revision);
+
+    return newest != NULL && newest->since == revision;
+}
+
+static void changes_list_answers(json_t *names, const struct coa_handler *v, unsigned n,
+                                 uint16_t revision)
+{
+    for (unsigned i = 0; i < n; i++)
+        if (v[i].since < revision && changes_grows(v[i].answer, revision))
+            json_array_append_new(names, json_string(v[i].name));
+}
+
+/* The earlier surfaces and calls whose values or answers gain fields or variants. */
+static json_t *changes_grown(const struct coa_organism *o, uint16_t revision)
+{
+    json_t *names = json_array();
+
+    for (const struct mk_surface_spec *s = o->specs; s < o->specs + o->n_specs; s++)
+        if (s->since < revision &&
+            (changes_grows(s->key, revision) || changes_grows(s->value, revision)))
+            json_array_append_new(names, json_string(s->name));
+    changes_list_answers(names, o->commands, o->n_commands, revision);
+    changes_list_answers(names, o->queries, o->n_queries, revision);
+    return names;
+}
+
 void upgrade_changes_put(json_t *result, struct organism_run *r, uint64_t examples)
 {
     const struct mk_machine_ops *ops = r->machine->base.ops;
@@ -134,5 +164,7 @@ void upgrade_changes_put(json_t *result, struct organism_run *r, uint64_t exampl
         json_array_append_new(surfaces, changes_json(named, &tallies[i]));
     }
     json_object_set_new(result, "surfaces", surfaces);
+    json_object_set_new(result, "grown",
+                        changes_grown(r->machine->organism->author, r->context.revision));
     json_object_set_new(result, "timers", changes_json(json_object(), &timers));
 }

@@ -66,10 +66,13 @@ void doctor_check_tickets(struct doctor *d); /* member.c */
 void doctor_check_up_logs(struct doctor *d); /* up_logs.c */
 /** Part of the network check. `component` is one of a node's status. */
 void doctor_check_gaps(struct doctor *d, const json_t *component); /* gaps.c */
+struct health_member;
+/** Names a node of an older release to which these members refuse commits. */
+void doctor_check_older_readers(struct doctor *d, const char *name, const struct health_member *v,
+                                size_t n); /* gaps.c */
 
 /* --- skips.c: parts of the network check. v: the members that were asked ---------------------- */
 
-struct health_member;
 void doctor_check_skipped(struct doctor *d, const char *name, const json_t *component,
                           const struct health_member *v, size_t n);
 /** blocked: writes do not succeed. true: a member has not finished a run. */

@@ -1,6 +1,8 @@
-/* gaps.c - the commits that an observer will never get (lib/span/README.md). */
+/* gaps.c - the commits that an observer will never get, or waits for (lib/span/README.md). */
 #include "doctor.h"
 #include "health.h"
+
+#include <internal/growth.h>
 
 #include <string.h>
 
@@ -68,5 +70,20 @@ void doctor_check_gaps(struct doctor *d, const json_t *component)
                           : "may have missed",
                     text_at(member, "role"), id, mk_buf_text(&gaps));
         mk_buf_done(&gaps);
+    }
+}
+
+void doctor_check_older_readers(struct doctor *d, const char *name, const struct health_member *v,
+                                size_t n)
+{
+    for (const struct health_member *m = v; m < v + n; m++) {
+        const char *warning = text_at(m->component, "warning");
+
+        if (strstr(warning, MK_PHRASE_OLDER_READER) == NULL)
+            continue;
+        doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING,
+                    "tell them soon: commits that leave the `retention` meanwhile become a gap",
+                    "%s: %s", name, warning);
+        return;
     }
 }

@@ -350,6 +350,7 @@ static void network_check_unlisted(struct doctor *d, const struct round *r, cons
         (void)doctor_check_undecided(d, text_at(c, "component"),
                                      flag_at(json_object_get(c, "undecided"), "blocks"), &own, 1);
         doctor_check_skipped(d, text_at(c, "component"), c, &own, 1);
+        doctor_check_older_readers(d, text_at(c, "component"), &own, 1);
         network_check_component(d, c);
     }
 }
@@ -396,6 +397,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
                     network_committee_advice(d, h), "%s: %s", name, v->why);
     if (h->best != NULL && !retired) {
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
+        doctor_check_older_readers(d, name, h->members, h->n);
         network_check_component(d, h->best->component);
     }
     json_decref(conflict);

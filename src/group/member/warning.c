@@ -1,6 +1,6 @@
 /* warning.c - what an operator must put right although the member goes on working: a key that two
- * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, and a member
- * that is not believed. */
+ * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, a member that
+ * is not believed, and an observer that must be upgraded. */
 #include "group/member/clocks.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
@@ -10,11 +10,14 @@
 #include "group/byzantine/seals.h"
 #include "state/retirement.h"
 
+#include <internal/growth.h>
+
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#define COPY_SHOWN_NS (30 * MK_S) /* a copy that still runs dials again well within this */
+#define COPY_SHOWN_NS (30 * MK_S)  /* a copy that still runs dials again well within this */
+#define OLDER_SHOWN_NS (30 * MK_S) /* a composite that still waits asks again well within this */
 #define REPEAT_NS (600 * MK_S)
 #define MS_PER_S 1000u
 #define FAILED_TERMS_TOLD 3u
@@ -28,7 +31,8 @@ enum warning_kind {
     WARNING_DOUBT,
     WARNING_STEP,
     WARNING_AHEAD,
-    WARNING_TERMS
+    WARNING_TERMS,
+    WARNING_OLDER
 };
 
 void mk_warning_copied_key(struct mk_member *m, const char *detail)
@@ -54,6 +58,16 @@ void mk_warning_doubt(struct mk_group *g, const struct mk_member *m, const char 
     vsnprintf(out + n, MK_REASON_MAX - (size_t)n, fmt, ap);
     va_end(ap);
     g->warning.doubt_until_ns = mk_now(g->env) + REPEAT_NS;
+    mk_group_changed(g);
+}
+
+void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface)
+{
+    snprintf(g->warning.older, sizeof g->warning.older,
+             "node %.16s " MK_PHRASE_OLDER_READER " %.64s, which has gained fields or variants; "
+             "its owners must upgrade every member of its committee",
+             MK_HEX(peer), surface);
+    g->warning.older_until_ns = mk_now(g->env) + OLDER_SHOWN_NS;
     mk_group_changed(g);
 }
 
@@ -142,7 +156,12 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         return WARNING_TERMS;
     if (warning_step(g, wall, out))
         return WARNING_STEP;
-    return warning_ahead(g, wall, out) ? WARNING_AHEAD : WARNING_NONE;
+    if (warning_ahead(g, wall, out))
+        return WARNING_AHEAD;
+    if (mk_now(g->env) >= g->warning.older_until_ns)
+        return WARNING_NONE;
+    snprintf(out, MK_REASON_MAX, "%s", g->warning.older); /* last, since any reader can cause it */
+    return WARNING_OLDER;
 }
 
 /* Of the members that are linked, the one whose logged reading is lowest. */
@@ -214,6 +233,7 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
            : kind == WARNING_FULL     ? "disk"
            : kind == WARNING_DISK     ? "disk"
            : kind == WARNING_DOUBT    ? "member"
+           : kind == WARNING_OLDER    ? "layout"
            : kind == WARNING_TERMS    ? "elections"
                                       : "clock";
 }

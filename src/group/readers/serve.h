@@ -43,6 +43,9 @@ struct mk_serve_host {
     const struct mk_certificate *(*certificate)(struct mk_serve_host *h, unsigned surface);
     /** Are keys of a retired map still looked up? NULL: no. */
     bool (*lingers)(struct mk_serve_host *h);
+    /** That node was refused a surface's commits, because its release would lose what they have
+     * gained (serve_older.c). Both arguments are lent for the call. May be NULL. */
+    void (*refused_older)(struct mk_serve_host *h, const struct mk_peer *peer, const char *surface);
 };
 
 int mk_serve_open(struct mk_env *e, struct mk_serve **ret,

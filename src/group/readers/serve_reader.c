@@ -64,6 +64,8 @@ void mk_serve_reader_free(struct mk_serve_reader *r)
 
     mk_list_del(&r->node);
     s->n_readers--;
+    if (r->older.question != NULL)
+        mk_conv_close(r->older.question, MK_CLOSE_NONE, NULL);
     for (unsigned i = 0; i < r->n_asked; i++)
         mk_free(r->asked[i].key);
     mk_free(r->asked);
@@ -84,6 +86,7 @@ void mk_serve_reader_restart(struct mk_serve_reader *r)
     }
     r->state = MK_READER_START;
     r->any_sent = false;
+    r->older.readable = 0;
 }
 
 /* --- certificates ---------------------------------------------------------------------- */
@@ -207,7 +210,7 @@ static size_t reader_step_start(struct mk_serve_reader *r, const struct mk_surfa
     struct mk_served *v = reader_served_of(r);
     size_t sent;
 
-    if (!v->certified)
+    if (!v->certified || mk_serve_older_holds_gap(r, s))
         return 0;
     if (!reader_plan_welcome(r, s, &m.u.welcome))
         return reader_show_position(r);
@@ -318,6 +321,8 @@ static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surf
         mk_serve_reader_restart(r);
         return reader_step_start(r, s);
     }
+    if (mk_serve_older_holds_commits(r, s, head->index))
+        return 0;
     if (r->next <= head->index)
         return reader_send_commits(r, s, head->index);
     return reader_send_certificate(r);
@@ -478,5 +483,7 @@ size_t mk_serve_reader_turn(struct mk_serve_reader *r, size_t budget)
             break;
         total += sent;
     }
+    if (r->older.refused)
+        mk_serve_older_refuse(r, reader_surface_of(r));
     return total;
 }

@@ -225,12 +225,18 @@ static void query_index(struct mk_group *g, const struct query *q, struct mk_buf
 static void query_evaluate_paced(struct mk_group *g, const struct query *q, struct mk_buf *outcome)
 {
     const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
+    const bool older_client =
+        q->x != NULL && !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES);
 
     if (hooks->set_risky != NULL)
         hooks->set_risky(mk_pacing_machine(g), mk_pacing_is_risky(g, &q->paced));
+    if (hooks->set_older_client != NULL)
+        hooks->set_older_client(mk_pacing_machine(g), older_client);
     hooks->set_sender(mk_pacing_machine(g), q->has_sender ? &q->paced.sender : NULL);
     query_evaluate(g, MK_BYTES(q->p, q->n), outcome);
     hooks->set_sender(mk_pacing_machine(g), NULL);
+    if (hooks->set_older_client != NULL)
+        hooks->set_older_client(mk_pacing_machine(g), false);
 }
 
 static bool query_is_kept(const struct mk_group *g, uint64_t id, const struct mk_paced *q)
