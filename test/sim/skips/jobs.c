@@ -152,7 +152,7 @@ static bool jobs_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t l
 
 static bool jobs_finish(struct mk_apply *a, uint64_t ms)
 {
-    mk_run_leave(a, ms > all.limit_ms / 100);
+    mk_run_leave(a, ms > all.limit_ms / 10);
     return true;
 }
 

@@ -345,12 +345,12 @@ static void a_member_whose_snapshot_holds_a_skipped_run_fetches_another(void **s
 static void a_fast_member_waits_for_much_slower_ones(void **state)
 {
     (void)state;
-    for (unsigned percent = 2; percent < 12; percent += 3) {
+    for (unsigned percent = 15; percent < 35; percent += 5) {
         const unsigned all = found((struct cluster_options){percent, 3}, DEFAULT_LIMIT_MS);
         const unsigned first = leader();
         struct sent *x;
 
-        jobs_host((first + 1) % 3)->slowness = jobs_host((first + 2) % 3)->slowness = 150;
+        jobs_host((first + 1) % 3)->slowness = jobs_host((first + 2) % 3)->slowness = 20;
         x = send_job(first, (struct job){JOB_GOOD, percent});
         if (world_run_until(c->w, has_ended, x, DEFAULT_LIMIT_MS / 2))
             fail_msg("answered before the others had finished, at %u%% of the limit", percent);
