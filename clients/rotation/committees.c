@@ -80,6 +80,14 @@ static bool committees_is_recent(const struct mk_status_answer *a)
     return recent;
 }
 
+static void committees_forget_absence(struct rotation *r, const struct mk_peer *peer)
+{
+    for (size_t i = r->n_absent; i-- > 0;) {
+        if (mk_peer_eq(&r->absent[i], peer))
+            r->absent[i] = r->absent[--r->n_absent];
+    }
+}
+
 /** Asks once. Returns whether any member is missing that was not known to be absent. */
 static bool committees_ask(struct rotation *r, struct rotation_view *v, struct mk_survey *survey,
                            uint32_t ms)
@@ -90,9 +98,11 @@ static bool committees_ask(struct rotation *r, struct rotation_view *v, struct m
     mk_survey_health(survey, &v->health, 0, v->of, /* any_deployment= */ false);
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_peer *peer = &v->health.members[i].peer;
+        const bool answered = mk_survey_member(survey, 0, i)->status == 0;
 
-        if (mk_survey_member(survey, 0, i)->status == 0 ||
-            mk_peer_among(peer, r->absent, r->n_absent))
+        if (answered)
+            committees_forget_absence(r, peer);
+        if (answered || mk_peer_among(peer, r->absent, r->n_absent))
             continue;
         news = true;
         if (ms == COMMITTEES_ASK_MS && r->n_absent < MK_COUNT(r->absent))
@@ -114,6 +124,7 @@ static void committees_look(struct rotation *r, struct rotation_view *v, struct 
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_status_answer *a = mk_survey_member(survey, 0, i);
 
+        v->n_answered += a->status == 0;
         if (a->status != 0)
             v->silent = a->address;
         else
@@ -154,6 +165,15 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
     }
     mk_survey_free(survey);
     return rv;
+}
+
+int rotation_need_answers(struct rotation *r, const struct rotation_view *v)
+{
+    if (2 * v->n_answered > v->health.n)
+        return 0;
+    return mk_fault(r->fault, MK_ETIMEDOUT,
+                    "only %u of the %u members of %s answer; check `coalition status`",
+                    v->n_answered, v->health.n, v->of->label.p);
 }
 
 static int committees_sync(struct rotation *r, const struct rotation_view *v, void *unused)
@@ -243,7 +263,7 @@ static int committees_read_time(struct rotation *r, const struct rotation_view *
     const bool agree = ours + MK_CLOCK_BEHIND_MS >= theirs && ours <= theirs + MK_CLOCK_AHEAD_MS;
 
     *(uint64_t *)ret_ms = theirs == 0 || agree ? ours : theirs;
-    return 0;
+    return rotation_need_answers(r, v);
 }
 
 uint64_t rotation_time_ms(struct rotation *r, const struct mk_reference *of)

@@ -140,8 +140,9 @@ struct rotation_view {
     uint64_t readers, clients;  /* connected, at all members together */
     uint64_t clocks_ms[MK_ROSTER_MAX]; /* the wall clocks of those that answered, ascending */
     unsigned n_clocks;
-    unsigned n_marked; /* members that have the marker */
-    unsigned n_recent; /* nodes that answered, and whose program can found with a quorum */
+    unsigned n_answered; /* nodes, whether or not they run it */
+    unsigned n_marked;   /* members that have the marker */
+    unsigned n_recent;   /* nodes that answered, and whose program can found with a quorum */
     uint32_t left_ms;
 };
 /** This host's wall clock, unless most of that committee's members have another time. */
@@ -150,6 +151,9 @@ uint64_t rotation_time_ms(struct rotation *r, const struct mk_reference *of);
 typedef int rotation_judge(struct rotation *r, const struct rotation_view *v, void *arg);
 int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_judge *judge,
                    void *arg);
+/** For a judge that concludes something from what the members do not report: MK_ETIMEDOUT unless
+ * most of their nodes have answered. */
+int rotation_need_answers(struct rotation *r, const struct rotation_view *v);
 void rotation_sleep(struct mk_env *loop, uint32_t ms);
 void rotation_pause(struct rotation *r, uint32_t ms);
 /** Tells the network the peers and issuers of all files. */

@@ -17,9 +17,8 @@ struct mk_retirement_marker rotation_marker(const struct rotation_move *m, uint6
 
 static int markers_read(struct rotation *r, const struct rotation_view *v, void *marked)
 {
-    (void)r;
     *(bool *)marked = v->marked;
-    return 0;
+    return v->marked ? 0 : rotation_need_answers(r, v);
 }
 
 int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of)
@@ -62,8 +61,8 @@ static int markers_commit(struct rotation *r, const struct rotation_move *m)
     bool changed, marked = false;
     int rv = rotation_commit_marker(r->o, &changed, old, &marker, &by, r->fault);
 
-    if (rv == MK_EREFUSED)
-        rotation_is_marked(r, &marked, old);
+    if (rv == MK_EREFUSED && rotation_is_marked(r, &marked, old) != 0)
+        rv = MK_ETIMEDOUT;
     if (rv == MK_EREFUSED && !marked && old->trust.rule != MK_TRUST_ALL)
         rv = markers_ask_owners(r, m, at_ms);
     return marked ? 0 : rotation_blame(r, rv, old->label.p);

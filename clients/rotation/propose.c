@@ -102,34 +102,38 @@ static int propose_state_terms(struct rotation *r, struct rotation_terms *t)
 
 static int propose_read_epoch(struct rotation *r, const struct rotation_view *v, void *ret)
 {
-    (void)r;
     *(uint64_t *)ret = v->health.epoch;
-    return 0;
+    return rotation_need_answers(r, v);
 }
 
 /* By these epochs, the members tell which hosts have been removed since the proposal. */
-static struct mk_proposal_committees propose_committees(struct rotation *r)
+static int propose_read_committees(struct rotation *r, struct mk_proposal_committees *ret)
 {
     struct mk_proposal_committee *v =
         mk_arena_take(&r->arena, (rotation_ending(r).n + 1) * sizeof *v);
     size_t n = 0;
+    int rv = 0;
 
-    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (!m->ends)
             continue;
         v[n].deployment = m->change.before->component.reference.deployment;
-        rotation_await(r, &m->change.before->component.reference, propose_read_epoch,
-                       &v[n++].epoch);
+        rv = rotation_await(r, &m->change.before->component.reference, propose_read_epoch,
+                            &v[n++].epoch);
     }
-    return (struct mk_proposal_committees){v, n};
+    if (rv == 0)
+        *ret = (struct mk_proposal_committees){v, n};
+    return rv;
 }
 
 static int propose_create(struct rotation *r)
 {
     struct rotation_proposal *p = mk_arena_take(&r->arena, sizeof *p);
-    struct mk_proposal_header h = {MK_STR(ROTATION_KIND), .committees = propose_committees(r)};
-    int rv = propose_state_terms(r, &p->terms);
+    struct mk_proposal_header h = {MK_STR(ROTATION_KIND)};
+    int rv = propose_read_committees(r, &h.committees);
 
+    if (rv == 0)
+        rv = propose_state_terms(r, &p->terms);
     if (rv != 0)
         return rv;
     p->content = mk_encode_in(&r->arena, &rotation_terms_type, &p->terms);
@@ -232,6 +236,18 @@ static int propose_hand(struct rotation *r, struct propose_round *x)
                             x->hosts[i].fault.text);
     }
     return x->n_reached > 0 ? 0 : mk_fault(r->fault, MK_ETIMEDOUT, "no member answers");
+}
+
+/** Repeats that until a member takes it, or the time is up. A round fails at once if the links are
+ * lost, as they are whenever another process connects with the same key. */
+static int propose_hand_until_taken(struct rotation *r, struct propose_round *x)
+{
+    const uint64_t deadline = mk_now(r->o->loop) + r->o->timeout_ms * MK_MS;
+    int rv;
+
+    while ((rv = propose_hand(r, x)) == MK_ETIMEDOUT && mk_now(r->o->loop) < deadline)
+        rotation_pause(r, PROPOSE_PAUSE_MIN_MS);
+    return rv;
 }
 
 /** The owner's newest signed decision that any member has, or NULL. */
@@ -357,7 +373,7 @@ int rotation_propose(struct rotation *r)
     if (rv == 0)
         rv = propose_check_open(r, &x);
     if (rv == 0)
-        rv = propose_hand(r, &x);
+        rv = propose_hand_until_taken(r, &x);
     if (rv == 0)
         rv = propose_check_open(r, &x);
     if (rv == 0 && propose_count_lacking(r, &x) > 0) {
@@ -519,7 +535,6 @@ static int propose_read_stage(struct rotation *r, struct rotation_update *ret)
 static int propose_send(struct rotation *r, struct mk_bytes update, bool cancels)
 {
     struct rotation_proposal *p = r->proposal;
-    const uint64_t deadline = mk_now(r->o->loop) + r->o->timeout_ms * MK_MS;
     struct mk_proposal_update u = {
         mk_max(mk_wall_ms(r->o->loop), p->record.update.some ? p->record.update.v.number + 1 : 0),
         cancels};
@@ -533,10 +548,8 @@ static int propose_send(struct rotation *r, struct mk_bytes update, bool cancels
     p->update = update;
     mk_proposal_sign_update(&p->record, u, &r->o->keys.v[0]);
     rv = rotation_write_json(r, ROTATION_PROPOSAL, &mk_proposal_record_type, &p->record);
-    while (rv == 0 && (rv = propose_hand(r, &x)) == MK_ETIMEDOUT && mk_now(r->o->loop) < deadline) {
-        rotation_pause(r, PROPOSE_PAUSE_MIN_MS);
-        rv = 0;
-    }
+    if (rv == 0)
+        rv = propose_hand_until_taken(r, &x);
     propose_round_done(&x);
     return rv;
 }

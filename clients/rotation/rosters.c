@@ -161,13 +161,12 @@ static const struct mk_peer *rosters_former(const struct rotation_view *old,
 
 static int rosters_is_present(struct rotation *r, const struct rotation_view *v, void *peer)
 {
-    (void)r;
     for (unsigned i = 0; i < v->health.n; i++) {
         if (mk_peer_eq(&v->health.members[i].peer, peer) &&
             mk_survey_member(v->survey, 0, i)->status == 0)
             return 0;
     }
-    return MK_ENOTFOUND;
+    return rotation_need_answers(r, v) != 0 ? MK_ETIMEDOUT : MK_ENOTFOUND;
 }
 
 /* A former member that still answers may be meant to return, so it is only noted. */

@@ -109,7 +109,7 @@ static int steps_is_read_out(struct rotation *r, const struct rotation_view *v, 
 {
     (void)unused;
     if (v->readers == 0)
-        return 0;
+        return rotation_need_answers(r, v);
     return mk_fault(r->fault, MK_ETIMEDOUT,
                     "followers that have not reached the marker of %s: %" PRIu64
                     "; wait for them, or add --force, and they skip what they lack",
@@ -119,7 +119,7 @@ static int steps_is_read_out(struct rotation *r, const struct rotation_view *v, 
 static int steps_is_unspent(struct rotation *r, const struct rotation_view *v, void *unused)
 {
     (void)unused;
-    return v->marked ? steps_is_spent(r, v) : 0;
+    return v->marked ? steps_is_spent(r, v) : rotation_need_answers(r, v);
 }
 
 /* One that inherits a state has the old members, and cannot run before the old one is retired. */

@@ -26,6 +26,7 @@ organisms_tests += {'ed25519': files('test_ed25519.c')}
 
 # Blocking calls run the simulated world there.
 organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until',
+                       'rotation_outages': '-Wl,--wrap=mk_loop_run_until',
                        'signer': '-Wl,--wrap=mk_loop_run_until',
                        'chronicle_history': '-Wl,--wrap=mk_loop_run_until'}
 foreach name, sources : organisms_tests

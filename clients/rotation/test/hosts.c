@@ -11,6 +11,7 @@ struct host {
     struct hosts *all;
     struct mk_node *node;
     struct mk_network *network;
+    struct mk_proposals *proposals;
     struct mk_issuer_signer *signers[HOSTS_RELEASES_MAX + 1];
     unsigned n_signers;
 };
@@ -110,7 +111,7 @@ static void hosts_add(struct host *x, const char *path, const struct mk_id *only
         if (only == NULL || mk_id_eq(only, &v[i].reference.deployment))
             hosts_add_member(x, &f, &v[i], found);
     }
-    if (only == NULL || mk_id_eq(only, &ids.issuer_deployment))
+    if (f.config.ticket_issuer != NULL && (only == NULL || mk_id_eq(only, &ids.issuer_deployment)))
         hosts_add_signer(x, &f);
     coa_coalition_file_done(&f);
 }
@@ -158,6 +159,14 @@ static void hosts_take(struct host *x, const char *folder)
     mk_arena_done(&a);
 }
 
+static int hosts_admit(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
+                       bool by_stranger, struct mk_fault *reterr)
+{
+    (void)arg, (void)h, (void)by_stranger, (void)reterr;
+    mk_buf_put_str(summary, "a rotation");
+    return 0;
+}
+
 static void *hosts_start(struct mk_env *e, unsigned i, void *arg)
 {
     struct hosts *h = arg;
@@ -172,6 +181,8 @@ static void *hosts_start(struct mk_env *e, unsigned i, void *arg)
     hosts_add(x, h->first, NULL, h->n_releases == 0);
     for (unsigned k = 0; k < h->n_releases; k++)
         hosts_take(x, h->releases[k]);
+    if (h->take_proposals)
+        x->proposals = mk_proposals_open(x->node, &(struct mk_proposals_options){hosts_admit});
     return x;
 }
 
@@ -181,6 +192,7 @@ static void hosts_stop(void *state)
 
     while (x->n_signers > 0)
         mk_issuer_signer_close(x->signers[--x->n_signers]);
+    mk_proposals_close(x->proposals);
     mk_node_close(x->node);
 }
 

@@ -19,6 +19,7 @@ struct hosts {
     const char *first;                /* the coalition file that they begin with */
     const char *releases[HOSTS_RELEASES_MAX];
     unsigned n_releases;
+    bool take_proposals; /* they store them, and no owner decides */
     struct mk_arena arena;
     struct mk_fault fault;
 };
