@@ -5,6 +5,7 @@
 
 #include <mosaik/files.h>
 #include <mosaik/map.h>
+#include <string.h>
 
 #define PROVIDERS_FACTS_TABLE(F, S)                                       \
     F(S, mk_peer, peer)                                                   \
@@ -115,14 +116,65 @@ static const char *providers_find_terms(struct coa_tool *t, struct signer_terms 
     return NULL;
 }
 
-static int providers_publish_card(struct signer_session *s, const struct coa_node_file *node,
-                                  const char *node_path)
+/* The committee's time moves more often while somebody reads a surface, and that of a committee
+ * that signs nothing moves only then. */
+static int providers_await_time_after(struct signer_session *s, uint64_t ms)
+{
+    struct mk_map *map;
+    int status = 0, rv;
+
+    if (s->view.time_ms > ms)
+        return 0;
+    rv = mk_map_open(s->bond, &map, &signer_surfaces[SIGNER_PROVIDERS], NULL, NULL);
+    if (rv != 0)
+        return coa_tool_error(s->tool, rv, "providers: %s", mk_strerror(rv));
+    coa_tool_note(s->tool, "waiting a few seconds for the committee's time to advance");
+    while (status == 0 && s->view.time_ms <= ms) {
+        status = signer_session_again(s)
+                     ? signer_session_await(s, NULL, "the committee")
+                     : coa_tool_error(s->tool, MK_ETIMEDOUT,
+                                      "the card is not published: the committee's time has not "
+                                      "advanced; try again with a longer --timeout");
+    }
+    mk_map_close(map);
+    return status;
+}
+
+/* A card is dated by the committee's time, which moves in steps of seconds. It cannot replace one
+ * of the same step, and a new committee has no time yet. */
+static int providers_send_card(struct signer_session *s, const struct signer_terms *terms,
+                               const struct mk_peer *peer, const struct mk_key *operator_)
 {
     struct signer_command c = {.tag = signer_command_Card};
     struct coa_tool *t = s->tool;
+    struct mk_fault fault = {{0}};
+    int rv;
+
+    do {
+        const int status = providers_await_time_after(s, c.u.card.refreshed_ms);
+
+        if (status != 0)
+            return status;
+        c.u.card = signer_card_of(&s->key, terms, peer, s->view.time_ms);
+        c.u.card.operator= operator_->peer;
+        mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, operator_);
+        rv = mk_validate(&signer_command_type, &c, &fault);
+        if (rv == 0)
+            rv = mk_execute_wait(s->bond, NULL, mk_encode_in(&t->arena, &signer_command_type, &c),
+                                 MK_STEP_CERTIFIED, coa_tool_left_ms(t), &t->arena, &fault);
+    } while (rv == MK_EREFUSED && strstr(fault.text, SIGNER_RULE_CARD_NOT_NEWER) != NULL);
+    if (rv == 0)
+        coa_tool_say(t, &signer_card_type, &c.u.card);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int providers_publish_card(struct signer_session *s, const struct coa_node_file *node,
+                                  const char *node_path)
+{
+    struct coa_tool *t = s->tool;
     struct signer_terms terms;
     const char *stated_in = providers_find_terms(t, &terms, node, node_path);
-    const struct mk_key *key;
+    const struct mk_key *key, *operator_;
     int status;
 
     if (stated_in == NULL)
@@ -131,18 +183,10 @@ static int providers_publish_card(struct signer_session *s, const struct coa_nod
                               "capacity, level, address }",
                               node_path);
     status = t->ops->key(t, mk_files_beside(&t->arena, node_path, node->key), &key);
-    if (status != 0)
-        return status;
-    c.u.card = signer_card_of(&s->key, &terms, &key->peer, s->view.time_ms);
-    status = t->ops->key(t, mk_files_beside(&t->arena, stated_in, terms.operator_key), &key);
-    if (status == 0) {
-        c.u.card.operator= key->peer;
-        mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, key);
-        status = coa_tool_execute(t, s->bond, &signer_command_type, &c, NULL);
-    }
     if (status == 0)
-        coa_tool_say(t, &signer_card_type, &c.u.card);
-    return status;
+        status =
+            t->ops->key(t, mk_files_beside(&t->arena, stated_in, terms.operator_key), &operator_);
+    return status != 0 ? status : providers_send_card(s, &terms, &key->peer, operator_);
 }
 
 int signer_cmd_card(struct coa_tool *t)

@@ -134,7 +134,7 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
         (sender == NULL || !mk_peer_eq(sender, &card->peer)))
         return "successor: only the peer itself names one; connect with its key";
     if (stored != NULL && !takes_over && card->refreshed_ms <= stored->provider.card.refreshed_ms)
-        return "refreshed_ms: the stored card is as new";
+        return SIGNER_RULE_CARD_NOT_NEWER;
     if (stored == NULL && m->listings.n >= MARKET_LISTINGS_MAX)
         return "full: at most 1,024 providers are listed";
     if (stored == NULL && m->base.machine.revision > 0 && !market_has_share(m, &card->operator))

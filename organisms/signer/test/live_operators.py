@@ -143,7 +143,9 @@ def market(folder):
         with provider.running([up.signer], settings=dict(card=card), replica=True):
             until(lambda: [(p['claimed'], p['attested']) for p in listed('providers', up.dir)] == [(2, 0)], 'vouchers')
             assert [p['peer'] for p in listed('elect', up.dir, '--key', up.key)] == [provider.peer]
-        assert facts('signer', 'card', up.dir, '--node', provider.file, *WAIT)['peer'] == provider.peer
+        # The second usually finds the committee's time unchanged, and must wait for it.
+        first, second = (facts('signer', 'card', up.dir, '--node', provider.file, *WAIT) for _ in range(2))
+        assert first['peer'] == second['peer'] == provider.peer and first['refreshed_ms'] < second['refreshed_ms']
         assert sign(up.dir, b'x', '--floor', 'tdx-local')['level'] >= 1
         assert run('signer', 'request', up.dir, '--text', 'x', '--floor', 4, '--deadline', 1)[0] in (1, 3)
 
