@@ -9,7 +9,10 @@ import signal
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from unittest.mock import patch
 
+from clocks import HOUR, clock_variables, set_clock
 from frame import PATIENCE, PROGRAM, facts, main, refused, run, until, write
 from live_bed import nodes
 from service_bed import Running, coalition_of, organism
@@ -244,6 +247,20 @@ def allowances(folder):
         assert answer(up, 'act', 'scan') == 2 and not up.ended
 
 
+def threads(pid):
+    """The kernel's status of each thread of a process, by its id."""
+    return {int(path.parent.name): dict(re.findall(r'(\w+):\s*(.*)', path.read_text(encoding='utf-8')))
+            for path in Path(f'/proc/{pid}/task').glob('*/status')}
+
+
+def wait_for_watchdog(pid):
+    """Waits until it has checked the running rule. It sleeps between checks, while the other threads stay idle."""
+    def sleeps():
+        return {tid: int(t['voluntary_ctxt_switches']) for tid, t in threads(pid).items() if tid != pid}
+    before = sleeps()
+    until(lambda: any(n >= before.get(tid, n) + 5 for tid, n in sleeps().items()), 'the watchdog to check the rule')
+
+
 def owner_signals(folder):
     """time under SIGSTOP does not count against a rule, and a restart does not swallow SIGTERM"""
     def begin(how):
@@ -251,16 +268,20 @@ def owner_signals(folder):
         until(lambda: os.path.exists(os.path.join(folder, how)), 'the rule to begin')
         return result
 
-    limit_s = 3
-    configure(COALITION_RULES_TIME_MS=f'{limit_s}000', RUNAWAY_GATES=folder)
-    with ThreadPoolExecutor() as pool, start_alone(folder) as up:
+    clock = os.path.join(folder, 'clock')
+    configure(COALITION_RULES_TIME_MS=f'{HOUR}000', RUNAWAY_GATES=folder)
+    with patch.dict(os.environ, clock_variables(clock)):
+        up = start_alone(folder)
+    with ThreadPoolExecutor() as pool, up:
         member, = up.members
+        pid = up.members[member]['pid']
         result = begin('return')
+        wait_for_watchdog(pid)
         up.signal(member, signal.SIGSTOP)
-        stopped = time.monotonic()
-        until(lambda: time.monotonic() > stopped + limit_s + 0.5, 'the limit to pass')
+        until(lambda: all(t['State'].startswith('T') for t in threads(pid).values()), 'the node to be stopped')
+        set_clock(clock, awake=2 * HOUR, ahead=-2 * HOUR)  # the wall clock stays that of the client
         up.signal(member, signal.SIGCONT)
-        until(lambda: time.monotonic() > stopped + limit_s + 0.8, 'the watchdog to look at the rule')
+        wait_for_watchdog(pid)
         write(folder, 'return/open', '')
         assert result.result()[0] == 0
         result = begin('crash')

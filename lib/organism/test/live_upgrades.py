@@ -100,14 +100,15 @@ def endless_loop(folder):
 
 
 def new_committee(folder):
-    """a new committee whose upgrade fails either stops and says so, or serves by the revision before"""
+    """a new committee whose upgrade fails stops and says so, and works with the corrected program"""
     install(folder, '1 fail')
-    file = organism(folder, 'names', 'names')
+    # With more members, one could be linked so late that `start` runs before the revision is raised.
+    peer = facts('key', 'new', os.path.join(folder, 'member.key'))['peer']
+    file = organism(folder, 'names', 'names', keys=f'committee = ["{peer}@127.0.0.1:7701"]')
     up = Running(folder, file)
     try:
-        until(lambda: up.process.poll() is not None or any('revision 0 stays' in log for _, log in up.logs()), 'a result')
-        if up.process.poll() is not None:  # unless a member was linked so late that `start` ran first
-            assert up.process.returncode == 1 and 'it has a bug (revision 1); fix that rule' in up.said(), up.said()
+        until(lambda: up.process.poll() is not None, '`up` to stop')
+        assert up.process.returncode == 1 and 'it has a bug (revision 1); fix that rule' in up.said(), up.said()
     finally:
         up.stop()
     install(folder, '1')

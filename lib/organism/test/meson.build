@@ -39,7 +39,8 @@ foreach name, cases : {'c': runaway_cases, 'rare': ['rare_commands', 'observed']
                        'alone': ['allowances', 'owner_signals', 'ended_by_others', 'settings'],
                        'restarts': ['one_restart', 'starved']}
   test('live_runaway_' + name, python, args: [apart, files('live_runaway.py'), runaway_exe, cases],
-       env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+       depends: clock_shift, env: [organisms_path, 'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
+       suite: ['live', 'services', 'heavy'], timeout: 600)
 endforeach
 test('live_organism_offline', python, args: [apart, files('live_offline.py'), runaway_exe],
      env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
