@@ -1,6 +1,10 @@
 /* hunt.c - see hunt.h. */
 #include "hunt.h"
 
+#include "base/planted.h"
+#include "cluster.h"
+
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -86,4 +90,52 @@ bool hunt(const struct planted *bug, unsigned number, uint64_t hint, void (*play
     printf("not ok %u - %s: %s, and %llu seeds do not notice\n", number, bug->name, bug->what,
            (unsigned long long)seeds);
     return false;
+}
+
+/* --- swarms with a table of rules ------------------------------------------------------------- */
+
+static const struct hunt_swarm *hunted; /* for hunt_play() */
+
+static void hunt_play(uint64_t seed)
+{
+    hunted->run(seed);
+}
+
+const struct planted *hunt_find_rule(const struct hunt_swarm *s, const char *name)
+{
+    for (size_t i = 0; i < s->n_rules; i++)
+        if (strcmp(s->rules[i].bug.name, name) == 0)
+            return &s->rules[i].bug;
+    return NULL;
+}
+
+int hunt_rules(const struct hunt_swarm *s)
+{
+    const struct planted *only = *s->bug;
+    unsigned number = 0;
+    bool all = true;
+
+    if (!mk_plant(MK_PLANTED_NONE)) {
+        printf("1..0 # SKIP this build has no planted bugs\n");
+        return 0;
+    }
+    printf("1..%zu\n", only != NULL ? 1 : s->n_rules);
+    hunted = s;
+    for (const struct hunt_rule *r = s->rules; r < s->rules + s->n_rules; r++) {
+        *s->bug = &r->bug;
+        if (only == NULL || only == &r->bug)
+            all = hunt(&r->bug, ++number, r->hint, hunt_play) && all;
+    }
+    return all ? 0 : 1;
+}
+
+void hunt_play_seeds(const struct hunt_swarm *s, uint64_t from, uint64_t to)
+{
+    const uint64_t first = s->run(from);
+
+    s->reset_counts();
+    if (s->run(from) != first)
+        cluster_violation("two runs of seed %" PRIu64 " differ", from);
+    for (uint64_t seed = from + 1; seed <= to; seed++)
+        s->run(seed);
 }

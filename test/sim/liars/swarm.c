@@ -64,19 +64,19 @@ static bool report(void)
     return all;
 }
 
-static int many(bool full)
+static void reset_counts(void)
+{
+    tally = (struct tally){0};
+}
+
+static int many(const struct hunt_swarm *s, bool full)
 {
     uint64_t from = hunt_env("LIARS_FROM", 1);
-    uint64_t to = hunt_env("LIARS_SEEDS", full ? mode->full : mode->sample), first;
+    uint64_t to = hunt_env("LIARS_SEEDS", full ? mode->full : mode->sample);
     bool all;
 
     printf("1..1\n");
-    first = run(from);
-    tally = (struct tally){0};
-    if (run(from) != first)
-        cluster_violation("two runs of seed %" PRIu64 " differ", from);
-    for (uint64_t seed = from + 1; seed <= to; seed++)
-        run(seed);
+    hunt_play_seeds(s, from, to);
     all = report();
     printf("%s 1 - %s, seeds %" PRIu64 " to %" PRIu64 ": %" PRIu64 " writes and %" PRIu64
            " heads certified%s\n",
@@ -87,10 +87,7 @@ static int many(bool full)
 
 /* --- rules that are switched off -------------------------------------------------------------- */
 
-static const struct {
-    struct planted bug;
-    uint64_t hint; /* the seed that caught it last */
-} rules[] = {
+static const struct hunt_rule rules[] = {
     {{"unsealed-heads", "heads are signed without a sealed point", MK_PLANTED_UNSEALED_HEADS}, 15},
     {{"forgotten-seal", "a restart forgets the last seal", MK_PLANTED_FORGOTTEN_SEAL}, 3},
     {{"unsealed-snapshot", "a snapshot needs no seals", MK_PLANTED_UNSEALED_SNAPSHOT}, 5},
@@ -108,33 +105,7 @@ static const struct {
     {{"forgotten-round", "a restart forgets a confirmed removal", MK_PLANTED_FORGOTTEN_ROUND}, 14},
 };
 
-static const struct planted *rule_named(const char *name)
-{
-    for (size_t i = 0; i < MK_COUNT(rules); i++)
-        if (strcmp(rules[i].bug.name, name) == 0)
-            return &rules[i].bug;
-    return NULL;
-}
-
-static void play(uint64_t seed)
-{
-    run(seed);
-}
-
-static int hunts(void)
-{
-    const struct planted *only = bug;
-    unsigned number = 0;
-    bool all = true;
-
-    printf("1..%zu\n", only != NULL ? 1 : MK_COUNT(rules));
-    for (size_t i = 0; i < MK_COUNT(rules); i++) {
-        bug = &rules[i].bug;
-        if (only == NULL || only == bug)
-            all = hunt(bug, ++number, rules[i].hint, play) && all;
-    }
-    return all ? 0 : 1;
-}
+static const struct hunt_swarm swarm = {run, reset_counts, &bug, rules, MK_COUNT(rules)};
 
 /* --- the command ------------------------------------------------------------------------------ */
 
@@ -160,7 +131,7 @@ int main(int argc, char **argv)
         else if (strcmp(argv[i], "--ed25519") == 0)
             signatures_use_ed25519();
         else if (strcmp(argv[i], "--bug") == 0 && i + 1 < argc)
-            understood = (bug = rule_named(argv[++i])) != NULL;
+            understood = (bug = hunt_find_rule(&swarm, argv[++i])) != NULL;
         else
             understood = strcmp(argv[i], "--seed") == 0 && i + 1 < argc &&
                          mk_str_u64(&seed, mk_str_of(argv[++i]), UINT64_MAX) == 0;
@@ -170,11 +141,11 @@ int main(int argc, char **argv)
         return 2;
     }
     if (hunting)
-        return hunts();
+        return hunt_rules(&swarm);
     if (bug != NULL && !planted_begin(bug))
         return 2;
     if (seed == 0)
-        return many(full);
+        return many(&swarm, full);
     run(seed);
     report();
     return 0;

@@ -74,19 +74,18 @@ static bool report(void)
     return all;
 }
 
-static int many(void)
+static void reset_counts(void)
+{
+    life_counts = (struct life_counts){0};
+}
+
+static int many(const struct hunt_swarm *s)
 {
     const uint64_t from = hunt_env("SKIPS_FROM", 1), n = hunt_env("SKIPS_SEEDS", SAMPLE);
-    uint64_t first;
     bool all;
 
     printf("1..1\n");
-    first = run(from);
-    life_counts = (struct life_counts){0};
-    if (run(from) != first)
-        cluster_violation("two runs of seed %" PRIu64 " differ", from);
-    for (uint64_t seed = from + 1; seed < from + n; seed++)
-        run(seed);
+    hunt_play_seeds(s, from, from + n - 1);
     all = report() || n < ENOUGH;
     printf("%s 1 - seeds %" PRIu64 " to %" PRIu64 "%s\n", all ? "ok" : "not ok", from, from + n - 1,
            all ? "" : ", but a count above is 0");
@@ -95,10 +94,7 @@ static int many(void)
 
 /* --- rules that are switched off -------------------------------------------------------------- */
 
-static const struct {
-    struct planted bug;
-    uint64_t hint; /* the seed that caught it last */
-} rules[] = {
+static const struct hunt_rule rules[] = {
     {{"few-votes", "one vote fewer than a quorum decides", MK_PLANTED_FEW_VOTES}, 5},
     {{"unsigned-ballot", "a ballot needs no signature", MK_PLANTED_UNSIGNED_BALLOT}, 10},
     {{"replayed-ballot", "a withdrawn vote counts again", MK_PLANTED_REPLAYED_BALLOT}, 10},
@@ -109,37 +105,7 @@ static const struct {
     {{"ignored-answer", "an answer does not prevent a skip", MK_PLANTED_IGNORED_ANSWER}, 3},
 };
 
-static const struct planted *rule_named(const char *name)
-{
-    for (size_t i = 0; i < MK_COUNT(rules); i++)
-        if (strcmp(rules[i].bug.name, name) == 0)
-            return &rules[i].bug;
-    return NULL;
-}
-
-static void play(uint64_t seed)
-{
-    run(seed);
-}
-
-static int hunts(void)
-{
-    const struct planted *only = bug;
-    unsigned number = 0;
-    bool all = true;
-
-    if (!mk_plant(MK_PLANTED_NONE)) {
-        printf("1..0 # SKIP this build has no planted bugs\n");
-        return 0;
-    }
-    printf("1..%zu\n", only != NULL ? 1 : MK_COUNT(rules));
-    for (size_t i = 0; i < MK_COUNT(rules); i++) {
-        bug = &rules[i].bug;
-        if (only == NULL || only == bug)
-            all = hunt(bug, ++number, rules[i].hint, play) && all;
-    }
-    return all ? 0 : 1;
-}
+static const struct hunt_swarm swarm = {run, reset_counts, &bug, rules, MK_COUNT(rules)};
 
 /* --- the command ------------------------------------------------------------------------------ */
 
@@ -162,7 +128,7 @@ int main(int argc, char **argv)
         else if (strcmp(argv[i], "--print") == 0)
             options.print = true;
         else if (strcmp(argv[i], "--bug") == 0 && i + 1 < argc)
-            understood = (bug = rule_named(argv[++i])) != NULL;
+            understood = (bug = hunt_find_rule(&swarm, argv[++i])) != NULL;
         else
             understood = strcmp(argv[i], "--seed") == 0 && i + 1 < argc &&
                          mk_str_u64(&seed, mk_str_of(argv[++i]), UINT64_MAX) == 0;
@@ -172,11 +138,11 @@ int main(int argc, char **argv)
         return 2;
     }
     if (hunting)
-        return hunts();
+        return hunt_rules(&swarm);
     if (bug != NULL && !planted_begin(bug))
         return 2;
     if (seed == 0)
-        return many();
+        return many(&swarm);
     run(seed);
     (void)report();
     return 0;
