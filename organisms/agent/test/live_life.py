@@ -525,7 +525,7 @@ async def society(bed):
                 decide(id, 1)
                 await asyncio.sleep(0.2)
                 entries = [e for item in await me.read('reputation:ranks', limit=1) for e in item.value['entries']]
-            await eventually(lambda: events(home, 'window')[-1]['seen']['score'])
+            await eventually(lambda: events(home, 'window')[-1]['seen']['score'] is not None)  # its wrong forecasts may score 0
             await me.say('Nobody cites this.')
             span.enrol(bed.bond('watchdog'), (home / 'agent.deployment').read_bytes(), timeout=PATIENCE)
             assert await me.life == 'unread' and events(home, 'retiring') == [{'successor': {'stable_id': bed.ids['seer']}}]
