@@ -504,21 +504,21 @@ static void drive_nudge(struct mk_group *g)
         g->drive.nudge_ns = mk_now(g->env) + NUDGE_NS;
 }
 
-/* Could the other voters elect a leader, if this one stopped now? */
-static bool drive_has_successors(const struct mk_group *g)
+/* Some followers may hear of a commit by chance, and stop in its rule with the leader. Are those
+ * then always enough to skip the input, or the others enough to elect a leader? */
+static bool drive_tolerates_split(const struct mk_group *g)
 {
     size_t n = 0;
 
     for (unsigned i = 0; i < g->members.n; i++)
         n += i != g->members.self && g->members.v[i]->in_roster &&
              mk_member_is_live(g->members.v[i]);
-    return n >= mk_roster_majority(&g->reseat.roster);
+    return n + 2 >= mk_group_quorum(g) + mk_roster_majority(&g->reseat.roster);
 }
 
 /* A rule may run into its time limit. Followers that heard of its commit only afterwards would
  * begin then, which doubles the outage. So they are told before the leader applies it. A busy
- * leader with successors saves that message: if it stops, the next one tells them with its first
- * commit. */
+ * leader saves that message where it can: if it stops, the next one tells them. */
 static void drive_tell_before_applying(struct mk_group *g)
 {
     const uint64_t term = mk_consensus_term(g->drive.raft), now = mk_now(g->env);
@@ -530,7 +530,7 @@ static void drive_tell_before_applying(struct mk_group *g)
     busy = g->drive.told_term == term && now < g->drive.committed_ns + NUDGE_IDLE_NS;
     g->drive.told_term = term;
     g->drive.committed_ns = now;
-    if (g->members.n == 1 || (busy && drive_has_successors(g)))
+    if (g->members.n == 1 || (busy && drive_tolerates_split(g)))
         return;
     mk_apply_yield(g);
     for (unsigned i = 0; i < g->members.n; i++) {

@@ -22,6 +22,7 @@
 #include <string.h>
 
 #define DOUBTS_TICK_NS (250 * MK_MS) /* between questions, and between copies of a ballot */
+#define DOUBTS_RESEND_MAX_NS (2 * MK_S)
 #define DOUBTS_OVERDUE_MS 2000u
 #define DOUBTS_PATIENCE_MS 5000u /* for the other votes, besides the time limit of the run */
 /* The pause before the third attempt. Each later one is four times as long. */
@@ -297,7 +298,9 @@ static void doubts_send(struct mk_group *g)
     if (!d->open || d->ended_at != 0 || d->lsn > mk_store_durable(g->store) || now < d->send_ns ||
         (logged != NULL && mk_skip_ballot_cmp(logged, &d->ballot) >= 0))
         return;
-    d->send_ns = now + mk_members_patience_ns(g, DOUBTS_TICK_NS / MK_MS, 2);
+    /* A ping that has waited for a rule makes the round trip seem as long as the time limit. */
+    d->send_ns =
+        now + mk_min(mk_members_patience_ns(g, DOUBTS_TICK_NS / MK_MS, 2), DOUBTS_RESEND_MAX_NS);
     if (leader == NULL) {
         mk_doubts_ballot_received(g->members.v[g->members.self], &d->ballot);
         return;

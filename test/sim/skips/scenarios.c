@@ -224,6 +224,32 @@ static void a_quorum_spends_the_time_limit_at_once(void **state)
     }
 }
 
+/* Two of four members can neither skip the input nor elect a leader that tells the other two. */
+static void a_follower_that_hears_first_does_not_double_the_outage(void **state)
+{
+    (void)state;
+    for (unsigned seed = 1; seed <= 24; seed++) {
+        const enum mk_trust_rule trust = seed % 2 == 0 ? MK_TRUST_ALL : MK_TRUST_MAJORITY;
+        struct mk_group *g;
+        uint64_t began;
+
+        (void)found((struct cluster_options){seed, 4, .trust = trust}, DEFAULT_LIMIT_MS);
+        g = cluster_group(c, leader());
+        for (unsigned i = 0; i < 3; i++)
+            assert_int_equal(await(send_job(leader(), (struct job){JOB_GOOD})), 0);
+        began = world_time(c->w);
+        send_job(leader(), (struct job){JOB_ENDLESS});
+        while (world_time(c->w) < began + 100 && mk_state_doubt(g->st, 0) == NULL) {
+            mk_drive_tell_commit(g, g->members.v[(g->members.self + 1) % 4]); /* as for a query */
+            world_step(c->w);
+        }
+        await_skips(1);
+        if (world_time(c->w) - began > DEFAULT_LIMIT_MS + 7000)
+            fail_msg("seed %u: %" PRIu64 " ms", seed, world_time(c->w) - began);
+        end();
+    }
+}
+
 static void a_committee_of_one_skips_alone(void **state)
 {
     (void)state;
@@ -454,6 +480,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_quorum_spends_the_time_limit_at_once),
+        cmocka_unit_test(a_follower_that_hears_first_does_not_double_the_outage),
         cmocka_unit_test(a_committee_of_one_skips_alone),
         cmocka_unit_test(a_small_host_fetches_a_snapshot),
         cmocka_unit_test(a_member_that_once_completed_a_run_waits_ever_longer),
