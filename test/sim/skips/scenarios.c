@@ -396,7 +396,7 @@ static void a_member_reports_an_answer_that_only_it_could_compute(void **state)
     (void)state;
     assert_int_equal(await(send_job(first, (struct job){JOB_UNEVEN, .fast = first})), 0);
     world_isolate(c->w, first);
-    world_run(c->w, 3 * DEFAULT_LIMIT_MS);
+    world_run(c->w, UINT64_C(3) * DEFAULT_LIMIT_MS);
     world_heal(c->w);
     await_agreement(all);
     skips = mk_state_skips(state_of(first));
