@@ -57,17 +57,36 @@ int society_fork_read_members(const struct membership *old, struct membership_li
     return rv != 0 ? rv : members_apply_pending(old, ret, reterr);
 }
 
-static void members_demote(struct membership_record *x, const struct membership_record *founder)
+static bool members_has_jobs(const struct membership_list *l, const struct membership_record *x,
+                             uint64_t now_s)
+{
+    for (size_t i = 0; !x->peer.some && x->lease_s != 0 && i < l->n; i++) {
+        if (l->v[i].sponsor.some && mk_id_eq(&l->v[i].sponsor.v, &x->identity) &&
+            membership_record_admits(&l->v[i], now_s))
+            return true;
+    }
+    return false;
+}
+
+static void members_demote(const struct membership_list *l, struct membership_record *x,
+                           const struct membership_record *founder)
 {
     x->founder = x->admin = x->approved = x->seated = false;
     x->own = x->own && mk_id_eq(&x->invited_by, &founder->id);
     x->ballots.n = 0;
     if (x->ended != membership_standing_Member || (x->peer.some && !x->host))
         return;
-    x->ended = x->peer.some ? membership_standing_Left : membership_standing_Withdrawn;
-    x->ended_s = founder->joined_s;
     x->reason = MK_STR("the society was forked");
     x->mandate = MK_STR("");
+    /* Jobs end when their invitation is withdrawn, so it only expires, and can be withdrawn later.
+     */
+    if (members_has_jobs(l, x, founder->joined_s)) {
+        x->uses = 0;
+        x->expires_s = mk_min(x->expires_s, founder->joined_s);
+        return;
+    }
+    x->ended = x->peer.some ? membership_standing_Left : membership_standing_Withdrawn;
+    x->ended_s = founder->joined_s;
 }
 
 void society_fork_members(struct membership_list *io, struct mk_str host,
@@ -84,6 +103,6 @@ void society_fork_members(struct membership_list *io, struct mk_str host,
         next.invited_s = io->v[io->n - 1].invited_s + 1;
     }
     for (size_t i = 0; i < io->n; i++)
-        members_demote(&io->v[i], &next);
+        members_demote(io, &io->v[i], &next);
     membership_list_apply(io, &(struct membership_effect){{&next, 1}});
 }

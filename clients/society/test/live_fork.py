@@ -96,6 +96,24 @@ def refusals(team):
     assert files(team, 'eve') | files(team, 'carol') == before
 
 
+def jobs(team):
+    """a job follows a fork, and removing the invitation or its sponsor ends it"""
+    team.does('society', 'invite', 'split', '--name', 'gus', '--allowance', 1)
+    team.does('agent', 'join', 'gus.invite', '--yes', '--timeout', PATIENCE)
+    for inviter, name in ('split', 'ci'), ('gus', 'nightly'):
+        team.does('society', 'invite', inviter, '--name', name, '--reusable', '--timeout', PATIENCE)
+        team.does('agent', 'join', f'{name}.invite', '--yes', '-o', name, '--timeout', PATIENCE)
+    fork(team, 'split', 'with-jobs')
+    serve(team, 'with-jobs')
+    assert team.states('with-jobs').get('ci') != team.states('split')['ci']
+    for job, removed in ('ci', 'ci'), ('nightly', 'gus'):
+        follow(team, job, 'with-jobs')
+        with team.door(job) as door:
+            door.tool('post_task', text='From a job')
+            team.does('society', 'remove', 'with-jobs', removed, '--timeout', PATIENCE)
+            door.fails('refused', 'post_task', text='Too late')
+
+
 def both_go_on(team):
     """the two societies go on separately, and a member can return, also after an interrupted switch"""
     with team.door('bob') as bob:
@@ -161,4 +179,4 @@ def second_deleted(team):
 
 
 if __name__ == '__main__':
-    play_in_team(running, refusals, both_go_on, founder_deleted, lost_majority, second_deleted)
+    play_in_team(running, refusals, jobs, both_go_on, founder_deleted, lost_majority, second_deleted)
