@@ -5,6 +5,7 @@
  * it exists or not. */
 #include "gateway/directory/home.h"
 #include "gateway/tools/workspace.h"
+#include "membership/armor.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>
@@ -147,8 +148,10 @@ static bool outbox_read_open(struct door_call *c, struct mk_buf *out, int fd)
         return door_fail(c, "argument", "path: %s", strerror(errno));
     if (out->n != (size_t)st.st_size)
         return door_fail(c, "argument", "path: it is still being written");
-    return !outbox_has_key(mk_buf_bytes(out)) ||
-           door_fail(c, "mandate", "path: the file holds a secret key");
+    if (outbox_has_key(mk_buf_bytes(out)))
+        return door_fail(c, "mandate", "path: the file holds a secret key");
+    return !membership_armor_occurs(mk_buf_bytes(out)) ||
+           door_fail(c, "mandate", "path: the file holds an invitation, which is a secret key");
 }
 
 bool door_outbox_read(struct door_call *c, struct mk_buf *out, struct mk_str *ret_name,

@@ -41,6 +41,20 @@ def pasted(team):
     assert 'COALITION_INVITATION' in team.does('agent', 'join', status=2)
 
 
+def not_attached(team):
+    """`attach` refuses an invitation of either form, also quoted in a mail, but not a text that names the markers"""
+    outbox, markers = team.folder / 'alice/outbox', 'Copy from BEGIN-COALITION-INVITATION- to -END-COALITION-INVITATION.\n'
+    line, long = team.invite('unused').read_text(), team.invite('unused-long', '--long').read_text()
+    (outbox / 'line').write_text(line)
+    (outbox / 'long').write_text(long)
+    (outbox / 'mail').write_text(markers + 'BEGIN COALITION INVITATION\n' + long.replace('\n', '\r\n> '), 'utf-16')
+    (outbox / 'manual').write_text(markers + line[:40] + line[-30:])
+    with team.door('alice') as alice:
+        for name in 'line', 'long', 'mail':
+            assert 'invitation' in alice.fails('mandate', 'attach', once=name, path=name)['what']
+        alice.tool('attach', once='manual', path='manual')
+
+
 def own_agents(team):
     """an owner admits and removes agents within the allowance, and they admit nobody"""
     team.does('agent', 'join', 'bob', '--name', 'bob-a', *WAIT)
@@ -169,4 +183,4 @@ def twenty_jobs(team):
     assert 'withdrawn' in start_job(team, line, 'nobody').stderr
 
 
-play_in_team(pasted, own_agents, mismatch, notice, job, three_hosts, key_change, removed, twenty_jobs)
+play_in_team(pasted, not_attached, own_agents, mismatch, notice, job, three_hosts, key_change, removed, twenty_jobs)
