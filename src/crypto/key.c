@@ -7,15 +7,13 @@
  * its canonical form and the equation; 1.0.22 gives the same verdicts. Some
  * development versions let the two sides differ by a point of small order, and
  * members must agree whichever they have loaded. So what can be seen in the
- * bytes alone is checked here as well, and with such a library the equation.
- * For a key that signs often, a table evaluates that equation (key_tables.h). */
+ * bytes alone is checked here as well, and with such a library the equation. */
 #include <mosaik/crypto.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
 
 #include "base/assert.h"
 #include "crypto/edwards.h"
-#include "crypto/key_tables.h"
 #include "crypto/sodium_ready.h"
 #include "crypto/verified.h"
 
@@ -181,11 +179,8 @@ int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct 
     if (!key_y_is_canonical(sig->b) || key_is_small_order(sig->b) ||
         !key_scalar_is_canonical(sig->b + 32))
         return MK_ESIGNATURE;
-    if (!mk_key_tables_accept(peer, message, sig)) {
-        if (!key_library_accepts(peer, message, sig))
-            return MK_ESIGNATURE;
-        mk_key_tables_count(peer);
-    }
+    if (!key_library_accepts(peer, message, sig))
+        return MK_ESIGNATURE;
     mk_verified_add(&name);
     return 0;
 }

@@ -1,7 +1,6 @@
 mosaik_src += files('digest.c', 'ecdsa.c', 'edwards.c', 'hash.c', 'hash_long.c', 'hmac.c', 'id.c',
                     'keccak.c', 'key.c', 'last_blocks.c', 'rs256.c', 'rsa.c', 'seal.c', 'secp256k1.c',
-                    'suite.c', 'verified.c', 'vrf.c', 'box.c', 'x25519.c',
-                    'comb.c', 'field25519.c', 'key_tables.c')
+                    'suite.c', 'verified.c', 'vrf.c', 'box.c', 'x25519.c')
 
 bls_libs = [static_library('bls', 'bls.c', include_directories: [inc, blst_inc], c_args: ['-fno-lto', visible]), blst_lib]
 bls_dep = declare_dependency(link_with: bls_libs)

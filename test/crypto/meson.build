@@ -14,8 +14,3 @@ test('cofactored', executable('test_cofactored', 'test_cofactored.c', dependenci
     include_directories: include_directories('../organisms'),
     link_args: '-Wl,--wrap=crypto_sign_verify_detached'),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
-foreach name : ['comb', 'key_tables']
-  test(name, executable('test_' + name, 'test_' + name + '.c', dependencies: [mosaik_dep, cmocka_dep, thread_dep],
-      include_directories: include_directories('../organisms')),
-    protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
-endforeach

@@ -5,8 +5,7 @@ seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependenci
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
 # What a program needs that links liars/signatures.c.
-cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message',
-                    '-Wl,--wrap=mk_key_tables_count']
+cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message']
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
                   'ended': ['epochs_bed.c'], 'admission': ['issuer_bed.c', 'outsider.c'],

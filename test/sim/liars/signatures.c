@@ -18,8 +18,6 @@ int __wrap_crypto_sign_verify_detached(const uint8_t *sig, const uint8_t *m, uns
                                        const uint8_t *public_key);
 void __real_mk_roster_change_message(struct mk_buf *out, const struct mk_roster_change *change);
 void __wrap_mk_roster_change_message(struct mk_buf *out, const struct mk_roster_change *change);
-void __real_mk_key_tables_count(const struct mk_peer *peer);
-void __wrap_mk_key_tables_count(const struct mk_peer *peer);
 
 static signatures_cb *watcher;
 static void *watcher_arg;
@@ -85,12 +83,5 @@ void __wrap_mk_roster_change_message(struct mk_buf *out, const struct mk_roster_
     __real_mk_roster_change_message(out, change);
     last_change = change;
     last_change_message = mk_hash(MK_BYTES(out->p + from, out->n - from));
-}
-
-/* A table would spend its time on each cheap signature, and accept none. */
-void __wrap_mk_key_tables_count(const struct mk_peer *peer)
-{
-    if (ed25519)
-        __real_mk_key_tables_count(peer);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
