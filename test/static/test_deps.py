@@ -62,6 +62,23 @@ def compiled(tree):
     assert (prefix / 'include/utf8proc.h').exists() and b'where' in archive and bytes(tree) not in archive
 
 
+def compared(tree):
+    """a pin needs a review if Debian has a newer release, has patched this one, or has dropped the package"""
+    sys.path.insert(0, str(tree / 'tools'))
+    from pinned.debian import problem
+    for pinned, versions, expected in (
+            ('2.8.3', ['2.8.3-1~deb13u1', '2.9.0-1'], 'Debian has 2.9.0-1'),
+            ('3.5.9', ['3.5.10-1~deb13u1', '3.5.9-1'], 'Debian has 3.5.10-1~deb13u1'),
+            ('0.29.0.gfm.13', ['0.29.0.gfm.14-1'], 'Debian has 0.29.0.gfm.14-1'),
+            ('1.0.18', ['1.0.18-1', '1.0.18-1+deb13u1'], 'Debian has patched it in 1.0.18-1+deb13u1'),
+            ('3.5.7', ['3.5.7-1~deb13u2'], 'Debian has patched it in 3.5.7-1~deb13u2'),
+            ('1', [], 'Debian no longer has this package'),
+            ('3.5.10', ['3.5.7-1~deb13u2', '3.5.10-1~deb13u1'], None),
+            ('1.0.22', ['1.0.18-1+deb13u1'], None),
+            ('9.4.3', ['9.4.3+~cs12.11.9-2', '10:9.4.3-7'], None)):
+        assert problem(pinned, versions) == expected, (pinned, versions)
+
+
 with tempfile.TemporaryDirectory(prefix='two words') as folder:
     top = Path(folder)
     shutil.copytree(ROOT / 'tools/pinned', top / 'tools/pinned')
@@ -70,4 +87,5 @@ with tempfile.TemporaryDirectory(prefix='two words') as folder:
     with open(top / 'tools/pinned/sources.py', 'a') as table:
         table.write(f"SOURCES = {{'utf8proc': Source('1', 'MIT', [], 'utf8proc.h', '.*[.]c', '{pin.hexdigest()}', "
                     f"[Upstream('{top.as_uri()}/first.tgz'), Upstream('{top.as_uri()}/second.tgz')])}}\n")
-    sys.exit(play([altered, next_origin, compiled], top, between=lambda: shutil.rmtree(top / 'build-deps')) > 0)
+    sys.exit(play([altered, next_origin, compiled, compared], top,
+                  between=lambda: shutil.rmtree(top / 'build-deps', ignore_errors=True)) > 0)

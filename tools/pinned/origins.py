@@ -1,14 +1,17 @@
 """Where an archive can come from. A registry is asked through its own client, with the user's mirror and proxy."""
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import importlib.util
 import os
 import re
 import shutil
 import sys
+import tempfile
 import urllib.request
 from abc import ABC, abstractmethod
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -41,25 +44,39 @@ def debian_mirror(suite: str) -> str:
     raise Failure(f'apt has no Debian mirror for {suite}')
 
 
+@contextlib.contextmanager
+def apt_options(suite: str, work: Path) -> Iterator[list[str]]:
+    """Updates and locks package lists of our own, with which apt needs no root."""
+    if not Path(KEYRING).exists():
+        raise Failure('this system is not Debian')
+    state = CACHE / 'apt' / suite
+    (state / 'lists/partial').mkdir(parents=True, exist_ok=True)
+    (work / 'sources.list').write_text(f'deb-src [signed-by={KEYRING}] {debian_mirror(suite)} {suite} main\n')
+    (work / 'apt.conf').write_text('#clear APT::Update;\n')  # the system's hooks are for the system's lists
+    options = [f'-c{work}/apt.conf', f'-oDir::Etc::sourcelist={work}/sources.list', '-oDir::Etc::sourceparts=-',
+               f'-oDir::State::lists={state}/lists', f'-oDir::Cache={state}']
+    with open(state / 'lock', 'w') as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        run('apt-get', *options, 'update', '--error-on=any')
+        yield options
+
+
+def source_versions(suite: str, packages: list[str]) -> list[tuple[str, str]]:
+    """The name and version of each of these source packages that the suite has."""
+    with tempfile.TemporaryDirectory() as work, apt_options(suite, Path(work)) as options:
+        listed = run('apt-cache', *options, 'showsrc', '--only-source', *packages)
+    return re.findall(r'(?ms)^Package: (\S+).*?^Version: (\S+)', listed)
+
+
 @dataclass
 class Apt(Origin):
-    """The upstream archive of a Debian source package. With package lists of its own, apt needs no root."""
+    """The upstream archive of a Debian source package."""
     kind = 'apt'
     package: str
     suite: str = 'trixie'
 
     def download(self, version: str, work: Path) -> Path:
-        if not Path(KEYRING).exists():
-            raise Failure('this system is not Debian')
-        state = CACHE / 'apt' / self.suite
-        (state / 'lists/partial').mkdir(parents=True, exist_ok=True)
-        (work / 'sources.list').write_text(f'deb-src [signed-by={KEYRING}] {debian_mirror(self.suite)} {self.suite} main\n')
-        (work / 'apt.conf').write_text('#clear APT::Update;\n')  # the system's hooks are for the system's lists
-        options = [f'-c{work}/apt.conf', f'-oDir::Etc::sourcelist={work}/sources.list', '-oDir::Etc::sourceparts=-',
-                   f'-oDir::State::lists={state}/lists', f'-oDir::Cache={state}']
-        with open(state / 'lock', 'w') as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            run('apt-get', *options, 'update', '--error-on=any')
+        with apt_options(self.suite, work) as options:
             listed = run('apt-cache', *options, 'showsrc', '--only-source', self.package)
             found = re.search(rf'(?m)^Version: ({re.escape(version)}[-+]\S+)', listed)
             if not found:

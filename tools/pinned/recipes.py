@@ -50,7 +50,7 @@ def cmark_gfm(tree: Path, target: Target) -> Recipe:
 
 def expat(tree: Path, target: Target) -> Recipe:
     flags = '-Ilib -DBYTEORDER=1234 -DXML_GE=1 -DXML_DTD -DXML_NS -DXML_CONTEXT_BYTES=1024 -DXML_DEV_URANDOM -DNDEBUG'
-    return Recipe(units(tree, 'lib/xmlparse.c lib/xmlrole.c lib/xmltok.c lib/random_dev_urandom.c', flags),
+    return Recipe(units(tree, 'lib/xcs.c lib/xmlparse.c lib/xmlrole.c lib/xmltok.c lib/random_dev_urandom.c', flags),
                   ['lib'], {'lib/expat_config.h': ''}, 'expat*')
 
 

@@ -40,18 +40,18 @@ SOURCES = {
         '5c483581a7a1c34d57c5fcca3a28d46289be9478dcf2e9c505370b714e5007cc',
         [Apt('cmocka'), Upstream('https://cmocka.org/files/1.1/cmocka-1.1.7.tar.xz')]),
     'expat': Source(
-        '2.8.3', 'MIT', ['COPYING'], 'lib/expat.h', r'lib/.*\.[ch]',
-        '20a47d74064af0c88ff2624edd43b2338b6283f1a13288cdf9a01f4f99c2de27',
-        [Apt('expat', 'forky'), tag('libexpat/libexpat', 'R_2_8_3')]),
+        '2.9.0', 'MIT', ['COPYING'], 'lib/expat.h', r'lib/.*\.[ch]',
+        '121c8a946548dbf2d16d88345981af336c51792233988c5142501a7fdd2bb581',
+        [Apt('expat', 'trixie-security'), Apt('expat'), tag('libexpat/libexpat', 'R_2_9_0')]),
     'jansson': Source(
         '2.14', 'MIT', ['LICENSE'], 'src/jansson.h', r'src/.*\.(c|h|h\.in)',
         'bb72aa9352baf650fe3979851c73dba61bd3c4d27c7df91454675bae7f25d0f9',
         [Apt('jansson'), tag('akheron/jansson', 'v2.14')]),
     'llhttp': Source(
-        '9.3.0', 'MIT', ['LICENSE'], 'include/llhttp.h', r'src/.*\.c',
-        '498f0681e630abc0c6f44118405bf05a243ec672f52e9f5714b9119bc1e20704',
-        [Pip('httptools==0.7.1', 'abd72556974f8e7c74a259655924a717a2365b236c882c3f6f8a45fe94703ac9'),
-         tag('nodejs/llhttp', 'release/v9.3.0')]),
+        '9.4.3', 'MIT', ['LICENSE'], 'include/llhttp.h', r'src/.*\.c',
+        '3510d150593a528a6322040bb94cb0603986a81ff4bd3e428609c8acbf9c6dee',
+        [Pip('httptools==0.9.0', 'd484ebb7e3a3f3597b0f645fbd1b85633674ca808c1f5ba11c2caf7c66f5c8b6'),
+         tag('nodejs/llhttp', 'release/v9.4.3')]),
     'meson': Source(  # later ones need a newer Python than macOS has
         '1.9.1', 'Apache-2.0', ['meson-1.9.1.dist-info/licenses/COPYING'], 'mesonbuild/mesonmain.py', r'mesonbuild/.*',
         'b44f18643a57122347ed4ed54ddc53956b98f7907141fa28c34302caf6754351',
