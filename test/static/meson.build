@@ -23,7 +23,7 @@ foreach name : ['test_deps', 'test_setup']
   test(name, python, args: files(name + '.py'), protocol: 'tap', suite: ['static', 'heavy'],
        env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 endforeach
-test('pins', python, args: files('test_pins.py'), protocol: 'tap', suite: ['static', 'nightly'],
+test('pinned_sources', python, args: files('test_pinned_sources.py'), protocol: 'tap', suite: ['static', 'nightly'],
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 600)
 test('test_nightly', python, args: [files('test_nightly.py')], protocol: 'tap', suite: ['static', 'heavy'],
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)

@@ -80,7 +80,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('team', tests=('team_year',), defaults={'TEAM_SEEDS': '10'}),
     Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
     Stage('writes', tests=('live_ledger',), defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
-    Stage('package', tests=('packages', 'source_install', 'pins'), defaults={'TEST_PACKAGES': '1'}),
+    Stage('package', tests=('packages', 'source_install', 'pinned_sources'), defaults={'TEST_PACKAGES': '1'}),
     Stage('day', tests=('live_day',), defaults={'SOCIETY_MINUTES': '1440', 'SLOT': '15', 'PATIENCE': '180'}),
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
