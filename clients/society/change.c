@@ -60,7 +60,6 @@ static bool change_is_outage(int rv)
 int society_list_stored(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
                         struct mk_fault *ret_skipped)
 {
-    const struct membership_context context = society_context(m);
     struct membership_effect effect;
     struct membership_command c;
     struct mk_fault fault;
@@ -76,6 +75,8 @@ int society_list_stored(struct coa_tool *t, struct membership_list *ret, const s
         rv = society_copy_read(m, ret, &version, &fault);
     }
     for (size_t i = 0; society_pending_read(m, &c, &path, i, &t->arena, NULL) == 0; i++) {
+        const struct membership_context context = society_context(m, ret);
+
         if (membership_decide(ret, &effect, &c, &context, &t->arena, NULL) == 0)
             membership_list_apply(ret, &effect);
     }
@@ -116,8 +117,8 @@ static bool change_is_behind(struct coa_tool *t, const struct membership *m,
 int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
                        uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct membership_query q = {membership_query_List};
-    struct membership_records page = {.n = MEMBERSHIP_PAGE};
+    struct membership_query q = {membership_query_List, .u.list = {MEMBERSHIP_WITH_DETAILS}};
+    struct membership_entries page = {.n = MEMBERSHIP_PAGE};
     struct membership_call call = {0};
     struct mk_buf all = {0};
     struct mk_key key;
@@ -125,10 +126,16 @@ int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const st
 
     if (rv == 0)
         rv = door_proxy_and_roots_recall(t->loop, m->folder, reterr);
-    while (rv == 0 && page.n == MEMBERSHIP_PAGE && q.u.list.from < MEMBERSHIP_RECORDS_MAX) {
+    while (rv == 0 && page.n == MEMBERSHIP_PAGE &&
+           all.n < MEMBERSHIP_RECORDS_MAX * sizeof *page.v) {
         rv = membership_query_wait(&call, m, &key, &q, timeout_ms);
         *reterr = call.fault;
-        mk_datum_copy(&page, &membership_records_type, &call.records, &t->arena);
+        if (call.records.n == 0 && q.u.list.from == MEMBERSHIP_WITH_DETAILS) {
+            q.u.list.from = 0;
+            continue;
+        }
+        mk_datum_copy(&page, &membership_entries_type,
+                      &(struct membership_entries){call.records.v, call.records.n}, &t->arena);
         mk_buf_put(&all, page.v, page.n * sizeof *page.v);
         q.u.list.from += MEMBERSHIP_PAGE;
     }
@@ -168,9 +175,9 @@ int society_list(struct coa_tool *t, struct membership_list *ret, const struct m
 
 /* The quorum need not include this host, whose copy the next command reads. */
 static void change_await_copy(struct coa_tool *t, const struct membership *m,
-                              const struct membership_command *c)
+                              const struct membership_list *l, const struct membership_command *c)
 {
-    const struct membership_context context = society_context(m);
+    const struct membership_context context = society_context(m, l);
     const uint64_t until_ns = mk_now(t->loop) + CATCH_UP_MS * MK_MS;
     struct membership_list list = {0};
     struct membership_effect effect;
@@ -183,9 +190,8 @@ static void change_await_copy(struct coa_tool *t, const struct membership *m,
     membership_list_done(&list);
 }
 
-static int change_submit(struct coa_tool *t, const struct membership *m,
-                         const struct membership_command *c, uint32_t timeout_ms,
-                         struct mk_fault *reterr)
+static int change_submit(const struct membership *m, const struct membership_command *c,
+                         uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct membership_call call = {0};
     const int rv = membership_query_wait(
@@ -197,8 +203,6 @@ static int change_submit(struct coa_tool *t, const struct membership *m,
                  ? "; the change may still take effect, so repeat this command to be sure"
                  : "");
     membership_call_done(&call);
-    if (rv == 0 && !change_is_stopped(t, m))
-        change_await_copy(t, m, c);
     return rv;
 }
 
@@ -227,7 +231,7 @@ static int change_sign(struct coa_tool *t, struct membership_command *io,
 int society_change(struct coa_tool *t, const struct membership *m, const struct membership_list *l,
                    const struct membership_action *action, enum society_outcome *ret)
 {
-    const struct membership_context context = society_context(m);
+    const struct membership_context context = society_context(m, l);
     const bool stopped = change_is_stopped(t, m);
     enum society_outcome outcome = SOCIETY_IN_FILES;
     struct membership_command c = {.action = *action};
@@ -238,16 +242,19 @@ int society_change(struct coa_tool *t, const struct membership *m, const struct 
 
     if (rv != 0)
         return rv;
+    if (action->tag > membership_action_Configure && context.revision < MEMBERSHIP_DETAILS_SINCE)
+        return coa_tool_error(t, MK_ENOTSUP, MEMBERSHIP_UPGRADE_HOSTS);
     rv = change_sign(t, &c, m, l, &fault);
     if (rv == 0)
         rv = society_records_change(m, &c, &fault);
     if (rv == MK_ESTALE) {
         /* Even a directory that looks stopped may be a copy of one that runs. */
         outcome = SOCIETY_COMMITTED;
-        rv = change_submit(t, m, &c,
-                           stopped && !change_can_do_without(t, m) ? mk_min(timeout_ms, 1000u)
-                                                                   : timeout_ms,
-                           &fault);
+        rv = change_submit(
+            m, &c, stopped && !change_can_do_without(t, m) ? mk_min(timeout_ms, 1000u) : timeout_ms,
+            &fault);
+        if (rv == 0 && !change_is_stopped(t, m))
+            change_await_copy(t, m, l, &c);
     }
     if (stopped && change_is_outage(rv)) {
         outcome = SOCIETY_QUEUED;

@@ -8,7 +8,7 @@
 static int members_apply_pending(const struct membership *old, struct membership_list *l,
                                  struct mk_fault *reterr)
 {
-    const struct membership_context context = society_context(old);
+    const struct membership_context context = society_context(old, l);
     int rv = 0;
 
     for (size_t i = 0; rv == 0; i++) {
@@ -47,7 +47,7 @@ int society_fork_read_members(const struct membership *old, struct membership_li
 
     membership_list_load(&logged, workspace, WORKSPACE_MEMBERS, NULL);
     if (membership_list_founder(&logged) != NULL &&
-        (rv != 0 || version < mk_surface_index(workspace, WORKSPACE_MEMBERS))) {
+        (rv != 0 || version < membership_list_version(workspace, WORKSPACE_MEMBERS))) {
         membership_list_set(ret, logged.v, logged.n);
         rv = 0;
     } else if (rv == MK_ENOTFOUND) {

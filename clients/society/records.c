@@ -15,7 +15,8 @@
 #include <unistd.h>
 
 #define COPY_MAX (256u << 20)
-#define WHOLE ".record" /* beside each file, with the fields that release 0.3.0 would refuse */
+#define WHOLE ".record"    /* beside each file, with the fields that release 0.3.0 would refuse */
+#define DETAILS ".details" /* and with those that release 0.4.0 would, if it has any */
 
 #define RECORDS_RELEASED_TABLE(F, S)   \
     F(S, mk_name, name)                \
@@ -42,11 +43,21 @@ MK_STRUCT_DEFINE(society_records_released, "Member", RECORDS_RELEASED_TABLE)
 MK_STRUCT_DECLARE(society_records_copy, RECORDS_COPY_TABLE)
 MK_STRUCT_DEFINE(society_records_copy, "MemberListCopy", RECORDS_COPY_TABLE)
 
-struct membership_context society_context(const struct membership *m)
+/* The same file from revision 3 on. Until then, release 0.4.0 must be able to read it. */
+#define RECORDS_DETAILED_TABLE(F, S)  \
+    F(S, mk_u64, version)             \
+    F(S, membership_entries, entries) \
+    F(S, mk_id, checksum)
+MK_STRUCT_DECLARE(society_records_detailed, RECORDS_DETAILED_TABLE)
+MK_STRUCT_DEFINE(society_records_detailed, "MemberListDetailedCopy", RECORDS_DETAILED_TABLE)
+
+struct membership_context society_context(const struct membership *m,
+                                          const struct membership_list *l)
 {
     const uint64_t now_s = mk_wall_ms(m->loop) / 1000;
 
-    return (struct membership_context){m->charter->workspace, now_s, now_s};
+    return (struct membership_context){m->charter->workspace, now_s, now_s,
+                                       membership_list_revision(l)};
 }
 
 /* The JSON files of a directory, by name. */
@@ -69,12 +80,16 @@ static int records_read_one(const struct membership *m, struct membership_record
                             const char *path, struct mk_arena *a, struct mk_fault *reterr)
 {
     const char *whole = mk_arena_printf(a, "%s" WHOLE, path);
+    const char *details = mk_arena_printf(a, "%s" DETAILS, path);
     struct society_records_released r = {0};
     int rv = membership_json_read(m->loop, &r, &society_records_released_type, path, a, reterr);
 
     *x = (struct membership_record){r.secret, r.secret};
     if (rv == 0 && door_path_exists(whole))
         rv = membership_json_read(m->loop, x, &membership_record_type, whole, a, reterr);
+    if (rv == 0 && door_path_exists(details))
+        rv = membership_json_read(m->loop, &x->details, &membership_details_type, details, a,
+                                  reterr);
     if (rv != 0)
         return rv;
     x->name = r.name;
@@ -116,12 +131,23 @@ static void records_complete(struct membership_list *l, const struct membership_
     }
 }
 
+/* A sole host is certain to reach revision 3. With others, the import must not wait for that,
+ * unless a role would be lost. */
+static uint32_t records_revision(struct membership_list *l)
+{
+    bool has_roles = false;
+
+    for (size_t i = 0; i < l->n; i++)
+        has_roles |= l->v[i].details.role != membership_role_Member;
+    return has_roles || membership_list_hosts(l, &l->arena).n <= 1 ? MEMBERSHIP_DETAILS_SINCE : 0;
+}
+
 int society_records_read(const struct membership *m, struct membership_list *ret,
                          struct mk_fault *ret_skipped, struct mk_fault *reterr)
 {
     struct membership_list read = {0};
     json_t *paths = records_list(mk_files_join(&read.arena, m->folder, MK_STR(SOCIETY_MEMBERS)));
-    const struct membership_record *founder;
+    struct membership_record *founder;
     int rv = 0;
 
     ret_skipped->text[0] = '\0';
@@ -132,6 +158,7 @@ int society_records_read(const struct membership *m, struct membership_list *ret
     founder = membership_list_founder(&read);
     if (founder != NULL) {
         records_complete(&read, founder);
+        founder->uses = records_revision(&read);
         membership_list_set(ret, read.v, read.n);
     } else {
         rv = mk_fault(reterr, MK_EIO,
@@ -170,9 +197,18 @@ int society_records_save(struct mk_env *loop, const char *dir, const struct memb
     struct mk_arena a = {0};
     const char *path = mk_arena_printf(&a, "%s/" SOCIETY_MEMBERS "/%.*s-%.8s.json", dir,
                                        (int)x->name.n, x->name.p, MK_HEX(&x->id));
-    int rv = membership_json_write(loop, mk_arena_printf(&a, "%s" WHOLE, path),
-                                   &membership_record_type, x, reterr);
+    const char *details = mk_arena_printf(&a, "%s" DETAILS, path);
+    struct membership_record whole = *x;
+    int rv = 0;
 
+    whole.uses = x->founder ? 0 : x->uses; /* records_revision() decides that on each reading */
+    if (door_path_exists(details) ||
+        !mk_bytes_eq(mk_encode_in(&a, &membership_details_type, &x->details),
+                     mk_encode_in(&a, &membership_details_type, &(struct membership_details){0})))
+        rv = membership_json_write(loop, details, &membership_details_type, &x->details, reterr);
+    if (rv == 0)
+        rv = membership_json_write(loop, mk_arena_printf(&a, "%s" WHOLE, path),
+                                   &membership_record_type, &whole, reterr);
     if (rv == 0)
         rv = membership_json_write(loop, path, &society_records_released_type, &r, reterr);
     mk_arena_done(&a);
@@ -186,14 +222,14 @@ static void records_remove_host(struct membership_record *x, const struct member
         x->founder)
         return;
     x->ended = membership_standing_Removed;
-    x->ended_s = society_context(m).now_s;
+    x->ended_s = mk_wall_ms(m->loop) / 1000;
     x->ballots.n = 0;
 }
 
 int society_records_change(const struct membership *m, const struct membership_command *c,
                            struct mk_fault *reterr)
 {
-    struct membership_context context = society_context(m);
+    struct membership_context context;
     struct membership_effect effect = {0};
     struct membership_list list = {0};
     struct mk_fault skipped;
@@ -201,8 +237,9 @@ int society_records_change(const struct membership *m, const struct membership_c
 
     if (rv != 0)
         return rv;
-    context.agreed_s = 0; /* no file is dropped */
     rv = society_records_read(m, &list, &skipped, reterr);
+    context = society_context(m, &list);
+    context.agreed_s = 0; /* no file is dropped */
     if (rv == 0)
         rv = membership_decide(&list, &effect, c, &context, &list.arena, reterr);
     for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
@@ -247,10 +284,30 @@ int society_records_freeze(const struct membership *m, struct mk_fault *reterr)
 
 /* --- the copy --------------------------------------------------------------------------------- */
 
-static struct mk_id records_checksum(struct society_records_copy copy, struct mk_arena *a)
+/* Both forms end with the hash of their encoding, in which that hash is zero. */
+static struct mk_id records_checksum(struct mk_bytes file)
 {
-    copy.checksum = MK_ZERO_ID;
-    return mk_hash(mk_encode_in(a, &society_records_copy_type, &copy));
+    struct mk_buf zeroed = {0};
+    struct mk_id checksum = {0};
+
+    mk_buf_put(&zeroed, file.p, mk_sub_sat(file.n, sizeof checksum));
+    mk_buf_put(&zeroed, &checksum, sizeof checksum);
+    checksum = mk_hash(mk_buf_bytes(&zeroed));
+    mk_buf_done(&zeroed);
+    return checksum;
+}
+
+static bool records_decode_copy(struct society_records_copy *ret, struct mk_bytes file,
+                                struct mk_arena *a)
+{
+    const struct mk_id checksum = records_checksum(file);
+    struct society_records_detailed x;
+
+    if (mk_decode(&x, &society_records_detailed_type, file, a, NULL) == 0)
+        *ret = (struct society_records_copy){x.version, {x.entries.v, x.entries.n}, x.checksum};
+    else if (mk_decode(ret, &society_records_copy_type, file, a, NULL) != 0)
+        return false;
+    return mk_id_eq(&checksum, &ret->checksum);
 }
 
 int society_copy_read(const struct membership *m, struct membership_list *ret,
@@ -260,15 +317,9 @@ int society_copy_read(const struct membership *m, struct membership_list *ret,
     const char *path = mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY));
     struct society_records_copy copy = {0};
     struct mk_bytes bytes;
-    bool whole = false;
     int rv = coa_disk_read(m->loop, &bytes, path, COPY_MAX, &a, reterr);
 
-    if (rv == 0 && mk_decode(&copy, &society_records_copy_type, bytes, &a, NULL) == 0) {
-        const struct mk_id checksum = records_checksum(copy, &a);
-
-        whole = mk_id_eq(&checksum, &copy.checksum);
-    }
-    if (whole) {
+    if (rv == 0 && records_decode_copy(&copy, bytes, &a)) {
         membership_list_set(ret, copy.records.v, copy.records.n);
         *ret_version = copy.version;
     } else if (rv == 0) {
@@ -282,16 +333,20 @@ int society_copy_read(const struct membership *m, struct membership_list *ret,
 int society_copy_write(const struct membership *m, const struct membership_list *l,
                        uint64_t version, struct mk_fault *reterr)
 {
-    struct society_records_copy copy = {version, {l->v, l->n}};
+    const bool has_details = membership_list_revision(l) >= MEMBERSHIP_DETAILS_SINCE;
+    const struct mk_type *type =
+        has_details ? &society_records_detailed_type : &society_records_copy_type;
+    struct society_records_detailed detailed = {version, {l->v, l->n}};
+    struct society_records_copy plain = {version, {l->v, l->n}};
+    const void *copy = has_details ? (const void *)&detailed : &plain;
     struct mk_arena a = {0};
-    int rv = mk_validate(&society_records_copy_type, &copy, reterr);
+    int rv = mk_validate(type, copy, reterr);
 
     if (rv != 0)
         return rv;
-    copy.checksum = records_checksum(copy, &a);
-    rv =
-        mk_files_write(m->loop, mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY)), MK_FILES_SECRET,
-                       mk_encode_in(&a, &society_records_copy_type, &copy), reterr);
+    plain.checksum = detailed.checksum = mk_hash(mk_encode_in(&a, type, copy));
+    rv = mk_files_write(m->loop, mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY)),
+                        MK_FILES_SECRET, mk_encode_in(&a, type, copy), reterr);
     mk_arena_done(&a);
     return rv;
 }

@@ -26,7 +26,7 @@ int society_records_change(const struct membership *m, const struct membership_c
 /** Turns members/ into the first copy, which the host then imports. */
 int society_records_freeze(const struct membership *m, struct mk_fault *reterr);
 
-/** version is that of the map `members`. MK_ENOTFOUND: there is no copy. */
+/** version is membership_list_version(). MK_ENOTFOUND: there is no copy. */
 int society_copy_read(const struct membership *m, struct membership_list *ret,
                       uint64_t *ret_version, struct mk_fault *reterr);
 int society_copy_write(const struct membership *m, const struct membership_list *l,
@@ -40,6 +40,7 @@ int society_pending_read(const struct membership *m, struct membership_command *
                          struct mk_fault *reterr);
 
 /** For rules that are applied outside the log, by this machine's clock. */
-struct membership_context society_context(const struct membership *m);
+struct membership_context society_context(const struct membership *m,
+                                          const struct membership_list *l);
 
 #endif

@@ -175,17 +175,23 @@ static int registrar_list(struct deciding *d, size_t from, struct mk_fault *rete
 {
     const struct membership_list *l = &d->s->view.list;
     const struct membership_record *asker = society_view_record(d->s, d->applicant);
-    const size_t n = mk_min(MEMBERSHIP_PAGE, mk_sub_sat(l->n, from));
+    const bool detailed =
+        from >= MEMBERSHIP_WITH_DETAILS && membership_list_revision(l) >= MEMBERSHIP_DETAILS_SINCE;
+    const size_t first = detailed ? from - MEMBERSHIP_WITH_DETAILS : from;
+    const size_t n = mk_min(MEMBERSHIP_PAGE, mk_sub_sat(l->n, first));
     struct membership_record *v;
 
     if (asker == NULL || !membership_record_admits(asker, d->now_s))
         return mk_fault(reterr, MK_EREFUSED, "this key is not a member");
     v = mk_arena_take(d->arena, (n + 1) * sizeof *v);
     for (size_t i = 0; i < n; i++) {
-        v[i] = l->v[from + i];
-        v[i].mandate.n = 0;
+        v[i] = l->v[first + i];
+        v[i].mandate.n = v[i].details.signed_invite.n = 0;
     }
-    d->reply.records = (struct membership_records){v, n};
+    if (detailed)
+        d->reply.entries = (struct membership_opt_entries){true, {v, n}};
+    else
+        d->reply.records = (struct membership_records){v, n};
     return 0;
 }
 

@@ -20,8 +20,8 @@ struct society_replica {
     struct society_node s; /* its options, renewer and view */
     bool is_member;        /* the folder is its own; else it is only read */
     struct mk_bond *bond;
-    struct mk_map *members;
-    bool ended; /* that map must be opened again */
+    struct mk_map *members, *details; /* the latter once the list says that it exists */
+    bool ended;                       /* those maps must be opened again */
     unsigned ticks;
     struct mk_timer tick, reload;
     struct mk_fault renewal, list; /* the troubles that were last logged */
@@ -46,19 +46,33 @@ static void replica_load_list(struct society_replica *r, struct membership_list 
         n += mk_decode(&v[n], &membership_record_type, value, &a, NULL) == 0;
     membership_list_set(ret, v, n);
     mk_arena_done(&a);
+    for (cursor = MK_ZERO_ID; r->details != NULL && mk_map_synced(r->details) &&
+                              mk_map_each(r->details, &cursor, &key, &value);)
+        membership_list_add_details(ret, key, value);
     if (membership_list_founder(ret) == NULL) /* the founder has not imported it all yet */
         membership_list_done(ret);
 }
+
+static void replica_open_map(struct society_replica *r, struct mk_map **ret, unsigned surface);
 
 static void replica_reload_cb(struct mk_timer *t)
 {
     struct society_replica *r = mk_container_of(t, struct society_replica, reload);
     struct society_view *v = &r->s.view;
     const struct membership_record *founder;
+    struct membership_list next = {0};
 
     if (r->members == NULL || !mk_map_synced(r->members))
         return;
-    replica_load_list(r, &v->list);
+    replica_load_list(r, &next);
+    if (r->details == NULL && membership_list_revision(&next) >= MEMBERSHIP_DETAILS_SINCE)
+        replica_open_map(r, &r->details, WORKSPACE_MEMBER_DETAILS);
+    if (!membership_list_is_whole(&next, mk_map_version(r->members))) {
+        membership_list_done(&next);
+        return;
+    }
+    membership_list_done(&v->list);
+    v->list = next;
     founder = membership_list_founder(&v->list);
     v->by_quorum |= founder != NULL && (mk_bond_tolerates_liars(r->bond) ||
                                         founder->ended != membership_standing_Member);
@@ -90,7 +104,7 @@ static void replica_ended_cb(struct mk_map *m, int status, const struct mk_fault
     struct mk_fault why;
 
     r->ended = true;
-    if (status == MK_ENOTFOUND)
+    if (status == MK_ENOTFOUND && m == r->members)
         r->s.view.holding = false;
     mk_fault(&why, status, "the replica cannot follow the member list: %.300s",
              fault != NULL ? fault->text : mk_strerror(status));
@@ -98,15 +112,21 @@ static void replica_ended_cb(struct mk_map *m, int status, const struct mk_fault
         replica_warn(r, why.text);
 }
 
-static void replica_follow(struct society_replica *r)
+static void replica_open_map(struct society_replica *r, struct mk_map **ret, unsigned surface)
 {
     static const struct mk_map_cbs cbs = {replica_synced_cb, replica_changed_cb, replica_ended_cb};
 
-    mk_map_close(r->members);
-    r->members = NULL;
-    r->ended = false;
-    if (mk_map_open(r->bond, &r->members, &workspace_surfaces[WORKSPACE_MEMBERS], &cbs, r) != 0)
+    if (mk_map_open(r->bond, ret, &workspace_surfaces[surface], &cbs, r) != 0)
         r->ended = true;
+}
+
+static void replica_follow(struct society_replica *r)
+{
+    mk_map_close(r->members);
+    mk_map_close(r->details);
+    r->members = r->details = NULL;
+    r->ended = false;
+    replica_open_map(r, &r->members, WORKSPACE_MEMBERS);
 }
 
 static bool replica_has_ticket(const struct society_replica *r, const struct mk_id *stable_id)
@@ -287,6 +307,7 @@ void society_replica_close(struct society_replica *r)
         mk_issuer_book_admit_by(mk_network_issuers(r->s.renewer.net), NULL);
     mk_timer_stop(&r->tick);
     mk_timer_stop(&r->reload);
+    mk_map_close(r->details);
     mk_map_close(r->members);
     mk_bond_close(r->bond);
     membership_renewer_done(&r->s.renewer);

@@ -86,7 +86,7 @@ static int submit_send(struct society_node *s, const struct society_submission *
 int society_view_submit(struct society_node *s, struct membership_status *ret_refusal,
                         const struct membership_submit *x, struct mk_fault *reterr)
 {
-    const struct membership_context context = society_context(&s->renewer.m);
+    const struct membership_context context = society_context(&s->renewer.m, &s->view.list);
     const struct workspace_command c = {
         workspace_command_ChangeMembers,
         .u.change_members = {x->command, s->view.deferrals < DEFERRALS_MAX ? context.now_s : 0}};
@@ -160,6 +160,9 @@ static int submit_import_batch(struct society_node *s, const struct mk_hosted *w
         batch[n++].ticket_life_s = submit_ticket_life_s(s);
     }
     c.u.import_members.records = (struct membership_records){batch, n};
+    if (mk_machine_innermost(workspace->machine)->revision >= MEMBERSHIP_DETAILS_SINCE)
+        c = (struct workspace_command){workspace_command_ImportEntries,
+                                       .u.import_entries = {{batch, n}}};
     rv = submit_send(s, &(struct society_submission){0}, &c, reterr);
     mk_free(batch);
     return rv == MK_EFULL ? 0 : rv;
@@ -174,7 +177,7 @@ int society_view_import(struct society_node *s, struct mk_fault *reterr)
 
     if (s->o.signer == NULL || v->from_log || v->list.n == 0 || !mk_node_ready(s->o.node, NULL) ||
         !mk_hosted_state(s->o.node, &workspace, &m->charter->workspace) ||
-        mk_machine_innermost(workspace.machine)->revision < WORKSPACE_MEMBERS_SINCE)
+        mk_machine_innermost(workspace.machine)->revision < membership_list_revision(&v->list))
         return 0;
     if (v->in_files) {
         const int rv = society_records_freeze(m, reterr);

@@ -116,7 +116,7 @@ static void view_save(struct society_node *s, struct mk_fault *reterr)
 
 static void view_read_log(struct society_node *s, const struct mk_hosted *workspace)
 {
-    const uint64_t version = mk_surface_index(workspace->surfaces, WORKSPACE_MEMBERS);
+    const uint64_t version = membership_list_version(workspace->surfaces, WORKSPACE_MEMBERS);
     const struct rosters r = view_rosters(s);
     struct society_view *v = &s->view;
     struct membership_list next = {0};

@@ -15,6 +15,7 @@ MK_STRUCT_DEFINE(membership_ask, "MemberAsk", MEMBERSHIP_ASK_TABLE)
 MK_STRUCT_DEFINE(membership_share, "TicketShare", MEMBERSHIP_SHARE_TABLE)
 MK_SEQ_DEFINE(membership_shares, membership_share, MK_TICKETS_MAX, 0)
 MK_SEQ_DEFINE(membership_changes, mk_roster_change, MEMBERSHIP_CHANGES_MAX, 0)
+MK_OPTION_DEFINE(membership_opt_entries, membership_entries)
 MK_STRUCT_DEFINE(membership_reply, "MemberReply", MEMBERSHIP_REPLY_TABLE)
 MK_STRUCT_DEFINE(membership_issuer, "SocietyIssuer", MEMBERSHIP_ISSUER_TABLE)
 
@@ -86,8 +87,10 @@ static struct mk_id ask_digest(const struct tally *t, size_t host, enum part par
         return MK_ZERO_ID;
     x.answer.status = r->answer.status;
     x.refusal = mk_str_of(r->refusal.n > 0 ? "refused" : "");
-    if (part == PART_DECISION)
+    if (part == PART_DECISION) {
         x.records = r->records;
+        x.entries = r->entries;
+    }
     if (part != PART_HOSTS)
         x.answer.status.hosts.n = 0;
     if (part == PART_FILES)

@@ -10,6 +10,9 @@
 #include <mosaik/trust.h>
 
 #define MEMBERSHIP_PAGE 256u /* records in the reply to List */
+/* Added to List's `from`, it asks for `entries`. Hosts before revision 3 reply with an empty page.
+ */
+#define MEMBERSHIP_WITH_DETAILS (1u << 24)
 #define MEMBERSHIP_CHANGES_MAX 128u
 #define MEMBERSHIP_RELEASED_REFUSAL "it cannot read the request" /* what release 0.3.0 replies */
 
@@ -58,13 +61,15 @@ MK_STRUCT_DECLARE(membership_ask, MEMBERSHIP_ASK_TABLE)
 MK_STRUCT_DECLARE(membership_share, MEMBERSHIP_SHARE_TABLE)
 MK_SEQ_DECLARE(membership_shares, membership_share)
 MK_SEQ_DECLARE(membership_changes, mk_roster_change)
+MK_OPTION_DECLARE(membership_opt_entries, membership_entries)
 
 #define MEMBERSHIP_REPLY_TABLE(F, S)                                                           \
     F(S, membership_changes, changes) /* after the asker's epoch; if any, the rest is empty */ \
     F(S, mk_text, refusal)            /* the rule; empty: none */                              \
     F(S, membership_answer, answer)                                                            \
     F(S, membership_records, records)                                                          \
-    F(S, membership_shares, shares)
+    F(S, membership_shares, shares)                                                            \
+    F(S, membership_opt_entries, entries, .since = MEMBERSHIP_DETAILS_SINCE)
 MK_STRUCT_DECLARE(membership_reply, MEMBERSHIP_REPLY_TABLE)
 
 /** Whose answers count: a roster of the workspace. In epoch 1 that is the founder. */

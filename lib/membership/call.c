@@ -242,6 +242,10 @@ static bool call_count(struct membership_poll *p)
     mk_datum_copy(&c->granted, &mk_granted_type, &granted, &c->arena);
     mk_datum_copy(&c->answer, &membership_answer_type, &reply.answer, &c->arena);
     mk_datum_copy(&c->records, &membership_records_type, &reply.records, &c->arena);
+    if (reply.entries.some) {
+        mk_datum_copy(&reply.entries.v, &membership_entries_type, &reply.entries.v, &c->arena);
+        c->records = (struct membership_records){reply.entries.v.v, reply.entries.v.n};
+    }
     call_finish(c, reply.refusal.n == 0 ? 0
                                         : mk_fault(&c->fault, MK_EREFUSED, "%.*s",
                                                    (int)reply.refusal.n, reply.refusal.p));

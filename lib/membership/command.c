@@ -11,6 +11,10 @@ MK_STRUCT_DEFINE(membership_extend, "MemberExtend", MEMBERSHIP_EXTEND_TABLE)
 MK_STRUCT_DEFINE(membership_move, "MemberMove", MEMBERSHIP_MOVE_TABLE)
 MK_STRUCT_DEFINE(membership_vote, "MemberVote", MEMBERSHIP_VOTE_TABLE)
 MK_STRUCT_DEFINE(membership_configure, "MemberConfigure", MEMBERSHIP_CONFIGURE_TABLE)
+MK_STRUCT_DEFINE(membership_invite_as, "MemberInviteAs", MEMBERSHIP_INVITE_AS_TABLE)
+MK_STRUCT_DEFINE(membership_set_role, "MemberSetRole", MEMBERSHIP_SET_ROLE_TABLE)
+MK_STRUCT_DEFINE(membership_remove, "MemberRemove", MEMBERSHIP_REMOVE_TABLE)
+MK_STRUCT_DEFINE(membership_approve, "MemberApprove", MEMBERSHIP_APPROVE_TABLE)
 MK_ENUM_DEFINE(membership_action, "MemberAction", MEMBERSHIP_ACTION_TABLE)
 MK_STRUCT_DEFINE(membership_command, "MemberCommand", MEMBERSHIP_COMMAND_TABLE)
 
@@ -40,6 +44,31 @@ void membership_accept_sign(struct membership_accept *io, const struct mk_id *wo
     io->id = mk_hash(MK_BYTES(secret->b, sizeof secret->b));
     mk_sign_value(&membership_accept_type, io, MEMBERSHIP_ACCEPT_TAG, workspace, &key);
     mk_key_done(&key);
+}
+
+bool membership_record_signed_by(const struct membership_record *x, const struct mk_peer *old_key,
+                                 const struct mk_id *workspace)
+{
+    const struct membership_accept accept = {x->id, x->invitation, x->peer.v,
+                                             .proof = x->details.accept_proof};
+    const struct membership_invite *invite = NULL;
+    struct membership_command c = {0};
+    struct mk_arena a = {0};
+    bool valid;
+
+    if (x->peer.some &&
+        mk_decode(&c, &membership_command_type, x->details.signed_invite, &a, NULL) == 0)
+        invite = c.action.tag == membership_action_Invite     ? &c.action.u.invite
+                 : c.action.tag == membership_action_InviteAs ? &c.action.u.invite_as.invite
+                                                              : NULL;
+    valid = invite != NULL && invite->rekey && mk_id_eq(&invite->id, &x->id) &&
+            membership_names_match(invite->name, x->name) &&
+            mk_verify_value(&membership_command_type, &c, MEMBERSHIP_COMMAND_TAG, workspace,
+                            old_key) == 0 &&
+            mk_verify_value(&membership_accept_type, &accept, MEMBERSHIP_ACCEPT_TAG, workspace,
+                            &invite->verifier) == 0;
+    mk_arena_done(&a);
+    return valid;
 }
 
 struct mk_id membership_job_id(const struct mk_id *invitation, const struct mk_peer *key)

@@ -45,6 +45,7 @@ bool membership_import_finish(struct membership_list *l, const struct mk_roster 
             }
         }
         x->origin = MK_ZERO_ID;
+        x->details = (struct membership_details){.role = x->host ? 0 : x->details.role};
         x->founder = x == own;
         x->approved = x->admin = x->seated;
         x->ballots.n = 0;

@@ -34,43 +34,95 @@ MK_CHOICE_DECLARE(membership_motion, MEMBERSHIP_MOTION_TABLE)
 MK_STRUCT_DECLARE(membership_ballot, MEMBERSHIP_BALLOT_TABLE)
 MK_SEQ_DECLARE(membership_ballots, membership_ballot)
 
+/* --- details, which the workspace's map `member_details` has from revision 3 on -----------------
+ */
+
+#define MEMBERSHIP_DETAILS_SINCE 3u
+#define MEMBERSHIP_UPGRADE_HOSTS \
+    "this needs a newer release on every host; upgrade the hosts, and restart them"
+
+#define MEMBERSHIP_ROLE_TABLE(F, S) \
+    F(S, Member, 0)                 \
+    F(S, Reader, 1)                 \
+    F(S, Editor, 2)
+MK_CHOICE_DECLARE(membership_role, MEMBERSHIP_ROLE_TABLE)
+
+/** Who agreed that a record takes a name which another key had. None: the name was new, it went
+ * back to the same key, or it passed before revision 3. */
+#define MEMBERSHIP_HANDOVER_TABLE(F, S)                 \
+    F(S, None, 0)                                       \
+    F(S, OldKey, 1)                                     \
+    F(S, Owner, 2) /* the old key's owner or sponsor */ \
+    F(S, Vote, 3)  /* the hosts */
+MK_CHOICE_DECLARE(membership_handover, MEMBERSHIP_HANDOVER_TABLE)
+
+/** What a removal asks for. */
+#define MEMBERSHIP_REMOVAL_TABLE(F, S) \
+    F(S, mk_bool, with_agents)         \
+    F(S, mk_bool, hold_tasks)          \
+    F(S, mk_bool, free_space)
+MK_STRUCT_DECLARE(membership_removal, MEMBERSHIP_REMOVAL_TABLE)
+
+MK_SEQ_DECLARE(membership_voters, mk_peer)
+MK_BLOB_DECLARE(membership_signed)
+
+/** All zero for a record that has not changed since revision 3 began. */
+#define MEMBERSHIP_DETAILS_TABLE(F, S)                                                           \
+    F(S, mk_opt_id, owner) /* an identity, with `own`; use membership_list_owner() */            \
+    F(S, membership_role, role)                                                                  \
+    F(S, membership_removal, removal)                                                            \
+    F(S, membership_handover, handover) /* set when a key joins; `invited_by` asked for it */    \
+    F(S, membership_voters, voters) /* hosts that agreed to the handover, besides the inviter */ \
+    F(S, membership_signed, signed_invite) /* see membership_record_signed_by() in rules.h */    \
+    F(S, mk_signature, accept_proof)                                                             \
+    F(S, mk_u64, members_version) /* of the map `members`, when this was written */
+MK_STRUCT_DECLARE(membership_details, MEMBERSHIP_DETAILS_TABLE)
+
+/* --- records ---------------------------------------------------------------------------------- */
+
 /** An invitation, which becomes a membership when a key joins. Times are unix seconds. */
-#define MEMBERSHIP_RECORD_TABLE(F, S)                                                           \
-    F(S, mk_id, id)       /* the hash of the invitation's secret */                             \
-    F(S, mk_id, identity) /* the id of the member's first record; a key change keeps it */      \
-    F(S, mk_name, name)                                                                         \
-    F(S, mk_bool, host)                                                                         \
-    F(S, mk_bool, founder)                                                                      \
-    F(S, mk_bool, admin)                                                                        \
-    F(S, mk_bool, own)                /* an agent of the admin who invited it */                \
-    F(S, mk_id, invited_by)           /* a record's id */                                       \
-    F(S, mk_opt_id, sponsor)          /* the identity with which it ends */                     \
-    F(S, mk_u16, allowance)           /* how many agents it may sponsor at a time */            \
-    F(S, mk_opt_peer, verifier)       /* the invitation's public key; release 0.3.0 had none */ \
-    F(S, mk_id, invitation)           /* the hash of what the invitee was sent */               \
-    F(S, membership_mandate, mandate) /* proposed; dropped once nobody can join by it */        \
-    F(S, mk_u32, uses)                /* that a reusable invitation has left */                 \
-    F(S, mk_u32, lease_s)   /* not 0: a reusable invitation, or a key that joined by one */     \
-    F(S, mk_u64, invited_s) /* unique, so it orders the records */                              \
-    F(S, mk_u64, expires_s) /* of the invitation */                                             \
-    F(S, mk_u64, until_s)   /* of the membership; 0: it has no end */                           \
-    F(S, mk_opt_peer, peer) /* none: it is still an invitation */                               \
-    F(S, mk_u64, joined_s)                                                                      \
-    F(S, mk_u64, serial) /* of its last command that has one */                                 \
-    F(S, membership_address, address)                                                           \
-    F(S, membership_addresses, routes) /* a host's further addresses and relays */              \
-    F(S, mk_bool, approved)            /* the hosts have agreed to this host */                 \
-    F(S, mk_bool, seated) /* false in the map; whoever loads it takes it from the roster */     \
-    F(S, membership_ballots, ballots) /* of undecided motions */                                \
-    F(S, membership_standing, ended)  /* Member: nobody has ended it */                         \
-    F(S, mk_u64, ended_s)                                                                       \
-    F(S, mk_opt_id, ended_by) /* a record's id */                                               \
-    F(S, membership_reason, reason)                                                             \
-    F(S, mk_u32, ticket_life_s) /* the founder's setting; 0: the default */                     \
+#define MEMBERSHIP_RECORD_TABLE(F, S)                                                            \
+    F(S, mk_id, id)       /* the hash of the invitation's secret */                              \
+    F(S, mk_id, identity) /* the id of the member's first record; a key change keeps it */       \
+    F(S, mk_name, name)                                                                          \
+    F(S, mk_bool, host)                                                                          \
+    F(S, mk_bool, founder)                                                                       \
+    F(S, mk_bool, admin)                                                                         \
+    F(S, mk_bool, own)                /* an agent of the admin who invited it */                 \
+    F(S, mk_id, invited_by)           /* a record's id */                                        \
+    F(S, mk_opt_id, sponsor)          /* the identity with which it ends */                      \
+    F(S, mk_u16, allowance)           /* how many agents it may sponsor at a time */             \
+    F(S, mk_opt_peer, verifier)       /* the invitation's public key; release 0.3.0 had none */  \
+    F(S, mk_id, invitation)           /* the hash of what the invitee was sent */                \
+    F(S, membership_mandate, mandate) /* proposed; dropped once nobody can join by it */         \
+    F(S, mk_u32, uses)                /* left, if it is reusable; the founder's: the revision */ \
+    F(S, mk_u32, lease_s)   /* not 0: a reusable invitation, or a key that joined by one */      \
+    F(S, mk_u64, invited_s) /* unique, so it orders the records */                               \
+    F(S, mk_u64, expires_s) /* of the invitation */                                              \
+    F(S, mk_u64, until_s)   /* of the membership; 0: it has no end */                            \
+    F(S, mk_opt_peer, peer) /* none: it is still an invitation */                                \
+    F(S, mk_u64, joined_s)                                                                       \
+    F(S, mk_u64, serial) /* of its last command that has one */                                  \
+    F(S, membership_address, address)                                                            \
+    F(S, membership_addresses, routes) /* a host's further addresses and relays */               \
+    F(S, mk_bool, approved)            /* the hosts have agreed to this host */                  \
+    F(S, mk_bool, seated) /* false in the map; whoever loads it takes it from the roster */      \
+    F(S, membership_ballots, ballots) /* of undecided motions */                                 \
+    F(S, membership_standing, ended)  /* Member: nobody has ended it */                          \
+    F(S, mk_u64, ended_s)                                                                        \
+    F(S, mk_opt_id, ended_by) /* a record's id */                                                \
+    F(S, membership_reason, reason)                                                              \
+    F(S, mk_u32, ticket_life_s) /* the founder's setting; 0: the default */                      \
     F(S, mk_id, origin) /* the admin who invited it or its sponsor; zero if it was imported */
+#define MEMBERSHIP_ENTRY_TABLE(F, S) MEMBERSHIP_RECORD_TABLE(F, S) F(S, membership_details, details)
+/** The struct has `details`, but membership_record_type leaves them out, since released programs
+ * decode it strictly. membership_entry_type encodes the same struct with them. */
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of the encoding */
-MK_STRUCT_DECLARE(membership_record, MEMBERSHIP_RECORD_TABLE)
+MK_STRUCT_DECLARE(membership_record, MEMBERSHIP_ENTRY_TABLE)
 MK_SEQ_DECLARE(membership_records, membership_record)
+typedef struct membership_record membership_entry_d;
+extern const struct mk_type membership_entry_type;
+MK_SEQ_DECLARE(membership_entries, membership_entry)
 
 /** All zero is an empty one. Records are lent until it changes. */
 struct membership_list {
@@ -80,10 +132,23 @@ struct membership_list {
 };
 /** Replaces the content by a copy of these records. */
 void membership_list_set(struct membership_list *l, const struct membership_record *v, size_t n);
-/** Replaces it by the map's. roster may be NULL: nobody is seated. */
+/** Replaces it by the map's, with the details of the next surface. roster may be NULL: nobody is
+ * seated. */
 void membership_list_load(struct membership_list *l, const struct mk_surfaces *s, unsigned surface,
                           const struct mk_roster *roster);
 void membership_list_done(struct membership_list *l);
+/** It rises with each change of those two maps. */
+uint64_t membership_list_version(const struct mk_surfaces *s, unsigned surface);
+/** For a reader that follows the two maps apart: adds an entry of `member_details`, which is
+ * copied, to its record. */
+void membership_list_add_details(struct membership_list *l, struct mk_bytes key,
+                                 struct mk_bytes value);
+/** Were those details written for that version of `members`? If not, one of the two copies is
+ * behind, and the reader keeps its last list. */
+bool membership_list_is_whole(const struct membership_list *l, uint64_t members_version);
+/** The workspace's revision; 2 stands for any earlier one too. The founder's record states it, so
+ * that a reader of `members` knows whether to expect details. */
+uint16_t membership_list_revision(const struct membership_list *l);
 
 /* Each of these returns NULL if there is no such record. */
 
@@ -103,6 +168,11 @@ const struct mk_peer *membership_list_heir(const struct membership_list *l,
 /** The current record of that name, in any case of letters, among hosts or among agents. */
 struct membership_record *membership_list_named(const struct membership_list *l, struct mk_str name,
                                                 bool host);
+/** The current record of the member that answers for x: its sponsor, the host or admin whose own
+ * agent it is, or the maker of its reusable invitation. It may have ended. NULL: x is its own
+ * owner, like a host or an invited guest. */
+struct membership_record *membership_list_owner(const struct membership_list *l,
+                                                const struct membership_record *x);
 /** The hosts that have joined and are admitted. Lent from l and a. */
 struct membership_hosts membership_list_hosts(const struct membership_list *l, struct mk_arena *a);
 
@@ -111,6 +181,10 @@ bool membership_list_founder_is_admin(const struct membership_list *l);
 /** Is x a present admin, or an admin's own agent? x may be NULL. */
 bool membership_list_acts_as_admin(const struct membership_list *l,
                                    const struct membership_record *x, uint64_t now_s);
+/** The same by the rule of a revision. Before revision 3, an own agent lost this with its key. */
+bool membership_list_acts_as_admin_at(const struct membership_list *l,
+                                      const struct membership_record *x, uint64_t now_s,
+                                      uint16_t revision);
 
 /** Member also stands for an invitation that may still be used. */
 membership_standing_d membership_record_standing(const struct membership_record *x, uint64_t now_s);

@@ -70,21 +70,47 @@ MK_STRUCT_DECLARE(membership_vote, MEMBERSHIP_VOTE_TABLE)
 #define MEMBERSHIP_CONFIGURE_TABLE(F, S) F(S, mk_u32, ticket_life_s)
 MK_STRUCT_DECLARE(membership_configure, MEMBERSHIP_CONFIGURE_TABLE)
 
-#define MEMBERSHIP_ACTION_TABLE(F, S)          \
-    F(S, Invite, 0, membership_invite, invite) \
-    F(S, Accept, 1, membership_accept, accept) \
-    F(S, End, 2, membership_end, end)          \
-    F(S, Extend, 3, membership_extend, extend) \
-    F(S, Move, 4, membership_move, move)       \
-    F(S, Vote, 5, membership_vote, vote)       \
-    F(S, Configure, 6, membership_configure, configure)
+/** Invite, for a member with that role. */
+#define MEMBERSHIP_INVITE_AS_TABLE(F, S) \
+    F(S, membership_invite, invite)      \
+    F(S, membership_role, role)
+MK_STRUCT_DECLARE(membership_invite_as, MEMBERSHIP_INVITE_AS_TABLE)
+
+#define MEMBERSHIP_SET_ROLE_TABLE(F, S) \
+    F(S, mk_id, id)                     \
+    F(S, membership_role, role)
+MK_STRUCT_DECLARE(membership_set_role, MEMBERSHIP_SET_ROLE_TABLE)
+
+/** An End, or a vote to remove a host or an admin, with what else the removal asks for. */
+#define MEMBERSHIP_REMOVE_TABLE(F, S) \
+    F(S, mk_id, id)                   \
+    F(S, membership_reason, reason)   \
+    F(S, membership_removal, flags)
+MK_STRUCT_DECLARE(membership_remove, MEMBERSHIP_REMOVE_TABLE)
+
+/** By a seated host: its vote that an open invitation may take a name which another key had. */
+#define MEMBERSHIP_APPROVE_TABLE(F, S) F(S, mk_id, digest) /* membership_invitation_digest() */
+MK_STRUCT_DECLARE(membership_approve, MEMBERSHIP_APPROVE_TABLE)
+
+#define MEMBERSHIP_ACTION_TABLE(F, S)                                                     \
+    F(S, Invite, 0, membership_invite, invite)                                            \
+    F(S, Accept, 1, membership_accept, accept)                                            \
+    F(S, End, 2, membership_end, end)                                                     \
+    F(S, Extend, 3, membership_extend, extend)                                            \
+    F(S, Move, 4, membership_move, move)                                                  \
+    F(S, Vote, 5, membership_vote, vote)                                                  \
+    F(S, Configure, 6, membership_configure, configure)                                   \
+    F(S, InviteAs, 7, membership_invite_as, invite_as, .since = MEMBERSHIP_DETAILS_SINCE) \
+    F(S, SetRole, 8, membership_set_role, set_role, .since = MEMBERSHIP_DETAILS_SINCE)    \
+    F(S, Remove, 9, membership_remove, remove, .since = MEMBERSHIP_DETAILS_SINCE)         \
+    F(S, Approve, 10, membership_approve, approve, .since = MEMBERSHIP_DETAILS_SINCE)
 MK_ENUM_DECLARE(membership_action, MEMBERSHIP_ACTION_TABLE)
 
 /** In a job's Accept, `serial` is the number of uses that its invitation had left. */
-#define MEMBERSHIP_COMMAND_TABLE(F, S)                                           \
-    F(S, mk_peer, author)                                                        \
-    F(S, mk_u64, serial) /* from Extend on: above that of the author's record */ \
-    F(S, membership_action, action)                                              \
+#define MEMBERSHIP_COMMAND_TABLE(F, S)                                                  \
+    F(S, mk_peer, author)                                                               \
+    F(S, mk_u64, serial) /* from Extend on, except InviteAs: above the author's last */ \
+    F(S, membership_action, action)                                                     \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(membership_command, MEMBERSHIP_COMMAND_TABLE)
 
@@ -97,6 +123,11 @@ void membership_invite_bind(struct membership_invite *io, const struct mk_b32 *s
 void membership_accept_sign(struct membership_accept *io, const struct mk_id *workspace,
                             const struct mk_b32 *secret);
 
+/** Did that key sign the invitation by which x's key joined? This verifies the signatures in x's
+ * details, so it needs no trust in the hosts. They are kept if the handover is OldKey. */
+bool membership_record_signed_by(const struct membership_record *x, const struct mk_peer *old_key,
+                                 const struct mk_id *workspace);
+
 /** The id and the name (lent from a) of the record that a key gets by a reusable invitation. */
 struct mk_id membership_job_id(const struct mk_id *invitation, const struct mk_peer *key);
 struct mk_str membership_job_name(struct mk_str invitation, const struct mk_peer *key,
@@ -106,6 +137,7 @@ struct membership_context {
     struct mk_id workspace;
     uint64_t now_s;
     uint64_t agreed_s; /* a time that no single host can advance; it may lag */
+    uint16_t revision; /* of the workspace */
 };
 
 /** What a command does. Lent from the list, the command and the arena. */

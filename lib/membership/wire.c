@@ -33,3 +33,8 @@ bool membership_name_is_valid(struct mk_str name)
     }
     return name.n > 0 && name.n <= MEMBERSHIP_NAME_MAX;
 }
+
+bool membership_names_match(struct mk_str x, struct mk_str y)
+{
+    return x.n == y.n && strncasecmp(x.p, y.p, x.n) == 0;
+}

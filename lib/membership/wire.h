@@ -11,6 +11,8 @@
 /** Letters and digits of ASCII, then also `-`, `_` and `.`. So a name is safe as a file's, and may
  * be shown to a model as it is. */
 bool membership_name_is_valid(struct mk_str name);
+/** Are they the same name, in any case of letters? */
+bool membership_names_match(struct mk_str x, struct mk_str y);
 
 #define MEMBERSHIP_FILE_TABLE(F, S) \
     F(S, mk_name, name)             \

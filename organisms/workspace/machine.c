@@ -1,6 +1,8 @@
 /* machine.c - the workspace's machine: which rule takes a command, and when things end. */
 #include "workspace/state.h"
 
+#include <internal/growth.h>
+
 MK_STRUCT_DEFINE(workspace_posted, "WorkspacePosted", WORKSPACE_POSTED_TABLE)
 MK_STRUCT_DEFINE(workspace_author, "WorkspaceAuthor", WORKSPACE_AUTHOR_TABLE)
 MK_STRUCT_DEFINE(workspace_totals, "WorkspaceTotals", WORKSPACE_TOTALS_TABLE)
@@ -51,7 +53,7 @@ static int machine_operate(struct workspace_machine *w, struct mk_apply *a,
     struct mk_fault why = {{0}};
     const bool decides =
         society_sent_by_operator(a, revised && w->retention.retains) ||
-        (revised && needs_admin && workspace_admin_may_evict(a, &c->u.evict.key, &why));
+        (revised && needs_admin && workspace_admin_may_evict(w, a, &c->u.evict.key, &why));
 
     if (why.text[0] != '\0')
         return mk_refuse(a, "%s", why.text);
@@ -75,12 +77,29 @@ static int machine_operate(struct workspace_machine *w, struct mk_apply *a,
     return 0;
 }
 
-static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+/* Revision 3 added actions inside ChangeMembers. Until then they are refused in the words of a
+ * build that cannot decode them, since a refusal's text is replicated. */
+static const struct workspace_command *machine_decode(const struct mk_machine *m,
+                                                      struct mk_apply *a, struct mk_bytes command)
 {
     static const uint32_t last[] = {workspace_command_EndHolds, workspace_command_Forget,
-                                    workspace_command_ChangeMembers};
-    const struct workspace_command *c =
-        mk_apply_command_until(a, &workspace_command_type, last[m->revision], command);
+                                    workspace_command_ChangeMembers,
+                                    workspace_command_ImportEntries};
+    struct workspace_command c;
+    struct mk_fault fault;
+
+    if (m->revision == WORKSPACE_MEMBERS_SINCE &&
+        mk_decode_at(&c, &workspace_command_type, command, m->revision, false, mk_apply_arena(a),
+                     &fault) != 0) {
+        mk_refuse(a, "command: %.120s", fault.text);
+        return NULL;
+    }
+    return mk_apply_command_until(a, &workspace_command_type, last[m->revision], command);
+}
+
+static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    const struct workspace_command *c = machine_decode(m, a, command);
     struct workspace_machine *w = workspace_machine_of(m);
 
     if (c == NULL)
@@ -109,7 +128,13 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return machine_answer(a, WORKSPACE_ARTIFACTS, machine_operate(w, a, c, command));
     case workspace_command_ImportMembers:
         return machine_answer(a, WORKSPACE_MEMBERS,
-                              workspace_import_members(a, &c->u.import_members.records));
+                              workspace_import_members(w, a, c->u.import_members.records));
+    case workspace_command_ImportEntries:
+        return machine_answer(
+            a, WORKSPACE_MEMBERS,
+            workspace_import_members(w, a,
+                                     (struct membership_records){c->u.import_entries.entries.v,
+                                                                 c->u.import_entries.entries.n}));
     case workspace_command_ChangeMembers:
         return workspace_change_members(w, a, &c->u.change_members);
     case workspace_command_Drop:
@@ -150,6 +175,8 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
         mk_map_count(mk_apply_surfaces(a), WORKSPACE_ARTIFACTS) > 0)
         w->retention =
             (struct society_retention){.grace_ms = SOCIETY_GRACE_MS, .now_ms = mk_apply_time_ms(a)};
+    if (m->revision == MEMBERSHIP_DETAILS_SINCE)
+        workspace_revise_members(w, a);
 }
 
 static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
@@ -201,7 +228,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
-                                              .revision = 2,
+                                              .revision = 3,
                                               .revised = machine_revised,
                                               .caps = machine_caps};
     struct workspace_machine *w = mk_alloc(sizeof *w);

@@ -3,14 +3,46 @@
 
 #define AHEAD_MAX_S 600u
 
-static void members_put(struct mk_apply *a, struct membership_record x)
+/* The details are written last, with the version of `members` that they belong to. */
+static void members_store(const struct workspace_machine *w, struct mk_apply *a,
+                          const struct membership_effect *e)
 {
-    x.seated = false;
-    mk_apply_set(a, WORKSPACE_MEMBERS, &x.id, &x);
+    const bool has_details = w->base.machine.revision >= MEMBERSHIP_DETAILS_SINCE;
+
+    for (size_t i = 0; i < e->changed.n; i++) {
+        struct membership_record x = e->changed.v[i];
+
+        x.seated = false;
+        if (has_details && x.founder)
+            x.uses = MEMBERSHIP_DETAILS_SINCE;
+        mk_apply_set(a, WORKSPACE_MEMBERS, &x.id, &x);
+    }
+    if (e->dropped.some)
+        mk_apply_set(a, WORKSPACE_MEMBERS, &e->dropped.v, NULL);
+    for (size_t i = 0; has_details && i < e->changed.n; i++) {
+        struct membership_details details = e->changed.v[i].details;
+
+        details.members_version = mk_surface_index(mk_apply_surfaces(a), WORKSPACE_MEMBERS);
+        mk_apply_set(a, WORKSPACE_MEMBER_DETAILS, &e->changed.v[i].id, &details);
+    }
+    if (has_details && e->dropped.some)
+        mk_apply_set(a, WORKSPACE_MEMBER_DETAILS, &e->dropped.v, NULL);
 }
 
-static int members_check_eviction(const struct mk_apply *a, const struct membership_list *l,
-                                  const struct mk_peer *key, struct mk_fault *reterr)
+void workspace_revise_members(const struct workspace_machine *w, struct mk_apply *a)
+{
+    struct membership_list list = {0};
+    const struct membership_record *founder;
+
+    membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, NULL);
+    founder = membership_list_founder(&list);
+    members_store(w, a, &(struct membership_effect){{founder, founder != NULL}});
+    membership_list_done(&list);
+}
+
+static int members_check_eviction(const struct workspace_machine *w, const struct mk_apply *a,
+                                  const struct membership_list *l, const struct mk_peer *key,
+                                  struct mk_fault *reterr)
 {
     const uint64_t now_s = mk_apply_time_ms(a) / 1000;
     const struct mk_peer *heir = membership_list_heir(l, key);
@@ -18,7 +50,8 @@ static int members_check_eviction(const struct mk_apply *a, const struct members
 
     if (mk_apply_is_operator(a, mk_apply_sender(a)) && membership_list_founder_is_admin(l))
         return 0;
-    if (!membership_list_acts_as_admin(l, membership_list_of(l, mk_apply_sender(a)), now_s))
+    if (!membership_list_acts_as_admin_at(l, membership_list_of(l, mk_apply_sender(a)), now_s,
+                                          w->base.machine.revision))
         return mk_fault(reterr, MK_EREFUSED,
                         "operator: only an admin evicts; pass the peer.key of an admin's agent as "
                         "--key, which `coalition agent join HOST_DIR --name NAME` creates");
@@ -30,21 +63,21 @@ static int members_check_eviction(const struct mk_apply *a, const struct members
     return 0;
 }
 
-bool workspace_admin_may_evict(const struct mk_apply *a, const struct mk_peer *key,
-                               struct mk_fault *reterr)
+bool workspace_admin_may_evict(const struct workspace_machine *w, const struct mk_apply *a,
+                               const struct mk_peer *key, struct mk_fault *reterr)
 {
     struct membership_list list = {0};
     bool may;
 
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, mk_apply_roster(a));
     may = membership_list_founder(&list) != NULL &&
-          members_check_eviction(a, &list, key, reterr) == 0;
+          members_check_eviction(w, a, &list, key, reterr) == 0;
     membership_list_done(&list);
     return may;
 }
 
-static int members_import(struct mk_apply *a, struct membership_list *l,
-                          struct membership_records records)
+static int members_import(const struct workspace_machine *w, struct mk_apply *a,
+                          struct membership_list *l, struct membership_records records)
 {
     const struct mk_roster *roster = mk_apply_roster(a);
 
@@ -61,12 +94,12 @@ static int members_import(struct mk_apply *a, struct membership_list *l,
                              "members: a host on the roster has no record, or there are too many");
         records = (struct membership_records){l->v, l->n};
     }
-    for (size_t i = 0; i < records.n; i++)
-        members_put(a, records.v[i]);
+    members_store(w, a, &(struct membership_effect){records});
     return 0;
 }
 
-int workspace_import_members(struct mk_apply *a, const struct membership_records *records)
+int workspace_import_members(const struct workspace_machine *w, struct mk_apply *a,
+                             struct membership_records records)
 {
     const struct mk_roster *first = &mk_apply_founding(a)->roster;
     struct membership_list list = {0};
@@ -76,7 +109,7 @@ int workspace_import_members(struct mk_apply *a, const struct membership_records
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only the founder's host imports members");
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, NULL);
-    rv = members_import(a, &list, *records);
+    rv = members_import(w, a, &list, records);
     membership_list_done(&list);
     return rv;
 }
@@ -92,7 +125,7 @@ int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
     const struct membership_context context = {
         *mk_apply_deployment(a),
         roster->peers.n >= MK_TRUST_MEMBERS_MIN ? mk_max(c->now_s, machine_s) : c->now_s,
-        mk_min(c->now_s, machine_s)};
+        mk_min(c->now_s, machine_s), w->base.machine.revision};
     struct membership_list list = {0};
     struct membership_effect effect;
     struct mk_fault why;
@@ -109,12 +142,11 @@ int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
     for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
         const struct membership_record *x = &effect.changed.v[i];
 
-        members_put(a, *x);
         if (x->peer.some && x->ended != membership_standing_Member)
             workspace_expire_holds(w, a, &x->peer.v);
     }
-    if (rv == 0 && effect.dropped.some)
-        mk_apply_set(a, WORKSPACE_MEMBERS, &effect.dropped.v, NULL);
+    if (rv == 0)
+        members_store(w, a, &effect);
     membership_list_done(&list);
     if (rv != 0)
         return mk_refuse(a, "%s", why.text);

@@ -82,9 +82,12 @@ int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk
 
 /** Does the member list let the sender evict that key? If not, reterr says why, unless there is no
  * list. */
-bool workspace_admin_may_evict(const struct mk_apply *a, const struct mk_peer *key,
-                               struct mk_fault *reterr);
-int workspace_import_members(struct mk_apply *a, const struct membership_records *records);
+bool workspace_admin_may_evict(const struct workspace_machine *w, const struct mk_apply *a,
+                               const struct mk_peer *key, struct mk_fault *reterr);
+int workspace_import_members(const struct workspace_machine *w, struct mk_apply *a,
+                             struct membership_records records);
+/** Notes in the member list that revision 3 has begun. */
+void workspace_revise_members(const struct workspace_machine *w, struct mk_apply *a);
 int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
                              const struct workspace_change *c);
 

@@ -21,6 +21,7 @@ MK_STRUCT_DEFINE(workspace_whose, "WorkspaceWhose", WORKSPACE_WHOSE_TABLE)
 MK_STRUCT_DEFINE(workspace_forget, "WorkspaceForget", WORKSPACE_FORGET_TABLE)
 MK_STRUCT_DEFINE(workspace_change, "WorkspaceChange", WORKSPACE_CHANGE_TABLE)
 MK_STRUCT_DEFINE(workspace_import, "WorkspaceImport", WORKSPACE_IMPORT_TABLE)
+MK_STRUCT_DEFINE(workspace_import_entries, "WorkspaceImportEntries", WORKSPACE_ENTRIES_TABLE)
 MK_ENUM_DEFINE(workspace_command, "WorkspaceCommand", WORKSPACE_COMMAND_TABLE)
 MK_ENUM_DEFINE(workspace_query, "WorkspaceQuery", WORKSPACE_QUERY_TABLE)
 
@@ -33,6 +34,8 @@ const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES] = {
     [WORKSPACE_CHUNKS] = {MK_SURFACE_MAP, "chunks", &workspace_place_type, &workspace_data_type},
     [WORKSPACE_MEMBERS] = {MK_SURFACE_MAP, "members", &mk_id_type, &membership_record_type,
                            .since = WORKSPACE_MEMBERS_SINCE},
+    [WORKSPACE_MEMBER_DETAILS] = {MK_SURFACE_MAP, "member_details", &mk_id_type,
+                                  &membership_details_type, .since = MEMBERSHIP_DETAILS_SINCE},
 };
 
 uint32_t workspace_chunks(uint32_t bytes)

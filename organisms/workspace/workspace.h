@@ -80,6 +80,7 @@ enum {
     WORKSPACE_ARTIFACTS,
     WORKSPACE_CHUNKS,
     WORKSPACE_MEMBERS,
+    WORKSPACE_MEMBER_DETAILS,
     WORKSPACE_SURFACES
 };
 extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
@@ -121,6 +122,8 @@ MK_STRUCT_DECLARE(workspace_change, WORKSPACE_CHANGE_TABLE)
 #define WORKSPACE_IMPORT_TABLE(F, S) F(S, membership_records, records)
 MK_STRUCT_DECLARE(workspace_import, WORKSPACE_IMPORT_TABLE)
 #define WORKSPACE_MEMBERS_SINCE 2u /* the revision of these two, and of the map `members` */
+#define WORKSPACE_ENTRIES_TABLE(F, S) F(S, membership_entries, entries)
+MK_STRUCT_DECLARE(workspace_import_entries, WORKSPACE_ENTRIES_TABLE)
 
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
@@ -137,7 +140,9 @@ MK_STRUCT_DECLARE(workspace_import, WORKSPACE_IMPORT_TABLE)
     F(S, Retain, 9, mk_unit, retain) /* this and the next came with revision 1 */ \
     F(S, Forget, 10, workspace_forget, forget)                                    \
     F(S, ImportMembers, 11, workspace_import, import_members)                     \
-    F(S, ChangeMembers, 12, workspace_change, change_members)
+    F(S, ChangeMembers, 12, workspace_change, change_members)                     \
+    F(S, ImportEntries, 13, workspace_import_entries, import_entries,             \
+      .since = MEMBERSHIP_DETAILS_SINCE)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

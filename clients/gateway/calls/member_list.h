@@ -12,6 +12,8 @@ bool door_need_member_list(struct door_call *c);
 /** The agents; lent for the step. It is empty without a society, or while a host runs release
  * 0.3.0. */
 const struct membership_list *door_member_list(struct door *d);
+/** The same with the hosts, as membership_list_owner() and membership_list_revision() need it. */
+const struct membership_list *door_member_list_all(struct door *d);
 /** Is the society known to have that list? Then the map `names` does not count, since any one host
  * can write it. */
 bool door_member_list_exists(struct door *d);

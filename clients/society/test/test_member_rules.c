@@ -39,7 +39,7 @@ static int setup(void **state)
             .founder = i == 0, .admin = true, .invited_s = i,  .peer = {true, keys[i].peer},
             .approved = true,  .seated = true};
     membership_list_set(&list, hosts, HOSTS);
-    context = (struct membership_context){{{7}}, START_S, START_S};
+    context = (struct membership_context){{{7}}, START_S, START_S, 2};
     counter = 0;
     return 0;
 }
