@@ -173,6 +173,22 @@ int society_list(struct coa_tool *t, struct membership_list *ret, const struct m
     return ret->n > 0 && change_is_outage(rv) ? 0 : coa_tool_fail(t, rv, &fault);
 }
 
+/* The others answer only this host's key, which is better left to its node while that runs. */
+void society_list_after_vote(struct coa_tool *t, struct membership_list *ret,
+                             const struct membership *m, const struct membership_list *before,
+                             uint32_t timeout_ms)
+{
+    const struct membership_record *was = society_own_record(t, m, before), *now;
+    struct mk_fault fault;
+    uint64_t version;
+
+    now = society_copy_read(m, ret, &version, NULL) == 0 ? society_own_record(t, m, ret) : NULL;
+    if (was != NULL && now != NULL && now->serial > was->serial)
+        return;
+    membership_list_done(ret);
+    society_list_fetch(t, ret, m, timeout_ms, &fault);
+}
+
 /* The quorum need not include this host, whose copy the next command reads. */
 static void change_await_copy(struct coa_tool *t, const struct membership *m,
                               const struct membership_list *l, const struct membership_command *c)

@@ -17,6 +17,11 @@ int society_list(struct coa_tool *t, struct membership_list *ret, const struct m
 /** Only asks the hosts. It returns an error code, and prints nothing. */
 int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
                        uint32_t timeout_ms, struct mk_fault *reterr);
+/** A list that has this host's committed vote, which `before` lacks. It stays empty if none can be
+ * had. It prints nothing. */
+void society_list_after_vote(struct coa_tool *t, struct membership_list *ret,
+                             const struct membership *m, const struct membership_list *before,
+                             uint32_t timeout_ms);
 /** Renews an agent's tickets, files and roster if the hosts answer. It prints nothing. */
 void society_renew(struct coa_tool *t, const struct membership *m, uint32_t timeout_ms);
 /** The record of the directory's key, or NULL. */

@@ -199,7 +199,9 @@ static void registrar_show(struct deciding *d, const struct mk_id *id)
 {
     const struct membership_list *l = &d->s->view.list;
     const struct membership_record *x =
-        mk_id_is_zero(id) ? membership_list_of(l, d->applicant) : membership_list_find(l, id);
+        mk_id_is_zero(id)
+            ? membership_list_of(l, d->applicant)
+            : membership_show(l, id, society_view_record(d->s, d->applicant), d->now_s, d->arena);
 
     d->reply.records = (struct membership_records){x, x != NULL};
     if (x != NULL && !mk_id_is_zero(id))

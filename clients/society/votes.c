@@ -130,7 +130,6 @@ int society_vote(struct coa_tool *t, const struct membership *m, const struct me
     const struct membership_record *now;
     struct membership_list after = {0};
     enum society_outcome outcome = SOCIETY_COMMITTED;
-    struct membership_call call = {0};
     uint32_t timeout_ms = 0;
     struct mk_fault skipped;
     int status = society_timeout(t, &timeout_ms);
@@ -139,16 +138,13 @@ int society_vote(struct coa_tool *t, const struct membership *m, const struct me
         status = society_change(t, m, l, &vote, &outcome);
     if (status == 0 && outcome != SOCIETY_COMMITTED)
         status = society_list_stored(t, &after, m, &skipped);
-    else if (status == 0) /* this host's own copy may be behind */
-        membership_query_wait(&call, m, NULL,
-                              &(struct membership_query){membership_query_Show, .u.show = {x->id}},
-                              timeout_ms);
-    now = call.records.n > 0 ? call.records.v : membership_list_find(&after, &x->id);
+    else if (status == 0)
+        society_list_after_vote(t, &after, m, l, timeout_ms);
+    now = membership_list_find(&after, &x->id);
     if (status == 0 && now != NULL)
         votes_print(t, l, now, motion, outcome == SOCIETY_QUEUED);
     else if (status == 0)
         coa_tool_note(t, "your vote is counted; `coalition society members` shows the outcome");
-    membership_call_done(&call);
     membership_list_done(&after);
     return status;
 }

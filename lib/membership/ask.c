@@ -19,6 +19,31 @@ MK_OPTION_DEFINE(membership_opt_entries, membership_entries)
 MK_STRUCT_DEFINE(membership_reply, "MemberReply", MEMBERSHIP_REPLY_TABLE)
 MK_STRUCT_DEFINE(membership_issuer, "SocietyIssuer", MEMBERSHIP_ISSUER_TABLE)
 
+/* Hosts of earlier revisions must all reply alike, and their votes ask with a temporary key. */
+const struct membership_record *membership_show(const struct membership_list *l,
+                                                const struct mk_id *id,
+                                                const struct membership_record *asker,
+                                                uint64_t now_s, struct mk_arena *a)
+{
+    const struct membership_record *x = membership_list_find(l, id);
+    struct membership_record *terms;
+
+    if (x == NULL || x == asker || (asker != NULL && membership_record_admits(asker, now_s)) ||
+        membership_list_revision(l) < MEMBERSHIP_DETAILS_SINCE)
+        return x;
+    if (!x->verifier.some) /* no one-line invitation has this id */
+        return NULL;
+    terms = mk_arena_take(a, sizeof *terms);
+    *terms = (struct membership_record){.id = x->id,
+                                        .identity = x->identity,
+                                        .name = x->name,
+                                        .mandate = x->mandate,
+                                        .uses = x->uses,
+                                        .lease_s = x->lease_s,
+                                        .until_s = x->until_s};
+    return terms;
+}
+
 bool membership_issuer_follow(struct membership_issuer *io, struct mk_id *io_pin,
                               const struct membership_changes *changes, struct mk_arena *a)
 {

@@ -37,7 +37,7 @@ MK_SEQ_DECLARE(membership_jtis, mk_b16)
 MK_STRUCT_DECLARE(membership_revocation, MEMBERSHIP_REVOCATION_TABLE)
 
 /** Only Basic works with a founder of release 0.3.0. List is for members, and omits mandates. Show
- * gives one record and the files to whoever knows the id. CheckRevocation changes nothing, and is
+ * gives the result of membership_show(), with the files. CheckRevocation changes nothing, and is
  * refused if the hosts would ignore that revocation. The founder's refusal of it decides, because
  * only its host has a record of the tickets that were issued under earlier settings. */
 #define MEMBERSHIP_QUERY_TABLE(F, S)           \
@@ -71,6 +71,14 @@ MK_OPTION_DECLARE(membership_opt_entries, membership_entries)
     F(S, membership_shares, shares)                                                            \
     F(S, membership_opt_entries, entries, .since = MEMBERSHIP_DETAILS_SINCE)
 MK_STRUCT_DECLARE(membership_reply, MEMBERSHIP_REPLY_TABLE)
+
+/** What Show tells `asker`, which is NULL for a stranger, about a record. Members and the record's
+ * own key get all of it. A newcomer asks with a temporary key, so from revision 3 on anybody else
+ * who knows the id gets only the invitation's terms. Lent from l and a. NULL: nothing. */
+const struct membership_record *membership_show(const struct membership_list *l,
+                                                const struct mk_id *id,
+                                                const struct membership_record *asker,
+                                                uint64_t now_s, struct mk_arena *a);
 
 /** Whose answers count: a roster of the workspace. In epoch 1 that is the founder. */
 #define MEMBERSHIP_ISSUER_TABLE(F, S) \

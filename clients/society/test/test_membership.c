@@ -2,6 +2,7 @@
  * invitation, and how votes are shown. */
 #include "unit.h"
 
+#include "membership/ask.h"
 #include "membership/charter.h"
 #include "society/hosts.h"
 #include "society/invitation.h"
@@ -162,6 +163,34 @@ static void test_votes_while_a_fourth_host_takes_its_seat(void **state)
     check_tally(&list, "has 1, needs 3 of 4 hosts)");
 }
 
+static void test_only_members_are_shown_another_members_record(void **state)
+{
+    struct membership_record v[] = {
+        {{{1}}, .founder = true, .uses = MEMBERSHIP_DETAILS_SINCE, .peer = {true, {{1}}}},
+        {{{2}}, .verifier.some = true, .peer = {true, {{2}}}, .ended = membership_standing_Removed},
+        {{{3}}, .verifier.some = true, .peer = {true, {{3}}}, .ended = membership_standing_Left},
+        {{{4}}, .verifier.some = true, .mandate = MK_STR("[may]"), .until_s = 9}};
+    const struct membership_record *member = &v[0], *removed = &v[1], *other = &v[2], *open = &v[3];
+    const struct membership_record *outsiders[] = {removed, NULL};
+    const struct membership_list list = {v, MK_COUNT(v)};
+    struct mk_arena a = {0};
+
+    (void)state;
+    assert_ptr_equal(membership_show(&list, &other->id, member, 1, &a), other);
+    assert_ptr_equal(membership_show(&list, &removed->id, removed, 1, &a), removed);
+    for (size_t i = 0; i < MK_COUNT(outsiders); i++) {
+        const struct membership_record *x = membership_show(&list, &other->id, outsiders[i], 1, &a);
+
+        assert_true(!x->peer.some && x->ended == membership_standing_Member);
+        assert_null(membership_show(&list, &member->id, outsiders[i], 1, &a));
+        x = membership_show(&list, &open->id, outsiders[i], 1, &a);
+        assert_true(mk_str_eq(x->mandate, open->mandate) && x->until_s == open->until_s);
+    }
+    v[0].uses = 0; /* a host of release 0.4.0 may be among them */
+    assert_ptr_equal(membership_show(&list, &other->id, NULL, 1, &a), other);
+    mk_arena_done(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +198,7 @@ int main(void)
         cmocka_unit_test(test_later_files_change_addresses_and_raise_the_trust),
         cmocka_unit_test(test_invitation_in_the_mail),
         cmocka_unit_test(test_votes_while_a_fourth_host_takes_its_seat),
+        cmocka_unit_test(test_only_members_are_shown_another_members_record),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
