@@ -83,6 +83,8 @@ static bool prepare(struct operation o[OPERATIONS], struct mk_bytes *root, const
             q->qe_signature);
     set_der(&o[2], mk_p256_key(cert[1].key), cert[0].signed_part, cert[0].signature);
     set_der(&o[3], mk_p256_key(cert[2].key), cert[1].signed_part, cert[1].signature);
+    for (size_t i = 0; i < 3; i++)
+        mk_x509_cert_done(&cert[i]);
     return true;
 }
 

@@ -24,10 +24,14 @@ void mk_collateral_free(struct mk_collateral *c)
 {
     if (c == NULL)
         return;
-    for (size_t i = 0; i < c->n_signers; i++)
+    for (size_t i = 0; i < c->n_signers; i++) {
+        mk_x509_cert_done(&c->signers[i].cert);
         mk_buf_done(&c->signers[i].der);
-    for (size_t i = 0; i < c->n_lists; i++)
+    }
+    for (size_t i = 0; i < c->n_lists; i++) {
+        mk_x509_crl_done(&c->lists[i].crl);
         mk_buf_done(&c->lists[i].der);
+    }
     for (size_t i = 0; i < c->n_infos; i++)
         mk_tcb_info_free(c->infos[i]);
     for (size_t i = 0; i < c->n_identities; i++)
@@ -71,29 +75,40 @@ static int collateral_grow(void **array, size_t n, size_t size, const char *what
 
 /* --- certificates ---------------------------------------------------------------------------- */
 
+/* May it join the signers? 0; MK_EEXISTS: it is one, or the root. */
+static int collateral_check_signer(struct mk_collateral *c, const struct x509_cert *cert,
+                                   struct mk_fault *reterr)
+{
+    if (mk_root_is(c->root, cert))
+        return MK_EEXISTS;
+    for (size_t i = 0; i < c->n_signers; i++) {
+        if (mk_bytes_eq(c->signers[i].cert.der, cert->der))
+            return MK_EEXISTS;
+    }
+    return cert->is_ca ? mk_root_check_ca(c->root, cert, reterr)
+                       : mk_root_signed(c->root, cert, reterr);
+}
+
 static int collateral_add_certificate(struct mk_collateral *c, struct mk_bytes der,
                                       struct mk_fault *reterr)
 {
-    struct signer_item *item;
-    struct x509_cert cert;
-    int rv = mk_x509_cert_parse(&cert, der, reterr);
+    struct signer_item item = {0};
+    int rv;
 
-    if (rv != 0 || mk_root_is(c->root, &cert))
-        return rv;
-    for (size_t i = 0; i < c->n_signers; i++) {
-        if (mk_bytes_eq(c->signers[i].cert.der, der))
-            return 0;
-    }
-    rv = cert.is_ca ? mk_root_check_ca(c->root, &cert, reterr)
-                    : mk_root_signed(c->root, &cert, reterr);
+    mk_buf_put(&item.der, der.p, der.n);
+    rv = mk_x509_cert_parse(&item.cert, mk_buf_bytes(&item.der), reterr);
+    if (rv == 0)
+        rv = collateral_check_signer(c, &item.cert, reterr);
     if (rv == 0)
         rv = collateral_grow((void **)&c->signers, c->n_signers, sizeof *c->signers, "certificates",
                              reterr);
-    if (rv != 0)
-        return rv;
-    item = &c->signers[c->n_signers++];
-    mk_buf_put(&item->der, der.p, der.n);
-    return mk_x509_cert_parse(&item->cert, mk_buf_bytes(&item->der), reterr);
+    if (rv == 0) {
+        c->signers[c->n_signers++] = item;
+        return 0;
+    }
+    mk_x509_cert_done(&item.cert);
+    mk_buf_done(&item.der);
+    return rv == MK_EEXISTS ? 0 : rv;
 }
 
 /* --- revocation lists ------------------------------------------------------------------------ */
@@ -145,20 +160,21 @@ static int collateral_newer(uint64_t fresh, uint64_t old, const char *what, stru
     return fresh == old ? MK_EEXISTS : 0;
 }
 
-static int collateral_put_list(struct mk_collateral *c, const struct x509_crl *crl,
+/* If *io is newer, it changes places with the list that it replaces, or with a zeroed one. */
+static int collateral_put_list(struct mk_collateral *c, struct crl_item *io,
                                const struct x509_cert *signer, struct mk_fault *reterr)
 {
+    const struct x509_crl *crl = &io->crl;
     struct seen_item seen = {.kind = SEEN_LIST, .issued = crl->this_update};
-    struct crl_item *item;
-    uint8_t id[32];
+    struct crl_item *item, old;
     int rv;
 
-    mk_signer_id(signer, id);
-    memcpy(seen.key, id, sizeof id);
+    mk_signer_id(signer, io->signer);
+    memcpy(seen.key, io->signer, sizeof io->signer);
     rv = mk_seen_check(c, &seen, "revocation list", reterr);
     if (rv != 0)
         return rv;
-    item = mk_collateral_list(c, id);
+    item = mk_collateral_list(c, io->signer);
     if (item != NULL)
         rv = collateral_newer(crl->this_update, item->crl.this_update, "revocation list", reterr);
     else
@@ -169,29 +185,36 @@ static int collateral_put_list(struct mk_collateral *c, const struct x509_crl *c
         return rv == MK_EEXISTS ? 0 : rv;
     if (item == NULL)
         item = &c->lists[c->n_lists++];
-    memcpy(item->signer, id, sizeof id);
-    mk_buf_clear(&item->der);
-    mk_buf_put(&item->der, crl->der.p, crl->der.n);
+    old = *item;
+    *item = *io;
+    *io = old;
     c->generation++;
-    return mk_x509_crl_parse(&item->crl, mk_buf_bytes(&item->der), reterr);
+    return 0;
 }
 
 static int collateral_add_list(struct mk_collateral *c, struct mk_bytes der,
                                struct mk_fault *reterr)
 {
-    const struct x509_cert *signer;
-    struct x509_crl crl;
+    struct crl_item item = {0};
     char name[64];
-    int rv = mk_x509_crl_parse(&crl, der, reterr);
+    int rv;
 
-    if (rv != 0)
-        return rv;
-    signer = collateral_crl_signer(c, &crl);
-    if (signer == NULL)
-        return mk_fault(reterr, MK_ESIGNATURE,
-                        "revocation list of \"%s\": not signed by a known certificate of that name",
-                        mk_x509_common_name(crl.issuer, name));
-    return collateral_put_list(c, &crl, signer, reterr);
+    mk_buf_put(&item.der, der.p, der.n);
+    rv = mk_x509_crl_parse(&item.crl, mk_buf_bytes(&item.der), reterr);
+    if (rv == 0) {
+        const struct x509_cert *signer = collateral_crl_signer(c, &item.crl);
+
+        if (signer != NULL)
+            rv = collateral_put_list(c, &item, signer, reterr);
+        else
+            rv = mk_fault(
+                reterr, MK_ESIGNATURE,
+                "revocation list of \"%s\": not signed by a known certificate of that name",
+                mk_x509_common_name(item.crl.issuer, name));
+    }
+    mk_x509_crl_done(&item.crl);
+    mk_buf_done(&item.der);
+    return rv;
 }
 
 /* --- signed JSON ----------------------------------------------------------------------------- */

@@ -1,171 +1,112 @@
-/* der.c - see the header. Each length is compared with what is left before it is used. */
+/* der.c - see the header. */
 #include "attest/der.h"
 
 #include "attest/dates.h"
 
-#include <string.h>
+#include <openssl/err.h>
 
-struct der mk_der_of(struct mk_bytes b)
+#define DER_MAX 0xffffffu /* bytes; keeps every length within OpenSSL's int */
+
+void *mk_der_decode(const ASN1_ITEM *type, struct mk_bytes der)
 {
-    return (struct der){b.p, b.n > 0 ? b.p + b.n : b.p, false};
-}
+    const uint8_t *p = der.p;
+    uint8_t *again = NULL;
+    ASN1_VALUE *value;
+    int n;
 
-bool mk_der_done(const struct der *d)
-{
-    return !d->bad && d->p == d->end;
-}
-
-bool mk_der_more(const struct der *d)
-{
-    return !d->bad && d->p != d->end;
-}
-
-int mk_der_peek(const struct der *d)
-{
-    return mk_der_more(d) ? d->p[0] : -1;
-}
-
-static struct mk_bytes der_fail(struct der *d)
-{
-    d->bad = true;
-    return MK_BYTES(NULL, 0);
-}
-
-/* The length at *at, which moves behind it; false when it is not minimal or too long. */
-static bool der_length(const struct der *d, const uint8_t **at, size_t *ret)
-{
-    const uint8_t *p = *at;
-    unsigned n;
-    size_t v = 0;
-
-    if (p == d->end)
-        return false;
-    n = *p++;
-    if (n < 0x80) {
-        v = n;
-    } else {
-        n &= 0x7f;
-        if (n == 0 || n > 3 || (size_t)(d->end - p) < n || p[0] == 0)
-            return false;
-        for (; n > 0; n--)
-            v = v << 8 | *p++;
-        if (v < 0x80)
-            return false;
+    if (der.n == 0 || der.n > DER_MAX)
+        return NULL;
+    value = ASN1_item_d2i(NULL, &p, (long)der.n, type);
+    n = value != NULL ? ASN1_item_i2d(value, &again, type) : 0;
+    if (n <= 0 || !mk_bytes_eq(MK_BYTES(again, (size_t)n), der)) {
+        ASN1_item_free(value, type);
+        value = NULL;
+        ERR_clear_error();
     }
-    *at = p;
-    *ret = v;
-    return v <= (size_t)(d->end - p);
+    OPENSSL_free(again);
+    return value;
 }
 
-struct mk_bytes mk_der_take(struct der *d, uint8_t tag)
+struct mk_bytes mk_der_bytes(const ASN1_STRING *s)
 {
-    const uint8_t *p;
-    size_t n;
+    int n = ASN1_STRING_length(s);
 
-    if (mk_der_peek(d) != tag)
-        return der_fail(d);
-    p = d->p + 1;
-    if (!der_length(d, &p, &n))
-        return der_fail(d);
-    d->p = p + n;
-    return MK_BYTES(p, n);
+    return n > 0 ? MK_BYTES(ASN1_STRING_get0_data(s), (size_t)n) : MK_BYTES("", 0);
 }
 
-struct mk_bytes mk_der_take_whole(struct der *d, uint8_t tag)
+bool mk_der_is_sequence(const ASN1_STRING *s)
 {
-    const uint8_t *start = d->p;
+    struct mk_bytes rest = mk_der_bytes(s), content;
 
-    mk_der_take(d, tag);
-    return d->bad ? MK_BYTES(NULL, 0) : MK_BYTES(start, (size_t)(d->p - start));
+    return mk_der_take(&rest, &content, DER_SEQUENCE) && rest.n == 0;
 }
 
-struct der mk_der_enter(struct der *d, uint8_t tag)
+bool mk_der_u32(uint32_t *ret, const ASN1_INTEGER *value)
 {
-    struct der in = mk_der_of(mk_der_take(d, tag));
+    uint64_t v;
 
-    in.bad = d->bad;
-    return in;
-}
-
-bool mk_der_take_oid(struct der *d, struct mk_bytes oid)
-{
-    struct mk_bytes got = mk_der_take(d, DER_OID);
-
-    return !d->bad && mk_bytes_eq(got, oid);
-}
-
-uint32_t mk_der_take_u32(struct der *d)
-{
-    struct mk_bytes b = mk_der_take(d, DER_INTEGER);
-    uint32_t v = 0;
-
-    if (d->bad || b.n == 0 || b.n > 5 || b.p[0] >= 0x80 || (b.n == 5 && b.p[0] != 0) ||
-        (b.n > 1 && b.p[0] == 0 && b.p[1] < 0x80)) {
-        d->bad = true;
-        return 0;
-    }
-    for (size_t i = 0; i < b.n; i++)
-        v = v << 8 | b.p[i];
-    return v;
-}
-
-bool mk_der_take_bool(struct der *d)
-{
-    struct mk_bytes b = mk_der_take(d, DER_BOOLEAN);
-
-    if (d->bad || b.n != 1 || (b.p[0] != 0 && b.p[0] != 0xff)) {
-        d->bad = true;
+    if (ASN1_INTEGER_get_uint64(&v, value) != 1 || v > UINT32_MAX) {
+        ERR_clear_error();
         return false;
     }
-    return b.p[0] != 0;
+    *ret = (uint32_t)v;
+    return true;
 }
 
-/* n digits as a number; *bad when one is none. */
-static unsigned der_digits(const uint8_t *p, unsigned n, bool *bad)
+bool mk_der_time(uint64_t *ret, const ASN1_TIME *value)
 {
-    unsigned v = 0;
+    struct mk_bytes text = mk_der_bytes(value);
+    size_t n = ASN1_STRING_type(value) == V_ASN1_UTCTIME ? 13 : 15;
+    struct tm t;
 
-    for (; n > 0; n--, p++) {
-        *bad |= *p < '0' || *p > '9';
-        v = v * 10 + (unsigned)(*p - '0');
+    if (text.n != n || text.p[n - 1] != 'Z' || ASN1_TIME_to_tm(value, &t) != 1) {
+        ERR_clear_error();
+        return false;
     }
-    return v;
+    return mk_date_to_unix(ret, &(struct date){(unsigned)(t.tm_year + 1900), (unsigned)t.tm_mon + 1,
+                                               (unsigned)t.tm_mday, (unsigned)t.tm_hour,
+                                               (unsigned)t.tm_min, (unsigned)t.tm_sec}) == 0;
 }
 
-uint64_t mk_der_take_time(struct der *d)
+bool mk_der_take(struct mk_bytes *io, struct mk_bytes *ret, uint8_t tag)
 {
-    bool utc = mk_der_peek(d) == DER_UTC_TIME, bad = false;
-    struct mk_bytes b = mk_der_take(d, utc ? DER_UTC_TIME : DER_GENERALIZED_TIME);
-    unsigned years = utc ? 2 : 4, v[5];
-    struct date date;
-    uint64_t s;
+    const uint8_t *p = io->p;
+    int number, tag_class;
+    size_t whole;
+    long n;
 
-    if (d->bad || b.n != years + 11 || b.p[b.n - 1] != 'Z') {
-        d->bad = true;
-        return 0;
+    if (io->n == 0 || io->n > DER_MAX || io->p[0] != tag)
+        return false;
+    /* Any other bit of the result means an error or an indefinite length. */
+    if ((ASN1_get_object(&p, &n, &number, &tag_class, (long)io->n) & ~V_ASN1_CONSTRUCTED) != 0) {
+        ERR_clear_error();
+        return false;
     }
-    date.year = der_digits(b.p, years, &bad);
-    if (utc)
-        date.year += date.year < 50 ? 2000 : 1900;
-    for (unsigned i = 0; i < 5; i++)
-        v[i] = der_digits(b.p + years + 2 * i, 2, &bad);
-    date.month = v[0];
-    date.day = v[1];
-    date.hour = v[2];
-    date.minute = v[3];
-    date.second = v[4];
-    if (bad || mk_date_to_unix(&s, &date) != 0) {
-        d->bad = true;
-        return 0;
-    }
-    return s;
+    whole = (size_t)(p - io->p) + (size_t)n;
+    if (whole != (size_t)ASN1_object_size(0, (int)n, number))
+        return false;
+    *ret = MK_BYTES(p, (size_t)n);
+    *io = MK_BYTES(io->p + whole, io->n - whole);
+    return true;
 }
 
-struct mk_bytes mk_der_take_bits(struct der *d)
+/* OpenSSL would take some first bytes for the start of a longer tag, so it reads a copy. */
+bool mk_der_take_any(struct mk_bytes *io, struct mk_bytes *ret)
 {
-    struct mk_bytes b = mk_der_take(d, DER_BIT_STRING);
+    struct mk_bytes rest, content;
+    struct mk_buf copy = {0};
+    bool ok;
 
-    if (d->bad || b.n == 0 || b.p[0] != 0)
-        return der_fail(d);
-    return MK_BYTES(b.p + 1, b.n - 1);
+    if (io->n == 0)
+        return false;
+    mk_buf_put(&copy, io->p, io->n);
+    copy.p[0] = V_ASN1_OCTET_STRING;
+    rest = mk_buf_bytes(&copy);
+    ok = mk_der_take(&rest, &content, V_ASN1_OCTET_STRING);
+    if (ok) {
+        *ret = MK_BYTES(io->p + (content.p - copy.p), content.n);
+        *io = MK_BYTES(ret->p + ret->n, rest.n);
+    }
+    mk_buf_done(&copy);
+    return ok;
 }

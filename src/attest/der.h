@@ -1,51 +1,45 @@
-/* der.h - a strict reader of DER (X.690): definite, minimal lengths; low tag numbers.
+/* der.h - OpenSSL's ASN.1 decoder, restricted to DER (X.690).
  *
- * It latches: after the first fault every read gives nothing, and `bad` decides at the end. */
+ * OpenSSL also accepts BER and trailing bytes. These functions do not, and they leave its error
+ * queue empty. A failure to allocate inside OpenSSL counts as malformed input. */
 #ifndef ATTEST_DER_H
 #define ATTEST_DER_H
 
 #include <mosaik/bytes.h>
 
+#include <openssl/asn1t.h>
+
+/** A field of a template: a primitive value with this universal tag. Its content is not
+ * interpreted, and is stored in an ASN1_STRING. */
+#define DER_RAW(type, field, tag) \
+    ASN1_EX_TYPE(ASN1_TFLG_IMPTAG | ASN1_TFLG_UNIVERSAL, tag, type, field, ASN1_OCTET_STRING)
+
+/** Decodes all of der; given, freed with ASN1_item_free(). NULL unless encoding the result gives
+ * der again. OpenSSL copies a field of type ASN1_SEQUENCE, or a SEQUENCE in an ASN1_ANY, with its
+ * header and without checking it: see mk_der_is_sequence(). `type` must not cache its encoding,
+ * as X509 and X509_NAME do. */
+void *mk_der_decode(const ASN1_ITEM *type, struct mk_bytes der);
+
+/** The bytes of a string, lent from it; the pointer is never NULL. */
+struct mk_bytes mk_der_bytes(const ASN1_STRING *s);
+/** Has this field of type ASN1_SEQUENCE a header in DER? */
+bool mk_der_is_sequence(const ASN1_STRING *s);
+/** False unless it is in 0 to UINT32_MAX. */
+bool mk_der_u32(uint32_t *ret, const ASN1_INTEGER *value);
+/** Unix seconds. False unless it is in whole seconds, ends in Z, and is not before 1970. */
+bool mk_der_time(uint64_t *ret, const ASN1_TIME *value);
+
+/* For values that are read only in part. */
+
 enum {
-    DER_BOOLEAN = 0x01,
-    DER_INTEGER = 0x02,
-    DER_BIT_STRING = 0x03,
-    DER_OCTET_STRING = 0x04,
-    DER_OID = 0x06,
-    DER_ENUMERATED = 0x0a,
-    DER_UTC_TIME = 0x17,
-    DER_GENERALIZED_TIME = 0x18,
-    DER_SEQUENCE = 0x30,
-    DER_SET = 0x31,
-    DER_CONTEXT_0 = 0xa0, /* constructed */
-    DER_CONTEXT_3 = 0xa3,
+    DER_SEQUENCE = V_ASN1_CONSTRUCTED | V_ASN1_SEQUENCE,
+    DER_SET = V_ASN1_CONSTRUCTED | V_ASN1_SET,
 };
 
-struct der {
-    const uint8_t *p, *end;
-    bool bad;
-};
-
-struct der mk_der_of(struct mk_bytes b);
-/** Nothing is left and nothing was bad. */
-bool mk_der_done(const struct der *d);
-bool mk_der_more(const struct der *d);
-/** The next tag, or -1. */
-int mk_der_peek(const struct der *d);
-/** The content of the next item, which must have this tag. */
-struct mk_bytes mk_der_take(struct der *d, uint8_t tag);
-/** The same with its tag and length. */
-struct mk_bytes mk_der_take_whole(struct der *d, uint8_t tag);
-/** A reader inside the next item. */
-struct der mk_der_enter(struct der *d, uint8_t tag);
-/** Is the next item an OID of these content bytes? It is taken. */
-bool mk_der_take_oid(struct der *d, struct mk_bytes oid);
-/** A non-negative integer of at most 32 bits. */
-uint32_t mk_der_take_u32(struct der *d);
-bool mk_der_take_bool(struct der *d);
-/** UTCTime or GeneralizedTime as certificates have them: to the second, Z. */
-uint64_t mk_der_take_time(struct der *d);
-/** A bit string without unused bits. */
-struct mk_bytes mk_der_take_bits(struct der *d);
+/** Removes the first value from *io, and lends its content. False, with nothing changed, unless
+ * it is complete, begins with the byte `tag`, and has a header in DER. */
+bool mk_der_take(struct mk_bytes *io, struct mk_bytes *ret, uint8_t tag);
+/** The same for any first byte, which counts as the whole tag. */
+bool mk_der_take_any(struct mk_bytes *io, struct mk_bytes *ret);
 
 #endif /* ATTEST_DER_H */

@@ -11,6 +11,7 @@
 
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
+#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
 #include <string.h>
@@ -67,28 +68,23 @@ bool mk_p256_verify_der(EVP_PKEY *k, struct mk_bytes message, struct mk_bytes si
     return ok;
 }
 
-/* One number of 32 bytes, big-endian, as a DER INTEGER; its length. */
-static size_t p256_der_integer(uint8_t *out, const uint8_t v[32])
-{
-    size_t skip = 0, n;
-
-    while (skip < 31 && v[skip] == 0)
-        skip++;
-    n = 32 - skip;
-    out[0] = 2;
-    out[1] = (uint8_t)(n + (v[skip] >= 0x80));
-    out[2] = 0;
-    memcpy(out + 2 + (v[skip] >= 0x80), v + skip, n);
-    return 2u + out[1];
-}
-
 bool mk_p256_verify(EVP_PKEY *k, struct mk_bytes message, const uint8_t signature[64])
 {
-    uint8_t der[2 + 2 * 35];
-    size_t n = p256_der_integer(der + 2, signature);
+    BIGNUM *r = BN_bin2bn(signature, 32, NULL), *s = BN_bin2bn(signature + 32, 32, NULL);
+    ECDSA_SIG *sig = ECDSA_SIG_new();
+    uint8_t *der = NULL;
+    int n = 0;
+    bool ok;
 
-    n += p256_der_integer(der + 2 + n, signature + 32);
-    der[0] = 0x30;
-    der[1] = (uint8_t)n;
-    return mk_p256_verify_der(k, message, MK_BYTES(der, 2 + n));
+    if (sig != NULL && ECDSA_SIG_set0(sig, r, s) == 1) {
+        r = s = NULL; /* now sig's */
+        n = i2d_ECDSA_SIG(sig, &der);
+    }
+    ok = n > 0 && mk_p256_verify_der(k, message, MK_BYTES(der, (size_t)n));
+    OPENSSL_free(der);
+    ECDSA_SIG_free(sig);
+    BN_free(r);
+    BN_free(s);
+    ERR_clear_error();
+    return ok;
 }

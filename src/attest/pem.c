@@ -1,7 +1,12 @@
 /* pem.c - see the header. Any changed character in a quote's certificates, or in the frame around
- * them, is noticed: a second spelling of the same certificate is refused. */
+ * them, is noticed: a second spelling of the same certificate is refused.
+ *
+ * OpenSSL decodes the base64. The frames are found here, since PEM_read_bio() skips other text and
+ * headers, refuses some blank lines, and state machines must keep their verdicts (x509.h). */
 #include "attest/pem.h"
 
+#include <limits.h>
+#include <openssl/evp.h>
 #include <string.h>
 
 static const struct {
@@ -49,51 +54,41 @@ bool mk_pem_is(struct mk_bytes text)
     return text.n > 11 && memmem(text.p, text.n, "-----BEGIN", 10) != NULL;
 }
 
-static int pem_base64_value(char c)
+/* Appends the bytes of text, if encoding them gives text again. */
+static bool pem_base64(struct mk_buf *out, struct mk_bytes text)
 {
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    return c == '+' ? 62 : c == '/' ? 63 : -1;
+    size_t n = text.n / 4 * 3;
+    uint8_t *bytes, *again;
+    bool ok;
+
+    if (text.n == 0 || text.n % 4 != 0 || text.n > INT_MAX)
+        return text.n == 0;
+    bytes = mk_alloc(n);
+    again = mk_alloc(text.n + 1);
+    n -= (size_t)(text.p[text.n - 1] == '=') + (size_t)(text.p[text.n - 2] == '=');
+    ok = EVP_DecodeBlock(bytes, text.p, (int)text.n) >= 0 &&
+         EVP_EncodeBlock(again, bytes, (int)n) == (int)text.n && memcmp(again, text.p, text.n) == 0;
+    if (ok)
+        mk_buf_put(out, bytes, n);
+    mk_free(bytes);
+    mk_free(again);
+    return ok;
 }
 
 /* Up to the first '-': base64 in lines, appended to out. */
 static bool pem_body(struct text *t, struct mk_buf *out)
 {
-    uint32_t bits = 0;
-    unsigned n = 0, padding = 0;
+    uint8_t *joined = mk_alloc(t->n + 1);
+    size_t n = 0;
+    bool ok;
 
     for (; t->n > 0 && *t->p != '-'; t->p++, t->n--) {
-        int v = pem_base64_value(*t->p);
-
-        if (*t->p == '\n' || (*t->p == '\r' && t->n > 1 && t->p[1] == '\n'))
-            continue;
-        if (*t->p == '=') {
-            padding++;
-            continue;
-        }
-        if (v < 0 || padding > 0)
-            return false;
-        bits = bits << 6 | (uint32_t)v;
-        if (++n % 4 == 0) {
-            mk_buf_put_u8(out, (uint8_t)(bits >> 16));
-            mk_buf_put_u8(out, (uint8_t)(bits >> 8));
-            mk_buf_put_u8(out, (uint8_t)bits);
-        }
+        if (*t->p != '\n' && !(*t->p == '\r' && t->n > 1 && t->p[1] == '\n'))
+            joined[n++] = (uint8_t)*t->p;
     }
-    if (padding != (4 - n % 4) % 4 || padding > 2)
-        return false;
-    if (padding == 1 && (bits & 3) == 0) {
-        mk_buf_put_u8(out, (uint8_t)(bits >> 10));
-        mk_buf_put_u8(out, (uint8_t)(bits >> 2));
-        return true;
-    }
-    if (padding == 2 && (bits & 15) == 0)
-        mk_buf_put_u8(out, (uint8_t)(bits >> 4));
-    return padding == 0 || (padding == 2 && (bits & 15) == 0);
+    ok = pem_base64(out, MK_BYTES(joined, n));
+    mk_free(joined);
+    return ok;
 }
 
 /* One block; its bytes are the last ret_n of into. */

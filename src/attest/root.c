@@ -99,6 +99,7 @@ void mk_quote_root_free(struct mk_quote_root *r)
     for (unsigned i = 0; i < ROOT_CHAINS; i++)
         mk_p256_key_free(r->chains[i].key);
     mk_p256_key_free(r->key);
+    mk_x509_cert_done(&r->cert);
     mk_buf_done(&r->der);
     mk_free(r);
 }
@@ -185,7 +186,19 @@ static void root_chain_turn(struct chain *c)
     }
 }
 
-static int root_chain_read(struct chain *c, struct mk_bytes data, struct mk_fault *reterr)
+/* Most chains include the trusted root, which is decoded already. */
+static int root_chain_parse(struct x509_cert *ret, const struct mk_quote_root *r,
+                            struct mk_bytes der, struct mk_fault *reterr)
+{
+    if (!mk_bytes_eq(der, r->cert.der))
+        return mk_x509_cert_parse(ret, der, reterr);
+    *ret = r->cert;
+    ret->decoded = NULL; /* the slices are lent from the root */
+    return 0;
+}
+
+static int root_chain_read(struct chain *c, const struct mk_quote_root *r, struct mk_bytes data,
+                           struct mk_fault *reterr)
 {
     struct pem_block blocks[CHAIN_MAX];
     int rv = data.n > 0 && data.p[0] == 0x30
@@ -199,7 +212,7 @@ static int root_chain_read(struct chain *c, struct mk_bytes data, struct mk_faul
         if (blocks[i].kind != PEM_CERTIFICATE)
             return mk_fault(reterr, MK_EMALFORMED,
                             "certificate chain: item %zu is not a certificate", i + 1);
-        rv = mk_x509_cert_parse(&c->cert[i], blocks[i].der, reterr);
+        rv = root_chain_parse(&c->cert[i], r, blocks[i].der, reterr);
     }
     if (rv == 0)
         root_chain_turn(c);
@@ -264,12 +277,14 @@ static int root_pck_read(struct pck *p, struct mk_quote_root *r, struct mk_bytes
                          struct mk_fault *reterr)
 {
     struct chain c = {0};
-    int rv = root_chain_read(&c, cert_data, reterr);
+    int rv = root_chain_read(&c, r, cert_data, reterr);
 
     if (rv == 0)
         rv = root_chain_verify(r, &c, reterr);
     if (rv == 0)
         rv = root_pck_fill(p, r, &c, reterr);
+    for (size_t i = 0; i < CHAIN_MAX; i++)
+        mk_x509_cert_done(&c.cert[i]);
     mk_buf_done(&c.bytes);
     return rv;
 }

@@ -1,49 +1,78 @@
-/* x509.c - see the header.
- *
- * A reader of its own instead of OpenSSL's: d2i_X509() costs as much as one and a half
- * verifications (it decodes the key through its provider stack), and takes many shapes that
- * Intel never issues. The signatures are OpenSSL's business. */
+/* x509.c - checks what OpenSSL decoded against Intel's profile: see the header. */
 #include "attest/x509.h"
 
-#include "attest/der.h"
+#include "attest/x509_asn1.h"
 
+#include <openssl/objects.h>
 #include <string.h>
 
 #define OID(...) MK_BYTES(((const uint8_t[]){__VA_ARGS__}), sizeof((const uint8_t[]){__VA_ARGS__}))
-#define OID_ECDSA_SHA256 OID(0x2a, 0x86, 0x48, 0xce, 0x3d, 4, 3, 2)
-#define OID_EC_PUBLIC_KEY OID(0x2a, 0x86, 0x48, 0xce, 0x3d, 2, 1)
-#define OID_P256 OID(0x2a, 0x86, 0x48, 0xce, 0x3d, 3, 1, 7)
 #define OID_COMMON_NAME OID(0x55, 4, 3)
 
-/* SEQUENCE { ecdsa-with-SHA256 }, no parameters. */
-static bool x509_algorithm(struct der *d)
+static bool x509_version_is(const ASN1_INTEGER *version, uint32_t wanted)
 {
-    struct der in = mk_der_enter(d, DER_SEQUENCE);
+    uint32_t v;
 
-    return mk_der_take_oid(&in, OID_ECDSA_SHA256) && mk_der_done(&in);
+    return mk_der_u32(&v, version) && v == wanted;
 }
 
-static void x509_key(struct der *d, uint8_t ret[64])
+static bool x509_is_ecdsa_sha256(const struct asn1_algorithm *a)
 {
-    struct der in = mk_der_enter(d, DER_SEQUENCE), alg = mk_der_enter(&in, DER_SEQUENCE);
-    bool ok = mk_der_take_oid(&alg, OID_EC_PUBLIC_KEY) && mk_der_take_oid(&alg, OID_P256) &&
-              mk_der_done(&alg);
-    struct mk_bytes point = mk_der_take_bits(&in);
+    return OBJ_obj2nid(a->id) == NID_ecdsa_with_SHA256 && a->curve == NULL;
+}
 
-    if (!ok || !mk_der_done(&in) || point.n != 65 || point.p[0] != 4) {
-        d->bad = true;
-        return;
-    }
+static bool x509_is_serial(const ASN1_STRING *serial)
+{
+    return ASN1_STRING_length(serial) > 0 && ASN1_STRING_length(serial) <= 21;
+}
+
+/* OpenSSL takes any other byte for TRUE as well. */
+static bool x509_is_boolean(ASN1_BOOLEAN b)
+{
+    return b == -1 || b == 0 || b == 0xff;
+}
+
+/* A bit string without unused bits. */
+static bool x509_bits(struct mk_bytes *ret, const ASN1_STRING *bits)
+{
+    struct mk_bytes b = mk_der_bytes(bits);
+
+    if (b.n == 0 || b.p[0] != 0)
+        return false;
+    *ret = MK_BYTES(b.p + 1, b.n - 1);
+    return true;
+}
+
+static bool x509_name(struct mk_bytes *ret, const ASN1_STRING *name)
+{
+    *ret = mk_der_bytes(name);
+    return mk_der_is_sequence(name);
+}
+
+static bool x509_key(uint8_t ret[64], const struct asn1_key *key)
+{
+    struct mk_bytes point;
+
+    if (OBJ_obj2nid(key->algorithm->id) != NID_X9_62_id_ecPublicKey ||
+        OBJ_obj2nid(key->algorithm->curve) != NID_X9_62_prime256v1 ||
+        !x509_bits(&point, key->point) || point.n != 65 || point.p[0] != 4)
+        return false;
     memcpy(ret, point.p + 1, 64);
+    return true;
 }
 
-static struct mk_bytes x509_serial(struct der *d)
+/* The first field of a certificate or list, with its header. */
+static bool x509_signed_part(struct mk_bytes *ret, struct mk_bytes der)
 {
-    struct mk_bytes s = mk_der_take(d, DER_INTEGER);
+    struct mk_bytes content, rest, body;
 
-    if (s.n == 0 || s.n > 21)
-        d->bad = true;
-    return s;
+    if (!mk_der_take(&der, &content, DER_SEQUENCE))
+        return false;
+    rest = content;
+    if (!mk_der_take(&rest, &body, DER_SEQUENCE))
+        return false;
+    *ret = MK_BYTES(content.p, content.n - rest.n);
+    return true;
 }
 
 /* --- extensions --------------------------------------------------------------------------- */
@@ -61,13 +90,13 @@ static enum extension x509_extension_of(struct mk_bytes oid)
     return EXT_OTHER;
 }
 
-/* A bit string of at most 9 bits; bit 0 is the first. */
+/* A bit string of one or two bytes; bit 0 is the first. */
 static bool x509_extension_usage(struct x509_cert *c, struct mk_bytes value)
 {
-    struct der d = mk_der_of(value);
-    struct mk_bytes b = mk_der_take(&d, DER_BIT_STRING);
+    struct mk_bytes b;
 
-    if (!mk_der_done(&d) || b.n < 2 || b.n > 3 || b.p[0] > 7)
+    if (!mk_der_take(&value, &b, V_ASN1_BIT_STRING) || value.n > 0 || b.n < 2 || b.n > 3 ||
+        b.p[0] > 7)
         return false;
     c->has_usage = true;
     for (unsigned i = 0; i < 8 * (b.n - 1); i++) {
@@ -79,13 +108,13 @@ static bool x509_extension_usage(struct x509_cert *c, struct mk_bytes value)
 
 static bool x509_extension_constraints(struct x509_cert *c, struct mk_bytes value)
 {
-    struct der d = mk_der_of(value), in = mk_der_enter(&d, DER_SEQUENCE);
+    struct asn1_constraints *v = mk_der_decode(mk_asn1_constraints_it(), value);
+    bool ok = v != NULL && x509_is_boolean(v->is_ca) &&
+              (v->path_len == NULL || mk_der_u32(&c->path_len, v->path_len));
 
-    if (mk_der_peek(&in) == DER_BOOLEAN)
-        c->is_ca = mk_der_take_bool(&in);
-    if (mk_der_peek(&in) == DER_INTEGER)
-        c->path_len = mk_der_take_u32(&in);
-    return mk_der_done(&in) && mk_der_done(&d);
+    c->is_ca = ok && v->is_ca > 0;
+    ASN1_item_free((ASN1_VALUE *)v, mk_asn1_constraints_it());
+    return ok;
 }
 
 static bool x509_extension_take(struct x509_cert *c, enum extension which, bool critical,
@@ -106,78 +135,73 @@ static bool x509_extension_take(struct x509_cert *c, enum extension which, bool 
     return !critical;
 }
 
-/* [3] { SEQUENCE OF SEQUENCE { oid, [critical], OCTET STRING } } */
-static void x509_extensions(struct der *d, struct x509_cert *c)
+static bool x509_extensions(struct x509_cert *c, const OPENSSL_STACK *extensions)
 {
-    struct der outer = mk_der_enter(d, DER_CONTEXT_3), list = mk_der_enter(&outer, DER_SEQUENCE);
     bool seen[N_EXTENSIONS] = {false};
 
-    while (mk_der_more(&list)) {
-        struct der e = mk_der_enter(&list, DER_SEQUENCE);
-        enum extension which = x509_extension_of(mk_der_take(&e, DER_OID));
-        bool critical = mk_der_peek(&e) == DER_BOOLEAN && mk_der_take_bool(&e);
-        struct mk_bytes value = mk_der_take(&e, DER_OCTET_STRING);
+    for (int i = 0; i < OPENSSL_sk_num(extensions); i++) {
+        const struct asn1_extension *e = OPENSSL_sk_value(extensions, i);
+        enum extension which = x509_extension_of(mk_der_bytes(e->id));
 
-        if (!mk_der_done(&e) || (which != EXT_OTHER && seen[which]) ||
-            !x509_extension_take(c, which, critical, value))
-            list.bad = true;
+        if (!x509_is_boolean(e->critical) || (which != EXT_OTHER && seen[which]) ||
+            !x509_extension_take(c, which, e->critical > 0, mk_der_bytes(e->value)))
+            return false;
         seen[which] = true;
     }
-    if (!mk_der_done(&list) || !mk_der_done(&outer))
-        d->bad = true;
+    return true;
 }
 
 /* --- certificates --------------------------------------------------------------------------- */
 
-static bool x509_tbs(struct x509_cert *c)
+static bool x509_cert_body(struct x509_cert *c, const struct asn1_cert_body *b)
 {
-    struct der d = mk_der_of(c->signed_part), t = mk_der_enter(&d, DER_SEQUENCE),
-               version = mk_der_enter(&t, DER_CONTEXT_0), validity;
-    bool ok = mk_der_take_u32(&version) == 2 && mk_der_done(&version);
-
-    c->serial = x509_serial(&t);
-    ok &= x509_algorithm(&t);
-    c->issuer = mk_der_take_whole(&t, DER_SEQUENCE);
-    validity = mk_der_enter(&t, DER_SEQUENCE);
-    c->not_before = mk_der_take_time(&validity);
-    c->not_after = mk_der_take_time(&validity);
-    ok &= mk_der_done(&validity);
-    c->subject = mk_der_take_whole(&t, DER_SEQUENCE);
-    x509_key(&t, c->key);
-    x509_extensions(&t, c);
-    return ok && mk_der_done(&t) && mk_der_done(&d);
+    c->serial = mk_der_bytes(b->serial);
+    return x509_version_is(b->version, 2) && x509_is_serial(b->serial) &&
+           x509_is_ecdsa_sha256(b->algorithm) && x509_name(&c->issuer, b->issuer) &&
+           mk_der_time(&c->not_before, b->validity->not_before) &&
+           mk_der_time(&c->not_after, b->validity->not_after) &&
+           x509_name(&c->subject, b->subject) && x509_key(c->key, b->key) &&
+           x509_extensions(c, b->extensions);
 }
 
 int mk_x509_cert_parse(struct x509_cert *ret, struct mk_bytes der, struct mk_fault *reterr)
 {
-    struct der d = mk_der_of(der), in = mk_der_enter(&d, DER_SEQUENCE);
     struct x509_cert c = {.der = der, .path_len = UINT32_MAX};
-    bool ok;
 
     if (der.n > X509_DER_MAX)
         return mk_fault(reterr, MK_ELIMIT, "certificate: longer than %u bytes", X509_DER_MAX);
-    c.signed_part = mk_der_take_whole(&in, DER_SEQUENCE);
-    ok = x509_algorithm(&in);
-    c.signature = mk_der_take_bits(&in);
-    if (!ok || !mk_der_done(&in) || !mk_der_done(&d) || !x509_tbs(&c))
+    c.decoded = mk_der_decode(mk_asn1_cert_it(), der);
+    if (c.decoded == NULL || !x509_cert_body(&c, c.decoded->body) ||
+        !x509_is_ecdsa_sha256(c.decoded->algorithm) ||
+        !x509_bits(&c.signature, c.decoded->signature) || !x509_signed_part(&c.signed_part, der)) {
+        mk_x509_cert_done(&c);
         return mk_fault(reterr, MK_EMALFORMED,
                         "certificate: not in Intel's format (X.509 v3, ECDSA P-256)");
+    }
     *ret = c;
     return 0;
 }
 
+void mk_x509_cert_done(struct x509_cert *c)
+{
+    ASN1_item_free((ASN1_VALUE *)c->decoded, mk_asn1_cert_it());
+    *c = (struct x509_cert){0};
+}
+
+/* A name can hold anything, so whatever is not SET { SEQUENCE { commonName, ... is skipped. */
 const char *mk_x509_common_name(struct mk_bytes name, char out[64])
 {
-    struct der d = mk_der_of(name), n = mk_der_enter(&d, DER_SEQUENCE);
+    struct mk_bytes sets = {0}, set, pair, id, text;
 
     out[0] = '\0';
-    while (mk_der_more(&n)) {
-        struct der set = mk_der_enter(&n, DER_SET), pair = mk_der_enter(&set, DER_SEQUENCE);
-        bool cn = mk_der_take_oid(&pair, OID_COMMON_NAME);
-        int tag = mk_der_peek(&pair);
-        struct mk_bytes text = mk_der_take(&pair, tag < 0 ? 0 : (uint8_t)tag);
-
-        if (cn && text.n < 64) {
+    mk_der_take(&name, &sets, DER_SEQUENCE);
+    while (mk_der_take(&sets, &set, DER_SET)) {
+        if (!mk_der_take(&set, &pair, DER_SEQUENCE) || !mk_der_take(&pair, &id, V_ASN1_OBJECT) ||
+            !mk_bytes_eq(id, OID_COMMON_NAME))
+            continue;
+        if (!mk_der_take_any(&pair, &text))
+            break;
+        if (text.n < 64) {
             for (size_t i = 0; i < text.n; i++)
                 out[i] = text.p[i] >= 0x20 && text.p[i] < 0x7f ? (char)text.p[i] : '?';
             out[text.n] = '\0';
@@ -189,81 +213,69 @@ const char *mk_x509_common_name(struct mk_bytes name, char out[64])
 
 /* --- revocation lists ---------------------------------------------------------------------- */
 
-/* Each entry: serial, date, extensions of which none is read. */
-static bool x509_crl_entry(struct der *list)
+/* No extension of an entry is read. */
+static bool x509_crl_entries(const OPENSSL_STACK *revoked)
 {
-    struct der e = mk_der_enter(list, DER_SEQUENCE);
+    for (int i = 0; i < OPENSSL_sk_num(revoked); i++) {
+        const struct asn1_revoked *e = OPENSSL_sk_value(revoked, i);
+        uint64_t date;
 
-    x509_serial(&e);
-    mk_der_take_time(&e);
-    if (mk_der_more(&e))
-        mk_der_take(&e, DER_SEQUENCE);
-    return mk_der_done(&e);
-}
-
-/* CRL number and authority key alone are known; a critical one could limit the list's scope. */
-static bool x509_crl_extensions(struct der *t)
-{
-    struct der outer = mk_der_enter(t, DER_CONTEXT_0), list = mk_der_enter(&outer, DER_SEQUENCE);
-
-    while (mk_der_more(&list)) {
-        struct der e = mk_der_enter(&list, DER_SEQUENCE);
-
-        mk_der_take(&e, DER_OID);
-        if (mk_der_peek(&e) == DER_BOOLEAN && mk_der_take_bool(&e))
-            return false;
-        mk_der_take(&e, DER_OCTET_STRING);
-        if (!mk_der_done(&e))
+        if (!x509_is_serial(e->serial) || !mk_der_time(&date, e->date) ||
+            (e->extensions != NULL && !mk_der_is_sequence(e->extensions)))
             return false;
     }
-    return mk_der_done(&list) && mk_der_done(&outer);
+    return true;
 }
 
-static bool x509_crl_tbs(struct x509_crl *c)
+/* None is read, and a critical one could limit the list's scope. */
+static bool x509_crl_extensions(const OPENSSL_STACK *extensions)
 {
-    struct der d = mk_der_of(c->signed_part), t = mk_der_enter(&d, DER_SEQUENCE), list;
-    bool ok = mk_der_take_u32(&t) == 1;
+    for (int i = 0; i < OPENSSL_sk_num(extensions); i++) {
+        const struct asn1_extension *e = OPENSSL_sk_value(extensions, i);
 
-    ok &= x509_algorithm(&t);
-    c->issuer = mk_der_take_whole(&t, DER_SEQUENCE);
-    c->this_update = mk_der_take_time(&t);
-    c->next_update = mk_der_take_time(&t);
-    if (mk_der_peek(&t) == DER_SEQUENCE)
-        c->revoked = mk_der_take(&t, DER_SEQUENCE);
-    list = mk_der_of(c->revoked);
-    while (mk_der_more(&list)) {
-        if (!x509_crl_entry(&list))
+        if (e->critical > 0)
             return false;
     }
-    return ok && mk_der_done(&list) && x509_crl_extensions(&t) && mk_der_done(&t) &&
-           mk_der_done(&d);
+    return true;
+}
+
+static bool x509_crl_body(struct x509_crl *c, const struct asn1_crl_body *b)
+{
+    return x509_version_is(b->version, 1) && x509_is_ecdsa_sha256(b->algorithm) &&
+           x509_name(&c->issuer, b->issuer) && mk_der_time(&c->this_update, b->this_update) &&
+           mk_der_time(&c->next_update, b->next_update) && x509_crl_entries(b->revoked) &&
+           x509_crl_extensions(b->extensions);
 }
 
 int mk_x509_crl_parse(struct x509_crl *ret, struct mk_bytes der, struct mk_fault *reterr)
 {
-    struct der d = mk_der_of(der), in = mk_der_enter(&d, DER_SEQUENCE);
-    struct x509_crl c = {.der = der};
-    bool ok;
+    struct x509_crl c = {.der = der, .decoded = mk_der_decode(mk_asn1_crl_it(), der)};
 
-    c.signed_part = mk_der_take_whole(&in, DER_SEQUENCE);
-    ok = x509_algorithm(&in);
-    c.signature = mk_der_take_bits(&in);
-    if (!ok || !mk_der_done(&in) || !mk_der_done(&d) || !x509_crl_tbs(&c))
+    if (c.decoded == NULL || !x509_crl_body(&c, c.decoded->body) ||
+        !x509_is_ecdsa_sha256(c.decoded->algorithm) ||
+        !x509_bits(&c.signature, c.decoded->signature) || !x509_signed_part(&c.signed_part, der)) {
+        mk_x509_crl_done(&c);
         return mk_fault(reterr, MK_EMALFORMED,
                         "revocation list: not in Intel's format (X.509 v2, ECDSA P-256)");
+    }
     *ret = c;
     return 0;
 }
 
-/* The entries were checked when the list was parsed: here only their serials are read. */
+void mk_x509_crl_done(struct x509_crl *crl)
+{
+    ASN1_item_free((ASN1_VALUE *)crl->decoded, mk_asn1_crl_it());
+    *crl = (struct x509_crl){0};
+}
+
 bool mk_x509_crl_lists(const struct x509_crl *crl, struct mk_bytes serial)
 {
-    struct der list = mk_der_of(crl->revoked);
+    const OPENSSL_STACK *revoked = crl->decoded->body->revoked;
 
-    while (mk_der_more(&list)) {
-        struct der e = mk_der_enter(&list, DER_SEQUENCE);
+    for (int i = 0; i < OPENSSL_sk_num(revoked); i++) {
+        const struct asn1_revoked *e = OPENSSL_sk_value(revoked, i);
 
-        if (mk_bytes_eq(mk_der_take(&e, DER_INTEGER), serial))
+        if (mk_bytes_eq(mk_der_bytes(e->serial), serial))
             return true;
     }
     return false;

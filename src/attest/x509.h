@@ -2,7 +2,12 @@
  * and Certificate Revocation List Profile").
  *
  * Only their shape: version 3 and 2, ecdsa-with-SHA256, keys on P-256. Anything else is
- * refused, also a critical extension that is not known here. */
+ * refused, also a critical extension that is not known here.
+ *
+ * State machines hash the text of a refusal, so every build must refuse the same inputs for the
+ * same reason, signed or not. OpenSSL therefore decodes the types of x509_asn1.h, in which names,
+ * serial numbers and the ids of extensions are plain bytes. d2i_X509() interprets those, and would
+ * refuse inputs as malformed that released members refuse for their signature. */
 #ifndef ATTEST_X509_H
 #define ATTEST_X509_H
 
@@ -13,8 +18,9 @@
 
 enum { X509_DIGITAL_SIGNATURE = 1u << 0, X509_CERT_SIGN = 1u << 5, X509_CRL_SIGN = 1u << 6 };
 
-/** Slices are lent from what was parsed. */
+/** Slices are lent from the input, which is borrowed, and from `decoded`. */
 struct x509_cert {
+    struct asn1_cert *decoded;
     struct mk_bytes der, signed_part, signature;
     struct mk_bytes serial;          /* content of the INTEGER */
     struct mk_bytes issuer, subject; /* whole names */
@@ -27,18 +33,25 @@ struct x509_cert {
     struct mk_bytes sgx; /* content of the SGX extension, or none */
 };
 
+/** *ret is given. MK_EMALFORMED; MK_ELIMIT: longer than X509_DER_MAX. */
 int mk_x509_cert_parse(struct x509_cert *ret, struct mk_bytes der, struct mk_fault *reterr);
+/** Frees and zeroes it; a zeroed one is fine. */
+void mk_x509_cert_done(struct x509_cert *c);
 /** The common name of a name, for messages; "" when there is none. Returns out. */
 const char *mk_x509_common_name(struct mk_bytes name, char out[64]);
 
+/** Slices are lent as a certificate's are. */
 struct x509_crl {
+    struct asn1_crl *decoded;
     struct mk_bytes der, signed_part, signature;
     struct mk_bytes issuer;
     uint64_t this_update, next_update;
-    struct mk_bytes revoked; /* the entries, checked */
 };
 
+/** *ret is given. MK_EMALFORMED. */
 int mk_x509_crl_parse(struct x509_crl *ret, struct mk_bytes der, struct mk_fault *reterr);
+/** Frees and zeroes it; a zeroed one is fine. */
+void mk_x509_crl_done(struct x509_crl *crl);
 bool mk_x509_crl_lists(const struct x509_crl *crl, struct mk_bytes serial);
 
 /** What a PCK certificate says of its platform (OID 1.2.840.113741.1.13.1). */

@@ -12,6 +12,7 @@
 #include "attest/root.h"
 #include "attest/tcb.h"
 #include <mosaik/eventlog.h>
+#include <openssl/err.h>
 #include <string.h>
 
 #define NOW 1750000000u
@@ -102,6 +103,11 @@ static void check_inside(struct mk_bytes part, const uint8_t *p, size_t n)
     FUZZ_CHECK(part.n == 0 || (part.p >= p && part.p + part.n <= p + n));
 }
 
+static void check_copied(struct mk_bytes part, const uint8_t *p, size_t n)
+{
+    FUZZ_CHECK(part.n == 0 || memmem(p, n, part.p, part.n) != NULL);
+}
+
 bool fuzz_x509(const uint8_t *p, size_t n)
 {
     struct x509_platform platform;
@@ -111,21 +117,26 @@ bool fuzz_x509(const uint8_t *p, size_t n)
     char name[64];
     bool accepted = false;
 
+    ERR_clear_error();
     if (mk_x509_cert_parse(&cert, MK_BYTES(p, n), &fault) == 0) {
         check_inside(cert.signed_part, p, n);
-        check_inside(cert.signature, p, n);
-        check_inside(cert.serial, p, n);
-        check_inside(cert.sgx, p, n);
+        check_copied(cert.signature, p, n);
+        check_copied(cert.serial, p, n);
+        check_copied(cert.sgx, p, n);
         FUZZ_CHECK(strlen(mk_x509_common_name(cert.subject, name)) < sizeof name);
         if (cert.sgx.p != NULL)
             mk_x509_platform_parse(&platform, cert.sgx, &fault);
+        mk_x509_cert_done(&cert);
         accepted = true;
     }
     if (mk_x509_crl_parse(&crl, MK_BYTES(p, n), &fault) == 0) {
-        check_inside(crl.revoked, p, n);
+        check_inside(crl.signed_part, p, n);
+        check_copied(crl.issuer, p, n);
         FUZZ_CHECK(!mk_x509_crl_lists(&crl, MK_BYTES(NULL, 0)));
+        mk_x509_crl_done(&crl);
         accepted = true;
     }
+    FUZZ_CHECK(ERR_peek_error() == 0);
     return accepted;
 }
 

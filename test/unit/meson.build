@@ -6,6 +6,7 @@ unit_tests = {
   'attest': ['forge.c', 'vectors.c'],
   'collateral': ['forge.c', 'vectors.c'],
   'collateral_text': ['forge.c', 'vectors.c'],
+  'x509': [],
   'measure': ['vectors.c'],
   'atlas': [],
   'certificate': [],

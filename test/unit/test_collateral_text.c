@@ -158,6 +158,7 @@ static void test_platform_extension(void **state)
     assert_true(moved >= 8 * (16 + 2 + 6)); /* CPUSVN, PCE-ID, FMSPC, and small numbers */
     assert_true(same < 8 * 17);             /* the last item, the type, is skipped */
     assert_true(refused > 4 * moved);
+    mk_x509_cert_done(&cert);
     mk_buf_done(&der);
     mk_buf_done(&ext);
     forge_done(&f);
@@ -290,6 +291,7 @@ static void compare_certificate(struct mk_bytes der)
     assert_int_equal(ASN1_TIME_cmp_time_t(X509_get0_notBefore(x), (time_t)c.not_before), 0);
     assert_int_equal(ASN1_TIME_cmp_time_t(X509_get0_notAfter(x), (time_t)c.not_after), 0);
     assert_int_equal(c.is_ca, X509_check_ca(x) == 1);
+    mk_x509_cert_done(&c);
     X509_free(x);
 }
 
@@ -337,6 +339,7 @@ static void test_real_lists(void **state)
             serial[s->length - 1] ^= 0xff;
             assert_false(mk_x509_crl_lists(&ours, MK_BYTES(serial, (size_t)s->length + pad)));
         }
+        mk_x509_crl_done(&ours);
         X509_CRL_free(crl);
         mk_buf_done(&der);
     }

@@ -1,8 +1,7 @@
-/* Pins, published files, event logs; dates and DER, which everything rests on. */
+/* Pins, published files, event logs; dates, which everything rests on. */
 #include "vectors.h"
 
 #include "attest/dates.h"
-#include "attest/der.h"
 #include <mosaik/sha384.h>
 #include <mosaik/attest.h>
 #include <mosaik/eventlog.h>
@@ -284,7 +283,7 @@ static void test_real_log(void **state)
     mk_buf_done(&quote);
 }
 
-/* --- dates and DER --------------------------------------------------------------------------- */
+/* --- dates ----------------------------------------------------------------------------------- */
 
 static void test_dates(void **state)
 {
@@ -327,55 +326,6 @@ static void test_dates(void **state)
     assert_string_equal(mk_date_text(UINT64_MAX, text), "9999-12-31T23:59:59Z");
 }
 
-static void test_der(void **state)
-{
-    static const struct {
-        uint8_t b[8];
-        size_t n;
-        bool ok;
-        uint32_t value;
-    } rows[] = {
-        {{2, 1, 0}, 3, true, 0},
-        {{2, 1, 0x7f}, 3, true, 127},
-        {{2, 2, 0, 0x80}, 4, true, 128},
-        {{2, 5, 0, 0xff, 0xff, 0xff, 0xff}, 7, true, 0xffffffff},
-        {{2, 1, 0x80}, 3, false, 0},    /* negative */
-        {{2, 2, 0, 0x7f}, 4, false, 0}, /* not minimal */
-        {{2, 0}, 2, false, 0},
-        {{2, 0x81, 1, 5}, 4, false, 0},    /* length not minimal */
-        {{2, 0x80, 5, 0, 0}, 5, false, 0}, /* indefinite */
-        {{2, 2, 1}, 3, false, 0},          /* cut off */
-        {{2}, 1, false, 0},
-        {{4, 1, 5}, 3, false, 0}, /* another type */
-        {{2, 0x84, 0, 0, 0, 1, 5}, 7, false, 0},
-        {{2, 5, 1, 0, 0, 0, 0}, 7, false, 0}, /* 33 bits */
-    };
-    struct der d;
-
-    (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        uint32_t v;
-
-        d = mk_der_of(MK_BYTES(rows[i].b, rows[i].n));
-        v = mk_der_take_u32(&d);
-        assert_int_equal(mk_der_done(&d), rows[i].ok);
-        assert_int_equal(v, rows[i].value);
-    }
-    d = mk_der_of(MK_BYTES("\x17\x0d"
-                           "500101000000Z",
-                           15));
-    assert_true(mk_der_take_time(&d) == 0);
-    assert_true(d.bad); /* 1950 */
-    d = mk_der_of(MK_BYTES("\x17\x0d"
-                           "491231235959Z",
-                           15));
-    assert_true(mk_der_take_time(&d) == 2524607999);
-    d = mk_der_of(MK_BYTES("\x18\x0f"
-                           "20491231235959Z",
-                           17));
-    assert_true(mk_der_take_time(&d) == 2524607999);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -387,7 +337,6 @@ int main(void)
         cmocka_unit_test(test_a_log_of_a_tpm_folds_as_that_of_a_td),
         cmocka_unit_test(test_real_log),
         cmocka_unit_test(test_dates),
-        cmocka_unit_test(test_der),
     };
     return cmocka_run_group_tests_name("measure", tests, NULL, NULL);
 }
