@@ -71,9 +71,14 @@ static bool members_has_jobs(const struct membership_list *l, const struct membe
 static void members_demote(const struct membership_list *l, struct membership_record *x,
                            const struct membership_record *founder)
 {
+    const struct membership_record *owner = membership_list_owner(l, x);
+
     x->founder = x->admin = x->approved = x->seated = false;
-    x->own = x->own && mk_id_eq(&x->invited_by, &founder->id);
-    x->ballots.n = 0;
+    if (x->own && owner != NULL)
+        x->details.owner = (struct mk_opt_id){true, owner->identity};
+    x->own = x->own && owner != NULL && mk_id_eq(&owner->identity, &founder->identity);
+    x->ballots.n = x->details.voters.n = x->details.members_version = 0;
+    x->details.signed_invite.n = 0; /* it was signed for the old workspace */
     if (x->ended != membership_standing_Member || (x->peer.some && !x->host))
         return;
     x->reason = MK_STR("the society was forked");

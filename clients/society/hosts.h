@@ -1,5 +1,5 @@
-/* hosts.h - votes on hosts and admins (votes.c), and which hosts answer (hosts.c). Functions of a
- * coa_tool return an exit status. */
+/* hosts.h - votes on hosts and admins (votes.c) and on names (approve.c), and which hosts answer
+ * (hosts.c). Functions of a coa_tool return an exit status. */
 #ifndef SOCIETY_HOSTS_H
 #define SOCIETY_HOSTS_H
 
@@ -19,6 +19,18 @@ void society_put_motions(struct mk_buf *out, const struct membership_list *l, co
                          const struct mk_peer *voter);
 /** Tells a running host's owner of new motions. */
 void society_tell_motions(struct society_node *s);
+
+/** The command `society approve`. */
+int society_approve(struct coa_tool *t);
+/** As society_put_motions(), for the invitations that need votes to take a name. */
+void society_put_approvals(struct mk_buf *out, const struct membership_list *l, const char *folder,
+                           const struct mk_peer *voter, uint64_t now_s);
+/** The same as rows, given; NULL if there are none. */
+json_t *society_approval_rows(const struct membership_list *l, uint64_t now_s);
+/** Tells whoever has just invited that name if the hosts must agree. Returns the code by which they
+ * do, lent from t, or NULL. */
+const char *society_note_awaited(struct coa_tool *t, const struct membership *m,
+                                 struct mk_str name);
 
 struct society_availability {
     size_t voters, answering; /* of those */

@@ -2,6 +2,7 @@
 #include "gateway/directory/mandate.h"
 #include "internal.h"
 #include "lookup.h"
+#include "membership/names.h"
 
 #include <internal/reach.h>
 #include <string.h>
@@ -219,8 +220,21 @@ static int invite_write(struct coa_tool *t, const struct society_form *form,
     return status;
 }
 
-int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
-                  const char *path)
+/* Saves reading the list again where no vote can be due: the rules refuse all but an admin. */
+static bool invite_may_need_votes(struct coa_tool *t, const struct membership *m,
+                                  const struct membership_list *l,
+                                  const struct society_invitation *x)
+{
+    const struct membership_record *author = society_own_record(t, m, l);
+
+    return !x->host && author != NULL && author->admin &&
+           (membership_list_holder(l, x->name) != NULL ||
+            membership_list_named(l, x->name, true) != NULL);
+}
+
+/* *ret_code is that of `society approve`, if the hosts have yet to agree. */
+static int invite_offer(struct coa_tool *t, const char **ret_code, struct society_invitation *io,
+                        const struct membership *m, const char *path)
 {
     struct membership_action action = {membership_action_Invite,
                                        .u.invite = {.name = io->name,
@@ -253,6 +267,8 @@ int society_offer(struct coa_tool *t, struct society_invitation *io, const struc
         if (status != 0 && path != NULL)
             mk_files_remove(t->loop, path, 0);
     }
+    if (status == 0 && invite_may_need_votes(t, m, &list, io))
+        *ret_code = society_note_awaited(t, m, io->name);
     if (io->expires_s == SOCIETY_NEVER_S)
         io->expires_s = io->until_s;
     mk_wipe(&form, sizeof form);
@@ -260,18 +276,26 @@ int society_offer(struct coa_tool *t, struct society_invitation *io, const struc
     return status;
 }
 
+int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
+                  const char *path)
+{
+    const char *code;
+
+    return invite_offer(t, &code, io, m, path);
+}
+
 static void invite_print(struct coa_tool *t, const struct society_invitation *x,
-                         const struct membership *m, const char *path)
+                         const struct membership *m, const char *path, const char *code)
 {
     const struct mk_id *fingerprint = &m->charter->ids.coalition_id;
     char date[MK_DATE_TEXT];
     const char *file, *at;
 
     if (t->json) {
-        web_print(t, json_pack("{s:s, s:o, s:s, s:I, s:I}", "name", x->name.p, "file",
+        web_print(t, json_pack("{s:s, s:o, s:s, s:I, s:I, s:s*}", "name", x->name.p, "file",
                                path != NULL ? mk_json_string(path) : json_null(), "fingerprint",
                                MK_HEX(fingerprint), "expires_s", (json_int_t)x->expires_s,
-                               "until_s", (json_int_t)x->until_s));
+                               "until_s", (json_int_t)x->until_s, "approval_code", code));
         return;
     }
     if (coa_tool_has(t, "--reusable")) {
@@ -381,16 +405,16 @@ static bool invite_is_vote(struct coa_tool *t, const struct membership *m, struc
 
 static int invite_run(struct coa_tool *t, struct society_invitation *x, const struct membership *m)
 {
-    const char *path = NULL;
+    const char *path = NULL, *code = NULL;
     int status;
 
     if (x->host && invite_is_vote(t, m, x->name))
         return society_agree(t, m, x->name, true);
     if (!coa_tool_has(t, "--extend"))
         path = coa_tool_word_or(t, "-o", mk_arena_printf(&t->arena, "%s.invite", x->name.p));
-    status = path != NULL ? society_offer(t, x, m, path) : invite_extend(t, x, m);
+    status = path != NULL ? invite_offer(t, &code, x, m, path) : invite_extend(t, x, m);
     if (status == 0)
-        invite_print(t, x, m, path);
+        invite_print(t, x, m, path, code);
     return status;
 }
 

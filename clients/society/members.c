@@ -173,16 +173,18 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     if (m->state.status.standing != membership_standing_Member)
         coa_tool_note(t, "warning: %s", membership_explain(m, why));
     if (t->json) {
-        web_print(t, json_pack("{s:s%, s:s, s:s, s:o, s:i}", "society", society.p, society.n,
+        web_print(t, json_pack("{s:s%, s:s, s:s, s:o, s:i, s:o*}", "society", society.p, society.n,
                                "fingerprint", MK_HEX(&m->charter->ids.coalition_id), "trust",
                                membership_charter_tolerates_liars(m->charter) ? "majority" : "all",
-                               "members", rows, "may_fail", society_may_fail(&availability)));
+                               "members", rows, "may_fail", society_may_fail(&availability),
+                               "approvals", society_approval_rows(r, now_s)));
         return;
     }
     members_print(t, m, rows);
     society_print_availability(t, &availability);
     members_print_trust(t, m, &hosts);
     society_put_motions(&motions, r, m->folder, NULL);
+    society_put_approvals(&motions, r, m->folder, NULL, now_s);
     if (motions.n > 0)
         coa_tool_print(t, "\n%.*s", (int)motions.n - 1, mk_buf_text(&motions));
     mk_buf_done(&motions);

@@ -4,11 +4,34 @@
  * may only be behind. */
 #include "gateway/calls/names.h"
 #include "internal.h"
+#include "membership/names.h"
 
 #include <mosaik/collection.h>
 
 #define BATCH 256u
 #define FOLLOWER_NS (3 * MK_S)
+
+/* A reader ignores the case of letters, so another spelling must not lead to another key. */
+static size_t names_correct_spellings(struct mk_op_entry *v, size_t n,
+                                      const struct membership_list *l, const struct mk_hosted *map,
+                                      struct mk_arena *a)
+{
+    struct mk_bytes name, stored;
+    struct mk_id cursor = {0};
+    struct mk_str text;
+
+    while (n < BATCH && mk_map_next(map->surfaces, 0, &cursor, &name, &stored)) {
+        const struct membership_record *x = mk_decode(&text, &mk_text_type, name, NULL, NULL) == 0
+                                                ? membership_list_holder(l, text)
+                                                : NULL;
+
+        if (x != NULL && x->peer.some && !mk_str_eq(x->name, text) &&
+            !mk_bytes_eq(stored, MK_ID_BYTES(&x->peer.v)))
+            v[n++] = (struct mk_op_entry){mk_arena_bytes(a, name),
+                                          mk_encode_in(a, &mk_peer_type, &x->peer.v)};
+    }
+    return n;
+}
 
 /* Each name should have its latest key. A former member keeps its entry, since its tasks stay. Keys
  * of reusable invitations get none, or the map would grow for ever. */
@@ -26,9 +49,10 @@ static struct mk_op names_corrections(const struct membership_list *l, const str
 
         if (!x->host && x->peer.some && x->lease_s == 0 &&
             (mk_map_get(map->surfaces, 0, name, &stored) != 0 || !mk_bytes_eq(stored, key)) &&
-            membership_list_named(l, x->name, false) == x)
+            membership_list_holder(l, x->name) == x)
             v[n++] = (struct mk_op_entry){name, key};
     }
+    n = names_correct_spellings(v, n, l, map, a);
     return (struct mk_op){mk_op_Extend, .u.extend = {{v, n}}};
 }
 

@@ -125,7 +125,8 @@ static const char *const invite_help[] = {
     HELP_OUT,
     "--extend: Instead of inviting, make this membership end --days from today",
     "--allowance: How many agents of its own the member may admit at a time (default: 10)",
-    "--new-key: Replace the key of this member, which keeps its name and tasks",
+    ("--new-key: Replace the key of this member, which keeps its name and tasks; unless it is your "
+     "own, the hosts must agree"),
     "--reusable: Let each CI job join with its own short-lived key",
     "--uses: With --reusable, how many jobs may join in all (default: no limit)",
     "--idle: With --reusable, how long a job stays a member without a gateway (default: 1h)",
@@ -143,6 +144,7 @@ static const char *const remove_help[] = {"--reason: The reason, which the remov
 static const char *const admin_help[] = {"--host: NAME is a host, not an agent",
                                          "--remove: Vote to take the role away instead",
                                          HELP_TIMEOUT, NULL};
+static const char *const approve_help[] = {HELP_TIMEOUT, NULL};
 static const char *const join_help[] = {
     ("-o: The agent directory to create (default: the agent's name); an existing one from `agent "
      "new` keeps its key and mandate"),
@@ -196,6 +198,10 @@ static const struct coa_command commands[] = {
      "Vote to make a member an admin, who invites and removes agents.\n"
      "DIR is your host's directory. A majority of the voting hosts decides.",
      "name, decided", society_admin, admin_help, true},
+    {"society approve", "DIR NAME CODE [--timeout S]",
+     "Vote that an invitation may give a present or former member's name to a new key.\n"
+     "DIR is your host's directory, and `society members` shows the CODE.",
+     "name, decided", society_approve, approve_help, true},
     {"society host",
      "INVITATION [--at HOST] [--via RELAY...] [--listen ADDR] [-o DIR] [--yes] [--expect HEX] "
      "[--timeout S]",

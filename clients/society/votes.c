@@ -78,6 +78,8 @@ void society_tell_motions(struct society_node *s)
     struct mk_id told;
 
     society_put_motions(&text, &s->view.list, s->o.folder, &s->o.key->peer);
+    society_put_approvals(&text, &s->view.list, s->o.folder, &s->o.key->peer,
+                          society_now_s(s->o.loop));
     told = mk_hash(mk_buf_bytes(&text));
     if (!mk_id_eq(&told, &s->told))
         mk_buf_put(&s->news, text.p, text.n);

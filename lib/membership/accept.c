@@ -66,6 +66,20 @@ static int accept_lease(struct membership_draft *d, struct membership_record *x,
     return membership_draft_append(d, &job);
 }
 
+/* An own agent keeps its owner. Once that one is gone, whoever invited the new key as its own takes
+ * over, as after the loss of a host's machine. */
+static void accept_inherit_owner(struct membership_draft *d, struct membership_record *x,
+                                 const struct membership_record *old)
+{
+    const struct membership_record *owner = old->own ? membership_list_owner(&d->list, old) : NULL;
+
+    if (owner == NULL)
+        x->details.owner = (struct mk_opt_id){0};
+    else if (membership_draft_is_active(d, owner) || !x->details.owner.some ||
+             mk_id_eq(&x->details.owner.v, &x->identity))
+        x->details.owner = (struct mk_opt_id){true, owner->identity};
+}
+
 static void accept_inherit(struct membership_draft *d, struct membership_record *x,
                            struct membership_record *old)
 {
@@ -74,11 +88,7 @@ static void accept_inherit(struct membership_draft *d, struct membership_record 
     x->admin = old->admin;
     x->own = old->own;
     if (d->at.revision >= MEMBERSHIP_DETAILS_SINCE) {
-        const struct membership_record *owner =
-            old->own ? membership_list_owner(&d->list, old) : NULL;
-
-        x->details.owner =
-            (struct mk_opt_id){owner != NULL, owner != NULL ? owner->identity : MK_ZERO_ID};
+        accept_inherit_owner(d, x, old);
         x->details.role = old->details.role;
     }
     x->allowance = old->allowance;
@@ -147,5 +157,7 @@ int membership_draft_accept(struct membership_draft *d, const struct membership_
     if (own != NULL && !accept_may_return(d, x, own))
         return MEMBERSHIP_REFUSE(d,
                                  "this key's membership has ended; join with a new directory (-o)");
+    if (membership_draft_take_name(d, x, c) != 0)
+        return MK_EREFUSED;
     return x->lease_s != 0 ? accept_lease(d, x, &j->key, c->serial) : accept_bind(d, x, j);
 }

@@ -76,6 +76,8 @@ void membership_draft_close(struct membership_draft *d, struct membership_record
     x->reason = reason;
     x->admin = false;
     x->ballots.n = x->mandate.n = 0;
+    if (!x->peer.some)
+        x->details.signed_invite.n = 0;
 }
 
 /* Closes the records that x sponsors directly. A job that is over does not count as removed, so its

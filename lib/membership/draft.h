@@ -15,6 +15,7 @@ struct membership_draft {
     struct membership_list list; /* with room for one more */
     bool *changed;
     struct membership_record *author; /* NULL: a stranger */
+    const struct membership_command *command;
     struct membership_context at;
     struct membership_effect *effect;
     struct mk_arena *arena;
@@ -70,6 +71,17 @@ int membership_draft_check_room_for_host(struct membership_draft *d,
                                          const struct membership_record *but);
 int membership_draft_invite(struct membership_draft *d, const struct membership_invite *c,
                             membership_role_d role);
+
+/* --- names.c --------------------------------------------------------------------------------- */
+
+/** May the author invite x under that name? An admin's invitation may still need votes. */
+int membership_draft_check_name(struct membership_draft *d, const struct membership_record *x);
+/** Gives a new invitation the votes of the open one that it repeats. */
+void membership_draft_keep_votes(const struct membership_draft *d, struct membership_record *x);
+/** Refuses the Accept of invitation x without consent, and otherwise records whose it has. */
+int membership_draft_take_name(struct membership_draft *d, struct membership_record *x,
+                               const struct membership_command *c);
+int membership_draft_approve(struct membership_draft *d, const struct membership_approve *c);
 
 /* --- accept.c -------------------------------------------------------------------------------- */
 

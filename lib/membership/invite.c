@@ -1,20 +1,40 @@
 /* invite.c - the rules for making an invitation. See draft.h. */
 #include "membership/draft.h"
 
+/* From revision 3 on, any admin may ask, and the key needs consent to join (names.h). */
+static int invite_check_rekey(struct membership_draft *d, const struct membership_record *old)
+{
+    const bool manages = membership_draft_manages(d, old);
+
+    if (old == d->author)
+        return 0;
+    if (d->at.revision >= MEMBERSHIP_DETAILS_SINCE)
+        return manages || membership_list_owner(&d->list, old) == d->author
+                   ? 0
+                   : MEMBERSHIP_REFUSE(d,
+                                       "only the member, its owner or an admin asks for a new key");
+    return manages && !old->admin
+               ? 0
+               : MEMBERSHIP_REFUSE(d, "only the member, its sponsor or an admin changes a key, and "
+                                      "an admin only its own");
+}
+
 static int invite_rekey(struct membership_draft *d, struct membership_record *x,
                         const struct membership_record *old)
 {
     if (old == NULL || !old->peer.some || old->host || old->lease_s != 0 || x->lease_s != 0)
         return MEMBERSHIP_REFUSE(
             d, "only an agent that joined by a single-use invitation can change its key");
-    if (old != d->author && (old->admin || !membership_draft_manages(d, old)))
-        return MEMBERSHIP_REFUSE(
-            d, "only the member, its sponsor or an admin changes a key, and an admin only its own");
+    if (invite_check_rekey(d, old) != 0)
+        return MK_EREFUSED;
     if (old->ended != membership_standing_Member && (!d->author->admin || old->sponsor.some))
         return MEMBERSHIP_REFUSE(d, "that membership has ended; make a new invitation");
-    membership_draft_withdraw_rekeys(d, old);
     x->identity = old->identity;
     x->sponsor = old->sponsor;
+    if (d->at.revision >= MEMBERSHIP_DETAILS_SINCE && old == d->author)
+        x->details.signed_invite = mk_encode_in(d->arena, &membership_command_type, d->command);
+    membership_draft_keep_votes(d, x);
+    membership_draft_withdraw_rekeys(d, old);
     return membership_draft_append(d, x);
 }
 
@@ -88,7 +108,9 @@ int membership_draft_invite(struct membership_draft *d, const struct membership_
         x.sponsor = (struct mk_opt_id){true, d->author->identity};
         x.until_s = membership_earlier(x.until_s, d->author->until_s);
     }
+    membership_draft_keep_votes(d, &x);
     if ((same != NULL && invite_free_name(d, same) != 0) ||
+        membership_draft_check_name(d, &x) != 0 ||
         (c->host && membership_draft_check_room_for_host(d, NULL) != 0))
         return MK_EREFUSED;
     return membership_draft_append(d, &x);

@@ -50,6 +50,8 @@ static int rules_dispatch(struct membership_draft *d, const struct membership_co
                    ? 0
                    : MEMBERSHIP_REFUSE(d, "only the founder sets the life of tickets");
     }
+    if (x->tag == membership_action_Approve)
+        return membership_draft_approve(d, &x->u.approve);
     if (x->tag == membership_action_Move)
         return rules_move(d, &x->u.move);
     if (x->tag == membership_action_Vote)
@@ -61,7 +63,8 @@ int membership_decide(const struct membership_list *l, struct membership_effect 
                       const struct membership_command *c, const struct membership_context *context,
                       struct mk_arena *a, struct mk_fault *reterr)
 {
-    struct membership_draft d = {.at = *context, .effect = ret, .arena = a, .fault = reterr};
+    struct membership_draft d = {
+        .command = c, .at = *context, .effect = ret, .arena = a, .fault = reterr};
     size_t n = 0;
 
     *ret = (struct membership_effect){0};

@@ -88,7 +88,7 @@ MK_STRUCT_DECLARE(membership_set_role, MEMBERSHIP_SET_ROLE_TABLE)
     F(S, membership_removal, flags)
 MK_STRUCT_DECLARE(membership_remove, MEMBERSHIP_REMOVE_TABLE)
 
-/** By a seated host: its vote that an open invitation may take a name which another key had. */
+/** By a seated host: its vote that an open invitation may take another key's name (names.h). */
 #define MEMBERSHIP_APPROVE_TABLE(F, S) F(S, mk_id, digest) /* membership_invitation_digest() */
 MK_STRUCT_DECLARE(membership_approve, MEMBERSHIP_APPROVE_TABLE)
 

@@ -61,7 +61,8 @@ bool fuzz_member_rules(const uint8_t *p, size_t n)
                                                     .seated = true},
                         1);
     for (size_t i = 0; i < mk_min(n / STEP_BYTES, STEPS_MAX); i++, p += STEP_BYTES) {
-        const struct membership_context context = {.now_s = i, .agreed_s = i};
+        const struct membership_context context = {
+            .now_s = i, .agreed_s = i, .revision = 2 + (i > 2)};
         struct membership_command c = {.serial = i + 1};
         struct membership_effect effect;
 

@@ -57,7 +57,10 @@ class World:
         """Two new keys and a removed one use the invitation at once."""
         self.count += 1
         file = f'{self.count}.invite'
-        self.admin('invite', '--name', name, '-o', file, *options)
+        inviter, voter = self.random.sample(self.up(), 2)
+        code = self.team.ask('society', 'invite', inviter.folder, '--name', name, '-o', file, *options).get('approval_code')
+        if code:
+            self.team.does('society', 'approve', voter.folder, name, code, '--timeout', PATIENCE)
         homes = [f'home{self.count}a', f'home{self.count}b', *self.removed[-1:]]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             ran = list(pool.map(lambda home: self.run('agent', 'join', file, '--yes', '-o', home, '--timeout', PATIENCE), homes))

@@ -2,10 +2,13 @@
 #include "unit.h"
 
 #include "membership/ask.h"
+#include "membership/names.h"
 #include "twins.h"
 #include "workspace/workspace.h"
 
 #include <mosaik/text.h>
+
+#include <string.h>
 
 #define KEYS 120u
 #define HOSTS 4u /* the first keys; the first of them is the founder */
@@ -44,6 +47,12 @@ static int setup(void **state)
     return 0;
 }
 
+static void revise(void)
+{
+    context.revision = MEMBERSHIP_DETAILS_SINCE;
+    list.v[0].uses = MEMBERSHIP_DETAILS_SINCE;
+}
+
 static int teardown(void **state)
 {
     (void)state;
@@ -59,7 +68,8 @@ static int submit(const struct membership_command *c)
     const int rv = membership_decide(&list, &effect, c, &context, &a, NULL);
 
     refusal = effect.refusal.standing;
-    ALLOWED(mk_validate(&membership_records_type, &effect.changed, NULL));
+    ALLOWED(mk_validate(&membership_entries_type,
+                        &(struct membership_entries){effect.changed.v, effect.changed.n}, NULL));
     if (rv == 0)
         membership_list_apply(&list, &effect);
     mk_arena_done(&a);
@@ -105,8 +115,11 @@ static int invite(unsigned who, unsigned secret, const char *name, struct member
 static struct membership_action acceptance(unsigned who, unsigned secret, uint8_t digest)
 {
     const struct mk_b32 bytes = secret_of(secret);
-    struct membership_action x = ACTION(Accept, accept, .invitation = {{digest}},
-                                        .key = keys[who].peer, .address = MK_STR("a:1"));
+    const struct mk_id id = mk_hash(MK_ID_BYTES(&bytes));
+    const struct membership_record *invitation = membership_list_find(&list, &id);
+    struct membership_action x =
+        ACTION(Accept, accept, .invitation = {{digest}}, .key = keys[who].peer,
+               .address = mk_str_of(invitation != NULL && invitation->host ? "a:1" : ""));
 
     membership_accept_sign(&x.u.accept, &context.workspace, &bytes);
     return x;
@@ -405,6 +418,186 @@ static void test_a_removal_cannot_be_evaded(void **state)
     REFUSED(join(EVE, 2));
 }
 
+/* --- owners and names ------------------------------------------------------------------------- */
+
+static struct mk_id digest_of(unsigned secret)
+{
+    const struct mk_b32 bytes = secret_of(secret);
+    const struct mk_id id = mk_hash(MK_ID_BYTES(&bytes));
+    const struct membership_record *x = membership_list_find(&list, &id);
+
+    return x != NULL ? membership_invitation_digest(&list, x) : MK_ZERO_ID;
+}
+
+static int approve(unsigned who, unsigned secret)
+{
+    return send_as(who, ACTION(Approve, approve, digest_of(secret)));
+}
+
+static bool acts_as_admin(unsigned who)
+{
+    return membership_list_acts_as_admin(&list, membership_list_of(&list, &keys[who].peer),
+                                         context.now_s);
+}
+
+static bool owns(unsigned owner, unsigned who)
+{
+    return membership_list_owner(&list, membership_list_of(&list, &keys[who].peer)) ==
+           membership_list_of(&list, &keys[owner].peer);
+}
+
+static void test_an_own_agent_keeps_its_owner_across_key_changes(void **state)
+{
+    (void)state;
+    admit(1, BOB, "bob", TERMS(.own = true));
+    admit(BOB, EVE, "bob", TERMS(.rekey = true));
+    assert_false(acts_as_admin(EVE));
+    REFUSED(approve(0, 1));
+    revise();
+    assert_true(owns(1, EVE) && acts_as_admin(EVE));
+    admit(EVE, KID, "bob", TERMS(.rekey = true));
+    admit(1, NEW, "bob", TERMS(.rekey = true));
+    assert_true(owns(1, NEW) && acts_as_admin(NEW));
+    carry(1, membership_motion_RemoveAdmin);
+    admit(1, JOB, "bob", TERMS(.rekey = true));
+    assert_true(owns(1, JOB) && !acts_as_admin(JOB));
+    carry(1, membership_motion_RemoveHost);
+    list.v[1].seated = false;
+    assert_true(is_in(JOB));
+    ALLOWED(invite(2, 1, "bob", TERMS(.rekey = true, .own = true)));
+    ALLOWED(approve(3, 1));
+    ALLOWED(join(JOB + 1, 1));
+    assert_true(owns(2, JOB + 1) && acts_as_admin(JOB + 1));
+}
+
+static void test_the_details_say_who_agreed_to_a_new_key(void **state)
+{
+    struct membership_record x;
+
+    (void)state;
+    revise();
+    admit(0, BOB, "bob", TERMS(.allowance = 1));
+    admit(BOB, KID, "kid", TERMS(0));
+    admit(BOB, NEW, "kid", TERMS(.rekey = true));
+    x = of(NEW);
+    assert_true(of(KID).details.handover == membership_handover_None &&
+                x.details.handover == membership_handover_Owner);
+    assert_false(membership_record_signed_by(&x, &keys[KID].peer, &context.workspace));
+    admit(BOB, EVE, "bob", TERMS(.rekey = true));
+    x = of(EVE);
+    assert_int_equal(x.details.handover, membership_handover_OldKey);
+    assert_true(membership_record_signed_by(&x, &keys[BOB].peer, &context.workspace));
+    assert_false(membership_record_signed_by(&x, &keys[KID].peer, &context.workspace));
+    x.peer.v = keys[JOB].peer;
+    assert_false(membership_record_signed_by(&x, &keys[BOB].peer, &context.workspace));
+    carry(EVE, membership_motion_AddAdmin);
+    ALLOWED(invite(0, 1, "bob", TERMS(.rekey = true)));
+    ALLOWED(approve(1, 1));
+    ALLOWED(approve(2, 1));
+    ALLOWED(join(JOB, 1));
+    assert_true(of(JOB).details.handover == membership_handover_Vote && of(JOB).admin &&
+                owns(JOB, NEW));
+}
+
+static void test_a_vote_counts_for_one_inviter_and_once(void **state)
+{
+    struct mk_id first;
+
+    (void)state;
+    admit(0, BOB, "bob", TERMS(0));
+    ALLOWED(invite(1, 1, "bob", TERMS(.rekey = true))); /* before the revision */
+    revise();
+    REFUSED(join(NEW, 1));
+    REFUSED(approve(BOB, 1));
+    ALLOWED(approve(1, 1));
+    ALLOWED(approve(2, 1));
+    ALLOWED(approve(2, 1));
+    REFUSED(join(NEW, 1));
+    first = digest_of(1);
+    ALLOWED(invite(3, 2, "bob", TERMS(.rekey = true)));
+    REFUSED(send_as(0, ACTION(Approve, approve, first)));
+    ALLOWED(approve(0, 2));
+    REFUSED(join(NEW, 2));
+    ALLOWED(invite(3, 3, "bob", TERMS(.rekey = true))); /* it keeps that vote */
+    ALLOWED(approve(1, 3));
+    ALLOWED(join(NEW, 3));
+    ALLOWED(invite(3, 4, "bob", TERMS(.rekey = true)));
+    ALLOWED(approve(0, 4));
+    ALLOWED(approve(1, 4));
+    carry(0, membership_motion_RemoveHost);
+    REFUSED(join(EVE, 4));
+}
+
+static void test_with_two_hosts_the_founder_decides_on_names(void **state)
+{
+    (void)state;
+    revise();
+    list.v[2].seated = list.v[3].seated = false;
+    admit(1, BOB, "bob", TERMS(0));
+    admit(0, EVE, "bob", TERMS(.rekey = true));
+    list.v[1].seated = false;
+    ALLOWED(invite(1, 1, "bob", TERMS(.rekey = true)));
+    REFUSED(join(NEW, 1));
+    ALLOWED(approve(0, 1));
+    ALLOWED(join(NEW, 1));
+}
+
+static void test_a_former_members_name_is_not_free(void **state)
+{
+    (void)state;
+    revise();
+    admit(0, BOB, "bob", TERMS(0));
+    ALLOWED(extend(1, BOB, 1));
+    ALLOWED(invite(1, 1, "BOB", TERMS(0)));
+    ALLOWED(invite(1, 2, "bob", TERMS(.uses = 1, .lease_s = 9)));
+    REFUSED(join(NEW, 2));
+    ALLOWED(invite(1, 3, "bob", TERMS(.own = true)));
+    REFUSED(join(NEW, 3));
+    REFUSED(join(BOB, 3));
+    ALLOWED(invite(1, 4, "bob", TERMS(0)));
+    ALLOWED(join(BOB, 4));
+
+    admit(0, KID, "kid", TERMS(.own = true));
+    ALLOWED(end(1, KID));
+    ALLOWED(invite(1, 5, "kid", TERMS(0)));
+    REFUSED(send_as(1, acceptance(KID, 5, 0)));
+    admit(0, NEW, "kid", TERMS(0));
+}
+
+static void test_names_of_hosts_and_jobs_are_reserved(void **state)
+{
+    (void)state;
+    revise();
+    admit(0, EVE, "eve", TERMS(.allowance = 9));
+    REFUSED(invite(EVE, 1, "B", TERMS(0)));
+    REFUSED(invite(EVE, 1, "b", TERMS(.uses = 1, .lease_s = 9)));
+    ALLOWED(invite(0, 1, "b", TERMS(0)));
+    REFUSED(join(BOB, 1));
+    admit(1, BOB, "b", TERMS(.own = true));
+    admit(BOB, NEW, "b", TERMS(.rekey = true));
+
+    admit(EVE, KID, "frank", TERMS(0));
+    REFUSED(invite(0, 2, "Frank", TERMS(.host = true)));
+    REFUSED(invite(1, 2, "eve", TERMS(.host = true)));
+    ALLOWED(invite(0, 2, "eve", TERMS(.host = true)));
+    ALLOWED(end(0, KID));
+    ALLOWED(invite(0, 3, "frank", TERMS(.host = true)));
+    REFUSED(invite(EVE, 4, "frank", TERMS(0)));
+
+    admit(EVE, JOB, "ci-3fa91c", TERMS(0));
+    REFUSED(invite(0, 4, "ci", TERMS(.uses = 9, .lease_s = 9)));
+    ALLOWED(end(0, JOB));
+    ALLOWED(invite(0, 4, "ci", TERMS(.uses = 9, .lease_s = 9)));
+    REFUSED(invite(EVE, 5, "CI-00AB12", TERMS(0)));
+    REFUSED(invite(0, 5, "ci-00ab12", TERMS(.host = true)));
+    ALLOWED(invite(EVE, 5, "ci-review", TERMS(0)));
+    ALLOWED(join(JOB + 1, 4));
+    assert_true(owns(0, JOB + 1));
+    ALLOWED(invite(1, 6, "ci", TERMS(.uses = 9, .lease_s = 9)));
+    REFUSED(join(JOB + 2, 6));
+    REFUSED(invite(1, 7, "ci-00ab12", TERMS(0)));
+}
+
 /* --- random histories ------------------------------------------------------------------------- */
 
 static uint64_t random_state;
@@ -470,6 +663,8 @@ static void test_random_histories_with_replays(void **state)
         struct history *h = mk_arena_take(&arena, sizeof *h);
 
         setup(state);
+        if (seed % 2 == 1)
+            revise();
         random_state = seed;
         h->keys = HOSTS;
         for (unsigned step = 0; step < STEPS; step++) {
@@ -495,6 +690,133 @@ static void test_random_histories_with_replays(void **state)
             removals += h->removed[k];
     }
     assert_true(removals > 5 * SEEDS);
+}
+
+/* One owner has a host and a guest, and may sign with each key that she lets join. The others only
+ * set the scene, and never vote. */
+#define RIVAL 2u
+#define SCENE_KEYS 12u
+#define RIVAL_SEEDS 24u
+#define RIVAL_STEPS 150u
+
+struct rival {
+    struct membership_command sent[RIVAL_STEPS];
+    unsigned secrets, keys;
+};
+
+static const char *const others_names[] = {"bob",  "kid", "own", "gone", "left",
+                                           "boss", "ci",  "a",   "d"};
+
+static void set_scene(void)
+{
+    admit(0, BOB, "bob", TERMS(.allowance = 3, .until_s = START_S + 900));
+    admit(BOB, KID, "kid", TERMS(0));
+    admit(1, NEW, "own", TERMS(.own = true));
+    admit(RIVAL, JOB, "gone", TERMS(0));
+    ALLOWED(end(0, JOB));
+    admit(BOB, JOB + 1, "left", TERMS(0));
+    ALLOWED(send_as(JOB + 1, ACTION(End, end, of(JOB + 1).id, true)));
+    admit(0, JOB + 2, "boss", TERMS(0));
+    carry(JOB + 2, membership_motion_AddAdmin);
+    ALLOWED(invite(0, 999, "ci", TERMS(.uses = 9, .lease_s = 50)));
+    ALLOWED(join(JOB + 3, 999));
+    admit(0, EVE, "eve", TERMS(.allowance = 5));
+}
+
+static bool is_rivals(unsigned key)
+{
+    return key == RIVAL || key == EVE || key >= SCENE_KEYS;
+}
+
+static const char *rival_name(void)
+{
+    const unsigned kind = below(12);
+    char *name = (char *)mk_arena_printf(&arena, "%s", others_names[below(MK_COUNT(others_names))]);
+
+    if (kind == 0)
+        name[0] = (char)(name[0] - 'a' + 'A');
+    return kind == 1 ? "ci-00ab12" : kind == 2 ? "eve" : kind == 3 ? "mine" : name;
+}
+
+static void rival_act(struct rival *r, unsigned step)
+{
+    const unsigned what = below(16), kind = below(8);
+    const unsigned later = SCENE_KEYS + below(r->keys + 1 - SCENE_KEYS);
+    const unsigned who = below(4) > 0 ? RIVAL : below(2) ? EVE : later;
+    const unsigned secret = (unsigned)mk_sub_sat(r->secrets, 1 + below(2));
+    const struct mk_id target = list.v[below((unsigned)list.n)].id;
+
+    if (what < 5)
+        r->secrets += invite(who, r->secrets, rival_name(),
+                             TERMS(.rekey = kind < 3, .host = kind == 3, .own = below(2),
+                                   .allowance = 2, .uses = 3, .lease_s = kind == 4 ? 50 : 0)) == 0;
+    else if (what < 8)
+        r->keys += join(r->keys, secret) == 0 && r->keys + 1 < KEYS;
+    else if (what < 10) /* a host may vouch for any key, without its signature */
+        send_as(RIVAL, acceptance(below(r->keys), secret, 0));
+    else if (what == 10)
+        send_as(who, ACTION(End, end, target, below(2)));
+    else if (what == 11)
+        send_as(who, ACTION(Extend, extend, target, context.now_s + below(20), 5));
+    else if (what == 12)
+        approve(who, secret);
+    else if (what == 13)
+        send_as(who, ACTION(Vote, vote, target, (membership_motion_d)below(4)));
+    else if (what == 14)
+        context.agreed_s = context.now_s += below(40);
+    else if (step > 0)
+        submit(&r->sent[below(step)]);
+    r->sent[step] = last;
+}
+
+/* A host that the others have not approved is only a proposal. */
+static void check_names(const struct membership_list *before)
+{
+    for (const struct membership_record *x = list.v; x < list.v + list.n; x++) {
+        const struct membership_record *owner = membership_list_owner(&list, x);
+        const struct membership_record *was =
+            x->peer.some ? membership_list_of(before, &x->peer.v) : NULL;
+        bool is_others = x->name.n == 9 && strncasecmp(x->name.p, "ci-", 3) == 0;
+
+        for (size_t i = 0; i < MK_COUNT(others_names); i++)
+            is_others |= membership_names_match(x->name, mk_str_of(others_names[i]));
+        if (!is_others || !x->peer.some || (x->host && !x->approved))
+            continue;
+        assert_true(was != NULL && mk_str_eq(was->name, x->name) && was->host == x->host);
+        for (unsigned k = 0; owner != NULL && k < KEYS; k++)
+            assert_false(is_rivals(k) && mk_peer_eq(&owner->peer.v, &keys[k].peer));
+    }
+}
+
+static void test_no_one_owner_gives_a_name_to_another_key(void **state)
+{
+    unsigned joined = 0;
+
+    for (unsigned seed = 0; seed < RIVAL_SEEDS; seed++) {
+        struct rival *r = mk_arena_take(&arena, sizeof *r);
+        struct membership_list before = {0};
+
+        setup(state);
+        if (seed % 2 == 1)
+            revise();
+        set_scene();
+        revise();
+        if (seed % 3 == 0) { /* three hosts remain */
+            for (unsigned i = 0; i < 3; i++)
+                ALLOWED(vote(i, 3, membership_motion_RemoveHost));
+            list.v[3].seated = false;
+        }
+        membership_list_set(&before, list.v, list.n);
+        random_state = seed;
+        r->keys = SCENE_KEYS;
+        for (unsigned step = 0; step < RIVAL_STEPS; step++) {
+            rival_act(r, step);
+            check_names(&before);
+        }
+        joined += r->keys - SCENE_KEYS;
+        membership_list_done(&before);
+    }
+    assert_true(joined > RIVAL_SEEDS);
 }
 
 /* --- the workspace, and the hosts' replies ---------------------------------------------------- */
@@ -636,7 +958,14 @@ int main(void)
         CASE(test_hosts_and_admins_change_only_by_majority),
         CASE(test_one_admin_cannot_fill_the_list),
         CASE(test_a_removal_cannot_be_evaded),
+        CASE(test_an_own_agent_keeps_its_owner_across_key_changes),
+        CASE(test_the_details_say_who_agreed_to_a_new_key),
+        CASE(test_a_vote_counts_for_one_inviter_and_once),
+        CASE(test_with_two_hosts_the_founder_decides_on_names),
+        CASE(test_a_former_members_name_is_not_free),
+        CASE(test_names_of_hosts_and_jobs_are_reserved),
         CASE(test_random_histories_with_replays),
+        CASE(test_no_one_owner_gives_a_name_to_another_key),
         CASE(test_the_founder_imports_once_and_only_hosts_submit),
         CASE(test_one_of_three_hosts_cannot_choose_the_time),
         CASE(test_an_import_changes_no_host),
