@@ -61,6 +61,8 @@ int society_stop(struct coa_tool *t);
 
 /** What invitations propose by default. */
 extern const char society_mandate[];
+/** The line of that mandate which release 0.3.0 cannot parse. */
+#define SOCIETY_UPDATE_RATE "update_task = \"600/h\"\n"
 
 struct society_place {
     const char *at, *listen; /* see place.h */

@@ -168,6 +168,16 @@ static bool invite_host_is_released(struct coa_tool *t, const struct membership 
     return released;
 }
 
+/* Without that line, edits share the rate of posts. */
+static struct mk_str invite_mandate_for_0_3(struct mk_str mandate, struct mk_arena *a)
+{
+    const char *text = mk_arena_str(a, mandate).p, *line = strstr(text, "\n" SOCIETY_UPDATE_RATE);
+
+    return line == NULL ? mandate
+                        : mk_str_of(mk_arena_printf(a, "%.*s%s", (int)(line - text), text,
+                                                    line + strlen(SOCIETY_UPDATE_RATE)));
+}
+
 /* Chooses the form, and binds the command to it. */
 static int invite_form(struct coa_tool *t, struct society_form *ret, struct membership_invite *io,
                        const struct society_invitation *x, const struct membership *m)
@@ -178,6 +188,8 @@ static int invite_form(struct coa_tool *t, struct society_form *ret, struct memb
     if (released && (io->lease_s != 0 || io->rekey))
         return coa_tool_error(t, MK_ENOTSUP, "the running host is release 0.3.0; restart it first");
     *ret = (struct society_form){society_form_Long, .u.whole = *x};
+    if (coa_tool_has(t, "--long"))
+        ret->u.whole.mandate = invite_mandate_for_0_3(x->mandate, &t->arena);
     if (!io->own && !released && !coa_tool_has(t, "--long") &&
         x->mandate.n <= MEMBERSHIP_MANDATE_MAX) {
         *ret = (struct society_form){society_form_Line, .u.line = society_line_of(x, m, &t->arena)};

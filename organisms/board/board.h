@@ -43,6 +43,7 @@ extern "C" {
 #define BOARD_SOURCE_MAX 256u   /* bytes of an imported id, name or status */
 #define BOARD_IMPORT_MAX 128u   /* items of one Import */
 #define BOARD_ADMINS_MAX 64u
+#define BOARD_ROLE_KEYS_MAX 1024u /* editors, and as many readers */
 
 #define BOARD_TABLE(F, S)                                      \
     F(S, coa_ms, half_life) /* of a task's strength */         \
@@ -282,6 +283,7 @@ enum {
     BOARD_SET_AFTER = 64,
     BOARD_SET_TAGS = 128,
     BOARD_ADD_AFTER = 256, /* in Update only: `after` is added to the present blockers */
+    BOARD_HAND_OVER = 512, /* in Update only, from revision 4: the holder's claim ends too */
 };
 #define BOARD_EDIT_TABLE(F, S)                \
     F(S, mk_u16, changed) /* BOARD_SET_... */ \
@@ -314,6 +316,12 @@ MK_ENUM_DECLARE(board_kind, BOARD_KIND_TABLE)
     F(S, board_opt_source, source)
 MK_STRUCT_DECLARE(board_record, BOARD_RECORD_TABLE)
 
+/** A value of the map `roles`. */
+#define BOARD_ROLE_TABLE(F, S)                                 \
+    F(S, Reader, 0, mk_unit, reader) /* may send no command */ \
+    F(S, Editor, 1, mk_unit, editor) /* may prioritize, cancel and reopen any task */
+MK_ENUM_DECLARE(board_role, BOARD_ROLE_TABLE)
+
 /** The surfaces of the first release, and those up to each revision. */
 enum { BOARD_TASKS, BOARD_TRACES, BOARD_SURFACES };
 extern const struct mk_surface_spec board_surfaces[BOARD_SURFACES];
@@ -335,6 +343,8 @@ enum {
     BOARD_SURFACES_V3
 };
 extern const struct mk_surface_spec board_surfaces_v3[BOARD_SURFACES_V3];
+enum { BOARD_ROLES = BOARD_SURFACES_V3, BOARD_SURFACES_V4 };
+extern const struct mk_surface_spec board_surfaces_v4[BOARD_SURFACES_V4];
 
 /* --- commands: those on one task answer pc(BoardEntry) --------------------------------------- */
 
@@ -500,6 +510,12 @@ MK_STRUCT_DECLARE(board_appoint, BOARD_APPOINT_TABLE)
     F(S, mk_peer, from)            \
     F(S, mk_peer, to)
 MK_STRUCT_DECLARE(board_transfer, BOARD_TRANSFER_TABLE)
+MK_SEQ_DECLARE(board_role_keys, mk_peer) /* up to BOARD_ROLE_KEYS_MAX */
+/** The operator replaces the map `roles`. A key in both lists is a reader. */
+#define BOARD_SET_ROLES_TABLE(F, S) \
+    F(S, board_role_keys, editors)  \
+    F(S, board_role_keys, readers)
+MK_STRUCT_DECLARE(board_set_roles, BOARD_SET_ROLES_TABLE)
 
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
 #define BOARD_COMMAND_TABLE(F, S)                                                              \
@@ -529,7 +545,8 @@ MK_STRUCT_DECLARE(board_transfer, BOARD_TRANSFER_TABLE)
     F(S, Import, 23, board_import, import)                                                     \
     F(S, Appoint, 24, board_appoint, appoint)                                                  \
     F(S, Extend, 25, board_extend, extend)                                                     \
-    F(S, Transfer, 26, board_transfer, transfer)
+    F(S, Transfer, 26, board_transfer, transfer)                                               \
+    F(S, SetRoles, 27, board_set_roles, set_roles) /* revision 4 */
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */

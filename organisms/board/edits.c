@@ -1,8 +1,13 @@
 /* edits.c - the command Update: edits and notes (state.h). */
+#include "board/checklist.h"
 #include "board/listing.h"
 #include "board/state.h"
 
 #include <string.h>
+
+/* The text and the choice of a review are the author's, so an editor changes neither. */
+#define EDITOR_FIELDS \
+    (BOARD_SET_PRIORITY | BOARD_SET_TAGS | BOARD_SET_PARENT | BOARD_SET_AFTER | BOARD_SET_ASSIGNEE)
 
 #define FIELD(bit, name, type)                                             \
     {                                                                      \
@@ -58,6 +63,8 @@ static int edits_plan(const struct board_machine *b, struct mk_apply *a, struct 
     if ((u->set & BOARD_SET_TEXT) != 0 &&
         !mk_bytes_eq(u->text, board_text_of(mk_apply_surfaces(a), &u->task)))
         ret->changed |= BOARD_SET_TEXT;
+    if ((u->set & BOARD_HAND_OVER) != 0) /* it is recorded even if the assignee stays */
+        ret->changed |= BOARD_SET_ASSIGNEE;
     return 0;
 }
 
@@ -71,12 +78,22 @@ int board_check_label(struct mk_str worker, struct mk_fault *reterr)
                     "worker: a label has only ASCII letters, digits, '.', '_' and '-'");
 }
 
+static bool edits_is_reader(const struct board_machine *b, const struct mk_apply *a,
+                            const struct mk_opt_peer *peer)
+{
+    return peer->some && board_has_role(b, a, &peer->v, board_role_Reader);
+}
+
 int board_check_fields(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                        const struct board_edit *edit, bool imported, struct mk_fault *reterr)
 {
     if (edit->to.priority > BOARD_PRIORITY_MAX)
         return mk_fault(reterr, MK_EREFUSED, "priority: 0, the most urgent, to %u",
                         BOARD_PRIORITY_MAX);
+    if (((edit->changed & BOARD_SET_ASSIGNEE) != 0 && edits_is_reader(b, a, &edit->to.assignee)) ||
+        ((edit->changed & BOARD_SET_REVIEWER) != 0 && edits_is_reader(b, a, &edit->to.reviewer)))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "role: a reader cannot work on or review a task; name another member");
     return board_links_check(b, a, task, edit, imported, reterr);
 }
 
@@ -85,12 +102,12 @@ static bool edits_has_note(const struct board_update *u)
     return u->note.n > 0 || u->attachments.n > 0;
 }
 
-static bool edits_only_adds_blockers(const struct board_edit *edit)
+static bool edits_keeps_blockers(const struct board_edit *edit)
 {
     for (size_t i = 0; i < edit->from.after.n; i++)
         if (!board_after_has(edit->to.after, &edit->from.after.v[i]))
             return false;
-    return edit->changed == BOARD_SET_AFTER;
+    return true;
 }
 
 static bool edits_adds_open_blocker(const struct board_machine *b, const struct board_edit *edit)
@@ -109,6 +126,44 @@ static bool edits_is_by_holder(const struct board_machine *b, const struct mk_ap
            board_label_matches(&board_detail_of(b, &u->task)->worker, u->worker);
 }
 
+static bool edits_holder_checks_items(const struct board_machine *b, const struct mk_apply *a,
+                                      const struct board_update *u)
+{
+    return board_has_roles(b) && (u->set & BOARD_SET_TEXT) != 0 && edits_is_by_holder(b, a, u) &&
+           board_checklist_only_differs(board_text_of(mk_apply_surfaces(a), &u->task), u->text);
+}
+
+static int edits_check_sender(const struct board_machine *b, const struct mk_apply *a,
+                              const struct board_update *u, const struct board_edit *edit,
+                              struct mk_fault *reterr)
+{
+    const bool holds = edits_is_by_holder(b, a, u);
+    const bool edits = board_has_role(b, a, mk_apply_sender(a), board_role_Editor);
+    unsigned allowed = edits ? EDITOR_FIELDS : 0;
+
+    if ((u->set & BOARD_HAND_OVER) != 0 && !holds)
+        return mk_fault(reterr, MK_EREFUSED, "held: only the holder of a task hands it over");
+    if ((u->set & BOARD_HAND_OVER) != 0 &&
+        (!edit->to.assignee.some || mk_peer_eq(&edit->to.assignee.v, mk_apply_sender(a))))
+        return mk_fault(reterr, MK_EREFUSED, "assignee: name another member to hand the task to");
+    if (holds && edits_keeps_blockers(edit))
+        allowed |= BOARD_SET_AFTER;
+    if (holds && board_has_roles(b))
+        allowed |= BOARD_SET_ASSIGNEE;
+    if (edits_holder_checks_items(b, a, u))
+        allowed |= BOARD_SET_TEXT;
+    if ((edit->changed & ~allowed) == 0 || board_may_manage(b, a, board_find(b, &u->task)))
+        return 0;
+    if (edits)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "author: an editor cannot change the text or the review of another's task; "
+                        "add a note instead");
+    return mk_fault(reterr, MK_EREFUSED,
+                    "author: only a task's author, its reviewer and admins may edit it; its "
+                    "worker may add blockers%s, and anybody a note",
+                    board_has_roles(b) ? ", check its checklist and hand it over" : "");
+}
+
 static int edits_check(const struct board_machine *b, struct mk_apply *a,
                        const struct board_update *u, const struct board_edit *edit, bool imported,
                        struct mk_fault *reterr)
@@ -116,11 +171,8 @@ static int edits_check(const struct board_machine *b, struct mk_apply *a,
     const struct board_detail *detail = board_detail_of(b, &u->task);
     const bool retexts = (edit->changed & BOARD_SET_TEXT) != 0;
 
-    if (edit->changed != 0 && !board_may_manage(b, a, board_find(b, &u->task)) &&
-        !(edits_is_by_holder(b, a, u) && edits_only_adds_blockers(edit)))
-        return mk_fault(reterr, MK_EREFUSED,
-                        "author: only a task's author, its reviewer and admins may edit it; its "
-                        "worker may add blockers, and anybody a note");
+    if (edits_check_sender(b, a, u, edit, reterr) != 0)
+        return MK_EREFUSED;
     if (u->if_version != 0 && u->if_version != detail->version)
         return mk_fault(reterr, MK_EREFUSED,
                         "version: the task is at version %u, not %u; read it again",
@@ -186,6 +238,10 @@ static void edits_apply(struct board_machine *b, struct mk_apply *a, const struc
     if ((edit->changed & BOARD_SET_PARENT) != 0)
         board_detail_set_parent(b, a, detail, edit->to.parent);
     if ((edit->changed & BOARD_SET_TEXT) != 0) {
+        /* A holder that knew the text still does, so its result must not count as outdated. */
+        if (detail->text_version <= mk_max(detail->worked_version, 1) &&
+            edits_holder_checks_items(b, a, u))
+            detail->worked_version = detail->version;
         record.text =
             mk_arena_bytes(mk_apply_arena(a), board_text_of(mk_apply_surfaces(a), &u->task));
         edits_set_text(b, a, card, u->text);
@@ -203,7 +259,7 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
 
     if (detail == NULL)
         return mk_fault(reterr, MK_EREFUSED, "task: this board has none of that id");
-    if (u->set >= 2 * BOARD_ADD_AFTER)
+    if (u->set >= 2 * (board_has_roles(b) ? BOARD_HAND_OVER : BOARD_ADD_AFTER))
         return mk_fault(reterr, MK_EREFUSED, "set: this board does not know all of these fields");
     if (board_timeline_has_nonce(a, detail, u->nonce))
         return MK_EEXISTS;
@@ -224,7 +280,8 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
                                                  .cites = u->cites,
                                                  .attachments = u->attachments,
                                                  .source = source});
-    if (edits_is_by_holder(b, a, u) && edits_adds_open_blocker(b, &edit))
+    if (edits_is_by_holder(b, a, u) &&
+        ((u->set & BOARD_HAND_OVER) != 0 || edits_adds_open_blocker(b, &edit)))
         board_set_aside(b, a, board_find(b, &u->task), board_cause_GivenBack);
     board_publish(b, a, board_find(b, &u->task));
     return 0;

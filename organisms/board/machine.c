@@ -364,6 +364,8 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
 {
     struct board_machine *b = board_machine_of(m);
 
+    if (board_has_roles(b))
+        return;
     if (!board_has_history(b)) {
         machine_begin_cards(b, a);
         return;
@@ -429,8 +431,8 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
 {
     static const struct mk_machine_ops ops = {.name = "board",
                                               .version = 1,
-                                              .surfaces = board_surfaces_v3,
-                                              .n_surfaces = BOARD_SURFACES_V3,
+                                              .surfaces = board_surfaces_v4,
+                                              .n_surfaces = BOARD_SURFACES_V4,
                                               .snapshot = machine_snapshot,
                                               .restore = machine_restore,
                                               .free = machine_free,
@@ -438,7 +440,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
                                               .query = machine_query,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .revision = 3,
+                                              .revision = 4,
                                               .revised = machine_revised,
                                               .caps = board_caps};
     struct board_machine *b = mk_alloc(sizeof *b);

@@ -9,4 +9,4 @@ organisms_tests += {'board_words': files('test/test_words.c')}
 organisms_bench += {'claims': files('bench/claims.c', '../../lib/span/bench/client.c')}
 organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/client.c')}
 organisms_heavy += {'board': files('test/live_board.py')}
-organisms_src += files('operate.c')
+organisms_src += files('checklist.c', 'operate.c', 'roles.c')

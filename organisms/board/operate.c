@@ -8,6 +8,7 @@ static const char *operate_purpose(const struct board_command *c)
            : c->tag == board_command_Forget   ? "removes tasks"
            : c->tag == board_command_Appoint  ? "appoints admins"
            : c->tag == board_command_Transfer ? "transfers tasks"
+           : c->tag == board_command_SetRoles ? "sets roles"
                                               : NULL;
 }
 
@@ -32,8 +33,8 @@ bool board_sent_by_operator(const struct board_machine *b, const struct mk_apply
             mk_map_get(mk_apply_surfaces(a), BOARD_ADMINS, MK_ID_BYTES(sender), &value) == 0);
 }
 
-static uint32_t operate_evict(struct board_machine *b, struct mk_apply *a,
-                              const struct board_evict *evict)
+uint32_t board_evict_key(struct board_machine *b, struct mk_apply *a,
+                         const struct board_evict *evict)
 {
     const struct coa_range own = coa_table_range(&b->holds, &evict->worker, sizeof evict->worker);
     const uint32_t n = (uint32_t)mk_min(own.end - own.first, BOARD_BATCH_MAX);
@@ -53,13 +54,15 @@ static uint32_t operate_run(struct board_machine *b, struct mk_apply *a,
                             const struct board_command *c)
 {
     if (c->tag == board_command_Evict)
-        return operate_evict(b, a, &c->u.evict);
+        return board_evict_key(b, a, &c->u.evict);
     if (c->tag == board_command_Transfer)
         return board_transfer_tasks(b, a, &c->u.transfer);
     if (c->tag == board_command_Retain)
         board_retain(b, a);
     else if (c->tag == board_command_Forget)
         board_forget(b, a, c->u.forget.tasks);
+    else if (c->tag == board_command_SetRoles)
+        board_set_roles(b, a, &c->u.set_roles);
     else
         board_appoint(a, c->u.appoint.admins);
     return 0;
@@ -91,6 +94,8 @@ static struct mk_id operate_subject(struct board_machine *b, struct mk_apply *a,
 
     if (c->tag == board_command_Appoint)
         state = mk_surface_index(mk_apply_surfaces(a), BOARD_ADMINS);
+    else if (c->tag == board_command_SetRoles)
+        state = mk_surface_index(mk_apply_surfaces(a), BOARD_ROLES);
     else if (c->tag == board_command_Evict)
         state = operate_has_tasks(b, &c->u.evict.worker);
     return mk_hash_many(

@@ -55,8 +55,11 @@ static int posts_check(const struct board_machine *b, struct mk_apply *a, const 
         (c->text.n > BOARD_BODY_MAX && !imported &&
          board_timeline_check_room(b, 0, BOARD_FOR_NOTES, reterr) != 0))
         return MK_EREFUSED;
-    return board_check_fields(b, a, id, &(struct board_edit){BOARD_SET_PARENT, .to = c->fields},
-                              imported, reterr);
+    return board_check_fields(
+        b, a, id,
+        &(struct board_edit){BOARD_SET_PARENT | BOARD_SET_ASSIGNEE | BOARD_SET_REVIEWER,
+                             .to = c->fields},
+        imported, reterr);
 }
 
 static struct board_entry *posts_add(struct board_machine *b, struct mk_apply *a,

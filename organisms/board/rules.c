@@ -386,6 +386,9 @@ static int rules_refuse_verdict(const struct board_machine *b, struct mk_apply *
 {
     if (!board_has_details(b))
         return mk_refuse(a, "author: only a task's author may review it");
+    if (board_has_role(b, a, mk_apply_sender(a), board_role_Editor))
+        return mk_refuse(a, "author: an editor may cancel and reopen a task, but only its author, "
+                            "its reviewer and admins review a result");
     return mk_refuse(a, "author: only a task's author, its reviewer and admins may review, cancel "
                         "or reopen it; a reviewer not while working on it");
 }
@@ -404,7 +407,7 @@ static int rules_review(struct board_machine *b, struct mk_apply *a, struct boar
 static int rules_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                         struct mk_str reason)
 {
-    if (!board_may_manage(b, a, e) && !board_sent_by_operator(b, a))
+    if (!board_may_triage(b, a, e) && !board_sent_by_operator(b, a))
         return board_has_details(b) ? rules_refuse_verdict(b, a)
                                     : rules_check_may_cancel(b, a, &e->task.author);
     if (e->task.state.tag == board_state_Done)
@@ -482,6 +485,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Import:
     case board_command_Appoint:
     case board_command_Transfer:
+    case board_command_SetRoles:
         break; /* the callers have handled these */
     }
     return 0;
@@ -491,7 +495,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
 static int rules_open_again(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                             struct mk_str advice)
 {
-    if (!board_may_manage(b, a, e))
+    if (!board_may_triage(b, a, e))
         return rules_refuse_verdict(b, a);
     if (mk_apply_get(a, BOARD_TEXTS, &e->id) == NULL)
         return mk_refuse(a, "text: the board no longer has this task's text; post it again");
@@ -633,6 +637,8 @@ static int rules_update(struct board_machine *b, struct mk_apply *a, const struc
 
 static int rules_run(struct board_machine *b, struct mk_apply *a, const struct board_command *c)
 {
+    if (board_has_role(b, a, mk_apply_sender(a), board_role_Reader))
+        return mk_refuse(a, "role: this key is a reader, and cannot change the board");
     if (c->tag == board_command_CancelAll)
         return rules_cancel_all(b, a, &c->u.cancel_all);
     if (c->tag == board_command_Update)
@@ -645,7 +651,8 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
-                                                board_command_Forget, board_command_Transfer};
+                                                board_command_Forget, board_command_Transfer,
+                                                board_command_SetRoles};
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c =
         mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);

@@ -10,6 +10,7 @@
  *   retain.c     the same once the operator has lifted the time limits
  *   operate.c    the operator's commands, which the members may send too
  *   details.c    what a task has besides its card, and who may change it
+ *   roles.c      editors and readers
  *   links.c      blockers and parents as a graph without cycles
  *   timeline.c   each task's history
  *   history.c    what revision 2 kept of that
@@ -133,6 +134,11 @@ static inline bool board_has_history(const struct board_machine *b)
 static inline bool board_has_details(const struct board_machine *b)
 {
     return b->base.machine.revision >= 3;
+}
+
+static inline bool board_has_roles(const struct board_machine *b)
+{
+    return b->base.machine.revision >= 4;
 }
 
 /** Is the task done or cancelled? */
@@ -326,6 +332,9 @@ uint32_t board_transfer_tasks(struct board_machine *b, struct mk_apply *a,
 
 bool board_needs_operator(const struct board_command *c);
 bool board_sent_by_operator(const struct board_machine *b, const struct mk_apply *a);
+/** The effect of an Evict. Returns how many tasks it has changed. */
+uint32_t board_evict_key(struct board_machine *b, struct mk_apply *a,
+                         const struct board_evict *evict);
 /** Applies or endorses c, whose encoding is `command`. */
 int board_operate(struct board_machine *b, struct mk_apply *a, const struct board_command *c,
                   struct mk_bytes command);
@@ -356,6 +365,14 @@ void board_detail_publish(const struct board_machine *b, struct mk_apply *a,
 void board_detail_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
 /** Gives each task its detail, text and timeline, when revision 3 begins. */
 void board_details_adopt(struct board_machine *b, struct mk_apply *a);
+
+/* roles.c */
+bool board_has_role(const struct board_machine *b, const struct mk_apply *a,
+                    const struct mk_peer *peer, enum board_role_tag role);
+/** May the sender cancel and reopen the task? */
+bool board_may_triage(const struct board_machine *b, const struct mk_apply *a,
+                      const struct board_entry *e);
+void board_set_roles(struct board_machine *b, struct mk_apply *a, const struct board_set_roles *x);
 
 /* links.c */
 bool board_after_has(struct board_after after, const struct mk_id *task);

@@ -77,6 +77,9 @@ MK_STRUCT_DEFINE(board_import, "BoardImport", BOARD_IMPORT_TABLE)
 MK_STRUCT_DEFINE(board_refusal, "BoardRefusal", BOARD_REFUSAL_TABLE)
 MK_ENUM_DEFINE(board_import_result, "BoardImportResult", BOARD_IMPORT_RESULT_TABLE)
 MK_SEQ_DEFINE(board_import_results, board_import_result, BOARD_IMPORT_MAX, 0)
+MK_ENUM_DEFINE(board_role, "BoardRole", BOARD_ROLE_TABLE)
+MK_SEQ_DEFINE(board_role_keys, mk_peer, BOARD_ROLE_KEYS_MAX, 0)
+MK_STRUCT_DEFINE(board_set_roles, "BoardSetRoles", BOARD_SET_ROLES_TABLE)
 MK_SEQ_DEFINE(board_admins, mk_peer, BOARD_ADMINS_MAX, 0)
 MK_STRUCT_DEFINE(board_transfer, "BoardTransfer", BOARD_TRANSFER_TABLE)
 MK_STRUCT_DEFINE(board_appoint, "BoardAppoint", BOARD_APPOINT_TABLE)
@@ -108,19 +111,28 @@ MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
 const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {FIRST_SURFACES};
 const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES] = {FIRST_SURFACES,
                                                                        REVISION_1_MAPS};
+#define REVISION_2_MAP                                                                \
+    {                                                                                 \
+        MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2 \
+    }
+#define REVISION_3_MAPS                                                                     \
+    {MK_SURFACE_MAP, "details", &mk_id_type, &board_detail_type, .since = 3},               \
+        {MK_SURFACE_MAP, "texts", &mk_id_type, &board_long_text_type, .since = 3},          \
+        {MK_SURFACE_MAP, "timeline", &board_note_key_type, &board_record_type, .since = 3}, \
+    {                                                                                       \
+        MK_SURFACE_MAP, "admins", &mk_peer_type, &mk_bool_type, .since = 3                  \
+    }
+
 const struct mk_surface_spec board_surfaces_v2[BOARD_SURFACES_V2] = {
-    FIRST_SURFACES,
-    REVISION_1_MAPS,
-    {MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2},
-};
+    FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP};
 const struct mk_surface_spec board_surfaces_v3[BOARD_SURFACES_V3] = {
+    FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP, REVISION_3_MAPS};
+const struct mk_surface_spec board_surfaces_v4[BOARD_SURFACES_V4] = {
     FIRST_SURFACES,
     REVISION_1_MAPS,
-    {MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2},
-    {MK_SURFACE_MAP, "details", &mk_id_type, &board_detail_type, .since = 3},
-    {MK_SURFACE_MAP, "texts", &mk_id_type, &board_long_text_type, .since = 3},
-    {MK_SURFACE_MAP, "timeline", &board_note_key_type, &board_record_type, .since = 3},
-    {MK_SURFACE_MAP, "admins", &mk_peer_type, &mk_bool_type, .since = 3},
+    REVISION_2_MAP,
+    REVISION_3_MAPS,
+    {MK_SURFACE_MAP, "roles", &mk_peer_type, &board_role_type, .since = 4},
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)

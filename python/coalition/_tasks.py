@@ -124,11 +124,14 @@ class Tasks:
                           priority: Optional[int] = None, parent: Optional[str] = None, assignee: Optional[str] = None,
                           reviewer: Optional[str] = None, after: Optional[Sequence[str]] = None,
                           tags: Optional[Sequence[str]] = None, if_version: Optional[int] = None,
+                          check: Sequence[int] = (), uncheck: Sequence[int] = (), hand_to: Optional[str] = None,
                           once: Optional[str] = None) -> int:
         """Adds a note or edits the task, and returns its version. None leaves a field as it is; '' or [] clears it.
+        `check` and `uncheck` name checklist items, from 1. `hand_to` passes a task that this agent holds to that member.
         Stale: its version is not `if_version`."""
         answer = await self._on_board('update_task', once, task=task, note=note, text=text, priority=priority, parent=parent,
-                                      assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version)
+                                      assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version,
+                                      check=check or None, uncheck=uncheck or None, hand_to=hand_to)
         return int(answer['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:
@@ -200,6 +203,15 @@ class Task:
     async def note(self, text: str, *, once: Optional[str] = None) -> None:
         """Adds a note to the task's history."""
         await self.agent.update_task(self.id or self.ref, note=text, once=once)
+
+    async def check(self, *items: int, once: Optional[str] = None) -> None:
+        """Checks these items of the checklist in the task's text, counted from 1."""
+        await self.agent.update_task(self.id or self.ref, check=items, once=once)
+
+    async def hand_to(self, member: str, note: Optional[str] = None, *, once: Optional[str] = None) -> None:
+        """Ends the claim, at the cost of no attempt, and assigns the task to that member."""
+        await self.agent.update_task(self.id or self.ref, hand_to=member, note=note, once=once)
+        self.finished = True
 
     async def done(self, result: str, *, cites: Sequence[str] = (), once: Optional[str] = None,
                    attachments: Sequence[str] = (), price: int = 0) -> str:

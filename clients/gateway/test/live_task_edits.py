@@ -151,6 +151,33 @@ def holder(_, ann, bob):
     assert [row['untrusted']['note'] for row in news(ann)] == ['It broke the build']
 
 
+def handing_over(team, ann, bob):
+    """the holder checks items without outdating its result, and hands the task to a named member"""
+    clear(ann)
+    task = post(ann, 'Release\n- [ ] build\n- [x] test\n- [ ] tag')
+    bob.fails('refused', 'update_task', task=task, check=[1])
+    bob.fails('stale', 'update_task', task=task, hand_to='ann')
+    bob.tool('take_task', task=task)
+    bob.fails('argument', 'update_task', task=task, check=[4])
+    bob.fails('refused', 'update_task', task=task, hand_to='bob')
+    assert bob.tool('update_task', task=task, check=[1, 3], uncheck=[2])['changed'] == ['text']
+    team.does('agent', 'do', 'bob', 'update_task', task, '--uncheck', 3)
+    assert 'result_outdated' not in bob.tool('finish_task', task=task, result='Built')
+    ann.tool('review_task', task=task, verdict='redo')
+    assert bob.tool('take_task', task=task)['untrusted'] == 'Release\n- [x] build\n- [ ] test\n- [ ] tag'
+    news(ann), news(bob)
+    assert bob.tool('update_task', task=task, hand_to='ann', note='Over to you')['state'] == 'ready'
+    assert 'assigned' in [row['news'] for row in news(ann)] and news(bob) == []
+
+    async def hand_back():
+        async with aio.connect(home=team.folder / 'ann') as agent, agent.task(task) as held:
+            await held.check(2)
+            await held.hand_to('bob')
+    asyncio.run(hand_back())
+    shown = bob.tool('tasks', task=task)
+    assert (shown['state'], shown['assignee']) == ('ready', 'bob') and '[x] test' in json.dumps(shown['untrusted'])
+
+
 def long_texts(_, ann, bob):
     """a text, a result and notes of 64 KiB come back whole, in pages that no client cuts"""
     task, notes = post(ann, LONG), ['First', LONG, *(f'{i} ' * 700 for i in range(9)), LONG[:9000]]
@@ -275,5 +302,5 @@ with running_team() as society, contextlib.ExitStack() as stack:
         mandate = society.folder / name / 'mandate.toml'
         mandate.write_text(mandate.read_text().replace('120/h', '999/h'))
     doors = [stack.enter_context(society.door(name)) for name in ('ann', 'bob')]
-    failed = play([edits, choosing, order, holder, long_texts, search, mandates, python, commands, inherited], society, *doors, go_on=True)
+    failed = play([edits, choosing, order, holder, handing_over, long_texts, search, mandates, python, commands, inherited], society, *doors, go_on=True)
 sys.exit(1 if failed else 0)

@@ -61,6 +61,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
         {&board_surfaces_v3[BOARD_TEXTS], "texts of tasks", "tasks"},
         {&board_surfaces_v3[BOARD_TIMELINE], "histories of tasks", "tasks"},
         {&board_surfaces_v3[BOARD_ADMINS], "who may change any task", "tasks"},
+        {&board_surfaces_v4[BOARD_ROLES], "editors and readers", "tasks"},
         {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
         {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},
         {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},

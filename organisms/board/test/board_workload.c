@@ -257,6 +257,8 @@ static struct board_command any_change(struct workload *w, const struct board_ca
             board_command_Update,
             .u.update = {card->id, worker, .text = text, .fields = any_fields(w), .note = text}};
         c.u.update.set = (uint16_t)(choose(w, 4) == 0 ? BOARD_ADD_AFTER : choose(w, 256));
+        if (choose(w, 8) == 0)
+            c.u.update.set = BOARD_SET_ASSIGNEE | BOARD_HAND_OVER;
         return c;
     case 6:
         c.u.conclude.cause = (struct board_opt_cause){true, {board_cause_Redo}};
@@ -277,6 +279,7 @@ static struct board_command any_of_operator(struct workload *w)
         {board_command_Forget, .u.forget = {{w->ids, TASKS}}},
         {board_command_Evict, .u.evict = {*peer}},
         {board_command_Transfer, .u.transfer = {*peer, w->t->members[choose(w, KEYS)].peer}},
+        {board_command_SetRoles, .u.set_roles = {{peer, 1}, {peer, choose(w, 8) == 0}}},
         {board_command_Appoint, .u.appoint = {{peer, 1}}}};
 
     return all[choose(w, MK_COUNT(all))];

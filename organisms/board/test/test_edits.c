@@ -1,7 +1,9 @@
-/* test_edits.c - revision 3: edits, timelines, reopening, workers, permissions and imports. */
+/* test_edits.c - edits, timelines, reopening, workers, permissions, roles and imports. */
 #include "unit.h"
 
 #include "bed.h"
+#include "base/protocol.h"
+#include "board/checklist.h"
 #include "board/listing.h"
 #include "board/state.h"
 #include "board_workload.h"
@@ -127,8 +129,8 @@ static void test_a_worker_may_only_add_blockers_which_costs_no_attempt(void **st
     (void)state;
     expect("", ann, Claim, claim, task);
     for (unsigned bit = 1; bit <= BOARD_SET_TAGS; bit *= 2)
-        expect("author", bit == BOARD_SET_AFTER ? bob : ann, Update, update, task,
-               .set = (uint16_t)bit,
+        expect("author", bit == BOARD_SET_AFTER || bit == BOARD_SET_ASSIGNEE ? bob : ann, Update,
+               update, task, .set = (uint16_t)bit,
                .fields = {1, {true, first}, {true}, {true}, true, {&first, 1}, {&MK_STR("x"), 1}});
     expect("", ann, Update, update, task, .set = BOARD_ADD_AFTER, .fields.after = {&first, 1});
     assert_stage(task, Blocked);
@@ -160,6 +162,144 @@ static void test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work(voi
     expect("", bob, Cancel, cancel, own);
     assert_int_equal(command(&t->operator_, (struct board_command){board_command_Appoint}), 0);
     expect("author", bob, Conclude, conclude, own, CAUSE(Redo));
+}
+
+static int set_roles(const struct mk_key *by, const struct mk_key *editor,
+                     const struct mk_key *reader)
+{
+    return command(by,
+                   (struct board_command){board_command_SetRoles,
+                                          .u.set_roles = {{&editor->peer, 1}, {&reader->peer, 1}}});
+}
+
+static void test_an_editor_triages_but_neither_rewrites_nor_reviews(void **state)
+{
+    const struct mk_id task = post(.review = true), first = post(0), epic = post(0);
+    const struct board_fields to = {1,     {true, epic}, {true, ann->peer}, {true, bob->peer},
+                                    false, {&first, 1},  {&MK_STR("x"), 1}};
+    const uint16_t authors = BOARD_SET_TEXT | BOARD_SET_REVIEWER | BOARD_SET_REVIEW;
+
+    (void)state;
+    finish(first);
+    assert_int_equal(set_roles(bob, bob, &t->members[2]), MK_EREFUSED);
+    expect("author", bob, Update, update, task, .set = BOARD_SET_PRIORITY, .fields = to);
+    assert_int_equal(set_roles(&t->operator_, bob, &t->members[2]), 0);
+    for (unsigned bit = 1; bit <= BOARD_SET_TAGS; bit *= 2)
+        expect((bit & authors) != 0 ? "author" : "", bob, Update, update, task,
+               .set = (uint16_t)bit, .fields = to);
+    assert_int_equal(detail(task)->version, 6);
+    finish(task);
+    expect("author", bob, Accept, accept, task, 1);
+    expect("author", bob, Conclude, conclude, task, .fence = 1, CAUSE(Accepted));
+    expect("author", bob, Conclude, conclude, task, .fence = 1, CAUSE(Redo));
+    expect("author", bob, CancelAll, cancel_all, author->peer);
+    expect("", bob, Conclude, conclude, task, CAUSE(Cancelled));
+    expect("", bob, Conclude, conclude, task, CAUSE(Redo));
+    expect("author", bob, Conclude, conclude, first, CAUSE(Accepted), .text = TEXT("fine"));
+    expect("", bob, Conclude, conclude, first, CAUSE(Redo));
+    assert_stage(task, Blocked);
+    assert_int_equal(command(&t->operator_, (struct board_command){board_command_SetRoles}), 0);
+    expect("author", bob, Cancel, cancel, task);
+}
+
+static void test_a_reader_changes_nothing_and_is_given_no_work(void **state)
+{
+    const struct mk_opt_peer reader = {true, ann->peer};
+    const struct mk_id task = post(.assignee = reader);
+
+    (void)state;
+    expect("", ann, Claim, claim, task);
+    assert_int_equal(set_roles(&t->operator_, ann, ann), 0);
+    assert_stage(task, Open);
+    assert_false(detail(task)->assignee.some);
+    for (uint32_t tag = 0; tag <= board_command_SetRoles; tag++) {
+        const struct board_command c = {tag};
+
+        if (!board_needs_operator(&c))
+            assert_string_equal(send(ann, c), "role");
+    }
+    expect("role", author, Update, update, task, .set = BOARD_SET_ASSIGNEE,
+           .fields.assignee = reader);
+    expect("role", author, Update, update, task, .set = BOARD_SET_REVIEWER,
+           .fields.reviewer = reader);
+    expect("role", author, Create, create, 1000, .text = TEXT("work"), .fields.assignee = reader);
+}
+
+#define HAND_TO(key) \
+    .set = BOARD_SET_ASSIGNEE | BOARD_HAND_OVER, .fields.assignee = {true, (key)->peer}
+
+static void test_only_the_holder_hands_a_task_over(void **state)
+{
+    const struct mk_id task = post(0);
+
+    (void)state;
+    expect("", ann, Start, start, task, MK_STR("one"));
+    expect("held", author, Update, update, task, HAND_TO(bob));
+    expect("held", ann, Update, update, task, MK_STR("two"), HAND_TO(bob));
+    expect("assignee", ann, Update, update, task, MK_STR("one"), HAND_TO(ann));
+    expect("assignee", ann, Update, update, task, MK_STR("one"), .set = BOARD_HAND_OVER);
+    for (unsigned attempt = 0; attempt < 2; attempt++)
+        expect("", ann, Update, update, task, MK_STR("one"), 7, HAND_TO(bob));
+    assert_stage(task, Open);
+    assert_true(suggested(bob).n == 1 && suggested(ann).n == 0 && card(task)->lapsed == 0);
+    expect("", ann, Claim, claim, task);
+    expect("", ann, Update, update, task, HAND_TO(bob));
+    assert_stage(task, Open);
+}
+
+#define RETEXT(words) .set = BOARD_SET_TEXT, .text = TEXT(words)
+
+static void test_the_holder_checks_items_and_changes_no_other_text(void **state)
+{
+    const struct mk_id task = post(0);
+
+    (void)state;
+    expect("", author, Update, update, task, RETEXT("a[ ]\n- [ ] b\n2. [x]"));
+    expect("", ann, Claim, claim, task);
+    expect("author", bob, Update, update, task, RETEXT("a[ ]\n- [x] b\n2. [x]"));
+    expect("author", ann, Update, update, task, RETEXT("a[x]\n- [ ] b\n2. [x]"));
+    expect("author", ann, Update, update, task, RETEXT("a[ ]\n- [?] b\n2. [x]"));
+    expect("author", ann, Update, update, task, RETEXT("a[ ]\n- [x] b\n2. [x] c"));
+    expect("", ann, Update, update, task, RETEXT("a[ ]\n- [x] b\n2. [ ]"));
+    assert_int_equal(detail(task)->worked_version, detail(task)->text_version);
+    expect("", author, Update, update, task, RETEXT("- [ ] other"));
+    expect("", ann, Update, update, task, RETEXT("- [x] other"));
+    assert_true(detail(task)->worked_version < detail(task)->text_version);
+}
+
+static void test_checklist_items_are_list_entries_outside_code(void **state)
+{
+    const struct mk_bytes text =
+        TEXT("-[ ] no\n- [x](no)\n```\n- [ ] no\n~~~\n```\n  * [X] one\r\n> 10) [ ]\r\n- [");
+
+    (void)state;
+    assert_memory_equal(text.p + board_checklist_find(text, 1), "X] one", 6);
+    assert_memory_equal(text.p + board_checklist_find(text, 2), " ]\r", 3);
+    assert_true(board_checklist_find(text, 0) == 0 && board_checklist_find(text, 3) == 0);
+}
+
+static void test_revision_3_keeps_its_rules(void **state)
+{
+    struct mk_logged e = {mk_logged_Level, .u.level = {mk_state_level(t->plain)}};
+    struct mk_id task;
+
+    (void)state;
+    while (e.u.level.protocol++ < MK_PROTOCOL_NEWEST)
+        twins_apply(t, &e);
+    for (uint16_t revision = 1; revision <= 3; revision++)
+        twins_apply(t,
+                    &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("board"), revision}});
+    task = post(0);
+    expect("", author, Update, update, task, RETEXT("- [ ] a"));
+    expect("", ann, Claim, claim, task);
+    expect("author", ann, Update, update, task, RETEXT("- [x] a"));
+    expect("author", ann, Update, update, task, .set = BOARD_SET_ASSIGNEE,
+           .fields.assignee = {true, bob->peer});
+    expect("set", ann, Update, update, task, HAND_TO(bob));
+    assert_int_not_equal(set_roles(&t->operator_, ann, bob), 0);
+    twins_revise(t);
+    expect("", ann, Update, update, task, RETEXT("- [x] a"));
+    assert_int_equal(detail(task)->version, 3);
 }
 
 /* Applies a signed command to the first replica, under majority trust. */
@@ -209,6 +349,20 @@ static void test_a_late_endorsement_appoints_nobody_again(void **state)
     assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ADMINS), 0);
     host_sends(1, appoint);
     assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ADMINS), 1);
+}
+
+static void test_no_single_host_sets_roles_even_with_a_late_endorsement(void **state)
+{
+    const struct board_command set = {board_command_SetRoles, .u.set_roles = {{&bob->peer, 1}}};
+
+    (void)state;
+    hosts_send(2, (struct board_command){board_command_Retain});
+    hosts_send(3, set);
+    hosts_send(2, (struct board_command){board_command_SetRoles});
+    host_sends(0, set);
+    assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ROLES), 0);
+    host_sends(1, set);
+    assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ROLES), 1);
 }
 
 static void hosts_admit(const struct mk_peer *writer)
@@ -459,6 +613,13 @@ int main(void)
         CASE(test_long_texts_are_whole_and_released_readers_get_their_start),
         CASE(test_a_worker_may_only_add_blockers_which_costs_no_attempt),
         CASE(test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work),
+        CASE(test_an_editor_triages_but_neither_rewrites_nor_reviews),
+        CASE(test_a_reader_changes_nothing_and_is_given_no_work),
+        CASE(test_only_the_holder_hands_a_task_over),
+        CASE(test_the_holder_checks_items_and_changes_no_other_text),
+        CASE(test_checklist_items_are_list_entries_outside_code),
+        CASE(test_no_single_host_sets_roles_even_with_a_late_endorsement),
+        cmocka_unit_test_setup_teardown(test_revision_3_keeps_its_rules, setup_unrevised, teardown),
         CASE(test_a_late_endorsement_appoints_nobody_again),
         CASE(test_the_operator_evicts_only_while_the_hosts_appoint_it),
         CASE(test_a_late_endorsement_ends_no_later_claim),

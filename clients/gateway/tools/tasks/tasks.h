@@ -28,6 +28,7 @@ struct door_board {
     const struct board_content *terms;
     bool revised;           /* false: it works by revision 0, without plans and timed claims */
     bool has_details;       /* it works by revision 3 */
+    bool has_roles;         /* and by revision 4 */
     uint64_t seq;           /* the copies have all that happened up to this trace */
     struct board_copy copy; /* lent for the step; it points to this view */
     bool quiet;             /* of door_board_peek() */

@@ -1,9 +1,12 @@
 /* update.c - the tool `update_task`. The update is done when the timeline has a record of its
  * nonce. */
+#include "board/checklist.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
 
 #include <mosaik/refusal.h>
+
+#include <string.h>
 
 /* False: the command has failed, or is still to be sent. */
 static bool update_await(struct door_board *v)
@@ -35,6 +38,73 @@ static bool update_await(struct door_board *v)
     return true;
 }
 
+static bool update_read_hand_to(struct door_board *v, struct board_update *io,
+                                const struct board_card *card)
+{
+    struct door_call *c = v->call;
+
+    if (!web_has(c->arguments, "hand_to"))
+        return true;
+    if (web_has(c->arguments, "assignee"))
+        return door_fail(c, "argument", "hand_to: it sets the assignee, so leave `assignee` out");
+    if (!v->has_roles)
+        return door_fail(c, "refused",
+                         "hand_to: the board offers that once every member of its "
+                         "committee is upgraded");
+    if (!door_tasks_holds(v, card)) {
+        door_tasks_refuse(v, card, "you do not hold it");
+        return false;
+    }
+    io->set |= BOARD_SET_ASSIGNEE | BOARD_HAND_OVER;
+    return door_board_member_argument(v, &io->fields.assignee, "hand_to");
+}
+
+static bool update_mark_items(struct door_call *c, uint8_t *text, size_t n, const char *argument,
+                              uint8_t mark)
+{
+    const json_t *items = json_object_get(c->arguments, argument);
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_int_t item = json_integer_value(json_array_get(items, i));
+        const size_t at = board_checklist_find(MK_BYTES(text, n), (uint64_t)item);
+
+        if (at == 0)
+            return door_fail(c, "argument",
+                             "%s: the text has no item %lld; lines such as \"- [ ] ...\" count "
+                             "from 1",
+                             argument, (long long)item);
+        if ((text[at] == ' ') != (mark == ' '))
+            text[at] = mark;
+    }
+    return true;
+}
+
+/* The board takes the whole text, so the version keeps this from undoing a concurrent edit. */
+static bool update_read_checklist(struct door_board *v, struct board_update *io,
+                                  const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    struct door_task_texts texts;
+    uint8_t *text;
+
+    if (json_array_size(json_object_get(c->arguments, "check")) == 0 &&
+        json_array_size(json_object_get(c->arguments, "uncheck")) == 0)
+        return true;
+    if (web_has(c->arguments, "text"))
+        return door_fail(c, "argument", "text: leave it out when you pass `check` or `uncheck`");
+    if (!door_task_texts(v, &texts, card))
+        return false;
+    text = mk_arena_take(&c->arena, texts.body.v.n + 1);
+    if (texts.body.v.n > 0)
+        memcpy(text, texts.body.v.p, texts.body.v.n);
+    io->text = MK_BYTES(text, texts.body.v.n);
+    io->set |= BOARD_SET_TEXT;
+    if (io->if_version == 0)
+        io->if_version = board_copy_detail(&v->copy, &card->id).version;
+    return update_mark_items(c, text, io->text.n, "check", 'x') &&
+           update_mark_items(c, text, io->text.n, "uncheck", ' ');
+}
+
 static bool update_read(struct door_board *v, struct board_update *ret,
                         const struct board_card *card)
 {
@@ -44,7 +114,8 @@ static bool update_read(struct door_board *v, struct board_update *ret,
                                  (uint32_t)web_get_number(c->arguments, "if_version")};
     if (!door_tasks_bytes(c, &ret->text, "text", BOARD_TEXT_MAX) ||
         !door_tasks_bytes(c, &ret->note, "note", BOARD_TEXT_MAX) ||
-        !door_tasks_fields(v, &ret->fields, &ret->set))
+        !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
+        !update_read_checklist(v, ret, card))
         return false;
     if (web_has(c->arguments, "text"))
         ret->set |= BOARD_SET_TEXT;
@@ -65,7 +136,11 @@ static void update_step(struct door_call *c)
     if (!door_tasks_view(&v, c) || !door_board_need_details(&v, "update_task") || update_await(&v))
         return;
     if (c->sent && c->status == MK_EREFUSED && mk_fault_is(&c->fault, "version"))
-        door_fail(c, "stale", "if_version: the task has another version now");
+        door_fail(
+            c, "stale", "%s",
+            web_get_number(c->arguments, "if_version") != 0
+                ? "if_version: the task has another version now"
+                : "task: somebody edited it just now; read it, and call again with a new `once`");
     else if (door_tasks_unsent(&v) && door_tasks_named(&v, &card) &&
              update_read(&v, &command.u.update, card))
         door_tasks_send(&v, &card->id, &command, card);
@@ -74,7 +149,8 @@ static void update_step(struct door_call *c)
 /* A model that sends "" for what it leaves out does not mean to clear a list with [] either. */
 static void update_drop_fillers(struct door_call *c, const json_t *given)
 {
-    static const char *const texts[] = {"note", "text", "parent", "assignee", "reviewer"};
+    static const char *const texts[] = {"note",     "text",     "parent",
+                                        "assignee", "reviewer", "hand_to"};
     static const char *const lists[] = {"after", "tags"};
     bool fills = false;
 

@@ -405,6 +405,7 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
     v->terms = v->traces->component->organism->content;
     v->revised = heads->revision > 0 || view_newest(backlog) != NULL;
     v->has_details = heads->revision >= 3;
+    v->has_roles = heads->revision >= 4;
     if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
         view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
     v->copy = (struct board_copy){
