@@ -4,6 +4,8 @@
  * Nobody else keeps authority, since a fork may be the result of a dispute. */
 #include "fork.h"
 
+#include "membership/roles.h"
+
 /* A removal that the owner ordered counts, although no majority was there to take it. */
 static int members_apply_pending(const struct membership *old, struct membership_list *l,
                                  struct mk_fault *reterr)
@@ -94,12 +96,24 @@ static void members_demote(const struct membership_list *l, struct membership_re
     x->ended_s = founder->joined_s;
 }
 
+/* Editors lose their authority too. An agent that is about to lose its owner stays a reader. */
+static void members_settle_roles(struct membership_list *l)
+{
+    for (struct membership_record *x = l->v; x < l->v + l->n; x++) {
+        if (x->own && membership_list_role(l, x) == membership_role_Reader)
+            x->details.role = membership_role_Reader;
+        else if (x->details.role == membership_role_Editor)
+            x->details.role = membership_role_Member;
+    }
+}
+
 void society_fork_members(struct membership_list *io, struct mk_str host,
                           const struct membership_record *founder)
 {
     const struct membership_record *was = membership_list_named(io, host, true);
     struct membership_record next = *founder;
 
+    members_settle_roles(io);
     if (was != NULL) {
         next.id = next.invited_by = was->id;
         next.identity = was->identity;

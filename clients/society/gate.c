@@ -4,6 +4,7 @@
  * tickets and revocations count only while it is an admin, and so may admit and remove agents
  * anyway. */
 #include "internal.h"
+#include "membership/roles.h"
 #include "tickets.h"
 
 const struct membership_record *society_view_record(const struct society_node *s,
@@ -61,6 +62,9 @@ enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_un
                          "its tickets count as revoked while a member's record is unreadable");
     if (!membership_record_admits(member, society_now_s(s->o.loop)))
         return gate_deny(reterr, "ticket was revoked by its issuer: the membership has ended");
+    if (scope != MK_SCOPE_READ && scope != MK_SCOPE_HOST &&
+        membership_list_role(&v->list, member) == membership_role_Reader)
+        return gate_deny(reterr, MEMBERSHIP_IS_READER ", and cannot write");
     if (member->until_s != 0)
         *io_until_ms = member->until_s * 1000;
     if (role == NULL || !(v->by_quorum || member->host))

@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "lookup.h"
 #include "membership/names.h"
+#include "roles.h"
 
 #include <internal/reach.h>
 #include <string.h>
@@ -272,6 +273,8 @@ static int invite_offer(struct coa_tool *t, const char **ret_code, struct societ
     mk_entropy(t->loop, &io->secret, sizeof io->secret);
     if (status == 0)
         status = invite_form(t, &form, terms, io, m);
+    if (status == 0)
+        status = society_apply_role_option(t, &action);
     if (status == 0 && path != NULL)
         status = invite_write(t, &form, m, path);
     if (status == 0) {
@@ -385,6 +388,8 @@ static int invite_extend(struct coa_tool *t, struct society_invitation *io,
                      ? coa_tool_misuse(t, "--new-key cannot be combined with --extend")
                      : invite_reuse(t, &(struct membership_invite){0});
 
+    if (status == 0)
+        status = society_apply_role_option(t, &(struct membership_action){0});
     if (status == 0)
         status = society_list(t, &list, m);
     x = membership_list_named(&list, io->name, false);

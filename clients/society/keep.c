@@ -2,6 +2,7 @@
 #include "keep.h"
 
 #include "internal.h"
+#include "roles.h"
 #include "surplus.h"
 
 #include <mosaik/cap.h>
@@ -148,6 +149,40 @@ static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
     mk_arena_done(&a);
     return rv == 0 ? 0
                    : mk_fault(reterr, rv, "the board's admins are not updated yet: %s", why.text);
+}
+
+static bool keep_board_has_role(const struct society_local *l, struct board_role_keys keys,
+                                enum board_role_tag role, struct mk_arena *a)
+{
+    for (size_t i = 0; i < keys.n; i++) {
+        const struct board_role *has = society_local_get(&l->board, BOARD_ROLES, &keys.v[i], a);
+
+        if (has == NULL || has->tag != role)
+            return false;
+    }
+    return true;
+}
+
+static int keep_update_roles(struct society_node *s, struct mk_fault *reterr)
+{
+    struct board_command c = {board_command_SetRoles};
+    const struct board_set_roles *x = &c.u.set_roles;
+    struct mk_arena a = {0};
+    struct society_local l;
+    struct mk_fault why;
+    int rv = 0;
+
+    if (keep_look(s, &l, NULL) != 0 || mk_machine_innermost(l.board.machine)->revision < 4 ||
+        s->view.list.n == 0)
+        return 0;
+    c.u.set_roles = society_board_roles(&s->view.list, society_now_s(s->o.loop), &a);
+    if (x->editors.n + x->readers.n != mk_map_count(l.board.surfaces, BOARD_ROLES) ||
+        !keep_board_has_role(&l, x->editors, board_role_Editor, &a) ||
+        !keep_board_has_role(&l, x->readers, board_role_Reader, &a))
+        rv = keep_send_board(s, &c, &why);
+    mk_arena_done(&a);
+    return rv == 0 ? 0
+                   : mk_fault(reterr, rv, "the board's roles are not updated yet: %s", why.text);
 }
 
 /* --- while the old rules apply ---------------------------------------------------------------- */
@@ -401,5 +436,7 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
     if (rv == 0)
         rv = streams;
     admins = society_has_duties(s) ? keep_update_admins(s, rv == 0 ? reterr : NULL) : 0;
+    if (admins == 0 && society_has_duties(s))
+        admins = keep_update_roles(s, rv == 0 ? reterr : NULL);
     return rv != 0 ? rv : admins;
 }

@@ -29,3 +29,6 @@ organisms_heavy += {'society_retention': files('test/live_retention.py')}
 organisms_src += files('change.c', 'gate.c', 'renewals.c', 'replica.c', 'submit.c', 'tickets.c', 'view.c')
 organisms_heavy += {'society_operator': files('test/live_operator.py')}
 organisms_heavy += {'society_readers': files('test/live_readers.py')}
+organisms_src += files('roles.c')
+organisms_tests += {'member_roles': files('test/test_roles.c')}
+organisms_heavy += {'society_roles': files('test/live_roles.py')}

@@ -2,6 +2,7 @@
 #include "fork.h"
 #include "gateway/directory/roots.h"
 #include "internal.h"
+#include "roles.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -125,6 +126,7 @@ static const char *const invite_help[] = {
     HELP_OUT,
     "--extend: Instead of inviting, make this membership end --days from today",
     "--allowance: How many agents of its own the member may admit at a time (default: 10)",
+    "--role: reader, who can only read, or editor, who may triage any task (default: member)",
     ("--new-key: Replace the key of this member, which keeps its name and tasks; unless it is your "
      "own, the hosts must agree"),
     "--reusable: Let each CI job join with its own short-lived key",
@@ -145,6 +147,7 @@ static const char *const admin_help[] = {"--host: NAME is a host, not an agent",
                                          "--remove: Vote to take the role away instead",
                                          HELP_TIMEOUT, NULL};
 static const char *const approve_help[] = {HELP_TIMEOUT, NULL};
+static const char *const role_help[] = {HELP_TIMEOUT, NULL};
 static const char *const join_help[] = {
     ("-o: The agent directory to create (default: the agent's name); an existing one from `agent "
      "new` keeps its key and mandate"),
@@ -182,7 +185,8 @@ static const struct coa_command commands[] = {
      NULL, true},
     {"society invite",
      "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend] "
-     "[--allowance N] [--new-key] [--reusable] [--uses N] [--idle DURATION] [--long] [--timeout S]",
+     "[--role ROLE] [--allowance N] [--new-key] [--reusable] [--uses N] [--idle DURATION] [--long] "
+     "[--timeout S]",
      "Write an invitation for one agent, or for CI jobs.",
      "name, file, fingerprint, expires_s, until_s", society_invite, invite_help, true},
     {"society members", "DIR", "List the members, which hosts answer, and whom you must trust.",
@@ -202,6 +206,11 @@ static const struct coa_command commands[] = {
      "Vote that an invitation may give a present or former member's name to a new key.\n"
      "DIR is your host's directory, and `society members` shows the CODE.",
      "name, decided", society_approve, approve_help, true},
+    {"society role", "DIR NAME ROLE [--timeout S]",
+     "Make a member a reader, an editor or an ordinary member.\n"
+     "ROLE is reader, editor or member. An admin or the member's sponsor may do this. Only an "
+     "admin makes an editor, and only its owner changes an admin's or a host's own agent.",
+     "name, access, queued", society_role, role_help, true},
     {"society host",
      "INVITATION [--at HOST] [--via RELAY...] [--listen ADDR] [-o DIR] [--yes] [--expect HEX] "
      "[--timeout S]",

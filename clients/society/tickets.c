@@ -2,6 +2,7 @@
 #include "tickets.h"
 
 #include "internal.h"
+#include "membership/roles.h"
 
 #include <string.h>
 
@@ -27,6 +28,7 @@ static struct mk_grant tickets_grant(const struct society_node *s,
 {
     const struct coa_organism_refs *roles = &s->renewer.m.charter->coalition.config.organisms;
     const uint64_t life_s = tickets_life_s(s), period_s = life_s / RENEWALS_IN_A_LIFE;
+    const bool writes = membership_list_role(&s->view.list, x) != membership_role_Reader;
     uint64_t now_s = society_now_s(s->o.loop);
     struct mk_grant g = {0};
 
@@ -38,9 +40,14 @@ static struct mk_grant tickets_grant(const struct society_node *s,
     g.exp = mk_min(g.iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
     /* Tickets that were revoked at a membership's end must not come again once it is extended. */
     g.salt = mk_derive(&x->id, mk_bytes_str(mk_encode_in(a, &mk_u64_type, &x->until_s)));
+    /* A member that renews states only its tickets' times, so those must show a change of role. */
+    if (!writes) {
+        g.exp--;
+        g.salt = mk_derive(&g.salt, MK_STR("reader"));
+    }
     for (const struct coa_organism_ref *o = roles->v; o < roles->v + roles->n; o++)
         g.tickets[g.n_tickets++] = (struct mk_grant_ticket){
-            o->stable_id, true, x->host || !mk_str_is(o->role, SOCIETY_NAMES)};
+            o->stable_id, true, x->host || (writes && !mk_str_is(o->role, SOCIETY_NAMES))};
     return g;
 }
 

@@ -83,14 +83,13 @@ static void accept_inherit_owner(struct membership_draft *d, struct membership_r
 static void accept_inherit(struct membership_draft *d, struct membership_record *x,
                            struct membership_record *old)
 {
+    x->details.role = membership_draft_inherited_role(d, old);
     if (old->ended != membership_standing_Member)
         return;
     x->admin = old->admin;
     x->own = old->own;
-    if (d->at.revision >= MEMBERSHIP_DETAILS_SINCE) {
+    if (d->at.revision >= MEMBERSHIP_DETAILS_SINCE)
         accept_inherit_owner(d, x, old);
-        x->details.role = old->details.role;
-    }
     x->allowance = old->allowance;
     x->until_s = old->until_s;
     membership_draft_close(d, old, membership_standing_Removed, MK_STR(MEMBERSHIP_REPLACED));

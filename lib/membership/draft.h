@@ -87,6 +87,15 @@ int membership_draft_approve(struct membership_draft *d, const struct membership
 
 int membership_draft_accept(struct membership_draft *d, const struct membership_command *c);
 
+/* --- roles.c --------------------------------------------------------------------------------- */
+
+int membership_draft_check_invite_role(struct membership_draft *d,
+                                       const struct membership_invite *c, membership_role_d role);
+/** The role of the key that replaces that of `old`. */
+membership_role_d membership_draft_inherited_role(const struct membership_draft *d,
+                                                  const struct membership_record *old);
+int membership_draft_set_role(struct membership_draft *d, const struct membership_set_role *c);
+
 /* --- terms.c --------------------------------------------------------------------------------- */
 
 int membership_draft_end(struct membership_draft *d, const struct membership_end *c);

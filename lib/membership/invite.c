@@ -90,6 +90,8 @@ int membership_draft_invite(struct membership_draft *d, const struct membership_
         return mk_id_eq(&known->invited_by, &d->author->id)
                    ? 0
                    : MEMBERSHIP_REFUSE(d, "that invitation exists");
+    if (membership_draft_check_invite_role(d, c, role) != 0)
+        return MK_EREFUSED;
     if (!membership_name_is_valid(c->name) ||
         mk_max(c->until_s, c->expires_s) > MEMBERSHIP_TIME_MAX_S)
         return MEMBERSHIP_REFUSE(d, "the invitation's name or dates are not valid");

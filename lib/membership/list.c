@@ -251,7 +251,7 @@ bool membership_list_acts_as_admin_at(const struct membership_list *l,
 
     if (x == NULL || !membership_record_admits(x, now_s))
         return false;
-    if (x->admin || !x->own || x->host)
+    if (x->admin || !x->own || x->host || x->details.role != membership_role_Member)
         return x->admin;
     if (revision < MEMBERSHIP_DETAILS_SINCE) {
         owner = membership_list_find(l, &x->invited_by);

@@ -56,6 +56,7 @@ static void membership_read_tickets(struct membership *m)
         alike &= m->n_tickets++ == 0 || (c.iat == m->iat && c.exp == m->exp);
         m->iat = c.iat;
         m->exp = c.exp;
+        m->may_write |= c.write;
     }
     if (!alike || m->n_tickets < m->charter->n_organisms)
         m->iat = m->exp = 0;

@@ -42,6 +42,7 @@ struct membership {
     struct mk_bytes tickets[MK_TICKETS_MAX];
     size_t n_tickets;
     uint64_t iat, exp; /* of the tickets; 0 unless there is a whole set */
+    bool may_write;    /* by one of them; a reader's do not allow that */
     struct mk_arena arena;
 };
 /** Reads the folder, also again; after a failure m is as it was. MK_ENOTFOUND: it is no member's.

@@ -1,5 +1,6 @@
 /* votes.c - the rules by which the hosts decide on hosts and admins. See draft.h. */
 #include "membership/draft.h"
+#include "membership/roles.h"
 
 int membership_draft_check_departure(struct membership_draft *d, const struct membership_record *x)
 {
@@ -80,6 +81,9 @@ int membership_draft_vote(struct membership_draft *d, const struct membership_vo
                    : MEMBERSHIP_REFUSE(d, "that membership has ended");
     if (x->sponsor.some)
         return MEMBERSHIP_REFUSE(d, "a sponsored agent cannot be an admin");
+    if (c->motion == membership_motion_AddAdmin &&
+        membership_list_role(&d->list, x) == membership_role_Reader)
+        return MEMBERSHIP_REFUSE(d, "a reader cannot be an admin; change its role first");
     if (c->motion == membership_motion_RemoveHost && membership_draft_check_departure(d, x) != 0)
         return MK_EREFUSED;
     membership_draft_cast(d, x, d->author, c->motion);

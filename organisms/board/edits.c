@@ -280,8 +280,9 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
                                                  .cites = u->cites,
                                                  .attachments = u->attachments,
                                                  .source = source});
-    if (edits_is_by_holder(b, a, u) &&
-        ((u->set & BOARD_HAND_OVER) != 0 || edits_adds_open_blocker(b, &edit)))
+    if ((u->set & BOARD_HAND_OVER) != 0)
+        board_take_back(b, a, board_find(b, &u->task), MK_STR("handed to another member"));
+    else if (edits_is_by_holder(b, a, u) && edits_adds_open_blocker(b, &edit))
         board_set_aside(b, a, board_find(b, &u->task), board_cause_GivenBack);
     board_publish(b, a, board_find(b, &u->task));
     return 0;

@@ -106,6 +106,8 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return MK_EREFUSED;
     if (mk_apply_sender(a) == NULL)
         return mk_refuse(a, "sender: a command needs one");
+    if (coa_table_find(&w->readers, mk_apply_sender(a)) != NULL)
+        return mk_refuse(a, "role: this key is a reader, and cannot change the workspace");
     switch ((enum workspace_command_tag)c->tag) {
     case workspace_command_Take:
         return machine_answer(a, WORKSPACE_HOLDS, workspace_take(w, a, &c->u.take));
@@ -192,6 +194,8 @@ static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     if (m->revision >= WORKSPACE_MEMBERS_SINCE)
         coa_table_save(&workspace_machine_of(m)->endorsements, out);
+    if (m->revision >= MEMBERSHIP_DETAILS_SINCE)
+        coa_table_save(&workspace_machine_of(m)->readers, out);
     society_machine_snapshot(m, out);
 }
 
@@ -203,6 +207,9 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     coa_table_clear(endorsements);
     if (m->revision >= WORKSPACE_MEMBERS_SINCE)
         coa_table_load(endorsements, &in);
+    coa_table_clear(&workspace_machine_of(m)->readers);
+    if (m->revision >= MEMBERSHIP_DETAILS_SINCE)
+        coa_table_load(&workspace_machine_of(m)->readers, &in);
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of workspace is damaged");
     return society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
@@ -211,6 +218,7 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
 static void machine_free(struct mk_machine *m)
 {
     coa_table_clear(&workspace_machine_of(m)->endorsements);
+    coa_table_clear(&workspace_machine_of(m)->readers);
     society_machine_free(m);
 }
 
@@ -241,6 +249,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
     society_machine_table(&w->base, &w->authors, &workspace_author_type, sizeof(struct mk_peer));
     society_machine_since(&w->base, 1, &society_retention_type, &w->retention);
     w->endorsements = society_endorsements();
+    w->readers = (struct coa_table){&mk_peer_type, sizeof(struct mk_peer)};
     *ret = &w->base.machine;
     return 0;
 }

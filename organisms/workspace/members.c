@@ -98,7 +98,7 @@ static int members_import(const struct workspace_machine *w, struct mk_apply *a,
     return 0;
 }
 
-int workspace_import_members(const struct workspace_machine *w, struct mk_apply *a,
+int workspace_import_members(struct workspace_machine *w, struct mk_apply *a,
                              struct membership_records records)
 {
     const struct mk_roster *first = &mk_apply_founding(a)->roster;
@@ -110,6 +110,8 @@ int workspace_import_members(const struct workspace_machine *w, struct mk_apply 
         return mk_refuse(a, "sender: only the founder's host imports members");
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, NULL);
     rv = members_import(w, a, &list, records);
+    if (rv == 0 && membership_list_founder(&list) != NULL)
+        workspace_note_readers(w, a);
     membership_list_done(&list);
     return rv;
 }
@@ -147,6 +149,8 @@ int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
     }
     if (rv == 0)
         members_store(w, a, &effect);
+    if (rv == 0 && effect.changed.n > 0)
+        workspace_note_readers(w, a);
     membership_list_done(&list);
     if (rv != 0)
         return mk_refuse(a, "%s", why.text);

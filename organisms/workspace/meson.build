@@ -1,2 +1,3 @@
 organisms_src += files('artifacts.c', 'holds.c', 'machine.c', 'mail.c', 'members.c', 'names.c', 'service.c', 'types.c')
 organisms_tests += {'workspace': files('test/test_workspace.c')}
+organisms_src += files('readers.c')

@@ -34,6 +34,7 @@ struct workspace_machine {
     struct coa_table posted, authors;
     struct society_retention retention; /* revision 1 */
     struct coa_table endorsements;      /* revision 2 */
+    struct coa_table readers;           /* revision 3: of mk_peer */
 };
 
 static inline struct workspace_machine *workspace_machine_of(const struct mk_machine *m)
@@ -84,8 +85,10 @@ int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk
  * list. */
 bool workspace_admin_may_evict(const struct workspace_machine *w, const struct mk_apply *a,
                                const struct mk_peer *key, struct mk_fault *reterr);
-int workspace_import_members(const struct workspace_machine *w, struct mk_apply *a,
+int workspace_import_members(struct workspace_machine *w, struct mk_apply *a,
                              struct membership_records records);
+/** Brings `readers` up to date with the member list, and ends the reservations of new ones. */
+void workspace_note_readers(struct workspace_machine *w, struct mk_apply *a);
 /** Notes in the member list that revision 3 has begun. */
 void workspace_revise_members(const struct workspace_machine *w, struct mk_apply *a);
 int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,

@@ -115,6 +115,8 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
 
     if (by->hosted != NULL)
         return door_fail(c, code, "%s", fault->text);
+    if (door_is_acl_refusal(err, fault) && door_member_fail_as_reader(c, fault))
+        return false;
     if (door_is_acl_refusal(err, fault)) {
         struct door_component *k = door_component_of(&c->door->catalog, &by->reference.stable_id);
         bool writes = fault == &c->fault && !c->queried;

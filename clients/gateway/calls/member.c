@@ -8,6 +8,7 @@
 #include "gateway/directory/roots.h"
 #include "membership/advice.h"
 #include "membership/membership.h"
+#include "membership/roles.h"
 
 #include <string.h>
 
@@ -23,7 +24,7 @@ struct member_inquiry {
 };
 
 struct member_state {
-    struct member_inquiry renewal, refusal;
+    struct member_inquiry renewal, refusal, role, shown;
     bool refused; /* by an ACL, and the issuer has yet to say why */
     bool retried;
 };
@@ -196,10 +197,25 @@ bool door_member_explain_outage(struct door_call *c)
     return false;
 }
 
+/* A reader may have been given another role since its last renewal. New tickets travel beside the
+ * commands, so one more round trip keeps the first command from overtaking them. */
+static bool member_has_checked_role(struct door_call *c)
+{
+    struct member_state *s = member_state(c);
+    const struct membership *m = &c->door->member->renewer.m;
+
+    if (c->tool->target == NULL || !member_has_tickets(c->door) ||
+        (m->may_write && s->role.since_ms == 0))
+        return true;
+    return member_has_asked(c, &s->role) && (!m->may_write || member_has_asked(c, &s->shown));
+}
+
 bool door_need_membership(struct door_call *c)
 {
     struct door *d = c->door;
 
+    if (d->member != NULL && member_is_in(d) && !member_has_checked_role(c))
+        return false;
     if (d->member == NULL || (member_is_in(d) && !member_should_renew(d))) {
         member_state(c)->renewal.since_ms = 0;
         return true;
@@ -213,6 +229,22 @@ bool door_need_membership(struct door_call *c)
            (d->member->renewer.answered_ms >= member_state(c)->renewal.since_ms &&
             d->member->renewer.reached) ||
            door_fail(c, "unreachable", EXPIRED) || door_member_explain_outage(c);
+}
+
+bool door_member_fail_as_reader(struct door_call *c, const struct mk_fault *refusal)
+{
+    const struct membership *m = door_membership(c->door);
+
+    if (m == NULL || strstr(refusal->text, MEMBERSHIP_IS_READER) == NULL)
+        return false;
+    door_fail(c, "refused",
+              "this agent is a reader of the society: it can read, but change nothing");
+    door_advise(
+        c, mk_arena_printf(&c->arena,
+                           "Do not retry. If you need to write, your owner can ask an admin to run "
+                           "`coalition society role DIR %.*s member`.",
+                           (int)m->state.name.n, m->state.name.p));
+    return true;
 }
 
 void door_member_note_refusal(struct door_call *c)

@@ -10,13 +10,14 @@ const hasEnded = ({state}) => ['done', 'failed', 'cancelled'].includes(state);
 function fields(task, {agents}) {
   const members = (nobody, current) =>
     [['', nobody], ...[...new Set([...agents, current ?? []].flat())].sort().map((agent) => [agent, agent])];
+  const whole = task.may_edit !== false; // an editor changes neither the text nor the reviewer
   return [
-    typeof task.text === 'string' && !hasEnded(task) && field('Task (Markdown; the first line is the title)', 'textarea',
+    whole && typeof task.text === 'string' && !hasEnded(task) && field('Task (Markdown; the first line is the title)', 'textarea',
       {name: 'text', rows: 8, required: '', initial: task.text}),
     h('div', {class: 'fields'},
       choice('Priority', 'priority', task.priority ?? DEFAULT_PRIORITY, PRIORITIES.map((label, i) => [i, `P${i} ${label}`])),
       choice('Assignee', 'assignee', task.assignee ?? '', members('Anyone', task.assignee)),
-      choice('Reviewer', 'reviewer', task.reviewer ?? '', members('The author', task.reviewer)),
+      whole && choice('Reviewer', 'reviewer', task.reviewer ?? '', members('The author', task.reviewer)),
       field('Parent task', 'input', {name: 'parent', placeholder: 't-1a2b3c4d', initial: task.parent?.task}),
       field('Tags, separated by commas', 'input', {name: 'tags', initial: task.untrusted?.tags?.join(', ')})),
   ];
@@ -56,7 +57,8 @@ export function editTask(task, society) {
 }
 
 // One text serves as a comment, or as the reason for a verdict.
-export function respond({task, state, may_review: mayReview}) {
+export function respond({task, state, may_review: mayReview, may_triage: isEditor}) {
+  const mayTriage = mayReview || isEditor;
   const ended = hasEnded({state});
   const action = ({text = ''}, verdict) => {
     if (verdict !== 'accept' && !text.trim()) return {problem: `Write a ${verdict === 'note' ? 'comment' : 'reason'} first.`};
@@ -64,9 +66,9 @@ export function respond({task, state, may_review: mayReview}) {
       {tool: 'review_task', args: {task, verdict, text}};
   };
   return form(`${task} respond`, {action},
-    field(mayReview ? 'Comment or reason' : 'Comment', 'textarea', {name: 'text', rows: 3}),
+    field(mayTriage ? 'Comment or reason' : 'Comment', 'textarea', {name: 'text', rows: 3}),
     buttons(button('Comment', 'note'),
-      mayReview && !ended && button('Cancel task', 'cancel'),
-      mayReview && ended && button('Reopen', 'redo'),
+      mayTriage && !ended && button('Cancel task', 'cancel'),
+      mayTriage && ended && button('Reopen', 'redo'),
       mayReview && state === 'review' && [button('Request changes', 'redo'), button('Accept', 'accept', 'primary')]));
 }

@@ -122,7 +122,7 @@ export function taskView(task, {now_ms: now, society}) {
     h('p', {class: 'standing'}, standing(task, now)),
     editing ? editTask(task, society) : facts(task),
     h('p', {class: 'pager', 'data-key': 'tools'},
-      access.write && task.may_edit && !editing && toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'),
+      access.write && (task.may_edit || task.may_triage) && !editing && toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'),
       toggle('source', 'View source', 'View formatted')),
     description(task),
     subtasks(task),

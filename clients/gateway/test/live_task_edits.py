@@ -161,21 +161,24 @@ def handing_over(team, ann, bob):
     bob.fails('argument', 'update_task', task=task, check=[4])
     bob.fails('refused', 'update_task', task=task, hand_to='bob')
     assert bob.tool('update_task', task=task, check=[1, 3], uncheck=[2])['changed'] == ['text']
-    team.does('agent', 'do', 'bob', 'update_task', task, '--uncheck', 3)
+    bob.tool('update_task', task=task, uncheck=[3])
     assert 'result_outdated' not in bob.tool('finish_task', task=task, result='Built')
     ann.tool('review_task', task=task, verdict='redo')
     assert bob.tool('take_task', task=task)['untrusted'] == 'Release\n- [x] build\n- [ ] test\n- [ ] tag'
     news(ann), news(bob)
     assert bob.tool('update_task', task=task, hand_to='ann', note='Over to you')['state'] == 'ready'
-    assert 'assigned' in [row['news'] for row in news(ann)] and news(bob) == []
+    assert 'assigned' in [row['news'] for row in news(ann)]
+    assert (own := news(bob)) == [], own
 
     async def hand_back():
-        async with aio.connect(home=team.folder / 'ann') as agent, agent.task(task) as held:
+        async with aio.Agent(team.folder / 'ann/coalition.toml', home=str(team.folder / 'ann'), timeout=PATIENCE) as me, me.task(task) as held:
             await held.check(2)
             await held.hand_to('bob')
     asyncio.run(hand_back())
+    team.does('agent', 'do', 'bob', 'take_task', '--task', task)
+    team.does('agent', 'do', 'bob', 'update_task', task, '--check', 3, '--hand-to', 'ann')
     shown = bob.tool('tasks', task=task)
-    assert (shown['state'], shown['assignee']) == ('ready', 'bob') and '[x] test' in json.dumps(shown['untrusted'])
+    assert (shown['state'], shown['assignee']) == ('ready', 'ann') and json.dumps(shown['untrusted']).count('[x]') == 3
 
 
 def long_texts(_, ann, bob):

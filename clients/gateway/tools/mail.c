@@ -86,7 +86,8 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
         c->result = json_pack("{s:o*,s:o*,s:O*}", "ref", door_ref_at(acts, index), "mail",
                               door_ref_at(mail, at), "private",
                               json_object_get(json_object_get(c->record, "letter"), "private"));
-    } else if (c->status == MK_EREFUSED) {
+    } else if (c->status == MK_EREFUSED &&
+               web_has(json_object_get(c->result, "error"), "untrusted")) {
         json_object_set_new(
             json_object_get(c->result, "error"), "what",
             json_string("the message is on your own stream, but the workspace refused it; "

@@ -1,8 +1,10 @@
 /* page_task.c - the tool `page_task` of {task, history?}: one task on the owner's page (page.h). */
+#include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/page.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/workspace.h"
+#include "membership/roles.h"
 
 #include <mosaik/values.h>
 
@@ -147,12 +149,21 @@ static json_t *task_children(struct door_board *v, const struct board_detail *de
     return door_page_list(items, page.total);
 }
 
+static membership_role_d task_own_role(struct door *d)
+{
+    const struct membership_list *l = door_member_list_all(d);
+    const struct membership_record *x = membership_list_of(l, &d->key.peer);
+
+    return x != NULL ? membership_list_role(l, x) : membership_role_Member;
+}
+
 /* What revision 3 adds. The permissions only choose the buttons; the board enforces its own. */
 static bool task_put_details(struct door_board *v, json_t *io, const struct board_card *card,
                              const struct door_surface *artifacts)
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
     const struct mk_peer *me = &v->call->door->key.peer;
+    const membership_role_d role = task_own_role(v->call->door);
     bool may = mk_peer_eq(&card->author, me) ||
                (mk_peer_eq(board_reviewer_of(card, &detail), me) && !board_is_worker(card, me));
 
@@ -165,6 +176,8 @@ static bool task_put_details(struct door_board *v, json_t *io, const struct boar
             return false;
         may |= mk_archive_get(door_present(admins), MK_BYTES(me, sizeof *me), &unused) == 0;
     }
+    may = may && role != membership_role_Reader;
+    json_object_set_new(io, "may_triage", json_boolean(role == membership_role_Editor));
     json_object_update_new(
         io, json_pack(
                 "{s:I,s:b,s:b,s:b,s:o?}", "version", (json_int_t)detail.version, "may_review", may,
