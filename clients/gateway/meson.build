@@ -23,6 +23,7 @@ organisms_src += files('commands/explain.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
 organisms_heavy += {'gateway_private': files('../../test/page/test_private_messages.py')}
 organisms_src += files('tools/notes.c', 'tools/organism_call.c')
+organisms_heavy += {'gateway_members': files('../../test/page/test_member_marks.py')}
 organisms_live += {'gateway_notes': files('test/live_notes.py')}
 organisms_tests += {'gateway_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
@@ -62,5 +63,5 @@ organisms_heavy += {'gateway_page': files('../../test/page/test_owners.py'),
 organisms_vectors += files('test/vectors.c')
 organisms_live += {'gateway_approvals': files('../../test/page/test_approvals.py'),
                    'gateway_page_server': files('../../test/page/test_owner_server.py')}
-organisms_src += files('calls/member_list.c')
+organisms_src += files('calls/key_changes.c', 'calls/member_list.c')
 organisms_src += files('directory/floor.c', 'tools/handover.c')

@@ -402,8 +402,8 @@ static void join_show(const struct joining *j)
     if (j->replaces_key)
         coa_tool_print(j->t,
                        "The new key replaces this member's old one, and takes over its tasks.\n"
-                       "It cannot read earlier private messages, and their senders must accept it "
-                       "with `coalition agent trust`.\n");
+                       "It cannot read earlier private messages. Unless the old key signed this "
+                       "change, the others must accept it with `coalition agent trust`.\n");
     if (x->host)
         coa_tool_print(j->t,
                        "Your machine will keep all of the society's data, and sign for it at %s.\n"

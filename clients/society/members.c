@@ -30,6 +30,49 @@ json_t *society_host_row(const struct membership_host *h)
     return row;
 }
 
+static json_t *members_name(const struct membership_record *x)
+{
+    return x != NULL ? json_stringn(x->name.p, x->name.n) : NULL;
+}
+
+/* Who brought the member in, whose agent it is, and who gave its name to the present key. */
+static void members_put_origin(json_t *io_row, const struct membership_list *l,
+                               const struct membership_record *x)
+{
+    static const char *const consents[] = {[membership_handover_OldKey] = "old_key",
+                                           [membership_handover_Owner] = "owner",
+                                           [membership_handover_Vote] = "vote"};
+    const struct membership_record *first = membership_list_find(l, &x->identity);
+    const struct membership_record *inviter =
+        first != NULL && !x->founder ? membership_list_find(l, &first->invited_by) : NULL;
+    const bool changed = first != x || x->details.handover != membership_handover_None;
+
+    json_object_update_new(
+        io_row, json_pack("{s:o*,s:o*,s:o*,s:s*}", "invited_by", members_name(inviter), "owner",
+                          members_name(membership_list_owner(l, x)), "key_changed_by",
+                          changed ? members_name(membership_list_find(l, &x->invited_by)) : NULL,
+                          "key_consent", consents[x->details.handover]));
+}
+
+/* Only for a terminal, since scripts may match the piped lines. Lent from a. */
+static const char *members_origin_text(const json_t *row, struct mk_arena *a)
+{
+    struct mk_buf text = {0};
+
+    if (!isatty(STDOUT_FILENO))
+        return "";
+    if (web_has(row, "owner") && !web_is(row, "sponsor", web_get_text(row, "owner")))
+        mk_buf_printf(&text, "  owner: %s", web_get_text(row, "owner"));
+    if (web_has(row, "invited_by") && !web_is(row, "owner", web_get_text(row, "invited_by")))
+        mk_buf_printf(&text, "  invited by: %s", web_get_text(row, "invited_by"));
+    if (web_has(row, "key_changed_by"))
+        mk_buf_printf(&text, "  key changed by: %s%s", web_get_text(row, "key_changed_by"),
+                      web_is(row, "key_consent", "vote")      ? " (the hosts agreed)"
+                      : web_is(row, "key_consent", "old_key") ? " (with the old key)"
+                                                              : "");
+    return mk_arena_keep(a, &text).p;
+}
+
 static json_t *members_record(const struct membership_list *l, const struct membership_record *x,
                               uint64_t now_s)
 {
@@ -53,6 +96,7 @@ static json_t *members_record(const struct membership_list *l, const struct memb
 
     if (sponsor != NULL)
         json_object_set_new(row, "sponsor", json_stringn(sponsor->name.p, sponsor->name.n));
+    members_put_origin(row, l, x);
     if (state == NULL && x->allowance > 0)
         web_set_number(row, "allowance", x->allowance);
     /* Jobs and single-use invitations are short-lived by design. */
@@ -111,7 +155,7 @@ static void members_print(struct coa_tool *t, const struct membership *m, json_t
         const json_t *row = json_array_get(rows, i);
         char date[MK_DATE_TEXT];
 
-        coa_tool_print(t, "%-*s  %-5s  %-9s  %-8.8s  %s%s%s%s%s%s", width,
+        coa_tool_print(t, "%-*s  %-5s  %-9s  %-8.8s  %s%s%s%s%s%s%s", width,
                        web_get_text(row, "name"), web_get_text(row, "role"),
                        web_get_text(row, "state"), web_get_text(row, "peer"),
                        web_has(row, "until_s") ? mk_date_text(web_get_number(row, "until_s"), date)
@@ -120,7 +164,8 @@ static void members_print(struct coa_tool *t, const struct membership *m, json_t
                        web_has(row, "sponsor") ? "  sponsor: " : "", web_get_text(row, "sponsor"),
                        json_is_true(json_object_get(row, "admin")) ? "  (admin)" : "",
                        json_is_false(json_object_get(row, "votes")) ? "  (no vote)" : "",
-                       json_is_false(json_object_get(row, "answers")) ? "  (no answer)" : "");
+                       json_is_false(json_object_get(row, "answers")) ? "  (no answer)" : "",
+                       members_origin_text(row, &t->arena));
     }
     coa_tool_print(t, "%s", "");
 }
@@ -157,6 +202,8 @@ static void members_list(struct coa_tool *t, const struct membership *m,
         const struct membership_record *x = membership_list_of(r, &hosts.v[i].peer);
 
         json_array_append_new(rows, society_host_row(&hosts.v[i]));
+        if (x != NULL)
+            members_put_origin(json_array_get(rows, i), r, x);
         if (x != NULL && x->admin)
             json_object_set_new(json_array_get(rows, i), "admin", json_true());
     }

@@ -8,7 +8,6 @@
 
 #include "membership/rules.h"
 
-#define MEMBERSHIP_REPLACED "its key was replaced"
 #define MEMBERSHIP_TIME_MAX_S (1ull << 40)
 
 struct membership_draft {

@@ -15,6 +15,7 @@
 #define MEMBERSHIP_MANDATE_MAX 8192u
 #define MEMBERSHIP_ADDRESS_MAX 512u
 #define MEMBERSHIP_ADDRESSES_MAX 8u
+#define MEMBERSHIP_REPLACED "its key was replaced" /* the `reason` of such a record */
 
 MK_TEXT_DECLARE(membership_reason)
 MK_TEXT_DECLARE(membership_mandate)

@@ -9,19 +9,20 @@ from dataclasses import dataclass, field, replace
 from typing import Any, AsyncIterator, Mapping, Optional, Sequence, Union
 
 from ._library import MosaikError
+from ._members import Member, member_in
 from .agent import Path
 
 
 @dataclass(frozen=True)
 class News:
-    """Something that concerns the agent. `kind` is "mail", "hold_lost", "missed", or what became of a task."""
+    """Something that concerns the agent. `kind` is "mail", "hold_lost", "key_changed", "missed", or what became of a task."""
     kind: str
     ref: Optional[str] = None
     sender: Optional[str] = None  # of a message, a note or an edit
     text: Optional[str] = None  # of a message or a note; written by others
     attachments: Sequence[str] = ()
     task: Optional[str] = None
-    name: Optional[str] = None  # of a hold
+    name: Optional[str] = None  # of a hold, or of the member whose key has changed
     row: Mapping[str, Any] = field(default_factory=dict, repr=False)  # all that the tool gave
 
     @property
@@ -31,8 +32,12 @@ class News:
 
     @property
     def key_changed(self) -> bool:
-        """The sender of this private message has another key than the one pinned for that name."""
-        return bool(self.row.get('key_changed'))
+        """The sender has another key than the one pinned for that name."""
+        return bool(self.row.get('key_changed') or self.row.get('from_key_changed'))
+
+    def member(self, role: str = 'from') -> Optional[Member]:
+        """The sender; or the task's `by`, `worker`, `assignee` or `reviewer`."""
+        return member_in(self.row, role, '' if self.kind == 'mail' else None)
 
 
 @dataclass(frozen=True)
@@ -45,12 +50,17 @@ class NoteVersion:
     at: Optional[str] = None
     changed_by: Optional[str] = None  # who replaced or deleted it
     changed_at: Optional[str] = None
+    row: Mapping[str, Any] = field(default_factory=dict, repr=False, compare=False)  # all that the tool gave
+
+    def member(self, role: str = 'author') -> Optional[Member]:
+        """Its `author`, or `changed_by`."""
+        return member_in(self.row, role)
 
 
 def _note_version(row: dict[str, Any]) -> NoteVersion:
     key, value = (text if isinstance(text, str) else bytes.fromhex(text['hex']).decode(errors='replace')
                   for text in (row['untrusted']['key'], row['untrusted']['value']))
-    return NoteVersion(key, value, row['state'], row.get('author'), row.get('at'), row.get('changed_by'), row.get('changed_at'))
+    return NoteVersion(key, value, row['state'], row.get('author'), row.get('at'), row.get('changed_by'), row.get('changed_at'), row)
 
 
 def _news(row: dict[str, Any]) -> News:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, AsyncIterator, Mapping, Optional, Sequence
 
 from ._library import MosaikError, NotFound
+from ._members import Member, member_in
 
 _PRIORITY = 2  # the default; 0 is the most urgent
 _WAIT_S = 50  # the most that one call allows
@@ -26,6 +27,10 @@ class HistoryEntry:
     text: str
     attachments: Sequence[str] = ()
     row: Mapping[str, Any] = field(default_factory=dict, repr=False)  # an edit has `changed` and `was`
+
+    def member(self) -> Optional[Member]:
+        """Who did it."""
+        return member_in(self.row, 'by')
 
 
 def _history(task: dict[str, Any]) -> Sequence[HistoryEntry]:
@@ -61,6 +66,10 @@ class TaskInfo:
     reviewer: Optional[str] = None
     version: Optional[int] = None  # only show_task() fills in this and the history
     history: Sequence[HistoryEntry] = ()  # oldest first
+
+    def member(self, role: str = 'by') -> Optional[Member]:
+        """Its author; or its `worker`, `assignee` or `reviewer`."""
+        return member_in(self.row, role)
 
 
 def _info(row: dict[str, Any]) -> TaskInfo:
@@ -163,7 +172,7 @@ class Tasks:
         taken = await self._take(ref, minutes, tags)
         task = Task(self, taken['ref'], _text(taken['untrusted']), id=taken['task'], after=taken.get('after', ()),
                     attachments=taken.get('attachments', ()), redo=taken.get('redo', {}).get('untrusted'),
-                    history=_history(taken))
+                    history=_history(taken), author=member_in(taken, 'by'))
         try:
             yield task
         except Exception as e:
@@ -189,6 +198,7 @@ class Task:
     attachments: Sequence[str] = ()
     redo: Optional[str] = None  # why its author sent the last result back
     history: Sequence[HistoryEntry] = ()
+    author: Optional[Member] = None
 
     async def _finish(self, once: Optional[str], **arguments: Any) -> str:
         ref = await self.agent._trace('finish_task', once, task=self.id or self.ref, **arguments)

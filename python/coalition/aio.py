@@ -17,6 +17,7 @@ from . import _life
 from ._checked import checked
 from ._client import _WAIT_S, OLDEST, Client, Purse, _Cursor, _first
 from ._door import Forbidden, Setup
+from ._members import Member
 from ._policy import Item, Policy, Successor, _items
 from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
@@ -24,7 +25,7 @@ from ._wallet import Wallet
 from .agent import Path
 from .layout import type_of
 
-__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'NoteVersion', 'Policy', 'Purse', 'Successor', 'Task',
+__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'Member', 'News', 'NoteVersion', 'Policy', 'Purse', 'Successor', 'Task',
            'TaskInfo', 'HistoryEntry', 'Wallet', 'live']
 _SHOWN_MAX = 1000  # characters of a value that a person sees who must confirm it
 

@@ -110,7 +110,7 @@ def backlog(s):
     s.do('sees', '#states', 'All tasks 10In review 1In progress 2Ready 2Blocked 3Failed 0Done 1Cancelled 1')
     for key, text in (('parser', r'carol is working on it until .* \(4\d min\)'), ('fuzz', 'Waits for Parse expressions'),
                       ('installer', 'Stuck: Set up a Windows runner was cancelled'), ('cache', 'carol submitted a result'),
-                      ('flaky', 'Released by carol: It needs'), ('windows', 'Cancelled by alice: No budget')):
+                      ('flaky', 'Released by carol: It needs'), ('windows', 'Cancelled by alice .agent of founder.: No budget')):
         s.do('sees', f'#{s.tasks[key]}', text)
     s.do('sees', '#members li', 'carolParse expressions with precedence and good error recovery')
     s.do('sees', '#holds li', r'src/parser/\*\*carol until')

@@ -1,6 +1,7 @@
 /* member.c - see member.h. */
 #include "gateway/calls/member.h"
 #include "gateway/calls/call.h"
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/log.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/tickets.h"
@@ -84,6 +85,7 @@ void door_member_close(struct door *d)
         membership_renewer_done(&d->member->renewer);
     mk_free(d->member);
     door_member_list_close(d);
+    door_keys_close(d);
 }
 
 static void member_chore_step(struct door_call *c)

@@ -12,7 +12,7 @@ struct door_member_list {
     struct membership_list list, agents;
     struct mk_id root, details_root; /* of the heads that were last decoded */
     bool has_details;                /* the map `members` says so */
-    uint64_t awaited_until_ns;
+    uint64_t version, awaited_until_ns;
     bool torn;     /* one of the two copies is behind, so `list` is older than both */
     bool complete; /* the founder has finished importing it */
 };
@@ -91,6 +91,7 @@ static void member_list_take(struct door_member_list *m, const struct membership
 
     membership_list_done(&m->list);
     m->list = *next;
+    m->version++;
     for (size_t i = 0; i < next->n; i++) {
         if (!next->v[i].host)
             mk_buf_put(&agents, &next->v[i], sizeof *next->v);
@@ -156,6 +157,11 @@ bool door_member_list_exists(struct door *d)
            (d->member_list->complete || door_membership(d)->issuer.roster.epoch > 1);
 }
 
+uint64_t door_member_list_version(const struct door *d)
+{
+    return d->member_list != NULL ? d->member_list->version : 0;
+}
+
 void door_member_list_close(struct door *d)
 {
     if (d->member_list != NULL) {
@@ -170,14 +176,28 @@ const char *door_former_state(struct door *d, const struct mk_peer *peer)
 {
     const struct membership_list *l = door_member_list(d);
     const struct membership_record *x = membership_list_of(l, peer);
+    const uint64_t now_s = x != NULL ? door_time_ms(d->member_list->surface) / 1000 : 0;
 
-    if (x == NULL || membership_record_admits(x, door_time_ms(d->member_list->surface) / 1000))
+    if (x == NULL || membership_record_admits(x, now_s))
         return NULL;
-    if (membership_list_heir(l, peer) != NULL)
-        return "replaced";
+    /* Or a member could hide its removal by changing its key first. */
+    if (mk_str_is(x->reason, MEMBERSHIP_REPLACED) && membership_list_heir(l, peer) != NULL) {
+        x = membership_list_current(l, &x->identity);
+        if (membership_record_admits(x, now_s))
+            return "replaced";
+    }
     if (x->ended == membership_standing_Removed)
         return "removed";
     return x->ended == membership_standing_Left ? "left" : "ended";
+}
+
+json_t *door_sponsor_of(struct door *d, const struct mk_peer *peer)
+{
+    const struct membership_list *l = door_member_list_all(d);
+    const struct membership_record *x = membership_list_of(l, peer);
+    const struct membership_record *owner = x != NULL ? membership_list_owner(l, x) : NULL;
+
+    return owner != NULL ? json_stringn(owner->name.p, owner->name.n) : NULL;
 }
 
 bool door_is_own_key(struct door *d, const struct mk_peer *peer)

@@ -2,10 +2,12 @@
 #include "gateway/calls/names.h"
 #include "agent/agent.h"
 #include "gateway/calls/call.h"
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/surfaces.h"
 #include "membership/wire.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define AGENTS_MS 1000u
@@ -78,9 +80,11 @@ bool door_need_names(struct door_call *c)
         s->archive = NULL;
         status = door_follow(c->door, s);
     }
-    return names_need_agents(c) && door_need_member_list(c) &&
-           (status == NULL || status->newest != NULL || status->error != 0 ||
-            !door_before(c, c->door->timeout_ms / 2));
+    if (!names_need_agents(c) || !door_need_member_list(c))
+        return false;
+    door_keys_scan(c->door);
+    return status == NULL || status->newest != NULL || status->error != 0 ||
+           !door_before(c, c->door->timeout_ms / 2);
 }
 
 struct known {
@@ -158,6 +162,37 @@ json_t *door_name_of(struct door *d, const struct mk_peer *peer)
             return json_stringn(k.name.p, k.name.n);
     }
     return json_sprintf("%.8s", MK_HEX(peer));
+}
+
+json_t *door_member_marks(struct door *d, const struct mk_peer *peer)
+{
+    json_t *name = door_name_of(d, peer);
+    const bool changed = door_key_has_changed(d, web_str(name), peer);
+
+    json_decref(name);
+    return json_pack("{s:o*,s:s*,s:o*}", "sponsor", door_sponsor_of(d, peer), "state",
+                     door_former_state(d, peer), "key_changed", changed ? json_true() : NULL);
+}
+
+json_t *door_mark(struct door *d, json_t *io_row, const char *field, const struct mk_peer *peer)
+{
+    json_t *marks = mk_peer_eq(peer, &d->key.peer) ? NULL : door_member_marks(d, peer), *value;
+    char key[MK_NAME_MAX];
+    const char *mark;
+
+    json_object_foreach(marks, mark, value)
+    {
+        snprintf(key, sizeof key, "%s_%s", field, mark);
+        json_object_set(io_row, key, value);
+    }
+    json_decref(marks);
+    return io_row;
+}
+
+json_t *door_mark_optional(struct door *d, json_t *io_row, const char *field,
+                           const struct mk_opt_peer *peer)
+{
+    return peer->some && web_has(io_row, field) ? door_mark(d, io_row, field, &peer->v) : io_row;
 }
 
 json_t *door_names_all(struct door *d)

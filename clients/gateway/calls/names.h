@@ -14,7 +14,18 @@ extern const struct mk_surface_spec door_names_spec;
 bool door_need_names(struct door_call *c);
 /** Its name in the society, else that of an agent's file, else eight hex digits. Given. */
 json_t *door_name_of(struct door *d, const struct mk_peer *peer);
-/** The reverse, in any case of letters. All 64 hex digits of any peer work too. */
+/** What a reader must know besides that name; given. It has `sponsor` if somebody else answers for
+ * the agent, `state` if the membership is over, and `key_changed` if the name is pinned to another
+ * key. Every answer that names a member gets these fields from here. */
+json_t *door_member_marks(struct door *d, const struct mk_peer *peer);
+/** Adds the marks of the member that the row's `field` names, as FIELD_sponsor and so on. A row has
+ * none for this agent, which knows them. Returns io_row. */
+json_t *door_mark(struct door *d, json_t *io_row, const char *field, const struct mk_peer *peer);
+/** The same for a member that the row may lack. */
+json_t *door_mark_optional(struct door *d, json_t *io_row, const char *field,
+                           const struct mk_opt_peer *peer);
+/** The reverse of door_name_of(), in any case of letters. All 64 hex digits of any peer work too.
+ */
 bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name);
 /** The list of all names, in which some may stand twice; given. */
 json_t *door_names_all(struct door *d);

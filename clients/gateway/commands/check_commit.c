@@ -3,6 +3,7 @@
  * Reservations are advisory, so only a certain conflict stops a commit. Whatever else goes wrong is
  * a warning. */
 #include "gateway/commands/commands.h"
+#include "gateway/commands/task_lines.h"
 #include "gateway/daemon/share.h"
 #include "workspace/workspace.h"
 
@@ -104,7 +105,8 @@ static const json_t *check_commit_find(const json_t *reservations, const char *p
     return NULL;
 }
 
-/* The reserved name is another member's text, and a model reads this. So only the path is shown. */
+/* The reserved name is another member's text, and a model reads this. So only the path is shown.
+ * The label is one of this agent's own, since the workspace keeps none. */
 static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t *reservations)
 {
     size_t conflicts = 0;
@@ -115,14 +117,16 @@ static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t 
     {
         const json_t *r = check_commit_find(reservations, path);
         const char *label = web_get_text(r, "worker_label");
-        struct mk_buf quoted = {0};
+        struct mk_buf quoted = {0}, marks = {0};
 
         if (r == NULL || ++conflicts > SHOWN_MAX)
             continue;
         web_put(&quoted, json_text(mk_str_of(path)));
-        coa_tool_note(t, "%s is reserved by %s%s%s for %u more minutes", mk_buf_text(&quoted),
+        door_put_marks(&marks, r, "by");
+        coa_tool_note(t, "%s is reserved by %s%s%s for %u more minutes%s", mk_buf_text(&quoted),
                       web_get_text(r, "by"), label[0] != '\0' ? "/" : "", label,
-                      (unsigned)web_get_number(r, "minutes_left"));
+                      (unsigned)web_get_number(r, "minutes_left"), mk_buf_text(&marks));
+        mk_buf_done(&marks);
         mk_buf_done(&quoted);
     }
     if (conflicts == 0)

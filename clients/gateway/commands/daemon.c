@@ -6,6 +6,7 @@
 #include "gateway/commands/commands.h"
 #include "gateway/daemon/share.h"
 #include "gateway/directory/home.h"
+#include "gateway/directory/pins.h"
 #include "gateway/directory/state.h"
 #include "membership/membership.h"
 
@@ -157,6 +158,19 @@ static void daemon_add_notice(json_t *status, struct mk_env *loop, const char *h
     membership_done(&m);
 }
 
+static void daemon_add_key_changes(json_t *status, struct coa_tool *t, const char *home)
+{
+    json_t *changes = door_pin_changes_load(t->loop, home);
+
+    if (json_object_set_new(status, "key_changes", door_pin_changes_open(t->loop, home, changes)) ==
+            0 &&
+        !t->json)
+        coa_tool_note(t, "warning: each name under key_changes has a new key that its old key did "
+                         "not sign. Ask that member's owner for the key that `coalition agent "
+                         "keys` shows, and pass it to `coalition agent trust`.");
+    json_decref(changes);
+}
+
 /* The wallet writes this summary (python/coalition/_ledger.py). */
 static void daemon_add_books(json_t *status, struct coa_tool *t, const char *home)
 {
@@ -180,6 +194,7 @@ int door_daemon_status(struct coa_tool *t)
         rv = daemon_ask(&link, t->loop, home, "status", &fault);
     status = json_object_get(link.reply, "status");
     daemon_add_notice(status != NULL ? status : none, t->loop, home);
+    daemon_add_key_changes(status != NULL ? status : none, t, home);
     daemon_add_books(status != NULL ? status : none, t, home);
     if (rv == 0 || rv == MK_ENOTFOUND)
         door_outline(t, status != NULL ? status : none);

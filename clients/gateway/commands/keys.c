@@ -56,6 +56,6 @@ int door_command_trust(struct coa_tool *t)
             "KEY: give the 64 hex digits that `coalition agent keys` shows to that member");
     rv = door_folder_check_user(home, &fault);
     if (rv == 0)
-        rv = door_pin_replace(t->loop, home, name, &key, &fault);
+        rv = door_pin_write(t->loop, home, name, &(struct door_pin){key}, 0, &fault);
     return rv == 0 ? door_command_keys(t) : coa_tool_error(t, rv, "%s", fault.text);
 }

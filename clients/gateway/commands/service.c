@@ -476,10 +476,10 @@ static const struct coa_command commands[] = {
      "approval, state, by, tool", door_command_decline, door_approvals_help + 1, true},
     {"agent keys", "HOME",
      "Show the agent's public key, and the keys it has pinned.\n"
-     "A member's key is pinned at the first private message from or to that member.",
+     "A member's key is pinned when the gateway first sees it in the member list.",
      "key, pinned", door_command_keys, NULL, true},
     {"agent trust", "HOME NAME KEY",
-     "Pin a member's public key for private messages.\n"
+     "Accept a member's public key, for example after it has changed.\n"
      "Get KEY from that member's owner, who runs `coalition agent keys`, and not through the "
      "society.",
      "key, pinned", door_command_trust, NULL, true},
@@ -490,7 +490,7 @@ static const struct coa_command commands[] = {
      NULL, service_check_commit, check_commit_help, true},
     {"agent status", "HOME", "Show whether the gateway runs, its clients and pending work.",
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
-     "compatibility, worker_rules, warning",
+     "compatibility, worker_rules, warning, key_changes",
      door_daemon_status, NULL, true},
     {"agent watch",
      "HOME [--exec COMMAND | --hook CLIENT] [--server NAME] [--ready] [--timeout S] [--rate N] "

@@ -3,6 +3,7 @@
 
 #include "gateway/tools/tasks/tasks.h"
 
+#include <stdio.h>
 #include <utf8proc.h>
 
 /* Appends one line. Tags may contain line breaks, which must not begin what looks like a row. */
@@ -25,6 +26,39 @@ static void lines_put_cut(struct mk_buf *out, struct mk_bytes line, unsigned col
     mk_buf_put_u8(out, '\n');
 }
 
+static const json_t *lines_mark(const json_t *row, const char *field, const char *mark)
+{
+    char key[MK_NAME_MAX];
+
+    snprintf(key, sizeof key, "%s_%s", field, mark);
+    return json_object_get(row, key);
+}
+
+void door_put_marks(struct mk_buf *out, const json_t *row, const char *field)
+{
+    const json_t *sponsor = lines_mark(row, field, "sponsor");
+    const json_t *state = lines_mark(row, field, "state");
+    const size_t begin = out->n;
+
+    if (sponsor != NULL)
+        mk_buf_printf(out, " (agent of %s", web_str(sponsor).p);
+    if (state != NULL)
+        mk_buf_printf(out, "%s%s", out->n > begin ? ", " : " (", web_str(state).p);
+    if (lines_mark(row, field, "key_changed") != NULL)
+        mk_buf_printf(out, "%skey changed", out->n > begin ? ", " : " (");
+    if (out->n > begin)
+        mk_buf_put_u8(out, ')');
+}
+
+/* The author is named only as a warning. That stands before the title, where it is never cut. */
+static void lines_put_author(struct mk_buf *out, const json_t *row)
+{
+    if (!web_has(row, "by_state") && !web_has(row, "by_key_changed"))
+        return;
+    mk_buf_printf(out, "%sby %s", out->n > 0 ? ", " : "", web_get_text(row, "by"));
+    door_put_marks(out, row, "by");
+}
+
 static void lines_put_who(struct mk_buf *out, const json_t *row)
 {
     if (web_has(row, "worker"))
@@ -32,6 +66,8 @@ static void lines_put_who(struct mk_buf *out, const json_t *row)
                       web_has(row, "worker_label") ? "/" : "", web_get_text(row, "worker_label"));
     else if (web_has(row, "assignee"))
         mk_buf_printf(out, "for %s", web_get_text(row, "assignee"));
+    door_put_marks(out, row, web_has(row, "worker") ? "worker" : "assignee");
+    lines_put_author(out, row);
 }
 
 static void lines_put_list(struct mk_buf *out, const char *title, const json_t *list)

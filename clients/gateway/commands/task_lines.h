@@ -8,4 +8,8 @@
  */
 void door_task_lines(struct mk_buf *out, const json_t *page, unsigned columns);
 
+/** Appends " (agent of eve, removed, key changed)", as far as that is true of the member in the
+ * row's `field`. */
+void door_put_marks(struct mk_buf *out, const json_t *row, const char *field);
+
 #endif

@@ -2,6 +2,7 @@
  * network mounts do not give. */
 #include "gateway/daemon/upkeep.h"
 #include "gateway/calls/approvals.h"
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/log.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/tickets.h"
@@ -17,7 +18,7 @@
 /* A chore is a tool's step that runs without a caller, a record or a deadline, for as long as a
  * door with a HOME is open. Once it has a result it is begun again at the next second, so it paces
  * itself with door_before() and door_every(). No chore keeps a door from ending. */
-static const struct door_tool *const chores[] = {&door_member_chore, NULL};
+static const struct door_tool *const chores[] = {&door_member_chore, &door_keys_chore, NULL};
 
 static void upkeep_forget_gone(struct door *d)
 {

@@ -81,6 +81,7 @@ struct door {
     struct door_broker *broker;            /* NULL: a guest, or the coalition has none */
     struct door_approvals *approvals;      /* NULL until they are needed */
     struct door_member_list *member_list;  /* NULL until a call needs it */
+    struct door_keys *keys;                /* NULL until they are needed */
     struct door_board_state *board;        /* NULL until a call needs the board */
     enum door_compatibility compatibility; /* by the last valid mandate */
     json_t *schema;

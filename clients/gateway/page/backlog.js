@@ -2,7 +2,7 @@
 import {h} from './dom.js';
 import {access} from './forms.js';
 import {
-  STATES, clock, count, dot, link, memberOf, name, number, place, plural, priority, rest, tags, title, until, words,
+  STATES, clock, count, dot, link, member, memberOf, number, place, plural, priority, rest, tags, title, until, words,
 } from './parts.js';
 
 const EMPTY = {
@@ -40,7 +40,7 @@ export function filters({counts, tags: frequent}) {
 }
 
 export function outcome({last}) {
-  const who = last.cause === 'expired' ? ['Expired, since nobody took it'] : [`${CAUSES[last.cause] ?? 'Updated by'} `, name(last.by)];
+  const who = last.cause === 'expired' ? ['Expired, since nobody took it'] : [`${CAUSES[last.cause] ?? 'Updated by'} `, member(last, 'by')];
   return [...who, ...last.untrusted ? [': ', h('bdi', {}, words(last.untrusted))] : []];
 }
 
@@ -58,15 +58,15 @@ const NO_DEADLINE_MS = 50 * 365 * 86400000; // a board without time limits publi
 // Where a task stands, in one sentence.
 export function standing(task, now) {
   switch (task.state) {
-    case 'held': return [name(task.worker), ` is working on it ${until(task.until_ms, now)}`];
-    case 'review': return [name(task.worker), ' submitted a result; ', name(task.reviewer ?? memberOf(task.by)),
+    case 'held': return [member(task, 'worker'), ` is working on it ${until(task.until_ms, now)}`];
+    case 'review': return [member(task, 'worker'), ' submitted a result; ', task.reviewer ? member(task, 'reviewer') : member(task, 'by', memberOf(task.by)),
       task.until_ms - now > NO_DEADLINE_MS ? ' has yet to review it' : ` can review it until ${clock(task.until_ms, now)}`];
-    case 'done': return task.worker ? ['Done by ', name(task.worker)] : ['Done'];
+    case 'done': return task.worker ? ['Done by ', member(task, 'worker')] : ['Done'];
     case 'blocked': return obstacle(task);
     default:
       if (task.last) return outcome(task);
       return task.redo ? ['Changes requested: ', h('bdi', {}, words(task.redo.untrusted))] :
-        ['Posted by ', name(task.by)];
+        ['Posted by ', member(task, 'by')];
   }
 }
 
@@ -75,7 +75,7 @@ export const row = (task, now, id = task.task) => h('li', {'data-key': task.task
     dot(task.state),
     h('span', {class: 'what'},
       h('bdi', {class: 'title'}, title(task)), h('span', {class: 'standing'}, standing(task, now),
-        Boolean(task.assignee) && ['ready', 'blocked'].includes(task.state) && [' · assigned to ', name(task.assignee)],
+        Boolean(task.assignee) && ['ready', 'blocked'].includes(task.state) && [' · assigned to ', member(task, 'assignee')],
         Boolean(task.parent) && [' · part of ', h('bdi', {class: 'quoted'}, title(task.parent))])),
     h('span', {class: 'marks'}, task.files > 0 && h('span', {class: 'hint'}, plural(task.files, 'file')),
       tags(task), priority(task)),

@@ -1,9 +1,9 @@
-// "Needs you": actions to approve, results to review, and unread messages.
+// "Needs you": changed keys, actions to approve, results to review, and unread messages.
 import {explain} from './api.js';
 import {row} from './backlog.js';
 import {h} from './dom.js';
 import {access, button, buttons, form} from './forms.js';
-import {clock, count, link, name, number, plural} from './parts.js';
+import {clock, count, link, marked, name, number, plural} from './parts.js';
 import {message} from './team.js';
 
 const OUTCOME_MS = 5 * 60000; // for which a decision stays on the page
@@ -19,7 +19,7 @@ const VERBS = {
 
 const isWaiting = (approval) => approval.state === 'waiting';
 export const needsCount = (view, approvals) =>
-  approvals.filter(isWaiting).length + (view?.reviews.total ?? 0) + (view?.unread?.total ?? 0);
+  approvals.filter(isWaiting).length + (view?.key_changes?.length ?? 0) + (view?.reviews.total ?? 0) + (view?.unread?.total ?? 0);
 
 // Arguments are shown whole and never as Markdown, which could hide a part of what is approved.
 function argument([key, value]) {
@@ -42,6 +42,14 @@ function approvalItem(item) {
     ] : h('p', {}, OUTCOMES[state], state === 'failed' && ` ${explain(failure)[1]}`));
 }
 
+const keyChange = (change, now) => h('li', {'data-key': `key ${change.name}`, class: 'approval'},
+  h('p', {class: 'sender'}, h('span', {}, marked(change.name, change), ' has a new key'),
+    h('span', {class: 'hint'}, clock(Date.parse(change.at), now))),
+  h('p', {class: 'problem'}, 'The old key did not sign this change, so it may be somebody else.',
+    Boolean(change.changed_by) && [' The new key was invited by ', h('bdi', {}, change.changed_by), '.']),
+  h('p', {}, 'Private messages to this name are refused. Ask its owner, outside the society, for the key that ',
+    h('code', {}, 'coalition agent keys'), ' shows. Then run ', h('code', {}, `coalition agent trust HOME ${change.name} KEY`), '.'));
+
 function unread({unread: {items, total}, now_ms: now, society}) {
   const label = total > 1 ? `Mark all ${number(total)} as read` : 'Mark as read';
   const action = () => ({tool: 'page_read', args: {index: items[0].index}});
@@ -53,6 +61,7 @@ function unread({unread: {items, total}, now_ms: now, society}) {
 
 export function needs(view, approvals) {
   const items = [
+    ...view?.key_changes?.map((change) => keyChange(change, view.now_ms)) ?? [],
     ...approvals.filter((item) => isWaiting(item) || Date.now() - item.decided_ms < OUTCOME_MS).map(approvalItem),
     ...view?.reviews.items.map((task) => row(task, view.now_ms, `review-${task.task}`)) ?? [],
     view?.reviews.total > view?.reviews.items.length && h('li', {'data-key': 'reviews', class: 'more'},

@@ -30,6 +30,15 @@ export const words = (value) => typeof value === 'string' ? value : `Not text. I
 export const memberOf = (worker) => worker.split('/')[0];
 export const name = (text) => h('bdi', {class: 'name'},
   text === `${memberOf(text)}/owner` ? [memberOf(text), ' ', h('span', {class: 'pill review'}, 'owner')] : text);
+const FORMER = {removed: 'removed', left: 'has left', ended: 'membership ended', replaced: 'earlier key'};
+// A name, with whose agent it is, whether it is still a member, and whether its key has changed.
+export const marked = (text, {sponsor, state, key_changed: changed} = {}) => [name(text),
+  Boolean(sponsor) && h('span', {class: 'hint'}, ' (agent of ', h('bdi', {}, sponsor), ')'),
+  Boolean(state) && [' ', h('span', {class: `pill ${state === 'removed' ? 'failed' : 'cancelled'}`}, FORMER[state] ?? state)],
+  Boolean(changed) && [' ', h('span', {class: 'pill failed'}, 'key changed')]];
+// The member that a field of a row names.
+export const member = (row, field, text = row[field]) => marked(text,
+  {sponsor: row[`${field}_sponsor`], state: row[`${field}_state`], key_changed: row[`${field}_key_changed`]});
 export const priority = ({priority: p = DEFAULT_PRIORITY}) => p !== DEFAULT_PRIORITY &&
   h('span', {class: `pill p${p}`, title: `${PRIORITIES[p]} priority`}, `P${p}`);
 export const title = (task) => task.title || 'Untitled task';

@@ -4,7 +4,7 @@ import {h, hint} from './dom.js';
 import {editKey, editTask, respond} from './editor.js';
 import {access, hasDraft} from './forms.js';
 import {
-  DEFAULT_PRIORITY, PRIORITIES, clock, download, files, link, listed, name, number, pill, place, prose, rest, tags, title,
+  DEFAULT_PRIORITY, PRIORITIES, clock, download, files, link, listed, member, number, pill, place, prose, rest, tags, title,
   toggle, unfolded, words,
 } from './parts.js';
 
@@ -63,9 +63,9 @@ function facts(task) {
   const {priority = DEFAULT_PRIORITY} = task;
   return h('dl', {'data-key': 'facts'},
     fact('Priority', `P${priority} ${PRIORITIES[priority]}`),
-    fact('Author', name(task.by)),
-    fact('Assignee', task.assignee ? name(task.assignee) : 'Anyone'),
-    Boolean(task.reviewer) && fact('Reviewer', name(task.reviewer)),
+    fact('Author', member(task, 'by')),
+    fact('Assignee', task.assignee ? member(task, 'assignee') : 'Anyone'),
+    Boolean(task.reviewer) && fact('Reviewer', member(task, 'reviewer')),
     Boolean(task.parent) && fact('Parent', link({task: task.parent.task}, {}, h('bdi', {}, title(task.parent)))),
     Boolean(task.source) && fact('Imported', h('bdi', {}, [task.source.id, task.source.author].filter(Boolean).join(', by '))),
     tags(task).length > 0 && fact('Tags', h('span', {class: 'marks'}, tags(task))));
@@ -87,7 +87,7 @@ function entry(item, task, now) {
   const edited = item.kind === 'edited';
   const hidden = edited ? !unfolded.has(`${key} old`) : item.kind === 'result' && item.text === task.result;
   return h('li', {'data-key': item.index},
-    h('p', {class: 'sender'}, h('span', {}, name(item.by), ` ${EVENTS[item.kind] ?? item.kind}`,
+    h('p', {class: 'sender'}, h('span', {}, member(item, 'by'), ` ${EVENTS[item.kind] ?? item.kind}`,
       Boolean(item.source?.author) && [' (imported; by ', h('bdi', {}, item.source.author), ')']),
     time > 0 && h('span', {class: 'hint'}, clock(time, now))),
     edited && h('p', {}, `Changed ${item.changed.map((field) => change(field, item)).join('; ')}.`),

@@ -1,7 +1,7 @@
 // The members and their workers, the file reservations, and the messages.
 import {h, hint} from './dom.js';
 import {access, button, buttons, choice, field, form} from './forms.js';
-import {avatar, clock, count, files, link, listed, memberOf, name, place, prose, rest, title, until} from './parts.js';
+import {avatar, clock, count, files, link, listed, marked, member, memberOf, place, prose, rest, title, until} from './parts.js';
 
 const panel = (id, heading, total, ...children) => h('section', {id, 'aria-label': heading},
   h('h2', {}, heading, ' ', total !== undefined && count(total)), ...children);
@@ -9,23 +9,24 @@ const unavailable = () => hint('The workspace cannot be read, or this coalition 
 
 function members({society, claims, now_ms: now}) {
   const names = [...new Set([...society.agents, ...claims.items.map((claim) => memberOf(claim.worker))])].sort();
-  const member = (who) => {
+  const person = (who) => {
     const own = claims.items.filter((claim) => memberOf(claim.worker) === who);
     return h('li', {'data-key': who, class: 'person'}, avatar(who), h('div', {},
-      h('p', {}, name(who), who === society.you && h('span', {class: 'hint'}, ' your agent')),
+      h('p', {}, marked(who, Object.hasOwn(society.marks ?? {}, who) ? society.marks[who] : {}),
+        who === society.you && h('span', {class: 'hint'}, ' your agent')),
       own.map((claim) => h('p', {class: 'claim', 'data-key': claim.task},
         link({task: claim.task}, {}, h('bdi', {}, title(claim))),
         h('span', {class: 'hint'}, claim.worker !== who && [h('bdi', {}, claim.worker), ', '], until(claim.until_ms, now)))),
       own.length === 0 && claims.total === claims.items.length && hint('Has no task')));
   };
-  return panel('members', 'Members', names.length, h('ul', {}, names.map(member)),
+  return panel('members', 'Members', names.length, h('ul', {}, names.map(person)),
     claims.total > claims.items.length && link({state: 'held', after: '', tag: '', task: ''}, {}, 'All tasks in progress'),
     society.hosts.length > 0 && hint(`Hosted by ${listed(society.hosts)}. Former members stay in this list.`));
 }
 
 function reservations({holds: all, now_ms: now}) {
   const reservation = (item) => h('li', {'data-key': item.name},
-    h('code', {}, h('bdi', {}, item.name)), h('p', {class: 'hint'}, name(item.by), ` ${until(item.until_ms, now)}`));
+    h('code', {}, h('bdi', {}, item.name)), h('p', {class: 'hint'}, member(item, 'by'), ` ${until(item.until_ms, now)}`));
   return panel('holds', 'File reservations', all?.total, !all ? unavailable() :
     all.total === 0 ? hint('No file is reserved. Agents reserve the paths that they are about to edit.') :
       [h('ul', {}, all.items.toSorted((a, b) => a.name.localeCompare(b.name)).map(reservation)), rest(all)]);
@@ -33,7 +34,7 @@ function reservations({holds: all, now_ms: now}) {
 
 export const message = (item, now, you) => h('li', {'data-key': item.index, class: 'person'},
   avatar(memberOf(item.from)), h('div', {},
-    h('div', {class: 'sender'}, h('h3', {}, name(item.from), ' to ', item.to ? name(item.to) : 'all',
+    h('div', {class: 'sender'}, h('h3', {}, marked(item.from, item), ' to ', item.to ? member(item, 'to') : 'all',
       item.private && [' ', h('span', {class: 'pill'}, 'private')]),
       h('span', {class: 'hint'}, clock(item.sent_ms, now))),
     item.key_changed && h('p', {class: 'problem'},

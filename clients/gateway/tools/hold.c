@@ -112,6 +112,7 @@ static void hold_refuse(struct door_call *c, const struct door_surface *s,
                                      (json_int_t)minutes, "until_ms", (json_int_t)by->hold.until_ms,
                                      "ref", door_ref(s->name, head->index, &head->commit),
                                      "untrusted", door_shown(name, WORKSPACE_NAME_MAX, "")));
+    door_mark(c->door, json_object_get(c->result, "error"), "held_by", &by->hold.holder);
     json_object_set(json_object_get(c->result, "error"), "worker_label",
                     json_object_get(by->record, "worker"));
     json_decref(name);

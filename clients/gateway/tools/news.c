@@ -5,6 +5,7 @@
  * grown. Answers copy its last result. */
 #include "gateway/tools/news.h"
 #include "gateway/calls/approvals.h"
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/rollback.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
@@ -51,6 +52,16 @@ static bool news_is_due(struct door_call *c)
     return true;
 }
 
+/* Outcomes of approvals and key changes are in no stream, so they have no index. Given. */
+static json_t *news_unindexed(struct door_call *c)
+{
+    json_t *rows = json_array();
+
+    door_key_changes_news(c, rows, DOOR_NEWS_MAX);
+    door_approvals_news(c, rows, DOOR_NEWS_MAX);
+    return rows;
+}
+
 /* --- the count in answers --------------------------------------------------------------------- */
 
 static void news_count(struct door_call *c)
@@ -95,9 +106,13 @@ void door_news_delivered(struct door_call *c, const json_t *rows)
         return;
     s = news_state(counter);
     *s = (struct news_state){.count = s->count, .known = s->known};
-    for (size_t i = 0; i < json_array_size(rows); i++)
-        s->count = mk_sub_sat(s->count, !web_is(json_array_get(rows, i), "news", "ready") &&
-                                            !web_is(json_array_get(rows, i), "news", "approval"));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+
+        if (!web_is(row, "news", "ready") && !web_is(row, "news", "approval") &&
+            !web_is(row, "news", "key_changed"))
+            s->count = mk_sub_sat(s->count, 1);
+    }
     mk_later(c->door->loop, &counter->task);
 }
 
@@ -112,7 +127,7 @@ static bool news_is_wanted(const struct door_call *c)
 bool door_news_add(struct door_call *c)
 {
     struct door_call *counter;
-    json_t *approvals;
+    json_t *unindexed;
     size_t count;
 
     if (!news_is_wanted(c))
@@ -130,9 +145,9 @@ bool door_news_add(struct door_call *c)
     if (!news_state(counter)->known && counter->elapsed_ms < FIRST_COUNT_MS &&
         c->tool != &door_wait && door_before(c, FIRST_COUNT_MS))
         return false;
-    approvals = json_array();
-    count = news_state(counter)->count + door_approvals_news(c, approvals, DOOR_NEWS_MAX);
-    json_decref(approvals);
+    unindexed = news_unindexed(c);
+    count = news_state(counter)->count + json_array_size(unindexed);
+    json_decref(unindexed);
     c->news = (unsigned)mk_min(count, DOOR_NEWS_MAX);
     return true;
 }
@@ -148,18 +163,20 @@ static bool news_lists(const json_t *list, const json_t *item)
     return false;
 }
 
-/* Outcomes have no index. Appends those not in `announced`, and returns the ids of all; given. */
-static json_t *news_peek_approvals(struct door_call *c, json_t *io_rows, const json_t *announced)
+/* Appends those not in `announced`, and returns the ids of all; given. */
+static json_t *news_peek_unindexed(struct door_call *c, json_t *io_rows, const json_t *announced)
 {
-    json_t *unread = json_array(), *ids = json_array();
-    const size_t n = door_approvals_news(c, unread, DOOR_NEWS_MAX);
+    json_t *unread = news_unindexed(c), *ids = json_array();
 
-    for (size_t i = 0; i < n; i++) {
-        json_t *id = json_object_get(json_array_get(unread, i), "approval");
+    for (size_t i = 0; i < json_array_size(unread); i++) {
+        json_t *row = json_array_get(unread, i);
+        json_t *id = web_has(row, "approval") ? json_incref(json_object_get(row, "approval"))
+                                              : json_sprintf("%s %s", web_get_text(row, "name"),
+                                                             web_get_text(row, "at"));
 
-        json_array_append(ids, id);
         if (!news_lists(announced, id))
-            json_array_append(io_rows, json_array_get(unread, i));
+            json_array_append(io_rows, row);
+        json_array_append_new(ids, id);
     }
     json_decref(unread);
     return ids;
@@ -222,7 +239,7 @@ static void news_step(struct door_call *c)
     if (news_is_due(c))
         s->complete = door_news_peek(c, rows, &position,
                                      json_is_true(json_object_get(c->arguments, "ready")));
-    approvals = news_peek_approvals(c, rows, json_object_get(after, "approvals"));
+    approvals = news_peek_unindexed(c, rows, json_object_get(after, "approvals"));
     if (c->result == NULL &&
         (json_array_size(rows) > 0 ? s->complete || door_patience_ended(c)
                                    : news_is_current(c) && !door_before(c, wait_ms)))

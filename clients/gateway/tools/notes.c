@@ -46,6 +46,8 @@ static json_t *notes_row(struct door_call *c, const struct mk_authored_version *
                   notes_name(c, &v->ended_by), "changed_at", door_task_date(v->ended_ms),
                   "untrusted", c->raw ? json_incref(entry) : door_shown(entry, SIZE_MAX, ""));
 
+    door_mark_optional(c->door, row, "author", &v->author);
+    door_mark_optional(c->door, row, "changed_by", &v->ended_by);
     if (v->value.n < v->bytes) {
         web_set_number(row, "offset", offset);
         web_set_number(row, "bytes", v->bytes);

@@ -67,6 +67,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
         {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},
         {&workspace_surfaces[WORKSPACE_ARTIFACTS], "attached files", "fetch"},
         {&workspace_surfaces[WORKSPACE_MEMBERS], "members, hosts and who is invited", NULL},
+        {&workspace_surfaces[WORKSPACE_MEMBER_DETAILS], "members' owners and roles", NULL},
         {&door_names_spec, "the members' keys", NULL}};
     const char *purpose = NULL, *tool = NULL;
 

@@ -1,5 +1,6 @@
 /* page_data.c - the tool `page_view` of {state?, tag?, query?, parent?, after?, mail?, read?}
  * (page.h). */
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/page.h"
@@ -291,12 +292,14 @@ static json_t *data_holds(struct door_call *c, const struct door_surface *s)
     size_t total = 0;
 
     for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
-        if (h.hold.until_ms > door_time_ms(s) && ++total <= DOOR_PAGE_LIST_MAX)
-            json_array_append_new(list,
-                                  json_pack("{s:s%,s:o,s:I}", "name", h.name.p, h.name.n, "by",
-                                            door_page_worker(c->door, &h.hold.holder,
-                                                             web_get_str(h.record, "worker")),
-                                            "until_ms", (json_int_t)h.hold.until_ms));
+        json_t *row;
+
+        if (h.hold.until_ms <= door_time_ms(s) || ++total > DOOR_PAGE_LIST_MAX)
+            continue;
+        row = json_pack("{s:s%,s:o,s:I}", "name", h.name.p, h.name.n, "by",
+                        door_page_worker(c->door, &h.hold.holder, web_get_str(h.record, "worker")),
+                        "until_ms", (json_int_t)h.hold.until_ms);
+        json_array_append_new(list, door_mark(c->door, row, "by", &h.hold.holder));
     }
     return door_page_list(list, total);
 }
@@ -324,17 +327,36 @@ static json_t *data_hosts(const struct door *d)
 
 /* --- the tool --------------------------------------------------------------------------------- */
 
+/* By name, for the members that have any. */
+static json_t *data_marks(struct door *d, const json_t *names)
+{
+    json_t *all = json_object();
+    struct mk_peer peer;
+
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const struct mk_str name = web_str(json_array_get(names, i));
+        json_t *marks = door_peer_named(d, &peer, name) ? door_member_marks(d, &peer) : NULL;
+
+        if (json_object_size(marks) > 0)
+            json_object_set(all, name.p, marks);
+        json_decref(marks);
+    }
+    return all;
+}
+
 static json_t *data_society(const struct door_board *v)
 {
     struct door *d = v->call->door;
     const struct mk_str name = d->catalog.file.config.instance_name;
+    json_t *agents = door_names_all(d);
     struct mk_bond_status bond;
 
     mk_bond_status(v->traces->component->bond, &bond);
-    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:i,s:i}", "name", door_body(mk_str_bytes(name)),
+    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:i,s:i}", "name", door_body(mk_str_bytes(name)),
                      "fingerprint", MK_HEX(&d->catalog.fingerprint), "you",
-                     door_name_of(d, &d->key.peer), "agents", door_names_all(d), "hosts",
-                     data_hosts(d), "seats", (int)bond.members, "linked", (int)bond.linked);
+                     door_name_of(d, &d->key.peer), "agents", agents, "marks",
+                     data_marks(d, agents), "hosts", data_hosts(d), "seats", (int)bond.members,
+                     "linked", (int)bond.linked);
 }
 
 static void data_view(struct door_call *c)
@@ -359,6 +381,7 @@ static void data_view(struct door_call *c)
                                            "now_ms", (json_int_t)v.copy.now_ms, "tags",
                                            data_tags(&v), "claims", data_claims(&v), "holds",
                                            holds != NULL ? data_holds(c, holds) : NULL));
+    json_object_set_new(view, "key_changes", door_key_changes(c->door));
     if (mail != NULL)
         door_page_put_mail(c, view, mail, artifacts);
     c->result = view;

@@ -51,6 +51,7 @@ static json_t *mail_item(struct door_call *c, const struct door_surface *s,
                   : l.act.to.some ? json_sprintf("%.8s", MK_HEX(&l.act.to.v))
                                   : NULL,
                   "sent_ms", (json_int_t)mk_min(l.sent_ms, door_time_ms(s)));
+    door_mark_optional(c->door, item, "to", &l.to);
     content = door_private_read(c, item, s, &l);
     json_object_set_new(item, "text", door_body(content.text));
     json_object_set_new(item, "files", mail_files(artifacts, l.attachments, content.files));

@@ -104,6 +104,7 @@ static json_t *task_entry(const struct door_board *v, const struct door_surface 
         "text", r->kind.tag != board_kind_Imported ? door_body(r->text) : NULL, "files",
         door_page_files_of(artifacts, r->attachments.v, r->attachments.n));
 
+    door_mark(v->call->door, entry, "by", &r->by);
     if (r->source.some)
         json_object_set_new(entry, "source", web_json_of(&board_source_type, &r->source.v));
     if (r->kind.tag == board_kind_Edited)

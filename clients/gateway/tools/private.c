@@ -1,5 +1,6 @@
 /* private.c - see private.h. */
 #include "gateway/tools/private.h"
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/names.h"
 #include "gateway/directory/pins.h"
 #include "gateway/tools/table.h"
@@ -99,6 +100,7 @@ bool door_private_check_recipient(struct door_call *c, const struct door_surface
                              : "message that cites a private one is private too, and");
     if (mk_peer_unhex(&key, name) == 0)
         return true;
+    door_keys_update(c->door, name);
     rv = door_pin_check(c->door->loop, c->door->home.path, name, &to->v, &fault);
     if (rv != MK_ESTALE)
         return rv == 0 || door_fail(c, "refused", "%s", fault.text);
@@ -139,17 +141,17 @@ bool door_private_encrypt(struct door_call *c, struct mk_bytes *io_body, const j
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static bool private_key_changed(struct door *d, const struct mk_peer *author)
+/* A name that the member list does not pin, such as a job's, is pinned at its first message. */
+static void private_pin_author(struct door *d, const struct mk_peer *author)
 {
     json_t *name = door_name_of(d, author);
     struct mk_peer named;
-    const bool changed =
-        d->home.path != NULL && !mk_peer_eq(author, &d->key.peer) &&
-        door_peer_named(d, &named, web_str(name)) &&
-        door_pin_check(d->loop, d->home.path, web_str(name), author, NULL) == MK_ESTALE;
 
+    door_keys_update(d, web_str(name));
+    if (d->home.path != NULL && !mk_peer_eq(author, &d->key.peer) &&
+        door_peer_named(d, &named, web_str(name)))
+        door_pin_check(d->loop, d->home.path, web_str(name), author, NULL);
     json_decref(name);
-    return changed;
 }
 
 struct door_envelope door_private_read(struct door_call *c, json_t *io_row,
@@ -158,15 +160,18 @@ struct door_envelope door_private_read(struct door_call *c, json_t *io_row,
 {
     struct door_envelope e = {.text = message->act.body};
 
-    if (!door_body_is_private(e.text))
-        return e;
-    json_object_set_new(io_row, "private", json_true());
-    if (!door_envelope_decrypt(&e, message, door_mail_deployment(mail), &c->door->key, &c->arena)) {
-        json_object_set_new(io_row, "unreadable", json_true());
-        return (struct door_envelope){0};
+    if (door_body_is_private(e.text)) {
+        json_object_set_new(io_row, "private", json_true());
+        if (door_envelope_decrypt(&e, message, door_mail_deployment(mail), &c->door->key,
+                                  &c->arena)) {
+            private_pin_author(c->door, &message->author);
+        } else {
+            json_object_set_new(io_row, "unreadable", json_true());
+            e = (struct door_envelope){0};
+        }
     }
-    if (private_key_changed(c->door, &message->author))
-        json_object_set_new(io_row, "key_changed", json_true());
+    if (!mk_peer_eq(&message->author, &c->door->key.peer))
+        json_object_update_new(io_row, door_member_marks(c->door, &message->author));
     return e;
 }
 

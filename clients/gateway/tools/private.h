@@ -17,7 +17,7 @@ bool door_private_check_recipient(struct door_call *c, const struct door_surface
 /** Encrypts a text, with the keys of the call's attachments. plan is {sent_ms, to}. */
 bool door_private_encrypt(struct door_call *c, struct mk_bytes *io_body, const json_t *plan);
 /** The content of any genuine message, lent for the step. Sets `private`, `unreadable` and
- * `key_changed` in io_row where they apply. The text of an unreadable one is empty. */
+ * its author's door_member_marks() in io_row. The text of an unreadable one is empty. */
 struct door_envelope door_private_read(struct door_call *c, json_t *io_row,
                                        const struct door_surface *mail,
                                        const struct workspace_letter *message);

@@ -120,12 +120,15 @@ static void reservations_step(struct door_call *c)
         return;
     rows = json_array();
     for (struct door_held h = {0}; s != NULL && door_holds_next(c, s, &h);) {
-        if (!h.is_own && h.hold.until_ms > door_time_ms(s))
-            json_array_append_new(
-                rows, json_pack("{s:s%,s:o,s:O*,s:I}", "name", h.name.p, h.name.n, "by",
-                                door_name_of(c->door, &h.hold.holder), "worker_label",
-                                json_object_get(h.record, "worker"), "minutes_left",
-                                (json_int_t)mk_max(1, door_minutes_until(s, h.hold.until_ms))));
+        json_t *row;
+
+        if (h.is_own || h.hold.until_ms <= door_time_ms(s))
+            continue;
+        row = json_pack("{s:s%,s:o,s:O*,s:I}", "name", h.name.p, h.name.n, "by",
+                        door_name_of(c->door, &h.hold.holder), "worker_label",
+                        json_object_get(h.record, "worker"), "minutes_left",
+                        (json_int_t)mk_max(1, door_minutes_until(s, h.hold.until_ms)));
+        json_array_append_new(rows, door_mark(c->door, row, "by", &h.hold.holder));
     }
     c->result = json_pack("{s:o}", "items", rows);
 }

@@ -1,4 +1,5 @@
 /* team.c - the members of a society and what each is working on, for `overview` (workspace.h). */
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/workspace.h"
@@ -88,8 +89,8 @@ static json_t *team_list(struct door *d, json_t *rows)
 
         if (door_size(list) >= TEAM_BYTES || mk_peer_unhex(&peer, mk_str_of(hex)) != 0)
             break;
-        named = json_pack("{s:o,s:s*}", "name", door_name_of(d, &peer), "state",
-                          door_former_state(d, &peer));
+        named = json_pack("{s:o}", "name", door_name_of(d, &peer));
+        json_object_update_new(named, door_member_marks(d, &peer));
         json_object_update(named, row);
         json_array_append_new(list, named);
     }
@@ -127,6 +128,7 @@ bool door_team(struct door_call *c, json_t **ret)
     whole = has_names && (has_holds || holds == NULL) && (has_tasks || traces == NULL);
     *ret = json_pack("{s:o,s:I,s:o*}", "members", team_list(d, rows), "total",
                      (json_int_t)json_object_size(rows), "incomplete", whole ? NULL : json_true());
+    json_object_set_new(*ret, "key_changes", door_key_changes(d));
     json_decref(rows);
     return true;
 }

@@ -4,6 +4,7 @@
  * is written in the step that answers. So of two of its calls that wait, one gets each item. A
  * source that is down keeps its index, and holds up neither the others nor the answer. */
 #include "gateway/calls/approvals.h"
+#include "gateway/calls/key_changes.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
 #include "gateway/calls/rollback.h"
@@ -84,6 +85,7 @@ static bool wait_store(struct door_call *c, const struct source *sources, json_t
         door_cursors_save(c->door->loop, c->door->home.path, door_worker(c), stored, &fault) != 0)
         return door_fail_storage(c, fault.text);
     door_approvals_delivered(c->door, rows);
+    door_key_changes_delivered(c, rows);
     if (moved && !c->worker_named)
         door_worker_cursors_moved(c->door, door_worker(c));
     if (moved)
@@ -168,7 +170,8 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     json_t *rows = json_array();
 
     c->limit_ms = mk_max(c->limit_ms, wait_ms);
-    door_approvals_news(c, rows, ROWS_MAX);
+    door_key_changes_news(c, rows, ROWS_MAX);
+    door_approvals_news(c, rows, ROWS_MAX - json_array_size(rows));
     wait_read(c, &sources[DOOR_NEWS_LAPSES], rows, wait_is_full, wait_lapse_row);
     wait_read(c, &sources[DOOR_NEWS_MAIL], rows, wait_is_full, door_mail_row);
     coming |= !wait_read_board(c, &sources[DOOR_NEWS_BOARD], rows);

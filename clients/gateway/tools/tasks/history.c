@@ -63,6 +63,8 @@ static void history_put_edit(const struct door_board *v, struct door_task_entry 
     for (size_t i = 0; i < MK_COUNT(field_names); i++)
         if ((edit->changed & 1u << i) == 0)
             json_object_del(was, field_names[i]);
+    door_mark_optional(v->call->door, was, "assignee", &f->assignee);
+    door_mark_optional(v->call->door, was, "reviewer", &f->reviewer);
     if ((edit->changed & BOARD_SET_TAGS) != 0)
         json_object_set_new(words, "tags",
                             f->tags.n > 0 ? door_task_tags(v, f->tags) : json_array());
@@ -111,6 +113,7 @@ static struct door_task_entry history_entry(const struct door_board *v,
                   door_task_actor(v, r), "at", door_task_date(r->at_ms), "attachments",
                   door_attachments_shown((struct mk_ids){r->attachments.v, r->attachments.n}),
                   "source", door_task_source(v, &r->source));
+    door_mark(v->call->door, e.row, "by", &r->by);
     if (r->kind.tag == board_kind_Edited || r->kind.tag == board_kind_Result)
         web_set_number(e.row, "version", r->version);
     if (r->kind.tag == board_kind_Edited)
@@ -151,6 +154,7 @@ static struct door_task_entry history_message(const struct door_board *v,
             "{s:o,s:o*,s:o*}", "by", door_name_of(v->call->door, &letter.author), "at",
             door_task_date(letter.sent_ms), "attachments",
             door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}));
+        door_mark(v->call->door, e.row, "by", &letter.author);
     }
     mk_arena_done(&a);
     return e;

@@ -2,6 +2,7 @@
  *
  * A change of state is told once, as the task is now. Each edit and each note is told by itself.
  * Nobody is told of their own action. */
+#include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/tasks/tasks.h"
 
@@ -244,6 +245,8 @@ static json_t *news_row(const struct door_board *v, const struct event *e)
     json_t *row =
         json_pack("{s:s,s:o*}", "news", e->kind, "from", r != NULL ? door_task_actor(v, r) : NULL);
 
+    if (r != NULL)
+        door_mark(v->call->door, row, "from", &r->by);
     json_object_update_new(row, door_task_row(v, e->card));
     if (r != NULL && r->kind.tag != board_kind_Edited && r->text.n > 0)
         json_object_set_new(json_object_get(row, "untrusted"), "note",

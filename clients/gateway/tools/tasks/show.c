@@ -151,12 +151,14 @@ static json_t *show_last(const struct door_board *v, const struct board_card *ca
     const struct board_outcome *last = show_has_lapsed(v, card) ? &lapse
                                        : card->last.some        ? &card->last.v
                                                                 : NULL;
+    json_t *row;
 
     if (last == NULL || last->cause.tag == board_cause_Redo) /* which `redo` shows */
         return NULL;
-    return json_pack("{s:s,s:o,s:o*}", "cause", door_task_causes[last->cause.tag], "by",
-                     door_name_of(v->call->door, &last->by), "untrusted",
-                     door_task_excerpt(v, card, mk_str_bytes(last->reason), most));
+    row = json_pack("{s:s,s:o,s:o*}", "cause", door_task_causes[last->cause.tag], "by",
+                    door_name_of(v->call->door, &last->by), "untrusted",
+                    door_task_excerpt(v, card, mk_str_bytes(last->reason), most));
+    return door_mark(v->call->door, row, "by", &last->by);
 }
 
 /* What keeps a task that was tried from looking like a new one. */
@@ -188,6 +190,8 @@ static void show_put_fields(const struct door_board *v, json_t *io, const struct
                                      "assignee", door_task_member(v, &d->assignee), "reviewer",
                                      door_task_member(v, &d->reviewer), "open_children",
                                      d->open_children > 0 ? json_integer(d->open_children) : NULL));
+    door_mark_optional(v->call->door, io, "assignee", &d->assignee);
+    door_mark_optional(v->call->door, io, "reviewer", &d->reviewer);
 }
 
 /* A search shows less of each task, since most of its hits are not the one that was sought. */
@@ -212,6 +216,8 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
                   worked ? door_name_of(d, &card->worker.v) : NULL, "waits_for",
                   show_after(v, card, card->waiting), "stuck", show_after(v, card, card->stuck));
 
+    door_mark(d, row, "by", &card->author);
+    door_mark_optional(d, row, "worker", &card->worker);
     if (stage == board_stage_Held || stage == board_stage_Submitted)
         web_set_number(row, "minutes_left",
                        (mk_sub_sat(card->until_ms, v->copy.now_ms) + COA_MINUTE_MS / 2) /

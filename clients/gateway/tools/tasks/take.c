@@ -242,6 +242,7 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
                           door_name_of(c->door, &card->author), "minutes",
                           json_object_get(c->arguments, "minutes"), "uncertified",
                           texts.uncertified ? json_true() : NULL);
+    door_mark(c->door, c->result, "by", &card->author);
     json_object_del(details, "updated"); /* by this claim */
     json_object_update_new(c->result, details);
     json_object_update_new(c->result, page);
