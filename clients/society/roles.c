@@ -7,7 +7,9 @@
 
 static int roles_parse(struct coa_tool *t, membership_role_d *ret, const char *word)
 {
-    for (membership_role_d role = 0; role <= membership_role_Editor; role++) {
+    for (unsigned i = 0; i <= membership_role_Editor; i++) {
+        const membership_role_d role = (membership_role_d)i;
+
         if (strcmp(coa_tool_word_or(t, word, ""), membership_role_name(role)) == 0) {
             *ret = role;
             return 0;

@@ -40,7 +40,7 @@ const char *membership_role_name(membership_role_d role)
 
 static bool roles_is_reader(const struct membership_draft *d, const struct membership_record *x)
 {
-    return x != NULL && membership_list_role(&d->list, x) == membership_role_Reader;
+    return membership_list_role(&d->list, x) == membership_role_Reader;
 }
 
 int membership_draft_check_invite_role(struct membership_draft *d,
@@ -82,6 +82,7 @@ static int roles_check_author(struct membership_draft *d, const struct membershi
                               membership_role_d role)
 {
     const struct membership_record *protector = roles_protector(d, x);
+    const bool is_admin = d->author->admin;
     const bool owns =
         protector == d->author || membership_draft_allowance_holder(d, x) == d->author;
     /* An owner who is no longer an admin must not keep that power through its editors. */
@@ -91,12 +92,12 @@ static int roles_check_author(struct membership_draft *d, const struct membershi
 
     if (roles_is_reader(d, d->author))
         return MEMBERSHIP_REFUSE(d, "a reader cannot change a role; ask an admin");
-    if (!owns && !d->author->admin)
+    if (!owns && !is_admin)
         return MEMBERSHIP_REFUSE(d, "only an admin or its sponsor changes a member's role");
     if (!owns && protector != NULL && !revokes)
         return MEMBERSHIP_REFUSE(d, "only %.*s changes the role of its own agent",
                                  (int)protector->name.n, protector->name.p);
-    if (role == membership_role_Editor && !d->author->admin)
+    if (role == membership_role_Editor && !is_admin)
         return MEMBERSHIP_REFUSE(d, "only an admin makes an editor");
     return 0;
 }
@@ -107,6 +108,7 @@ int membership_draft_set_role(struct membership_draft *d, const struct membershi
     /* A key change must not outrun this command. */
     const struct membership_record *x =
         named != NULL ? membership_list_current(&d->list, &named->identity) : NULL;
+    const struct membership_record *owner;
 
     if (x == NULL || x->ended != membership_standing_Member)
         return MEMBERSHIP_REFUSE(d, "there is no such member");
@@ -117,7 +119,8 @@ int membership_draft_set_role(struct membership_draft *d, const struct membershi
         return MEMBERSHIP_REFUSE(d, "a job has the role of its reusable invitation; name that");
     if (roles_check_author(d, x, c->role) != 0)
         return MK_EREFUSED;
-    if (c->role != membership_role_Reader && roles_is_reader(d, membership_list_owner(&d->list, x)))
+    owner = membership_list_owner(&d->list, x);
+    if (c->role != membership_role_Reader && owner != NULL && roles_is_reader(d, owner))
         return MEMBERSHIP_REFUSE(d, "its owner is a reader; change that role first");
     /* Earlier keys count too, since the log may still admit them. */
     for (struct membership_record *y = d->list.v; y < d->list.v + d->list.n; y++) {
