@@ -1,6 +1,7 @@
 /* members.c - `society members` and `society remove`. */
 #include "internal.h"
 #include "membership/advice.h"
+#include "membership/roles.h"
 #include "web/json.h"
 
 #include <string.h>
@@ -91,12 +92,15 @@ static json_t *members_record(const struct membership_list *l, const struct memb
                              : x->peer.some || (x->lease_s != 0 && x->expires_s == SOCIETY_NEVER_S)
                                  ? x->until_s
                                  : x->expires_s;
+    const membership_role_d role = membership_list_role(l, x);
     const struct membership_record *sponsor =
         x->sponsor.some ? membership_list_current(l, &x->sponsor.v) : NULL;
 
     if (sponsor != NULL)
         json_object_set_new(row, "sponsor", json_stringn(sponsor->name.p, sponsor->name.n));
     members_put_origin(row, l, x);
+    if (state == NULL && role != membership_role_Member)
+        json_object_set_new(row, "access", json_string(membership_role_name(role)));
     if (state == NULL && x->allowance > 0)
         web_set_number(row, "allowance", x->allowance);
     /* Jobs and single-use invitations are short-lived by design. */
@@ -162,7 +166,10 @@ static void members_print(struct coa_tool *t, const struct membership *m, json_t
                        : web_has(row, "address") ? web_get_text(row, "address")
                                                  : "-",
                        web_has(row, "sponsor") ? "  sponsor: " : "", web_get_text(row, "sponsor"),
-                       json_is_true(json_object_get(row, "admin")) ? "  (admin)" : "",
+                       json_is_true(json_object_get(row, "admin")) ? "  (admin)"
+                       : web_is(row, "access", "reader")           ? "  (reader)"
+                       : web_is(row, "access", "editor")           ? "  (editor)"
+                                                                   : "",
                        json_is_false(json_object_get(row, "votes")) ? "  (no vote)" : "",
                        json_is_false(json_object_get(row, "answers")) ? "  (no answer)" : "",
                        members_origin_text(row, &t->arena));

@@ -63,6 +63,7 @@ def reader(team):
         refused(guest, 'attach', path='report')
         guest.tool('tasks')
     assert is_reader(team, 'guest') and 'write' not in team.does('tickets', 'show', 'guest/tickets/memory.ticket')
+    assert '(reader)' in team.does('society', 'members', 'guest')
     assert 'cannot invite' in team.does('society', 'invite', 'guest', '--name', 'guest-2', status=1)
     assert 'reader cannot' in set_role(team, 'guest', 'member', by='guest', status=1)
     assert 'expected reader' in set_role(team, 'guest', 'owner', status=2)

@@ -3,6 +3,7 @@
 #include "unit.h"
 
 #include "membership/roles.h"
+#include "society/fork.h"
 #include "twins.h"
 #include "workspace/workspace.h"
 
@@ -177,16 +178,22 @@ static void test_a_role_stays_through_a_key_change(void **state)
 
 static void test_a_former_admins_own_agents_follow_its_role(void **state)
 {
+    const struct membership_record founder = {
+        .name = MK_STR("a"), .host = true, .founder = true, .admin = true};
+
     (void)state;
     admit(0, BOB, "bob", MEMBER, TERMS(0));
     carry(BOB, membership_motion_AddAdmin);
     admit(BOB, KID, "bob-own", MEMBER, TERMS(.own = true));
+    admit(BOB, JOB, "bob-other", MEMBER, TERMS(.own = true));
     carry(BOB, membership_motion_RemoveAdmin);
     ALLOWED(set_role(0, BOB, READER));
     ALLOWED(send_as(BOB, ACTION(End, end, of(BOB).id, true)));
     assert_int_equal(role(KID), READER);
     admit(KID, NEW, "bob-own", MEMBER, TERMS(.rekey = true));
     assert_int_equal(of(NEW).details.role, READER);
+    society_fork_members(&list, MK_STR("a"), &founder);
+    assert_int_equal(role(JOB), READER);
 }
 
 static void test_only_an_admin_makes_an_editor(void **state)
