@@ -1,5 +1,5 @@
 /* authored.h - a map whose entries have authors, earlier versions and a quota for each author. It
- * is revisions 2 and 3 of a society's `memory` (docs/spec/notes.md). */
+ * is revisions 2 to 4 of a society's `memory` (docs/spec/notes.md). */
 #ifndef INTERNAL_AUTHORED_H
 #define INTERNAL_AUTHORED_H
 
@@ -40,6 +40,32 @@ MK_STRUCT_DECLARE(mk_authored_query, MK_AUTHORED_QUERY_TABLE)
     F(S, mk_u64, from) /* of the next query; 0: there is no more */ \
     F(S, mk_u64, offset)
 MK_STRUCT_DECLARE(mk_authored_page, MK_AUTHORED_PAGE_TABLE)
+
+#define MK_AUTHORED_ARCHIVED_SINCE 4u /* the revision */
+#define MK_AUTHORED_ARCHIVED_MAX 256u
+/** A command that starts with these two bytes continues with pc(AuthoredArchived). */
+#define MK_AUTHORED_ARCHIVED_PREFIX MK_BYTES("\x00\x7f", 2)
+MK_SEQ_DECLARE(mk_authored_ids, mk_u64)
+/** A committee member has archived these ended versions. This replaces its earlier report. */
+#define MK_AUTHORED_ARCHIVED_TABLE(F, S) F(S, mk_authored_ids, ids)
+MK_STRUCT_DECLARE(mk_authored_archived, MK_AUTHORED_ARCHIVED_TABLE)
+
+struct mk_authored;
+/** Lent as m is. NULL: m is another machine, or its revision keeps no versions. */
+const struct mk_authored *mk_collections_versions(const struct mk_machine *m);
+/** The ended versions in the order of their ends; NULL past the last. */
+const struct mk_authored_version *mk_authored_ended_at(const struct mk_authored *t, size_t i);
+/** What all versions cost against MK_AUTHORED_TOTAL, and what one does. */
+uint64_t mk_authored_used(const struct mk_authored *t);
+uint64_t mk_authored_cost_of(const struct mk_authored_version *v);
+struct mk_authored_usage {
+    uint64_t current, ended;
+};
+/** What an author's versions cost. */
+struct mk_authored_usage mk_authored_usage_of(const struct mk_authored *t,
+                                              const struct mk_peer *author);
+/** A version's key or value without its length prefix. */
+struct mk_bytes mk_authored_text(struct mk_bytes encoded);
 
 /** Gives those revisions to a new mk_collections_machine_new() whose only surface is a map. */
 void mk_collections_keep_authors(struct mk_machine *m);

@@ -11,6 +11,8 @@ MK_STRUCT_DEFINE(mk_authored_version, "AuthoredVersion", MK_AUTHORED_VERSION_TAB
 MK_SEQ_DEFINE(mk_authored_versions, mk_authored_version, PAGE_VERSIONS, 0)
 MK_STRUCT_DEFINE(mk_authored_query, "AuthoredQuery", MK_AUTHORED_QUERY_TABLE)
 MK_STRUCT_DEFINE(mk_authored_page, "AuthoredPage", MK_AUTHORED_PAGE_TABLE)
+MK_SEQ_DEFINE(mk_authored_ids, mk_u64, MK_AUTHORED_ARCHIVED_MAX, 0)
+MK_STRUCT_DEFINE(mk_authored_archived, "AuthoredArchived", MK_AUTHORED_ARCHIVED_TABLE)
 
 /* --- the indexes ------------------------------------------------------------------------------ */
 
@@ -153,6 +155,7 @@ void mk_authored_done(struct mk_authored *t)
     while ((v = authored_at(&t->by_id, 0)) != NULL)
         authored_remove(t, v);
     MK_ASSERT(t->bytes == 0);
+    mk_order_done(&t->archived);
     *t = (struct mk_authored){0};
 }
 
@@ -327,10 +330,78 @@ uint64_t mk_authored_waits_for(const struct mk_authored *t)
     return ended != NULL ? ended->ended_ms + MK_AUTHORED_KEEP_MS : UINT64_MAX;
 }
 
+/* --- archiving -------------------------------------------------------------------------------- */
+
+/* A key of the index `archived`. */
+struct archived_key {
+    struct mk_peer member;
+    struct sortable id;
+};
+
+const struct mk_authored_version *mk_authored_ended_at(const struct mk_authored *t, size_t i)
+{
+    return authored_at(&t->by_end, i);
+}
+
+uint64_t mk_authored_used(const struct mk_authored *t)
+{
+    return t->bytes;
+}
+
+uint64_t mk_authored_cost_of(const struct mk_authored_version *v)
+{
+    return v->author.some ? authored_cost(v->key, v->bytes) : 0;
+}
+
+struct mk_authored_usage mk_authored_usage_of(const struct mk_authored *t,
+                                              const struct mk_peer *author)
+{
+    const uint64_t current = authored_number(&t->current_bytes, BYTES_OF(*author));
+
+    return (struct mk_authored_usage){current,
+                                      authored_number(&t->all_bytes, BYTES_OF(*author)) - current};
+}
+
+/* Those of former members go too, so the index has at most one report for each member. */
+static void authored_drop_reports(struct mk_authored *t, const struct mk_peer *member,
+                                  const struct mk_peers *roster)
+{
+    for (size_t i = mk_order_count(&t->archived); i-- > 0;) {
+        struct archived_key key;
+
+        memcpy(&key, mk_order_at(&t->archived, i).p, sizeof key);
+        if (mk_peer_eq(&key.member, member) || !mk_peer_among(&key.member, roster->v, roster->n))
+            mk_order_remove(&t->archived, BYTES_OF(key));
+    }
+}
+
+void mk_authored_note_archived(struct mk_authored *t, const struct mk_peer *member,
+                               struct mk_authored_ids ids, const struct mk_peers *roster,
+                               size_t quorum)
+{
+    MK_ASSERT(quorum > 0 && mk_peer_among(member, roster->v, roster->n));
+    authored_drop_reports(t, member, roster);
+    for (size_t i = 0; i < ids.n; i++) {
+        struct archived_key key = {*member, authored_sortable(ids.v[i])};
+        struct mk_authored_version *v = authored_find(&t->by_id, BYTES_OF(key.id));
+        size_t reports = 0;
+
+        if (v == NULL || v->ended == 0)
+            continue;
+        mk_order_put(&t->archived, BYTES_OF(key), 1);
+        for (size_t m = 0; m < roster->n; m++) {
+            key.member = roster->v[m];
+            reports += authored_number(&t->archived, BYTES_OF(key));
+        }
+        if (reports >= quorum)
+            authored_remove(t, v);
+    }
+}
+
 /* --- queries ---------------------------------------------------------------------------------- */
 
 /* Members do not decode what is written, so it may be any bytes. */
-static struct mk_bytes authored_text(struct mk_bytes encoded)
+struct mk_bytes mk_authored_text(struct mk_bytes encoded)
 {
     struct mk_bytes text;
 
@@ -339,7 +410,7 @@ static struct mk_bytes authored_text(struct mk_bytes encoded)
 
 static bool authored_matches(const struct mk_authored_query *q, struct mk_bytes key)
 {
-    const struct mk_bytes text = authored_text(key);
+    const struct mk_bytes text = mk_authored_text(key);
 
     return (!q->key.some || mk_bytes_eq(key, q->key.v)) && text.n >= q->prefix.n &&
            mk_bytes_eq(MK_BYTES(text.p, q->prefix.n), q->prefix);
@@ -374,9 +445,9 @@ void mk_authored_answer(const struct mk_authored *t, const struct mk_trie *map,
             continue;
         if (v.ended == 0)
             mk_trie_get(map, v.key, &v.value);
-        v.key = authored_text(v.key);
-        v.bytes = (uint32_t)authored_text(v.value).n;
-        v.value = authored_piece(authored_text(v.value), offset);
+        v.key = mk_authored_text(v.key);
+        v.bytes = (uint32_t)mk_authored_text(v.value).n;
+        v.value = authored_piece(mk_authored_text(v.value), offset);
         bytes += authored_cost(v.key, v.value.n);
         if (page.versions.n > 0 &&
             (page.versions.n >= mk_min(q->limit, PAGE_VERSIONS) || bytes > MK_AUTHORED_PAGE)) {
@@ -427,6 +498,25 @@ bool mk_authored_restore(struct mk_authored *t, struct mk_reader *in)
             !authored_is_new(t, &v))
             return false;
         authored_add(t, &v);
+    }
+    return !in->failed;
+}
+
+void mk_authored_snapshot_archived(const struct mk_authored *t, struct mk_buf *out)
+{
+    mk_put_varint(out, mk_order_count(&t->archived));
+    for (size_t i = 0; i < mk_order_count(&t->archived); i++)
+        mk_buf_put(out, mk_order_at(&t->archived, i).p, sizeof(struct archived_key));
+}
+
+bool mk_authored_restore_archived(struct mk_authored *t, struct mk_reader *in)
+{
+    for (uint64_t n = mk_read_varint(in); n > 0; n--) {
+        const struct mk_bytes key = mk_read_bytes(in, sizeof(struct archived_key));
+
+        if (in->failed)
+            return false;
+        mk_order_put(&t->archived, key, 1);
     }
     return !in->failed;
 }

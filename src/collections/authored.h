@@ -2,7 +2,7 @@
  *
  * Changes are found by comparing the map with a fork from before the command, so every kind of
  * write, transaction and lease is covered. A version counts against its author for as long as it
- * is kept, and only that author's own writes remove it early. */
+ * is kept, and only that author's own writes or a quorum's archives remove it early. */
 #ifndef COLLECTIONS_AUTHORED_H
 #define COLLECTIONS_AUTHORED_H
 
@@ -19,6 +19,7 @@ struct mk_authored {
     struct mk_order by_end;    /* the earlier ones */
     struct mk_order evictable; /* the same by author, first those that the author ended */
     struct mk_order current_bytes, all_bytes; /* by author */
+    struct mk_order archived;                 /* a member's key, then an id that it reported */
     uint64_t bytes, last_id, time_ms;
     bool shares_total; /* revision 3: an author may exceed the quota while there is room */
 };
@@ -33,6 +34,11 @@ void mk_authored_record(struct mk_authored *t, const struct mk_trie *before,
 /** Dates new changes, and removes expired versions. */
 void mk_authored_advance(struct mk_authored *t, uint64_t time_ms);
 uint64_t mk_authored_waits_for(const struct mk_authored *t);
+/** Replaces a member's report, and removes the versions that `quorum` of the roster have reported.
+ */
+void mk_authored_note_archived(struct mk_authored *t, const struct mk_peer *member,
+                               struct mk_authored_ids ids, const struct mk_peers *roster,
+                               size_t quorum);
 struct mk_cap mk_authored_cap(const struct mk_authored *t);
 /** Appends pc(mk_authored_page). */
 void mk_authored_answer(const struct mk_authored *t, const struct mk_trie *map,
@@ -41,5 +47,8 @@ void mk_authored_answer(const struct mk_authored *t, const struct mk_trie *map,
 void mk_authored_snapshot(const struct mk_authored *t, struct mk_buf *out);
 /** t is empty. False: the snapshot is malformed. */
 bool mk_authored_restore(struct mk_authored *t, struct mk_reader *in);
+/** The members' reports, which follow the versions from revision 4 on. */
+void mk_authored_snapshot_archived(const struct mk_authored *t, struct mk_buf *out);
+bool mk_authored_restore_archived(struct mk_authored *t, struct mk_reader *in);
 
 #endif

@@ -4,7 +4,8 @@
 #include "base/protocol.h"
 #include "collections/authored.h"
 #include "collections/request.h"
-#include "state/state.h"
+#include "state/state_int.h"
+#include "state/writes.h"
 #include "twins.h"
 
 #include <mosaik/transaction.h>
@@ -170,6 +171,65 @@ static void test_the_quota_ends_with_revision_3(void **state)
     assert_true(twins_close(t));
 }
 
+static struct mk_bytes test_report(uint64_t first, size_t n)
+{
+    const uint64_t ids[] = {first, first + 1, first + 2};
+    struct mk_buf command = {0};
+
+    mk_buf_put(&command, MK_AUTHORED_ARCHIVED_PREFIX.p, MK_AUTHORED_ARCHIVED_PREFIX.n);
+    mk_encode(&command, &mk_authored_archived_type, &(struct mk_authored_archived){{ids, n}});
+    return test_keep(&command);
+}
+
+static void test_only_a_member_reports_archived_versions(void **state)
+{
+    struct twins *t = twins_open(&collections_service, FILE_OF("team.memory"));
+
+    (void)state;
+    assert_int_equal(test_write(t, 0, "first", 0), 0);
+    assert_int_equal(test_write(t, 0, "second", 0), 0);
+    assert_int_equal(twins_execute(t, &t->stranger, test_report(1, 1)), MK_EREFUSED);
+    assert_int_equal(twins_execute(t, &t->operator_, test_report(1, 1)), MK_EREFUSED);
+    assert_int_equal(test_history(t).n, 2);
+    assert_int_equal(twins_execute(t, &t->members[1], test_report(1, 3)), 0);
+    assert_int_equal(test_history(t).n, 1); /* the current one stays */
+    assert_true(twins_close(t));
+}
+
+/* Returns how many versions there are afterwards. */
+static size_t test_under_majority(struct twins *t, unsigned who, struct mk_bytes command)
+{
+    const struct mk_write_command one = {
+        .session = ++t->number, .number = 1, .end_ms = t->now_ms + 1000, .command = command};
+    struct mk_logged entry = {mk_logged_Write, .u.write = {{&one, 1}}};
+
+    t->plain->trust = t->restored->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
+    mk_write_sign(&entry.u.write, &t->members[who], &t->roster.deployment);
+    twins_apply(t, &entry);
+    return test_history(t).n;
+}
+
+static void test_a_version_goes_once_a_majority_has_archived_it(void **state)
+{
+    struct twins *t = twins_open(&collections_service, FILE_OF("team.memory"));
+
+    (void)state;
+    twins_advance(t, 1000);
+    assert_int_equal(test_write(t, 0, "first", 0), 0);
+    assert_int_equal(test_write(t, 0, "second", 0), 0);
+    /* A report from before a version ended does not count. */
+    assert_int_equal(twins_execute(t, &t->members[1], test_report(2, 1)), 0);
+    assert_int_equal(test_write(t, 0, "third", 0), 0);
+    for (int repeat = 0; repeat < 2; repeat++)
+        assert_int_equal(test_under_majority(t, 0, test_report(1, 3)), 3);
+    assert_int_equal(test_under_majority(t, 1, test_report(1, 1)), 2);
+    /* Nor does one that its member has replaced. */
+    assert_int_equal(test_under_majority(t, 0, test_report(1, 0)), 2);
+    assert_int_equal(test_under_majority(t, 2, test_report(2, 2)), 2);
+    assert_int_equal(test_under_majority(t, 0, test_report(2, 2)), 1);
+    assert_true(twins_close(t));
+}
+
 /* --- the quotas, without a machine, whose twin would copy megabytes after each write ---------- */
 
 struct store {
@@ -296,6 +356,8 @@ int main(void)
         cmocka_unit_test(test_nobody_displaces_anothers_versions),
         cmocka_unit_test(test_many_keys_meet_the_total),
         cmocka_unit_test(test_the_quota_ends_with_revision_3),
+        cmocka_unit_test(test_only_a_member_reports_archived_versions),
+        cmocka_unit_test(test_a_version_goes_once_a_majority_has_archived_it),
         cmocka_unit_test(test_the_largest_writer_is_refused_first),
         cmocka_unit_test(test_a_large_writer_keeps_its_history),
     };

@@ -6,13 +6,14 @@
  * malformed write, has no state beside its surfaces, and leaves versions out of snapshots.
  *
  * Revision 1 gives each key a share of the leases, and of the bytes of the keys under them.
- * Only a society's notes have revisions 2 and 3 (internal/authored.h). */
+ * Only a society's notes have revisions 2 to 4 (internal/authored.h). */
 #include "base/protocol.h"
 #include "collections/authored.h"
 #include "collections/shape.h"
 #include "collections/transact.h"
 #include "state/state_int.h"
 #include <mosaik/cap.h>
+#include <mosaik/distrust.h>
 
 #include <inttypes.h>
 
@@ -183,12 +184,40 @@ static int collections_query(struct mk_machine *m, const struct mk_surfaces *s,
     return 0;
 }
 
+static bool collections_archives(const struct mk_machine *m)
+{
+    return m->revision >= MK_AUTHORED_ARCHIVED_SINCE;
+}
+
+/* Without majority trust one member suffices, since it could forge the others' reports. */
+static int collections_archived(struct command *c, struct mk_bytes report)
+{
+    const struct mk_roster *roster = mk_apply_roster(c->a);
+    struct mk_authored_archived archived;
+
+    if (c->a->sender == NULL || !mk_roster_has(roster, c->a->sender))
+        return mk_fault(c->fault, MK_EREFUSED, "only the hosts archive earlier versions");
+    if (mk_decode(&archived, &mk_authored_archived_type, report, &c->arena, NULL) != 0)
+        return mk_fault(c->fault, MK_EREFUSED, "not a list of archived versions");
+    mk_authored_note_archived(
+        &c->all->authored, c->a->sender, archived.ids, &roster->peers,
+        mk_apply_tolerates_liars(c->a) ? mk_trust_quorum(mk_apply_trust(c->a), roster) : 1);
+    return 0;
+}
+
+const struct mk_authored *mk_collections_versions(const struct mk_machine *m)
+{
+    return m->ops->query == collections_query && collections_has_authors(m)
+               ? &collections_of(m)->authored
+               : NULL;
+}
+
 void mk_collections_keep_authors(struct mk_machine *m)
 {
     struct mk_machine_ops *ops = &collections_of(m)->ops;
 
     MK_ASSERT(ops->n_surfaces == 1 && ops->surfaces[0].kind == MK_SURFACE_MAP);
-    ops->revision = SHARED_TOTAL_REVISION;
+    ops->revision = MK_AUTHORED_ARCHIVED_SINCE;
     ops->revised = collections_revised;
     ops->query = collections_query;
 }
@@ -353,6 +382,7 @@ static void collections_start_versions(struct mk_surfaces *s)
 
 static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
+    const struct mk_bytes prefix = MK_AUTHORED_ARCHIVED_PREFIX;
     struct mk_fault fault;
     struct command c = {.all = collections_of(m),
                         .a = a,
@@ -365,7 +395,10 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
 
     if (!c.surfaces->versioned && a->s->level >= MK_PROTOCOL_TRANSACTIONS)
         collections_start_versions(c.surfaces);
-    if (c.surfaces->versioned && command.n > 0 && command.p[0] == MK_REQUEST_PREFIX)
+    if (collections_archives(m) && command.n >= prefix.n &&
+        mk_bytes_eq(MK_BYTES(command.p, prefix.n), prefix))
+        rv = collections_archived(&c, MK_BYTES(command.p + prefix.n, command.n - prefix.n));
+    else if (c.surfaces->versioned && command.n > 0 && command.p[0] == MK_REQUEST_PREFIX)
         rv = collections_request(&c, MK_BYTES(command.p + 1, command.n - 1));
     else
         rv = collections_write(&c, command);
@@ -395,6 +428,8 @@ static void collections_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     if (collections_has_authors(m))
         mk_authored_snapshot(&collections_of(m)->authored, out);
+    if (collections_archives(m))
+        mk_authored_snapshot_archived(&collections_of(m)->authored, out);
     mk_leases_snapshot(&collections_of(m)->leases, out);
 }
 
@@ -406,7 +441,8 @@ static int collections_restore(struct mk_machine *m, struct mk_bytes snapshot,
 
     mk_authored_done(&c->authored);
     c->authored.shares_total = m->revision >= SHARED_TOTAL_REVISION;
-    if (collections_has_authors(m) && !mk_authored_restore(&c->authored, &in))
+    if ((collections_has_authors(m) && !mk_authored_restore(&c->authored, &in)) ||
+        (collections_archives(m) && !mk_authored_restore_archived(&c->authored, &in)))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad versions of notes");
     return mk_leases_restore(&c->leases, m->ops->n_surfaces, MK_BYTES(in.p, in.n), reterr);
 }
