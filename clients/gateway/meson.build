@@ -11,7 +11,7 @@ organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', '
 organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks/pages.c', 'tools/tasks/search.c',
   'tools/tasks/texts.c', 'tools/tasks/update.c', 'commands/task_lines.c')
 organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
-  'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
+  'tools/tasks/held_back.c', 'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
   'tools/tasks/view.c')
 organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c')
 organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c', 'protocols/oauth.c',

@@ -233,6 +233,40 @@ int society_archive_artifact(const struct society_local *l, const struct workspa
     return rv;
 }
 
+/* --- notes ------------------------------------------------------------------------------------ */
+
+static json_t *archive_note_row(const struct society_local *l, const struct mk_authored_version *v)
+{
+    return json_pack(
+        "{s:I,s:o,s:o,s:s,s:o*,s:I,s:o*,s:I}", "version", (json_int_t)v->id, "key",
+        archive_text(mk_authored_text(v->key)), "text", archive_text(mk_authored_text(v->value)),
+        "state", v->deleted ? "deleted" : "replaced", "by",
+        v->author.some ? archive_name(l, &v->author.v) : NULL, "at_ms", (json_int_t)v->written_ms,
+        "changed_by", v->ended_by.some ? archive_name(l, &v->ended_by.v) : NULL, "changed_at_ms",
+        (json_int_t)v->ended_ms);
+}
+
+/* The name has the content's hash, since ids are used again after a restore from a backup. */
+int society_archive_notes(const struct society_local *l, const struct mk_authored_version *const *v,
+                          size_t n, struct mk_fault *reterr)
+{
+    struct mk_buf lines = {0};
+    struct mk_arena a = {0};
+    struct mk_id hash;
+    int rv;
+
+    for (size_t i = 0; i < n; i++) {
+        web_put(&lines, archive_note_row(l, v[i]));
+        mk_buf_put_u8(&lines, '\n');
+    }
+    hash = mk_hash(mk_buf_bytes(&lines));
+    rv = archive_write(
+        l, mk_arena_printf(&a, "notes/%012" PRIu64 "-%.32s.jsonl", v[0]->ended, MK_HEX(&hash)),
+        &lines, reterr);
+    mk_arena_done(&a);
+    return rv;
+}
+
 /* --- streams ---------------------------------------------------------------------------------- */
 
 struct stream {

@@ -2,6 +2,7 @@
  *
  *   tasks/ID.json                     a task with its text, result and history
  *   artifacts/HASH, HASH.json         an artifact's bytes; its name and owner
+ *   notes/END-HASH.jsonl              replaced or deleted versions of notes, one a line
  *   mail/LAST.jsonl, traces/LAST.jsonl  a stream's items up to that index, one a line
  *
  * The functions copy from the node's own members. They block, and return once the file is durable.
@@ -12,6 +13,7 @@
 #include "board/listing.h"
 #include "workspace/workspace.h"
 
+#include <internal/authored.h>
 #include <internal/hosted.h>
 
 #define SOCIETY_ARCHIVE "archive"
@@ -34,6 +36,10 @@ int society_archive_task(const struct society_local *l, const struct mk_id *task
                          struct mk_fault *reterr);
 int society_archive_artifact(const struct society_local *l, const struct workspace_copy *copy,
                              struct mk_fault *reterr);
+
+/** Writes n > 0 ended versions to one file. Of l it uses only `names`. */
+int society_archive_notes(const struct society_local *l, const struct mk_authored_version *const *v,
+                          size_t n, struct mk_fault *reterr);
 
 /** How far a stream is archived. It starts as all zero. */
 struct society_stream_cursor {

@@ -73,6 +73,13 @@ static void show_message(struct coa_tool *t, json_t *message, const char *path)
     show_part(t, "Message", show_text(t, message, "by"), show_text(t, message, "text"), message);
 }
 
+static void show_note(struct coa_tool *t, json_t *note, const char *path)
+{
+    (void)path;
+    show_part(t, mk_arena_printf(&t->arena, "Note %s", show_text(t, note, "key")),
+              show_text(t, note, "by"), show_text(t, note, "text"), note);
+}
+
 struct listing {
     const char *part, *suffix;
     void (*show)(struct coa_tool *t, json_t *row, const char *path);
@@ -140,6 +147,8 @@ int society_archive_show(struct coa_tool *t)
             dir);
     if (coa_tool_has(t, "--mail")) {
         l = (struct listing){"mail", ".jsonl", show_message, ""};
+    } else if (coa_tool_has(t, "--notes")) {
+        l = (struct listing){"notes", ".jsonl", show_note, ""};
     } else if (coa_tool_has(t, "--artifacts")) {
         l = (struct listing){"artifacts", ".json", show_artifact, ""};
     } else if (task != NULL) {

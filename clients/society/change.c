@@ -17,8 +17,8 @@ bool society_is_host(struct coa_tool *t, const char *folder)
     return change_has(t, folder, "node.key") && change_has(t, folder, MEMBERSHIP_STATE);
 }
 
-static int change_read_key(struct coa_tool *t, struct mk_key *ret, const struct membership *m,
-                           struct mk_fault *reterr)
+int society_own_key(struct coa_tool *t, struct mk_key *ret, const struct membership *m,
+                    struct mk_fault *reterr)
 {
     const char *name = society_is_host(t, m->folder) ? "node.key" : "peer.key";
 
@@ -31,7 +31,7 @@ const struct membership_record *society_own_record(struct coa_tool *t, const str
 {
     struct mk_key key;
     const struct membership_record *x =
-        change_read_key(t, &key, m, NULL) == 0 ? membership_list_of(l, &key.peer) : NULL;
+        society_own_key(t, &key, m, NULL) == 0 ? membership_list_of(l, &key.peer) : NULL;
 
     mk_key_done(&key);
     return x;
@@ -92,7 +92,7 @@ void society_renew(struct coa_tool *t, const struct membership *m, uint32_t time
 
     if (society_is_host(t, m->folder) || door_folder_check_user(m->folder, NULL) != 0 ||
         m->state.status.standing == membership_standing_Left ||
-        change_read_key(t, &key, m, NULL) != 0)
+        society_own_key(t, &key, m, NULL) != 0)
         return;
     membership_call_wait(&call, m, &key, &renew, timeout_ms);
     if (membership_read(&copy, t->loop, m->folder, NULL) == 0 &&
@@ -122,7 +122,7 @@ int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const st
     struct membership_call call = {0};
     struct mk_buf all = {0};
     struct mk_key key;
-    int rv = change_read_key(t, &key, m, reterr);
+    int rv = society_own_key(t, &key, m, reterr);
 
     if (rv == 0)
         rv = door_proxy_and_roots_recall(t->loop, m->folder, reterr);
@@ -231,7 +231,7 @@ static int change_sign(struct coa_tool *t, struct membership_command *io,
     int rv = mk_validate(&membership_command_type, io, reterr);
 
     if (rv == 0)
-        rv = change_read_key(t, &key, m, reterr);
+        rv = society_own_key(t, &key, m, reterr);
     if (rv != 0)
         return rv;
     author = membership_list_of(l, &key.peer);

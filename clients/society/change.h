@@ -24,6 +24,9 @@ void society_list_after_vote(struct coa_tool *t, struct membership_list *ret,
                              uint32_t timeout_ms);
 /** Renews an agent's tickets, files and roster if the hosts answer. It prints nothing. */
 void society_renew(struct coa_tool *t, const struct membership *m, uint32_t timeout_ms);
+/** Reads the directory's key, and returns an error code. End it with mk_key_done(). */
+int society_own_key(struct coa_tool *t, struct mk_key *ret, const struct membership *m,
+                    struct mk_fault *reterr);
 /** The record of the directory's key, or NULL. */
 const struct membership_record *society_own_record(struct coa_tool *t, const struct membership *m,
                                                    const struct membership_list *l);

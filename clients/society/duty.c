@@ -8,6 +8,7 @@ static const struct mk_id *duty_deployment(const struct society_node *s, enum so
 {
     return role == SOCIETY_ROLE_BOARD       ? &s->keeper.board
            : role == SOCIETY_ROLE_WORKSPACE ? &s->keeper.workspace
+           : role == SOCIETY_ROLE_MEMORY    ? &s->keeper.memory
                                             : &s->keeper.names;
 }
 
@@ -49,18 +50,15 @@ static bool duty_is_answered(void *arg)
     return !((const struct society_duty *)arg)->pending;
 }
 
-int society_send(struct society_node *s, enum society_role role, const struct mk_type *type,
-                 const void *command, struct mk_fault *reterr)
+int society_send_bytes(struct society_node *s, enum society_role role, struct mk_bytes command,
+                       struct mk_fault *reterr)
 {
     struct society_duty *d = &s->duties[role];
-    struct mk_buf bytes = {0};
     int rv;
 
     if (!d->pending) {
         *d = (struct society_duty){{duty_answered_cb}};
-        mk_encode(&bytes, type, command);
-        rv = mk_hosted_submit(s->o.node, &d->exec, duty_deployment(s, role), mk_buf_bytes(&bytes));
-        mk_buf_done(&bytes);
+        rv = mk_hosted_submit(s->o.node, &d->exec, duty_deployment(s, role), command);
         if (rv != 0)
             return mk_fault(reterr, rv, "this host cannot write now: %s", mk_strerror(rv));
         d->pending = true;
@@ -69,6 +67,16 @@ int society_send(struct society_node *s, enum society_role role, const struct mk
     if (d->pending)
         return mk_fault(reterr, MK_ETIMEDOUT, "the committee did not answer in time");
     return d->status == 0 ? 0 : mk_fault(reterr, d->status, "%s", d->fault.text);
+}
+
+int society_send(struct society_node *s, enum society_role role, const struct mk_type *type,
+                 const void *command, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const int rv = society_send_bytes(s, role, mk_encode_in(&a, type, command), reterr);
+
+    mk_arena_done(&a);
+    return rv;
 }
 
 /* --- until all hosts are upgraded ------------------------------------------------------------- */

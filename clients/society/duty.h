@@ -10,7 +10,13 @@
 
 struct society_node;
 
-enum society_role { SOCIETY_ROLE_BOARD, SOCIETY_ROLE_WORKSPACE, SOCIETY_ROLE_NAMES, SOCIETY_ROLES };
+enum society_role {
+    SOCIETY_ROLE_BOARD,
+    SOCIETY_ROLE_WORKSPACE,
+    SOCIETY_ROLE_NAMES,
+    SOCIETY_ROLE_MEMORY,
+    SOCIETY_ROLES
+};
 
 /** A role's last command. It may outlast the wait for it. */
 struct society_duty {
@@ -30,6 +36,9 @@ int society_send(struct society_node *s, enum society_role role, const struct mk
                  const void *command, struct mk_fault *reterr);
 int society_send_duty(struct society_node *s, enum society_role role, const struct mk_type *type,
                       const void *command, struct mk_fault *reterr);
+/** society_send() for a command that is encoded already. */
+int society_send_bytes(struct society_node *s, enum society_role role, struct mk_bytes command,
+                       struct mk_fault *reterr);
 /** Only the founder has it. */
 int society_operator_key(const struct society_node *s, struct mk_key *ret, struct mk_fault *reterr);
 

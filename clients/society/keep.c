@@ -40,6 +40,8 @@ void society_keep_open(struct society_node *s)
         coa_organism_file_ids(f, &ids);
         if (mk_str_is(file, SOCIETY_NAMES MEMBERSHIP_ORGANISM)) {
             k->names = ids.organism_id;
+        } else if (mk_str_is(file, "memory" MEMBERSHIP_ORGANISM)) {
+            k->memory = ids.organism_id;
         } else if (mk_str_is(file, "board" MEMBERSHIP_ORGANISM) && f->service == &board_service) {
             k->board = ids.organism_id;
         } else if (mk_str_is(file, "workspace" MEMBERSHIP_ORGANISM) &&

@@ -8,7 +8,7 @@
 #ifndef SOCIETY_KEEP_H
 #define SOCIETY_KEEP_H
 
-#include "archive.h"
+#include "old_notes.h"
 
 struct society_node;
 
@@ -19,12 +19,13 @@ struct society_batch {
 };
 
 struct society_keeper {
-    struct mk_id board, workspace, names; /* deployments */
+    struct mk_id board, workspace, names, memory; /* deployments */
     struct workspace_content terms;
     struct society_stream_cursor mail, traces;
     uint64_t artifacts_index, artifacts_due_ns; /* they are examined when either has passed */
     unsigned warned;                            /* a bit for each warning that was sent */
     struct society_batch tasks, artifacts;
+    struct society_old_notes notes;
 
     /* While the old rules apply. */
     uint64_t copy_due_ns;

@@ -1,5 +1,6 @@
 /* members.c - `society members` and `society remove`. */
 #include "internal.h"
+#include "left_behind.h"
 #include "membership/advice.h"
 #include "membership/roles.h"
 #include "web/json.h"
@@ -305,9 +306,12 @@ static int members_end(struct coa_tool *t, const struct membership *m,
     if (x->approved)
         action = (struct membership_action){membership_action_Vote,
                                             .u.vote = {x->id, membership_motion_RemoveHost}};
-    status = society_change(t, m, l, &action, &outcome);
+    status = society_plan_removal(t, &action, NULL, m, l, x);
+    if (status == 0)
+        status = society_change(t, m, l, &action, &outcome);
     if (status != 0)
         return status;
+    society_report_removal(t, m, &action);
     if (!x->peer.some)
         coa_tool_print(t, "Withdrew the invitation of %.*s.", SOCIETY_STR(x->name));
     else if (x->seated || (x->approved && membership_charter_tolerates_liars(m->charter)))

@@ -1,7 +1,7 @@
 organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
 organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'rosters.c', 'votes.c')
-organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'surplus.c')
+organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'old_notes.c', 'surplus.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'society_replica': files('test/live_replica.py')}
 organisms_long += {'society_succession': files('test/live_succession.py')}
@@ -9,6 +9,9 @@ organisms_heavy += {'society_former_founder': files('test/live_former_founder.py
 organisms_src += files('approve.c')
 organisms_heavy += {'society_names': files('test/live_names.py')}
 organisms_src += files('background.c')
+organisms_src += files('belongings.c', 'left_behind.c')
+organisms_tests += {'left_behind': files('test/test_left_behind.c')}
+organisms_heavy += {'society_left_behind': files('test/live_left_behind.py')}
 organisms_live += {'cached_program': files('test/live_cached.py')}
 organisms_heavy += {'society_start': files('test/live_start.py'), 'portable': files('test/live_portable.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}

@@ -7,7 +7,16 @@
 
 #define ASK_MS 2000u /* hosts are few, and a change of seats waits for their answers */
 
-enum trouble { OF_RENEWAL, OF_RECORDS, OF_COMMITTEES, OF_EVICTION, OF_KEEPING, OF_FILES, OF_NAMES };
+enum trouble {
+    OF_RENEWAL,
+    OF_RECORDS,
+    OF_COMMITTEES,
+    OF_EVICTION,
+    OF_KEEPING,
+    OF_FILES,
+    OF_NAMES,
+    OF_NOTES
+};
 
 void society_tell(struct society_node *s, const char *fmt, ...)
 {
@@ -159,6 +168,8 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
         society_view_import(s, NULL);
     if (ready)
         node_trouble(s, OF_KEEPING, society_keep_work(s, &fault) != 0 ? fault.text : NULL);
+    if (ready)
+        node_trouble(s, OF_NOTES, society_old_notes_work(s, &fault) != 0 ? fault.text : NULL);
     if (ready && society_has_duties(s)) {
         node_trouble(s, OF_FILES, society_seats_work(s, &fault) != 0 ? fault.text : NULL);
         node_trouble(s, OF_NAMES, society_names_work(s, &fault) != 0 ? fault.text : NULL);

@@ -1,4 +1,5 @@
 /* registrar.c - a host's replies to members and newcomers (membership/ask.h). */
+#include "belongings.h"
 #include "internal.h"
 #include "tickets.h"
 
@@ -98,7 +99,8 @@ static int registrar_submit(struct deciding *d, const struct membership_submit *
     rv = society_view_submit(d->s, &d->reply.answer.status, x, reterr);
     if (rv == MK_EREFUSED && d->reply.answer.status.standing != membership_standing_Member)
         return 0;
-    if (rv == 0 && x->command.action.tag == membership_action_End)
+    if (rv == 0 && (x->command.action.tag == membership_action_End ||
+                    x->command.action.tag == membership_action_Remove))
         society_view_revoke(d->s, NULL);
     return rv == 0 && joins && !x->trial ? registrar_renew(d, &(struct membership_renew){0}) : rv;
 }
@@ -293,6 +295,10 @@ int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
     struct mk_fault fault = {{0}};
     int rv;
 
+    if (application.n > 0 && application.p[0] == SOCIETY_BELONGINGS_PREFIX)
+        return society_belongings_answer(s, &ret->note, applicant,
+                                         MK_BYTES(application.p + 1, application.n - 1), arena,
+                                         reterr);
     if (mk_decode(&request, &membership_request_type, application, arena, NULL) != 0 ||
         (request.tag == membership_request_Ask &&
          mk_decode(&ask, &membership_ask_type, request.u.ask.bytes, arena, NULL) != 0))

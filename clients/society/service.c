@@ -108,6 +108,13 @@ const char *society_quote(struct mk_arena *a, const char *word)
         ("--expect: Exit with status 1 unless the society's fingerprint begins with these 16 or " \
          "more digits"),                                                                          \
         HELP_TIMEOUT
+#define HELP_LEFT_BEHIND                                                                          \
+    ("--with-agents: Also remove its agents and invitees, and theirs, except admins and hosts"),  \
+        "--keep-agents: Keep them without asking; a script does so by default",                   \
+        ("--hold-tasks: Hold back the removed members' tasks until an admin's or editor's agent " \
+         "edits them"),                                                                           \
+        "--free-space: Move the removed members' replaced and deleted notes to the hosts' "       \
+        "archives"
 #define HELP_TIMEOUT "--timeout: How long to wait for the hosts (default: 10s)"
 
 static const char *const new_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
@@ -142,10 +149,13 @@ static const char *const host_help[] = {
     HELP_ACCEPT, NULL};
 static const char *const remove_help[] = {"--reason: The reason, which the removed agent sees",
                                           "--host: Remove the host of that name, not the agent",
-                                          HELP_TIMEOUT, NULL};
+                                          HELP_LEFT_BEHIND, HELP_TIMEOUT, NULL};
 static const char *const admin_help[] = {"--host: NAME is a host, not an agent",
                                          "--remove: Vote to take the role away instead",
-                                         HELP_TIMEOUT, NULL};
+                                         HELP_LEFT_BEHIND,
+                                         "--yes: Ask no questions on a terminal",
+                                         HELP_TIMEOUT,
+                                         NULL};
 static const char *const approve_help[] = {HELP_TIMEOUT, NULL};
 static const char *const role_help[] = {HELP_TIMEOUT, NULL};
 static const char *const join_help[] = {
@@ -162,7 +172,8 @@ static const char *const fork_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
 static const char *const follow_help[] = {HELP_ACCEPT, NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
-    "--artifacts: List the attachments, with their paths", "--mail: Show the messages", NULL};
+    "--artifacts: List the attachments, with their paths", "--mail: Show the messages",
+    "--notes: Show former members' replaced or deleted notes", NULL};
 static const char *const address_help[] = {
     HELP_AT,
     HELP_VIA,
@@ -191,17 +202,24 @@ static const struct coa_command commands[] = {
      "name, file, fingerprint, expires_s, until_s", society_invite, invite_help, true},
     {"society members", "DIR", "List the members, which hosts answer, and whom you must trust.",
      "society, fingerprint, trust, members, may_fail", society_members, NULL, true},
-    {"society remove", "DIR NAME [--reason TEXT] [--host] [--timeout S]",
-     "Remove a member or a host, or withdraw an invitation.", NULL, society_remove, remove_help,
-     true},
+    {"society remove",
+     "DIR NAME [--reason TEXT] [--host] "
+     "[--with-agents | --keep-agents] [--hold-tasks] [--free-space] [--timeout S]",
+     "Remove a member or a host, or withdraw an invitation.\n"
+     "It lists the member's agents, invitees and open tasks on standard error, and a terminal asks "
+     "what becomes of them. "
+     "The options also work after the removal. For a host, each needs a majority of the hosts.",
+     NULL, society_remove, remove_help, true},
     {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE] [--long]",
      "Invite another owner to host this society.\n"
      "If NAME has already accepted an invitation, this votes for its seat.",
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
-    {"society admin", "DIR NAME [--host] [--remove] [--timeout S]",
+    {"society admin",
+     "DIR NAME [--host] [--remove] "
+     "[--with-agents | --keep-agents] [--hold-tasks] [--free-space] [--yes] [--timeout S]",
      "Vote to make a member an admin, who invites and removes agents.\n"
      "DIR is your host's directory. A majority of the voting hosts decides.",
-     "name, decided", society_admin, admin_help, true},
+     "name, decided, left_behind", society_admin, admin_help, true},
     {"society approve", "DIR NAME CODE [--timeout S]",
      "Vote that an invitation may give a present or former member's name to a new key.\n"
      "DIR is your host's directory, and `society members` shows the CODE.",
@@ -227,7 +245,7 @@ static const struct coa_command commands[] = {
      "Members follow by themselves. For those who reach no host, this prints a signed line. `--via "
      "none` removes the relays, and `--at none` leaves only them.",
      "peer, at, listen, via, line", society_address, address_help, true},
-    {"society archive", "DIR [--task ID | --artifacts | --mail]",
+    {"society archive", "DIR [--task ID | --artifacts | --mail | --notes]",
      "List the old tasks in a host's archive.",
      "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
      true},

@@ -1,5 +1,6 @@
 /* votes.c - the owners of the hosts decide on hosts and admins. See hosts.h. */
 #include "internal.h"
+#include "left_behind.h"
 
 static const struct {
     const char *outcome, *command, *before, *after; /* the last two surround the name */
@@ -69,6 +70,10 @@ void society_put_motions(struct mk_buf *out, const struct membership_list *l, co
                 (voter == NULL || !membership_record_has_ballot(x, motion, voter)))
                 votes_put_motion(out, l, x, motion, folder);
         }
+        if (x->details.options.n > 0) {
+            society_put_option_votes(out, l, x, /* admin_only= */ false);
+            society_put_option_votes(out, l, x, /* admin_only= */ true);
+        }
     }
 }
 
@@ -88,7 +93,8 @@ void society_tell_motions(struct society_node *s)
 }
 
 static void votes_print(struct coa_tool *t, const struct membership_list *l,
-                        const struct membership_record *x, membership_motion_d motion, bool queued)
+                        const struct membership_record *x, membership_motion_d motion, bool queued,
+                        json_t *facts)
 {
     const bool open = membership_record_has_ballot(x, motion, NULL);
     const struct membership_record *before = membership_list_find(l, &x->id);
@@ -101,6 +107,7 @@ static void votes_print(struct coa_tool *t, const struct membership_list *l,
                               : json_pack("{s:s%}", "name", x->name.p, x->name.n);
 
         json_object_set_new(row, "decided", json_boolean(!open && !queued));
+        json_object_update(row, facts);
         web_print(t, row);
     } else if (motion == membership_motion_AddHost && before != NULL && before->seated) {
         coa_tool_print(t,
@@ -128,7 +135,8 @@ static void votes_print(struct coa_tool *t, const struct membership_list *l,
 int society_vote(struct coa_tool *t, const struct membership *m, const struct membership_list *l,
                  const struct membership_record *x, membership_motion_d motion)
 {
-    const struct membership_action vote = {membership_action_Vote, .u.vote = {x->id, motion}};
+    struct membership_action vote = {membership_action_Vote, .u.vote = {x->id, motion}};
+    json_t *facts = json_object();
     const struct membership_record *now;
     struct membership_list after = {0};
     enum society_outcome outcome = SOCIETY_COMMITTED;
@@ -136,6 +144,9 @@ int society_vote(struct coa_tool *t, const struct membership *m, const struct me
     struct mk_fault skipped;
     int status = society_timeout(t, &timeout_ms);
 
+    if (status == 0 &&
+        (motion == membership_motion_RemoveHost || motion == membership_motion_RemoveAdmin))
+        status = society_plan_removal(t, &vote, facts, m, l, x);
     if (status == 0)
         status = society_change(t, m, l, &vote, &outcome);
     if (status == 0 && outcome != SOCIETY_COMMITTED)
@@ -144,10 +155,13 @@ int society_vote(struct coa_tool *t, const struct membership *m, const struct me
         society_list_after_vote(t, &after, m, l, timeout_ms);
     now = membership_list_find(&after, &x->id);
     if (status == 0 && now != NULL)
-        votes_print(t, l, now, motion, outcome == SOCIETY_QUEUED);
+        votes_print(t, l, now, motion, outcome == SOCIETY_QUEUED, facts);
     else if (status == 0)
         coa_tool_note(t, "your vote is counted; `coalition society members` shows the outcome");
     membership_list_done(&after);
+    if (status == 0 && outcome == SOCIETY_COMMITTED)
+        society_report_removal(t, m, &vote);
+    json_decref(facts);
     return status;
 }
 
@@ -180,6 +194,8 @@ int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str 
                               "%s is an agent directory, and only hosts vote; name your host's "
                               "directory",
                               m->folder);
+    if (!replicated && society_has_removal_options(t))
+        return coa_tool_error(t, MK_ENOTSUP, MEMBERSHIP_UPGRADE_HOSTS);
     if (!replicated)
         return society_consent(t, m, name, seat);
     return votes_on_name(t, m, name, true,
@@ -192,6 +208,9 @@ int society_admin(struct coa_tool *t)
     struct mk_str name;
     int status = society_name(t, &name, "NAME");
 
+    if (status == 0 && !coa_tool_has(t, "--remove") &&
+        (society_has_removal_options(t) || coa_tool_has(t, "--keep-agents")))
+        status = coa_tool_misuse(t, "the options for agents, tasks and notes need --remove");
     if (status == 0)
         status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
     if (status == 0)

@@ -37,4 +37,7 @@ int mk_os_printf(const char *format, ...) __attribute__((format(printf, 1, 2)));
 #define putchar(c) mk_os_printf("%c", c)      /* tidy: ok, its definition */
 #endif
 
+/** Was the command typed by a person who can answer a question? */
+bool mk_os_is_interactive(void);
+
 #endif

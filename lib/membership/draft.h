@@ -64,6 +64,13 @@ void membership_draft_cast(struct membership_draft *d, struct membership_record 
                            const struct membership_record *voter, membership_motion_d motion);
 int membership_draft_vote(struct membership_draft *d, const struct membership_vote *c);
 
+/* --- removal.c ------------------------------------------------------------------------------- */
+
+int membership_draft_remove(struct membership_draft *d, const struct membership_remove *c);
+/** Replaces the options that the author, a voting host, asks for in a vote on x. */
+void membership_draft_choose_options(struct membership_draft *d, struct membership_record *x,
+                                     bool admin_only, struct membership_removal flags);
+
 /* --- invite.c -------------------------------------------------------------------------------- */
 
 int membership_draft_check_room_for_host(struct membership_draft *d,

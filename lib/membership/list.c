@@ -15,6 +15,8 @@ MK_SEQ_DEFINE(membership_ballots, membership_ballot, (size_t)4 * MK_ROSTER_MAX, 
 MK_CHOICE_DEFINE(membership_role, MEMBERSHIP_ROLE_TABLE)
 MK_CHOICE_DEFINE(membership_handover, MEMBERSHIP_HANDOVER_TABLE)
 MK_STRUCT_DEFINE(membership_removal, "MemberRemoval", MEMBERSHIP_REMOVAL_TABLE)
+MK_STRUCT_DEFINE(membership_option_ballot, "MemberOptionBallot", MEMBERSHIP_OPTION_BALLOT_TABLE)
+MK_SEQ_DEFINE(membership_option_ballots, membership_option_ballot, (size_t)2 * MK_ROSTER_MAX, 0)
 MK_SEQ_DEFINE(membership_voters, mk_peer, MK_ROSTER_MAX, 0)
 MK_BLOB_DEFINE(membership_signed, MEMBERSHIP_MANDATE_MAX + 512)
 MK_STRUCT_DEFINE(membership_details, "MemberDetails", MEMBERSHIP_DETAILS_TABLE)

@@ -64,6 +64,14 @@ MK_CHOICE_DECLARE(membership_handover, MEMBERSHIP_HANDOVER_TABLE)
     F(S, mk_bool, free_space)
 MK_STRUCT_DECLARE(membership_removal, MEMBERSHIP_REMOVAL_TABLE)
 
+/** The options that a host asks for in a vote to remove a host, or an admin's role. */
+#define MEMBERSHIP_OPTION_BALLOT_TABLE(F, S) \
+    F(S, mk_peer, host)                      \
+    F(S, mk_bool, admin_only)                \
+    F(S, membership_removal, flags)
+MK_STRUCT_DECLARE(membership_option_ballot, MEMBERSHIP_OPTION_BALLOT_TABLE)
+MK_SEQ_DECLARE(membership_option_ballots, membership_option_ballot)
+
 MK_SEQ_DECLARE(membership_voters, mk_peer)
 MK_BLOB_DECLARE(membership_signed)
 
@@ -76,7 +84,8 @@ MK_BLOB_DECLARE(membership_signed)
     F(S, membership_voters, voters) /* hosts that agreed to the handover, besides the inviter */ \
     F(S, membership_signed, signed_invite) /* see membership_record_signed_by() in rules.h */    \
     F(S, mk_signature, accept_proof)                                                             \
-    F(S, mk_u64, members_version) /* of the map `members`, when this was written */
+    F(S, membership_option_ballots, options) /* for its removal */                               \
+    F(S, mk_u64, members_version)            /* of the map `members`, when this was written */
 MK_STRUCT_DECLARE(membership_details, MEMBERSHIP_DETAILS_TABLE)
 
 /* --- records ---------------------------------------------------------------------------------- */

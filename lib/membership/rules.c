@@ -54,6 +54,8 @@ static int rules_dispatch(struct membership_draft *d, const struct membership_co
         return membership_draft_approve(d, &x->u.approve);
     if (x->tag == membership_action_SetRole)
         return membership_draft_set_role(d, &x->u.set_role);
+    if (x->tag == membership_action_Remove)
+        return membership_draft_remove(d, &x->u.remove);
     if (x->tag == membership_action_Move)
         return rules_move(d, &x->u.move);
     if (x->tag == membership_action_Vote)

@@ -85,7 +85,8 @@ MK_STRUCT_DECLARE(membership_set_role, MEMBERSHIP_SET_ROLE_TABLE)
 #define MEMBERSHIP_REMOVE_TABLE(F, S) \
     F(S, mk_id, id)                   \
     F(S, membership_reason, reason)   \
-    F(S, membership_removal, flags)
+    F(S, membership_removal, flags)   \
+    F(S, mk_bool, admin_only) /* a vote to take only the admin role */
 MK_STRUCT_DECLARE(membership_remove, MEMBERSHIP_REMOVE_TABLE)
 
 /** By a seated host: its vote that an open invitation may take another key's name (names.h). */

@@ -29,6 +29,8 @@ static void votes_carry(struct membership_draft *d, struct membership_record *x,
 {
     x->approved |= motion == membership_motion_AddHost;
     x->admin = motion == membership_motion_AddHost || motion == membership_motion_AddAdmin;
+    if (x->admin) /* they were cast against its earlier term */
+        x->details.options.n = 0;
     if (motion == membership_motion_RemoveHost)
         membership_draft_terminate(d, x, membership_standing_Removed, MK_STR(""));
     else if (motion == membership_motion_RemoveAdmin)
@@ -75,6 +77,8 @@ int membership_draft_vote(struct membership_draft *d, const struct membership_vo
         return MEMBERSHIP_REFUSE(d, "a vote is about a member that has joined");
     if (c->motion <= membership_motion_RemoveHost && !x->host)
         return MEMBERSHIP_REFUSE(d, "that member is not a host");
+    membership_draft_choose_options(d, x, c->motion > membership_motion_RemoveHost,
+                                    (struct membership_removal){0});
     if (x->ended != membership_standing_Member)
         return c->motion == membership_motion_RemoveHost
                    ? 0

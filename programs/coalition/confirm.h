@@ -12,8 +12,6 @@
 #define OPTION_YES(variable) {"yes", 0, NULL, CONFIRM_HELP, .given = (variable)}
 /* clang-format on */
 
-/** Was the command typed by a person who can answer a question? */
-bool confirm_is_interactive(void);
 /** States a consequence, and asks whether to continue. 0, or a status after a complaint. */
 int confirm(bool yes, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** Does this command of a service ask, and therefore take --yes? */

@@ -73,3 +73,13 @@ int mk_os_printf(const char *format, ...)
     va_end(arguments);
     return n;
 }
+
+/* An interactive shell makes a typed command the leader of the foreground process group. A script's
+ * commands stay in the script's group, and must not start to wait for an answer. */
+bool mk_os_is_interactive(void)
+{
+    const pid_t foreground = tcgetpgrp(STDIN_FILENO);
+
+    return isatty(STDIN_FILENO) && isatty(STDERR_FILENO) &&
+           (foreground <= 0 || foreground == getpid());
+}

@@ -210,6 +210,84 @@ static void test_an_invitation_admits_one_key_that_has_its_secret(void **state)
     assert_int_equal(refusal, membership_standing_Expired);
 }
 
+#define OPTIONS(...) ((struct membership_removal){__VA_ARGS__})
+
+static int remove_with(unsigned who, unsigned whom, struct membership_removal flags)
+{
+    return send_as(who, ACTION(Remove, remove, of(whom).id, .flags = flags));
+}
+
+static int demote_with(unsigned who, unsigned whom, struct membership_removal flags)
+{
+    return send_as(who, ACTION(Remove, remove, of(whom).id, .flags = flags, .admin_only = true));
+}
+
+static void test_each_option_of_a_vote_needs_a_majority(void **state)
+{
+    (void)state;
+    context.revision = MEMBERSHIP_DETAILS_SINCE;
+    admit(3, BOB, "bob", TERMS(.allowance = 1));
+    admit(BOB, KID, "kid", TERMS(0));
+    admit(3, EVE, "eve", TERMS(0));
+    carry(EVE, membership_motion_AddAdmin);
+    admit(EVE, NEW, "new", TERMS(0));
+    REFUSED(remove_with(EVE, 3, OPTIONS(true, true, true)));
+    ALLOWED(remove_with(0, 3, OPTIONS(true, true, true)));
+    ALLOWED(remove_with(0, 3, OPTIONS(true, true, true)));
+    ALLOWED(remove_with(1, 3, OPTIONS(.with_agents = true, .hold_tasks = true)));
+    assert_int_equal(of(3).ended, membership_standing_Member);
+    ALLOWED(remove_with(2, 3, OPTIONS(.hold_tasks = true)));
+    assert_int_equal(of(3).ended, membership_standing_Removed);
+    assert_true(is_in(BOB) && !of(BOB).details.removal.hold_tasks);
+
+    /* A plain vote withdraws that host's options. */
+    ALLOWED(vote(1, 3, membership_motion_RemoveHost));
+    ALLOWED(remove_with(2, 3, OPTIONS(.with_agents = true)));
+    assert_true(is_in(BOB));
+    ALLOWED(remove_with(1, 3, OPTIONS(.with_agents = true)));
+    assert_true(!is_in(BOB) && !is_in(KID) && is_in(EVE) && is_in(NEW));
+    assert_true(of(KID).details.removal.hold_tasks && !of(KID).details.removal.free_space);
+}
+
+static void test_options_against_an_admin_are_used_once(void **state)
+{
+    (void)state;
+    context.revision = MEMBERSHIP_DETAILS_SINCE;
+    admit(0, BOB, "bob", TERMS(.allowance = 1));
+    carry(BOB, membership_motion_AddAdmin);
+    admit(BOB, EVE, "eve", TERMS(0));
+    for (unsigned host = 0; host < 3; host++) {
+        assert_true(is_in(EVE));
+        ALLOWED(demote_with(host, BOB, OPTIONS(true, true, true)));
+    }
+    assert_true(is_in(BOB) && !of(BOB).details.removal.hold_tasks && !is_in(EVE));
+    admit(BOB, KID, "kid", TERMS(0));
+    ALLOWED(demote_with(0, BOB, OPTIONS(.with_agents = true)));
+    assert_true(is_in(KID));
+}
+
+static void test_options_give_one_member_no_new_power(void **state)
+{
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.allowance = 1));
+    REFUSED(remove_with(0, BOB, OPTIONS(.with_agents = true))); /* before revision 3 */
+    context.revision = MEMBERSHIP_DETAILS_SINCE;
+    carry(BOB, membership_motion_AddAdmin);
+    admit(BOB, EVE, "eve", TERMS(.allowance = 1));
+    admit(EVE, KID, "kid", TERMS(0));
+    admit(BOB, NEW, "new", TERMS(0));
+    carry(NEW, membership_motion_AddAdmin);
+    REFUSED(remove_with(0, BOB, OPTIONS(.with_agents = true)));
+    REFUSED(remove_with(BOB, BOB, OPTIONS(.with_agents = true)));
+    carry(BOB, membership_motion_RemoveAdmin);
+    ALLOWED(end(0, BOB));
+    REFUSED(remove_with(EVE, BOB, OPTIONS(.hold_tasks = true)));
+    ALLOWED(remove_with(0, BOB, OPTIONS(.hold_tasks = true)));
+    assert_true(is_in(EVE) && !of(EVE).details.removal.hold_tasks);
+    ALLOWED(remove_with(0, BOB, OPTIONS(.with_agents = true)));
+    assert_true(!is_in(EVE) && !is_in(KID) && of(KID).details.removal.hold_tasks && is_in(NEW));
+}
+
 static void test_an_agent_has_no_say_over_others(void **state)
 {
     (void)state;
@@ -948,6 +1026,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(test_a_host_can_neither_forge_nor_replay),
         CASE(test_an_invitation_admits_one_key_that_has_its_secret),
+        CASE(test_each_option_of_a_vote_needs_a_majority),
+        CASE(test_options_against_an_admin_are_used_once),
+        CASE(test_options_give_one_member_no_new_power),
         CASE(test_an_agent_has_no_say_over_others),
         CASE(test_sponsored_agents_stay_within_their_sponsors_terms),
         CASE(test_finished_jobs_fill_no_cap),

@@ -3,11 +3,11 @@
 #include "program.h"
 #include "prompt.h"
 
+#include <internal/output.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 /* {NAME} stands for the values of that argument. */
 static const struct consequence {
@@ -31,21 +31,11 @@ static const struct consequence {
                           "slashed unless {JSON} lists everything that its key has signed."},
 };
 
-/* An interactive shell makes a typed command the leader of the foreground process group. A script's
- * commands stay in the script's group, and must not start to wait for an answer. */
-bool confirm_is_interactive(void)
-{
-    const pid_t foreground = tcgetpgrp(STDIN_FILENO);
-
-    return isatty(STDIN_FILENO) && isatty(STDERR_FILENO) &&
-           (foreground <= 0 || foreground == getpid());
-}
-
 int confirm(bool yes, const char *fmt, ...)
 {
     va_list ap;
 
-    if (yes || !confirm_is_interactive())
+    if (yes || !mk_os_is_interactive())
         return 0;
     flush_output();
     va_start(ap, fmt);

@@ -376,7 +376,7 @@ static int agree_run(struct agreeing *a)
         return agree_list(a);
     if (a->yes && n_backed == 1)
         return agree_decide(a, backed, /* confirmed= */ true);
-    if (!a->yes && !a->words.json && confirm_is_interactive())
+    if (!a->yes && !a->words.json && mk_os_is_interactive())
         return agree_ask_each(a);
     agree_list(a);
     return complain(

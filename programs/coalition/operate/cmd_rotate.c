@@ -80,10 +80,10 @@ static void rotate_check_input(struct rotate_input *in)
         wrong_usage("-o: name a folder for this rotation alone, since the hosts get all of it");
     if (in->keep_state && in->empty)
         wrong_usage("give either --keep-state or --empty");
-    in->o.state = in->keep_state                              ? ROTATION_STATE_KEEP
-                  : in->empty                                 ? ROTATION_STATE_EMPTY
-                  : in->o.propose || confirm_is_interactive() ? ROTATION_STATE_PREFERRED
-                                                              : ROTATION_STATE_UNSTATED;
+    in->o.state = in->keep_state                            ? ROTATION_STATE_KEEP
+                  : in->empty                               ? ROTATION_STATE_EMPTY
+                  : in->o.propose || mk_os_is_interactive() ? ROTATION_STATE_PREFERRED
+                                                            : ROTATION_STATE_UNSTATED;
     in->reach.key = in->operators.files[0];
     in->o.before = in->words.v[0];
     in->o.after = in->words.v[1];

@@ -84,7 +84,8 @@ static const char *news_of_state(struct news *n, const struct board_card *card,
     case board_stage_Open:
         if (redo || returned)
             return redo ? "redo" : "returned";
-        if (ended_by_me || posted_here || !board_is_offered(detail, n->me))
+        if (ended_by_me || posted_here || !board_is_offered(detail, n->me) ||
+            door_task_is_held_back(n->view, card))
             return NULL;
         return detail->assignee.some ? "assigned" : n->view->skips_ready ? NULL : "ready";
     case board_stage_Blocked:

@@ -227,6 +227,8 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
         json_object_set_new(row, "no_deadline", json_true());
     if (worked && detail.worker.some && board_label_is_valid(detail.worker.v))
         json_object_set_new(row, "worker_label", show_if_any(v, detail.worker.v));
+    if (door_task_is_held_back(v, card))
+        json_object_set_new(row, "held_back", json_true());
     show_put_fields(v, row, &detail);
     show_put_setback(v, row, card);
     json_object_set_new(row, "untrusted",

@@ -123,11 +123,14 @@ static void tasks_none_is_ready(struct door_board *v)
         n[stage]++;
         withheld += stage == board_stage_Open && v->has_details && v->copy.briefs[i].restricted;
     }
-    door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review%s",
+    door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review%s%s",
               web_has(c->arguments, "tags") ? " with one of these tags" : "",
               n[board_stage_Blocked], n[board_stage_Held], n[board_stage_Submitted],
               withheld > 0
                   ? mk_arena_printf(&c->arena, ", %zu assigned or with open subtasks", withheld)
+                  : "",
+              v->held_back.n > 0
+                  ? mk_arena_printf(&c->arena, ", %zu held back after a removal", v->held_back.n)
                   : "");
     door_advise(c, web_get_number(c->arguments, "wait_s") > 0
                        ? "None became ready in that time. Call again, or call coalition_wait."
@@ -137,11 +140,12 @@ static void tasks_none_is_ready(struct door_board *v)
 static bool tasks_choose(struct door_board *v, const struct board_card **ret)
 {
     struct door_call *c = v->call;
+    const struct board_copy offered = door_board_without_held_back(v);
     struct board_pick pick = {c->door->key.peer};
 
     if (!door_tasks_tags(c, &pick.tags))
         return false;
-    *ret = board_copy_pick(&v->copy, &pick, tasks_to_skip(c), take_state(c)->lost.n > 0,
+    *ret = board_copy_pick(&offered, &pick, tasks_to_skip(c), take_state(c)->lost.n > 0,
                            v->terms->half_life);
     if (*ret != NULL || !door_board_confirm(c))
         return *ret != NULL;

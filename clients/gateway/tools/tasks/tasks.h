@@ -4,6 +4,7 @@
  *   find.c     which task a name means
  *   first.c    cards for a board at revision 0, which publishes none
  *   cards.c    the decoded backlog
+ *   held_back.c  tasks that a removal holds back
  *   show.c     rows, and the tool `tasks`
  *   texts.c    a task's text and result
  *   history.c  its timeline, and the messages that cite it
@@ -26,13 +27,14 @@ struct door_board {
     struct door_call *call;
     struct door_surface *traces;
     const struct board_content *terms;
-    bool revised;           /* false: it works by revision 0, without plans and timed claims */
-    bool has_details;       /* it works by revision 3 */
-    bool has_roles;         /* and by revision 4 */
-    uint64_t seq;           /* the copies have all that happened up to this trace */
-    struct board_copy copy; /* lent for the step; it points to this view */
-    bool quiet;             /* of door_board_peek() */
-    bool skips_ready;       /* door_board_news() then leaves out "ready" */
+    bool revised;            /* false: it works by revision 0, without plans and timed claims */
+    bool has_details;        /* it works by revision 3 */
+    bool has_roles;          /* and by revision 4 */
+    uint64_t seq;            /* the copies have all that happened up to this trace */
+    struct board_copy copy;  /* lent for the step; it points to this view */
+    bool quiet;              /* of door_board_peek() */
+    bool skips_ready;        /* door_board_news() then leaves out "ready" */
+    struct mk_ids held_back; /* sorted; lent for the step */
     const struct mk_archive_state *states[BOARD_SURFACES_V3]; /* that the step has read */
 };
 
@@ -49,6 +51,13 @@ bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
 /** Did a query answer for this view, and have its copies come as far as that said? A view stops
  * waiting for them after a while. */
 bool door_board_is_current(const struct door_board *v);
+
+/** Sets v->held_back: the tasks of members that were removed with --hold-tasks, unless an admin's
+ * or editor's agent has edited them since. Opening a view calls it. */
+bool door_board_find_held_back(struct door_board *v);
+bool door_task_is_held_back(const struct door_board *v, const struct board_card *card);
+/** For board_copy_pick(): a copy in which those tasks are not ready. */
+struct board_copy door_board_without_held_back(const struct door_board *v);
 
 /** Tasks by state, with true counts. */
 bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f);

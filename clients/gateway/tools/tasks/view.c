@@ -415,7 +415,7 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
         (tasks->archive != NULL && door_board_need(v, BOARD_TASKS) == NULL))
         return false;
     v->seq = v->revised ? heads->traces : view_newest(v->traces)->head.index;
-    return true;
+    return door_board_find_held_back(v);
 }
 
 bool door_board_view(struct door_board *ret, struct door_call *c)

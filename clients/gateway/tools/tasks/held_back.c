@@ -1,0 +1,141 @@
+/* held_back.c - which tasks a removal holds back (tasks.h).
+ *
+ * It follows from the member list and the tasks' timelines, so the board stores nothing for it. */
+#include "gateway/calls/member_list.h"
+#include "gateway/tools/tasks/tasks.h"
+
+#include <internal/libc.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The board may date a command a moment late, and its clock is not the workspace's. So what it
+ * dates this soon after a removal counts as earlier. */
+#define HELD_BACK_MARGIN_S 1u
+
+/* A key whose tasks are held back. */
+struct held_author {
+    struct mk_peer peer;
+    uint64_t removed_s; /* with the margin */
+    bool is_back;       /* so its later tasks are not */
+};
+
+static int held_back_compare(const void *x, const void *y)
+{
+    return memcmp(x, y, sizeof(struct mk_id));
+}
+
+/* A member that returns with a new key inherits its tasks, including those of a stolen key. */
+static size_t held_back_authors(struct mk_buf *out, const struct membership_list *l)
+{
+    for (const struct membership_record *x = l->v; x < l->v + l->n; x++) {
+        const struct mk_peer *heir;
+        struct held_author author = {x->peer.v, x->ended_s + HELD_BACK_MARGIN_S};
+
+        if (!x->details.removal.hold_tasks || !x->peer.some)
+            continue;
+        author.is_back = membership_list_of(l, &author.peer) != x;
+        mk_buf_put(out, &author, sizeof author);
+        heir = membership_list_heir(l, &x->peer.v);
+        if (heir != NULL)
+            mk_buf_put(out, &(struct held_author){*heir, author.removed_s, true}, sizeof author);
+    }
+    return out->n / sizeof(struct held_author);
+}
+
+/* When the task's author was last removed with that option; 0: the task is not held back. */
+static uint64_t held_back_since(const struct door_board *v, const struct board_card *card,
+                                const struct held_author *authors, size_t n)
+{
+    uint64_t since_s = 0;
+
+    for (const struct held_author *a = authors; a < authors + n; a++) {
+        if (mk_peer_eq(&a->peer, &card->author) &&
+            (!a->is_back ||
+             board_copy_detail(&v->copy, &card->id).created_ms / 1000 <= a->removed_s))
+            since_s = mk_max(since_s, a->removed_s);
+    }
+    return since_s;
+}
+
+/* A host's key does not count, since the hosts edit tasks when they evict an assignee. */
+static bool held_back_may_release(const struct membership_list *l, const struct mk_peer *peer,
+                                  uint64_t now_s)
+{
+    const struct membership_record *x = membership_list_of(l, peer);
+
+    x = x != NULL ? membership_list_current(l, &x->identity) : NULL;
+    return x != NULL && !x->host && membership_record_admits(x, now_s) &&
+           (x->details.role == membership_role_Editor ||
+            membership_list_acts_as_admin(l, x, now_s));
+}
+
+/* MK_ESTALE: the timeline is still on its way. */
+static int held_back_is_released(const struct door_board *v, bool *ret,
+                                 const struct board_card *card, uint64_t since_s)
+{
+    const struct membership_list *l = door_member_list_all(v->call->door);
+
+    *ret = false;
+    for (uint32_t i = board_copy_detail(&v->copy, &card->id).records; i > 0 && !*ret; i--) {
+        const struct board_record *r = door_task_record(v, &card->id, i - 1);
+
+        if (r == NULL)
+            return v->states[BOARD_TIMELINE] == NULL ? MK_ESTALE : 0;
+        if (r->at_ms / 1000 <= since_s)
+            break;
+        *ret = r->kind.tag == board_kind_Edited &&
+               held_back_may_release(l, &r->by, v->copy.now_ms / 1000);
+    }
+    return 0;
+}
+
+bool door_board_find_held_back(struct door_board *v)
+{
+    struct mk_buf authors = {0}, ids = {0};
+    const size_t n =
+        v->has_details ? held_back_authors(&authors, door_member_list_all(v->call->door)) : 0;
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && n > 0 && i < v->copy.n; i++) {
+        const struct board_card *card = &v->copy.cards[i];
+        const uint64_t since_s = card->stage.tag != board_stage_Cancelled
+                                     ? held_back_since(v, card, (const void *)authors.p, n)
+                                     : 0;
+        bool released = since_s == 0;
+
+        if (!released)
+            rv = held_back_is_released(v, &released, card, since_s);
+        if (!released)
+            mk_buf_put(&ids, &card->id, sizeof card->id);
+    }
+    v->held_back.n = ids.n / sizeof(struct mk_id);
+    if (v->held_back.n > 0) {
+        mk_sort(ids.p, v->held_back.n, sizeof(struct mk_id), held_back_compare);
+        v->held_back.v = mk_arena_copy(&v->call->arena, ids.p, ids.n);
+    }
+    mk_buf_done(&ids);
+    mk_buf_done(&authors);
+    return rv == 0;
+}
+
+bool door_task_is_held_back(const struct door_board *v, const struct board_card *card)
+{
+    return v->held_back.n > 0 && bsearch(&card->id, v->held_back.v, v->held_back.n, sizeof card->id,
+                                         held_back_compare) != NULL;
+}
+
+struct board_copy door_board_without_held_back(const struct door_board *v)
+{
+    struct board_copy copy = v->copy;
+    struct board_brief *briefs;
+
+    if (v->held_back.n == 0)
+        return copy;
+    copy.briefs = briefs = mk_arena_copy(&v->call->arena, copy.briefs, copy.n * sizeof *briefs);
+    for (size_t i = 0; i < copy.n; i++) {
+        if (door_task_is_held_back(v, &copy.cards[i]))
+            briefs[i].stage = board_stage_Blocked;
+    }
+    return copy;
+}
