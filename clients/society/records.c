@@ -43,7 +43,7 @@ MK_STRUCT_DEFINE(society_records_released, "Member", RECORDS_RELEASED_TABLE)
 MK_STRUCT_DECLARE(society_records_copy, RECORDS_COPY_TABLE)
 MK_STRUCT_DEFINE(society_records_copy, "MemberListCopy", RECORDS_COPY_TABLE)
 
-/* The same file from revision 3 on. Until then, release 0.4.0 must be able to read it. */
+/* From revision 3 on, a second file counts. The first stays for the commands of release 0.4.0. */
 #define RECORDS_DETAILED_TABLE(F, S)  \
     F(S, mk_u64, version)             \
     F(S, membership_entries, entries) \
@@ -284,48 +284,68 @@ int society_records_freeze(const struct membership *m, struct mk_fault *reterr)
 
 /* --- the copy --------------------------------------------------------------------------------- */
 
-/* Both forms end with the hash of their encoding, in which that hash is zero. */
-static struct mk_id records_checksum(struct mk_bytes file)
+/* checksum is that field of *ret. */
+static int records_read_copy(const struct membership *m, void *ret, struct mk_id *checksum,
+                             const struct mk_type *type, const char *name, struct mk_arena *a,
+                             struct mk_fault *reterr)
 {
-    struct mk_buf zeroed = {0};
-    struct mk_id checksum = {0};
+    const char *path = mk_files_join(a, m->folder, mk_str_of(name));
+    struct mk_bytes bytes;
+    const int rv = coa_disk_read(m->loop, &bytes, path, COPY_MAX, a, reterr);
 
-    mk_buf_put(&zeroed, file.p, mk_sub_sat(file.n, sizeof checksum));
-    mk_buf_put(&zeroed, &checksum, sizeof checksum);
-    checksum = mk_hash(mk_buf_bytes(&zeroed));
-    mk_buf_done(&zeroed);
-    return checksum;
-}
+    if (rv != 0 && (rv != MK_ENOTFOUND || type == &society_records_copy_type))
+        return rv;
+    if (rv == 0 && mk_decode(ret, type, bytes, a, NULL) == 0) {
+        const struct mk_id stated = *checksum;
 
-static bool records_decode_copy(struct society_records_copy *ret, struct mk_bytes file,
-                                struct mk_arena *a)
-{
-    const struct mk_id checksum = records_checksum(file);
-    struct society_records_detailed x;
-
-    if (mk_decode(&x, &society_records_detailed_type, file, a, NULL) == 0)
-        *ret = (struct society_records_copy){x.version, {x.entries.v, x.entries.n}, x.checksum};
-    else if (mk_decode(ret, &society_records_copy_type, file, a, NULL) != 0)
-        return false;
-    return mk_id_eq(&checksum, &ret->checksum);
+        *checksum = MK_ZERO_ID;
+        *checksum = mk_hash(mk_encode_in(a, type, ret));
+        if (mk_id_eq(&stated, checksum))
+            return 0;
+    }
+    return mk_fault(reterr, MK_ECORRUPT, "%s is damaged; restart the host, which writes it again",
+                    path);
 }
 
 int society_copy_read(const struct membership *m, struct membership_list *ret,
                       uint64_t *ret_version, struct mk_fault *reterr)
 {
-    struct mk_arena a = {0};
-    const char *path = mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY));
+    struct society_records_detailed detailed = {0};
     struct society_records_copy copy = {0};
-    struct mk_bytes bytes;
-    int rv = coa_disk_read(m->loop, &bytes, path, COPY_MAX, &a, reterr);
+    struct membership_list read = {0};
+    struct mk_arena a = {0};
+    int rv = records_read_copy(m, &copy, &copy.checksum, &society_records_copy_type, SOCIETY_COPY,
+                               &a, reterr);
 
-    if (rv == 0 && records_decode_copy(&copy, bytes, &a)) {
+    if (rv == 0)
+        membership_list_set(&read, copy.records.v, copy.records.n);
+    if (rv == 0 && membership_list_revision(&read) >= MEMBERSHIP_DETAILS_SINCE) {
+        rv = records_read_copy(m, &detailed, &detailed.checksum, &society_records_detailed_type,
+                               SOCIETY_COPY DETAILS, &a, reterr);
+        copy = (struct society_records_copy){detailed.version,
+                                             {detailed.entries.v, detailed.entries.n}};
+    }
+    if (rv == 0) {
         membership_list_set(ret, copy.records.v, copy.records.n);
         *ret_version = copy.version;
-    } else if (rv == 0) {
-        rv = mk_fault(reterr, MK_ECORRUPT, "%s is damaged; restart the host, which writes it again",
-                      path);
     }
+    membership_list_done(&read);
+    mk_arena_done(&a);
+    return rv;
+}
+
+/* checksum is that field of *copy, and zero. */
+static int records_write_copy(const struct membership *m, void *copy, struct mk_id *checksum,
+                              const struct mk_type *type, const char *name, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    int rv = mk_validate(type, copy, reterr);
+
+    if (rv != 0)
+        return rv;
+    *checksum = mk_hash(mk_encode_in(&a, type, copy));
+    rv = mk_files_write(m->loop, mk_files_join(&a, m->folder, mk_str_of(name)), MK_FILES_SECRET,
+                        mk_encode_in(&a, type, copy), reterr);
     mk_arena_done(&a);
     return rv;
 }
@@ -333,22 +353,16 @@ int society_copy_read(const struct membership *m, struct membership_list *ret,
 int society_copy_write(const struct membership *m, const struct membership_list *l,
                        uint64_t version, struct mk_fault *reterr)
 {
-    const bool has_details = membership_list_revision(l) >= MEMBERSHIP_DETAILS_SINCE;
-    const struct mk_type *type =
-        has_details ? &society_records_detailed_type : &society_records_copy_type;
     struct society_records_detailed detailed = {version, {l->v, l->n}};
-    struct society_records_copy plain = {version, {l->v, l->n}};
-    const void *copy = has_details ? (const void *)&detailed : &plain;
-    struct mk_arena a = {0};
-    int rv = mk_validate(type, copy, reterr);
+    struct society_records_copy copy = {version, {l->v, l->n}};
+    int rv = 0;
 
-    if (rv != 0)
-        return rv;
-    plain.checksum = detailed.checksum = mk_hash(mk_encode_in(&a, type, copy));
-    rv = mk_files_write(m->loop, mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY)),
-                        MK_FILES_SECRET, mk_encode_in(&a, type, copy), reterr);
-    mk_arena_done(&a);
-    return rv;
+    if (membership_list_revision(l) >= MEMBERSHIP_DETAILS_SINCE)
+        rv = records_write_copy(m, &detailed, &detailed.checksum, &society_records_detailed_type,
+                                SOCIETY_COPY DETAILS, reterr);
+    return rv != 0 ? rv
+                   : records_write_copy(m, &copy, &copy.checksum, &society_records_copy_type,
+                                        SOCIETY_COPY, reterr);
 }
 
 /* --- pending/ --------------------------------------------------------------------------------- */

@@ -35,6 +35,15 @@ def second_host(team):
     join(team, 'second.invite', 'bob3')
 
 
+def map_of_names(team):
+    """the hosts correct what the operator writes under a member's name, in any spelling"""
+    keys = {m['name']: m['peer'] for m in team.ask('society', 'members', 'team')['members']}
+    target = 'team/coalition.toml', '--component', 'names', '--map', 'names', '--key', 'team/operator.key', '-t', PATIENCE
+    for name in 'bob', 'BOB':
+        team.does('put', *target, name, keys['carol'])
+        until(lambda name=name: keys['bob'] in team.does('get', *target, name), f'the correction of {name}')
+
+
 def majority(team):
     """with three hosts, one admin gets a former member's name only with a second host's vote"""
     HOSTS['dave'] = team.host('dave')
@@ -64,4 +73,4 @@ def own_agent(team):
     until(lambda: run('agent', 'do', 'bob6', 'review_task', task, 'cancel', cwd=team.folder).status == 0, 'cancelling')
 
 
-play_in_team(second_host, majority, own_agent, go_on=False)
+play_in_team(second_host, map_of_names, majority, own_agent, go_on=False)

@@ -906,6 +906,7 @@ static void test_the_founder_imports_once_and_only_hosts_submit(void **state)
     const struct workspace_command import = {workspace_command_ImportMembers,
                                              .u.import_members = {{records, 2}}};
     struct workspace_command change = {workspace_command_ChangeMembers};
+    uint64_t version;
 
     (void)state;
     records[0].peer.v = t->members[0].peer;
@@ -918,6 +919,27 @@ static void test_the_founder_imports_once_and_only_hosts_submit(void **state)
     REFUSED(twins_send(t, &keys[1], &workspace_command_type, &change));
     ALLOWED(twins_send(t, &t->members[0], &workspace_command_type, &change));
     assert_int_equal(mk_map_count(twins_surfaces(t), WORKSPACE_MEMBERS), 3);
+    version = mk_surface_index(twins_surfaces(t), WORKSPACE_MEMBERS);
+    membership_list_load(&list, twins_surfaces(t), WORKSPACE_MEMBERS, NULL);
+    assert_true(membership_list_is_whole(&list, version));
+    assert_false(membership_list_is_whole(&list, version + 1) ||
+                 membership_list_is_whole(&list, version - 1));
+    assert_true(twins_close(t));
+}
+
+/* A refusal's text is replicated, so it must be that of a host which cannot decode the action. */
+static void test_revision_2_does_not_know_the_later_actions(void **state)
+{
+    struct twins *t = twins_open_unrevised(&workspace_service, NULL);
+    struct workspace_command change = {workspace_command_ChangeMembers};
+
+    (void)state;
+    twins_revise(t);
+    twins_revise(t);
+    REFUSED(approve(0, 1));
+    change.u.change_members.command = last;
+    REFUSED(twins_send(t, &t->members[0], &workspace_command_type, &change));
+    assert_non_null(strstr(mk_arena_str(&arena, t->outcome.rule).p, "unknown variant"));
     assert_true(twins_close(t));
 }
 
@@ -1048,6 +1070,7 @@ int main(void)
         CASE(test_random_histories_with_replays),
         CASE(test_no_one_owner_gives_a_name_to_another_key),
         CASE(test_the_founder_imports_once_and_only_hosts_submit),
+        CASE(test_revision_2_does_not_know_the_later_actions),
         CASE(test_one_of_three_hosts_cannot_choose_the_time),
         CASE(test_an_import_changes_no_host),
         CASE(test_one_host_decides_no_part_of_an_answer),
