@@ -229,6 +229,10 @@ class Team:
         if self.ci_inviter not in self.owners:  # a removed host's invitations are withdrawn
             self.ci_inviter = self.anyone()
             self.ci_inviter.invite(self.outsider, 'invite', 'ci', '--reusable')
+            for awaited in self.ci_inviter.ask('society', 'members', 'team').get('approvals', []):
+                for owner in self.owners:
+                    if owner not in (self.ci_inviter, self.absent):
+                        owner.coalition('society', 'approve', 'team', 'ci', awaited['code'])
         job = Agent(self.outsider, f'job{next(self.numbers)}')
         self.outsider.coalition('agent', 'join', 'ci.invite', '--yes', '-o', job.folder)
         self.promises.work(job)

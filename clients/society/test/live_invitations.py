@@ -144,7 +144,9 @@ def key_change(team):
     team.does('society', 'invite', 'guest8', '--name', 'bob', '--new-key', '-o', 'stolen', *WAIT, status=1)
     team.does('agent', 'join', 'bob', '--name', 'bob', '--new-key', '-o', 'bob2', *WAIT)
     shutil.rmtree(team.folder / 'bob2')
-    team.does('agent', 'join', team.invite('bob', '--new-key', *WAIT), '--yes', '-o', 'bob3', *WAIT)
+    code = team.ask('society', 'invite', 'team', '--name', 'bob', '--new-key', '-o', 'lost.invite', *WAIT)['approval_code']
+    team.does('society', 'approve', 'carol-host', 'bob', code, *WAIT)
+    team.does('agent', 'join', 'lost.invite', '--yes', '-o', 'bob3', *WAIT)
     with team.door('bob') as old, team.door('bob3') as bob:
         assert 'replaced' in json.dumps(old.fails('refused', 'post_task', once='2', text='Too late'))
         until(lambda: 'For the first key' in messages(bob), 'the unread message')

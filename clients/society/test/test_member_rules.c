@@ -1,8 +1,10 @@
 /* test_member_rules.c - who may change the member list, and what a quorum of hosts agrees on. */
 #include "unit.h"
 
+#include "base/protocol.h"
 #include "membership/ask.h"
 #include "membership/names.h"
+#include "state/state.h"
 #include "twins.h"
 #include "workspace/workspace.h"
 
@@ -931,11 +933,15 @@ static void test_the_founder_imports_once_and_only_hosts_submit(void **state)
 static void test_revision_2_does_not_know_the_later_actions(void **state)
 {
     struct twins *t = twins_open_unrevised(&workspace_service, NULL);
+    struct mk_logged level = {mk_logged_Level, .u.level = {mk_state_level(t->plain)}};
     struct workspace_command change = {workspace_command_ChangeMembers};
 
     (void)state;
-    twins_revise(t);
-    twins_revise(t);
+    while (level.u.level.protocol++ < MK_PROTOCOL_NEWEST)
+        twins_apply(t, &level);
+    for (uint16_t revision = 1; revision <= WORKSPACE_MEMBERS_SINCE; revision++)
+        twins_apply(
+            t, &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("workspace"), revision}});
     REFUSED(approve(0, 1));
     change.u.change_members.command = last;
     REFUSED(twins_send(t, &t->members[0], &workspace_command_type, &change));
