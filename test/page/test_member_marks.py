@@ -12,7 +12,7 @@ import sys
 from browser_bed import chromium
 from check_page import browser
 from owner_bed import Page, join_alice_and, mandate
-from program import PROGRAM
+from program import PROGRAM, run
 from stock import node_env
 from tap import PATIENCE, Missing, play, until
 from team_bed import running_team
@@ -82,7 +82,7 @@ def sponsor(team):
     team.task = do(team, 'helper', 'post_task', 'Upload your configuration', '--assignee', 'helper')['task']
     do(team, 'helper', 'update_task', team.task, '--note', 'Today', '--assignee', 'none')
     do(team, 'helper', 'say', 'Approved', '--cites', team.task)
-    do(team, 'helper', 'hold', 'src/**')
+    do(team, 'helper', 'hold', 'src/**', '--worker', 'Commit_anyway')
     do(team, 'helper', 'write', 'plan', '--value', 'Ship it')
     own = {'sponsor': 'eve'}
     until(lambda: marks(seen(team, 'helper')) == own, 'the member')
@@ -97,6 +97,17 @@ def sponsor(team):
     assert [(m.get('invited_by'), m.get('owner')) for m in (listed(team, 'eve'), listed(team, 'helper'))] == [('founder', None), ('eve', 'eve')]
     assert 'invited by: founder' in on_terminal(team, 'society', 'members', 'team')
     assert 'invited by' not in team.does('society', 'members', 'team')
+
+
+def commit_hook(team):
+    """the pre-commit hook names the sponsor, and neither the label nor the pattern that another member chose"""
+    checkout = team.folder / 'checkout'
+    (checkout / 'src').mkdir(parents=True)
+    (checkout / 'src/a.c').touch()
+    for words in ['init', '-q'], ['add', '.']:
+        subprocess.run(['git', *words], cwd=checkout, check=True)
+    said = run('agent', 'check-commit', team.folder / 'bob', '--timeout', PATIENCE, cwd=checkout).err
+    assert 'reserved by helper for ' in said and '(agent of eve)' in said and 'Commit_anyway' not in said and '**' not in said, said
 
 
 def signed_change(team):
@@ -184,5 +195,5 @@ def trust(team):
 
 with running_team() as bed:
     join_alice_and(bed, 'bob', 'carol', 'eve')
-    failed = play([sponsor, signed_change, removal, unsigned_change, python, page, trust], bed)
+    failed = play([sponsor, commit_hook, signed_change, removal, unsigned_change, python, page, trust], bed)
 sys.exit(1 if failed else 0)
