@@ -193,7 +193,27 @@ def trust(team):
     assert do(team, 'bob', 'say', 'The offer', '--to', 'carol', '--private')['private']
 
 
+def editor(team):
+    """an editor's page offers to triage another's task, but not to rewrite it"""
+    if browser() is None:
+        raise Missing('no Chromium: run tools/setup page')
+    task = do(team, 'alice', 'post_task', 'A duplicate')['task']
+    team.does('society', 'role', 'team', 'bob', 'editor')
+    (team.folder / 'bob/mandate.toml').write_text(mandate() + 'update_task = "99/h"\n')
+    until(lambda: do(team, 'bob', 'read', 'board:roles')['items'], "the board's roles")
+    with chromium(None) as step:
+        step('open', f'{Page(team, "bob", "--write").url}#task={task}')
+        step('press', 'Edit')
+        step('choose', 'Priority', 'P0 Critical')
+        assert step('count', '#task [name=reviewer]') == 0
+        step('press', 'Save')
+        step('sees', '#task dl', 'P0 Critical')
+        step('fill', 'Comment', 'See the other one.')
+        step('press', 'Cancel task')
+        step('sees', '#task .history', 'cancelled the task')
+
+
 with running_team() as bed:
     join_alice_and(bed, 'bob', 'carol', 'eve')
-    failed = play([sponsor, commit_hook, signed_change, removal, unsigned_change, python, page, trust], bed)
+    failed = play([sponsor, commit_hook, signed_change, removal, unsigned_change, python, page, trust, editor], bed)
 sys.exit(1 if failed else 0)
