@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define NOTES_BATCH_BYTES (4u << 20)
+#define NOTES_URGENT_BYTES (MK_AUTHORED_TOTAL - MK_AUTHORED_QUOTA)
 #define NOTES_OTHERS_NS (2 * MK_S) /* for the hosts outside the quorum to archive a batch too */
 #define NOTES_REPEAT_NS (30 * MK_S)
 #define NOTES_SEARCH_NS (60 * MK_S) /* a membership may end without a change to the list */
@@ -131,6 +132,30 @@ static int old_notes_report(struct society_node *s, const struct society_notes_b
         s->due = true; /* the next batch need not wait for the timer */
     }
     return rv;
+}
+
+/* While writes are about to be refused, a deletion should make room before the next tick. */
+static void old_notes_changed_cb(void *arg)
+{
+    struct society_node *s = arg;
+    const struct mk_authored *versions;
+    struct mk_hosted memory;
+
+    if (!mk_hosted_state(s->o.node, &memory, &s->keeper.memory) || memory.replaying ||
+        mk_surface_index(memory.surfaces, 0) == s->keeper.notes.map)
+        return;
+    versions = mk_collections_versions(mk_machine_innermost(memory.machine));
+    s->due |= versions != NULL && mk_authored_used(versions) > NOTES_URGENT_BYTES;
+}
+
+void society_old_notes_open(struct society_node *s)
+{
+    s->keeper.notes.watch = mk_hosted_watch(s->o.node, &s->keeper.memory, old_notes_changed_cb, s);
+}
+
+void society_old_notes_close(struct society_node *s)
+{
+    mk_hosted_unwatch(s->keeper.notes.watch);
 }
 
 static bool old_notes_is_due(struct society_node *s, const struct mk_hosted *memory)

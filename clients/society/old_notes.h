@@ -25,7 +25,10 @@ struct society_old_notes {
     size_t n;
     uint64_t report_ns;            /* when that batch is next reported */
     uint64_t map, list, search_ns; /* with no batch, it looks again once one of these has passed */
+    struct mk_hosted_watch *watch;
 };
+void society_old_notes_open(struct society_node *s);
+void society_old_notes_close(struct society_node *s);
 /** Takes the step that is due. It blocks. */
 int society_old_notes_work(struct society_node *s, struct mk_fault *reterr);
 

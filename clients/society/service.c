@@ -113,8 +113,8 @@ const char *society_quote(struct mk_arena *a, const char *word)
         "--keep-agents: Keep them without asking; a script does so by default",                   \
         ("--hold-tasks: Hold back the removed members' tasks until an admin's or editor's agent " \
          "edits them"),                                                                           \
-        "--free-space: Move the removed members' replaced and deleted notes to the hosts' "       \
-        "archives"
+        ("--free-space: Move the removed members' replaced and deleted notes to the hosts' "      \
+         "archives")
 #define HELP_TIMEOUT "--timeout: How long to wait for the hosts (default: 10s)"
 
 static const char *const new_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,

@@ -230,12 +230,16 @@ static void authored_holders(const void *sums, struct mk_holders *io)
 
 struct mk_cap mk_authored_cap(const struct mk_authored *t)
 {
-    return (struct mk_cap){"note_bytes",
-                           t->bytes,
-                           MK_AUTHORED_TOTAL,
-                           .remedy = "delete your own notes, or wait until earlier versions expire",
-                           .holders = authored_holders,
-                           .of = &t->all_bytes};
+    return (struct mk_cap){
+        "note_bytes",
+        t->bytes,
+        MK_AUTHORED_TOTAL,
+        .remedy =
+            t->archives
+                ? "delete your own notes or those of former members, and try again in a moment"
+                : "delete your own notes, or wait until earlier versions expire",
+        .holders = authored_holders,
+        .of = &t->all_bytes};
 }
 
 /* --- recording it ----------------------------------------------------------------------------- */

@@ -22,6 +22,7 @@ struct mk_authored {
     struct mk_order archived;                 /* a member's key, then an id that it reported */
     uint64_t bytes, last_id, time_ms;
     bool shares_total; /* revision 3: an author may exceed the quota while there is room */
+    bool archives;     /* revision 4 */
 };
 
 void mk_authored_done(struct mk_authored *t);

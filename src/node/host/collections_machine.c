@@ -135,6 +135,11 @@ static bool collections_has_authors(const struct mk_machine *m)
     return m->revision >= AUTHORS_REVISION;
 }
 
+static bool collections_archives(const struct mk_machine *m)
+{
+    return m->revision >= MK_AUTHORED_ARCHIVED_SINCE;
+}
+
 /* The map before a change, for collections_record(), which frees it. */
 static struct mk_trie collections_fork(const struct mk_machine *m, const struct mk_apply *a)
 {
@@ -167,6 +172,7 @@ static int collections_admit_author(struct mk_stage_rule *r, struct mk_stage *st
 static void collections_revised(struct mk_machine *m, struct mk_apply *a)
 {
     collections_of(m)->authored.shares_total = m->revision >= SHARED_TOTAL_REVISION;
+    collections_of(m)->authored.archives = collections_archives(m);
     if (m->revision == AUTHORS_REVISION)
         collections_record(m, a, &(struct mk_trie){0}, NULL);
 }
@@ -182,11 +188,6 @@ static int collections_query(struct mk_machine *m, const struct mk_surfaces *s,
         return MK_EMALFORMED;
     mk_authored_answer(&collections_of(m)->authored, &s->v[0].map, &q, answer);
     return 0;
-}
-
-static bool collections_archives(const struct mk_machine *m)
-{
-    return m->revision >= MK_AUTHORED_ARCHIVED_SINCE;
 }
 
 /* Without majority trust one member suffices, since it could forge the others' reports. */
@@ -441,6 +442,7 @@ static int collections_restore(struct mk_machine *m, struct mk_bytes snapshot,
 
     mk_authored_done(&c->authored);
     c->authored.shares_total = m->revision >= SHARED_TOTAL_REVISION;
+    c->authored.archives = collections_archives(m);
     if ((collections_has_authors(m) && !mk_authored_restore(&c->authored, &in)) ||
         (collections_archives(m) && !mk_authored_restore_archived(&c->authored, &in)))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad versions of notes");
