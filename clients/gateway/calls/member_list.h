@@ -3,7 +3,7 @@
 #define DOOR_MEMBER_LIST_H
 
 #include "membership/list.h"
-#include "web/json.h"
+#include "gateway/calls/call.h"
 
 struct door;
 struct door_call;
