@@ -45,7 +45,8 @@ static void approve_put(struct mk_buf *out, const struct membership_list *l,
         mk_buf_printf(out, ", which is or was a %s's", c.holder != NULL ? "member" : "host");
     mk_buf_printf(out,
                   " (votes: has %zu, needs %zu of %zu hosts). Whoever has the invitation can then "
-                  "act as %.*s, so ask that name's owner first. To agree, a host's owner runs:\n"
+                  "act as %.*s, so ask that name's owner first. To refuse, do nothing. To agree, a "
+                  "host's owner runs:\n"
                   "  coalition society approve %s %.*s %s\n",
                   c.ayes, c.hosts / 2 + 1, c.hosts, SOCIETY_STR(x->name), society_quote(&a, folder),
                   SOCIETY_STR(x->name), approve_code(l, x, &a));
@@ -109,8 +110,12 @@ const char *society_note_awaited(struct coa_tool *t, const struct membership *m,
     if (x != NULL && approve_is_awaited(&list, x, society_now_s(t->loop))) {
         approve_put(&text, &list, x, "DIR");
         if (!t->json)
-            coa_tool_note(t, "no new key can use this invitation until the hosts agree.\n%.*s",
-                          (int)mk_sub_sat(text.n, 1), mk_buf_text(&text));
+            coa_tool_note(t, "no new key can use this invitation until the hosts agree");
+        for (struct mk_str rest = mk_buf_str(&text); !t->json && rest.n > 0;) {
+            const struct mk_str line = mk_str_cut(&rest, '\n');
+
+            coa_tool_note(t, "%.*s", SOCIETY_STR(line));
+        }
         code = approve_code(&list, x, &t->arena);
     }
     mk_buf_done(&text);

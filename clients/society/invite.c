@@ -352,7 +352,7 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
         coa_tool_print(
             t,
             membership_charter_tolerates_liars(m->charter)
-                ? "\nA majority of the hosts must agree. To do so, a host's owner runs:\n"
+                ? "\nA majority of the hosts must agree. Once it has joined, a host's owner runs:\n"
                   "  coalition society add-host DIR --name %s"
                 : "\n%s is added once that host runs. A second host only keeps a copy.\n"
                   "Three hosts tolerate one failure, and decide on further hosts by majority.",

@@ -587,6 +587,9 @@ static void join_print_entry(const struct joining *j)
                        SOCIETY_STR(j->m.state.name), SOCIETY_STR(join_society(&j->m)), home,
                        society_quote(&t->arena, j->m.folder));
         fflush(stdout);
+        if (j->m.n_tickets > 0 && !j->m.may_write)
+            coa_tool_note(t, "this agent is a reader: the hosts refuse its writes, whatever its "
+                             "mandate allows");
         coa_tool_note(t,
                       "for a coding agent, skip the entry below and run `coalition agent setup %s "
                       "codex` (or claude, gemini, opencode, cursor, vscode)",

@@ -252,6 +252,8 @@ static void left_report(struct left_behind *b, const struct membership_removal *
     }
     mk_buf_done(&open);
     left_find_agents(b);
+    if (asked->with_agents && done.with_agents)
+        coa_tool_note(b->t, "its agents and invitees are removed too");
     if (asked->with_agents)
         left_note_names(b, "agents and invitees of", " that are still members", b->staying);
     if (asked->hold_tasks && done.hold_tasks)

@@ -157,7 +157,7 @@ static int edits_check_sender(const struct board_machine *b, const struct mk_app
     if (edits)
         return mk_fault(reterr, MK_EREFUSED,
                         "author: an editor cannot change the text or the review of another's task; "
-                        "add a note instead");
+                        "add a note instead, or take the task to check its checklist");
     return mk_fault(reterr, MK_EREFUSED,
                     "author: only a task's author, its reviewer and admins may edit it; its "
                     "worker may add blockers%s, and anybody a note",

@@ -213,7 +213,23 @@ def editor(team):
         step('sees', '#task .history', 'cancelled the task')
 
 
+def idle_agent(team):
+    """an agent that has never run learns of a key change since it joined; a later one does not, and a mistaken key gets a warning"""
+    for name in 'gina', 'idle':
+        join(team, team.invite(name), name)
+    join(team, team.invite('gina', '--new-key'), 'gina2')
+    join(team, team.invite('late'), 'late')
+
+    def changed(home):
+        view = do(team, home, 'overview')['team']
+        return [m.get('key_changed') for m in view['members'] if m['name'] == 'gina']
+    until(lambda: changed('idle') == [True], 'the mark')
+    until(lambda: changed('late') == [None], 'the member')
+    assert team.ask('agent', 'keys', 'idle')['pinned']['gina'] == key_of(team, 'gina')
+    assert 'also pinned for late' in team.does('agent', 'trust', 'idle', 'gina', key_of(team, 'late'))
+
+
 with running_team() as bed:
     join_alice_and(bed, 'bob', 'carol', 'eve')
-    failed = play([sponsor, commit_hook, signed_change, removal, unsigned_change, python, page, trust, editor], bed)
+    failed = play([sponsor, commit_hook, signed_change, removal, unsigned_change, python, page, trust, editor, idle_agent], bed)
 sys.exit(1 if failed else 0)

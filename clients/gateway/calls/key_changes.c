@@ -80,6 +80,26 @@ static const struct mk_peer *keys_signer(struct door *d, const struct membership
                : NULL;
 }
 
+/* The record that had x's name when this agent joined, or the first one after that. An agent that
+ * has not run since then must learn of a key change like any other. */
+static const struct membership_record *keys_holder_at_join(struct door *d,
+                                                           const struct membership_record *x)
+{
+    const struct membership_list *l = door_member_list(d);
+    const struct membership_record *own = membership_list_of(l, &d->key.peer);
+
+    for (size_t i = (size_t)(x - l->v); own != NULL && i-- > 0;) {
+        const struct membership_record *y = &l->v[i];
+
+        if (x->details.handover == membership_handover_None || x->joined_s < own->joined_s ||
+            (x->joined_s == own->joined_s && x < own))
+            break;
+        if (y->peer.some && !y->host && membership_names_match(y->name, x->name))
+            x = y;
+    }
+    return x;
+}
+
 static struct door_pin keys_first_pin(struct door *d, const struct membership_record *x)
 {
     struct door_pin pin = {x->peer.v};
@@ -190,7 +210,9 @@ static bool keys_compare(struct door *d, struct door_pin *ret, const struct memb
     bool stored = true;
 
     if (door_pin_read(d->loop, ret, d->home.path, x->name) != 0) {
-        *ret = keys_first_pin(d, x);
+        *ret =
+            keys_first_pin(d, mk_peer_eq(&d->key.peer, &x->peer.v) ? x : keys_holder_at_join(d, x));
+        keys_follow(d, ret, x->name);
         stored = keys_written(
             d, door_pin_write(d->loop, d->home.path, x->name, ret, MK_FILES_NEW, &fault), &fault);
     } else if (!mk_peer_eq(&ret->key, &x->peer.v) && keys_follow(d, ret, x->name)) {

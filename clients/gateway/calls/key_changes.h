@@ -1,8 +1,9 @@
 /* key_changes.h - pins the names of the member list, and reports the keys that differ from a pin.
  *
- * A name is pinned when the gateway first sees it in the list. The pin moves to a new key only if
- * the pinned key signed the change. The gateway verifies that signature itself, so the hosts cannot
- * move a pin. Any other change stays open until the owner runs `agent trust`.
+ * A name is pinned to the key that had it when this agent joined, or first had it after that. The
+ * pin moves to a new key only if the pinned key signed the change. The gateway verifies that
+ * signature itself, so the hosts cannot move a pin. Any other change stays open until the owner
+ * runs `agent trust`.
  *
  * Changes are found by comparing the list with the pins, so none is missed while the gateway is
  * stopped. */

@@ -7,6 +7,8 @@
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
 
+#include <string.h>
+
 static int keys_own(struct coa_tool *t, struct mk_peer *ret)
 {
     const char *path = mk_files_join(&t->arena, coa_tool_word(t, "HOME", 0), MK_STR("peer.key"));
@@ -36,6 +38,21 @@ int door_command_keys(struct coa_tool *t)
     return 0;
 }
 
+static void keys_warn_if_pinned_elsewhere(struct coa_tool *t, const char *home, struct mk_str name,
+                                          const struct mk_peer *key)
+{
+    json_t *pins = door_pins(t->loop, home), *pin;
+    const char *other;
+
+    json_object_foreach(pins, other, pin)
+    {
+        if (mk_str_is(web_str(pin), MK_HEX(key)) &&
+            strcmp(other, door_pin_name(&t->arena, name)) != 0)
+            coa_tool_note(t, "warning: that key is also pinned for %s; check whose it is", other);
+    }
+    json_decref(pins);
+}
+
 int door_command_trust(struct coa_tool *t)
 {
     const struct mk_str name = mk_str_trim(mk_str_of(coa_tool_word(t, "NAME", 0)));
@@ -57,5 +74,7 @@ int door_command_trust(struct coa_tool *t)
     rv = door_folder_check_user(home, &fault);
     if (rv == 0)
         rv = door_pin_write(t->loop, home, name, &(struct door_pin){key}, 0, &fault);
+    if (rv == 0)
+        keys_warn_if_pinned_elsewhere(t, home, name, &key);
     return rv == 0 ? door_command_keys(t) : coa_tool_error(t, rv, "%s", fault.text);
 }

@@ -476,7 +476,7 @@ static const struct coa_command commands[] = {
      "approval, state, by, tool", door_command_decline, door_approvals_help + 1, true},
     {"agent keys", "HOME",
      "Show the agent's public key, and the keys it has pinned.\n"
-     "A member's key is pinned when the gateway first sees it in the member list.",
+     "A name is pinned to the first key that has had it since this agent joined.",
      "key, pinned", door_command_keys, NULL, true},
     {"agent trust", "HOME NAME KEY",
      "Accept a member's public key, for example after it has changed.\n"

@@ -28,7 +28,7 @@ def second_host(team):
     assert "is a host's" in team.does('agent', 'join', 'bob2', '--name', 'Carol', *WAIT, status=1)
     until(lambda: 'bob' in team.states('carol-host'), 'the member list')
     said = team.does('society', 'invite', 'carol-host', '--name', 'bob', '--new-key', '-o', 'second.invite', *WAIT)
-    assert 'coalition society approve DIR bob' in said
+    assert 'coalition society approve DIR bob' in said and '?' not in said, said
     assert 'has 0, needs 1' in join(team, 'second.invite', 'bob3', status=1)
     team.founder.says('The host carol proposes that a new key gets the name bob')
     assert team.ask('society', 'approve', 'team', 'bob', awaited(team, 'team')[0]['code'], *WAIT)['decided']

@@ -112,6 +112,7 @@ def mandate(team):
 
 def fork(team):
     """in a fork a reader stays one, and an editor becomes an ordinary member"""
+    assert 'is a reader' in team.does('agent', 'join', team.invite('rita', '--role', 'reader'), '--yes', '--timeout', PATIENCE)
     team.join('lou', '--role', 'reader')
     made = team.ask('society', 'fork', 'team', '--at', f'127.0.0.1:{free_port()}', '-o', 'split')
     with Host(team.folder / 'split') as host:
