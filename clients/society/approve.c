@@ -43,6 +43,9 @@ static void approve_put(struct mk_buf *out, const struct membership_list *l,
         mk_buf_printf(out, ", which is or was an agent of %.*s", SOCIETY_STR(owner->name));
     else
         mk_buf_printf(out, ", which is or was a %s's", c.holder != NULL ? "member" : "host");
+    if (x->own && (c.holder == NULL || c.holder->ended != membership_standing_Member ||
+                   (owner != NULL && owner->ended != membership_standing_Member)))
+        mk_buf_printf(out, ", as its own agent, whose key it may later replace without a vote");
     mk_buf_printf(out,
                   " (votes: has %zu, needs %zu of %zu hosts). Whoever has the invitation can then "
                   "act as %.*s, so ask that name's owner first. To refuse, do nothing. To agree, a "

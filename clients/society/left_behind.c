@@ -42,8 +42,9 @@ static void left_find_agents(struct left_behind *b)
         /* A former admin keeps its sponsored agents, but not its invitations for CI jobs. */
         const bool ends = ties[i] == MEMBERSHIP_DEPENDENT && (!b->admin_only || y->lease_s != 0);
 
-        if (ties[i] == MEMBERSHIP_UNRELATED || ties[i] == MEMBERSHIP_SELF || y->host ||
-            !membership_record_admits(y, now_s) || !membership_name_is_valid(y->name))
+        if (ties[i] == MEMBERSHIP_UNRELATED || ties[i] == MEMBERSHIP_SELF ||
+            (y->host && ties[i] == MEMBERSHIP_PROTECTED) || !membership_record_admits(y, now_s) ||
+            !membership_name_is_valid(y->name))
             continue;
         json_array_append_new(ties[i] == MEMBERSHIP_PROTECTED ? b->admins
                               : ends                          ? b->ending

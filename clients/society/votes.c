@@ -153,7 +153,7 @@ int society_vote(struct coa_tool *t, const struct membership *m, const struct me
         status = society_list_stored(t, &after, m, &skipped);
     else if (status == 0)
         society_list_after_vote(t, &after, m, l, timeout_ms);
-    now = membership_list_find(&after, &x->id);
+    now = membership_list_current(&after, &x->identity);
     if (status == 0 && now != NULL)
         votes_print(t, l, now, motion, outcome == SOCIETY_QUEUED, facts);
     else if (status == 0)

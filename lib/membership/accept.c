@@ -36,6 +36,15 @@ static bool accept_may_return(const struct membership_draft *d, const struct mem
             membership_list_current(&d->list, &old->identity) == old);
 }
 
+/* A host may vouch for a key, but must not move a known one to a record of its own making: it could
+ * then replace that key, and inherit its tasks and messages. */
+static bool accept_is_imposed(const struct membership_draft *d, const struct membership_record *x,
+                              const struct membership_record *old)
+{
+    return d->at.revision >= MEMBERSHIP_DETAILS_SINCE && d->author != old &&
+           (x->host != old->host || !membership_names_match(x->name, old->name));
+}
+
 static int accept_lease(struct membership_draft *d, struct membership_record *x,
                         const struct mk_peer *key, uint64_t uses_seen)
 {
@@ -80,6 +89,21 @@ static void accept_inherit_owner(struct membership_draft *d, struct membership_r
         x->details.owner = (struct mk_opt_id){true, owner->identity};
 }
 
+/* Otherwise an admin could change its key after each vote against it. */
+static void accept_inherit_votes(struct membership_draft *d, struct membership_record *x,
+                                 const struct membership_record *old)
+{
+    struct membership_ballot *v = mk_arena_take(d->arena, (old->ballots.n + 1) * sizeof *v);
+    size_t n = 0;
+
+    for (size_t i = 0; i < old->ballots.n; i++) {
+        if (old->ballots.v[i].motion == membership_motion_RemoveAdmin)
+            v[n++] = old->ballots.v[i];
+    }
+    x->ballots = (struct membership_ballots){v, n};
+    x->details.options = old->details.options;
+}
+
 static void accept_inherit(struct membership_draft *d, struct membership_record *x,
                            struct membership_record *old)
 {
@@ -88,8 +112,11 @@ static void accept_inherit(struct membership_draft *d, struct membership_record 
         return;
     x->admin = old->admin;
     x->own = old->own;
-    if (d->at.revision >= MEMBERSHIP_DETAILS_SINCE)
+    if (d->at.revision >= MEMBERSHIP_DETAILS_SINCE) {
         accept_inherit_owner(d, x, old);
+        accept_inherit_votes(d, x, old);
+        old->details.options.n = 0;
+    }
     x->allowance = old->allowance;
     x->until_s = old->until_s;
     membership_draft_close(d, old, membership_standing_Removed, MK_STR(MEMBERSHIP_REPLACED));
@@ -153,7 +180,7 @@ int membership_draft_accept(struct membership_draft *d, const struct membership_
                                 (struct membership_status){membership_standing_Used, x->joined_s});
     if (own != NULL && (own->admin || membership_record_admits(own, d->at.now_s)))
         return accept_turn_away(d, (struct membership_status){membership_standing_Twice});
-    if (own != NULL && !accept_may_return(d, x, own))
+    if (own != NULL && (!accept_may_return(d, x, own) || accept_is_imposed(d, x, own)))
         return MEMBERSHIP_REFUSE(d,
                                  "this key's membership has ended; join with a new directory (-o)");
     if (membership_draft_take_name(d, x, c) != 0)

@@ -80,9 +80,8 @@ void membership_draft_close(struct membership_draft *d, struct membership_record
         x->details.signed_invite.n = 0;
 }
 
-/* Closes the records that x sponsors directly. A job that is over does not count as removed, so its
- * record can still be dropped. */
-static void draft_close_sponsored(struct membership_draft *d, const struct membership_record *x)
+/* A job that is over does not count as removed, so its record can still be dropped. */
+void membership_draft_close_sponsored(struct membership_draft *d, const struct membership_record *x)
 {
     for (struct membership_record *y = d->list.v; y < d->list.v + d->list.n; y++) {
         const bool over = y->lease_s != 0 && y->until_s <= d->at.now_s;
@@ -103,7 +102,7 @@ void membership_draft_withdraw_invitations(struct membership_draft *d,
             continue;
         membership_draft_close(d, y, membership_standing_Withdrawn, MK_STR(""));
         if (y->lease_s != 0)
-            draft_close_sponsored(d, y);
+            membership_draft_close_sponsored(d, y);
     }
 }
 
@@ -125,7 +124,7 @@ void membership_draft_terminate(struct membership_draft *d, struct membership_re
         return;
     membership_draft_withdraw_rekeys(d, x);
     membership_draft_withdraw_invitations(d, x);
-    draft_close_sponsored(d, x);
+    membership_draft_close_sponsored(d, x);
 }
 
 /* A removed key is never forgotten, nor an invitation that a replayed Invite could bring back. */
@@ -155,19 +154,42 @@ static void draft_drop(struct membership_draft *d, const struct membership_recor
             membership_earlier(invitation->serial, x->uses);
 }
 
+/* An admin's unused request for another member's new key counts only towards that admin's share.
+ * Otherwise the admin could use up the member's records for good. */
+static bool draft_is_admins_request(const struct membership_draft *d,
+                                    const struct membership_record *x)
+{
+    const struct membership_record *inviter;
+
+    if (d->at.revision < MEMBERSHIP_DETAILS_SINCE || x->peer.some ||
+        mk_id_eq(&x->id, &x->identity) || mk_id_eq(&x->origin, &x->identity))
+        return false;
+    inviter = membership_list_find(&d->list, &x->invited_by);
+    return inviter != NULL && mk_id_eq(&inviter->identity, &x->origin) &&
+           !membership_record_sponsors(inviter, x);
+}
+
 int membership_draft_append(struct membership_draft *d, const struct membership_record *x)
 {
     const struct membership_record *owner = membership_draft_allowance_holder(d, x),
                                    *obsolete = NULL;
     size_t active = 0, records = 0, of_origin = 0;
+    bool share_is_full, only_own_share;
 
+    for (const struct membership_record *y = d->list.v; y < d->list.v + d->list.n; y++)
+        of_origin += mk_id_eq(&y->origin, &x->origin);
+    share_is_full = of_origin >= MEMBERSHIP_ORIGIN_MAX &&
+                    membership_draft_count(d, false) >= MK_TRUST_MEMBERS_MIN;
+    /* A full share must not grow by taking the place of another admin's obsolete records. */
+    only_own_share = share_is_full && d->at.revision >= MEMBERSHIP_DETAILS_SINCE;
     for (const struct membership_record *y = d->list.v; y < d->list.v + d->list.n; y++) {
         const bool owned = owner != NULL && membership_draft_allowance_holder(d, y) == owner;
 
         active += owned && membership_draft_is_active(d, y) && draft_uses_allowance(y);
-        records += owned || mk_id_eq(&y->identity, &x->identity);
-        of_origin += mk_id_eq(&y->origin, &x->origin);
-        if (obsolete == NULL && (owned || owner == NULL) && draft_is_obsolete(d, y))
+        records +=
+            (owned || mk_id_eq(&y->identity, &x->identity)) && !draft_is_admins_request(d, y);
+        if (obsolete == NULL && (owned || owner == NULL) && draft_is_obsolete(d, y) &&
+            (!only_own_share || mk_id_eq(&y->origin, &x->origin)))
             obsolete = y;
     }
     if (owner != NULL && draft_uses_allowance(x) && active >= owner->allowance)
@@ -179,8 +201,7 @@ int membership_draft_append(struct membership_draft *d, const struct membership_
     else if (records >= MEMBERSHIP_SPONSORED_MAX)
         return MEMBERSHIP_REFUSE(
             d, "this member has made too many invitations; ask an admin to invite");
-    else if (of_origin >= MEMBERSHIP_ORIGIN_MAX &&
-             membership_draft_count(d, false) >= MK_TRUST_MEMBERS_MIN)
+    else if (share_is_full)
         return MEMBERSHIP_REFUSE(
             d, "this admin's share of the member list is full; ask another admin");
     else if (d->list.n >= MEMBERSHIP_RECORDS_MAX)

@@ -43,6 +43,9 @@ size_t membership_draft_count(const struct membership_draft *d, bool voters_only
 uint64_t membership_earlier(uint64_t a_s, uint64_t b_s);
 void membership_draft_close(struct membership_draft *d, struct membership_record *x,
                             membership_standing_d how, struct mk_str reason);
+/** Closes the records that x sponsors directly. */
+void membership_draft_close_sponsored(struct membership_draft *d,
+                                      const struct membership_record *x);
 /** Whoever made an invitation knows its secret, so it must not outlast that key's authority. */
 void membership_draft_withdraw_invitations(struct membership_draft *d,
                                            const struct membership_record *x);
@@ -62,6 +65,9 @@ int membership_draft_check_departure(struct membership_draft *d, const struct me
 /** Of the two voters that release 0.3.0 allowed, the founder decides as it did there. */
 void membership_draft_cast(struct membership_draft *d, struct membership_record *x,
                            const struct membership_record *voter, membership_motion_d motion);
+/** The record of that id, or NULL. A vote that takes the admin role follows a key change. */
+struct membership_record *membership_draft_vote_subject(const struct membership_draft *d,
+                                                        const struct mk_id *id, bool demotes);
 int membership_draft_vote(struct membership_draft *d, const struct membership_vote *c);
 
 /* --- removal.c ------------------------------------------------------------------------------- */

@@ -46,7 +46,9 @@ const enum membership_tie *membership_list_ties(const struct membership_list *l,
             ties[i] = removal_tie_through(y, &l->v[related[k]], ties[related[k]]);
         if (ties[i] == MEMBERSHIP_UNRELATED)
             continue;
-        if (y->host || (!y->sponsor.some && membership_list_current(l, &y->identity)->admin))
+        /* One admin can create a host that the others have not approved, and it is admitted. */
+        if (y->approved || y->seated ||
+            (!y->sponsor.some && membership_list_current(l, &y->identity)->admin))
             ties[i] = MEMBERSHIP_PROTECTED;
         related[n++] = i;
     }
@@ -193,7 +195,7 @@ static int removal_vote(struct membership_draft *d, struct membership_record *x,
 
 int membership_draft_remove(struct membership_draft *d, const struct membership_remove *c)
 {
-    struct membership_record *x = membership_list_find(&d->list, &c->id);
+    struct membership_record *x = membership_draft_vote_subject(d, &c->id, c->admin_only);
     struct membership_removal flags = c->flags;
 
     if (x == NULL)

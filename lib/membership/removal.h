@@ -10,7 +10,7 @@ enum membership_tie {
     MEMBERSHIP_SELF,      /* one of the member's own records */
     MEMBERSHIP_DEPENDENT, /* it ends with the member: a sponsored agent, or a CI job */
     MEMBERSHIP_INVITEE,   /* an own agent, an invitee, or one that these have admitted */
-    MEMBERSHIP_PROTECTED, /* an invitee that is a host or an admin; its invitees are unrelated */
+    MEMBERSHIP_PROTECTED, /* an approved host or an admin; its invitees are unrelated */
 };
 /** One for each record of l; lent from a. */
 const enum membership_tie *membership_list_ties(const struct membership_list *l,

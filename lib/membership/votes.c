@@ -67,9 +67,20 @@ void membership_draft_cast(struct membership_draft *d, struct membership_record 
         votes_carry(d, x, motion);
 }
 
+struct membership_record *membership_draft_vote_subject(const struct membership_draft *d,
+                                                        const struct mk_id *id, bool demotes)
+{
+    struct membership_record *x = membership_list_find(&d->list, id);
+
+    return x != NULL && x->peer.some && demotes && d->at.revision >= MEMBERSHIP_DETAILS_SINCE
+               ? membership_list_current(&d->list, &x->identity)
+               : x;
+}
+
 int membership_draft_vote(struct membership_draft *d, const struct membership_vote *c)
 {
-    struct membership_record *x = membership_list_find(&d->list, &c->id);
+    struct membership_record *x =
+        membership_draft_vote_subject(d, &c->id, c->motion == membership_motion_RemoveAdmin);
 
     if (!membership_record_votes(d->author))
         return MEMBERSHIP_REFUSE(d, "only a voting host decides on hosts and admins");

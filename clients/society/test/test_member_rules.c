@@ -638,7 +638,7 @@ static void test_a_former_members_name_is_not_free(void **state)
     ALLOWED(join(BOB, 4));
 
     admit(0, KID, "kid", TERMS(.own = true));
-    ALLOWED(end(1, KID));
+    ALLOWED(end(0, KID));
     ALLOWED(invite(1, 5, "kid", TERMS(0)));
     REFUSED(send_as(1, acceptance(KID, 5, 0)));
     admit(0, NEW, "kid", TERMS(0));
@@ -676,6 +676,135 @@ static void test_names_of_hosts_and_jobs_are_reserved(void **state)
     ALLOWED(invite(1, 6, "ci", TERMS(.uses = 9, .lease_s = 9)));
     REFUSED(join(JOB + 2, 6));
     REFUSED(invite(1, 7, "ci-00ab12", TERMS(0)));
+}
+
+/* --- what one owner cannot do ----------------------------------------------------------------- */
+
+static void test_an_unapproved_host_is_removed_with_its_inviter(void **state)
+{
+    (void)state;
+    revise();
+    admit(3, EVE, "spare", TERMS(.host = true));
+    admit(3, BOB, "agreed", TERMS(.host = true));
+    carry(BOB, membership_motion_AddHost);
+    for (unsigned host = 0; host < 3; host++)
+        ALLOWED(remove_with(host, 3, OPTIONS(.with_agents = true)));
+    assert_false(is_in(EVE));
+    assert_true(is_in(BOB));
+}
+
+/* As her own agent she could replace that key, and its tasks and messages would follow. */
+static void test_a_host_cannot_enrol_a_members_key_under_another_name(void **state)
+{
+    (void)state;
+    revise();
+    admit(0, BOB, "bob", TERMS(0));
+    ALLOWED(extend(1, BOB, 1));
+    ALLOWED(invite(1, 1, "mine", TERMS(.own = true)));
+    REFUSED(send_as(1, acceptance(BOB, 1, 0)));
+    ALLOWED(invite(1, 2, "bob", TERMS(.host = true)));
+    REFUSED(send_as(1, acceptance(BOB, 2, 0)));
+    ALLOWED(invite(1, 3, "bob", TERMS(0)));
+    ALLOWED(send_as(1, acceptance(BOB, 3, 0))); /* as for a gateway of release 0.3.0 */
+    ALLOWED(extend(1, BOB, 1));
+    ALLOWED(invite(1, 4, "robert", TERMS(0)));
+    ALLOWED(join(BOB, 4));
+}
+
+static void test_an_admin_does_not_escape_a_vote_by_changing_its_key(void **state)
+{
+    (void)state;
+    revise();
+    admit(0, BOB, "bob", TERMS(0));
+    carry(BOB, membership_motion_AddAdmin);
+    admit(BOB, KID, "kid", TERMS(0));
+    ALLOWED(demote_with(0, BOB, OPTIONS(.with_agents = true)));
+    admit(BOB, EVE, "bob", TERMS(.rekey = true));
+    ALLOWED(demote_with(1, EVE, OPTIONS(.with_agents = true)));
+    admit(EVE, NEW, "bob", TERMS(.rekey = true));
+    ALLOWED(demote_with(2, EVE, OPTIONS(.with_agents = true))); /* it was on its way */
+    assert_true(is_in(NEW) && !of(NEW).admin && !is_in(KID));
+    REFUSED(vote(0, EVE, membership_motion_AddAdmin));
+}
+
+static void test_one_admin_cannot_end_another_admins_own_agent(void **state)
+{
+    (void)state;
+    revise();
+    admit(3, BOB, "bob", TERMS(.own = true));
+    admit(3, EVE, "eve", TERMS(.own = true));
+    admit(3, KID, "kid", TERMS(.own = true));
+    REFUSED(end(0, BOB));
+    REFUSED(remove_with(0, BOB, OPTIONS(.free_space = true)));
+    REFUSED(extend(0, BOB, 1));
+    ALLOWED(end(3, EVE));
+    list.v[1].seated = list.v[2].seated = false; /* of two hosts, the founder decides */
+    ALLOWED(end(0, KID));
+    list.v[1].seated = list.v[2].seated = true;
+    for (unsigned host = 0; host < 3; host++)
+        ALLOWED(vote(host, 3, membership_motion_RemoveAdmin));
+    ALLOWED(end(0, BOB));
+}
+
+static void test_an_admins_requests_do_not_use_up_a_members_records(void **state)
+{
+    unsigned asked = 0;
+
+    (void)state;
+    revise();
+    admit(0, BOB, "bob", TERMS(.allowance = 2));
+    admit(BOB, KID, "kid", TERMS(0));
+    while (asked < MEMBERSHIP_SPONSORED_MAX && invite(1, asked, "kid", TERMS(.rekey = true)) == 0)
+        asked++;
+    admit(KID, NEW, "kid", TERMS(.rekey = true));
+    admit(BOB, EVE, "eve", TERMS(0));
+}
+
+static void test_an_admin_does_not_exceed_her_share_with_others_records(void **state)
+{
+    const size_t n = HOSTS + 1 + MEMBERSHIP_ORIGIN_MAX;
+    struct membership_record *v = mk_arena_take(&arena, n * sizeof *v);
+
+    (void)state;
+    revise();
+    ALLOWED(invite(1, 1, "unused", TERMS(0)));
+    admit(0, BOB, "bob", TERMS(0));
+    for (size_t i = 0; i < n; i++)
+        v[i] = list.v[mk_min(i, list.n - 1)];
+    membership_list_set(&list, v, n);
+    context.agreed_s = context.now_s += 100;
+    REFUSED(invite(0, 2, "more", TERMS(0)));
+    list.v[HOSTS].origin = of(0).identity;
+    ALLOWED(invite(0, 2, "more", TERMS(0)));
+}
+
+/* Release 0.4.0 withdrew the invitation in a fork, and kept its jobs. */
+static void test_removing_a_withdrawn_invitation_ends_its_jobs(void **state)
+{
+    (void)state;
+    revise();
+    ALLOWED(invite(0, 1, "ci", TERMS(.uses = 9, .lease_s = 9)));
+    ALLOWED(join(JOB, 1));
+    list.v[HOSTS].ended = membership_standing_Withdrawn;
+    ALLOWED(send_as(0, ACTION(End, end, list.v[HOSTS].id)));
+    assert_false(is_in(JOB));
+}
+
+static void test_an_admin_blocks_a_vote_on_a_name_only_until_she_is_demoted(void **state)
+{
+    (void)state;
+    revise();
+    admit(0, BOB, "bob", TERMS(0));
+    ALLOWED(invite(1, 1, "bob", TERMS(.rekey = true)));
+    ALLOWED(send_as(0, ACTION(End, end, list.v[list.n - 1].id)));
+    REFUSED(approve(2, 1));
+    carry(0, membership_motion_RemoveAdmin);
+    ALLOWED(invite(1, 2, "bob", TERMS(.rekey = true)));
+    REFUSED(send_as(0, ACTION(End, end, list.v[list.n - 1].id)));
+    REFUSED(invite(0, 3, "bob", TERMS(.rekey = true)));
+    ALLOWED(approve(2, 2));
+    ALLOWED(approve(3, 2));
+    ALLOWED(join(NEW, 2));
 }
 
 /* --- random histories ------------------------------------------------------------------------- */
@@ -1073,6 +1202,14 @@ int main(void)
         CASE(test_with_two_hosts_the_founder_decides_on_names),
         CASE(test_a_former_members_name_is_not_free),
         CASE(test_names_of_hosts_and_jobs_are_reserved),
+        CASE(test_an_unapproved_host_is_removed_with_its_inviter),
+        CASE(test_a_host_cannot_enrol_a_members_key_under_another_name),
+        CASE(test_an_admin_does_not_escape_a_vote_by_changing_its_key),
+        CASE(test_one_admin_cannot_end_another_admins_own_agent),
+        CASE(test_an_admins_requests_do_not_use_up_a_members_records),
+        CASE(test_an_admin_does_not_exceed_her_share_with_others_records),
+        CASE(test_removing_a_withdrawn_invitation_ends_its_jobs),
+        CASE(test_an_admin_blocks_a_vote_on_a_name_only_until_she_is_demoted),
         CASE(test_random_histories_with_replays),
         CASE(test_no_one_owner_gives_a_name_to_another_key),
         CASE(test_the_founder_imports_once_and_only_hosts_submit),
