@@ -8,7 +8,8 @@ static int terms_check_owner(struct membership_draft *d, const struct membership
     const struct membership_record *owner = x->own ? membership_list_owner(&d->list, x) : NULL;
 
     if (d->at.revision < MEMBERSHIP_DETAILS_SINCE || !x->peer.some || x == d->author ||
-        owner == d->author || !membership_draft_is_active(d, owner) || !owner->admin ||
+        owner == NULL || owner == d->author || !membership_draft_is_active(d, owner) ||
+        !owner->admin ||
         (d->author->founder && membership_draft_count(d, false) < MK_TRUST_MEMBERS_MIN))
         return 0;
     return MEMBERSHIP_REFUSE(d,
