@@ -1,24 +1,6 @@
 /* terms.c - the rules for ending and extending a membership. See draft.h. */
 #include "membership/draft.h"
 
-/* An admin's own agents are how that owner takes part, so no other admin ends them alone. With
- * fewer than three hosts the founder decides, as in a vote. */
-static int terms_check_owner(struct membership_draft *d, const struct membership_record *x)
-{
-    const struct membership_record *owner = x->own ? membership_list_owner(&d->list, x) : NULL;
-
-    if (d->at.revision < MEMBERSHIP_DETAILS_SINCE || !x->peer.some || x == d->author ||
-        owner == NULL || owner == d->author || !membership_draft_is_active(d, owner) ||
-        !owner->admin ||
-        (d->author->founder && membership_draft_count(d, false) < MK_TRUST_MEMBERS_MIN))
-        return 0;
-    return MEMBERSHIP_REFUSE(d,
-                             "only %.*s ends its own agent; ask its owner, or let the hosts vote "
-                             "first with `coalition society admin DIR %.*s%s --remove`",
-                             (int)owner->name.n, owner->name.p, (int)owner->name.n, owner->name.p,
-                             owner->host ? " --host" : "");
-}
-
 int membership_draft_end(struct membership_draft *d, const struct membership_end *c)
 {
     struct membership_record *x = membership_list_find(&d->list, &c->id);
@@ -43,7 +25,7 @@ int membership_draft_end(struct membership_draft *d, const struct membership_end
         return 0;
     if (!own && (x->admin || x->approved || x->seated))
         return MEMBERSHIP_REFUSE(d, "a host or an admin is removed by a majority of the hosts");
-    if (terms_check_owner(d, x) != 0 || membership_draft_check_departure(d, x) != 0)
+    if (membership_draft_check_departure(d, x) != 0)
         return MK_EREFUSED;
     membership_draft_terminate(
         d, x, c->left ? membership_standing_Left : membership_standing_Removed, c->reason);
@@ -77,8 +59,6 @@ int membership_draft_extend(struct membership_draft *d, const struct membership_
         return MEMBERSHIP_REFUSE(d, "only an admin or its sponsor extends a membership");
     if (x->admin && x != d->author && membership_earlier(until_s, x->until_s) != x->until_s)
         return MEMBERSHIP_REFUSE(d, "an admin's membership is not shortened by another admin");
-    if (membership_earlier(until_s, x->until_s) != x->until_s && terms_check_owner(d, x) != 0)
-        return MK_EREFUSED;
     if (!d->author->admin && !membership_draft_is_active(d, x))
         return MEMBERSHIP_REFUSE(d, "that membership has ended; make a new invitation");
     if (x->lease_s != 0 && x->peer.some)

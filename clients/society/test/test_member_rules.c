@@ -638,7 +638,7 @@ static void test_a_former_members_name_is_not_free(void **state)
     ALLOWED(join(BOB, 4));
 
     admit(0, KID, "kid", TERMS(.own = true));
-    ALLOWED(end(0, KID));
+    ALLOWED(end(1, KID));
     ALLOWED(invite(1, 5, "kid", TERMS(0)));
     REFUSED(send_as(1, acceptance(KID, 5, 0)));
     admit(0, NEW, "kid", TERMS(0));
@@ -727,23 +727,16 @@ static void test_an_admin_does_not_escape_a_vote_by_changing_its_key(void **stat
     REFUSED(vote(0, EVE, membership_motion_AddAdmin));
 }
 
-static void test_one_admin_cannot_end_another_admins_own_agent(void **state)
+/* A stolen key cannot wait for a vote, and release 0.4.0 allowed this. */
+static void test_an_admin_that_ends_anothers_agent_does_not_get_its_name(void **state)
 {
     (void)state;
     revise();
     admit(3, BOB, "bob", TERMS(.own = true));
-    admit(3, EVE, "eve", TERMS(.own = true));
-    admit(3, KID, "kid", TERMS(.own = true));
-    REFUSED(end(0, BOB));
-    REFUSED(remove_with(0, BOB, OPTIONS(.free_space = true)));
-    REFUSED(extend(0, BOB, 1));
-    ALLOWED(end(3, EVE));
-    list.v[1].seated = list.v[2].seated = false; /* of two hosts, the founder decides */
-    ALLOWED(end(0, KID));
-    list.v[1].seated = list.v[2].seated = true;
-    for (unsigned host = 0; host < 3; host++)
-        ALLOWED(vote(host, 3, membership_motion_RemoveAdmin));
     ALLOWED(end(0, BOB));
+    ALLOWED(invite(0, 1, "bob", TERMS(.own = true)));
+    REFUSED(join(EVE, 1));
+    admit(3, NEW, "bob", TERMS(.own = true));
 }
 
 static void test_an_admins_requests_do_not_use_up_a_members_records(void **state)
@@ -1205,7 +1198,7 @@ int main(void)
         CASE(test_an_unapproved_host_is_removed_with_its_inviter),
         CASE(test_a_host_cannot_enrol_a_members_key_under_another_name),
         CASE(test_an_admin_does_not_escape_a_vote_by_changing_its_key),
-        CASE(test_one_admin_cannot_end_another_admins_own_agent),
+        CASE(test_an_admin_that_ends_anothers_agent_does_not_get_its_name),
         CASE(test_an_admins_requests_do_not_use_up_a_members_records),
         CASE(test_an_admin_does_not_exceed_her_share_with_others_records),
         CASE(test_removing_a_withdrawn_invitation_ends_its_jobs),
