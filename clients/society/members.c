@@ -43,7 +43,8 @@ static void members_put_origin(json_t *io_row, const struct membership_list *l,
 {
     static const char *const consents[] = {[membership_handover_OldKey] = "old_key",
                                            [membership_handover_Owner] = "owner",
-                                           [membership_handover_Vote] = "vote"};
+                                           [membership_handover_Vote] = "vote",
+                                           [membership_handover_Earlier] = "earlier_release"};
     const struct membership_record *first = membership_list_find(l, &x->identity);
     const struct membership_record *inviter =
         first != NULL && !x->founder ? membership_list_find(l, &first->invited_by) : NULL;

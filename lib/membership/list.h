@@ -50,11 +50,12 @@ MK_CHOICE_DECLARE(membership_role, MEMBERSHIP_ROLE_TABLE)
 
 /** Who agreed that a record takes a name which another key had. None: the name was new, it went
  * back to the same key, or it passed before revision 3. */
-#define MEMBERSHIP_HANDOVER_TABLE(F, S)                 \
-    F(S, None, 0)                                       \
-    F(S, OldKey, 1)                                     \
-    F(S, Owner, 2) /* the old key's owner or sponsor */ \
-    F(S, Vote, 3)  /* the hosts */
+#define MEMBERSHIP_HANDOVER_TABLE(F, S)                   \
+    F(S, None, 0)                                         \
+    F(S, OldKey, 1)                                       \
+    F(S, Owner, 2)   /* the old key's owner or sponsor */ \
+    F(S, Vote, 3)    /* the hosts */                      \
+    F(S, Earlier, 4) /* see membership_list_keep_rekeys(); it is set before the key joins */
 MK_CHOICE_DECLARE(membership_handover, MEMBERSHIP_HANDOVER_TABLE)
 
 /** What a removal asks for. */

@@ -106,9 +106,35 @@ struct membership_name_consent membership_name_consent(const struct membership_l
         c.by = membership_handover_OldKey;
     else if (c.host == NULL && names_same_key(inviter, membership_list_owner(l, holder)))
         c.by = membership_handover_Owner;
+    else if (c.host == NULL && x->details.handover == membership_handover_Earlier &&
+             mk_id_eq(&holder->identity, &x->identity))
+        c.by = membership_handover_Earlier;
     else
         names_count(&c, l, x);
     return c;
+}
+
+struct membership_records membership_list_keep_rekeys(const struct membership_list *l,
+                                                      struct mk_arena *a)
+{
+    struct membership_record *v = mk_arena_take(a, (l->n + 1) * sizeof *v);
+    size_t n = 0;
+
+    for (const struct membership_record *x = l->v; x < l->v + l->n; x++) {
+        const struct membership_record *inviter, *first;
+
+        if (x->peer.some || x->ended != membership_standing_Member ||
+            mk_id_eq(&x->id, &x->identity))
+            continue;
+        inviter = membership_list_find(l, &x->invited_by);
+        first = membership_list_find(l, &x->identity);
+        if (inviter == NULL || first == NULL ||
+            !(inviter->founder || mk_id_eq(&first->invited_by, &inviter->id)))
+            continue;
+        v[n] = *x;
+        v[n++].details.handover = membership_handover_Earlier;
+    }
+    return (struct membership_records){v, n};
 }
 
 bool membership_needs_vote(const struct membership_list *l, const struct membership_record *x,

@@ -1,7 +1,7 @@
 /* names.h - who may take a name that is or was in use, from the workspace's revision 3 on. Pure.
  *
- * Consent is worked out from the list when a key joins, not when it is invited. So it also covers
- * invitations of earlier revisions, and the vote of a host that has left does not count. */
+ * Consent is worked out from the list when a key joins, not when it is invited. So the vote of a
+ * host that has left does not count. */
 #ifndef MEMBERSHIP_NAMES_H
 #define MEMBERSHIP_NAMES_H
 
@@ -22,6 +22,11 @@ struct membership_name_consent {
 /** What lets a new key join by x, an agent's invitation. It need not be in the list yet. */
 struct membership_name_consent membership_name_consent(const struct membership_list *l,
                                                        const struct membership_record *x);
+/** When revision 3 begins: the open invitations for a new key that stay valid without a vote,
+ * marked as such; lent from l and a. They are those by the founder, or by whoever first invited the
+ * member. Any other needs the vote, or each admin could prepare to take every name. */
+struct membership_records membership_list_keep_rekeys(const struct membership_list *l,
+                                                      struct mk_arena *a);
 /** Is x an open invitation for an agent that needs the hosts' vote, decided or not? */
 bool membership_needs_vote(const struct membership_list *l, const struct membership_record *x,
                            uint64_t now_s);

@@ -1,6 +1,8 @@
 /* members.c - the map `members` of a society's workspace. lib/membership/rules.h has the rules. */
 #include "workspace/state.h"
 
+#include "membership/names.h"
+
 #define AHEAD_MAX_S 600u
 
 /* The details are written last, with the version of `members` that they belong to. */
@@ -36,6 +38,8 @@ void workspace_revise_members(const struct workspace_machine *w, struct mk_apply
 
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, NULL);
     founder = membership_list_founder(&list);
+    members_store(
+        w, a, &(struct membership_effect){membership_list_keep_rekeys(&list, mk_apply_arena(a))});
     members_store(w, a, &(struct membership_effect){{founder, founder != NULL}});
     membership_list_done(&list);
 }

@@ -739,6 +739,23 @@ static void test_an_admin_that_ends_anothers_agent_does_not_get_its_name(void **
     admit(3, NEW, "bob", TERMS(.own = true));
 }
 
+static void test_the_first_inviters_new_key_outlasts_the_upgrade(void **state)
+{
+    (void)state;
+    admit(1, BOB, "bob", TERMS(0));
+    admit(1, EVE, "eve", TERMS(0));
+    ALLOWED(invite(1, 1, "bob", TERMS(.rekey = true)));
+    ALLOWED(invite(2, 2, "eve", TERMS(.rekey = true)));
+    membership_list_apply(&list,
+                          &(struct membership_effect){membership_list_keep_rekeys(&list, &arena)});
+    revise();
+    REFUSED(join(KID, 2));
+    ALLOWED(join(NEW, 1));
+    assert_int_equal(of(NEW).details.handover, membership_handover_Earlier);
+    ALLOWED(invite(1, 3, "bob", TERMS(.rekey = true)));
+    REFUSED(join(KID, 3));
+}
+
 static void test_an_admins_requests_do_not_use_up_a_members_records(void **state)
 {
     unsigned asked = 0;
@@ -1199,6 +1216,7 @@ int main(void)
         CASE(test_a_host_cannot_enrol_a_members_key_under_another_name),
         CASE(test_an_admin_does_not_escape_a_vote_by_changing_its_key),
         CASE(test_an_admin_that_ends_anothers_agent_does_not_get_its_name),
+        CASE(test_the_first_inviters_new_key_outlasts_the_upgrade),
         CASE(test_an_admins_requests_do_not_use_up_a_members_records),
         CASE(test_an_admin_does_not_exceed_her_share_with_others_records),
         CASE(test_removing_a_withdrawn_invitation_ends_its_jobs),
