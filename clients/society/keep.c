@@ -50,8 +50,9 @@ void society_keep_open(struct society_node *s)
             k->terms = *(const struct workspace_content *)f->content;
         }
     }
-    mk_hosted_revise_first(s->o.node, &k->board);
-    mk_hosted_revise_first(s->o.node, &k->workspace);
+    /* Later revisions expire the same things, so a host that is away must not delay the clock. */
+    mk_hosted_revise_first(s->o.node, &k->board, /* revision= */ 3);
+    mk_hosted_revise_first(s->o.node, &k->workspace, WORKSPACE_MEMBERS_SINCE);
 }
 
 /* Needed again after anything that runs the loop. */

@@ -47,9 +47,9 @@ void mk_hosted_unwatch(struct mk_hosted_watch *w); /* NULL is fine */
 /** Has every gate of the node check its admitted peers again. */
 void mk_hosted_recheck(struct mk_node *n);
 
-/** Makes the member delay its first clock reading while a revision is pending, so that the time for
- * which the committee was down passes under the new rules (docs/reference/timers.md). Call it
- * before the loop first runs. An unknown deployment is ignored. */
-void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment);
+/** Makes the member delay its first clock reading while that revision is not in force, so that the
+ * time for which the committee was down passes under the new rules (docs/reference/timers.md). Call
+ * it before the loop first runs. An unknown deployment is ignored. */
+void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment, uint16_t revision);
 
 #endif

@@ -372,7 +372,7 @@ bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret);
 bool mk_group_failed_upgrade(const struct mk_group *g, uint16_t *ret_revision,
                              const char **ret_cause);
 /** As mk_hosted_revise_first(). */
-void mk_group_revise_first(struct mk_group *g);
+void mk_group_revise_first(struct mk_group *g, uint16_t revision);
 
 /** A state hash over machine, sessions, time and surfaces at `applied` (tests, on demand). */
 struct mk_id mk_group_state_hash(struct mk_group *g);

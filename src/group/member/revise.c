@@ -190,8 +190,9 @@ void mk_revise_propose(struct mk_group *g)
 #define SHORTEST_MS 3000u
 #define LONGEST_MS 600000u
 
-void mk_group_revise_first(struct mk_group *g)
+void mk_group_revise_first(struct mk_group *g, uint16_t revision)
 {
+    g->revise.awaited = revision;
     g->revise.holds_time = true;
 }
 
@@ -212,7 +213,8 @@ static uint64_t revise_hold_ns(const struct mk_group *g)
     const struct mk_machine *m = mk_machine_innermost(mk_state_machine(g->st));
     uint64_t ms;
 
-    if (!g->revise.holds_time || g->revise.held_since_ns == 0 || m->revision == m->ops->revision)
+    if (!g->revise.holds_time || g->revise.held_since_ns == 0 ||
+        m->revision >= mk_min(m->ops->revision, g->revise.awaited))
         return 0;
     if (mk_revise_due(g))
         ms = LONGEST_MS; /* only the commit is missing, however slow the disk is */

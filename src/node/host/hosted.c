@@ -32,12 +32,12 @@ bool mk_hosted_marker(struct mk_node *n, struct mk_retirement_marker *ret,
                      NULL) == 0;
 }
 
-void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment)
+void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment, uint16_t revision)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
 
     if (h != NULL)
-        mk_group_revise_first(h->group);
+        mk_group_revise_first(h->group, revision);
 }
 
 bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
