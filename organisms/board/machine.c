@@ -440,7 +440,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
                                               .query = machine_query,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .revision = 4,
+                                              .revision = 5,
                                               .revised = machine_revised,
                                               .caps = board_caps};
     struct board_machine *b = mk_alloc(sizeof *b);

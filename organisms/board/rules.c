@@ -652,7 +652,7 @@ int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes comman
 {
     static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
                                                 board_command_Forget, board_command_Transfer,
-                                                board_command_SetRoles};
+                                                board_command_SetRoles, UINT32_MAX};
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c =
         mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);

@@ -141,6 +141,11 @@ static inline bool board_has_roles(const struct board_machine *b)
     return b->base.machine.revision >= 4;
 }
 
+static inline bool board_has_archive(const struct board_machine *b)
+{
+    return b->base.machine.revision >= 5;
+}
+
 /** Is the task done or cancelled? */
 static inline bool board_has_ended(const struct board_machine *b, const struct mk_id *task)
 {
