@@ -1,8 +1,6 @@
 /* archive.c - see archive.h. */
 #include "archive.h"
 
-#include "web/json.h"
-
 #include <internal/libc.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -12,9 +10,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define SEGMENT_BYTES (4u << 20)
-#define SEGMENT_ITEMS 16384u
 
 const void *society_local_get(const struct mk_hosted *h, unsigned surface, const void *key,
                               struct mk_arena *a)
@@ -71,9 +66,9 @@ const char **society_archive_list(const char *folder, const char *part, const ch
     return paths;
 }
 
-/* It takes the content. Only members may read a society, so the file is private. */
-static int archive_write(const struct society_local *l, const char *name, struct mk_buf *content,
-                         struct mk_fault *reterr)
+/* Only members may read a society, so the file is private. */
+int society_archive_write(const struct society_local *l, const char *name, struct mk_buf *content,
+                          struct mk_fault *reterr)
 {
     struct mk_buf path = {0}, present = {0};
     int rv = 0;
@@ -89,20 +84,19 @@ static int archive_write(const struct society_local *l, const char *name, struct
     return rv;
 }
 
-static int archive_write_json(const struct society_local *l, const char *name, json_t *taken,
-                              struct mk_fault *reterr)
+int society_archive_write_json(const struct society_local *l, const char *name, json_t *taken,
+                               struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
 
     web_put(&text, taken);
     mk_buf_put_u8(&text, '\n');
-    return archive_write(l, name, &text, reterr);
+    return society_archive_write(l, name, &text, reterr);
 }
 
-/* --- tasks and artifacts ---------------------------------------------------------------------- */
+/* --- tasks ------------------------------------------------------------------------------------ */
 
-/* The member's name, or else its key. */
-static json_t *archive_name(const struct society_local *l, const struct mk_peer *peer)
+json_t *society_archive_name(const struct society_local *l, const struct mk_peer *peer)
 {
     struct mk_id cursor = MK_ZERO_ID;
     struct mk_bytes key, value;
@@ -115,7 +109,7 @@ static json_t *archive_name(const struct society_local *l, const struct mk_peer 
     return json_id(peer);
 }
 
-static json_t *archive_text(struct mk_bytes b)
+json_t *society_archive_text(struct mk_bytes b)
 {
     return mk_utf8_valid(b.p, b.n) ? json_stringn(b.n > 0 ? (const char *)b.p : "", b.n)
                                    : json_pack("{s:o}", "hex", web_json_hex(b));
@@ -131,8 +125,8 @@ static json_t *archive_history(const struct society_local *l, const struct mk_id
          (note = society_local_get(&l->board, BOARD_HISTORY, &key, a)) != NULL; key.index++) {
         json_t *row = web_json_of(&board_note_type, note);
 
-        json_object_set_new(row, "by", archive_name(l, &note->by));
-        json_object_set_new(row, "text", archive_text(note->text));
+        json_object_set_new(row, "by", society_archive_name(l, &note->by));
+        json_object_set_new(row, "text", society_archive_text(note->text));
         json_array_append_new(notes, row);
     }
     return notes;
@@ -154,8 +148,8 @@ static json_t *archive_with_details(const struct society_local *l, json_t *io,
          (record = society_local_get(&l->board, BOARD_TIMELINE, &key, a)) != NULL; key.index++) {
         json_t *row = web_json_of(&board_record_type, record);
 
-        json_object_set_new(row, "by", archive_name(l, &record->by));
-        json_object_set_new(row, "text", archive_text(record->text));
+        json_object_set_new(row, "by", society_archive_name(l, &record->by));
+        json_object_set_new(row, "text", society_archive_text(record->text));
         if (key.index + 1 == detail->result) {
             json_object_set(io, "result", json_object_get(row, "text"));
             json_object_del(row, "text");
@@ -165,7 +159,7 @@ static json_t *archive_with_details(const struct society_local *l, json_t *io,
     json_object_set_new(io, "history", rows);
     json_object_set_new(io, "detail", web_json_of(&board_detail_type, detail));
     if (text != NULL)
-        json_object_set_new(io, "text", archive_text(*text));
+        json_object_set_new(io, "text", society_archive_text(*text));
     return io;
 }
 
@@ -184,16 +178,17 @@ int society_archive_task(const struct society_local *l, const struct mk_id *task
     if (card == NULL || texts == NULL)
         rv = mk_fault(reterr, MK_ENOTFOUND, "the board has no task %s", MK_HEX(task));
     else
-        rv = archive_write_json(
+        rv = society_archive_write_json(
             l, mk_arena_printf(&a, "tasks/%s.json", MK_HEX(task)),
             archive_with_details(
                 l,
                 json_pack("{s:s,s:s,s:o,s:o*,s:o,s:o*,s:o,s:o}", "task",
                           board_name(task, card->name_bytes).text, "state",
-                          board_stage_names[card->stage.tag], "by", archive_name(l, &card->author),
-                          "worker", card->worker.some ? archive_name(l, &card->worker.v) : NULL,
-                          "text", archive_text(texts->body), "result",
-                          card->result.some ? archive_text(texts->result) : NULL, "history",
+                          board_stage_names[card->stage.tag], "by",
+                          society_archive_name(l, &card->author), "worker",
+                          card->worker.some ? society_archive_name(l, &card->worker.v) : NULL,
+                          "text", society_archive_text(texts->body), "result",
+                          card->result.some ? society_archive_text(texts->result) : NULL, "history",
                           archive_history(l, task, &a), "card",
                           web_json_of(&board_card_type, card)),
                 task, &a),
@@ -202,48 +197,18 @@ int society_archive_task(const struct society_local *l, const struct mk_id *task
     return rv;
 }
 
-int society_archive_artifact(const struct society_local *l, const struct workspace_copy *copy,
-                             struct mk_fault *reterr)
-{
-    struct mk_arena a = {0};
-    const struct workspace_artifact *about =
-        society_local_get(&l->workspace, WORKSPACE_ARTIFACTS, copy, &a);
-    const char *name = mk_arena_printf(&a, "artifacts/%s", MK_HEX(&copy->artifact));
-    const struct mk_bytes *chunk;
-    struct mk_buf content = {0};
-    struct mk_id hash;
-    int rv;
-
-    for (struct workspace_place place = {*copy};
-         (chunk = society_local_get(&l->workspace, WORKSPACE_CHUNKS, &place, &a)) != NULL;
-         place.index++)
-        mk_buf_put(&content, chunk->p, chunk->n);
-    hash = mk_hash(mk_buf_bytes(&content));
-    if (about == NULL || !mk_id_eq(&hash, &copy->artifact))
-        rv = mk_fault(reterr, MK_ENOTFOUND, "%s: the workspace does not have all of it", name);
-    else if ((rv = archive_write(l, name, &content, reterr)) == 0)
-        rv = archive_write_json(
-            l, mk_arena_printf(&a, "%s.json", name),
-            json_pack("{s:o,s:o,s:o,s:I}", "artifact", json_sprintf("blake3:%s", MK_HEX(&hash)),
-                      "name", json_text(about->name), "by", archive_name(l, &copy->owner), "bytes",
-                      (json_int_t)about->bytes),
-            reterr);
-    mk_buf_done(&content);
-    mk_arena_done(&a);
-    return rv;
-}
-
 /* --- notes ------------------------------------------------------------------------------------ */
 
 static json_t *archive_note_row(const struct society_local *l, const struct mk_authored_version *v)
 {
-    return json_pack(
-        "{s:I,s:o,s:o,s:s,s:o*,s:I,s:o*,s:I}", "version", (json_int_t)v->id, "key",
-        archive_text(mk_authored_text(v->key)), "text", archive_text(mk_authored_text(v->value)),
-        "state", v->deleted ? "deleted" : "replaced", "by",
-        v->author.some ? archive_name(l, &v->author.v) : NULL, "at_ms", (json_int_t)v->written_ms,
-        "changed_by", v->ended_by.some ? archive_name(l, &v->ended_by.v) : NULL, "changed_at_ms",
-        (json_int_t)v->ended_ms);
+    return json_pack("{s:I,s:o,s:o,s:s,s:o*,s:I,s:o*,s:I}", "version", (json_int_t)v->id, "key",
+                     society_archive_text(mk_authored_text(v->key)), "text",
+                     society_archive_text(mk_authored_text(v->value)), "state",
+                     v->deleted ? "deleted" : "replaced", "by",
+                     v->author.some ? society_archive_name(l, &v->author.v) : NULL, "at_ms",
+                     (json_int_t)v->written_ms, "changed_by",
+                     v->ended_by.some ? society_archive_name(l, &v->ended_by.v) : NULL,
+                     "changed_at_ms", (json_int_t)v->ended_ms);
 }
 
 /* The name has the content's hash, since ids are used again after a restore from a backup. */
@@ -260,123 +225,9 @@ int society_archive_notes(const struct society_local *l, const struct mk_authore
         mk_buf_put_u8(&lines, '\n');
     }
     hash = mk_hash(mk_buf_bytes(&lines));
-    rv = archive_write(
+    rv = society_archive_write(
         l, mk_arena_printf(&a, "notes/%012" PRIu64 "-%.32s.jsonl", v[0]->ended, MK_HEX(&hash)),
         &lines, reterr);
     mk_arena_done(&a);
     return rv;
-}
-
-/* --- streams ---------------------------------------------------------------------------------- */
-
-struct stream {
-    const struct mk_hosted *of;
-    unsigned surface;
-    json_t *(*row)(const struct society_local *l, const void *item);
-};
-
-static json_t *archive_mail_row(const struct society_local *l, const void *item)
-{
-    const struct workspace_letter *letter = item;
-    json_t *row = web_json_of(&workspace_letter_type, letter);
-
-    json_object_del(json_object_get(row, "act"), "body");
-    json_object_set_new(row, "by", archive_name(l, &letter->author));
-    json_object_set_new(row, "text", archive_text(letter->act.body));
-    return row;
-}
-
-static json_t *archive_trace_row(const struct society_local *l, const void *item)
-{
-    const struct board_trace *trace = item;
-    json_t *row = web_json_of(&board_trace_type, trace);
-
-    json_object_del(row, "body");
-    json_object_set_new(row, "by", archive_name(l, &trace->author));
-    json_object_set_new(row, "text", archive_text(trace->body));
-    return row;
-}
-
-static int archive_segment(const struct society_local *l, const struct stream *s,
-                           struct society_stream_cursor *io, struct mk_fault *reterr)
-{
-    const struct mk_surface_spec *spec = &s->of->machine->ops->surfaces[s->surface];
-    struct mk_buf lines = {0};
-    struct mk_arena a = {0};
-    struct mk_bytes item;
-    int rv;
-
-    for (uint64_t i = io->written + 1; i <= io->measured; i++) {
-        const void *value = mk_stream_get(s->of->surfaces, s->surface, i, &item) == 0
-                                ? mk_decode_in(&a, spec->value, item)
-                                : NULL;
-        json_t *row;
-
-        if (value == NULL)
-            continue;
-        row = s->row(l, value);
-        web_set_number(row, "index", i);
-        web_put(&lines, row);
-        mk_buf_put_u8(&lines, '\n');
-    }
-    rv = archive_write(l, mk_arena_printf(&a, "%s/%012" PRIu64 ".jsonl", spec->name, io->measured),
-                       &lines, reterr);
-    if (rv == 0)
-        *io = (struct society_stream_cursor){true, io->measured, io->measured};
-    mk_arena_done(&a);
-    return rv;
-}
-
-static void archive_load_cursor(const struct society_local *l, const char *part,
-                                struct society_stream_cursor *ret)
-{
-    struct mk_arena a = {0};
-
-    for (const char **p = society_archive_list(l->folder, part, ".jsonl", &a);
-         p != NULL && *p != NULL; p++) {
-        struct mk_str name = mk_str_of(strrchr(*p, '/') + 1);
-        uint64_t last;
-
-        if (mk_str_u64(&last, mk_str_cut(&name, '.'), UINT64_MAX) == 0)
-            ret->written = mk_max(ret->written, last);
-    }
-    ret->measured = ret->written;
-    ret->loaded = true;
-    mk_arena_done(&a);
-}
-
-static int archive_stream(const struct society_local *l, const struct stream *s,
-                          struct society_stream_cursor *io, struct mk_fault *reterr)
-{
-    const uint64_t last = mk_surface_index(s->of->surfaces, s->surface);
-    struct mk_bytes item;
-    int rv = 0;
-
-    if (!io->loaded)
-        archive_load_cursor(l, s->of->machine->ops->surfaces[s->surface].name, io);
-    while (rv == 0) {
-        if (io->bytes >= SEGMENT_BYTES || io->measured - io->written >= SEGMENT_ITEMS)
-            rv = archive_segment(l, s, io, reterr);
-        else if (io->measured >= last)
-            break;
-        else if (mk_stream_get(s->of->surfaces, s->surface, ++io->measured, &item) == 0)
-            io->bytes += item.n;
-        else /* it was dropped before this host saw it */
-            *io = (struct society_stream_cursor){true, io->measured, io->measured};
-    }
-    return rv;
-}
-
-int society_archive_mail(const struct society_local *l, struct society_stream_cursor *io,
-                         struct mk_fault *reterr)
-{
-    return archive_stream(l, &(struct stream){&l->workspace, WORKSPACE_MAIL, archive_mail_row}, io,
-                          reterr);
-}
-
-int society_archive_traces(const struct society_local *l, struct society_stream_cursor *io,
-                           struct mk_fault *reterr)
-{
-    return archive_stream(l, &(struct stream){&l->board, BOARD_TRACES, archive_trace_row}, io,
-                          reterr);
 }

@@ -11,6 +11,7 @@
 #define SOCIETY_ARCHIVE_H
 
 #include "board/listing.h"
+#include "web/json.h"
 #include "workspace/workspace.h"
 
 #include <internal/authored.h>
@@ -31,6 +32,16 @@ const void *society_local_get(const struct mk_hosted *h, unsigned surface, const
                               struct mk_arena *a);
 const void *society_local_query(const struct mk_hosted *h, struct mk_bytes query,
                                 const struct mk_type *answer, struct mk_arena *a);
+
+/** These write the file `name` of the archive, unless it has that content. They take the content.
+ */
+int society_archive_write(const struct society_local *l, const char *name, struct mk_buf *content,
+                          struct mk_fault *reterr);
+int society_archive_write_json(const struct society_local *l, const char *name, json_t *taken,
+                               struct mk_fault *reterr);
+/** A member's name, or else its key; and a text, or else its bytes in hex. Both are given. */
+json_t *society_archive_name(const struct society_local *l, const struct mk_peer *peer);
+json_t *society_archive_text(struct mk_bytes b);
 
 int society_archive_task(const struct society_local *l, const struct mk_id *task,
                          struct mk_fault *reterr);

@@ -3,29 +3,28 @@
 
 #include "internal.h"
 #include "roles.h"
-#include "surplus.h"
 
 #include <mosaik/cap.h>
 
 #include <string.h>
 
-#define ARTIFACTS_NS (60 * MK_S)
 #define UPGRADE_NS (1500 * MK_MS) /* in which upgraded hosts normally begin the new rules */
 #define OTHERS_NS (2 * MK_S)
 #define COPY_NS (3600 * MK_S)
 #define COPY_BATCH 256u
 
-enum { OF_TASKS, OF_ARTIFACTS, OF_MAIL };
 static const struct {
     const char *name, *text;
 } warnings[] = {
-    [OF_TASKS] = {"tasks", "The board's room for ended tasks is half full. From two thirds on, the "
-                           "oldest move to the archive."},
-    [OF_ARTIFACTS] = {"artifacts",
-                      "The room for attachments, or a member's quota, is half full. From two "
+    [SOCIETY_WARN_TASKS] =
+        {"tasks", "The board's room for ended tasks is half full. From two thirds on, the "
+                  "oldest move to the archive."},
+    [SOCIETY_WARN_ARTIFACTS] =
+        {"artifacts", "The room for attachments, or a member's quota, is half full. From two "
                       "thirds on, old ones that no unfinished task needs move to the archive."},
-    [OF_MAIL] = {"mail", "The room for mail is a quarter full. Once it is full, the oldest "
-                         "messages are only in the archive, even if they are unread."}};
+    [SOCIETY_WARN_MAIL] = {"mail",
+                           "The room for mail is a quarter full. Once it is full, the oldest "
+                           "messages are only in the archive, even if they are unread."}};
 
 void society_keep_open(struct society_node *s)
 {
@@ -55,9 +54,8 @@ void society_keep_open(struct society_node *s)
     mk_hosted_revise_first(s->o.node, &k->workspace, WORKSPACE_MEMBERS_SINCE);
 }
 
-/* Needed again after anything that runs the loop. */
-static int keep_look(const struct society_node *s, struct society_local *ret,
-                     struct mk_fault *reterr)
+int society_keep_look(const struct society_node *s, struct society_local *ret,
+                      struct mk_fault *reterr)
 {
     *ret = (struct society_local){s->o.loop, s->o.folder};
     if (mk_hosted_state(s->o.node, &ret->board, &s->keeper.board) &&
@@ -91,7 +89,7 @@ static struct board_surplus keep_ask_board(const struct society_local *l, struct
     return surplus != NULL ? *surplus : (struct board_surplus){0};
 }
 
-static bool keep_workspace_retains(const struct society_local *l, struct mk_arena *a)
+bool society_workspace_retains(const struct society_local *l, struct mk_arena *a)
 {
     const struct workspace_query query = {workspace_query_Retains};
     const bool *retains = society_local_query(
@@ -140,7 +138,7 @@ static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
     bool same;
     int rv;
 
-    if (keep_look(s, &l, NULL) != 0 || mk_machine_innermost(l.board.machine)->revision < 3)
+    if (society_keep_look(s, &l, NULL) != 0 || mk_machine_innermost(l.board.machine)->revision < 3)
         return 0;
     admins = keep_admins(s, &a);
     same = admins.n == mk_map_count(l.board.surfaces, BOARD_ADMINS);
@@ -175,8 +173,8 @@ static int keep_update_roles(struct society_node *s, struct mk_fault *reterr)
     struct mk_fault why;
     int rv = 0;
 
-    if (keep_look(s, &l, NULL) != 0 || mk_machine_innermost(l.board.machine)->revision < 4 ||
-        s->view.list.n == 0)
+    if (society_keep_look(s, &l, NULL) != 0 ||
+        mk_machine_innermost(l.board.machine)->revision < 4 || s->view.list.n == 0)
         return 0;
     c.u.set_roles = society_board_roles(&s->view.list, society_now_s(s->o.loop), &a);
     if (x->editors.n + x->readers.n != mk_map_count(l.board.surfaces, BOARD_ROLES) ||
@@ -272,9 +270,8 @@ static int keep_mail_warning(struct society_node *s, const char *text, struct mk
     return society_send(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &c, reterr);
 }
 
-/* Each warning is sent once. A file remembers that across restarts. */
-static int keep_warn(struct society_node *s, unsigned warning, struct mk_arena *a,
-                     struct mk_fault *reterr)
+int society_keep_warn(struct society_node *s, enum society_warning warning, struct mk_arena *a,
+                      struct mk_fault *reterr)
 {
     const char *path =
         mk_arena_printf(a, "%s/" SOCIETY_ARCHIVE "/warned-%s", s->o.folder, warnings[warning].name);
@@ -312,10 +309,8 @@ static bool keep_board_is_half_full(const struct society_local *l)
     return false;
 }
 
-/* Notes that a batch is archived. Other hosts get time to archive it too, since a quorum does not
- * wait for them. Returns whether this host should now ask for its removal. */
-static bool keep_may_forget(struct society_node *s, struct society_batch *io,
-                            const struct mk_id *batch, struct mk_arena *a)
+bool society_keep_may_forget(struct society_node *s, struct society_batch *io,
+                             const struct mk_id *batch, struct mk_arena *a)
 {
     const uint64_t now_ns = mk_now(s->o.loop);
 
@@ -331,7 +326,7 @@ static int keep_move_tasks(struct society_node *s, struct mk_arena *a, struct mk
     struct board_command c = {board_command_Forget};
     struct society_local l;
     struct mk_id batch;
-    int rv = keep_look(s, &l, reterr);
+    int rv = society_keep_look(s, &l, reterr);
 
     if (rv != 0)
         return rv;
@@ -339,66 +334,17 @@ static int keep_move_tasks(struct society_node *s, struct mk_arena *a, struct mk
     batch = mk_hash(mk_encode_in(a, &board_command_type, &c));
     for (size_t i = 0; rv == 0 && !mk_id_eq(&batch, &last->digest) && i < c.u.forget.tasks.n; i++)
         rv = society_archive_task(&l, &c.u.forget.tasks.v[i], reterr);
-    return rv == 0 && keep_may_forget(s, last, &batch, a) ? keep_send_board(s, &c, reterr) : rv;
-}
-
-static int keep_move_artifacts(struct society_node *s, struct mk_arena *a, struct mk_fault *reterr)
-{
-    struct society_batch *last = &s->keeper.artifacts;
-    struct society_surplus surplus;
-    struct society_local l;
-    struct mk_id batch;
-    int rv = keep_look(s, &l, reterr);
-
-    if (rv != 0)
-        return rv;
-    surplus = society_surplus_artifacts(&l, &s->keeper.terms);
-    batch = mk_hash(MK_BYTES(surplus.v, surplus.n * sizeof *surplus.v));
-    for (size_t i = 0; rv == 0 && !mk_id_eq(&batch, &last->digest) && i < surplus.n; i++) {
-        mk_loop_turn(s->o.loop, 0); /* they may be large */
-        rv = keep_look(s, &l, reterr);
-        if (rv == 0)
-            rv = society_archive_artifact(&l, &surplus.v[i].copy, reterr);
-    }
-    for (size_t i = 0; rv == 0 && i < surplus.n && keep_may_forget(s, last, &batch, a); i++)
-        rv = keep_send_workspace(
-            s, &(struct workspace_command){workspace_command_Forget, .u.forget = surplus.v[i]},
-            reterr);
-    return rv;
-}
-
-static struct society_surplus keep_examine_artifacts(struct society_keeper *k,
-                                                     const struct society_local *l)
-{
-    const uint64_t index = mk_surface_index(l->workspace.surfaces, WORKSPACE_ARTIFACTS);
-
-    /* A board that is partly replayed lacks tasks, so their attachments would seem unused. */
-    if (l->board.replaying || l->workspace.replaying)
-        return (struct society_surplus){0};
-    if (index == k->artifacts_index && mk_now(l->loop) < k->artifacts_due_ns)
-        return (struct society_surplus){0};
-    k->artifacts_index = index;
-    k->artifacts_due_ns = mk_now(l->loop) + ARTIFACTS_NS;
-    return society_surplus_artifacts(l, &k->terms);
+    return rv == 0 && society_keep_may_forget(s, last, &batch, a) ? keep_send_board(s, &c, reterr)
+                                                                  : rv;
 }
 
 static int keep_make_room(struct society_node *s, const struct society_local *l, bool surplus_tasks,
                           struct mk_arena *a, struct mk_fault *reterr)
 {
-    const struct society_surplus artifacts = keep_examine_artifacts(&s->keeper, l);
-    const bool filling[] = {[OF_TASKS] = keep_board_is_half_full(l),
-                            [OF_ARTIFACTS] = artifacts.half_full,
-                            [OF_MAIL] = s->keeper.mail.written > 0};
-    int rv = 0;
+    int rv = keep_board_is_half_full(l) ? society_keep_warn(s, SOCIETY_WARN_TASKS, a, reterr) : 0;
 
-    for (unsigned i = 0; rv == 0 && i < MK_COUNT(filling); i++)
-        rv = filling[i] ? keep_warn(s, i, a, reterr) : 0;
     if (rv == 0 && surplus_tasks)
         rv = keep_move_tasks(s, a, reterr);
-    if (rv == 0 && artifacts.n > 0)
-        rv = keep_move_artifacts(s, a, reterr);
-    if (rv != 0 || artifacts.n > 0)
-        s->keeper.artifacts_due_ns = 0;
     return rv;
 }
 
@@ -407,7 +353,7 @@ static int keep_once_revised(struct society_node *s, const struct society_local 
 {
     struct mk_arena a = {0};
     const struct board_surplus board = keep_ask_board(l, &a);
-    const bool retains = board.retains && keep_workspace_retains(l, &a);
+    const bool retains = board.retains && society_workspace_retains(l, &a);
     struct mk_fault why;
     const int rv =
         retains ? keep_make_room(s, l, board.tasks.n > 0, &a, &why) : keep_retain(s, &why);
@@ -425,19 +371,20 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
 {
     struct society_keeper *k = &s->keeper;
     struct society_local l;
-    int streams, admins, rv = 0;
+    int streams, workspace, admins, rv = 0;
 
-    if (keep_look(s, &l, NULL) != 0)
+    if (society_keep_look(s, &l, NULL) != 0)
         return 0;
-    streams = society_archive_mail(&l, &k->mail, reterr);
-    if (streams == 0)
-        streams = society_archive_traces(&l, &k->traces, reterr);
+    streams = society_archive_traces(&l, &k->traces, reterr);
     if (!keep_is_revised(&l))
         rv = keep_until_revised(k, &l, reterr);
     else
         rv = keep_once_revised(s, &l, reterr);
     if (rv == 0)
         rv = streams;
+    workspace = society_keep_workspace(s, rv == 0 ? reterr : NULL);
+    if (rv == 0)
+        rv = workspace;
     admins = society_has_duties(s) ? keep_update_admins(s, rv == 0 ? reterr : NULL) : 0;
     if (admins == 0 && society_has_duties(s))
         admins = keep_update_roles(s, rv == 0 ? reterr : NULL);
