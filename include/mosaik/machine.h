@@ -129,6 +129,7 @@ struct mk_caps;   /* cap.h */
 struct mk_blocks; /* blocks.h */
 struct mk_source;
 struct mk_query_hooks;
+struct mk_file_hooks;
 
 struct mk_machine_ops {
     const char *name; /* "atlas" */
@@ -182,6 +183,8 @@ struct mk_machine_ops {
     void (*describe)(const struct mk_machine *m, uint16_t revision, struct mk_buf *out);
     /** Set by <coalition/organism.h>; leave it NULL. */
     const struct mk_query_hooks *query_hooks;
+    /** Set by built-in services whose state names files; leave it NULL. */
+    const struct mk_file_hooks *file_hooks;
 };
 
 /** Base of a machine's own struct. */
