@@ -35,7 +35,13 @@ enum mk_surface_kind {
     MK_SURFACE_CELL,
     MK_SURFACE_ONCE,
     MK_SURFACE_QUEUE,
+    MK_SURFACE_ORDERED, /* a map in the order of its keys (range.h) */
 };
+/** Is it a map, ordered or not? */
+static inline bool mk_surface_is_map(enum mk_surface_kind k)
+{
+    return k == MK_SURFACE_MAP || k == MK_SURFACE_ORDERED;
+}
 const char *mk_surface_kind_name(enum mk_surface_kind k); /* "stream", "map", "vec", ... */
 /** Does this kind have keyed state? All but a stream do. */
 bool mk_surface_keyed(enum mk_surface_kind k);
@@ -44,7 +50,7 @@ bool mk_surface_keyed(enum mk_surface_kind k);
 struct mk_surface_spec {
     enum mk_surface_kind kind;
     const char *name;            /* 1..128 bytes */
-    const struct mk_type *key;   /* map, queue: K; else NULL */
+    const struct mk_type *key;   /* map, ordered, queue: K; else NULL */
     const struct mk_type *value; /* V, or the one type of another kind */
     /* How much history is kept for followers (a declared property): a stream's items,
      * a map's changes. 0 takes the defaults: 65,536 commits, 16 MiB. */
@@ -88,7 +94,7 @@ void mk_answer(struct mk_apply *a, struct mk_bytes answer);
 
 /* Surfaces are identified by their index in the machine's list. Keys and values are pc bytes,
  * copied. A mutation that leaves the state as it is makes no commit: returns 0 with *ret_changed
- * false. */
+ * false. An ordered map stores no key that mk_sort_key_of() refuses, and returns its error. */
 int mk_map_insert(struct mk_apply *a, unsigned surface, struct mk_bytes key, struct mk_bytes value,
                   bool *ret_changed);
 /** Removes a key; an absent key changes nothing. Returns 0 or MK_ERETIRED. */
@@ -112,7 +118,8 @@ int mk_map_get(const struct mk_surfaces *s, unsigned surface, struct mk_bytes ke
                struct mk_bytes *ret_value);
 /** The number of keys. */
 size_t mk_map_count(const struct mk_surfaces *s, unsigned surface);
-/** Iterates in the order of H(key). Start with *cursor zero; returns false at the end. */
+/** Iterates in the order of H(key); for an ordered map see range.h. Start with *cursor zero;
+ * returns false at the end. */
 bool mk_map_next(const struct mk_surfaces *s, unsigned surface, struct mk_id *cursor,
                  struct mk_bytes *ret_key, struct mk_bytes *ret_value);
 /** The number of commits so far. */

@@ -34,6 +34,8 @@ const char *mk_surface_kind_name(enum mk_surface_kind k)
         return "once";
     case MK_SURFACE_QUEUE:
         return "queue";
+    case MK_SURFACE_ORDERED:
+        return "ordered";
     }
     return "unknown";
 }
@@ -72,7 +74,7 @@ struct mk_surface_spec *mk_surfaces_copy(const struct mk_surface_spec *specs, un
 
 struct mk_id mk_surface_schema(const struct mk_surface_spec *s)
 {
-    if (s->kind == MK_SURFACE_MAP || s->kind == MK_SURFACE_QUEUE)
+    if (mk_surface_is_map(s->kind) || s->kind == MK_SURFACE_QUEUE)
         return mk_schema_digest_pair(s->key, s->value);
     return mk_schema_digest(s->value);
 }

@@ -18,6 +18,7 @@ static int transact_check_key(struct mk_stage *st, struct mk_bytes key)
     case MK_SURFACE_ONCE:
         return key.n == 0 ? 0 : mk_stage_refuse(st, "its one value has no key");
     case MK_SURFACE_MAP:
+    case MK_SURFACE_ORDERED:
     case MK_SURFACE_QUEUE:
         return key.n <= MK_KEY_MAX ? 0 : mk_stage_refuse(st, "the key is over the limit");
     case MK_SURFACE_SET:
