@@ -18,7 +18,7 @@ bool board_word_init(struct board_word *ret, struct mk_str text);
 /** Splits a query at white space, except between quotation marks. Returns the number of words, or
  * 0 if there are more than `max` or one is invalid. */
 unsigned board_words_split(struct board_word *ret, unsigned max, struct mk_str query);
-/** Does it occur anywhere in these bytes, also inside a longer word? */
+/** Does it occur anywhere in these bytes, also inside a longer word? It takes linear time. */
 bool board_word_occurs(const struct board_word *w, struct mk_bytes text);
 /** Are two short texts equal but for case? */
 bool board_words_equal(struct mk_str x, struct mk_str y);
