@@ -11,13 +11,18 @@
 
 #include "web/json.h"
 
-#define BACKLOG_FILE_MAX (512u << 20)
+#define BACKLOG_FILE_MAX (512u << 20)   /* bytes that are parsed at once */
+#define BACKLOG_LINES_MAX (2048u << 20) /* bytes of JSON Lines in UTF-8, which are read in parts \
+                                         */
 
 struct backlog {
     const char *format; /* "beads", "Backlog.md", "Task Master", "GitHub"; NULL while empty */
     json_t *records;    /* by id, in the source's order */
     json_t *unmapped;   /* {what: {count, first}} */
     json_t *repeats;    /* by id: how many further records had it */
+    uint64_t json_bytes, json_values; /* that were read */
+    /* backlog_load() calls it between the parts of a long file. May be NULL. */
+    void (*progress)(const struct backlog *b);
 };
 struct backlog backlog_new(void);
 void backlog_done(struct backlog *b);

@@ -29,6 +29,16 @@ static ptrdiff_t encoding_utf16(int32_t *ret, const uint8_t *p, size_t n, bool b
     return 4;
 }
 
+/* The bytes at the start that need no conversion in UTF-8. */
+static size_t encoding_plain(const uint8_t *p, size_t n)
+{
+    size_t i = 0;
+
+    while (i < n && p[i] >= ' ' && p[i] < 0x80)
+        i++;
+    return i;
+}
+
 bool backlog_decode(struct mk_buf *out, struct mk_bytes file)
 {
     /* Every format begins with ASCII, so a zero byte reveals UTF-16 that has no mark. */
@@ -38,10 +48,18 @@ bool backlog_decode(struct mk_buf *out, struct mk_bytes file)
 
     mk_buf_reserve(out, file.n);
     for (size_t i = 0; i < file.n; previous = c) {
-        const ptrdiff_t n = wide ? encoding_utf16(&c, file.p + i, file.n - i, big)
-                                 : utf8proc_iterate(file.p + i, (ptrdiff_t)(file.n - i), &c);
+        const size_t plain = wide ? 0 : encoding_plain(file.p + i, file.n - i);
         uint8_t bytes[4];
+        ptrdiff_t n;
 
+        if (plain > 0) {
+            mk_buf_put(out, file.p + i, plain);
+            i += plain;
+            c = file.p[i - 1];
+            continue;
+        }
+        n = wide ? encoding_utf16(&c, file.p + i, file.n - i, big)
+                 : utf8proc_iterate(file.p + i, (ptrdiff_t)(file.n - i), &c);
         if (n <= 0 || c == 0)
             return false;
         i += (size_t)n;

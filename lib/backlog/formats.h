@@ -5,6 +5,7 @@
 #include "backlog/backlog.h"
 
 #define BACKLOG_MARKDOWN "Backlog.md"
+#define BACKLOG_NO_MEMORY "out of memory; import the backlog in several smaller files"
 
 /** One file that is being read. Only its first error is kept, so readers need not stop at it. */
 struct backlog_reader {
@@ -17,7 +18,11 @@ struct backlog_reader {
     json_t *lines;      /* of YAML: the line of each key */
     int error;
     struct mk_fault *fault;
+    size_t lines_before; /* in the file, before text */
 };
+/** backlog_read() of a part of a file. It advances *io_lines, the number of lines before it. */
+int backlog_read_part(struct backlog *b, const char *name, struct mk_bytes part, const char *status,
+                      size_t *io_lines, struct mk_fault *reterr);
 void backlog_fail_at(struct backlog_reader *r, size_t line, const char *what);
 /** Fails with "`field` must be `expected`", at the current record's line. */
 void backlog_expected(struct backlog_reader *r, const char *field, const char *expected);

@@ -8,9 +8,8 @@
 #include <yaml.h>
 
 #define NESTING_MAX 32u
-#define MENTIONS_MAX 64u    /* unquoted @names; each costs another pass */
 #define ALIASED_MAX 65536u  /* bytes that aliases may add */
-#define MASK "\xef\xb7\x90" /* U+FDD0, a noncharacter that stands for an unquoted @ */
+#define MASK "\xef\xb7\x90" /* U+FDD0, a noncharacter that stands for @ */
 
 struct front {
     struct backlog_reader *reader;
@@ -30,15 +29,30 @@ static void front_fail(struct front *f, yaml_mark_t mark, const char *problem)
     f->failed = true;
 }
 
+static void front_replace(struct mk_buf *out, struct mk_str text, const char *from, const char *to)
+{
+    while (text.n > 0) {
+        if (text.p[0] == from[0] && mk_str_skip(&text, from)) {
+            mk_buf_put_str(out, to);
+        } else {
+            mk_buf_put_u8(out, (uint8_t)*text.p++);
+            text.n--;
+        }
+    }
+}
+
 static json_t *front_scalar(const struct front *f, const yaml_event_t *e)
 {
-    struct mk_str text = {(const char *)e->data.scalar.value, e->data.scalar.length};
+    const struct mk_str text = {(const char *)e->data.scalar.value, e->data.scalar.length};
+    struct mk_buf unmasked = {0};
 
-    if (e->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
-        return json_text(text);
-    if (text.n == 0 || mk_str_is(text, "~") || mk_str_is(text, "null"))
+    if (e->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+        (text.n == 0 || mk_str_is(text, "~") || mk_str_is(text, "null")))
         return json_null();
-    return f->masked && mk_str_skip(&text, MASK) ? json_sprintf("@%s", text.p) : json_text(text);
+    if (!f->masked || strstr(text.p, MASK) == NULL)
+        return json_text(text);
+    front_replace(&unmasked, text, MASK, "@");
+    return web_json_string(&unmasked);
 }
 
 static json_t *front_alias(struct front *f, const yaml_event_t *e)
@@ -106,23 +120,24 @@ static json_t *front_node(struct front *f, yaml_mark_t *ret_mark, unsigned depth
     return value;
 }
 
-/* Backlog.md accepts `assignee: @name`, which YAML forbids. index counts characters. */
-static bool front_mask_mention(struct mk_buf *text, size_t index)
+/* Backlog.md accepts `assignee: @name`, which YAML forbids. If the character at that index is an @,
+ * this masks all of them, so that a second pass is enough. */
+static bool front_mask_mentions(struct mk_buf *text, size_t index)
 {
-    const size_t n = text->n, width = sizeof MASK - 1;
+    struct mk_buf masked = {0};
     size_t i = 0;
 
-    while (i < n && ((text->p[i] & 0xc0) == 0x80 || index-- > 0))
+    while (i < text->n && ((text->p[i] & 0xc0) == 0x80 || index-- > 0))
         i++;
-    if (i == n || text->p[i] != '@')
+    if (i == text->n || text->p[i] != '@' || strstr(mk_buf_text(text), MASK) != NULL)
         return false;
-    mk_buf_grow(text, width - 1);
-    memmove(text->p + i + width, text->p + i + 1, n - i - 1);
-    memcpy(text->p + i, MASK, width);
+    front_replace(&masked, mk_buf_str(text), "@", MASK);
+    mk_buf_done(text);
+    *text = masked;
     return true;
 }
 
-static json_t *front_parse(struct front *f, struct mk_buf *text, bool may_mask)
+static json_t *front_parse(struct front *f, struct mk_buf *text)
 {
     yaml_parser_t *p = &f->parser;
     yaml_mark_t mark = {0};
@@ -137,7 +152,7 @@ static json_t *front_parse(struct front *f, struct mk_buf *text, bool may_mask)
     more = front_node(f, &mark, 0);
     if (p->error == YAML_READER_ERROR)
         p->problem_mark.line = backlog_line(mk_buf_str(text), p->problem_offset) - 1;
-    if (p->error != YAML_NO_ERROR && !(may_mask && front_mask_mention(text, p->problem_mark.index)))
+    if (p->error != YAML_NO_ERROR && !front_mask_mentions(text, p->problem_mark.index))
         front_fail(f, p->problem_mark, p->problem != NULL ? p->problem : "out of memory");
     if (!f->failed && (!json_is_object(value) || more != NULL))
         front_fail(f, (yaml_mark_t){0}, "expected keys such as id and title");
@@ -159,7 +174,7 @@ json_t *backlog_read_yaml(struct backlog_reader *r, struct mk_str yaml)
         struct front f = {r, backlog_line(r->text, (size_t)(yaml.p - r->text.p)),
                           .anchors = json_object(), .masked = pass > 0};
 
-        value = front_parse(&f, &text, pass < MENTIONS_MAX);
+        value = front_parse(&f, &text);
         json_decref(f.anchors);
     }
     mk_buf_done(&text);

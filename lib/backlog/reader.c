@@ -8,6 +8,9 @@
 #include <string.h>
 
 #define NAME_SHOWN 200u /* bytes; a fault must have room for the line and the reason */
+/* A value takes up to 250 bytes of memory, however short it is in the file. */
+#define VALUES_FREE 500000u
+#define VALUE_BYTES_MIN 6u /* on average, beyond those */
 
 size_t backlog_line(struct mk_str text, size_t offset)
 {
@@ -24,7 +27,7 @@ void backlog_fail_at(struct backlog_reader *r, size_t line, const char *what)
 
     if (r->error == 0)
         r->error = mk_fault(r->fault, MK_EMALFORMED, "%s%s:%zu: %s", cut > 0 ? "..." : "",
-                            r->name + cut, line, what);
+                            r->name + cut, r->lines_before + line, what);
 }
 
 /* Counts the objects that begin before `wanted`. */
@@ -99,7 +102,9 @@ static void reader_syntax_error(struct backlog_reader *r, struct mk_str rest, co
     const bool one_line = mk_str_starts(first, "{") && (rest.n == 0 || mk_str_starts(rest, "{"));
     char what[MK_FAULT_MAX];
 
-    if (mk_str_starts(first, "<<<<<<<"))
+    if (json_error_code(e) == json_error_out_of_memory || e->text[0] == '\0')
+        snprintf(what, sizeof what, BACKLOG_NO_MEMORY);
+    else if (mk_str_starts(first, "<<<<<<<"))
         snprintf(what, sizeof what, "resolve this merge conflict first");
     else if (r->backlog->format == NULL && first.p[0] != '{' && first.p[0] != '[')
         snprintf(what, sizeof what,
@@ -112,10 +117,35 @@ static void reader_syntax_error(struct backlog_reader *r, struct mk_str rest, co
         what);
 }
 
+/* Refuses a text that would need far more memory than it has bytes, before it is parsed. */
+static void reader_count_values(struct backlog_reader *r)
+{
+    struct backlog *b = r->backlog;
+    bool quoted = false;
+
+    for (size_t i = 0; i < r->text.n; i++) {
+        const char c = r->text.p[i];
+
+        if (c == '\\') {
+            i++;
+        } else if (c == '"' || c == '\n') {
+            quoted = !quoted && c == '"';
+        } else if (!quoted && (c == ',' || c == '[' || c == '{') &&
+                   ++b->json_values > VALUES_FREE + (b->json_bytes + i) / VALUE_BYTES_MIN) {
+            backlog_fail_at(r, backlog_line(r->text, i),
+                            "there are too many tiny JSON values for a backlog; remove the field "
+                            "that has them");
+            return;
+        }
+    }
+    b->json_bytes += r->text.n;
+}
+
 static void reader_json(struct backlog_reader *r)
 {
     struct mk_str rest = mk_str_trim(r->text);
 
+    reader_count_values(r);
     while (r->error == 0 && rest.n > 0) {
         json_error_t e;
 
@@ -137,12 +167,13 @@ static void reader_json(struct backlog_reader *r)
     }
 }
 
-int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, const char *status,
-                 struct mk_fault *reterr)
+int backlog_read_part(struct backlog *b, const char *name, struct mk_bytes part, const char *status,
+                      size_t *io_lines, struct mk_fault *reterr)
 {
-    struct backlog_reader r = {b, name, .lines = json_object(), .fault = reterr};
+    struct backlog_reader r = {b, name, .lines = json_object(), .fault = reterr,
+                               .lines_before = *io_lines};
     struct mk_buf text = {0};
-    const bool decoded = backlog_decode(&text, file);
+    const bool decoded = backlog_decode(&text, part);
 
     r.text = (struct mk_str){mk_buf_text(&text), text.n};
     if (mk_str_starts(r.text, "SQLite format"))
@@ -154,7 +185,14 @@ int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, cons
         backlog_read_markdown(&r, status);
     else
         reader_json(&r);
+    *io_lines += backlog_line(r.text, r.text.n) - 1;
     json_decref(r.lines);
     mk_buf_done(&text);
     return r.error;
+}
+
+int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, const char *status,
+                 struct mk_fault *reterr)
+{
+    return backlog_read_part(b, name, file, status, &(size_t){0}, reterr);
 }

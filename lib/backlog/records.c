@@ -254,6 +254,8 @@ void backlog_add(struct backlog_reader *r, const char *format, json_t *record)
 {
     struct backlog *b = r->backlog;
 
+    if (record == NULL)
+        backlog_fail_at(r, backlog_line(r->text, r->offset), BACKLOG_NO_MEMORY);
     json_object_set_new(record, "id", backlog_id(r, "id", json_object_get(record, "id")));
     records_check(r, record);
     if (r->error == 0) {

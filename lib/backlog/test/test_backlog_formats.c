@@ -3,7 +3,10 @@
 
 #include "backlog/backlog.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* In the samples, ' stands for a double quote. */
 static struct mk_bytes quoted(const char *text, struct mk_arena *a)
@@ -190,6 +193,72 @@ static void test_errors_name_the_line(void **state)
     }
 }
 
+static void test_any_number_of_unquoted_mentions(void **state)
+{
+    struct backlog b = backlog_new();
+    struct mk_buf file = {0};
+
+    (void)state;
+    mk_buf_put_str(&file, "---\nid: 1\ntitle: 'a@b, @c'\nlabels:\n");
+    for (unsigned i = 0; i < 1000; i++)
+        mk_buf_printf(&file, "  - @name%u\n", i);
+    mk_buf_put_str(&file, "assignee: @bob@home\n---\n");
+    add(&b, mk_buf_text(&file));
+    expect(&b, "1", "title", "'a@b, @c'");
+    expect(&b, "1", "assignee", "'@bob@home'");
+    assert_int_equal(json_array_size(json_object_get(json_object_get(b.records, "1"), "labels")),
+                     1000);
+    mk_buf_done(&file);
+    backlog_done(&b);
+}
+
+/* Loads a file of `start`, `n` times `middle` with its number in place of %u, and `end`. Then come
+ * zeros up to `size`, which take no room on the disk. Returns the number of records. */
+static size_t load(const char *start, const char *middle, unsigned n, const char *end, off_t size,
+                   const char *error)
+{
+    char path[] = "/tmp/backlog-XXXXXX";
+    FILE *file = fdopen(mkstemp(path), "w");
+    const char *number = strstr(middle, "%u");
+    struct backlog b = backlog_new();
+    struct mk_fault fault = {""};
+    size_t records;
+
+    assert_non_null(file);
+    fputs(start, file);
+    for (unsigned i = 0; i < n; i++) {
+        if (number != NULL)
+            fprintf(file, "%.*s%u", (int)(number - middle), middle, i);
+        fputs(number != NULL ? number + 2 : middle, file);
+    }
+    fputs(end, file);
+    assert_int_equal(fclose(file), 0);
+    assert_true(size == 0 || truncate(path, size) == 0);
+    backlog_load(&b, path, &fault);
+    unlink(path);
+    if (error == NULL || strstr(fault.text, error) == NULL)
+        assert_string_equal(fault.text, error != NULL ? error : "");
+    records = json_object_size(b.records);
+    backlog_done(&b);
+    return records;
+}
+
+static void test_large_files_are_read_in_parts_or_refused_by_their_start(void **state)
+{
+    static const char line[] = "{\"id\":%u,\"title\":\"A title of some length, which has an é and "
+                               "is followed by a line end of Windows\"}\r\n";
+    const off_t mib = 1 << 20;
+
+    (void)state;
+    assert_int_equal(load("", line, 25000, "", 0, NULL), 25000);
+    load("", line, 25000, "{\"id\":1}\n", 0, ":25001: title must");
+    load("", line, 12000, "", 2049 * mib, "larger than 2 GiB");
+    load("[", "", 0, "", 513 * mib, "larger than 512 MiB");
+    load("", "Some text\n", 10, "", 600 * mib, ":1: expected the JSON");
+    load("{\"id\":1,\"title\":\"a\",\n\"x\":[", "[],", 400000, "[]]}", 0,
+         ":2: there are too many tiny JSON values");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -199,6 +268,8 @@ int main(void)
         cmocka_unit_test(test_backlog_md),
         cmocka_unit_test(test_utf16_in_both_byte_orders_with_and_without_a_mark),
         cmocka_unit_test(test_errors_name_the_line),
+        cmocka_unit_test(test_any_number_of_unquoted_mentions),
+        cmocka_unit_test(test_large_files_are_read_in_parts_or_refused_by_their_start),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
