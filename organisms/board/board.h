@@ -419,7 +419,8 @@ MK_TEXT_DECLARE(board_text) /* up to BOARD_BODY_MAX */
     F(S, board_attachments, attachments)
 MK_STRUCT_DECLARE(board_explain, BOARD_EXPLAIN_TABLE)
 MK_SEQ_DECLARE(board_batch, mk_id) /* up to BOARD_BATCH_MAX */
-/** The operator removes each of these tasks that is cancelled, or is the oldest done one. */
+/** The operator removes each of these tasks that is cancelled, or is the oldest done one. A
+ * board that has an archive refuses it. */
 #define BOARD_FORGET_TABLE(F, S) F(S, board_batch, tasks)
 MK_STRUCT_DECLARE(board_forget, BOARD_FORGET_TABLE)
 
@@ -517,36 +518,56 @@ MK_SEQ_DECLARE(board_role_keys, mk_peer) /* up to BOARD_ROLE_KEYS_MAX */
     F(S, board_role_keys, readers)
 MK_STRUCT_DECLARE(board_set_roles, BOARD_SET_ROLES_TABLE)
 
+#define BOARD_PART_BYTES (240u << 10)
+MK_BLOB_DECLARE(board_part_bytes)
+/** One part of something that may exceed a command (archive.h). The last part has the effect, and
+ * none has an answer. Restore brings an archived task back: the subject is its id, and the bytes
+ * are its record. It changes nothing if the task is on the board. With Adopt a member offers
+ * records of an old archive: the bytes are a segment, and the subject is their hash. */
+#define BOARD_PART_TABLE(F, S)            \
+    F(S, mk_id, subject)                  \
+    F(S, mk_u32, size) /* of all parts */ \
+    F(S, mk_u32, index)                   \
+    F(S, board_part_bytes, bytes)
+MK_STRUCT_DECLARE(board_part, BOARD_PART_TABLE)
+/** A member has these segments, named by their keys in `sealed`, on its disk. The first such
+ * command, which names none, makes a board with Retain start its archive. */
+#define BOARD_STORED_TABLE(F, S) F(S, board_batch, sealed)
+MK_STRUCT_DECLARE(board_stored, BOARD_STORED_TABLE)
+
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
-#define BOARD_COMMAND_TABLE(F, S)                                                              \
-    F(S, Post, 0, board_post, post)                                                            \
-    F(S, Mark, 1, board_mark, mark)                                                            \
-    F(S, Claim, 2, board_claim, claim)                                                         \
-    F(S, Renew, 3, board_fenced, renew)                                                        \
-    F(S, Release, 4, board_fenced, release)                                                    \
-    F(S, Done, 5, board_done, done)                                                            \
-    F(S, Fail, 6, board_fail, fail) /* this and the next came with revision 1 */               \
-    F(S, Cancel, 7, board_cancel, cancel)                                                      \
-    F(S, CancelAll, 8, board_cancel_all, cancel_all)                                           \
-    F(S, Plan, 9, board_plan, plan)                                                            \
-    F(S, Take, 10, board_take, take)                                                           \
-    F(S, Submit, 11, board_submit, submit)    /* Done with attachments */                      \
-    F(S, GiveBack, 12, board_fail, give_back) /* Release with a reason */                      \
-    F(S, Accept, 13, board_fail, accept)      /* by the author; the fence names the result */  \
-    F(S, Redo, 14, board_fail, redo)                                                           \
-    F(S, Evict, 15, board_evict, evict)                                                        \
-    F(S, Explain, 16, board_explain, explain) /* this and the next came with revision 2 */     \
-    F(S, Retain, 17, mk_unit, retain)         /* the operator lifts keep, expire and review */ \
-    F(S, Forget, 18, board_forget, forget)                                                     \
-    F(S, Create, 19, board_create, create) /* this and the next came with revision 3 */        \
-    F(S, Update, 20, board_update, update)                                                     \
-    F(S, Start, 21, board_start, start)                                                        \
-    F(S, Conclude, 22, board_conclude, conclude)                                               \
-    F(S, Import, 23, board_import, import)                                                     \
-    F(S, Appoint, 24, board_appoint, appoint)                                                  \
-    F(S, Extend, 25, board_extend, extend)                                                     \
-    F(S, Transfer, 26, board_transfer, transfer)                                               \
-    F(S, SetRoles, 27, board_set_roles, set_roles) /* revision 4 */
+#define BOARD_COMMAND_TABLE(F, S)                                                               \
+    F(S, Post, 0, board_post, post)                                                             \
+    F(S, Mark, 1, board_mark, mark)                                                             \
+    F(S, Claim, 2, board_claim, claim)                                                          \
+    F(S, Renew, 3, board_fenced, renew)                                                         \
+    F(S, Release, 4, board_fenced, release)                                                     \
+    F(S, Done, 5, board_done, done)                                                             \
+    F(S, Fail, 6, board_fail, fail) /* this and the next came with revision 1 */                \
+    F(S, Cancel, 7, board_cancel, cancel)                                                       \
+    F(S, CancelAll, 8, board_cancel_all, cancel_all)                                            \
+    F(S, Plan, 9, board_plan, plan)                                                             \
+    F(S, Take, 10, board_take, take)                                                            \
+    F(S, Submit, 11, board_submit, submit)    /* Done with attachments */                       \
+    F(S, GiveBack, 12, board_fail, give_back) /* Release with a reason */                       \
+    F(S, Accept, 13, board_fail, accept)      /* by the author; the fence names the result */   \
+    F(S, Redo, 14, board_fail, redo)                                                            \
+    F(S, Evict, 15, board_evict, evict)                                                         \
+    F(S, Explain, 16, board_explain, explain) /* this and the next came with revision 2 */      \
+    F(S, Retain, 17, mk_unit, retain)         /* the operator lifts keep, expire and review */  \
+    F(S, Forget, 18, board_forget, forget)                                                      \
+    F(S, Create, 19, board_create, create) /* this and the next came with revision 3 */         \
+    F(S, Update, 20, board_update, update)                                                      \
+    F(S, Start, 21, board_start, start)                                                         \
+    F(S, Conclude, 22, board_conclude, conclude)                                                \
+    F(S, Import, 23, board_import, import)                                                      \
+    F(S, Appoint, 24, board_appoint, appoint)                                                   \
+    F(S, Extend, 25, board_extend, extend)                                                      \
+    F(S, Transfer, 26, board_transfer, transfer)                                                \
+    F(S, SetRoles, 27, board_set_roles, set_roles) /* revision 4 */                             \
+    F(S, Restore, 28, board_part, restore)         /* this and the next came with revision 5 */ \
+    F(S, Stored, 29, board_stored, stored)                                                      \
+    F(S, Adopt, 30, board_part, adopt)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */
@@ -604,7 +625,8 @@ MK_STRUCT_DECLARE(board_surplus, BOARD_SURPLUS_TABLE)
     F(S, Heads, 6, mk_unit, heads)         /* BoardHeads */                                      \
     F(S, Surplus, 7, mk_unit, surplus)     /* BoardSurplus */                                    \
     F(S, HeadsV2, 8, mk_unit, heads_v2)    /* BoardHeadsV2 */                                    \
-    F(S, HeadsV3, 9, mk_unit, heads_v3)    /* BoardHeadsV3 */
+    F(S, HeadsV3, 9, mk_unit, heads_v3)    /* BoardHeadsV3 */                                    \
+    F(S, HeadsV5, 10, mk_unit, heads_v5)   /* BoardHeadsV5 of archive.h */
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */

@@ -274,8 +274,11 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
         mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, BOARD_HISTORY)});
         break;
     case board_query_HeadsV3:
+    case board_query_HeadsV5:
         machine_heads(&b->base.machine, s, answer);
-        for (unsigned i = BOARD_HISTORY; i < BOARD_SURFACES_V3; i++)
+        for (unsigned i = BOARD_HISTORY;
+             i < (q.tag == board_query_HeadsV3 ? (unsigned)BOARD_SURFACES_V3 : BOARD_SURFACES_V5);
+             i++)
             mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, i)});
         break;
     case board_query_Surplus:
@@ -431,8 +434,8 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
 {
     static const struct mk_machine_ops ops = {.name = "board",
                                               .version = 1,
-                                              .surfaces = board_surfaces_v4,
-                                              .n_surfaces = BOARD_SURFACES_V4,
+                                              .surfaces = board_surfaces_v5,
+                                              .n_surfaces = BOARD_SURFACES_V5,
                                               .snapshot = machine_snapshot,
                                               .restore = machine_restore,
                                               .free = machine_free,

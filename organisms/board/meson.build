@@ -10,3 +10,4 @@ organisms_bench += {'claims': files('bench/claims.c', '../../lib/span/bench/clie
 organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/client.c')}
 organisms_heavy += {'board': files('test/live_board.py')}
 organisms_src += files('checklist.c', 'operate.c', 'roles.c')
+organisms_src += files('segments.c')

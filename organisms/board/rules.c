@@ -486,6 +486,9 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Appoint:
     case board_command_Transfer:
     case board_command_SetRoles:
+    case board_command_Restore:
+    case board_command_Stored:
+    case board_command_Adopt:
         break; /* the callers have handled these */
     }
     return 0;
@@ -639,6 +642,8 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 {
     if (board_has_role(b, a, mk_apply_sender(a), board_role_Reader))
         return mk_refuse(a, "role: this key is a reader, and cannot change the board");
+    if (c->tag >= board_command_Restore && c->tag <= board_command_Adopt)
+        return mk_refuse(a, "archive: this board has none");
     if (c->tag == board_command_CancelAll)
         return rules_cancel_all(b, a, &c->u.cancel_all);
     if (c->tag == board_command_Update)
@@ -650,8 +655,8 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
-    static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
-                                                board_command_Forget, board_command_Transfer,
+    static const uint32_t last_by_revision[] = {board_command_Done,     board_command_Evict,
+                                                board_command_Forget,   board_command_Transfer,
                                                 board_command_SetRoles, UINT32_MAX};
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c =

@@ -20,7 +20,7 @@
 #ifndef ORGANISMS_BOARD_STATE_H
 #define ORGANISMS_BOARD_STATE_H
 
-#include "board/board.h"
+#include "board/archive.h"
 #include "kit/endorse.h"
 #include "span/observer.h"
 #include "kit/retention.h"

@@ -1,5 +1,5 @@
 /* types.c - the board's types, and the order in which agents take tasks (board.h). */
-#include "board/board.h"
+#include "board/archive.h"
 
 #include "kit/numbers.h"
 
@@ -127,12 +127,32 @@ const struct mk_surface_spec board_surfaces_v2[BOARD_SURFACES_V2] = {
     FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP};
 const struct mk_surface_spec board_surfaces_v3[BOARD_SURFACES_V3] = {
     FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP, REVISION_3_MAPS};
+#define REVISION_4_MAP                                                       \
+    {                                                                        \
+        MK_SURFACE_MAP, "roles", &mk_peer_type, &board_role_type, .since = 4 \
+    }
 const struct mk_surface_spec board_surfaces_v4[BOARD_SURFACES_V4] = {
+    FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP, REVISION_3_MAPS, REVISION_4_MAP};
+
+/* Readers look these up more than they follow them, and each commit has a whole page. */
+#define ARCHIVE_MAP(text, K, V)                                                              \
+    {                                                                                        \
+        MK_SURFACE_MAP, (text), &K##_type, &V##_type, .retain_commits = 2048,                \
+                                                      .retain_bytes = 512u << 10, .since = 5 \
+    }
+const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5] = {
     FIRST_SURFACES,
     REVISION_1_MAPS,
     REVISION_2_MAP,
     REVISION_3_MAPS,
-    {MK_SURFACE_MAP, "roles", &mk_peer_type, &board_role_type, .since = 4},
+    REVISION_4_MAP,
+    ARCHIVE_MAP("segments", mk_u32, board_segment),
+    ARCHIVE_MAP("sealed", mk_id, board_file),
+    ARCHIVE_MAP("index", board_page_key, board_index_page),
+    ARCHIVE_MAP("sources", board_page_key, board_sources_page),
+    ARCHIVE_MAP("archived", mk_peer, board_archive_tally),
+    ARCHIVE_MAP("children", mk_id, board_children),
+    ARCHIVE_MAP("transfers", mk_u32, board_key_change),
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)
