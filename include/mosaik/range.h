@@ -132,10 +132,10 @@ MK_SEQ_DECLARE(mk_range_entries, mk_range_entry)
 MK_STRUCT_DECLARE(mk_range_sibling, MK_RANGE_SIBLING_TABLE)
 MK_SEQ_DECLARE(mk_range_siblings, mk_range_sibling)
 /** The entry next to a page, and the subtrees that lie beyond it. The proof reveals its key. */
-#define MK_RANGE_EDGE_TABLE(F, S)     \
-    F(S, mk_map_op_key, key)          \
-    F(S, mk_id, value) /* H(pc(V)) */ \
-    F(S, mk_range_siblings, beyond)   /* from the root down */
+#define MK_RANGE_EDGE_TABLE(F, S)                  \
+    F(S, mk_map_op_key, key)                       \
+    F(S, mk_id, value)              /* H(pc(V)) */ \
+    F(S, mk_range_siblings, beyond) /* from the root down */
 MK_STRUCT_DECLARE(mk_range_edge, MK_RANGE_EDGE_TABLE)
 MK_OPTION_DECLARE(mk_opt_range_edge, mk_range_edge)
 

@@ -11,9 +11,10 @@
 
 #include "web/json.h"
 
-#define BACKLOG_FILE_MAX (512u << 20)   /* bytes that are parsed at once */
-#define BACKLOG_LINES_MAX (2048u << 20) /* bytes of JSON Lines in UTF-8, which are read in parts \
-                                         */
+#define BACKLOG_FILE_MAX (512u << 20) /* bytes that are parsed at once */
+#define BACKLOG_LINES_MAX                                                  \
+    (2048u << 20) /* bytes of JSON Lines in UTF-8, which are read in parts \
+                   */
 
 struct backlog {
     const char *format; /* "beads", "Backlog.md", "Task Master", "GitHub"; NULL while empty */

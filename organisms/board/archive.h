@@ -191,6 +191,7 @@ enum {
     BOARD_ARCHIVE_TALLIES, /* the map `archived` */
     BOARD_CHILDREN,
     BOARD_TRANSFERS,
+    BOARD_CLAIMS, /* claim.h */
     BOARD_SURFACES_V5
 };
 extern const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5];
@@ -205,7 +206,8 @@ extern const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5];
     F(S, mk_u64, sources)          \
     F(S, mk_u64, archived)         \
     F(S, mk_u64, children)         \
-    F(S, mk_u64, transfers)
+    F(S, mk_u64, transfers)        \
+    F(S, mk_u64, claims)
 MK_STRUCT_DECLARE(board_heads_v5, BOARD_HEADS_V5_TABLE)
 
 /* --- commands --------------------------------------------------------------------------------- */

@@ -44,6 +44,7 @@ extern "C" {
 #define BOARD_IMPORT_MAX 128u   /* items of one Import */
 #define BOARD_ADMINS_MAX 64u
 #define BOARD_ROLE_KEYS_MAX 1024u /* editors, and as many readers */
+#define BOARD_REMOVED_MAX 512u    /* removed authors that a claim names, and as many releasers */
 
 #define BOARD_TABLE(F, S)                                      \
     F(S, coa_ms, half_life) /* of a task's strength */         \
@@ -535,6 +536,30 @@ MK_STRUCT_DECLARE(board_part, BOARD_PART_TABLE)
 #define BOARD_STORED_TABLE(F, S) F(S, board_batch, sealed)
 MK_STRUCT_DECLARE(board_stored, BOARD_STORED_TABLE)
 
+/** An author whose tasks are held back. */
+#define BOARD_REMOVED_TABLE(F, S)               \
+    F(S, mk_peer, peer)                         \
+    F(S, mk_u64, removed_s) /* unix; above 0 */ \
+    F(S, mk_bool, is_back)  /* so its later tasks are not */
+MK_STRUCT_DECLARE(board_removed, BOARD_REMOVED_TABLE)
+MK_SEQ_DECLARE(board_removals, board_removed)
+MK_SEQ_DECLARE(board_releasers, mk_peer)
+/** The tasks that a worker wants. */
+#define BOARD_MATCH_TABLE(F, S)                              \
+    F(S, board_tags, tags) /* any of them; none: any task */ \
+    F(S, board_removals, removed)                            \
+    F(S, board_releasers, releasers) /* whose edit after a removal releases a task */
+MK_STRUCT_DECLARE(board_match, BOARD_MATCH_TABLE)
+/** A Start of the matching task that board_copy_pick() prefers. It answers pc(BoardClaimed), also
+ * if no task matches (claim.h). */
+#define BOARD_CLAIM_NEXT_TABLE(F, S)                                                         \
+    F(S, mk_u64, nonce)           /* the same again, by this key, changes nothing */         \
+    F(S, mk_u64, from)            /* the number of traces before the nonce was first sent */ \
+    F(S, board_opt_label, worker) /* none: as a Take or a Claim */                           \
+    F(S, mk_u64, ms)                                                                         \
+    F(S, board_match, match)
+MK_STRUCT_DECLARE(board_claim_next, BOARD_CLAIM_NEXT_TABLE)
+
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
 #define BOARD_COMMAND_TABLE(F, S)                                                               \
     F(S, Post, 0, board_post, post)                                                             \
@@ -567,7 +592,8 @@ MK_STRUCT_DECLARE(board_stored, BOARD_STORED_TABLE)
     F(S, SetRoles, 27, board_set_roles, set_roles) /* revision 4 */                             \
     F(S, Restore, 28, board_part, restore)         /* this and the next came with revision 5 */ \
     F(S, Stored, 29, board_stored, stored)                                                      \
-    F(S, Adopt, 30, board_part, adopt)
+    F(S, Adopt, 30, board_part, adopt)                                                          \
+    F(S, ClaimNext, 31, board_claim_next, claim_next)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */
@@ -586,6 +612,10 @@ MK_STRUCT_DECLARE(board_next, BOARD_NEXT_TABLE)
     F(S, mk_peer, peer)        \
     F(S, board_tags, tags)
 MK_STRUCT_DECLARE(board_pick, BOARD_PICK_TABLE)
+#define BOARD_WANTED_TABLE(F, S) \
+    F(S, mk_peer, peer)          \
+    F(S, board_match, match)
+MK_STRUCT_DECLARE(board_wanted, BOARD_WANTED_TABLE)
 /** Each is empty where it is kept no more. A card has their hashes. */
 #define BOARD_TEXTS_TABLE(F, S) \
     F(S, board_body, body)      \
@@ -626,7 +656,8 @@ MK_STRUCT_DECLARE(board_surplus, BOARD_SURPLUS_TABLE)
     F(S, Surplus, 7, mk_unit, surplus)     /* BoardSurplus */                                    \
     F(S, HeadsV2, 8, mk_unit, heads_v2)    /* BoardHeadsV2 */                                    \
     F(S, HeadsV3, 9, mk_unit, heads_v3)    /* BoardHeadsV3 */                                    \
-    F(S, HeadsV5, 10, mk_unit, heads_v5)   /* BoardHeadsV5 of archive.h */
+    F(S, HeadsV5, 10, mk_unit, heads_v5)   /* BoardHeadsV5 of archive.h */                       \
+    F(S, Ready, 11, board_wanted, ready)   /* BoardReady, from revision 5 on */
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */

@@ -302,6 +302,7 @@ static void cards_finish(struct board_machine *b, struct mk_apply *a, struct boa
     card->older_own = cards_count(a, &card->author, &task);
     mk_apply_set(a, BOARD_FINISHED, &task, card);
     mk_apply_set(a, BOARD_BACKLOG, &task, NULL);
+    board_offers_remove(b, card);
     coa_table_remove(&b->cards, &task);
     cards_unblock(b, a, &task);
 }
@@ -362,6 +363,7 @@ void board_publish(struct board_machine *b, struct mk_apply *a, const struct boa
         return;
     }
     mk_apply_set(a, BOARD_BACKLOG, &e->id, card);
+    board_offers_update(b, &e->id);
     if (cards_is_hopeless(card) != was_hopeless)
         cards_spread(b, a, e->id, !was_hopeless);
 }
@@ -378,5 +380,6 @@ void board_card_forget(struct board_machine *b, struct mk_apply *a, const struct
     }
     cards_remove_edges(b, card);
     mk_apply_set(a, BOARD_BACKLOG, &e->id, NULL);
+    board_offers_remove(b, card);
     coa_table_remove(&b->cards, &e->id);
 }

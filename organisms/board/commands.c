@@ -247,6 +247,40 @@ static int command_suggest(struct coa_tool *t, struct mk_bond *bond, struct mk_i
     return coa_tool_query(t, bond, &board_query_type, &q, &mk_ids_type, ret);
 }
 
+/* False: the board is before revision 5. The query keeps a poll of an idle board out of the log. */
+static bool command_claim_next(struct coa_tool *t, struct mk_bond *bond, uint64_t ms,
+                               int *ret_status)
+{
+    struct board_query q = {board_query_Ready};
+    struct board_command c = {board_command_ClaimNext, .u.claim_next.ms = ms};
+    struct board_ready ready = {0};
+    struct board_claimed got = {0};
+    const struct typed_call ask = {&board_query_type, &q, &board_ready_type, &ready, &t->arena};
+    const struct typed_call claim = {&board_command_type, &c, &board_claimed_type, &got, &t->arena};
+    const struct mk_key *key = NULL;
+    struct mk_fault fault;
+    int rv, status = coa_tool_key(t, 0, &key);
+
+    *ret_status = status != 0 ? status : command_tags(t, &q.u.ready.match.tags);
+    if (*ret_status != 0)
+        return true;
+    q.u.ready.peer = key->peer;
+    rv = coa_typed_query(bond, ask, coa_tool_left_ms(t), &fault);
+    if (rv == MK_EMALFORMED || rv == MK_EREFUSED)
+        return false;
+    c.u.claim_next.from = ready.traces;
+    c.u.claim_next.match = q.u.ready.match;
+    for (bool more = ready.counts.ready && !ready.paused; rv == 0 && more;) {
+        mk_entropy(t->loop, &c.u.claim_next.nonce, sizeof c.u.claim_next.nonce);
+        rv = coa_typed_execute(bond, claim, coa_tool_left_ms(t), &fault);
+        more = got.receipt.tag == board_receipt_Missed && got.receipt.u.missed.ready;
+    }
+    if (rv == 0 && !got.entry.some)
+        rv = mk_fault(&fault, MK_EREFUSED, "no task is open");
+    *ret_status = rv != 0 ? coa_tool_fail(t, rv, &fault) : command_deliver(t, &got.entry.v, NULL);
+    return true;
+}
+
 static int command_claim(struct coa_tool *t)
 {
     struct board_command c = {coa_tool_has(t, "--for") ? board_command_Take : board_command_Claim};
@@ -260,6 +294,11 @@ static int command_claim(struct coa_tool *t)
 
     if (status == 0)
         status = society_bind(t, "board", &bond);
+    /* ClaimNext would take --for 0s for one lease, where Take refuses it. */
+    if (status == 0 && !coa_tool_has(t, "--task") &&
+        (c.tag == board_command_Claim || c.u.take.ms != 0) &&
+        command_claim_next(t, bond, c.u.take.ms, &status))
+        return status;
     if (status == 0)
         status = coa_tool_has(t, "--task") ? board_browse_task(t, bond, "--task", 0, &named)
                                            : command_suggest(t, bond, &tasks);
@@ -343,8 +382,9 @@ const struct coa_command board_commands[] = {
     {"board claim",
      "COALITION [ROLE] [--task ID] [--tag TAG...] [--for DURATION] [-o FILE] --key FILE",
      "Claim a task for a limited time.\n"
-     "Without --task, this claims the strongest task. Ties go to the task whose id is nearest to "
-     "your key.",
+     "Without --task, the board chooses: the most urgent task, then the strongest, then the "
+     "oldest. "
+     "Tasks that were tried in vain come later.",
      RESULT_KEYS, command_claim, options},
     {"board renew", "COALITION [ROLE] --task ID --fence N --key FILE",
      "Renew your claim on a task.", RESULT_KEYS, command_renew, options},

@@ -83,7 +83,7 @@ static void details_count(struct board_machine *b, struct mk_apply *a, struct mk
     detail = board_detail_of(b, &parent.v);
     detail->children += (uint32_t)children;
     detail->open_children += (uint32_t)open;
-    mk_apply_set(a, BOARD_DETAILS, &detail->id, detail);
+    board_detail_publish(b, a, &detail->id);
 }
 
 void board_detail_set_parent(struct board_machine *b, struct mk_apply *a,
@@ -152,11 +152,11 @@ void board_detail_follow(struct board_machine *b, struct mk_apply *a, const stru
     details_count(b, a, detail->parent, 0, opened);
 }
 
-void board_detail_publish(const struct board_machine *b, struct mk_apply *a,
-                          const struct mk_id *task)
+void board_detail_publish(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)
 {
     if (board_has_details(b))
         mk_apply_set(a, BOARD_DETAILS, task, board_detail_of(b, task));
+    board_offers_update(b, task);
 }
 
 void board_detail_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)

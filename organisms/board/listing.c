@@ -319,39 +319,38 @@ bool board_precedes(const struct board_rank *x, const struct board_rank *y)
     return memcmp(&x->order, &y->order, sizeof x->order) < 0;
 }
 
-struct choice {
-    unsigned tier; /* its priority, or more if the peer should leave it to others */
-    bool reviews;  /* the peer would review its own result */
-    bool assigned;
-    bool tried; /* by anybody, in vain */
-    struct board_rank rank;
-};
-
-static struct choice listing_choice(const struct board_card *card,
+struct board_choice board_choice_of(const struct board_card *card,
                                     const struct board_detail *detail, const struct mk_peer *peer,
                                     uint64_t now_ms, uint64_t half_life)
 {
     const struct board_task task = {.strength = card->strength, .at_ms = card->at_ms};
     const bool reviews = card->review && mk_peer_eq(board_reviewer_of(card, detail), peer);
     bool returned = board_is_worker(card, peer); /* it has let the lease end */
-    unsigned tier = detail->priority;
 
     for (size_t i = 0; i < card->returned.n; i++)
         returned |= mk_peer_eq(&card->returned.v[i], peer);
-    /* By priority alone, a peer would get the urgent task that it cannot do again and again. */
-    if (returned)
-        tier = PRIORITIES;
-    if (reviews && tier >= BOARD_PRIORITY_DEFAULT)
-        tier += PRIORITIES;
-    return (struct choice){
-        tier,
+    return (struct board_choice){
+        board_tier(detail->priority, returned, reviews),
         reviews,
         detail->assignee.some && !returned,
-        card->returned.n > 0 || card->stage.tag == board_stage_Held,
+        board_was_tried(card),
         {returned ? 1 + card->seq : 0, board_order(&card->id, &task, peer, now_ms, half_life)}};
 }
 
-static bool listing_prefers(const struct choice *x, const struct choice *y)
+unsigned board_tier(unsigned priority, bool returned, bool reviews)
+{
+    /* By priority alone, a peer would get the urgent task that it cannot do again and again. */
+    const unsigned tier = returned ? PRIORITIES : priority;
+
+    return reviews && tier >= BOARD_PRIORITY_DEFAULT ? tier + PRIORITIES : tier;
+}
+
+bool board_was_tried(const struct board_card *card)
+{
+    return card->returned.n > 0 || card->stage.tag == board_stage_Held;
+}
+
+bool board_prefers(const struct board_choice *x, const struct board_choice *y)
 {
     if (x->tier != y->tier)
         return x->tier < y->tier;
@@ -374,7 +373,7 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
                                          struct mk_ids except, bool spread, uint64_t half_life)
 {
     const struct board_card *best = NULL;
-    struct choice best_choice = {0}, choice;
+    struct board_choice best_choice = {0}, choice;
 
     for (size_t i = 0; i < c->n; i++) {
         const struct board_card *card = &c->cards[i];
@@ -390,10 +389,10 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
                      : (struct board_detail){.priority = brief.priority};
         if (!board_is_offered(&detail, &pick->peer) || (brief.restricted && detail.version == 0))
             continue;
-        choice = listing_choice(card, &detail, &pick->peer, c->now_ms, half_life);
+        choice = board_choice_of(card, &detail, &pick->peer, c->now_ms, half_life);
         if (!spread) /* of equals the first stays, which is the oldest */
             memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
-        if (best == NULL || listing_prefers(&choice, &best_choice)) {
+        if (best == NULL || board_prefers(&choice, &best_choice)) {
             best = card;
             best_choice = choice;
         }

@@ -44,6 +44,22 @@ struct board_rank {
 };
 bool board_precedes(const struct board_rank *x, const struct board_rank *y);
 
+/** A task's place in the order of board_copy_pick(). The command ClaimNext decides by it too, so
+ * changing these functions needs a new revision. */
+struct board_choice {
+    unsigned tier; /* its priority, or more if the peer should leave it to others */
+    bool reviews;  /* the peer would review its own result */
+    bool assigned;
+    bool tried; /* by anybody, in vain */
+    struct board_rank rank;
+};
+struct board_choice board_choice_of(const struct board_card *card,
+                                    const struct board_detail *detail, const struct mk_peer *peer,
+                                    uint64_t now_ms, uint64_t half_life);
+unsigned board_tier(unsigned priority, bool returned, bool reviews);
+bool board_was_tried(const struct board_card *card);
+bool board_prefers(const struct board_choice *x, const struct board_choice *y);
+
 /** What a pass over the whole backlog reads of each task. A card is twenty times as large. */
 struct board_brief {
     uint64_t posted, until_ms;

@@ -281,6 +281,11 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
              i++)
             mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, i)});
         break;
+    case board_query_Ready:
+        if (!board_has_archive(b))
+            return mk_fault(reterr, MK_EREFUSED, "revision: this query needs revision 5");
+        board_claim_ready(b, s, &q.u.ready, answer);
+        break;
     case board_query_Surplus:
         board_surplus(b, s, answer);
         break;
@@ -367,6 +372,7 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
 {
     struct board_machine *b = board_machine_of(m);
 
+    board_offers_rebuild(b);
     if (board_has_roles(b))
         return;
     if (!board_has_history(b)) {
@@ -387,12 +393,13 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
         &(b)->details, &(b)->links, &(b)->recent, &(b)->ended, &(b)->endorsements \
     }
 
-/* The state of revision 3 comes first, then that of 2, and then that of the earlier ones. */
+/* The state of later revisions comes first. */
 static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     const struct board_machine *b = board_machine_of(m);
     const struct coa_table *tables[] = REVISION_3_TABLES(b);
 
+    board_claims_save(b, out);
     for (size_t i = 0; board_has_details(b) && i < MK_COUNT(tables); i++)
         coa_table_save(tables[i], out);
     if (board_has_history(b)) {
@@ -407,7 +414,9 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     struct board_machine *b = board_machine_of(m);
     struct mk_reader in = {snapshot.p, snapshot.n};
     struct coa_table *tables[] = REVISION_3_TABLES(b);
+    int rv;
 
+    board_claims_load(b, &in);
     for (size_t i = 0; i < MK_COUNT(tables); i++) {
         coa_table_clear(tables[i]);
         if (board_has_details(b))
@@ -418,7 +427,10 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
                       mk_decode(&b->keeping, &board_keeping_type,
                                 mk_read_bytes(&in, mk_read_varint(&in)), NULL, NULL) != 0))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of board is damaged");
-    return society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
+    rv = society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
+    if (rv == 0)
+        board_offers_rebuild(b);
+    return rv;
 }
 
 static void machine_free(struct mk_machine *m)
@@ -427,6 +439,7 @@ static void machine_free(struct mk_machine *m)
 
     for (size_t i = 0; i < MK_COUNT(tables); i++)
         coa_table_clear(tables[i]);
+    board_claims_reset(board_machine_of(m));
     society_machine_free(m);
 }
 
@@ -473,6 +486,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
     b->details = (struct coa_table){&board_detail_type, sizeof(struct mk_id)};
     b->links = (struct coa_table){&board_edge_type, COA_KEY_SIZE(board_edge, task)};
     b->recent = b->ended = (struct coa_table){&mk_id_type, sizeof(struct mk_id)};
+    board_claims_reset(b);
     *ret = &b->base.machine;
     return 0;
 }

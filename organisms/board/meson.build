@@ -11,3 +11,5 @@ organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/cl
 organisms_heavy += {'board': files('test/live_board.py')}
 organisms_src += files('checklist.c', 'operate.c', 'roles.c')
 organisms_src += files('segments.c')
+organisms_src += files('claim.c', 'offers.c')
+organisms_tests += {'board_claim': files('test/test_claim.c')}

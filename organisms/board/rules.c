@@ -273,8 +273,8 @@ static struct mk_bytes rules_body_to_repeat(const struct board_machine *b,
     return board_is_revised(b) && far ? e->body : MK_BYTES(NULL, 0);
 }
 
-static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                       uint64_t ms, struct board_opt_label worker)
+int board_claim_task(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     uint64_t ms, struct board_opt_label worker)
 {
     const struct board_held held = {*mk_apply_sender(a), mk_add_sat(b->progress.now_ms, ms)};
 
@@ -314,17 +314,24 @@ static int rules_renew(struct board_machine *b, struct mk_apply *a, struct board
     return 0;
 }
 
-static int rules_take(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                      uint64_t ms, struct board_opt_label worker)
+int board_check_duration(const struct board_machine *b, struct mk_apply *a, uint64_t ms)
 {
     const uint64_t longest = mk_max(b->terms.longest_claim, b->terms.lease);
 
     if (ms < COA_SECOND_MS || ms > longest)
         return mk_refuse(a, "duration: a claim lasts 1 to %llu s; take the task again for more",
                          (unsigned long long)(longest / COA_SECOND_MS));
+    return 0;
+}
+
+int board_take_task(struct board_machine *b, struct mk_apply *a, struct board_entry *e, uint64_t ms,
+                    struct board_opt_label worker)
+{
+    if (board_check_duration(b, a, ms) != 0)
+        return MK_EREFUSED;
     if (!board_is_holder(b, a, e) ||
         (worker.some && !board_label_matches(&board_detail_of(b, &e->id)->worker, worker.v)))
-        return rules_claim(b, a, e, ms, worker);
+        return board_claim_task(b, a, e, ms, worker);
     if (rules_renew(b, a, e, e->task.fence, ms) != 0)
         return MK_EREFUSED;
     if (worker.some)
@@ -340,8 +347,8 @@ static int rules_start(struct board_machine *b, struct mk_apply *a, struct board
 
     if (board_check_label(start->worker, &why) != 0)
         return mk_refuse(a, "%s", why.text);
-    return start->ms == 0 ? rules_claim(b, a, e, b->terms.lease, worker)
-                          : rules_take(b, a, e, start->ms, worker);
+    return start->ms == 0 ? board_claim_task(b, a, e, b->terms.lease, worker)
+                          : board_take_task(b, a, e, start->ms, worker);
 }
 
 static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
@@ -445,9 +452,9 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Mark:
         return rules_mark(b, a, e, &c->u.mark);
     case board_command_Claim:
-        return rules_claim(b, a, e, b->terms.lease, NO_LABEL);
+        return board_claim_task(b, a, e, b->terms.lease, NO_LABEL);
     case board_command_Take:
-        return rules_take(b, a, e, c->u.take.ms, NO_LABEL);
+        return board_take_task(b, a, e, c->u.take.ms, NO_LABEL);
     case board_command_Start:
         return rules_start(b, a, e, &c->u.start);
     case board_command_Renew:
@@ -489,6 +496,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Restore:
     case board_command_Stored:
     case board_command_Adopt:
+    case board_command_ClaimNext:
         break; /* the callers have handled these */
     }
     return 0;
@@ -646,6 +654,8 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
         return mk_refuse(a, "archive: this board has none");
     if (c->tag == board_command_CancelAll)
         return rules_cancel_all(b, a, &c->u.cancel_all);
+    if (c->tag == board_command_ClaimNext)
+        return board_claim_next(b, a, &c->u.claim_next);
     if (c->tag == board_command_Update)
         return rules_update(b, a, &c->u.update);
     if (c->tag == board_command_Import)

@@ -87,7 +87,7 @@ const struct coa_service board_service = {
                 .defaults = &defaults,
                 .check = service_check,
                 .n_added = 4},
-    COA_SURFACES(board_surfaces_v4),
+    COA_SURFACES(board_surfaces_v5),
     .machine = board_machine_open,
     .driver = service_driver,
     .commands = board_commands,

@@ -1,6 +1,8 @@
 /* state.h - the board's replicated state, shared by its files.
  *
  *   rules.c      the commands
+ *   claim.c      the one that claims the next task
+ *   offers.c     which task that is
  *   posts.c      those that add tasks
  *   edits.c      edits and notes
  *   endings.c    how an attempt or a task ends without a result
@@ -21,6 +23,7 @@
 #define ORGANISMS_BOARD_STATE_H
 
 #include "board/archive.h"
+#include "board/claim.h"
 #include "kit/endorse.h"
 #include "span/observer.h"
 #include "kit/retention.h"
@@ -84,6 +87,22 @@ MK_STRUCT_DECLARE(board_totals, BOARD_TOTALS_TABLE)
     F(S, mk_u64, history_bytes)
 MK_STRUCT_DECLARE(board_keeping, BOARD_KEEPING_TABLE)
 
+/** A key of the map `claims`, and the number of traces before its command. */
+#define BOARD_NONCE_TABLE(F, S) \
+    F(S, board_claim_key, key)  \
+    F(S, mk_u64, traces)
+MK_STRUCT_DECLARE(board_nonce, BOARD_NONCE_TABLE)
+
+struct board_claims {
+    struct coa_table grants, misses; /* of board_nonce */
+    uint64_t known_from;             /* a lower `from` may belong to a grant that was dropped */
+};
+
+struct board_offers {
+    struct board_offer *v; /* private to offers.c */
+    size_t n, room, ended;
+};
+
 struct board_machine {
     struct society_machine base;
     struct board_content terms;
@@ -110,6 +129,9 @@ struct board_machine {
     struct coa_table links;   /* of board_edge: every `after`, whether or not it is done */
     struct coa_table recent;  /* of mk_id: tasks dated within the last BOARD_STEP_MS */
     struct coa_table ended; /* of mk_id: done and cancelled tasks that still have their timeline */
+
+    struct board_claims claims; /* revision 5 */
+    struct board_offers offers; /* derived from `cards` and `details` */
 
     /* Not state. The rules work on excerpts; while they apply a Conclude, the timeline finds the
      * whole of it here. */
@@ -185,7 +207,37 @@ void board_start_expiry(struct board_machine *b, const struct board_entry *e);
 /** Publishes the state in which a task has ended, and moves it into that table. It frees e. */
 void board_put_away(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                     struct coa_table *to);
+int board_check_duration(const struct board_machine *b, struct mk_apply *a, uint64_t ms);
+/** The effects of Claim and Take. Either may park the task instead, and so free e. */
+int board_claim_task(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     uint64_t ms, struct board_opt_label worker);
+int board_take_task(struct board_machine *b, struct mk_apply *a, struct board_entry *e, uint64_t ms,
+                    struct board_opt_label worker);
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command);
+
+/* claim.c */
+/** The command ClaimNext, and the query Ready. */
+int board_claim_next(struct board_machine *b, struct mk_apply *a, const struct board_claim_next *c);
+void board_claim_ready(const struct board_machine *b, const struct mk_surfaces *s,
+                       const struct board_wanted *q, struct mk_buf *answer);
+/** Empties `claims` and `offers`. */
+void board_claims_reset(struct board_machine *b);
+void board_claims_save(const struct board_machine *b, struct mk_buf *out);
+void board_claims_load(struct board_machine *b, struct mk_reader *in);
+
+/* offers.c */
+/** Call these after a card or a detail has changed, and before a card leaves `cards`. */
+void board_offers_update(struct board_machine *b, const struct mk_id *task);
+void board_offers_remove(struct board_machine *b, const struct board_card *card);
+void board_offers_clear(struct board_machine *b);
+void board_offers_rebuild(struct board_machine *b);
+/** The matching task that board_copy_pick() prefers, or NULL. */
+const struct board_card *board_offers_best(const struct board_machine *b,
+                                           const struct mk_surfaces *s, const struct mk_peer *peer,
+                                           const struct board_match *match);
+/** The answer to the query Ready if there is none, without `traces`. */
+struct board_ready board_offers_count(const struct board_machine *b, const struct mk_surfaces *s,
+                                      const struct board_match *match);
 
 /* endings.c; each may move the task to another table, and so free e */
 /** The holder's lease has ended, and another peer has come. True: that parked the task. */
@@ -365,8 +417,7 @@ void board_detail_take(struct board_machine *b, const struct board_entry *e,
 /** The card is about to enter that stage. */
 void board_detail_follow(struct board_machine *b, struct mk_apply *a, const struct board_card *card,
                          enum board_stage_tag stage);
-void board_detail_publish(const struct board_machine *b, struct mk_apply *a,
-                          const struct mk_id *task);
+void board_detail_publish(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
 void board_detail_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
 /** Gives each task its detail, text and timeline, when revision 3 begins. */
 void board_details_adopt(struct board_machine *b, struct mk_apply *a);
@@ -388,6 +439,9 @@ int board_links_check(const struct board_machine *b, struct mk_apply *a, const s
                       const struct board_edit *edit, bool imported, struct mk_fault *reterr);
 
 /* timeline.c */
+/** Lent from s and the arena, until the next change. */
+struct board_record board_timeline_get(const struct mk_surfaces *s, struct board_note_key key,
+                                       struct mk_arena *arena);
 /** What the task counts towards the cap `history_bytes`. */
 uint64_t board_timeline_bytes(const struct mk_surfaces *s, const struct board_detail *detail);
 /** Has the sender used that nonce on the task? False for 0. */

@@ -4,9 +4,8 @@
  * verdicts. Once it is full, only what fits a trace is still accepted, and is then only there. */
 #include "board/state.h"
 
-/* Lent from s and the arena, until the next change. */
-static struct board_record timeline_get(const struct mk_surfaces *s, struct board_note_key key,
-                                        struct mk_arena *arena)
+struct board_record board_timeline_get(const struct mk_surfaces *s, struct board_note_key key,
+                                       struct mk_arena *arena)
 {
     struct board_record record = {0};
     struct mk_bytes value;
@@ -22,7 +21,7 @@ static uint64_t timeline_bytes(const struct mk_surfaces *s, const struct board_d
     uint64_t bytes = 0;
 
     for (struct board_note_key key = {detail->id}; key.index < detail->records; key.index++) {
-        const struct board_record record = timeline_get(s, key, &arena);
+        const struct board_record record = board_timeline_get(s, key, &arena);
 
         bytes += mk_encoded_len(&board_record_type, &record);
     }
@@ -42,8 +41,8 @@ bool board_timeline_has_nonce(const struct mk_apply *a, const struct board_detai
     bool found = false;
 
     for (uint32_t n = nonce != 0 ? detail->records : 0; n > 0 && !found; n--) {
-        const struct board_record record =
-            timeline_get(mk_apply_surfaces(a), (struct board_note_key){detail->id, n - 1}, &arena);
+        const struct board_record record = board_timeline_get(
+            mk_apply_surfaces(a), (struct board_note_key){detail->id, n - 1}, &arena);
 
         found = record.nonce == nonce && mk_peer_eq(&record.by, mk_apply_sender(a));
     }

@@ -25,6 +25,7 @@ static void transfer_author(struct board_machine *b, struct mk_apply *a, struct 
     }
     mk_apply_set(a, BOARD_TASKS, &e->id, &e->task);
     mk_apply_set(a, unfinished != NULL ? BOARD_BACKLOG : BOARD_FINISHED, &e->id, card);
+    board_offers_update(b, &e->id);
 }
 
 /* Rebuilds the list of an author's done tasks. */

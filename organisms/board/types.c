@@ -1,6 +1,7 @@
 /* types.c - the board's types, and the order in which agents take tasks (board.h). */
 #include "board/archive.h"
 
+#include "board/claim.h"
 #include "kit/numbers.h"
 
 #include <mosaik/text.h>
@@ -83,6 +84,12 @@ MK_STRUCT_DEFINE(board_set_roles, "BoardSetRoles", BOARD_SET_ROLES_TABLE)
 MK_SEQ_DEFINE(board_admins, mk_peer, BOARD_ADMINS_MAX, 0)
 MK_STRUCT_DEFINE(board_transfer, "BoardTransfer", BOARD_TRANSFER_TABLE)
 MK_STRUCT_DEFINE(board_appoint, "BoardAppoint", BOARD_APPOINT_TABLE)
+MK_STRUCT_DEFINE(board_removed, "BoardRemoved", BOARD_REMOVED_TABLE)
+MK_SEQ_DEFINE(board_removals, board_removed, BOARD_REMOVED_MAX, 0)
+MK_SEQ_DEFINE(board_releasers, mk_peer, BOARD_REMOVED_MAX, 0)
+MK_STRUCT_DEFINE(board_match, "BoardMatch", BOARD_MATCH_TABLE)
+MK_STRUCT_DEFINE(board_claim_next, "BoardClaimNext", BOARD_CLAIM_NEXT_TABLE)
+MK_STRUCT_DEFINE(board_wanted, "BoardWanted", BOARD_WANTED_TABLE)
 MK_ENUM_DEFINE(board_command, "BoardCommand", BOARD_COMMAND_TABLE)
 MK_STRUCT_DEFINE(board_entry, "BoardEntry", BOARD_ENTRY_TABLE)
 MK_STRUCT_DEFINE(board_next, "BoardNext", BOARD_NEXT_TABLE)
@@ -153,6 +160,8 @@ const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5] = {
     ARCHIVE_MAP("archived", mk_peer, board_archive_tally),
     ARCHIVE_MAP("children", mk_id, board_children),
     ARCHIVE_MAP("transfers", mk_u32, board_key_change),
+    {MK_SURFACE_MAP, "claims", &board_claim_key_type, &board_receipt_type, .retain_commits = 2048,
+     .since = 5},
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)

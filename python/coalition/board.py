@@ -21,6 +21,7 @@ from .values import decode
 __all__ = ['Board', 'Task']
 
 _CITES = 'cites:*' + POINTER
+_MATCH = 'tags:*str,removed:*{peer:peer,removed_s:u64,is_back:bool},releasers:*peer'
 _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,amount:u32,%s},Claim=2{task:id},'
                    'Renew=3{task:id,fence:u32},Release=4{task:id,fence:u32},'
                    'Done=5{task:id,fence:u32,result:bytes,%s},Fail=6{task:id,fence:u32,reason:str},'
@@ -30,10 +31,10 @@ _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,
                    'GiveBack=12{task:id,fence:u32,reason:str},Accept=13{task:id,fence:u32,reason:str},'
                    'Redo=14{task:id,fence:u32,reason:str},Evict=15{worker:peer,reason:str},'
                    'Explain=16{task:id,fence:u32,cause:(GivenBack=0,Failed=1,Cancelled=4,Redo=5,Accepted=6),text:str,%s,'
-                   'attachments:*id})' % ((_CITES,) * 6))
+                   'attachments:*id},ClaimNext=31{nonce:u64,from:u64,worker:?str,ms:u64,%s})' % ((_CITES,) * 6 + (_MATCH,)))
 _CAUSES = {'GiveBack': 'GivenBack', 'Fail': 'Failed', 'Cancel': 'Cancelled', 'Redo': 'Redo', 'Accept': 'Accepted'}
 _QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
-                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV3=9)')
+                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV3=9,Ready=11{peer:peer,%s})' % _MATCH)
 _TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')
 _HEADS = type_of('BoardHeads{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64}')
 _HEADS_V3 = type_of('BoardHeadsV3{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64,history:u64,'
@@ -44,8 +45,12 @@ _OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,E
 _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:peer,until_ms:u64},'
                  'Done=2{by:peer,result:id},Parked=3),fence:u32,lapsed:u8,strength:u64,at_ms:u64,'
                  'posted:u64,body:bytes}')
+_COUNTS = 'ready:bool,blocked:u32,held:u32,review:u32,restricted:u32,held_back:u32'
+_READY = type_of('BoardReady{traces:u64,lapse_ms:u64,paused:bool,%s}' % _COUNTS)
+_CLAIMED = type_of('BoardClaimed{receipt:(Granted=0{task:id,fence:u32,seq:u64},Missed=1{%s}),entry:?%s,briefed:bool}'
+                   % (_COUNTS, _ENTRY.name.removeprefix('BoardEntry')))
 _TERMS = type_of('Board{half_life:u64,lease:u64,attempts:u8,claims:u16,open:u32,mark:u32,keep:u64}')
-_NOT_FOUND = -5
+_MALFORMED, _NOT_FOUND = -3, -5
 _RENEWALS_PER_LEASE = 3
 _REASON_BYTES, _BATCH = 1024, 256
 _STATES = {'Open': 'ready', 'Blocked': 'blocked', 'Held': 'held', 'Submitted': 'review', 'Done': 'done',
@@ -255,10 +260,27 @@ class Board:
 
     @checked
     def take(self, timeout: float = 10, *, tags: Sequence[str] = (), seconds: Optional[float] = None) -> Task:
-        """Takes the strongest task with any of the tags, and of equal ones the nearest. TimedOut: none came."""
+        """Takes a task with any of the tags: the most urgent, then the strongest, then the oldest. TimedOut: none came."""
         return poll(self.bond, lambda: self._try_take(tags, seconds), timeout, 'no task is open')
 
     def _try_take(self, tags: Sequence[str], seconds: Optional[float]) -> Optional[Task]:
+        match = {'tags': tags, 'removed': (), 'releasers': ()}
+        try:  # asking first keeps a worker that waits out of the log
+            board = ask(self.bond, _QUERY.encode({'Ready': {'peer': self.bond.agent.peer, **match}}), _READY, self.timeout)
+        except MosaikError as e:
+            if e.code not in (_MALFORMED, REFUSED):
+                raise
+            return self._try_suggestions(tags, seconds)
+        if board['paused'] or not board['ready']:
+            return None
+        ms = 0 if seconds is None else round(1000 * seconds) or 1  # 0 would ask for one lease
+        command = {'nonce': secrets.randbits(64), 'from': board['traces'], 'worker': None, 'ms': ms, **match}
+        answer = self.bond.execute(_COMMAND.encode({'ClaimNext': command}), self.timeout).answer
+        entry = decode(self.bond.agent, _CLAIMED, answer)['entry']
+        return Task(self, entry) if entry else None
+
+    def _try_suggestions(self, tags: Sequence[str], seconds: Optional[float]) -> Optional[Task]:
+        """For a board before revision 5."""
         peer = self.bond.agent.peer
         query = _QUERY.encode({'Pick': {'peer': peer, 'tags': tags}} if tags else {'Next': {'peer': peer}})
         for task in ask(self.bond, query, type_of('*id'), self.timeout):

@@ -11,6 +11,7 @@
 #include "collections/history.h"
 #include "collections/versions.h"
 
+#include <internal/stream_commit.h>
 #include <internal/surfaces.h>
 
 #include <string.h>
@@ -238,6 +239,14 @@ int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
     if (rv == 0)
         *ret_item = c.payload;
     return rv;
+}
+
+int mk_stream_commit(const struct mk_surfaces *s, unsigned surface, uint64_t index,
+                     struct mk_id *ret)
+{
+    const int rv = mk_stream_get(s, surface, index, &(struct mk_bytes){0});
+
+    return rv != 0 ? rv : mk_surface_hash_at(surface_at(s, surface), index, ret);
 }
 
 /* --- commits ------------------------------------------------------------------------ */

@@ -1,4 +1,5 @@
 /* overview.c - the tool `overview`: the agent, its team, and the surfaces. */
+#include "board/archive.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
 #include "gateway/directory/home.h"
@@ -62,6 +63,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
         {&board_surfaces_v3[BOARD_TIMELINE], "histories of tasks", "tasks"},
         {&board_surfaces_v3[BOARD_ADMINS], "who may change any task", "tasks"},
         {&board_surfaces_v4[BOARD_ROLES], "editors and readers", "tasks"},
+        {&board_surfaces_v5[BOARD_CLAIMS], "outcomes of recent claims", "tasks"},
         {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
         {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},
         {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "../../../test/organisms/twins.h"
 #include "base/protocol.h"
+#include "board/listing.h"
 #include "board/state.h"
 #include "kit/numbers.h"
 #include "state/state.h"
@@ -195,6 +196,14 @@ static struct mk_bytes any_text(struct workload *w)
     return MK_BYTES(memset(mk_arena_take(&w->arena, n + 1), (int)choose(w, 140), n), n);
 }
 
+static struct board_tags any_tags(struct workload *w)
+{
+    const struct mk_str all[] = {MK_STR("c"), MK_STR("é"), MK_STR("É"), MK_STR("C"), MK_STR("c+")};
+    const struct mk_str *v = mk_arena_copy(&w->arena, all, sizeof all);
+
+    return (struct board_tags){v + choose(w, 4), choose(w, 5) / 2};
+}
+
 static struct board_fields any_fields(struct workload *w)
 {
     struct mk_id *after = mk_arena_take(&w->arena, 2 * sizeof *after);
@@ -209,6 +218,7 @@ static struct board_fields any_fields(struct workload *w)
     if (choose(w, 4) == 0)
         f.reviewer = (struct mk_opt_peer){true, w->t->members[choose(w, KEYS)].peer};
     f.review = choose(w, 3) == 0;
+    f.tags = any_tags(w);
     return f;
 }
 
@@ -241,7 +251,7 @@ static struct board_command any_change(struct workload *w, const struct board_ca
     struct board_command c = {board_command_Conclude,
                               .u.conclude = {card->id, worker, .fence = card->fence, .text = text}};
 
-    switch (choose(w, 10)) {
+    switch (choose(w, 11)) {
     case 0:
         return (struct board_command){board_command_Claim, .u.claim = {card->id}};
     case 1:
@@ -266,6 +276,8 @@ static struct board_command any_change(struct workload *w, const struct board_ca
     case 7:
         c.u.conclude.cause = (struct board_opt_cause){true, {choose(w, board_cause_Accepted + 1)}};
         return c;
+    case 8:
+        return (struct board_command){board_command_Mark, .u.mark = {card->id, 1 + choose(w, 8)}};
     default:
         return c;
     }
@@ -285,6 +297,115 @@ static struct board_command any_of_operator(struct workload *w)
     return all[choose(w, MK_COUNT(all))];
 }
 
+/* --- ClaimNext against a reader's choice ----------------------------------------------------- */
+
+static int copy_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_bytes *ret)
+{
+    return mk_map_get(twins_surfaces(arg), surface, key, ret);
+}
+
+static bool is_held_back(struct workload *w, struct task x, const struct board_match *m)
+{
+    const struct board_removed *r = m->removed.v;
+    const struct board_record *record;
+
+    if (m->removed.n == 0 || !mk_peer_eq(&r->peer, &x.card->author) ||
+        (r->is_back && x.detail->created_ms / 1000 > r->removed_s))
+        return false;
+    for (struct board_note_key key = {x.card->id}; (record = get(w, BOARD_TIMELINE, &key)) != NULL;
+         key.index++) {
+        if (record->kind.tag == board_kind_Edited && record->at_ms / 1000 > r->removed_s &&
+            mk_peer_eq(&record->by, m->releasers.v))
+            return false;
+    }
+    return true;
+}
+
+static const struct board_card *reader_picks(struct workload *w, struct board_counts *ret_counts,
+                                             const struct board_wanted *q)
+{
+    struct board_card *cards = mk_arena_take(&w->arena, TASKS * sizeof *cards);
+    struct board_brief briefs[TASKS];
+    struct board_copy copy = {cards, 0, w->t->now_ms, copy_get, w->t, &w->arena, briefs};
+    struct mk_id held_back[TASKS];
+    struct board_counts n = {0};
+
+    for (const struct task *x = w->tasks; x < w->tasks + TASKS; x++)
+        if (x->card != NULL && !is_done(*x))
+            cards[copy.n++] = *x->card;
+    board_sort_cards(cards, copy.n);
+    for (size_t i = 0; i < copy.n; i++) {
+        const enum board_stage_tag stage = board_stage_at(&cards[i], copy.now_ms);
+        const struct task x = find(w, &cards[i].id);
+
+        briefs[i] = board_brief_of(x.card, x.detail);
+        n.blocked += stage == board_stage_Blocked;
+        n.held += stage == board_stage_Held;
+        n.review += stage == board_stage_Submitted;
+        n.restricted += stage == board_stage_Open && briefs[i].restricted;
+        if (stage != board_stage_Cancelled && is_held_back(w, x, &q->match))
+            held_back[n.held_back++] = x.card->id;
+    }
+    *ret_counts = n;
+    return board_copy_pick(&copy, &(struct board_pick){q->peer, q->match.tags},
+                           (struct mk_ids){held_back, n.held_back}, /* spread= */ false,
+                           board_machine_of(mk_state_machine(w->t->plain))->terms.half_life);
+}
+
+static struct board_match any_match(struct workload *w)
+{
+    struct board_removed *r = mk_arena_take(&w->arena, sizeof *r);
+
+    r->peer = w->t->members[choose(w, KEYS)].peer;
+    r->removed_s = w->t->now_ms / 1000 - choose(w, 6);
+    r->is_back = choose(w, 2) == 0;
+    return (struct board_match){any_tags(w), {r, choose(w, 2)}, {&r->peer, 1}};
+}
+
+/* Asking changes nothing, so it can follow every step, for every key. */
+static void check_choices(struct workload *w)
+{
+    const struct board_machine *b = board_machine_of(mk_state_machine(w->t->plain));
+    const struct mk_surfaces *s = twins_surfaces(w->t);
+    struct board_wanted q = {.match = any_match(w)};
+
+    for (unsigned i = 0; i < KEYS; i++) {
+        const struct board_ready has = board_offers_count(b, s, &q.match);
+        const struct board_card *expected, *best;
+        struct board_counts counts;
+
+        q.peer = w->t->members[i].peer;
+        expected = reader_picks(w, &counts, &q);
+        best = board_offers_best(b, s, &q.peer, &q.match);
+        MK_ASSERT(expected == NULL ? best == NULL
+                                   : best != NULL && mk_id_eq(&best->id, &expected->id));
+        MK_ASSERT(mk_bytes_eq(mk_encode_in(&w->arena, &board_counts_type, &counts),
+                              mk_encode_in(&w->arena, &board_counts_type, &has.counts)));
+    }
+}
+
+static bool claim_next(struct workload *w, const struct mk_key *by)
+{
+    const struct board_wanted q = {by->peer, any_match(w)};
+    const struct board_card *expected = reader_picks(w, &(struct board_counts){0}, &q);
+    const struct board_command c = {
+        board_command_ClaimNext,
+        .u.claim_next = {w->t->number, 0, {true, {"w", choose(w, 2)}}, 2000, q.match}};
+    const struct board_claimed *got;
+
+    if (twins_send(w->t, by, &board_command_type, &c) != 0)
+        return false;
+    got = mk_decode_in(&w->arena, &board_claimed_type, w->t->outcome.answer);
+    if (expected == NULL)
+        MK_ASSERT(got->receipt.tag == board_receipt_Missed);
+    else if (!got->entry.some || !mk_id_eq(&got->entry.v.id, &expected->id))
+        MK_ASSERT(((const struct board_card *)get(w, BOARD_BACKLOG, &expected->id))->stage.tag ==
+                  board_stage_Failed); /* its last attempt had lapsed */
+    return true;
+}
+
+/* --- running ---------------------------------------------------------------------------------- */
+
 static void step(struct workload *w, unsigned io_accepted[BOARD_COMMANDS])
 {
     const unsigned task = choose(w, TASKS), kind = choose(w, 16);
@@ -295,6 +416,10 @@ static void step(struct workload *w, unsigned io_accepted[BOARD_COMMANDS])
     if (kind == 0) {
         twins_advance(w->t, 1000);
         twins_advance(w->t, choose(w, 8) == 0 ? 8 * (uint64_t)COA_DAY_MS : 1000);
+        return;
+    }
+    if (kind == 2 && mk_state_machine(w->t->plain)->revision >= 5 && choose(w, 2) == 0) {
+        io_accepted[board_command_ClaimNext] += claim_next(w, &w->t->members[task % KEYS]);
         return;
     }
     /* Earlier revisions do not block the dependants of a forgotten task that is posted again. */
@@ -327,8 +452,10 @@ void board_run_workload(struct mk_bytes choices, unsigned io_accepted[BOARD_COMM
             twins_revise(w.t);
         step(&w, io_accepted);
         look(&w);
-        if (n >= upgrade)
+        if (n >= upgrade) {
             check(&w);
+            check_choices(&w);
+        }
     }
     mk_arena_done(&w.arena);
     agree = twins_close(w.t);

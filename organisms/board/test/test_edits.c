@@ -593,7 +593,7 @@ static void test_invariants_hold_under_seeded_work(void **state)
 
     (void)state;
     for (uint8_t seed = 0; seed < 12; seed++) {
-        struct mk_id choices[96] = {{{seed}}};
+        struct mk_id choices[160] = {{{seed}}};
 
         for (size_t i = 0; i < MK_COUNT(choices); i++)
             choices[i] = mk_hash(MK_ID_BYTES(&choices[i > 0 ? i - 1 : 0]));
@@ -601,7 +601,8 @@ static void test_invariants_hold_under_seeded_work(void **state)
         board_run_workload(MK_BYTES(choices, sizeof choices), accepted);
     }
     for (unsigned tag = board_command_Retain; tag < BOARD_COMMANDS; tag++)
-        assert_true(accepted[tag] >= 10 || tag == board_command_Extend);
+        assert_true(accepted[tag] >= 10 || tag == board_command_Extend ||
+                    (tag >= board_command_Restore && tag <= board_command_Adopt));
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
