@@ -97,7 +97,7 @@ int mkf_follower_open(struct mk_bond *b, struct mkf_follower **ret, const struct
     int rv;
 
     *f = (struct mkf_follower){.bond = b, .spec = mkf_spec(s), .event = event, .arg = arg};
-    if (f->spec->kind == MK_SURFACE_MAP)
+    if (mk_surface_is_map(f->spec->kind))
         rv = mk_map_open(b, &f->map, f->spec, &map_cbs, f);
     else
         rv = mkf_feed_follow(b, &f->feed, s, from, after, &feed_cbs, f, err);

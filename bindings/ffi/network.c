@@ -393,7 +393,7 @@ const struct mk_type *mkf_type(const char *name, struct mk_arena *arena)
 
 static int network_kind_of(enum mk_surface_kind *ret, const char *name)
 {
-    for (unsigned k = MK_SURFACE_STREAM; k <= MK_SURFACE_QUEUE; k++)
+    for (unsigned k = MK_SURFACE_STREAM; k <= MK_SURFACE_ORDERED; k++)
         if (strcmp(mk_surface_kind_name((enum mk_surface_kind)k), name) == 0) {
             *ret = (enum mk_surface_kind)k;
             return 0;
@@ -415,7 +415,7 @@ int mkf_surface_new(struct mkf_surface **ret, const char *kind, const char *name
     if (name[0] == '\0' || strlen(name) > MK_NAME_MAX)
         return mk_fault(mkf_fault(err), MK_EINVALID, "a surface's name has 1 to %u bytes",
                         MK_NAME_MAX);
-    keyed = spec.kind == MK_SURFACE_MAP || spec.kind == MK_SURFACE_QUEUE;
+    keyed = mk_surface_is_map(spec.kind) || spec.kind == MK_SURFACE_QUEUE;
     s = mk_alloc(sizeof *s);
     spec.name = mk_arena_str(&s->arena, mk_str_of(name)).p;
     spec.value = mkf_type(value, &s->arena);

@@ -113,7 +113,7 @@ static json_t *check_lookup(struct door_catalog *c, struct mk_bytes bytes, struc
     }
     if (mk_proof_check_any_revision(&p, bytes, &component->reference, &c->arena, reterr) != 0)
         return NULL;
-    if (p.surface.kind == MK_SURFACE_MAP && p.present)
+    if (mk_surface_is_map(p.surface.kind) && p.present)
         entry = check_map_entry(&p.surface, p.key, p.value);
     else
         entry = check_entry(p.surface.kind == MK_SURFACE_SET ? p.surface.value : p.surface.key,
@@ -132,7 +132,7 @@ static json_t *check_result_items(const struct door_surface *s, const struct mk_
         /* Nothing has checked that an absent key is one that the surface could have. */
         if (e->value.some)
             json_array_append_new(
-                items, s->spec.kind == MK_SURFACE_MAP && s->spec.key != NULL
+                items, mk_surface_is_map(s->spec.kind) && s->spec.key != NULL
                            ? check_map_entry(&s->spec, e->key, e->value.v)
                            : check_entry(s->spec.key, e->key, door_stored_value(s, e->value.v)));
     }

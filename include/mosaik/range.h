@@ -1,5 +1,5 @@
 /* range.h - ordered maps: sort keys, ranges, and proofs that a range is complete
- * (spec/identity.md).
+ * (spec/identity.md, "Ordered maps").
  *
  * An ordered map (MK_SURFACE_ORDERED) is written, looked up and followed like a map, with pc(K) and
  * pc(V). It also keeps its entries in the order of their keys:

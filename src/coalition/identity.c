@@ -131,7 +131,8 @@ struct mk_id coa_organism_ref_fp(const struct coa_organism_ref *r)
 
 bool coa_surface_kind_known(struct mk_str kind)
 {
-    static const char *const kinds[] = {"stream", "map", "vec", "set", "cell", "once", "queue"};
+    static const char *const kinds[] = {"stream", "map",  "vec",   "set",
+                                        "cell",   "once", "queue", "ordered"};
 
     for (size_t i = 0; i < MK_COUNT(kinds); i++) {
         if (mk_str_is(kind, kinds[i]))

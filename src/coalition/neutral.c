@@ -179,7 +179,7 @@ static bool neutral_read_surface(struct mk_surface_spec *ret, const json_t *o, b
         s.grown = s.layout;
     return s.name.n <= MK_NAME_MAX && mk_text_rule(&mk_name_type, s.name) == NULL &&
            s.layout.n <= NEUTRAL_LAYOUT_MAX && coa_surface_spec(ret, &s, a, NULL) == 0 &&
-           (ret->key != NULL) == (ret->kind == MK_SURFACE_MAP || ret->kind == MK_SURFACE_QUEUE);
+           (ret->key != NULL) == (mk_surface_is_map(ret->kind) || ret->kind == MK_SURFACE_QUEUE);
 }
 
 /* A surface of a kind or layout that this build does not know is left out. */

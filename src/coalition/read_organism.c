@@ -281,15 +281,17 @@ static int organism_check_surface(struct reader *r, const struct surface_input *
                                   struct mk_surface_spec *ret)
 {
     const struct coa_surface *s = &in->surface;
-    bool wants_two = mk_str_is(s->kind, "map") || mk_str_is(s->kind, "queue");
+    bool wants_two =
+        mk_str_is(s->kind, "map") || mk_str_is(s->kind, "ordered") || mk_str_is(s->kind, "queue");
     const char *example = wants_two ? "layout = \"str>u64\"" : "layout = \"str\"";
     struct mk_fault rule;
 
     if (!coa_surface_kind_known(s->kind))
-        return coa_reader_fail(
-            r, in->kind_at,
-            "unknown surface kind \"%s\"; expected one of stream, map, vec, set, cell, once, queue",
-            s->kind.p);
+        return coa_reader_fail(r, in->kind_at,
+                               "unknown surface kind \"%s\"; expected one of stream, map, vec, "
+                               "set, cell, once, queue, "
+                               "ordered",
+                               s->kind.p);
     if (s->layout.p == NULL)
         return coa_reader_fail(r, in->at, "[[surface]] has no layout; state its types, as in %s",
                                example);

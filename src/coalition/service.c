@@ -108,14 +108,14 @@ int coa_surface_spec(struct mk_surface_spec *ret, const struct coa_surface *s, s
 {
     struct mk_surface_spec spec = {.kind = MK_SURFACE_STREAM};
 
-    while (spec.kind <= MK_SURFACE_QUEUE && !mk_str_is(s->kind, mk_surface_kind_name(spec.kind)))
+    while (spec.kind <= MK_SURFACE_ORDERED && !mk_str_is(s->kind, mk_surface_kind_name(spec.kind)))
         spec.kind++;
-    if (spec.kind > MK_SURFACE_QUEUE)
+    if (spec.kind > MK_SURFACE_ORDERED)
         return mk_fault(reterr, MK_EMALFORMED, "%.*s is not a kind of surface", (int)s->kind.n,
                         s->kind.p);
     if (mk_type_of_layout(&spec.key, &spec.value, s->layout, a, reterr) != 0)
         return MK_EMALFORMED;
-    if (s->grown.n > 0 && (spec.key != NULL) == (spec.kind == MK_SURFACE_MAP))
+    if (s->grown.n > 0 && (spec.key != NULL) == mk_surface_is_map(spec.kind))
         service_take_grown(&spec, s->grown, a);
     spec.name = mk_arena_str(a, s->name).p;
     *ret = spec;

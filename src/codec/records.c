@@ -1,5 +1,6 @@
 /* records.c - descriptors of the shared records, and their rules between fields. */
 #include <mosaik/machine.h>
+#include <mosaik/range.h>
 #include <mosaik/records.h>
 
 _Static_assert(MK_MAP_OP_KEY_MAX == MK_KEY_MAX, "a map's key must fit its operation");
@@ -18,7 +19,8 @@ MK_STRUCT_DEFINE(mk_head, "Head", MK_HEAD_TABLE)
 MK_SEQ_DEFINE(mk_heads, mk_head, MK_HEADS_MAX, MK_SEQ_SORTED)
 MK_STRUCT_DEFINE(mk_roster_change, "RosterChange", MK_ROSTER_CHANGE_TABLE)
 MK_STRUCT_DEFINE(mk_certificate, "Certificate", MK_CERTIFICATE_TABLE)
-MK_SEQ_DEFINE(mk_siblings, mk_id, MK_PROOF_DEPTH_MAX, 0)
+/* An ordered map has a level for each bit of a sort key, and one more id for every 16 levels. */
+MK_SEQ_DEFINE(mk_siblings, mk_id, (size_t)8 * MK_SORT_KEY_MAX / 16 * 17, 0)
 MK_STRUCT_DEFINE(mk_map_leaf, "MapLeaf", MK_MAP_LEAF_TABLE)
 MK_OPTION_DEFINE(mk_opt_map_leaf, mk_map_leaf)
 MK_STRUCT_DEFINE(mk_map_proof, "MapProof", MK_MAP_PROOF_TABLE)

@@ -1,4 +1,4 @@
-/* shape.c - the six shapes, as writes to one keyed store.
+/* shape.c - the shapes, as writes to one keyed store.
  *
  * An operation is done step by step on a stage (stage.h). So a shape is written as if nothing could
  * go wrong: an operation that finds midway that it is refused, or that its commit is too large, is
@@ -10,11 +10,23 @@
 
 /* --- map, set, cell, once --------------------------------------------------------------------- */
 
+static int shape_put(struct mk_stage *st, struct mk_bytes key, struct mk_bytes value)
+{
+    struct mk_fault why;
+
+    if (mk_surface_check_key(st->s, key, &why) != 0)
+        return mk_stage_refuse(st, why.text);
+    mk_stage_put(st, key, value);
+    return 0;
+}
+
 static int shape_extend(struct mk_stage *st, const struct mk_op_entries *e)
 {
-    for (size_t i = 0; i < e->n; i++)
-        mk_stage_put(st, e->v[i].key, e->v[i].value);
-    return 0;
+    int rv = 0;
+
+    for (size_t i = 0; i < e->n && rv == 0; i++)
+        rv = shape_put(st, e->v[i].key, e->v[i].value);
+    return rv;
 }
 
 static int shape_remove(struct mk_stage *st, const struct mk_op_keys *keys)
@@ -73,10 +85,8 @@ static int shape_exchange(struct mk_stage *st, const struct mk_op_exchange *x)
         mk_stage_remove(st, x->key);
         return 0;
     }
-    if (st->s->spec->kind != MK_SURFACE_QUEUE) {
-        mk_stage_put(st, x->key, x->replacement.v);
-        return 0;
-    }
+    if (st->s->spec->kind != MK_SURFACE_QUEUE)
+        return shape_put(st, x->key, x->replacement.v);
     if (!is)
         return mk_stage_refuse(st, "a queue's exchange needs an entry that is there");
     mk_queue_priority(&st->s->view, x->key, &priority);
@@ -347,11 +357,11 @@ bool mk_op_fits(enum mk_surface_kind kind, const struct mk_op *op)
     case mk_op_Clear:
         return mk_surface_keyed(kind) && kind != MK_SURFACE_ONCE;
     case mk_op_Extend:
-        return kind == MK_SURFACE_MAP;
+        return mk_surface_is_map(kind);
     case mk_op_Remove:
-        return kind == MK_SURFACE_MAP || kind == MK_SURFACE_SET || kind == MK_SURFACE_QUEUE;
+        return mk_surface_is_map(kind) || kind == MK_SURFACE_SET || kind == MK_SURFACE_QUEUE;
     case mk_op_Exchange:
-        return kind == MK_SURFACE_MAP || kind == MK_SURFACE_CELL || kind == MK_SURFACE_QUEUE;
+        return mk_surface_is_map(kind) || kind == MK_SURFACE_CELL || kind == MK_SURFACE_QUEUE;
     case mk_op_Add:
         return kind == MK_SURFACE_SET;
     case mk_op_Write:

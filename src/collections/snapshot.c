@@ -192,7 +192,7 @@ struct mk_surfaces_filler {
     enum fill_stage stage;
     unsigned i;
     uint64_t left, n;  /* items of this stage still to come; commits retained */
-    struct mk_id hash; /* map: path of the last key; commits: hash of the last one */
+    struct mk_id hash; /* of the last commit */
     struct mk_trie_edge edge;
     struct mk_id first; /* commit hash before the surface's first commit */
     bool retired;
@@ -268,7 +268,6 @@ static const char *snapshot_fill_numbers(struct mk_surfaces_filler *f, struct mk
     s->head_index = head_index;
     s->head_time_ms = head_time_ms;
     f->left = count;
-    f->hash = MK_ZERO_ID;
     f->edge = (struct mk_trie_edge){.n = 0};
     f->stage = count > 0 ? FILL_MAP : FILL_PAST;
     return NULL;
@@ -290,10 +289,9 @@ static const char *snapshot_fill_map(struct mk_surfaces_filler *f, struct mk_sur
     if (f->s->versioned && (version == 0 || version > s->index))
         return "a key's version is none of its surface";
     path = mk_hash(key);
-    if (mk_id_cmp(&path, &f->hash) <= 0) /* from the second on the edge would refuse it as well */
-        return "keys are not in the order of their hashes";
-    f->hash = path;
-    mk_trie_append(&s->map, &f->edge, &path, key, value);
+    if (!mk_trie_append(&s->map, &f->edge, &path, key, value))
+        return s->map.order != NULL ? "a key is malformed or out of order"
+                                    : "keys are not in the order of their hashes";
     mk_trie_edge_version(&f->edge, version);
     mk_view_put(&s->view, key, value);
     if (--f->left == 0)

@@ -63,7 +63,7 @@ static struct mk_touched *stage_touch(struct mk_stage *st, struct mk_bytes key)
     mk_order_put(&st->keys, stage_sort_key(room, key), st->n);
     t = &st->v[st->n++];
     *t = (struct mk_touched){.key = mk_stage_keep(st, key), .path = mk_hash(key)};
-    t->was = mk_trie_find(&st->s->map, &t->path, &t->before);
+    t->was = mk_trie_find(&st->s->map, &t->path, t->key, &t->before);
     if (t->was)
         t->before.value = mk_stage_keep(st, t->before.value);
     return t;
@@ -131,6 +131,7 @@ void mk_stage_clear(struct mk_stage *st)
     if (st->s->map.count == 0)
         return;
     st->cleared = mk_arena_take(&st->arena, sizeof *st->cleared);
+    mk_trie_init(&st->cleared->map, st->s->map.order);
     mk_view_init(&st->cleared->view, st->s->spec->kind, &st->s->map);
     stage_swap(st->s, st->cleared);
 }
@@ -160,7 +161,7 @@ static bool stage_change(struct mk_stage *st, size_t sorted, struct mk_map_chang
 
     mk_order_find(&st->keys, mk_order_at(&st->keys, sorted), &at);
     t = &st->v[at];
-    is = mk_trie_find(&st->s->map, &t->path, &now);
+    is = mk_trie_find(&st->s->map, &t->path, t->key, &now);
     if (is == t->was && (!is || mk_bytes_eq(now.value, t->before.value)))
         return false;
     *ret = (struct mk_map_change){.key = t->key, .value = {.some = is, .v = now.value}};

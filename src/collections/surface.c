@@ -132,6 +132,7 @@ void mk_surfaces_init(struct mk_surfaces *s, const struct mk_surface_spec *specs
         v->schema = mk_surface_schema(&specs[i]);
         v->id = mk_surface_id(&specs[i], stable_id);
         v->commit = mk_commit_first(&v->id, deployment);
+        mk_trie_init(&v->map, mk_surface_order(&specs[i]));
         mk_view_init(&v->view, specs[i].kind, &v->map);
         v->history = mk_history_new(&v->commit, specs[i].retain_commits, specs[i].retain_bytes);
     }
@@ -201,6 +202,13 @@ bool mk_map_next(const struct mk_surfaces *s, unsigned surface, struct mk_id *cu
                  struct mk_bytes *ret_key, struct mk_bytes *ret_value)
 {
     return mk_trie_next(&surface_at(s, surface)->map, cursor, ret_key, ret_value);
+}
+
+bool mk_map_range_next(const struct mk_surfaces *s, unsigned surface, const struct mk_range *r,
+                       struct mk_range_cursor *cursor, struct mk_bytes *ret_key,
+                       struct mk_bytes *ret_value)
+{
+    return mk_trie_range_next(&surface_at(s, surface)->map, r, cursor, ret_key, ret_value);
 }
 
 const struct mk_view *mk_surfaces_view(const struct mk_surfaces *s, unsigned surface)
@@ -297,7 +305,7 @@ int mk_map_apply(struct mk_trie *t, const struct mk_map_op *op, bool *ret_change
         return 0;
     case mk_map_op_Clear:
         *ret_changed = t->count > 0;
-        mk_trie_done(t);
+        mk_trie_clear(t);
         return 0;
     case mk_map_op_Many:
         *ret_changed = surface_apply_many(t, &op->u.many.changes);
@@ -307,16 +315,27 @@ int mk_map_apply(struct mk_trie *t, const struct mk_map_op *op, bool *ret_change
     return MK_EINVALID;
 }
 
+int mk_surface_check_key(const struct mk_surface *s, struct mk_bytes key, struct mk_fault *reterr)
+{
+    struct mk_sort_key sort;
+
+    return s->map.order != NULL ? mk_sort_key_of(&sort, s->map.order, key, reterr) : 0;
+}
+
 int mk_surface_map_op(struct mk_surface *s, const struct mk_map_op *op, bool *ret_changed)
 {
     struct mk_buf payload = {0};
     bool changed = false;
     int rv;
 
-    MK_ASSERT(s->spec->kind == MK_SURFACE_MAP);
+    MK_ASSERT(mk_surface_is_map(s->spec->kind));
     if (s->retired)
         return MK_ERETIRED;
     rv = mk_map_apply(&s->map, op, &changed);
+    if (rv == 0 && !changed && op->tag == mk_map_op_Insert)
+        rv = mk_surface_check_key(s, op->u.insert.key, NULL);
+    if (rv == 0 && !changed && op->tag == mk_map_op_CompareSet)
+        rv = mk_surface_check_key(s, op->u.compare_set.key, NULL);
     if (rv != 0)
         return rv;
     if (changed) {

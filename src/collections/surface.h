@@ -85,6 +85,9 @@ struct mk_surface *mk_surfaces_find(struct mk_surfaces *s, const struct mk_id *i
  * not match, else *ret_changed says whether the state moved. */
 int mk_map_apply(struct mk_trie *t, const struct mk_map_op *op, bool *ret_changed);
 
+/** Can the surface store this key? An ordered map returns the errors of mk_sort_key_of(). */
+int mk_surface_check_key(const struct mk_surface *s, struct mk_bytes key, struct mk_fault *reterr);
+
 /** One commit on a stream or, with the op already applied to the map, on a map. */
 void mk_surface_commit(struct mk_surface *s, const struct mk_id *digest, struct mk_bytes payload);
 /** Applies a decoded MapOp: changes the map and commits pc(op). MK_EREFUSED for a CompareSet

@@ -102,7 +102,7 @@ static struct mk_txn_step_result transact_read(const struct mk_transact *x,
     if (st->s->spec->kind == MK_SURFACE_SET)
         key = mk_element_key(&element, key);
     path = mk_hash(key);
-    if (!mk_trie_find(&st->s->map, &path, &e))
+    if (!mk_trie_find(&st->s->map, &path, key, &e))
         return read;
     if (st->s->spec->kind == MK_SURFACE_QUEUE)
         mk_ranked_read(e.value, &e.value);

@@ -17,15 +17,15 @@
  *
  * Sharing: a node with one reference may be changed in place; any other is
  * copied first, which gives its children one more reference each, so that they
- * are copied in turn when the change goes on downwards. Freeing and hashing are
- * recursive; the depth is at most 256, the bits of a hash.
+ * are copied in turn when the change goes on downwards. Hashing is recursive; the depth
+ * is at most 256, the bits of a hash.
  *
  * Proofs: siblings of all levels from the root down to where the key's leaf
  * is or would be. Three ends are possible there: its own leaf, another single leaf (then that one
  * is shown), nothing (then the proof starts from ZERO). Since leaf and node have different tags,
  * and a real trie has one node at each place, no second set of siblings adds up to the same
  * root. */
-#include "collections/trie_int.h"
+#include "collections/ordered.h"
 #include "crypto/hashes.h"
 
 #include <string.h>
@@ -34,76 +34,71 @@
 #define PREFETCH_LEAVES 128u /* about so many are fetched together, ahead of a walk */
 #define PREFETCH_BYTES 256u  /* of each; the processor foresees the rest of a long value */
 
-static struct mk_bytes trie_leaf_key(const struct leaf *l)
+struct mk_trie_node *mk_trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
+                                      struct mk_bytes sort, struct mk_trie_entry e)
 {
-    return MK_BYTES(l->bytes, l->n_key);
+    const struct mk_bytes value = e.value;
+    size_t behind = value.n > MK_HASH_EACH_MAX ? MK_HASH_EACH_BEHIND : 0; /* hashed where it lies */
+    struct leaf *l = mk_realloc(NULL, sizeof *l + key.n + sort.n + value.n + behind);
+
+    l->node = (struct mk_trie_node){.refs = 1, .bit = LEAF_BIT, .n_sort = (uint16_t)sort.n};
+    l->path = *path;
+    l->version = e.version;
+    l->n_key = (uint32_t)key.n;
+    l->n_value = (uint32_t)value.n;
+    if (key.n > 0)
+        memcpy(l->bytes, key.p, key.n);
+    if (sort.n > 0)
+        memcpy(l->bytes + key.n, sort.p, sort.n);
+    if (value.n > 0)
+        memcpy(l->bytes + key.n + sort.n, value.p, value.n);
+    return &l->node;
 }
 
 static struct mk_trie_node *trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
                                           struct mk_bytes value, uint64_t version)
 {
-    size_t behind = value.n > MK_HASH_EACH_MAX ? MK_HASH_EACH_BEHIND : 0; /* hashed where it lies */
-    struct leaf *l = mk_realloc(NULL, sizeof *l + key.n + value.n + behind);
-
-    l->node = (struct mk_trie_node){.refs = 1, .bit = DEPTH_MAX};
-    l->path = *path;
-    l->version = version;
-    l->n_key = (uint32_t)key.n;
-    l->n_value = (uint32_t)value.n;
-    if (key.n > 0)
-        memcpy(l->bytes, key.p, key.n);
-    if (value.n > 0)
-        memcpy(l->bytes + key.n, value.p, value.n);
-    return &l->node;
+    return mk_trie_leaf_new(path, key, MK_BYTES(NULL, 0), (struct mk_trie_entry){value, version});
 }
 
-static struct branch *trie_branch_new(struct mk_trie_pool *p)
+void mk_trie_leaf_replace(struct mk_trie_pool *p, struct mk_trie_node **slot,
+                          struct mk_trie_entry e)
 {
-    struct branch *b = mk_cells_take(&p->branches);
+    struct leaf *l = as_leaf(*slot);
 
-    b->node = (struct mk_trie_node){.refs = 1};
-    b->hash = mk_cells_take(&p->hashes);
-    return b;
-}
-
-static void trie_branch_free(struct mk_trie_pool *p, struct branch *b)
-{
-    mk_cells_give(&p->hashes, b->hash);
-    mk_cells_give(&p->branches, b);
-}
-
-static void trie_unref(struct mk_trie_pool *p, struct mk_trie_node *n)
-{
-    if (n == NULL || --n->refs > 0)
-        return;
-    if (is_leaf(n)) {
-        mk_free(as_leaf(n));
+    if (l->node.refs == 1 && l->n_value == e.value.n) {
+        memmove(l->bytes + l->n_key + l->node.n_sort, e.value.p, e.value.n);
+        l->version = e.version;
         return;
     }
-    trie_unref(p, as_branch(n)->child[0]);
-    trie_unref(p, as_branch(n)->child[1]);
-    trie_branch_free(p, as_branch(n));
+    *slot = mk_trie_leaf_new(&l->path, leaf_key(l), leaf_sort_key(l), e);
+    mk_trie_unref(p, &l->node);
 }
 
-/* Makes the branch in *slot ours alone, to be changed. */
-static struct branch *trie_own_branch(struct mk_trie_pool *p, struct mk_trie_node **slot)
+/* Branches whose right side is still to be released are linked through their left side. */
+void mk_trie_unref(struct mk_trie_pool *p, struct mk_trie_node *n)
 {
-    struct branch *b = as_branch(*slot);
-    struct branch *copy;
+    struct mk_trie_node *waiting = NULL;
 
-    if (b->node.refs == 1)
-        return b;
-    copy = trie_branch_new(p);
-    copy->node.bit = b->node.bit;
-    copy->node.hashed = b->node.hashed;
-    copy->child[0] = b->child[0];
-    copy->child[1] = b->child[1];
-    *copy->hash = *b->hash;
-    copy->child[0]->refs++;
-    copy->child[1]->refs++;
-    b->node.refs--;
-    *slot = &copy->node;
-    return copy;
+    while (n != NULL) {
+        struct branch *b;
+
+        if (--n->refs == 0 && !is_leaf(n)) {
+            b = as_branch(n);
+            n = b->child[0];
+            b->child[0] = waiting;
+            waiting = &b->node;
+            continue;
+        }
+        if (n->refs == 0)
+            mk_free(as_leaf(n));
+        if (waiting == NULL)
+            return;
+        b = as_branch(waiting);
+        waiting = b->child[0];
+        n = b->child[1];
+        trie_branch_free(p, b);
+    }
 }
 
 /* The place of the child that path takes, to be changed: its hash is void then. */
@@ -133,23 +128,30 @@ void mk_trie_done(struct mk_trie *t)
 {
     struct mk_trie_pool *p = t->pool;
 
-    trie_unref(p, t->root);
+    mk_trie_unref(p, t->root);
     *t = (struct mk_trie){0};
     if (p == NULL || --p->refs > 0)
         return;
     mk_cells_done(&p->branches);
     mk_cells_done(&p->hashes);
+    mk_arena_done(&p->arena);
     mk_free(p);
+}
+
+struct mk_trie_pool *mk_trie_pool_new(size_t hash_size)
+{
+    struct mk_trie_pool *p = mk_alloc(sizeof *p);
+
+    p->refs = 1;
+    mk_cells_init(&p->branches, sizeof(struct branch));
+    mk_cells_init(&p->hashes, hash_size);
+    return p;
 }
 
 static struct mk_trie_pool *trie_pool_of(struct mk_trie *t)
 {
-    if (t->pool != NULL)
-        return t->pool;
-    t->pool = mk_alloc(sizeof *t->pool);
-    t->pool->refs = 1;
-    mk_cells_init(&t->pool->branches, sizeof(struct branch));
-    mk_cells_init(&t->pool->hashes, sizeof(struct hashes));
+    if (t->pool == NULL)
+        t->pool = mk_trie_pool_new(sizeof(struct hashes));
     return t->pool;
 }
 
@@ -162,11 +164,15 @@ void mk_trie_fork(struct mk_trie *dst, const struct mk_trie *src)
         dst->pool->refs++;
 }
 
-bool mk_trie_find(const struct mk_trie *t, const struct mk_id *path, struct mk_trie_entry *ret)
+bool mk_trie_find(const struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
+                  struct mk_trie_entry *ret)
 {
-    const struct leaf *l = t->root != NULL ? trie_nearest(t, path) : NULL;
+    const struct leaf *l;
 
-    if (l == NULL || !mk_id_eq(&l->path, path))
+    if (t->root == NULL)
+        return false;
+    l = t->order != NULL ? mk_ordered_find(t, key) : trie_nearest(t, path);
+    if (l == NULL || (t->order == NULL && !mk_id_eq(&l->path, path)))
         return false;
     *ret = (struct mk_trie_entry){leaf_value(l), l->version};
     return true;
@@ -174,32 +180,22 @@ bool mk_trie_find(const struct mk_trie *t, const struct mk_id *path, struct mk_t
 
 int mk_trie_get(const struct mk_trie *t, struct mk_bytes key, struct mk_bytes *ret_value)
 {
-    struct mk_id path = mk_hash(key);
+    struct mk_id path = t->order == NULL ? mk_hash(key) : MK_ZERO_ID;
     struct mk_trie_entry e;
 
-    if (!mk_trie_find(t, &path, &e))
+    if (!mk_trie_find(t, &path, key, &e))
         return MK_ENOTFOUND;
     *ret_value = e.value;
     return 0;
 }
 
-/* Gives the leaf with this path another value: in place where nobody shares it. */
-static void trie_replace(struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
-                         struct mk_bytes value, uint64_t version)
+static void trie_replace(struct mk_trie *t, const struct mk_id *path, struct mk_trie_entry e)
 {
     struct mk_trie_node **slot = &t->root;
-    struct leaf *l;
 
     while (!is_leaf(*slot))
         slot = trie_descend(t->pool, slot, path);
-    l = as_leaf(*slot);
-    if (l->node.refs == 1 && l->n_value == value.n) {
-        memmove(l->bytes + l->n_key, value.p, value.n);
-        l->version = version;
-        return;
-    }
-    *slot = trie_leaf_new(path, key, value, version);
-    trie_unref(t->pool, &l->node);
+    mk_trie_leaf_replace(t->pool, slot, e);
 }
 
 /* Inserts a leaf at bit d, where its path diverges from all others. */
@@ -239,6 +235,8 @@ bool mk_trie_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes 
     const struct leaf *l;
     unsigned d;
 
+    if (t->order != NULL)
+        return mk_ordered_store(t, path, key, e);
     if (t->root == NULL) {
         t->root = trie_leaf_new(path, key, value, e.version);
         t->count = 1;
@@ -253,7 +251,7 @@ bool mk_trie_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes 
     t->hashed = false;
     if (d == DEPTH_MAX) {
         t->bytes = t->bytes - l->n_value + value.n;
-        trie_replace(t, path, key, value, e.version);
+        trie_replace(t, path, e);
         return true;
     }
     trie_insert(t, path, d, trie_leaf_new(path, key, value, e.version));
@@ -271,6 +269,8 @@ bool mk_trie_append(struct mk_trie *t, struct mk_trie_edge *e, const struct mk_i
     struct branch *b;
     unsigned d;
 
+    if (t->order != NULL)
+        return mk_ordered_append(t, e, path, key, value);
     if (e->last == NULL) {
         MK_ASSERT(t->root == NULL);
         mk_trie_put(t, path, key, value);
@@ -302,13 +302,16 @@ void mk_trie_edge_version(struct mk_trie_edge *e, uint64_t version)
 
 bool mk_trie_remove(struct mk_trie *t, struct mk_bytes key)
 {
-    struct mk_id path = mk_hash(key);
     struct mk_trie_node **slot = &t->root, **parent = NULL, *rest;
+    struct mk_id path;
     struct branch *b;
     const struct leaf *l;
 
     if (t->root == NULL)
         return false;
+    if (t->order != NULL)
+        return mk_ordered_remove(t, key);
+    path = mk_hash(key);
     l = trie_nearest(t, &path);
     if (!mk_id_eq(&l->path, &path))
         return false;
@@ -320,13 +323,13 @@ bool mk_trie_remove(struct mk_trie *t, struct mk_bytes key)
         slot = trie_descend(t->pool, slot, &path);
     }
     if (parent == NULL) {
-        trie_unref(t->pool, t->root);
+        mk_trie_unref(t->pool, t->root);
         t->root = NULL;
         return true;
     }
     b = as_branch(*parent); /* ours alone, so its other child just moves up */
     rest = b->child[!bit_at(&path, b->node.bit)];
-    trie_unref(t->pool, *slot);
+    mk_trie_unref(t->pool, *slot);
     *parent = rest;
     trie_branch_free(t->pool, b);
     return true;
@@ -334,15 +337,14 @@ bool mk_trie_remove(struct mk_trie *t, struct mk_bytes key)
 
 /* --- order ----------------------------------------------------------------------- */
 
-bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes *ret_key,
-                  struct mk_bytes *ret_value)
+static const struct leaf *trie_next(const struct mk_trie *t, struct mk_id *cursor)
 {
     const struct mk_trie_node *n = t->root, *greater = NULL;
     const struct leaf *l;
     unsigned d;
 
     if (n == NULL)
-        return false;
+        return NULL;
     d = trie_first_difference(&trie_nearest(t, cursor)->path, cursor);
     while (n->bit < d) {
         unsigned side = bit_at(cursor, n->bit);
@@ -355,17 +357,27 @@ bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes
     if (d < DEPTH_MAX && bit_at(cursor, d) == 0)
         greater = n;
     if (greater == NULL)
-        return false;
+        return NULL;
     l = any_leaf(greater); /* leftmost */
     *cursor = l->path;
-    *ret_key = trie_leaf_key(l);
+    return l;
+}
+
+bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes *ret_key,
+                  struct mk_bytes *ret_value)
+{
+    const struct leaf *l = t->order != NULL ? mk_ordered_next(t, cursor) : trie_next(t, cursor);
+
+    if (l == NULL)
+        return false;
+    *ret_key = leaf_key(l);
     *ret_value = leaf_value(l);
     return true;
 }
 
 /* Nodes lie scattered, and a walk learns of each only from the one before: it would wait for one
  * cache miss after the other. Breadth first, the misses of a whole level overlap. */
-static void trie_prefetch_below(const struct mk_trie_node *top)
+void mk_trie_prefetch_below(const struct mk_trie_node *top)
 {
     const struct mk_trie_node *queue[4 * PREFETCH_LEAVES];
     size_t n = 0;
@@ -394,6 +406,8 @@ void mk_trie_walk_begin(struct mk_trie_walk *w, const struct mk_trie *t)
     w->n = 0;
     w->cold = 1;
     w->prefetch_bit = 0;
+    w->ordered_root = t->order != NULL ? t->root : NULL;
+    w->position = 0;
     for (size_t leaves = t->count; leaves > PREFETCH_LEAVES; leaves /= 2)
         w->prefetch_bit++;
     if (t->root != NULL)
@@ -411,66 +425,31 @@ static const struct mk_trie_node *trie_walk_down(struct mk_trie_walk *w,
     return n;
 }
 
-bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key, struct mk_bytes *ret_value)
+static const struct leaf *trie_walk_next(struct mk_trie_walk *w)
 {
     const struct mk_trie_node *n;
-    const struct leaf *l;
 
     if (w->n == 0)
-        return false;
+        return NULL;
     n = w->stack[--w->n];
     if (w->n < w->cold) {
         n = trie_walk_down(w, n, w->prefetch_bit);
         w->cold = w->n;
-        trie_prefetch_below(n);
+        mk_trie_prefetch_below(n);
     }
-    l = as_leaf(trie_walk_down(w, n, DEPTH_MAX));
+    return as_leaf(trie_walk_down(w, n, LEAF_BIT));
+}
+
+bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key, struct mk_bytes *ret_value)
+{
+    const struct leaf *l = w->ordered_root != NULL ? mk_ordered_walk_next(w) : trie_walk_next(w);
+
+    if (l == NULL)
+        return false;
     w->version = l->version;
-    *ret_key = trie_leaf_key(l);
+    *ret_key = leaf_key(l);
     *ret_value = leaf_value(l);
     return true;
-}
-
-/* Replaces the branch on top of the stack by its children. */
-static void trie_walk_split(struct mk_trie_walk *w)
-{
-    const struct branch *b = as_branch(w->stack[w->n - 1]);
-
-    w->stack[w->n - 1] = b->child[1];
-    w->stack[w->n++] = b->child[0];
-}
-
-void mk_trie_diff(const struct mk_trie *from, const struct mk_trie *to,
-                  void (*changed)(void *arg, struct mk_bytes key, struct mk_bytes was,
-                                  struct mk_bytes is),
-                  void *arg)
-{
-    const struct mk_bytes absent = {0};
-    struct mk_trie_walk old, fresh;
-    struct mk_bytes key, value;
-
-    mk_trie_walk_begin(&old, from);
-    mk_trie_walk_begin(&fresh, to);
-    while (old.n > 0 && fresh.n > 0) {
-        const struct mk_trie_node *x = old.stack[old.n - 1], *y = fresh.stack[fresh.n - 1];
-        int order;
-
-        if (x != y && (!is_leaf(x) || !is_leaf(y))) {
-            trie_walk_split(x->bit <= y->bit ? &old : &fresh);
-            continue;
-        }
-        order = x == y ? 0 : mk_id_cmp(&as_leaf(x)->path, &as_leaf(y)->path);
-        old.n -= order <= 0;
-        fresh.n -= order >= 0;
-        if (order != 0 || (x != y && !mk_bytes_eq(leaf_value(as_leaf(x)), leaf_value(as_leaf(y)))))
-            changed(arg, trie_leaf_key(as_leaf(order < 0 ? x : y)),
-                    order <= 0 ? leaf_value(as_leaf(x)) : absent,
-                    order >= 0 ? leaf_value(as_leaf(y)) : absent);
-    }
-    while (mk_trie_walk_next(&old, &key, &value))
-        changed(arg, key, value, absent);
-    while (mk_trie_walk_next(&fresh, &key, &value))
-        changed(arg, key, absent, value);
 }
 
 /* --- proofs ----------------------------------------------------------------------- */
@@ -523,8 +502,13 @@ void mk_trie_prove(struct mk_trie *t, struct mk_map_proof *ret, struct mk_bytes 
 {
     struct mk_id path = mk_hash(key);
     struct siblings s = {.n = 0};
-    const struct leaf *l = trie_walk(t, &path, &s);
+    const struct leaf *l;
 
+    if (t->order != NULL) {
+        mk_ordered_prove(t, ret, key, arena);
+        return;
+    }
+    l = trie_walk(t, &path, &s);
     *ret = (struct mk_map_proof){0};
     ret->siblings.v = s.n == 0 ? NULL : mk_arena_copy(arena, s.v, s.n * sizeof s.v[0]);
     ret->siblings.n = s.n;

@@ -11,11 +11,14 @@
  * change copies one path. Hashes are computed when a root is asked for, each
  * node once. Paths of single children are compressed in memory, not in the
  * hashes: a node with one empty side hashes with ZERO there only where more than
- * one leaf lies below it. */
+ * one leaf lies below it.
+ *
+ * An ordered map has the same interface. Its leaves are placed by their sort keys and hashed as
+ * ordered.h says, and "the order of paths" below is then that of the keys. */
 #ifndef COLLECTIONS_TRIE_H
 #define COLLECTIONS_TRIE_H
 
-#include <mosaik/records.h>
+#include <mosaik/range.h>
 
 struct mk_trie_node;
 struct mk_trie_pool;
@@ -23,19 +26,31 @@ struct mk_trie_pool;
 /** All zero is an empty map. */
 struct mk_trie {
     struct mk_trie_node *root;
-    struct mk_trie_pool *pool; /* shared by all forks */
+    struct mk_trie_pool *pool;   /* shared by all forks */
+    const struct mk_type *order; /* of the keys of an ordered map, in the pool; else NULL */
     size_t count;
     size_t bytes; /* of keys and values */
     bool hashed;  /* hash is the state root */
     struct mk_id hash;
 };
 
+/** The key type of an ordered map, and NULL for any other surface. */
+static inline const struct mk_type *mk_surface_order(const struct mk_surface_spec *s)
+{
+    return s->kind == MK_SURFACE_ORDERED ? s->key : NULL;
+}
+
+/** An empty map, which is ordered unless `order` is NULL. The type is copied. */
+void mk_trie_init(struct mk_trie *t, const struct mk_type *order);
+/** Removes all entries. An ordered map stays ordered. */
+void mk_trie_clear(struct mk_trie *t);
+/** Leaves t all zero. */
 void mk_trie_done(struct mk_trie *t);
 /** dst (empty) becomes a copy of src in O(1). */
 void mk_trie_fork(struct mk_trie *dst, const struct mk_trie *src);
 /** lent until the next change of t. MK_ENOTFOUND. */
 int mk_trie_get(const struct mk_trie *t, struct mk_bytes key, struct mk_bytes *ret_value);
-/** true when the state changed. Copies. */
+/** true when the state changed. Copies. An ordered map ignores a key that has no sort key. */
 bool mk_trie_set(struct mk_trie *t, struct mk_bytes key, struct mk_bytes value);
 /** As mk_trie_set for a caller that knows path = H(key) already. */
 bool mk_trie_put(struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
@@ -49,7 +64,8 @@ struct mk_trie_entry {
     uint64_t version;
 };
 /** As mk_trie_get; false: absent. */
-bool mk_trie_find(const struct mk_trie *t, const struct mk_id *path, struct mk_trie_entry *ret);
+bool mk_trie_find(const struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
+                  struct mk_trie_entry *ret);
 /** As mk_trie_put; where the value is there already, its version stays too. */
 bool mk_trie_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
                    struct mk_trie_entry e);
@@ -59,10 +75,11 @@ bool mk_trie_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes 
 struct mk_trie_edge {
     struct mk_trie_node *spine[256]; /* branches, from the root on */
     unsigned n;
-    struct mk_trie_node *last; /* leaf */
+    struct mk_trie_node *last;         /* leaf */
+    struct mk_trie_node *ordered_root; /* in place of the spine */
 };
-/** Adds a leaf behind all others, without a walk from the root. Copies. false: path = H(key) is not
- * above the last one; nothing is done. */
+/** Adds a leaf behind all others, without a walk from the root. Copies. path is H(key). false: the
+ * key does not come after the last one, or has no sort key; nothing is done. */
 bool mk_trie_append(struct mk_trie *t, struct mk_trie_edge *e, const struct mk_id *path,
                     struct mk_bytes key, struct mk_bytes value);
 /** Sets the version of the leaf that was appended last. */
@@ -77,6 +94,7 @@ struct mk_id mk_trie_root(struct mk_trie *t);
 struct mk_trie_part {
     struct mk_trie_node *parent;
     unsigned side;
+    bool ordered;
 };
 /** Splits what is not hashed into parts of similar size, none below another. Their number, at most
  * max; 0: there is too little. */
@@ -84,9 +102,17 @@ size_t mk_trie_parts(struct mk_trie *t, struct mk_trie_part *parts, size_t max);
 void mk_trie_part_hash(const struct mk_trie_part *part);
 /** On the owner's thread, after mk_trie_part_hash(): mk_trie_root() finds it. */
 void mk_trie_part_done(const struct mk_trie_part *part);
-/** The first leaf with H(key) > *cursor (or >= zero when first); updates *cursor. */
+/** The first leaf with H(key) > *cursor (or >= zero when first); updates *cursor. For an ordered
+ * map, see mosaik/range.h. */
 bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes *ret_key,
                   struct mk_bytes *ret_value);
+
+/** As mk_view_range_next() and mk_range_prove() of mosaik/range.h. */
+bool mk_trie_range_next(const struct mk_trie *t, const struct mk_range *r,
+                        struct mk_range_cursor *cursor, struct mk_bytes *ret_key,
+                        struct mk_bytes *ret_value);
+int mk_trie_range_prove(const struct mk_trie *t, struct mk_range_proof *ret,
+                        const struct mk_range *r, struct mk_arena *arena);
 
 /** All leaves in that order, each in O(1): what mk_trie_next() does with a descent for each.
  *
@@ -99,6 +125,8 @@ struct mk_trie_walk {
     unsigned cold;         /* so many at the bottom of the stack are not prefetched yet */
     unsigned prefetch_bit; /* from this depth on a subtree is prefetched whole */
     uint64_t version;      /* of the leaf that was given last */
+    const struct mk_trie_node *ordered_root; /* NULL unless the map is ordered and has entries */
+    size_t position;                         /* of its next leaf */
 };
 void mk_trie_walk_begin(struct mk_trie_walk *w, const struct mk_trie *t);
 /** Lent until t is freed. Returns false at the end. */
@@ -106,7 +134,8 @@ bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key,
                        struct mk_bytes *ret_value);
 
 /** Calls changed() for each key whose value differs; p is NULL on the side that lacks the key. It
- * skips what two forks share, so the cost follows the number of changes. */
+ * skips what two forks share, so the cost follows the number of changes. Unless one is empty,
+ * both maps must have the same order. */
 void mk_trie_diff(const struct mk_trie *from, const struct mk_trie *to,
                   void (*changed)(void *arg, struct mk_bytes key, struct mk_bytes was,
                                   struct mk_bytes is),
@@ -119,5 +148,9 @@ void mk_trie_prove(struct mk_trie *t, struct mk_map_proof *ret, struct mk_bytes 
  * ("the proof does not add up to the certified root"). */
 int mk_map_proof_check(const struct mk_id *root, struct mk_bytes key, const struct mk_bytes *value,
                        const struct mk_map_proof *proof, struct mk_fault *reterr);
+/** The same for any keyed surface; order is mk_surface_order() of it. */
+int mk_entry_proof_check(const struct mk_id *root, const struct mk_type *order, struct mk_bytes key,
+                         const struct mk_bytes *value, const struct mk_map_proof *proof,
+                         struct mk_fault *reterr);
 
 #endif

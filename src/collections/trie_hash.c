@@ -11,7 +11,7 @@
  * A job is done when its hash was lifted to the depth at which its parent wants it; each step of
  * a lift is one more rank. Jobs lie in a table of fixed size: when it is full, those that
  * are in it are run. All of what they depend on is in it, too, or done. */
-#include "collections/trie_int.h"
+#include "collections/ordered.h"
 #include "crypto/hashes.h"
 
 #include <string.h>
@@ -32,6 +32,7 @@ struct job {
 
 struct batch {
     unsigned n, top; /* jobs, highest rank among them */
+    bool ordered;
     struct job jobs[JOBS];
     uint16_t rank[RANKS]; /* first job */
 };
@@ -107,6 +108,20 @@ static void hash_put_node(uint8_t *p, const struct job *j)
     memcpy(p + 5 + sizeof zero_side->b, one_side->b, sizeof one_side->b);
 }
 
+static void hash_put_ordered(uint8_t *p, const struct job *j)
+{
+    const bool leaf = is_leaf(j->n);
+    const struct mk_id *first = leaf ? &as_leaf(j->n)->path : &as_branch(j->n)->hash->v[0];
+    const struct mk_id *second = leaf ? j->out : &as_branch(j->n)->hash->v[1];
+
+    if (leaf)
+        memcpy(p, ORDERED_LEAF_TAG, 5);
+    else
+        ordered_branch_tag((char *)p, j->n->bit);
+    memcpy(p + 5, first->b, sizeof first->b);
+    memcpy(p + 5 + sizeof first->b, second->b, sizeof second->b);
+}
+
 static void hash_run_lanes(struct batch *b, unsigned rank, struct job *const lanes[LANES],
                            unsigned n)
 {
@@ -115,7 +130,10 @@ static void hash_run_lanes(struct batch *b, unsigned rank, struct job *const lan
     struct mk_id h[LANES];
 
     for (unsigned i = 0; i < n; i++) {
-        hash_put_node(nodes[i], lanes[i]);
+        if (b->ordered)
+            hash_put_ordered(nodes[i], lanes[i]);
+        else
+            hash_put_node(nodes[i], lanes[i]);
         inputs[i] = nodes[i];
     }
     mk_hash_each(h, inputs, n, NODE_SIZE);
@@ -188,15 +206,65 @@ static struct placed hash_visit(struct batch *b, const struct mk_trie_node *n, u
     return hash_add(b, n, depth, out, below);
 }
 
+static void hash_begin(struct batch *b, bool ordered)
+{
+    b->n = b->top = 0;
+    b->ordered = ordered;
+    memset(b->rank, 0xff, sizeof b->rank);
+}
+
 struct mk_id mk_trie_hash_below(struct mk_trie_node *n, unsigned depth)
 {
     struct batch b;
     struct mk_id h;
 
-    b.n = b.top = 0;
-    memset(b.rank, 0xff, sizeof b.rank);
+    hash_begin(&b, false);
     hash_visit(&b, n, depth, &h);
     hash_run(&b);
+    return h;
+}
+
+/* A node of an ordered map whose children are being visited. */
+struct hash_frame {
+    const struct mk_trie_node *n;
+    struct mk_id *out;
+    unsigned rank; /* of its job */
+};
+
+/* As hash_visit(), with a stack on the heap. An ordered map has no lifts. */
+struct mk_id mk_ordered_hash(const struct mk_trie_node *n)
+{
+    struct mk_id h;
+    struct hash_frame f = {n, &h, !is_leaf(n)};
+    struct mk_buf above = {0};
+    struct batch b;
+
+    hash_begin(&b, true);
+    for (;;) {
+        unsigned rank;
+
+        if (!is_leaf(f.n) && f.n->hashed != 3) {
+            struct branch *x = as_branch(f.n);
+            const unsigned side = x->node.hashed & 1u;
+
+            x->node.hashed |= (uint16_t)(1u << side);
+            mk_buf_put(&above, &f, sizeof f);
+            f = (struct hash_frame){x->child[side], &x->hash->v[side], !is_leaf(x->child[side])};
+            continue;
+        }
+        if (f.rank == RANKS) { /* once all jobs have run, it waits for none */
+            hash_run(&b);
+            f.rank = 1;
+        }
+        rank = hash_add(&b, f.n, f.n->bit, f.out, (struct placed){f.rank, NULL}).rank;
+        if (above.n == 0)
+            break;
+        above.n -= sizeof f;
+        memcpy(&f, above.p + above.n, sizeof f);
+        f.rank = mk_max(f.rank, rank);
+    }
+    hash_run(&b);
+    mk_buf_done(&above);
     return h;
 }
 
@@ -205,7 +273,7 @@ struct mk_id mk_trie_root(struct mk_trie *t)
     if (t->root == NULL)
         return MK_ZERO_ID;
     if (!t->hashed) {
-        t->hash = mk_trie_hash_below(t->root, 0);
+        t->hash = t->order != NULL ? mk_ordered_hash(t->root) : mk_trie_hash_below(t->root, 0);
         t->hashed = true;
     }
     return t->hash;
@@ -214,6 +282,12 @@ struct mk_id mk_trie_root(struct mk_trie *t)
 /* What lies left of the edge does not change any more. */
 void mk_trie_edge_hash(struct mk_trie_edge *e)
 {
+    for (struct mk_trie_node *n = e->ordered_root; n != NULL && !is_leaf(n);
+         n = as_branch(n)->child[1]) {
+        if ((n->hashed & 1) == 0)
+            as_branch(n)->hash->v[0] = mk_ordered_hash(as_branch(n)->child[0]);
+        n->hashed |= 1;
+    }
     for (unsigned i = 0; i < e->n; i++) {
         struct branch *b = as_branch(e->spine[i]);
 
@@ -230,7 +304,8 @@ static const struct mk_trie_node *hash_below(const struct mk_trie_part *part)
     return as_branch(part->parent)->child[part->side];
 }
 
-/* Hashes spread leaves evenly, so halving the parts in turn leaves them of one size. */
+/* Hashes spread leaves evenly, so halving the parts in turn leaves them of one size. Those of an
+ * ordered map may be uneven, which only costs time. */
 size_t mk_trie_parts(struct mk_trie *t, struct mk_trie_part *parts, size_t max)
 {
     size_t n = 0, i = 0, whole = 0; /* in turn; parts in a row that cannot be halved */
@@ -238,7 +313,7 @@ size_t mk_trie_parts(struct mk_trie *t, struct mk_trie_part *parts, size_t max)
     if (t->root == NULL || t->hashed || is_leaf(t->root) || t->root->hashed != 0 || max < 2)
         return 0;
     for (unsigned side = 0; side < 2; side++)
-        parts[n++] = (struct mk_trie_part){t->root, side};
+        parts[n++] = (struct mk_trie_part){t->root, side, t->order != NULL};
     while (n < max && whole < n) {
         const struct mk_trie_node *x = hash_below(&parts[i]);
 
@@ -247,8 +322,8 @@ size_t mk_trie_parts(struct mk_trie *t, struct mk_trie_part *parts, size_t max)
         } else {
             struct mk_trie_node *halved = as_branch(parts[i].parent)->child[parts[i].side];
 
-            parts[i] = (struct mk_trie_part){halved, 0};
-            parts[n++] = (struct mk_trie_part){halved, 1};
+            parts[i] = (struct mk_trie_part){halved, 0, t->order != NULL};
+            parts[n++] = (struct mk_trie_part){halved, 1, t->order != NULL};
             whole = 0;
         }
         i = (i + 1) % n;
@@ -260,7 +335,9 @@ void mk_trie_part_hash(const struct mk_trie_part *part)
 {
     struct branch *b = as_branch(part->parent);
 
-    b->hash->v[part->side] = mk_trie_hash_below(b->child[part->side], b->node.bit + 1u);
+    b->hash->v[part->side] = part->ordered
+                                 ? mk_ordered_hash(b->child[part->side])
+                                 : mk_trie_hash_below(b->child[part->side], b->node.bit + 1u);
 }
 
 void mk_trie_part_done(const struct mk_trie_part *part)

@@ -10,11 +10,15 @@
 #include <string.h>
 
 #define DEPTH_MAX 256u /* bits of H(key) */
+#define LEAF_BIT 0xffffu
 
 struct mk_trie_node {
     uint32_t refs;
-    uint16_t bit;    /* branch: where its children part; leaf: DEPTH_MAX */
-    uint16_t hashed; /* branch: bits 0 and 1: hash[0], hash[1] are valid */
+    uint16_t bit; /* branch: where its children part; leaf: LEAF_BIT */
+    union {
+        uint16_t hashed; /* branch: bits 0 and 1: hash[0], hash[1] are valid */
+        uint16_t n_sort; /* leaf: bytes of its sort key; 0 unless the map is ordered */
+    };
 };
 
 struct hashes {
@@ -35,6 +39,7 @@ _Static_assert(sizeof(struct branch) % 32 == 0, "branches lie in cells");
 struct mk_trie_pool {
     size_t refs; /* forks */
     struct mk_cells branches, hashes;
+    struct mk_arena arena; /* for mk_trie.order */
 };
 
 struct leaf {
@@ -43,12 +48,12 @@ struct leaf {
     uint64_t version;
     uint32_t n_key;
     uint32_t n_value;
-    uint8_t bytes[]; /* key, value */
+    uint8_t bytes[]; /* key, sort key, value */
 };
 
 static inline bool is_leaf(const struct mk_trie_node *n)
 {
-    return n->bit == DEPTH_MAX;
+    return n->bit == LEAF_BIT;
 }
 
 static inline struct branch *as_branch(const struct mk_trie_node *n)
@@ -69,9 +74,19 @@ static inline unsigned bit_at(const struct mk_id *path, unsigned bit)
     return path->b[bit / 8] >> (7 - bit % 8) & 1u;
 }
 
+static inline struct mk_bytes leaf_key(const struct leaf *l)
+{
+    return MK_BYTES(l->bytes, l->n_key);
+}
+
+static inline struct mk_bytes leaf_sort_key(const struct leaf *l)
+{
+    return MK_BYTES(l->bytes + l->n_key, l->node.n_sort);
+}
+
 static inline struct mk_bytes leaf_value(const struct leaf *l)
 {
-    return MK_BYTES(l->bytes + l->n_key, l->n_value);
+    return MK_BYTES(l->bytes + l->n_key + l->node.n_sort, l->n_value);
 }
 
 static inline const struct leaf *any_leaf(const struct mk_trie_node *n)
@@ -116,6 +131,52 @@ static inline struct mk_id trie_hash_up(const struct mk_id *path, unsigned depth
 {
     return bit_at(path, depth) == 0 ? trie_hash_node(below, beside) : trie_hash_node(beside, below);
 }
+
+static inline struct branch *trie_branch_new(struct mk_trie_pool *p)
+{
+    struct branch *b = mk_cells_take(&p->branches);
+
+    b->node = (struct mk_trie_node){.refs = 1};
+    b->hash = mk_cells_take(&p->hashes);
+    return b;
+}
+
+static inline void trie_branch_free(struct mk_trie_pool *p, struct branch *b)
+{
+    mk_cells_give(&p->hashes, b->hash);
+    mk_cells_give(&p->branches, b);
+}
+
+/* Makes the branch in *slot ours alone, to be changed. */
+static inline struct branch *trie_own_branch(struct mk_trie_pool *p, struct mk_trie_node **slot)
+{
+    struct branch *b = as_branch(*slot);
+    struct branch *copy;
+
+    if (b->node.refs == 1)
+        return b;
+    copy = trie_branch_new(p);
+    copy->node.bit = b->node.bit;
+    copy->node.hashed = b->node.hashed;
+    copy->child[0] = b->child[0];
+    copy->child[1] = b->child[1];
+    *copy->hash = *b->hash;
+    copy->child[0]->refs++;
+    copy->child[1]->refs++;
+    b->node.refs--;
+    *slot = &copy->node;
+    return copy;
+}
+
+/* hash_size: the bytes that `hash` of a branch points to. */
+struct mk_trie_pool *mk_trie_pool_new(size_t hash_size);
+struct mk_trie_node *mk_trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
+                                      struct mk_bytes sort, struct mk_trie_entry e);
+/* Gives the leaf in *slot another value: in place if nobody shares it. */
+void mk_trie_leaf_replace(struct mk_trie_pool *p, struct mk_trie_node **slot,
+                          struct mk_trie_entry e);
+void mk_trie_unref(struct mk_trie_pool *p, struct mk_trie_node *n);
+void mk_trie_prefetch_below(const struct mk_trie_node *top);
 
 /* The root of what lies below n, seen from `depth`; what is missing below is computed and kept. */
 struct mk_id mk_trie_hash_below(struct mk_trie_node *n, unsigned depth);

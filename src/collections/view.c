@@ -164,6 +164,19 @@ bool mk_view_next(const struct mk_view *v, struct mk_id *cursor, struct mk_bytes
     return true;
 }
 
+bool mk_view_range_next(const struct mk_view *v, const struct mk_range *r,
+                        struct mk_range_cursor *cursor, struct mk_bytes *ret_key,
+                        struct mk_bytes *ret_value)
+{
+    return mk_trie_range_next(v->map, r, cursor, ret_key, ret_value);
+}
+
+int mk_range_prove(const struct mk_view *v, struct mk_range_proof *ret, const struct mk_range *r,
+                   struct mk_arena *arena)
+{
+    return mk_trie_range_prove(v->map, ret, r, arena);
+}
+
 int mk_vec_at(const struct mk_view *v, uint64_t index, struct mk_bytes *ret_value)
 {
     if (v->kind != MK_SURFACE_VEC || index >= mk_order_count(&v->places))

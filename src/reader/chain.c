@@ -18,6 +18,12 @@ void mk_chain_init(struct mk_chain *c, enum mk_surface_kind kind, const struct m
                            .marker_digest = mk_schema_digest(&mk_retirement_marker_type)};
 }
 
+void mk_chain_order(struct mk_chain *c, const struct mk_type *order)
+{
+    MK_ASSERT(!c->have && !c->based && c->map.order == NULL);
+    mk_trie_init(&c->map, order);
+}
+
 static void chain_drop_first(struct mk_chain *c)
 {
     struct mk_chain_commit *p = &c->v[c->first];
@@ -73,6 +79,7 @@ void mk_chain_continue(struct mk_chain *c)
 void mk_chain_begin(struct mk_chain *c, uint64_t index, const struct mk_id *commit)
 {
     mk_chain_forget(c);
+    mk_trie_init(&c->base, c->map.order);
     c->based = c->fresh = true;
     c->base_index = index;
     c->base_commit = *commit;
@@ -101,7 +108,8 @@ static int chain_add_item(struct mk_chain *c, const struct mk_id *path,
     if (c->unordered)
         mk_trie_put(&c->base, path, key, value);
     if (c->base.count == count)
-        return mk_fault(reterr, MK_ESIGNATURE, "the snapshot has a key twice");
+        return mk_fault(reterr, MK_ESIGNATURE, "the snapshot has a key twice%s",
+                        c->base.order != NULL ? ", or a malformed one" : "");
     return 0;
 }
 

@@ -49,6 +49,8 @@ struct mk_chain {
 };
 
 void mk_chain_init(struct mk_chain *c, enum mk_surface_kind kind, const struct mk_id *schema);
+/** Right after that: the map is ordered by this key type, unless it is NULL. Copied. */
+void mk_chain_order(struct mk_chain *c, const struct mk_type *order);
 void mk_chain_done(struct mk_chain *c);
 /** Forgets what the member showed; the verified state stays, with commits not taken yet. */
 void mk_chain_forget(struct mk_chain *c);

@@ -136,6 +136,7 @@ struct mk_follow_options {
      * accepted, and a map's changes continue after a gap as a stream does. A backlog of any size is
      * verified: see mk_follow_omitted(). */
     bool thorough;
+    const struct mk_type *order; /* mk_surface_order() of the surface; copied */
 };
 int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
                    const struct mk_component *c, struct mk_reader_memory *memory,
@@ -169,6 +170,7 @@ struct mk_get {
                const struct mk_fault *fault);
     void *impl;
     const struct mk_map_proof *path; /* lent during a cb that has a certificate */
+    const struct mk_type *order;     /* set by the caller: mk_surface_order() of the surface */
 };
 int mk_client_get(struct mk_client *c, struct mk_get *g, const struct mk_id *surface,
                   struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms);

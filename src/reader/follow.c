@@ -295,6 +295,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     bool map = mk_surface_keyed(o->kind) && o->from != mk_from_After;
 
     if (map != (o->from == mk_from_Snapshot) || o->from == mk_from_Lookups ||
+        (map && (o->kind == MK_SURFACE_ORDERED) != (o->order != NULL)) ||
         (o->thorough && o->from != mk_from_After))
         return MK_EINVALID;
     f = mk_alloc(sizeof *f);
@@ -308,6 +309,8 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     mk_list_init(&f->subscribers);
     mk_component_copy(&f->component, c, &f->arena);
     mk_chain_init(&f->chain, map ? o->kind : MK_SURFACE_STREAM, &o->schema);
+    mk_chain_order(&f->chain, map ? o->order : NULL);
+    f->o.order = NULL; /* it is only borrowed for this call */
     f->chain.omits = o->thorough;
     if (map)
         f->chain.copies = mk_copies_join(e, &c->deployment, &o->surface);

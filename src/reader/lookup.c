@@ -239,8 +239,8 @@ static void lookup_on_found(struct mk_lookups *l, const struct mk_found *m)
         return;
     rv = lookups_believe(l, &m->certificate, &fault);
     if (rv == 0)
-        rv = mk_map_proof_check(&m->certificate.head.state, mk_buf_bytes(&g->key),
-                                m->value.some ? &m->value.v : NULL, &m->proof, &fault);
+        rv = mk_entry_proof_check(&m->certificate.head.state, g->user->order, mk_buf_bytes(&g->key),
+                                  m->value.some ? &m->value.v : NULL, &m->proof, &fault);
     if (rv != 0) {
         lookups_reject(l, g, rv, &fault);
         return;

@@ -29,6 +29,10 @@ void mk_partial_reset(struct mk_partial *p)
         return;
     mk_free(p->fold);
     p->fold = NULL;
+    if (p->ordered_fold != NULL)
+        mk_ordered_fold_done(p->ordered_fold);
+    mk_free(p->ordered_fold);
+    p->ordered_fold = NULL;
     p->anchored = p->proven = false;
 }
 
@@ -56,12 +60,35 @@ static void partial_set(const struct mk_partial *p, struct mk_trie *entries, str
         mk_trie_remove(entries, key);
 }
 
-int mk_partial_scan(struct mk_partial *p, struct mk_trie *entries, const struct mk_id *path,
-                    const struct mk_snap_item *item, struct mk_fault *reterr)
+static bool partial_fold_ordered(struct mk_partial *p, const struct mk_type *order,
+                                 const struct mk_snap_item *item)
+{
+    const struct mk_id value = mk_hash(item->value);
+
+    if (p->ordered_fold == NULL)
+        p->ordered_fold = mk_alloc(sizeof *p->ordered_fold);
+    return mk_ordered_fold_add(p->ordered_fold, order, item->key, &value);
+}
+
+static bool partial_fold(struct mk_partial *p, const struct mk_id *path, struct mk_bytes value)
 {
     if (p->fold == NULL)
         p->fold = mk_alloc(sizeof *p->fold);
-    if (!mk_trie_fold_add(p->fold, path, item->value))
+    return mk_trie_fold_add(p->fold, path, value);
+}
+
+static struct mk_id partial_root(const struct mk_partial *p)
+{
+    if (p->ordered_fold != NULL)
+        return mk_ordered_fold_root(p->ordered_fold);
+    return p->fold != NULL ? mk_trie_fold_root(p->fold) : MK_ZERO_ID;
+}
+
+int mk_partial_scan(struct mk_partial *p, struct mk_trie *entries, const struct mk_id *path,
+                    const struct mk_snap_item *item, struct mk_fault *reterr)
+{
+    if (entries->order != NULL ? !partial_fold_ordered(p, entries->order, item)
+                               : !partial_fold(p, path, item->value))
         return mk_fault(reterr, MK_ESIGNATURE, "the snapshot has a key twice or out of order");
     partial_set(p, entries, item->key, &item->value);
     return 0;
@@ -74,7 +101,8 @@ int mk_partial_prove(struct mk_partial *p, struct mk_trie *entries, const struct
     int rv;
 
     MK_ASSERT(p->anchored && p->selection.kind == MK_SELECT_KEY);
-    rv = mk_map_proof_check(&p->anchor.state, p->selection.bytes, value, &found->proof, reterr);
+    rv = mk_entry_proof_check(&p->anchor.state, entries->order, p->selection.bytes, value,
+                              &found->proof, reterr);
     if (rv == 0) {
         partial_set(p, entries, p->selection.bytes, value);
         p->proven = true;
@@ -85,7 +113,7 @@ int mk_partial_prove(struct mk_partial *p, struct mk_trie *entries, const struct
 int mk_partial_check(const struct mk_partial *p, const struct mk_head *newest,
                      struct mk_fault *reterr)
 {
-    const struct mk_id root = p->fold != NULL ? mk_trie_fold_root(p->fold) : MK_ZERO_ID;
+    const struct mk_id root = partial_root(p);
 
     MK_ASSERT(p->anchored);
     if (!p->proven && !mk_id_eq(&root, &p->anchor.state))
@@ -120,7 +148,7 @@ void mk_partial_apply(const struct mk_partial *p, struct mk_trie *entries,
         }
         return;
     case mk_map_op_Clear:
-        mk_trie_done(entries);
+        mk_trie_clear(entries);
         return;
     }
 }

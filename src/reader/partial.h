@@ -8,6 +8,7 @@
 #ifndef READER_PARTIAL_H
 #define READER_PARTIAL_H
 
+#include "collections/ordered_check.h"
 #include "collections/trie_fold.h"
 #include "reader/wire.h"
 
@@ -31,7 +32,8 @@ void mk_follow_select(struct mk_follow *f, const struct mk_selection *s);
 
 struct mk_partial {
     struct mk_selection selection;
-    struct mk_trie_fold *fold; /* NULL: no entry has passed */
+    struct mk_trie_fold *fold;            /* NULL: no entry has passed */
+    struct mk_ordered_fold *ordered_fold; /* the same for an ordered map */
     bool anchored;
     bool proven; /* the one key, against the anchor */
     struct mk_head anchor;

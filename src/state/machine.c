@@ -115,7 +115,7 @@ static struct mk_surface *machine_surface_of(struct mk_apply *a, unsigned surfac
 {
     struct mk_surface *s = machine_surface_at(a, surface);
 
-    MK_ASSERT(s->spec->kind == kind);
+    MK_ASSERT(kind == MK_SURFACE_MAP ? mk_surface_is_map(s->spec->kind) : s->spec->kind == kind);
     return s;
 }
 

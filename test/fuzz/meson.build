@@ -6,6 +6,7 @@ fuzz_src = files(
   'backup.c', '../../programs/coalition/operate/backup_manifest.c',
   'batch.c',
   'chain.c',
+  'ordered.c',
   'chronicle.c',
   'curves.c',
   'client_settings.c',

@@ -18,7 +18,7 @@ static bool write_fits(const struct door_surface *s)
 {
     const struct coa_organism_file *f = s->component->organism;
 
-    return s->spec.kind == MK_SURFACE_MAP && f != NULL && f->published == NULL &&
+    return mk_surface_is_map(s->spec.kind) && f != NULL && f->published == NULL &&
            (f->service == NULL || mk_str_is(MK_STR("collections"), f->service->type));
 }
 

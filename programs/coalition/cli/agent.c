@@ -496,6 +496,11 @@ uint32_t left_until(uint64_t deadline)
     return now < deadline ? (uint32_t)(deadline - now) : 1;
 }
 
+static bool agent_is_of_kind(const struct mk_surface_spec *s, enum mk_surface_kind kind)
+{
+    return s->kind == kind || (kind == MK_SURFACE_MAP && mk_surface_is_map(s->kind));
+}
+
 int agent_surface(const struct component *c, const char *name, enum mk_surface_kind kind,
                   const struct mk_surface_spec **ret)
 {
@@ -503,13 +508,13 @@ int agent_surface(const struct component *c, const char *name, enum mk_surface_k
     int rv;
 
     for (unsigned i = 0; i < c->n_surfaces; i++) {
-        if (strcmp(c->surfaces[i].name, name) == 0 && c->surfaces[i].kind == kind) {
+        if (strcmp(c->surfaces[i].name, name) == 0 && agent_is_of_kind(&c->surfaces[i], kind)) {
             *ret = &c->surfaces[i];
             return 0;
         }
     }
     for (unsigned i = 0; i < c->n_surfaces; i++) {
-        if (c->surfaces[i].kind == kind)
+        if (agent_is_of_kind(&c->surfaces[i], kind))
             mk_buf_printf(&known, "%s%s", known.n > 0 ? ", " : "", c->surfaces[i].name);
     }
     if (!c->is_module && c->organism == NULL)

@@ -194,7 +194,7 @@ static json_t *collection_proven_entry(const struct mk_surface_spec *spec, struc
     struct mk_reader r = {.p = value.p, .n = value.n};
     uint64_t priority;
 
-    if (spec->kind == MK_SURFACE_MAP)
+    if (mk_surface_is_map(spec->kind))
         return collection_map_entry(spec, key, value);
     if (spec->kind != MK_SURFACE_QUEUE)
         return collection_value_entry(spec, value);

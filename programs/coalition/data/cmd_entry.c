@@ -38,7 +38,7 @@ static int entry_find_map(struct entry_call *c)
             const struct mk_surface_spec *s = &v[i].surfaces[k];
             struct mk_str label = v[i].reference.label;
 
-            if (s->kind != MK_SURFACE_MAP)
+            if (!mk_surface_is_map(s->kind))
                 continue;
             mk_buf_printf(&all, "%s--map %s", all.n > 0 ? ", " : "", s->name);
             if (n > 1)

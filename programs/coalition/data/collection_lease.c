@@ -253,7 +253,8 @@ static void lock_parse(struct lease_call *c, int argc, char **argv)
     };
 
     parse_command(&c->words, &syntax, argc, argv);
-    if (!lock_shape_is(&c->words, "cell") && !lock_shape_is(&c->words, "map"))
+    if (!lock_shape_is(&c->words, "cell") && !lock_shape_is(&c->words, "map") &&
+        !lock_shape_is(&c->words, "ordered"))
         wrong_usage("%s: a lock is a key of a map, or a cell", c->words.v[LOCK_SHAPE]);
     if (!lock_is_complete(&c->words))
         wrong_usage("KEY is missing");

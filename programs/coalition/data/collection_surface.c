@@ -38,21 +38,23 @@ int surface_declare(struct mk_surface_spec *ret, const struct component *c,
     const char *shape = words[0], *name = words[1];
     unsigned k = MK_SURFACE_STREAM;
 
-    while (k <= MK_SURFACE_QUEUE && strcmp(mk_surface_kind_name(k), shape) != 0)
+    while (k <= MK_SURFACE_ORDERED && strcmp(mk_surface_kind_name(k), shape) != 0)
         k++;
-    if (k > MK_SURFACE_QUEUE)
+    if (k > MK_SURFACE_ORDERED)
         return complain(STATUS_USAGE,
-                        "%s: no shape; there are map, vec, set, cell, once, queue, stream", shape);
+                        "%s: no shape; there are map, ordered, vec, set, cell, once, queue, stream",
+                        shape);
     for (unsigned i = 0; i < c->n_surfaces; i++) {
         *ret = c->surfaces[i];
-        if (ret->kind == k && strcmp(ret->name, name) == 0)
+        if ((ret->kind == k || (k == MK_SURFACE_MAP && mk_surface_is_map(ret->kind))) &&
+            strcmp(ret->name, name) == 0)
             return 0;
     }
     *ret = (struct mk_surface_spec){.kind = k,
                                     .name = name,
                                     .value = type_named(w->value != NULL ? w->value : "str"),
                                     .capacity = w->capacity};
-    if (k == MK_SURFACE_MAP || k == MK_SURFACE_QUEUE)
+    if (mk_surface_is_map(k) || k == MK_SURFACE_QUEUE)
         ret->key = type_named(w->key != NULL ? w->key : "str");
     return 0;
 }

@@ -42,12 +42,12 @@ static void advice_collections(struct up *u, const struct coa_organism_file *o, 
     unsigned maps = 0;
 
     for (unsigned i = 0; i < o->n_declared; i++)
-        maps += o->declared[i].kind == MK_SURFACE_MAP;
+        maps += mk_surface_is_map(o->declared[i].kind);
     for (unsigned i = 0; i < o->n_declared; i++) {
         const struct mk_surface_spec *s = &o->declared[i];
         const char *name = advice_word(u, s->name);
 
-        if (s->kind == MK_SURFACE_MAP) {
+        if (mk_surface_is_map(s->kind)) {
             const char *key = advice_sample(s->key, "greeting", "KEY");
             const char *option = maps > 1 ? " --map " : "", *map = maps > 1 ? name : "";
 

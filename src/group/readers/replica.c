@@ -255,6 +255,7 @@ static int replica_follow_all(struct mk_replica *r, struct mk_net *net,
         struct mk_follow_options f = {.surface = s->id,
                                       .kind = s->spec->kind,
                                       .schema = s->schema,
+                                      .order = mk_surface_order(s->spec),
                                       .from = mk_surface_keyed(s->spec->kind) ? mk_from_Snapshot
                                                                               : mk_from_Oldest};
         int rv;

@@ -349,6 +349,7 @@ int mk_bond_follow(struct mk_bond *b, struct mk_follow **io, const struct mk_sur
 {
     from.surface = mk_surface_id(spec, &b->reference.stable_id);
     from.kind = spec->kind;
+    from.order = mk_surface_order(spec);
     from.schema = mk_surface_schema(spec);
     mk_follow_close(*io);
     *io = NULL;

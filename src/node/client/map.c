@@ -65,6 +65,15 @@ static void map_show_difference(struct mk_map *m, const struct mk_trie *entries)
     mk_trie_done(&to);
 }
 
+static void map_show_cleared(struct mk_map *m)
+{
+    struct mk_trie empty;
+
+    mk_trie_init(&empty, m->filter->reported.order);
+    map_show_difference(m, &empty);
+    mk_trie_done(&empty);
+}
+
 static void map_changed(struct mk_map *m, struct mk_bytes key, const struct mk_bytes *value)
 {
     const struct mk_bytes none = {0};
@@ -105,7 +114,7 @@ static void map_show_change(struct mk_map *m, const struct mk_map_op *op)
         if (m->shape != NULL)
             m->shape->cleared(m->shape);
         if (m->filter != NULL)
-            map_show_difference(m, &(struct mk_trie){0});
+            map_show_cleared(m);
         else if (m->cbs.synced != NULL)
             m->cbs.synced(m);
         return;
@@ -234,7 +243,7 @@ static int map_open_filtered(struct mk_bond *b, struct mk_map **ret,
 {
     struct mk_map_filter *f;
 
-    if (spec->kind != MK_SURFACE_MAP)
+    if (!mk_surface_is_map(spec->kind))
         return MK_EINVALID;
     if (s.bytes.n > MK_KEY_MAX)
         return MK_ELIMIT;
@@ -435,7 +444,8 @@ int mk_map_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *spec, st
     struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
     int rv;
 
-    *w = (struct get_wait){.get = {.cb = map_get_cb}, .ret = ret, .arena = arena};
+    *w = (struct get_wait){
+        .get = {.cb = map_get_cb, .order = mk_surface_order(spec)}, .ret = ret, .arena = arena};
     rv = b->bound ? mk_client_get(b->client, &w->get, &surface, key, max_age_ms, timeout_ms)
                   : MK_EUNREACHABLE;
     if (rv != 0) {

@@ -80,6 +80,7 @@ int mk_certified_map_check(const struct mk_certified *c, const struct mk_referen
 
     if (!mk_id_eq(&surface, &c->certificate.head.surface))
         return mk_fault(reterr, MK_EREFUSED, "it is for another component or surface");
+    mk_trie_init(&trie, mk_surface_order(spec));
     for (size_t i = 0; i < n; i++)
         mk_trie_set(&trie, v[i].key, v[i].value);
     root = mk_trie_root(&trie);

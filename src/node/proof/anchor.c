@@ -45,7 +45,8 @@ static const char *anchor_verify(const struct mk_proof *p, const struct mk_refer
         return "it is for a map with another name or layout";
     if (!mk_bytes_eq(p->key, key))
         return "it is for another key";
-    if (mk_map_proof_check(&head->state, key, value, &p->path, NULL) != 0 ||
+    if (mk_entry_proof_check(&head->state, mk_surface_order(map), key, value, &p->path, NULL) !=
+            0 ||
         mk_proof_certified(&members, p, trusted, NULL) != 0)
         return "the trusted committee has not certified it";
     return NULL;
@@ -67,7 +68,8 @@ int mk_anchor_check_proof(struct mk_proof *ret, struct mk_bytes proof, struct mk
     if (proof.n > MK_ANCHORED_PROOF_MAX)
         return mk_fault(reterr, MK_EREFUSED, "proof: it has over %u bytes", MK_ANCHORED_PROOF_MAX);
     if (proof.n < magic || memcmp(proof.p, MK_PROOF_MAGIC, magic) != 0 ||
-        mk_proof_decode(&p, proof, arena, NULL) != 0)
+        mk_proof_decode(&p, proof, arena, NULL) != 0 ||
+        (map->kind != MK_SURFACE_ORDERED && p.path.siblings.n > MK_PROOF_DEPTH_MAX))
         return mk_fault(reterr, MK_EREFUSED, "proof: it is malformed, or still in hex");
     trusted = anchor_reference(&a);
     why = anchor_verify(&p, &trusted, map, key);

@@ -67,8 +67,8 @@ static int answer_check_entries(const struct mk_answer_entries *p,
     for (size_t i = 0; i < p->entries.n && rv == 0; i++) {
         const struct mk_page_entry *e = &p->entries.v[i];
 
-        rv = mk_map_proof_check(&p->certificate.head.state, e->key,
-                                e->value.some ? &e->value.v : NULL, &e->proof, reterr);
+        rv = mk_entry_proof_check(&p->certificate.head.state, mk_surface_order(spec), e->key,
+                                  e->value.some ? &e->value.v : NULL, &e->proof, reterr);
     }
     return rv;
 }

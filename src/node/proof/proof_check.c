@@ -59,8 +59,30 @@ static int proof_unhex(struct mk_bytes *io, struct mk_arena *arena, struct mk_fa
     return 0;
 }
 
-int mk_proof_decode(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
-                    struct mk_fault *reterr)
+/* A copy of the struct t in which `field` has another type. */
+static const struct mk_type *proof_retype(const struct mk_type *t, size_t field,
+                                          const struct mk_type *type, struct mk_arena *arena)
+{
+    struct mk_field *fields = mk_arena_copy(arena, t->fields, t->n_fields * sizeof *fields);
+    struct mk_type *copy = mk_arena_copy(arena, t, sizeof *t);
+
+    fields[field].type = type;
+    copy->fields = fields;
+    return copy;
+}
+
+/* Proof, with a path no longer than that of a map that is not ordered. */
+static const struct mk_type *proof_unordered_type(struct mk_arena *arena)
+{
+    struct mk_type *siblings = mk_arena_copy(arena, &mk_siblings_type, sizeof *siblings);
+
+    siblings->limit = MK_PROOF_DEPTH_MAX;
+    return proof_retype(&mk_proof_type, mk_proof_type.n_fields - 1,
+                        proof_retype(&mk_map_proof_type, 0, siblings, arena), arena);
+}
+
+static int proof_decode_as(struct mk_proof *ret, const struct mk_type *t, struct mk_bytes proof,
+                           struct mk_arena *arena, struct mk_fault *reterr)
 {
     struct mk_fault why = {{0}};
     int rv;
@@ -69,18 +91,40 @@ int mk_proof_decode(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena
         return mk_fault(reterr, MK_ELIMIT, "a proof has at most %u bytes", MK_PROOF_MAX);
     if (!proof_skip(&proof, MK_PROOF_MAGIC) && proof_unhex(&proof, arena, reterr) != 0)
         return MK_EMALFORMED;
-    rv = mk_decode(ret, &mk_proof_type, proof, arena, &why);
+    rv = mk_decode(ret, t, proof, arena, &why);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "the proof is damaged or cut off: %.300s", why.text);
+}
+
+int mk_proof_decode(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
+                    struct mk_fault *reterr)
+{
+    return proof_decode_as(ret, &mk_proof_type, proof, arena, reterr);
+}
+
+/* State machines put the error into their refusals. So unless an ordered map is wanted, a proof
+ * fails in the same words as in releases that have none. */
+static int proof_decode_for(struct mk_proof *ret, struct mk_bytes proof,
+                            const struct mk_surface_spec *wanted, struct mk_arena *arena,
+                            struct mk_fault *reterr)
+{
+    int rv;
+
+    if (wanted == NULL || wanted->kind == MK_SURFACE_ORDERED)
+        return mk_proof_decode(ret, proof, arena, reterr);
+    rv = proof_decode_as(ret, proof_unordered_type(arena), proof, arena, reterr);
+    if (rv == 0 && ret->kind == MK_SURFACE_ORDERED)
+        ret->kind = UINT8_MAX;
+    return rv;
 }
 
 /* The surface that the proof names, which must be the one in its certificate. */
 static int proof_surface(struct mk_surface_spec *ret, const struct mk_proof *p,
                          struct mk_arena *arena, struct mk_fault *reterr)
 {
-    bool two = p->kind == MK_SURFACE_MAP || p->kind == MK_SURFACE_QUEUE;
+    bool two = mk_surface_is_map(p->kind) || p->kind == MK_SURFACE_QUEUE;
     struct mk_id id;
 
-    if (p->kind > MK_SURFACE_QUEUE || !mk_surface_keyed(p->kind) ||
+    if (p->kind > MK_SURFACE_ORDERED || !mk_surface_keyed(p->kind) ||
         mk_type_of_layout(&ret->key, &ret->value, p->layout, arena, NULL) != 0 ||
         two != (ret->key != NULL))
         return mk_fault(reterr, MK_EMALFORMED, "the proof is damaged: it names no collection");
@@ -238,8 +282,8 @@ static int proof_entry(struct mk_proven *io, const struct mk_proof *p, struct mk
         io->priority = mk_ranked_read(p->stored.v, &io->value);
     else if (io->present)
         io->value = p->stored.v;
-    return mk_map_proof_check(&head->state, key, io->present ? &p->stored.v : NULL, &p->path,
-                              reterr);
+    return mk_entry_proof_check(&head->state, mk_surface_order(&io->surface), key,
+                                io->present ? &p->stored.v : NULL, &p->path, reterr);
 }
 
 static int proof_check_whole(struct mk_proven *ret, struct mk_bytes proof,
@@ -259,7 +303,7 @@ static int proof_check_whole(struct mk_proven *ret, struct mk_bytes proof,
             "neither a committee nor an operator is stated for %.*s, so nobody is trusted",
             (int)anchor->label.n, anchor->label.n > 0 ? anchor->label.p : "");
     rules = rules != NULL ? rules : &none;
-    rv = mk_proof_decode(&p, proof, arena, reterr);
+    rv = proof_decode_for(&p, proof, rules->surface, arena, reterr);
     if (rv == 0)
         rv = proof_subject(&p, anchor, rules, reterr);
     if (rv == 0)

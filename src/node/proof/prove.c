@@ -143,6 +143,7 @@ int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *sp
     timeout_ms = spent_ms < timeout_ms ? timeout_ms - (uint32_t)spent_ms : 1;
     if (spec->kind == MK_SURFACE_SET)
         key = mk_element_key(&element, key);
+    w.get.order = mk_surface_order(spec);
     rv = mk_client_get(b->client, &w.get, &surface, key, max_age_ms, timeout_ms);
     if (rv != 0)
         return mk_fault(reterr, rv, "%s: %s", spec->name, mk_strerror(rv));
@@ -185,6 +186,7 @@ int mk_collection_prove(struct mk_bond *b, struct mk_proving *p, const struct mk
         w->key = MK_BYTES(memcpy(w + 1, key.p, key.n), key.n);
     if (spec->kind == MK_SURFACE_SET)
         key = mk_element_key(&element, key);
+    w->get.order = mk_surface_order(spec);
     rv = mk_client_get(b->client, &w->get, &surface, key, max_age_ms, timeout_ms);
     if (rv == 0)
         p->impl = w;
