@@ -32,6 +32,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: This member has stopped, or its disk is full. Its log names the write that failed.
+      - alert: MemberShort
+        expr: coalition_component_short_of_room == 1
+        labels: {severity: warning}
+        annotations:
+          summary: This member is short of memory or disk space. Give it more, or writes that add data will be refused.
       - alert: MemberAway
         expr: coalition_component_members_linked + 1 < coalition_component_members and coalition_component_on_roster == 1 unless coalition_component_retired == 1
         for: 2m

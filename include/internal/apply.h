@@ -9,6 +9,13 @@
 void mk_apply_halt(struct mk_apply *a, const char *why);
 /** Asks for a snapshot that keeps no entries, so that nobody applies those so far again. */
 void mk_apply_compact(struct mk_apply *a);
+#define MK_ENTRY_OVERHEAD 200u /* bytes of memory that an entry costs besides its key and value */
+/** Are writes that add data to be refused, since members are short of memory or disk space? Then
+ * ret_rule is the refusal. All members answer alike. mk_cap_admit() asks this too. */
+bool mk_apply_lacks_room(const struct mk_apply *a, char ret_rule[MK_RULE_MAX]);
+/** From now on the collections retain few commits, and members keep a short log. This one is
+ * replicated, so call it only from a revision that no release before 0.5.0 has. */
+void mk_apply_save_memory(struct mk_apply *a);
 /** Names the rule that runs now, for the message if its result differs. name is copied. */
 void mk_apply_name_rule(struct mk_apply *a, const char *name);
 /** Visits, until `visit` returns false, the sender of each session of the last hour whose last

@@ -36,6 +36,14 @@ unsigned long long mk_os_thread_id(void);
 void mk_os_share_heap(void);
 /** The most bytes that this process has had resident. A signal handler may call it. */
 uint64_t mk_os_peak_memory(void);
+struct mk_os_memory {
+    uint64_t used, free; /* 0 and UINT64_MAX: not known */
+};
+/** What this process uses, and what more it can get under all of its limits. `exact` counts unused
+ * parts of the heap as free, which can take long. */
+struct mk_os_memory mk_os_memory(bool exact);
+/** Gives unused pages of the heap back to the system. */
+void mk_os_return_memory(void);
 void mk_os_forbid_core_files(void);
 /** Raises the limit on open descriptors as far as the system allows. */
 void mk_os_raise_file_limit(void);

@@ -5,6 +5,8 @@
  */
 #include "organism/changes.h"
 
+#include <internal/apply.h>
+
 #include <string.h>
 
 struct overlay_node {
@@ -163,4 +165,21 @@ bool organism_changes_is_last(struct organism_changes *c, const struct organism_
     const struct overlay_node *n = changes_find(changes_overlay(c, change->surface).root, &hash);
 
     return n != NULL && n->newest == change;
+}
+
+bool organism_changes_add_data(struct organism_changes *c)
+{
+    uint64_t before = 0, after = 0;
+    struct mk_bytes stored;
+
+    for (const struct organism_change *x = c->first; x != NULL; x = x->next) {
+        if ((x->kind != ORGANISM_SET && x->kind != ORGANISM_DELETE) ||
+            !organism_changes_is_last(c, x))
+            continue;
+        if (mk_map_get(c->surfaces, x->surface, x->key, &stored) == 0)
+            before += MK_ENTRY_OVERHEAD + x->key.n + stored.n;
+        if (x->kind == ORGANISM_SET)
+            after += MK_ENTRY_OVERHEAD + x->key.n + x->value.n;
+    }
+    return after > before;
 }

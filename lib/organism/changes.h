@@ -36,6 +36,8 @@ bool organism_changes_get(struct organism_changes *c, unsigned map, struct mk_by
 bool organism_changes_next(struct organism_changes *c, unsigned map, struct mk_id *cursor,
                            struct mk_bytes *ret_key, struct mk_bytes *ret_value);
 uint64_t organism_changes_count(struct organism_changes *c, unsigned surface, bool is_map);
+/** Would the maps take more memory afterwards? */
+bool organism_changes_add_data(struct organism_changes *c);
 /** Is it the last change of its key? It sets or deletes one. */
 bool organism_changes_is_last(struct organism_changes *c, const struct organism_change *change);
 

@@ -184,6 +184,16 @@ static void machine_invoke(const struct organism_call *c, struct mk_apply *a)
     }
 }
 
+/* Only commands can be sent again later. Timers and the commits of sources always take effect. */
+static void machine_check_room(struct organism_run *r, const struct mk_apply *a)
+{
+    char rule[MK_RULE_MAX];
+
+    if (r->kind == ORGANISM_COMMAND && r->result == ORGANISM_OK && mk_apply_lacks_room(a, rule) &&
+        organism_changes_add_data(&r->changes))
+        coa_refuse(&r->context, "%s", rule);
+}
+
 /* a is NULL for a query. */
 static void machine_run(struct organism_run *r, struct mk_apply *a, const char *name,
                         coa_rule *rule, const void *input)
@@ -205,6 +215,7 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         coa_fail(&r->context, "it gave no answer");
     if (r->result == ORGANISM_REFUSED && machine_must_succeed(r))
         r->result = ORGANISM_FAILED;
+    machine_check_room(r, a);
     if (r->result == ORGANISM_FAILED || r->result == ORGANISM_HALTED)
         machine_note_error(r, a, name);
     else if (r->result == ORGANISM_OK && a != NULL)

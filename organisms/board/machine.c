@@ -373,6 +373,7 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
     struct board_machine *b = board_machine_of(m);
 
     board_offers_rebuild(b);
+    board_save_memory(b, a);
     if (board_has_roles(b))
         return;
     if (!board_has_history(b)) {

@@ -5,6 +5,8 @@
  * not, the caps fill and posts are refused. Work that was posted can always be finished. */
 #include "board/state.h"
 
+#include <internal/apply.h>
+
 #define REMEDY "run the society's hosts, which archive old tasks"
 #define CANCELLED_MAX 4096u /* their cards are in `backlog`, which every list reads */
 #define SURPLUS_MAX 64u     /* tasks of one answer */
@@ -38,6 +40,12 @@ int board_check_retained_room(const struct board_machine *b, struct mk_apply *a)
     return 0;
 }
 
+void board_save_memory(const struct board_machine *b, struct mk_apply *a)
+{
+    if (board_has_archive(b) && b->keeping.retention.retains)
+        mk_apply_save_memory(a);
+}
+
 void board_retain(struct board_machine *b, struct mk_apply *a)
 {
     struct board_entry *next;
@@ -45,6 +53,7 @@ void board_retain(struct board_machine *b, struct mk_apply *a)
     if (b->keeping.retention.retains)
         return;
     b->keeping.retention = (struct society_retention){.retains = true};
+    board_save_memory(b, a);
     board_postpone_reviews(b, a, SOCIETY_CENTURY_MS);
     for (struct board_entry *e = coa_table_oldest(&b->parked); e != NULL; e = next) {
         const struct board_card *card = board_card_of(b, &e->id);

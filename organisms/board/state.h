@@ -331,6 +331,8 @@ uint64_t board_sweep_due(const struct board_machine *b);
 void board_retained_caps(const struct board_machine *b, struct mk_caps *io);
 /** Refuses a new task while one of those caps is full. */
 int board_check_retained_room(const struct board_machine *b, struct mk_apply *a);
+/** A society's board retains few commits of its maps, from revision 5 on. */
+void board_save_memory(const struct board_machine *b, struct mk_apply *a);
 /** The commands Retain and Forget, and the query Surplus. */
 void board_retain(struct board_machine *b, struct mk_apply *a);
 void board_forget(struct board_machine *b, struct mk_apply *a, struct board_batch tasks);

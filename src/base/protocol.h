@@ -46,6 +46,7 @@
 #define MK_PROTOCOL_LIVENESS 5u
 #define MK_PROTOCOL_RESULTS 6u
 #define MK_PROTOCOL_SKIPS 6u
+#define MK_PROTOCOL_ROOM 6u
 
 struct mk_protocols {
     uint16_t oldest, newest;

@@ -120,6 +120,16 @@ static void history_slide_window(struct mk_history *h, size_t payload)
     h->window_bytes += payload;
 }
 
+void mk_history_narrow(struct mk_history *h, size_t commits_max, size_t bytes_max)
+{
+    h->commits_max = mk_min(h->commits_max, commits_max);
+    h->bytes_max = mk_min(h->bytes_max, bytes_max);
+    while (h->n_window > 1 && (h->n_window > h->commits_max || h->window_bytes > h->bytes_max)) {
+        h->window_bytes -= history_slot(h, h->n - h->n_window)->n_payload;
+        h->n_window--;
+    }
+}
+
 void mk_history_age(struct mk_history *h, uint64_t was_ms, uint64_t to_ms)
 {
     for (size_t i = h->n; i > 0 && history_slot(h, i - 1)->at_ms == was_ms; i--)

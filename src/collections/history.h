@@ -7,6 +7,8 @@
 
 #define MK_RETAIN_COMMITS 65536u /* where a surface declares 0 */
 #define MK_RETAIN_BYTES (16u << 20)
+#define MK_LEAN_COMMITS 8192u /* enough to prove a burst of writes, and for a reader to resume */
+#define MK_LEAN_BYTES (4u << 20)
 
 struct mk_past {
     struct mk_id hash; /* of the commit */
@@ -52,6 +54,8 @@ void mk_history_free(struct mk_history *h);
 /** Copies the payload. Drops the oldest where a limit is passed, but never the one pushed. */
 void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_bytes payload,
                      bool marker);
+/** Lowers the declared window. Call mk_history_keep() afterwards. */
+void mk_history_narrow(struct mk_history *h, size_t commits_max, size_t bytes_max);
 /** More is to be kept than declared: the greater of each counts. */
 void mk_history_keep(struct mk_history *h, size_t commits, uint64_t ms, size_t bytes,
                      const uint64_t *clock);

@@ -147,12 +147,31 @@ void mk_surfaces_retain(struct mk_surfaces *s, const struct mk_retention *more,
                         const uint64_t *clock)
 {
     for (unsigned i = 0; i < s->n; i++) {
-        struct mk_retention r;
+        struct mk_retention r = {s->v[i].history->commits_max, 0, s->v[i].history->bytes_max};
 
-        mk_retention_declared(s->v[i].spec, &r);
         mk_retention_raise(&r, more);
         mk_history_keep(s->v[i].history, (size_t)r.commits, r.ms, (size_t)r.bytes, clock);
     }
+}
+
+void mk_surfaces_make_lean(struct mk_surfaces *s, const struct mk_retention *more,
+                           const uint64_t *clock)
+{
+    s->lean = true;
+    for (unsigned i = 0; i < s->n; i++)
+        if (mk_surface_keyed(s->v[i].spec->kind))
+            mk_history_narrow(s->v[i].history, MK_LEAN_COMMITS, MK_LEAN_BYTES);
+    mk_surfaces_retain(s, more, clock);
+}
+
+uint64_t mk_surfaces_bytes(const struct mk_surfaces *s)
+{
+    const uint64_t lengths = 6; /* and a version, of each entry or commit */
+    uint64_t bytes = 0;
+
+    for (const struct mk_surface *v = s->v; v < s->v + s->n; v++)
+        bytes += v->map.bytes + v->history->bytes + lengths * (v->map.count + v->history->n);
+    return bytes;
 }
 
 void mk_surfaces_age(struct mk_surfaces *s, uint64_t was_ms, uint64_t now_ms)

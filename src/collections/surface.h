@@ -41,6 +41,7 @@ struct mk_surfaces {
     unsigned n;
     struct mk_surface *v;
     bool versioned; /* the versions of keys are replicated state, and in snapshots */
+    bool lean;      /* see mk_surfaces_make_lean() */
     bool carried;   /* their commit chains began in an earlier deployment */
     /* How many of the last ones belong to a revision that is not in force. They are empty, and are
      * in no snapshot and no hash, since members of an earlier build do not have them. */
@@ -73,6 +74,12 @@ void mk_surfaces_done(struct mk_surfaces *s);
 /** More is to be kept than declared (retention.h). clock: machine time, borrowed. */
 void mk_surfaces_retain(struct mk_surfaces *s, const struct mk_retention *more,
                         const uint64_t *clock);
+/** Lowers what the collections declare to MK_LEAN_COMMITS and MK_LEAN_BYTES. Streams stay as they
+ * are. The arguments are those of mk_surfaces_retain(). */
+void mk_surfaces_make_lean(struct mk_surfaces *s, const struct mk_retention *more,
+                           const uint64_t *clock);
+/** About the size of their snapshot. */
+uint64_t mk_surfaces_bytes(const struct mk_surfaces *s);
 /** Machine time goes on from was_ms to now_ms: see mk_history_age(). Nothing that is hashed, or
  * that a machine sees, changes. */
 void mk_surfaces_age(struct mk_surfaces *s, uint64_t was_ms, uint64_t now_ms);

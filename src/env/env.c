@@ -353,6 +353,17 @@ int mk_dir_lock(struct mk_env *e)
     return e->ops->dir_lock(e);
 }
 
+struct mk_headroom mk_env_headroom(struct mk_env *e)
+{
+    return e->ops->room(e);
+}
+
+void mk_env_return_memory(struct mk_env *e)
+{
+    if (e->ops->return_memory != NULL)
+        e->ops->return_memory(e);
+}
+
 bool mk_env_node_begin(struct mk_env *e)
 {
     if (e->has_node)

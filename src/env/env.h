@@ -41,6 +41,18 @@ uint64_t mk_clock(struct mk_env *e); /* the clock of mk_now(), read now: for pro
 int mk_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uint8_t data[64],
                  size_t max, struct mk_buf *out, struct mk_fault *reterr);
 
+/* --- room -------------------------------------------------------------------- */
+
+/** Bytes of the process's memory, and of the disk that has the env's directory. What is not known
+ * counts as unused and unlimited. */
+struct mk_headroom {
+    uint64_t memory_used, memory_free, disk_size, disk_free;
+};
+/** The figures may be a moment old. */
+struct mk_headroom mk_env_headroom(struct mk_env *e);
+/** Much memory was just freed, and the system may have it back. */
+void mk_env_return_memory(struct mk_env *e);
+
 /* --- disk ------------------------------------------------------------------- */
 /* Paths are relative to the env's directory (a real directory, or a simulated
  * disk that survives the crash of its node), '/'-separated, no "..". Calls that

@@ -75,6 +75,8 @@ struct mk_env_ops {
     int (*dir_list)(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                     void *arg);
     int (*dir_lock)(struct mk_env *e);
+    struct mk_headroom (*room)(struct mk_env *e);
+    void (*return_memory)(struct mk_env *e); /* may be NULL */
     void (*write_sync)(struct mk_file *f, struct mk_write_sync *w);
 
     int (*sock_write)(struct mk_sock *s, const void *p, size_t n);

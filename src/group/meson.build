@@ -2,7 +2,7 @@ mosaik_src += files('byzantine/intake.c', 'byzantine/seals.c', 'byzantine/sighti
 mosaik_src += files('certificates/conflicts.c', 'certificates/heads.c', 'certificates/marks.c',
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/results.c',
   'certificates/testimony.c', 'certificates/withheld.c')
-mosaik_src += files('member/code.c', 'member/described.c')
+mosaik_src += files('member/code.c', 'member/described.c', 'member/headroom.c')
 mosaik_src += files('leader/censorship.c', 'leader/neglect.c', 'leader/reports.c', 'leader/slow_disk.c')
 mosaik_src += files('member/group.c', 'member/level.c', 'member/life.c', 'member/revise.c', 'member/status.c',
   'member/stored.c', 'member/time.c', 'member/trace.c', 'member/trusted.c', 'member/turn.c',

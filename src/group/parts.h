@@ -574,6 +574,18 @@ struct mk_full_disk_part {
     unsigned seen;                 /* enum mk_disk_room, in the last turn */
 };
 
+/** The memory and disk space that are left. */
+struct mk_headroom_part {
+    struct mk_headroom measured;
+    uint64_t due_ns;        /* of the next measurement; 0: there was none */
+    uint64_t applied_bytes; /* since the last one */
+    uint64_t most_bytes;    /* of the surfaces, since deletes last caused a snapshot */
+    bool lacks_memory, lacks_disk;
+    bool has_left; /* the other members, since its memory is nearly used up */
+    struct mk_submit submit;
+    uint64_t vote_ns; /* no vote before */
+};
+
 /** Snapshots sent to others. */
 struct mk_snap_give_part {
     uint64_t bytes;
@@ -734,6 +746,7 @@ struct mk_group {
     struct mk_snap_give_part snap_give;
     struct mk_snap_fetch_part snap_fetch;
     struct mk_full_disk_part full_disk;
+    struct mk_headroom_part headroom;
     struct mk_mend_part mend;
     struct mk_rollback_part rollback;
     struct mk_warning_part warning;

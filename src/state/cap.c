@@ -9,6 +9,8 @@
 
 #include "base/assert.h"
 
+#include <internal/apply.h>
+
 #include <inttypes.h>
 
 #define SHARE_OF_FREE 4u
@@ -101,6 +103,12 @@ uint64_t mk_cap_reserve(const struct mk_cap *cap)
 int mk_cap_admit(struct mk_apply *a, const struct mk_cap *cap, const struct mk_peer *writer,
                  uint64_t own, uint64_t more)
 {
+    char rule[MK_RULE_MAX];
+
+    /* What members send keeps a service running, or makes room. */
+    if (more > 0 && mk_apply_lacks_room(a, rule) && mk_apply_sender(a) != NULL &&
+        !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
+        return mk_refuse(a, "%s", rule);
     if (mk_apply_is_operator(a, writer)
             ? cap_fits(cap->used, more, mk_add_sat(cap->allowed, mk_cap_reserve(cap)))
             : mk_cap_has_share(cap, own, more))

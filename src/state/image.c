@@ -9,6 +9,7 @@
 #include "collections/versions.h"
 #include "state/readings.h"
 #include "state/revision.h"
+#include "state/headroom.h"
 #include "state/state_int.h"
 
 #include <mosaik/blocks.h>
@@ -34,9 +35,13 @@
 #define IMAGE_FIXED (1u << 21)
 /* Set there once a member has voted to skip an input. The tally follows the Founding. */
 #define IMAGE_TALLY (1u << 22)
+/* Set there while a member votes to stop growth. The votes follow what a marker has fixed. */
+#define IMAGE_ROOM (1u << 23)
+/* Set there once the machine has called mk_apply_save_memory(). */
+#define IMAGE_LEAN (1u << 24)
 #define IMAGE_FLAGS                                                                          \
     ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED | \
-     IMAGE_TALLY)
+     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -63,6 +68,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->n_handovers > 0 ? IMAGE_HANDED : 0) |
                                   (s->ancestry.steps.n > 0 ? IMAGE_CARRIED : 0) |
                                   (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0) |
+                                  (s->room_votes.n > 0 ? IMAGE_ROOM : 0) |
+                                  (s->surfaces.lean ? IMAGE_LEAN : 0) |
                                   (mk_tally_is_empty(&s->tally) ? 0 : IMAGE_TALLY));
     mk_revisions_snapshot(s, out);
     if (sealed) {
@@ -90,6 +97,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     }
     if (s->retirement.fixed.n > 0)
         image_put_part(out, mk_buf_bytes(&s->retirement.fixed));
+    if (s->room_votes.n > 0)
+        image_put_part(out, mk_buf_bytes(&s->room_votes));
     mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_buf_put_u64le(out, s->surfaces.v[i].head_index);
@@ -345,6 +354,13 @@ static bool image_is_carried(const struct mk_filling *f)
     return (image_peek_level(f, &in) & IMAGE_CARRIED) != 0;
 }
 
+static bool image_is_lean(const struct mk_filling *f)
+{
+    struct mk_reader in;
+
+    return (image_peek_level(f, &in) & IMAGE_LEAN) != 0;
+}
+
 /* A snapshot of a later revision may have surfaces that are not known here. It is refused as soon
  * as its first part is whole, so that the reason is the revision and not those surfaces. */
 static int image_check_revisions(const struct mk_filling *f, struct mk_fault *reterr)
@@ -385,6 +401,8 @@ static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct 
         f->have_first = f->seen == f->whole;
         f->surfaces.versioned = f->have_first && image_is_versioned(f->first.p);
         f->surfaces.carried = f->have_first && image_is_carried(f);
+        if (f->have_first && image_is_lean(f))
+            mk_surfaces_make_lean(&f->surfaces, &f->beside->retain, &f->beside->time_ms);
     }
     return f->have_first ? image_check_revisions(f, reterr) : 0;
 }
@@ -528,7 +546,7 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
                              struct heads *heads)
 {
     const bool sealed = (flags & IMAGE_SEALED) != 0;
-    struct mk_bytes founding, handovers = {0}, corrections = {0};
+    struct mk_bytes founding, handovers = {0}, corrections = {0}, votes = {0};
 
     if (!sealed && mk_trust_tolerates_liars(&s->trust, s->first.epoch))
         return MK_EMALFORMED;
@@ -554,6 +572,9 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
         return MK_EMALFORMED;
     if (mk_handovers_restore(s, handovers) != 0 || !mk_readings_restore(s, corrections) ||
         !image_get_carry(s, in, flags))
+        return MK_EMALFORMED;
+    if (((flags & IMAGE_ROOM) != 0 && (votes = image_get_part(in)).n == 0) ||
+        !mk_headroom_restore(s, votes))
         return MK_EMALFORMED;
     heads->n = mk_revision_surfaces(s->machine);
     if (mk_read_u64le(in) != heads->n)

@@ -16,6 +16,7 @@
 #include "collections/certificate.h"
 #include "state/readings.h"
 #include "state/revision.h"
+#include "state/headroom.h"
 #include "state/state_int.h"
 #include "state/writes.h"
 
@@ -59,6 +60,7 @@ void mk_state_free(struct mk_state *s)
     mk_runs_done(s);
     s->machine->ops->free(s->machine);
     mk_buf_done(&s->corrections);
+    mk_buf_done(&s->room_votes);
     mk_buf_done(&s->outcome);
     mk_buf_done(&s->apply.refs);
     mk_buf_done(&s->apply.answer);
@@ -202,8 +204,12 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
     int rv;
 
     mk_apply_begin(a, s, s->index, &x->sender);
-    rv = mk_state_retired(s) ? state_refuse_retired(a)
-                             : s->machine->ops->apply(s->machine, a, x->command);
+    if (mk_state_retired(s))
+        rv = state_refuse_retired(a);
+    else if (mk_headroom_take_vote(s, &x->sender, x->command))
+        rv = 0;
+    else
+        rv = s->machine->ops->apply(s->machine, a, x->command);
     mk_arena_done(&a->arena);
     MK_ASSERT(rv == 0 || !a->mutated);
     mk_buf_clear(&s->outcome);

@@ -104,6 +104,8 @@ struct mk_uv_env {
     struct mk_heap timers;
     uv_prepare_t prepare;
     uint64_t now_ns;
+    struct mk_headroom room; /* uv_headroom.c */
+    uint64_t room_until_ns, return_ns;
     bool now_stale;
     bool turning;
     bool stopped;
@@ -225,6 +227,8 @@ int mk_uv_disk_dir_sync(struct mk_env *e, const char *path);
 int mk_uv_disk_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                         void *arg);
 int mk_uv_disk_dir_lock(struct mk_env *e);
+struct mk_headroom mk_uv_headroom(struct mk_env *e);
+void mk_uv_return_memory(struct mk_env *e);
 extern const struct mk_files_ops mk_uv_files;
 void mk_uv_disk_write_sync(struct mk_file *f, struct mk_write_sync *w);
 

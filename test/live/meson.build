@@ -63,7 +63,9 @@ foreach name, programs : live_tests
        priority: name in long_live ? 2 : 1)
 endforeach
 if python_loads_library
-  test('live_lost_majority', python, args: [apart, files('live_lost_majority.py'), coalition_exe],
-       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: [mosaik_ffi],
-       protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+  foreach name : ['headroom', 'lost_majority']
+    test('live_' + name, python, args: [apart, files('live_' + name + '.py'), coalition_exe],
+         env: python_env + ['PYTHONPATH=' + root / 'python'], depends: [mosaik_ffi],
+         protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+  endforeach
 endif

@@ -469,6 +469,13 @@ int sim_dir_lock(struct mk_env *e)
     return 0;
 }
 
+struct mk_headroom sim_headroom(struct mk_env *e)
+{
+    const struct mk_headroom room = ((struct sim_life *)e)->node->room;
+
+    return room.disk_size != 0 ? room : (struct mk_headroom){0, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+}
+
 /* --- power loss ------------------------------------------------------------------------------ */
 
 static void crash_names(struct sim_disk *d, struct prng *p)

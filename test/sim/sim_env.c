@@ -316,6 +316,7 @@ static const struct mk_env_ops sim_ops = {
     .dir_sync = sim_dir_sync,
     .dir_list = sim_dir_list,
     .dir_lock = sim_dir_lock,
+    .room = sim_headroom,
     .write_sync = sim_write_sync,
     .sock_write = sim_sock_write,
     .sock_queued = sim_sock_queued,

@@ -163,6 +163,8 @@ void world_nat(struct world *w, unsigned i, unsigned network);
 void world_disk_speed(struct world *w, unsigned i, uint32_t min_us, uint32_t mean_us);
 /** Bytes; 0: no limit. */
 void world_disk_capacity(struct world *w, unsigned i, uint64_t bytes);
+/** What the node measures from now on, also after a restart. It limits nothing. */
+void world_headroom(struct world *w, unsigned i, struct mk_headroom room);
 /** The next count writes and syncs of files whose path contains part (NULL: any) fail
  * with err (MK_EIO, MK_ENOSPACE). Count 0 ends it. part is borrowed. */
 void world_disk_fail(struct world *w, unsigned i, const char *part, int err, unsigned count);

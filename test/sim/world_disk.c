@@ -17,6 +17,11 @@ void world_disk_capacity(struct world *w, unsigned i, uint64_t bytes)
     sim_node_get(w, i)->disk->capacity = bytes;
 }
 
+void world_headroom(struct world *w, unsigned i, struct mk_headroom room)
+{
+    sim_node_get(w, i)->room = room;
+}
+
 void world_disk_fail(struct world *w, unsigned i, const char *part, int err, unsigned count)
 {
     world_disk_fail_on(w, i, WORLD_WRITES | WORLD_SYNCS, part, err, count);

@@ -124,6 +124,7 @@ struct sim_node {
     unsigned nat; /* its private network; 0: it is public */
     int drift_ppm;
     int64_t wall_offset_ms;
+    struct mk_headroom room; /* disk_size 0: nothing is measured */
 };
 
 /** A node between boot and crash. */
@@ -234,6 +235,7 @@ int sim_dir_sync(struct mk_env *e, const char *path);
 int sim_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                  void *arg);
 int sim_dir_lock(struct mk_env *e);
+struct mk_headroom sim_headroom(struct mk_env *e);
 void sim_write_sync(struct mk_file *f, struct mk_write_sync *w);
 
 /* --- lines ----------------------------------------------------------------------------------- */

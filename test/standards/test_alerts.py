@@ -96,6 +96,7 @@ def stories(folder):
         story('a ticket ends tomorrow', 'TicketEnds', ticket_end_seconds=86400),
         story('a ticket has ended', 'TicketExpired', ticket_end_seconds=60),
         story('a full disk', 'MemberFailed', store_healthy=0),
+        story('little memory', 'MemberShort', component_short_of_room=1),
         story('a stopped node', 'NodeDown', up=0),
         story('two missed scrapes', up='1+0x18 0 0'),
         story('no certificates', 'CommitsUncertified', surface_uncertified_seconds=f'0+{STEP}x{STEPS}'),

@@ -1,5 +1,6 @@
 /* full_disk.c - see full_disk.h. */
 #include "group/member/full_disk.h"
+#include "group/member/headroom.h"
 #include "group/readers/serve.h"
 
 #include <stdio.h>
@@ -41,9 +42,15 @@ bool mk_full_disk_explain(const struct mk_group *g, char out[MK_REASON_MAX])
     return true;
 }
 
-bool mk_full_disk_refuses_readers(const struct mk_group *g)
+bool mk_group_has_withdrawn(const struct mk_group *g, char out[MK_REASON_MAX])
 {
-    return mk_store_is_blocked(g->store) && g->reseat.roster.peers.n > 1;
+    return (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, out)) ||
+           (g->headroom.has_left && mk_headroom_explain(g, out));
+}
+
+bool mk_group_refuses_readers(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    return g->reseat.roster.peers.n > 1 && mk_group_has_withdrawn(g, out);
 }
 
 void mk_full_disk_back_off(struct mk_group *g, struct mk_backoff *b, uint64_t bytes)
@@ -66,11 +73,12 @@ static void full_disk_withdraw(struct mk_group *g)
 {
     char why[MK_REASON_MAX];
 
-    mk_full_disk_explain(g, why);
+    if (!mk_group_has_withdrawn(g, why))
+        return;
     for (unsigned i = 0; i < g->members.n; i++)
         mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, why);
     mk_exec_close(g);
-    if (mk_full_disk_refuses_readers(g))
+    if (mk_group_refuses_readers(g, why))
         mk_serve_dismiss(g->serve, why);
 }
 
@@ -81,8 +89,7 @@ void mk_full_disk_turn(struct mk_group *g)
     if (room != g->full_disk.seen)
         mk_group_changed(g);
     g->full_disk.seen = room;
-    if (room == MK_DISK_BLOCKED)
-        full_disk_withdraw(g);
+    full_disk_withdraw(g);
 }
 
 /* The log is shared by all groups, and tells none of them when it fills up or has room again. */

@@ -171,7 +171,7 @@ static void status_why_not(const struct mk_group *g, char out[256])
         snprintf(out, 256, "failed: %s", g->life.failure);
         return;
     }
-    if (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, out))
+    if (mk_group_has_withdrawn(g, out))
         return;
     if (g->life.state == MK_GROUP_DAMAGED) {
         snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->mend.damage);

@@ -14,6 +14,7 @@
 #include "group/group_int.h"
 #include "group/roster/reserved.h"
 #include "group/member/full_disk.h"
+#include "group/member/headroom.h"
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
@@ -74,6 +75,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
         at = mk_min(at, mk_level_deadline(g));
         at = mk_min(at, mk_revise_time_deadline(g));
     }
+    at = mk_min(at, mk_headroom_deadline(g));
     at = mk_min(at, mk_placement_deadline(g));
     at = mk_min(at, mk_censorship_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
@@ -121,6 +123,7 @@ static void turn_run_founded(struct mk_group *g)
     mk_apply_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
+    mk_headroom_turn(g);
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);
     mk_operate_turn(g);

@@ -5,6 +5,7 @@
 #include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/member/full_disk.h"
+#include "group/member/headroom.h"
 #include "group/member/undecided.h"
 #include "group/leader/leader_checks.h"
 #include "group/byzantine/seals.h"
@@ -26,6 +27,7 @@ enum warning_kind {
     WARNING_NONE,
     WARNING_KEY,
     WARNING_FULL,
+    WARNING_ROOM,
     WARNING_DIVERGED,
     WARNING_DISK,
     WARNING_DOUBT,
@@ -142,6 +144,8 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
     }
     if (mk_full_disk_explain(g, out))
         return WARNING_FULL;
+    if (mk_headroom_explain(g, out))
+        return WARNING_ROOM;
     if (mk_now(g->env) < g->diverged.warning_until_ns) {
         snprintf(out, MK_REASON_MAX, "%s", g->diverged.warning);
         return WARNING_DIVERGED;
@@ -223,6 +227,11 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
         snprintf(ret, MK_REASON_MAX, "the disk has room again");
         return "disk";
     }
+    if (g->warning.told == WARNING_ROOM && kind == WARNING_NONE) {
+        g->warning.told = WARNING_NONE;
+        snprintf(ret, MK_REASON_MAX, "the member has enough memory and disk space again");
+        return "room";
+    }
     if (kind == WARNING_NONE ||
         (kind == g->warning.told && mk_now(g->env) < g->warning.told_ns + REPEAT_NS))
         return NULL;
@@ -231,6 +240,7 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
     return kind == WARNING_KEY        ? "key"
            : kind == WARNING_DIVERGED ? "diverged"
            : kind == WARNING_FULL     ? "disk"
+           : kind == WARNING_ROOM     ? "room"
            : kind == WARNING_DISK     ? "disk"
            : kind == WARNING_DOUBT    ? "member"
            : kind == WARNING_OLDER    ? "layout"

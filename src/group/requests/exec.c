@@ -101,7 +101,7 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
                  (unsigned long long)mk_reseat_epoch(g));
         return MK_CLOSE_NOT_READY;
     }
-    if (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, detail))
+    if (mk_group_has_withdrawn(g, detail))
         return MK_CLOSE_NOT_READY;
     if (mk_doubts_lags(g, detail))
         return MK_CLOSE_NOT_READY;

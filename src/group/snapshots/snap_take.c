@@ -13,7 +13,8 @@
  * times as long at most): what it is given must lead to entries that are still there.
  * Entries that are large or slow to apply make one due sooner, which bounds memory and restarts.
  * The log is also in memory, so a slow writer, for which snapshots cost little, gets a lower bound.
- * So does a machine that shares its blocks: it keeps what the log holds, which would double it.
+ * So does a machine that shares its blocks: it keeps what the log holds, which would double it. So
+ * do one that saves memory, and a member with little room.
  *
  * Some entries below it are kept for followers that are a little behind; few, where they hold
  * the oldest part of the log that all groups of this process share, and none in a group at rest
@@ -26,6 +27,7 @@
 #include "group/roster/carry.h"
 #include "group/group_int.h"
 #include "group/member/full_disk.h"
+#include "group/member/headroom.h"
 #include "group/byzantine/seals.h"
 #include "state/image.h"
 
@@ -99,6 +101,8 @@ static void take_referenced(struct mk_store_wait *w, int status)
     } else if (mk_consensus_compact(g->drive.raft, &s->meta, s->trailing, mk_drive_now_ms(g)) ==
                0) {
         g->snap_take.n_taken++;
+        if (mk_state_surfaces(g->st)->lean)
+            mk_env_return_memory(g->env);
         mk_group_wake(g);
     }
     take_end(s);
@@ -242,14 +246,14 @@ static void take_drained(void *arg)
 
 /* --- when --------------------------------------------------------------------------------- */
 
-static bool take_is_shared(const struct mk_group *g)
+static bool take_keeps_short_log(const struct mk_group *g)
 {
-    return mk_state_machine(g->st)->ops->share != NULL;
+    return mk_state_machine(g->st)->ops->share != NULL || mk_state_surfaces(g->st)->lean;
 }
 
 static uint64_t take_log_max(const struct mk_group *g)
 {
-    if (take_is_shared(g))
+    if (take_keeps_short_log(g))
         return SLOW_LOG_BYTES + g->snap_take.bytes / 8;
     return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS ? SLOW_LOG_BYTES : LOG_BYTES;
 }
@@ -266,8 +270,8 @@ bool mk_snap_is_due(const struct mk_group *g)
     uint64_t since = mk_state_index(g->st) - g->snap_take.index;
     uint64_t state_bytes = g->snap_take.bytes, log_bytes = g->snap_take.log_bytes;
     uint64_t entries = factor * g->options.snapshot_entries;
-    uint64_t log_max = take_log_max(g) + (take_is_shared(g) ? 0 : state_bytes);
-    bool costly = log_bytes >= factor * log_max ||
+    uint64_t log_max = take_log_max(g) + (take_keeps_short_log(g) ? 0 : state_bytes);
+    bool costly = log_bytes >= factor * mk_min(log_max, mk_headroom_log_max(g)) ||
                   g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * state_bytes);
 
     if (mk_now(g->env) < g->full_disk.take.until_ns)
@@ -286,6 +290,7 @@ void mk_snap_applied(struct mk_group *g, size_t bytes)
     if (g->snap_take.log_bytes == 0)
         g->snap_take.log_began_ns = mk_now(g->env);
     g->snap_take.log_bytes += bytes;
+    mk_headroom_applied(g, bytes);
 }
 
 void mk_snap_spent(struct mk_group *g, uint64_t ns)
@@ -339,7 +344,7 @@ bool mk_snap_behind(void *group, bool pressed)
 static unsigned take_trailing(const struct mk_group *g)
 {
     uint64_t since = mk_state_index(g->st) - g->snap_take.index;
-    uint64_t bytes = take_log_max(g) / 4;
+    uint64_t bytes = mk_min(take_log_max(g), mk_headroom_log_max(g)) / 4;
     uint64_t most =
         g->snap_take.behind ? BEHIND_TRAILING : bytes / (g->snap_take.log_bytes / (since + 1) + 1);
 

@@ -263,8 +263,7 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
         close = mk_serve_accept(r->serve, c, &hello, detail);
     else if ((g = hub_find_served(h, &hello.deployment)) == NULL)
         close = hub_no_such(h, &hello.deployment, &hello.stable_id, detail);
-    else if (hub_is_outside(g, detail) ||
-             (mk_full_disk_refuses_readers(g) && mk_full_disk_explain(g, detail)))
+    else if (hub_is_outside(g, detail) || mk_group_refuses_readers(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
         close = mk_serve_accept(g->serve, c, &hello, detail);

@@ -302,7 +302,8 @@ static const struct mk_conv_cbs peers_conv_cbs = {
 /* Its Raft id is durable, or it has none to say; and it can store what it is told. */
 static bool peers_speaks(const struct mk_group *g)
 {
-    return (g->found.named || g->life.state == MK_GROUP_DAMAGED) && !mk_store_is_blocked(g->store);
+    return (g->found.named || g->life.state == MK_GROUP_DAMAGED) &&
+           !mk_store_is_blocked(g->store) && !g->headroom.has_left;
 }
 
 static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
@@ -352,7 +353,7 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
                  (unsigned long long)mk_reseat_epoch(g));
         return MK_CLOSE_REFUSED;
     }
-    if (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, detail))
+    if (mk_group_has_withdrawn(g, detail))
         return MK_CLOSE_NOT_READY;
     if (g->life.state == MK_GROUP_FAILED || !peers_speaks(g)) {
         snprintf(detail, MK_REASON_MAX, "this member %s",

@@ -12,6 +12,7 @@
 #include "collections/shape.h"
 #include "collections/transact.h"
 #include "state/state_int.h"
+#include <internal/apply.h>
 #include <mosaik/cap.h>
 #include <mosaik/distrust.h>
 
@@ -39,6 +40,9 @@ struct command {
     struct mk_lease_quota quota;
     struct mk_stage_rule rule;
     struct mk_trie before; /* of collections_fork() */
+    bool lacks_room;
+    char no_room[MK_RULE_MAX];
+    uint64_t size; /* before the command, if it lacks room */
 };
 
 static struct collections *collections_of(const struct mk_machine *m)
@@ -160,10 +164,23 @@ static void collections_record(struct mk_machine *m, const struct mk_apply *a,
     mk_trie_done(before);
 }
 
-static int collections_admit_author(struct mk_stage_rule *r, struct mk_stage *st)
+/* Streams drop their oldest items, so they do not count. */
+static uint64_t collections_size(const struct mk_surfaces *s)
+{
+    uint64_t size = 0;
+
+    for (unsigned i = 0; i < s->n; i++)
+        size += s->v[i].map.bytes + (uint64_t)s->v[i].map.count * MK_ENTRY_OVERHEAD;
+    return size;
+}
+
+/* A transaction has staged all of its surfaces by now, so it may replace as much as it deletes. */
+static int collections_admit_stage(struct mk_stage_rule *r, struct mk_stage *st)
 {
     const struct command *c = mk_container_of(r, struct command, rule);
 
+    if (c->lacks_room && collections_size(c->surfaces) > c->size)
+        return mk_fault(c->fault, MK_EREFUSED, "%s", c->no_room);
     if (!collections_has_authors(&c->all->machine))
         return 0;
     return mk_authored_admit(&c->all->authored, &c->before, st, c->a->sender);
@@ -390,10 +407,13 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
                         .surfaces = &a->s->surfaces,
                         .fault = &fault,
                         .quota = {collections_admit_bytes},
-                        .rule = {collections_admit_author},
+                        .rule = {collections_admit_stage},
                         .before = collections_fork(m, a)};
     int rv;
 
+    c.lacks_room = mk_apply_lacks_room(a, c.no_room);
+    if (c.lacks_room)
+        c.size = collections_size(c.surfaces);
     if (!c.surfaces->versioned && a->s->level >= MK_PROTOCOL_TRANSACTIONS)
         collections_start_versions(c.surfaces);
     if (collections_archives(m) && command.n >= prefix.n &&

@@ -6,6 +6,7 @@
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
 #include "group/member/clocks.h"
+#include "group/member/headroom.h"
 #include "group/certificates/conflicts.h"
 #include "group/readers/serve.h"
 #include "node/caps.h"
@@ -291,7 +292,7 @@ struct component_facts {
     const struct mk_subject *subject;
     struct mk_group_status st;
     struct mk_serve_stats serve;
-    uint64_t conflicts, writes_blocked, clock_s;
+    uint64_t conflicts, writes_blocked, short_of_room, clock_s;
     uint64_t leading, failed, retired, roster, on_roster, time_s, certified_s, expires_s, queued;
 };
 
@@ -300,6 +301,8 @@ struct component_facts {
 static const struct metric component_metrics[] = {
     {"component_leading", GAUGE, FACT(leading), "1 at the member that leads."},
     {"component_has_leader", GAUGE, FACT(st.has_leader), "1 when a leader is known."},
+    {"component_short_of_room", GAUGE, FACT(short_of_room),
+     "1 while this member is short of memory or disk space."},
     {"component_writes_blocked", GAUGE, FACT(writes_blocked),
      "1 when writes cannot succeed although there is a leader."},
     {"component_clock_seconds", GAUGE, FACT(clock_s), "This member's own clock, in unix time."},
@@ -359,6 +362,7 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     f->leading = f->st.state == MK_GROUP_LEADING;
     f->failed = f->st.state == MK_GROUP_FAILED;
     f->conflicts = mk_group_conflicts(h->group);
+    f->short_of_room = mk_headroom_explain(h->group, cause);
     f->writes_blocked = mk_group_writes_blocked(h->group, cause);
     f->clock_s = mk_time_own_ms(h->group) / 1000;
     f->retired = mk_host_marker(h).n > 0;

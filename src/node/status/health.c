@@ -196,6 +196,8 @@ static void health_check_disk(struct mk_health *h, const struct health_member *m
                    m->address.p);
     else if (health_text(m->component, "disk")[0] != '\0')
         health_say(h, "the disk of %.16s is full: free some space on it", m->address.p);
+    else if (health_text(m->component, "lacks_room")[0] != '\0')
+        health_say(h, "%.255s", health_text(m->component, "lacks_room"));
 }
 
 /* A node of an earlier build does not name its first roster. */

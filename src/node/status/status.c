@@ -5,6 +5,7 @@
 #include "collections/surface.h"
 #include "group/member/clocks.h"
 #include "group/member/full_disk.h"
+#include "group/member/headroom.h"
 #include "group/certificates/conflicts.h"
 #include "group/roster/handover.h"
 #include "node/proposals/parts.h"
@@ -346,6 +347,8 @@ static json_t *status_component_of(const struct mk_host *h)
         json_object_set_new(o, "warning", json_string(warning));
     if (room != MK_DISK_HAS_ROOM)
         json_object_set_new(o, "disk", json_string(room == MK_DISK_FULL ? "full" : "blocked"));
+    if (mk_headroom_explain(h->group, warning))
+        json_object_set_new(o, "lacks_room", json_string(warning));
     if (mk_group_writes_blocked(h->group, warning))
         json_object_set_new(o, "writes_blocked", json_string(warning));
     mk_json_u64(o, "clock_ms", mk_time_own_ms(h->group));

@@ -1,0 +1,22 @@
+/* headroom.h - a member watches its memory and disk, so that writes are refused before either is
+ * full.
+ *
+ * One that is short votes to stop growth (state/headroom.h), and keeps a short log. The others
+ * agree once too few of them have room. If they can go on without it, they do. It then leaves them
+ * shortly before its memory is used up, as a member with a full disk does. */
+#ifndef GROUP_HEADROOM_H
+#define GROUP_HEADROOM_H
+
+#include "group/group_int.h"
+
+void mk_headroom_turn(struct mk_group *g);
+uint64_t mk_headroom_deadline(const struct mk_group *g);
+/** An entry of so many bytes was applied. */
+void mk_headroom_applied(struct mk_group *g, size_t bytes);
+
+/** The most bytes of entries that should wait for a snapshot. */
+uint64_t mk_headroom_log_max(const struct mk_group *g);
+/** False: this member has enough room. Otherwise out says what it lacks, and what to do. */
+bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX]);
+
+#endif

@@ -1,0 +1,191 @@
+/* Members that are short of memory or disk space: when growth stops, and when it goes on. */
+#include "disks_bed.h"
+
+#include "collections/history.h"
+#include "group/member/headroom.h"
+#include "state/headroom.h"
+#include "toy.h"
+
+#include <internal/apply.h>
+
+#define MIB (UINT64_C(1) << 20)
+
+static const struct mk_headroom plenty = {100 * MIB, 900 * MIB, 9000 * MIB, 8000 * MIB};
+static const struct mk_headroom little_memory = {800 * MIB, 200 * MIB, 9000 * MIB, 8000 * MIB};
+static const struct mk_headroom no_memory = {950 * MIB, 50 * MIB, 9000 * MIB, 8000 * MIB};
+static const struct mk_headroom little_disk = {100 * MIB, 900 * MIB, 9000 * MIB, 60 * MIB};
+
+static const struct mk_machine_ops *toy_ops;
+
+/* The toy, with a command that adds data and one that saves memory. */
+static int apply_more(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    char rule[MK_RULE_MAX];
+
+    if (mk_bytes_eq(command, MK_BYTES("grow", 4)))
+        return mk_apply_lacks_room(a, rule) ? mk_refuse(a, "%s", rule) : 0;
+    if (mk_bytes_eq(command, MK_BYTES("lean", 4))) {
+        mk_apply_save_memory(a);
+        return 0;
+    }
+    return toy_ops->apply(m, a, command);
+}
+
+static struct mk_machine *machine_new(void)
+{
+    static struct mk_machine_ops ops;
+    struct mk_machine *m = toy_new();
+
+    toy_ops = m->ops;
+    ops = *toy_ops;
+    ops.apply = apply_more;
+    m->ops = &ops;
+    return m;
+}
+
+static struct cluster *start(unsigned n, enum mk_trust_rule trust, uint64_t seed)
+{
+    struct cluster *c = ready(&(struct cluster_options){
+        .seed = seed, .n = n, .trust = trust, .machine = machine_new, .snapshot_entries = 16});
+
+    c->may_fail = false;
+    return c;
+}
+
+/* An idle member measures nothing, so something is written meanwhile. */
+static int grow_after_a_while(struct cluster *c)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        world_run(c->w, 1500);
+        assert_true(cluster_until_ready(c, 10000));
+        assert_int_equal(cluster_set(c, "a", "1", 10000), 0);
+    }
+    world_run(c->w, 1000);
+    return cluster_command(c, (unsigned)cluster_leader(c), "grow", 5000);
+}
+
+static void expect_refusal(struct cluster *c, const char *part)
+{
+    char why[MK_RULE_MAX];
+
+    assert_int_equal(grow_after_a_while(c), MK_EREFUSED);
+    assert_true(mk_headroom_refusal(cluster_group(c, (unsigned)cluster_leader(c))->st, why));
+    assert_non_null(strstr(why, part));
+}
+
+static void test_a_sole_member_stops_growth_and_resumes(void **state)
+{
+    struct cluster *c = start(1, MK_TRUST_ALL, 1);
+
+    (void)state;
+    world_headroom(c->w, 0, no_memory);
+    expect_refusal(c, "short of memory");
+    world_headroom(c->w, 0, little_disk);
+    expect_refusal(c, "short of disk space");
+    assert_true(cluster_warns(c, 0, "60 MiB free"));
+    world_headroom(c->w, 0, plenty);
+    assert_int_equal(grow_after_a_while(c), 0);
+    converge_and_end(c);
+}
+
+static void one_cannot_stop_the_others(enum mk_trust_rule trust, uint64_t seed)
+{
+    struct cluster *c = start(3, trust, seed);
+    const unsigned small = (unsigned)(seed % 3), other = (small + 1) % 3;
+
+    world_headroom(c->w, small, little_memory);
+    assert_int_equal(grow_after_a_while(c), 0);
+    assert_true(cluster_warns(c, small, "short of memory"));
+
+    world_kill(c->w, other); /* now the committee depends on it */
+    expect_refusal(c, "short of memory");
+    world_restart(c->w, other);
+    assert_int_equal(grow_after_a_while(c), 0);
+
+    world_headroom(c->w, other, little_disk);
+    assert_true(cluster_write_many(c, 40)); /* so that snapshots have the votes */
+    for (unsigned i = 0; i < 3; i++) {
+        world_crash(c->w, i);
+        world_restart(c->w, i);
+    }
+    expect_refusal(c, "short of");
+
+    world_kill(c->w, small); /* its vote stays, and alone stops nothing */
+    world_headroom(c->w, other, plenty);
+    assert_int_equal(grow_after_a_while(c), 0);
+    world_restart(c->w, small);
+    converge_and_end(c);
+}
+
+static void test_growth_stops_only_without_a_quorum_that_has_room(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 10; seed < 13; seed++) {
+        one_cannot_stop_the_others(MK_TRUST_ALL, seed);
+        one_cannot_stop_the_others(MK_TRUST_MAJORITY, seed);
+    }
+}
+
+static void test_a_member_leaves_before_its_memory_is_used_up(void **state)
+{
+    (void)state;
+    for (unsigned small = 0; small < 3; small++) {
+        struct cluster *c = start(3, MK_TRUST_ALL, 20);
+
+        world_headroom(c->w, small, no_memory);
+        assert_int_equal(grow_after_a_while(c), 0);
+        assert_true(cluster_warns(c, small, "has stopped following"));
+        assert_int_equal(cluster_set(c, "later", "1", 5000), 0);
+        world_run(c->w, 3000);
+        assert_string_equal(cluster_value(c, small, "later"), "");
+
+        /* The other two must stay, or nobody could delete anything. */
+        for (unsigned i = 0; i < 3; i++)
+            world_headroom(c->w, i, no_memory);
+        expect_refusal(c, "short of memory");
+
+        for (unsigned i = 0; i < 3; i++)
+            world_headroom(c->w, i, plenty);
+        assert_int_equal(grow_after_a_while(c), 0);
+        converge_and_end(c);
+    }
+}
+
+/* The number of retained commits is in the sealed hash, so a snapshot must bring the same. */
+static void test_a_lean_state_reaches_a_new_disk(void **state)
+{
+    struct cluster *c = start(3, MK_TRUST_MAJORITY, 30);
+    const unsigned follower = cluster_follower(c);
+    char command[16];
+
+    (void)state;
+    for (unsigned i = 0; i < 24; i++) {
+        if (i == 20)
+            assert_int_equal(cluster_command(c, follower, "lean", 5000), 0);
+        snprintf(command, sizeof command, "bulk %u", i);
+        assert_int_equal(cluster_command(c, follower, command, 20000), 0);
+    }
+    assert_true(cluster_write_many(c, 40));
+    world_crash(c->w, follower);
+    cluster_lose_disk(c, follower);
+    assert_true(cluster_until_equal(c, 60000));
+    for (unsigned i = 0; i < 3; i++) {
+        const struct mk_surface *map = &mk_group_surfaces(cluster_group(c, i))->v[CLUSTER_MAP];
+
+        assert_true(map->history->window_bytes <= MK_LEAN_BYTES);
+        assert_true(mk_surface_oldest(map) > 1);
+    }
+    converge_and_end(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_sole_member_stops_growth_and_resumes),
+        cmocka_unit_test(test_growth_stops_only_without_a_quorum_that_has_room),
+        cmocka_unit_test(test_a_member_leaves_before_its_memory_is_used_up),
+        cmocka_unit_test(test_a_lean_state_reaches_a_new_disk),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
