@@ -82,14 +82,15 @@ struct mk_file_add {
     struct mk_file_source source;
     void *impl;
 };
-/** Writes a file in slices; x is borrowed until cb. Requests wait for their turn. A file that the
- * state does not name within ten minutes is deleted. MK_ELIMIT: it exceeds MK_FILE_MAX. */
+/** Writes a file in slices; x is borrowed until cb, or until the member closes. Requests wait for
+ * their turn. A file that the state does not name within ten minutes is deleted. MK_ELIMIT: it
+ * exceeds MK_FILE_MAX; MK_EINVALID: `bytes` has another size. */
 int mk_filestore_add(struct mk_filestore *s, struct mk_file_add *x);
 /** No cb follows. Safe on a zeroed or finished request, also after the member has closed. */
 void mk_file_add_cancel(struct mk_file_add *x);
 
 /** mk_hosted_watch() and a driver's `changed` are also called when a file arrives or is found
- * damaged, and when these counts change. They cover committed files only. */
+ * damaged, and when `complete` changes. The counts cover committed files only. */
 struct mk_filestore_status {
     uint64_t files, bytes; /* that the state names */
     uint64_t missing;      /* of them, not on this member */

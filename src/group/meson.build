@@ -27,3 +27,6 @@ mosaik_src += files('snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapsho
   'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')
 mosaik_src += files('transport/admission.c', 'transport/beat.c', 'transport/dispatch.c', 'transport/hub.c',
   'transport/outbox.c', 'transport/peers.c', 'transport/wire.c')
+mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fetch.c', 'files/index.c',
+  'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c', 'files/upkeep.c',
+  'files/wire.c', 'files/writer.c')

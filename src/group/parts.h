@@ -691,7 +691,8 @@ struct mk_group {
     struct mk_hub_part hub;
     struct mk_removal *removal; /* NULL under the default trust */
     struct mk_diverged_part diverged;
-    struct mk_carrying *carry; /* NULL: it neither continues a deployment nor is continued */
+    struct mk_filestore *files; /* NULL: the machine names no files */
+    struct mk_carrying *carry;  /* NULL: it neither continues a deployment nor is continued */
     /* mk_group_reopen() begins all of these afresh. */
     struct mk_members_part members;
     struct mk_admission_part admission;

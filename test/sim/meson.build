@@ -8,7 +8,7 @@ sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
 cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message']
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
-                  'ended': ['epochs_bed.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
+                  'ended': ['epochs_bed.c'], 'files': ['files_bed.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
                   'queries': ['issuer_bed.c', 'outsider.c'],
                   'unlisted': ['issuer_bed.c', 'outsider.c'], 'member_tickets': ['issuer_bed.c']}
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
@@ -16,7 +16,7 @@ heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
-                'ended', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
+                'ended', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
                 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
   test('scenario_' + name,

@@ -5,6 +5,7 @@
 #include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
+#include "group/files/files.h"
 #include "group/group_int.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
@@ -364,6 +365,8 @@ int mk_group_open(struct mk_env *e, struct mk_net *net, struct mk_store *store,
     struct mk_group *g = group_new(e, net, store, o);
     int rv = group_start(g, reterr);
 
+    if (rv == 0)
+        rv = mk_filestore_open(g, &g->files, reterr);
     if (rv != 0) {
         mk_group_close(g);
         return rv;
@@ -449,6 +452,8 @@ void mk_group_close(struct mk_group *g)
 {
     if (g == NULL)
         return;
+    mk_filestore_close(g->files);
+    g->files = NULL;
     mk_net_unwatch(&g->net_watch);
     if (g->disk != NULL)
         mk_store_on_damage(g->disk, NULL, NULL);

@@ -6,6 +6,7 @@
  *
  *   accepted --> each new peer becomes a learner (reseat.c), and applies the log
  *            --> a probe entry, which all new peers and a quorum of each roster must store
+ *            --> the next roster has the files of those that leave (files/peers.c)
  *            --> Propose and the new peers' Seats, in one batch
  *
  * Until the last step the change is only in the leader's memory, and the committee works as before.
@@ -14,6 +15,7 @@
  * Failure modes: the leader changes, or a new peer or a quorum stays away for ABSENT_MS. The change
  * is then dropped, and reseat.c removes its learners. A requester that still waits asks again. */
 #include "group/roster/prepare.h"
+#include "group/files/files.h"
 #include "group/roster/standby.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
@@ -162,7 +164,9 @@ int mk_prepare_begin(struct mk_group *g, const struct mk_proposal *p, struct mk_
     if (x != NULL && x->takes == takes && x->proposal.roster.epoch == p->roster.epoch &&
         prepare_same_peers(&x->proposal.roster, &p->roster))
         return 0;
-    rv = mk_prepare_cancel(g, reterr);
+    rv = mk_filestore_check_roster(g->files, &p->roster, MK_ROSTER_ACCEPT, reterr);
+    if (rv == 0)
+        rv = mk_prepare_cancel(g, reterr);
     if (rv != 0)
         return rv;
     x = mk_alloc(sizeof *x);
@@ -262,7 +266,8 @@ static bool prepare_advance(struct mk_group *g, struct mk_prepared *x)
         return true;
     if (!mk_group_proposal_valid(g, &x->proposal))
         return false; /* the operator has changed meanwhile */
-    if (mk_settle_for_change(g))
+    if (mk_filestore_check_roster(g->files, next, MK_ROSTER_LOG, NULL) == 0 &&
+        mk_settle_for_change(g))
         prepare_log(g, x, &all);
     return true;
 }

@@ -6,6 +6,7 @@
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
 #include "node/code.h"
+#include "group/files/files.h"
 #include "group/roster/handover.h"
 #include "group/roster/standby.h"
 #include "group/certificates/conflicts.h"
@@ -335,8 +336,17 @@ static void host_log_differences(struct mk_host *h)
     }
 }
 
+static void host_log_files(struct mk_host *h)
+{
+    struct mk_fault line;
+
+    while (mk_filestore_news(mk_group_filestore(h->group), &line))
+        mk_node_log(h->of, h, "files", /* warning= */ true, "%s", line.text);
+}
+
 static void host_log_changes(struct mk_host *h, const struct mk_group_status *s)
 {
+    host_log_files(h);
     host_log_differences(h);
     mk_skips_log(h);
     host_log_conflicts(h);

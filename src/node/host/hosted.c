@@ -1,6 +1,7 @@
 /* hosted.c - see internal/hosted.h. */
 #include <internal/hosted.h>
 
+#include "group/files/files.h"
 #include "group/member/replaying.h"
 #include "group/group_int.h"
 #include "group/roster/standby.h"
@@ -84,6 +85,16 @@ void mk_hosted_ignore_operator(struct mk_node *n, const struct mk_id *deployment
 
     if (h != NULL)
         h->group->operate.ignores_operator = true;
+}
+
+struct mk_filestore *mk_host_filestore(struct mk_host *h)
+{
+    return h != NULL && h->group != NULL ? mk_group_filestore(h->group) : NULL;
+}
+
+struct mk_filestore *mk_hosted_filestore(struct mk_node *n, const struct mk_id *deployment)
+{
+    return mk_host_filestore(mk_node_host_of(n, deployment));
 }
 
 bool mk_network_reaches(struct mk_network *n, const struct mk_peer *peer)

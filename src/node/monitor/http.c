@@ -4,6 +4,7 @@
  * Alive means that the loop turns: any answer proves that. Ready means that the node can do its
  * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
  * is not ready should get no traffic; one that is not alive should be started again. */
+#include "group/files/files.h"
 #include "group/roster/standby.h"
 #include "node/host/carry.h"
 #include "node/caps.h"
@@ -165,6 +166,11 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
 
         if (mk_host_marker(h).n > 0 || h->ended)
             continue; /* the other members of a retired component may leave */
+        if (mk_filestore_is_catching_up(mk_group_filestore(h->group))) {
+            mk_host_put_name(h, out);
+            mk_buf_put_str(out, ": fetching files from the other members\n");
+            ready = false;
+        }
         if (mk_standby_is_current(h->group) || mk_host_awaits_marker(h))
             continue;
         mk_group_status(h->group, &st);
