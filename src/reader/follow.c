@@ -230,6 +230,8 @@ bool mk_follow_verify(struct mk_follow *f)
         return false;
     if (!f->has_certificate && !mk_ack_allows(&f->first, f->env, &c->head))
         return false;
+    if (!f->has_certificate && f->catches_up && c->head.index < f->welcomed)
+        return false;
     new = !follow_is_known(f, c);
     if (!new && !f->chain.fresh)
         return false;

@@ -5,6 +5,7 @@
  *   follow_receive.c  the member's messages
  *   follow_partial.c  how a follower of one key or a prefix gets its first entries
  *   follow_gap.c      what a thorough follower tries before it accepts a gap
+ *   follow_stored.c   continuing from a stored copy
  *   follow_share.c    one subscription for the followers of a bond */
 #ifndef READER_FOLLOW_INT_H
 #define READER_FOLLOW_INT_H
@@ -64,6 +65,8 @@ struct mk_follow {
     bool heard_newest; /* a member has shown this follow a certificate that it has not reached */
     bool resumed;      /* what was held back by the pause goes on in the next turn */
     bool snap_begun;
+    bool restored;      /* the map came from disk */
+    bool catches_up;    /* its first head must be at `welcomed` or later */
     bool loading;       /* a partial copy needs its entries, for the first time or after a gap */
     bool scans;         /* it gets them from a snapshot, and not by a look-up */
     uint64_t welcomed;  /* the index that the member's welcome named */
@@ -114,6 +117,10 @@ bool mk_follow_accept(struct mk_follow *f, const struct mk_certificate *c);
 /* follow_gap.c */
 /** True: the welcome skips commits, and the follower has asked again, here or elsewhere. */
 bool mk_follow_avoids_gap(struct mk_follow *f, const struct mk_welcome *w);
+
+/* follow_stored.c */
+/** True: the welcome shows a restored map to be useless, and the follower has asked again. */
+bool mk_follow_discards_restored(struct mk_follow *f, const struct mk_welcome *w);
 
 /* follow_partial.c */
 /** Where a follower that is loading asks to begin. */

@@ -15,6 +15,10 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         return;
     if (f->o.thorough && mk_follow_avoids_gap(f, w))
         return;
+    if (mk_follow_discards_restored(f, w))
+        return;
+    if (f->catches_up)
+        f->welcomed = w->index;
     mk_follow_forget_shown(f);
     mk_pace_welcome(&f->pace);
     f->snap_begun = false;

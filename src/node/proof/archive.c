@@ -3,45 +3,13 @@
  * Members keep only their newest certificate, and a proof grows by a link for each commit between
  * its page and its certificate. So a stream keeps some of the certificates that pass as
  * checkpoints. The states of a collection are forks of the follower's trie and share its nodes. */
-#include <mosaik/archive.h>
+#include "node/proof/archive_int.h"
 
-#include "node/evidence.h"
+#include <mosaik/rollback.h>
 
 #include <string.h>
 
 #define CHECKPOINT_EVERY 32u /* commits */
-
-struct item {
-    struct mk_id before, commit;
-    struct mk_chain_link link;
-    struct mk_certificate *checkpoint; /* of this very commit, or NULL */
-    size_t n;
-    uint8_t payload[];
-};
-
-struct mk_archive_state {
-    struct mk_certificate *certificate; /* NULL: the place is free */
-    struct mk_trie map;
-};
-
-struct mk_archive {
-    struct mk_bond_part part;
-    struct mk_bond *bond;
-    const struct mk_surface_spec *spec;
-    struct mk_id schema;
-    struct mk_follow *follow;
-    struct mk_archive_status status;
-    struct mk_certificate *newest;
-    struct item **items; /* a ring, by index */
-    size_t bytes;
-    uint64_t checkpoint;         /* index of the last one */
-    struct mk_chain_link marker; /* the commit after the last item, once it is retired */
-    struct mk_archive_state states[MK_ARCHIVE_STATES_MAX];
-    unsigned present; /* of states */
-    struct mk_task tell;
-    void (*changed)(void *arg);
-    void *arg;
-};
 
 /* One allocation, with the signatures behind the certificate. */
 static struct mk_certificate *archive_copy(const struct mk_certificate *c)
@@ -54,7 +22,7 @@ static struct mk_certificate *archive_copy(const struct mk_certificate *c)
     return copy;
 }
 
-static struct item *archive_at(const struct mk_archive *a, uint64_t index)
+static struct mk_archive_item *archive_at(const struct mk_archive *a, uint64_t index)
 {
     bool held = index >= a->status.first && index <= a->status.last;
 
@@ -63,7 +31,7 @@ static struct item *archive_at(const struct mk_archive *a, uint64_t index)
 
 static void archive_drop_oldest(struct mk_archive *a)
 {
-    struct item *item = archive_at(a, a->status.first);
+    struct mk_archive_item *item = archive_at(a, a->status.first);
 
     a->status.first++;
     a->bytes -= item->n;
@@ -83,6 +51,7 @@ static void archive_drop_state(struct mk_archive_state *s)
 {
     mk_free(s->certificate);
     mk_trie_done(&s->map);
+    mk_trie_done(&s->proofs);
     *s = (struct mk_archive_state){0};
 }
 
@@ -92,19 +61,30 @@ static void archive_clear(struct mk_archive *a)
     for (unsigned i = 0; i < MK_ARCHIVE_STATES_MAX; i++)
         archive_drop_state(&a->states[i]);
     mk_follow_close(a->follow);
+    mk_follow_close(a->loader);
+    mk_archive_run_done(&a->run);
+    mk_archive_lookups_end(a);
     mk_free(a->newest);
-    a->follow = NULL;
+    a->follow = a->loader = NULL;
+    a->covered = MK_ARCHIVE_NOTHING;
+    a->wanted = a->wanted == 1 ? 1 : MK_ARCHIVE_NOTHING;
+    a->disk.written = false;
     a->newest = NULL;
     a->status = (struct mk_archive_status){.first = 1};
 }
 
 /* --- following -------------------------------------------------------------------------------- */
 
-static void archive_certified(struct mk_follow *f, const struct mk_certificate *c)
+void mk_archive_notify(struct mk_archive *a)
 {
-    struct mk_archive *a = mk_follow_owner(f);
+    mk_later(a->bond->network->env, &a->tell);
+}
+
+void mk_archive_set_newest(struct mk_archive *a, const struct mk_certificate *c)
+{
     const struct mk_head *old = a->newest != NULL ? &a->newest->head : NULL;
-    struct item *item = old != NULL && old->time_ms != 0 ? archive_at(a, old->index) : NULL;
+    struct mk_archive_item *item =
+        old != NULL && old->time_ms != 0 ? archive_at(a, old->index) : NULL;
 
     /* Keeping one whenever time moves dates each item to when it was first seen certified. */
     if (item != NULL && item->checkpoint == NULL &&
@@ -117,17 +97,67 @@ static void archive_certified(struct mk_follow *f, const struct mk_certificate *
     a->status.newest = a->newest = archive_copy(c);
     a->status.heard_ns = mk_now(a->bond->network->env);
     mk_bond_remember(a->bond, false);
-    mk_later(a->bond->network->env, &a->tell);
+    mk_archive_notify(a);
 }
 
-static void archive_commit(struct mk_follow *f, uint64_t index, struct mk_bytes payload,
-                           bool marker)
+/* False: the stored items were of another history, so the archive has begun again. */
+static bool archive_begin_stream(struct mk_archive *a)
+{
+    struct mk_id commit;
+    uint64_t index = 0;
+
+    if (!mk_archive_run_confirm(a, a->follow)) {
+        mk_archive_restart(a);
+        return false;
+    }
+    mk_follow_position(a->follow, &index, &commit);
+    archive_begin_at(a, index + 1);
+    mk_archive_run_prepend(a);
+    return true;
+}
+
+static void archive_certified(struct mk_follow *f, const struct mk_certificate *c)
 {
     struct mk_archive *a = mk_follow_owner(f);
-    struct item *item;
+    const bool keyed = mk_surface_keyed(a->spec->kind);
 
-    if (mk_surface_keyed(a->spec->kind))
+    if (f == a->loader && !keyed) {
+        mk_archive_loader_certified(a);
         return;
+    }
+    if (a->newest == NULL && !keyed && !archive_begin_stream(a))
+        return;
+    if (f == a->loader || (a->newest == NULL && a->wanted == 1))
+        a->covered = 1;
+    if (f == a->loader) {
+        mk_follow_close(a->follow);
+        a->follow = f;
+        a->loader = NULL;
+        mk_archive_lookups_end(a);
+    }
+    mk_archive_lookups_trim(a, &c->head);
+    mk_archive_set_newest(a, c);
+    mk_archive_load_wanted(a);
+    mk_archive_disk_schedule(a);
+}
+
+struct mk_archive_item *mk_archive_item_new(const struct mk_archive *a, const struct mk_id *before,
+                                            uint64_t index, struct mk_bytes payload)
+{
+    struct mk_archive_item *item = mk_alloc(sizeof *item + payload.n);
+
+    item->before = *before;
+    item->link = (struct mk_chain_link){a->schema, mk_hash(payload)};
+    item->commit = mk_commit_hash(before, index, &a->schema, &item->link.payload);
+    item->n = payload.n;
+    if (payload.n > 0)
+        memcpy(item->payload, payload.p, payload.n);
+    return item;
+}
+
+static void archive_append(struct mk_archive *a, uint64_t index, struct mk_bytes payload,
+                           bool marker)
+{
     if (index != a->status.last + 1)
         archive_begin_at(a, index);
     if (marker) {
@@ -135,53 +165,93 @@ static void archive_commit(struct mk_follow *f, uint64_t index, struct mk_bytes 
         return;
     }
     while (index - a->status.first >= MK_ARCHIVE_ITEMS_MAX ||
-           a->bytes + payload.n > MK_ARCHIVE_BYTES_MAX)
+           a->bytes + payload.n > MK_ARCHIVE_BYTES_MAX) {
         archive_drop_oldest(a);
-    item = mk_alloc(sizeof *item + payload.n);
-    item->before = *mk_follow_before(f);
-    item->commit = *mk_follow_hash(f);
-    item->link = (struct mk_chain_link){a->schema, mk_hash(payload)};
-    item->n = payload.n;
-    if (payload.n > 0)
-        memcpy(item->payload, payload.p, payload.n);
-    a->items[index % MK_ARCHIVE_ITEMS_MAX] = item;
+        a->covered = 1;
+    }
+    a->items[index % MK_ARCHIVE_ITEMS_MAX] =
+        mk_archive_item_new(a, mk_follow_before(a->follow), index, payload);
     a->bytes += payload.n;
     a->status.last = index;
 }
 
-static void archive_gap(struct mk_follow *f, uint64_t from, uint64_t to)
+static void archive_commit(struct mk_follow *f, uint64_t index, struct mk_bytes payload,
+                           bool marker)
 {
-    (void)from;
-    archive_begin_at(mk_follow_owner(f), to + 1);
+    struct mk_archive *a = mk_follow_owner(f);
+
+    if (f == a->loader)
+        mk_archive_loader_commit(a, index, payload);
+    else if (!mk_surface_keyed(a->spec->kind))
+        archive_append(a, index, payload, marker);
+    else if (a->covered != 1 && !marker)
+        mk_archive_lookups_apply(a, index, payload);
 }
 
-static void archive_fail(struct mk_archive *a, int status, const struct mk_fault *fault)
+static void archive_gap(struct mk_follow *f, uint64_t from, uint64_t to)
+{
+    struct mk_archive *a = mk_follow_owner(f);
+
+    (void)from;
+    if (f == a->loader)
+        return;
+    if (mk_surface_keyed(a->spec->kind)) { /* the entries of a partial map may have changed */
+        mk_archive_restart(a);
+        return;
+    }
+    archive_begin_at(a, to + 1);
+    a->covered = 1;
+}
+
+void mk_archive_fail(struct mk_archive *a, int status, const struct mk_fault *fault)
 {
     a->status.error =
         mk_fault(&a->status.fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
-    mk_later(a->bond->network->env, &a->tell);
+    mk_archive_notify(a);
 }
 
+/* A partial map cannot go on after a gap, and a retired one answers no look-ups. */
 static void archive_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
 {
-    archive_fail(mk_follow_owner(f), status, fault);
+    struct mk_archive *a = mk_follow_owner(f);
+    const bool partial_map =
+        mk_surface_keyed(a->spec->kind) && f == a->follow && a->newest != NULL && a->covered != 1;
+
+    if (status == MK_ECONFLICT || (fault != NULL && mk_is_rollback(fault)))
+        mk_archive_disk_drop(a);
+    if (partial_map && status == MK_ERETIRED)
+        a->wanted = 1;
+    if (partial_map && (status == MK_ERETIRED || status == MK_ENOTFOUND))
+        mk_archive_restart(a);
+    else
+        mk_archive_fail(a, status, fault);
+}
+
+const struct mk_follow_cbs mk_archive_follow_cbs = {.certified = archive_certified,
+                                                    .gap = archive_gap,
+                                                    .commit = archive_commit,
+                                                    .failed = archive_failed};
+
+void mk_archive_restart(struct mk_archive *a)
+{
+    int rv = 0;
+
+    archive_clear(a);
+    if (a->wanted == 1)
+        rv = mk_archive_follow_from(a, &a->follow, 1);
+    else if (mk_surface_keyed(a->spec->kind))
+        mk_archive_lookups_begin(a);
+    else
+        rv = mk_bond_follow(a->bond, &a->follow, a->spec,
+                            (struct mk_follow_options){.from = mk_from_Newest},
+                            &mk_archive_follow_cbs, a);
+    if (rv != 0)
+        mk_archive_fail(a, rv, NULL);
 }
 
 static void archive_rebind(struct mk_bond_part *part)
 {
-    static const struct mk_follow_cbs cbs = {.certified = archive_certified,
-                                             .gap = archive_gap,
-                                             .commit = archive_commit,
-                                             .failed = archive_failed};
-    struct mk_archive *a = mk_container_of(part, struct mk_archive, part);
-    bool keyed = mk_surface_keyed(a->spec->kind);
-    struct mk_follow_options o = {.from = keyed ? mk_from_Snapshot : mk_from_Oldest};
-    int rv;
-
-    archive_clear(a);
-    rv = mk_bond_follow(a->bond, &a->follow, a->spec, o, &cbs, a);
-    if (rv != 0)
-        archive_fail(a, rv, NULL);
+    mk_archive_restart(mk_container_of(part, struct mk_archive, part));
 }
 
 static void archive_unbound(struct mk_bond_part *part, int status, const struct mk_fault *fault)
@@ -189,7 +259,7 @@ static void archive_unbound(struct mk_bond_part *part, int status, const struct 
     struct mk_archive *a = mk_container_of(part, struct mk_archive, part);
 
     archive_clear(a);
-    archive_fail(a, status, fault);
+    mk_archive_fail(a, status, fault);
 }
 
 static void archive_tell(struct mk_task *t)
@@ -201,6 +271,12 @@ static void archive_tell(struct mk_task *t)
 
 struct mk_archive *mk_archive_open(struct mk_bond *b, const struct mk_surface_spec *spec,
                                    void (*changed)(void *arg), void *arg)
+{
+    return mk_archive_open_with(b, spec, 0, changed, arg);
+}
+
+struct mk_archive *mk_archive_open_with(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                        unsigned flags, void (*changed)(void *arg), void *arg)
 {
     struct mk_archive *a = mk_alloc(sizeof *a);
 
@@ -214,12 +290,16 @@ struct mk_archive *mk_archive_open(struct mk_bond *b, const struct mk_surface_sp
                              .status.first = 1,
                              .tell.cb = archive_tell,
                              .changed = changed,
-                             .arg = arg};
+                             .arg = arg,
+                             .wanted = (flags & MK_ARCHIVE_PARTIAL) != 0 ? MK_ARCHIVE_NOTHING : 1,
+                             .covered = MK_ARCHIVE_NOTHING,
+                             .disk.enabled = (flags & MK_ARCHIVE_STORED) != 0};
+    mk_list_init(&a->lookups.open);
     if (!mk_surface_keyed(spec->kind)) /* not zeroed, so a short stream touches few pages */
         a->items = mk_realloc(NULL, MK_ARCHIVE_ITEMS_MAX * sizeof *a->items);
     mk_list_add_tail(&b->parts, &a->part.node);
     if (b->state == MK_BOND_FAILED)
-        archive_fail(a, b->error, &b->why);
+        mk_archive_fail(a, b->error, &b->why);
     else if (b->bound)
         archive_rebind(&a->part);
     return a;
@@ -229,6 +309,7 @@ void mk_archive_close(struct mk_archive *a)
 {
     if (a == NULL)
         return;
+    mk_archive_disk_store(a);
     archive_clear(a);
     mk_list_del(&a->part.node);
     mk_later_cancel(&a->tell);
@@ -251,7 +332,7 @@ unsigned mk_archive_members(const struct mk_archive *a, const struct mk_certific
 bool mk_archive_item(const struct mk_archive *a, uint64_t index, struct mk_bytes *ret_payload,
                      struct mk_id *ret_commit)
 {
-    const struct item *item = archive_at(a, index);
+    const struct mk_archive_item *item = archive_at(a, index);
 
     if (item != NULL && ret_payload != NULL)
         *ret_payload = MK_BYTES(item->payload, item->n);
@@ -263,7 +344,7 @@ bool mk_archive_item(const struct mk_archive *a, uint64_t index, struct mk_bytes
 struct mk_evidence_pointer mk_archive_pointer(const struct mk_archive *a, uint64_t index)
 {
     const struct mk_evidence_surface by_seq = {a->spec, "seq"};
-    const struct item *item = archive_at(a, index);
+    const struct mk_archive_item *item = archive_at(a, index);
     struct mk_evidence_pointer p = {.member = mk_member_id_of(&a->bond->reference.stable_id),
                                     .surface = a->newest->head.surface,
                                     .commit = item->commit};
@@ -286,14 +367,14 @@ void mk_archive_prove_items(const struct mk_archive *a, struct mk_answer_proof *
                             uint64_t last, struct mk_arena *arena)
 {
     const struct mk_certificate *c = archive_covering(a, last);
-    const struct item *item = archive_at(a, first);
+    const struct mk_archive_item *item = archive_at(a, first);
     size_t n_links = c->head.index - first, n_payloads = last - first;
     struct mk_chain_link *links = mk_arena_take(arena, n_links * sizeof *links);
     struct mk_bytes *payloads = mk_arena_take(arena, n_payloads * sizeof *payloads);
     struct mk_exhibit trust;
 
     for (size_t i = 0; i < n_links; i++) {
-        const struct item *later = archive_at(a, first + 1 + i);
+        const struct mk_archive_item *later = archive_at(a, first + 1 + i);
 
         links[i] = later != NULL ? later->link : a->marker;
     }
@@ -315,34 +396,53 @@ void mk_archive_prove_items(const struct mk_archive *a, struct mk_answer_proof *
 
 /* --- states ----------------------------------------------------------------------------------- */
 
-static struct mk_archive_state *archive_present(struct mk_archive *a)
+static struct mk_archive_state *archive_find_state(struct mk_archive *a, uint64_t index)
 {
-    struct mk_archive_state *s = &a->states[a->present];
+    for (unsigned age = 0; age < MK_ARCHIVE_STATES_MAX; age++) {
+        struct mk_archive_state *s =
+            &a->states[(a->latest + MK_ARCHIVE_STATES_MAX - age) % MK_ARCHIVE_STATES_MAX];
 
-    if (s->certificate == NULL || s->certificate->head.index != a->newest->head.index) {
-        a->present = (a->present + 1) % MK_ARCHIVE_STATES_MAX;
-        s = &a->states[a->present];
-        archive_drop_state(s);
-        if (mk_surface_keyed(a->spec->kind))
-            mk_trie_fork(&s->map, mk_follow_map(a->follow));
+        if (s->certificate != NULL && s->certificate->head.index == index)
+            return s;
     }
-    if (s->certificate == NULL || s->certificate->head.time_ms != a->newest->head.time_ms ||
-        s->certificate->head.epoch != a->newest->head.epoch) {
+    return NULL;
+}
+
+struct mk_archive_state *mk_archive_state_of(struct mk_archive *a, const struct mk_certificate *c)
+{
+    struct mk_archive_state *s = archive_find_state(a, c->head.index);
+
+    if (s == NULL) {
+        a->latest = (a->latest + 1) % MK_ARCHIVE_STATES_MAX;
+        s = &a->states[a->latest];
+        archive_drop_state(s);
+        s->partial = mk_surface_keyed(a->spec->kind);
+    }
+    if (s->certificate == NULL || s->certificate->head.time_ms != c->head.time_ms ||
+        s->certificate->head.epoch != c->head.epoch) {
         mk_free(s->certificate);
-        s->certificate = archive_copy(a->newest);
+        s->certificate = archive_copy(c);
     }
     return s;
 }
 
 struct mk_archive_state *mk_archive_state(struct mk_archive *a, uint64_t index)
 {
-    if (a->newest != NULL && a->newest->head.index == index)
-        return archive_present(a);
-    for (unsigned i = 0; i < MK_ARCHIVE_STATES_MAX; i++) {
-        if (a->states[i].certificate != NULL && a->states[i].certificate->head.index == index)
-            return &a->states[i];
+    struct mk_archive_state *s;
+
+    if (a->newest == NULL || a->newest->head.index != index)
+        return archive_find_state(a, index);
+    s = mk_archive_state_of(a, a->newest);
+    if (s->partial && a->covered == 1) {
+        mk_trie_fork(&s->map, mk_follow_map(a->follow));
+        s->partial = false;
     }
-    return NULL;
+    return s;
+}
+
+bool mk_archive_state_is_partial(const struct mk_archive_state *s)
+{
+    return s->partial;
 }
 
 const struct mk_head *mk_archive_head(const struct mk_archive_state *s)
@@ -352,7 +452,7 @@ const struct mk_head *mk_archive_head(const struct mk_archive_state *s)
 
 int mk_archive_get(const struct mk_archive_state *s, struct mk_bytes key, struct mk_bytes *ret)
 {
-    return mk_trie_get(&s->map, key, ret);
+    return s->partial ? MK_ESTALE : mk_trie_get(&s->map, key, ret);
 }
 
 bool mk_archive_each(const struct mk_archive_state *s, struct mk_id *cursor,
