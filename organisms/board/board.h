@@ -645,6 +645,19 @@ MK_STRUCT_DECLARE(board_heads_v3, BOARD_HEADS_V3_TABLE)
     F(S, mk_bool, retains)   /* Retain is in force */ \
     F(S, board_batch, tasks) /* the next to archive and Forget, since a cap is filling */
 MK_STRUCT_DECLARE(board_surplus, BOARD_SURPLUS_TABLE)
+/** Named and Concerning answer a board_batch of at most so many tasks. */
+#define BOARD_HINTS_MAX 128u
+/** The tasks that a short id of so many bytes may stand for. */
+#define BOARD_NAMED_TABLE(F, S) \
+    F(S, mk_id, id)             \
+    F(S, mk_u8, bytes)
+MK_STRUCT_DECLARE(board_named, BOARD_NAMED_TABLE)
+/** The tasks whose changes after that trace may be news to a worker, other than being ready. */
+#define BOARD_CONCERNING_TABLE(F, S) \
+    F(S, mk_peer, peer)              \
+    F(S, board_label, worker)        \
+    F(S, mk_u64, after)
+MK_STRUCT_DECLARE(board_concerning, BOARD_CONCERNING_TABLE)
 #define BOARD_QUERY_TABLE(F, S)                                                                  \
     F(S, Next, 0, board_next, next)        /* mk_ids: what that peer should claim, best first */ \
     F(S, Show, 1, board_claim, show)       /* BoardEntry */                                      \
@@ -657,7 +670,9 @@ MK_STRUCT_DECLARE(board_surplus, BOARD_SURPLUS_TABLE)
     F(S, HeadsV2, 8, mk_unit, heads_v2)    /* BoardHeadsV2 */                                    \
     F(S, HeadsV3, 9, mk_unit, heads_v3)    /* BoardHeadsV3 */                                    \
     F(S, HeadsV5, 10, mk_unit, heads_v5)   /* BoardHeadsV5 of archive.h */                       \
-    F(S, Ready, 11, board_wanted, ready)   /* BoardReady, from revision 5 on */
+    F(S, Ready, 11, board_wanted, ready)   /* BoardReady, from revision 5 on */                  \
+    F(S, Named, 12, board_named, named)                                                          \
+    F(S, Concerning, 13, board_concerning, concerning)
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */

@@ -286,6 +286,12 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
             return mk_fault(reterr, MK_EREFUSED, "revision: this query needs revision 5");
         board_claim_ready(b, s, &q.u.ready, answer);
         break;
+    case board_query_Named:
+        board_hint_named(b, s, &q.u.named, answer);
+        break;
+    case board_query_Concerning:
+        board_hint_concerning(b, s, &q.u.concerning, answer);
+        break;
     case board_query_Surplus:
         board_surplus(b, s, answer);
         break;

@@ -15,6 +15,7 @@
  *   roles.c      editors and readers
  *   links.c      blockers and parents as a graph without cycles
  *   timeline.c   each task's history
+ *   hints.c      which tasks a reader should look up
  *   history.c    what revision 2 kept of that
  *   machine.c    time, queries, snapshots
  *
@@ -431,6 +432,12 @@ bool board_has_role(const struct board_machine *b, const struct mk_apply *a,
 bool board_may_triage(const struct board_machine *b, const struct mk_apply *a,
                       const struct board_entry *e);
 void board_set_roles(struct board_machine *b, struct mk_apply *a, const struct board_set_roles *x);
+
+/* hints.c: the queries Named and Concerning */
+void board_hint_named(const struct board_machine *b, const struct mk_surfaces *s,
+                      const struct board_named *q, struct mk_buf *answer);
+void board_hint_concerning(const struct board_machine *b, const struct mk_surfaces *s,
+                           const struct board_concerning *q, struct mk_buf *answer);
 
 /* links.c */
 bool board_after_has(struct board_after after, const struct mk_id *task);

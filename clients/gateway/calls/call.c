@@ -3,6 +3,7 @@
 #include "gateway/calls/acts.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/scope.h"
+#include "gateway/calls/surfaces.h"
 #include "gateway/directory/home.h"
 
 #include <mosaik/consistency.h>
@@ -335,6 +336,23 @@ static void call_step(struct door_call *c)
     mk_arena_done(&c->arena);
 }
 
+/* Behind a long download even a query may time out, although the hosts are there. */
+static void call_blame_download(struct door_call *c)
+{
+    const json_t *error = json_object_get(c->result, "error");
+    const bool timed_out =
+        c->request != NULL && c->repeated == NULL &&
+        (web_is(error, "code", "unreachable") || web_is(error, "code", "starting"));
+    const uint64_t bytes = timed_out ? door_downloading(c->door) : 0;
+
+    if (bytes == 0)
+        return;
+    door_fail(c, "starting", "the gateway is still downloading what this needs: %.1f MB so far",
+              (double)bytes / 1e6);
+    door_advise(c, "The download continues. Call again in a few seconds.");
+    web_set_number(json_object_get(c->result, "error"), "downloaded_bytes", bytes);
+}
+
 static void call_run(struct mk_task *t)
 {
     struct door_call *c = mk_container_of(t, struct door_call, task);
@@ -348,6 +366,7 @@ static void call_run(struct mk_task *t)
         call_step(c);
     if (c->result == NULL && !door_before(c, c->limit_ms))
         door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
+    call_blame_download(c);
     if (c->door->add_news(c) && c->result != NULL && door_member_may_answer(c)) {
         call_end(c);
         return;
@@ -355,6 +374,7 @@ static void call_run(struct mk_task *t)
     mk_timer_start(c->door->loop, &c->timer, c->began_ns + c->again_ms * MK_MS);
     if (c->request != NULL && c->request->waiting != NULL && c->elapsed_ms >= c->told_ms) {
         c->told_ms = c->elapsed_ms + TICK_MS;
+        c->request->downloaded = door_downloading(c->door);
         c->request->waiting(c->request);
     }
 }

@@ -25,9 +25,10 @@ struct door_request {
     bool public_only;  /* `fetch` must not decrypt: the file goes to an outside caller */
     bool unattended;   /* nobody can confirm: an action that needs it is kept for the owner */
     const char *trace; /* a W3C traceparent for the journal; may be NULL */
-    uint64_t progress, total;       /* bytes of an artifact, for waiting(); else 0 */
-    const char *caller;             /* whose `once` it is; NULL: the HOME's owner's */
-    const char *word;               /* the `once` of an act that has none; NULL or "": a new one */
+    uint64_t progress, total; /* bytes of an artifact, for waiting(); else 0 */
+    uint64_t downloaded;      /* for waiting(): bytes so far of the copies that are being fetched */
+    const char *caller;       /* whose `once` it is; NULL: the HOME's owner's */
+    const char *word;         /* the `once` of an act that has none; NULL or "": a new one */
     const uint32_t *timeout_ms;     /* NULL: the door's */
     bool from_shell;                /* `agent do`, which ends with its call */
     const int *pid;                 /* of the process that makes a raw call; NULL: this one */

@@ -13,6 +13,7 @@
 #define STARTING_MS 10000u /* until then, a committee without a link may just not be found yet */
 #define SILENT_MS 7000u    /* members renew a followed head every 5 s */
 #define LAG_COMMITS 1024u  /* a ref that is so far ahead of our copy is waited for */
+#define LARGE_BYTES (32u << 10) /* of a download that is worth reporting */
 
 static void surfaces_bond_changed(struct mk_bond_watch *w, struct mk_bond *b)
 {
@@ -65,15 +66,53 @@ bool door_need_bond(struct door_call *c, struct door_component *k)
     return door_fail_by(c, k, mk_fault(&c->fault, MK_EUNREACHABLE, "%s", bond.text), &c->fault);
 }
 
-const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s)
+/* The tools for other services search their streams from the start. */
+static unsigned surfaces_flags(const struct door *d, const struct door_surface *s, uint64_t from)
+{
+    const struct coa_organism_file *f = s->component->organism;
+    const char *type = f != NULL && f->service != NULL ? f->service->type : "";
+    const bool may_be_partial = mk_surface_keyed(s->spec.kind) || strcmp(type, "board") == 0 ||
+                                strcmp(type, "workspace") == 0;
+
+    if (s->component->hosted != NULL)
+        return 0;
+    return (d->home.path != NULL ? MK_ARCHIVE_STORED : 0) |
+           (may_be_partial && from > DOOR_WHOLE ? MK_ARCHIVE_PARTIAL : 0);
+}
+
+const struct mk_archive_status *door_follow_part(struct door *d, struct door_surface *s,
+                                                 uint64_t from)
 {
     struct door_component *k = s->component;
 
     if (!surfaces_bind(d, k))
         return NULL;
     if (s->archive == NULL)
-        s->archive = mk_archive_open(k->bond, &s->spec, surfaces_copy_changed, s);
+        s->archive = mk_archive_open_with(k->bond, &s->spec, surfaces_flags(d, s, from),
+                                          surfaces_copy_changed, s);
+    if (from != DOOR_HEAD)
+        mk_archive_extend(s->archive, from);
     return mk_archive_status(s->archive);
+}
+
+const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s)
+{
+    return door_follow_part(d, s, DOOR_WHOLE);
+}
+
+bool door_has_part(const struct door_surface *s, uint64_t from)
+{
+    return s->archive != NULL && mk_archive_status(s->archive)->newest != NULL &&
+           (from == DOOR_HEAD || mk_archive_covers(s->archive, from));
+}
+
+uint64_t door_downloading(const struct door *d)
+{
+    uint64_t bytes = 0;
+
+    for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next)
+        bytes += s->archive != NULL ? mk_archive_downloading(s->archive) : 0;
+    return bytes >= LARGE_BYTES ? bytes : 0;
 }
 
 bool door_is_acl_refusal(int err, const struct mk_fault *fault)
@@ -93,7 +132,7 @@ const char *door_ticket_advice(const struct door *d, const struct door_component
                            MK_HEX(&k->reference.stable_id), writes ? " --scope write" : "");
 }
 
-static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
+static bool surfaces_wait(struct door_call *c, const struct door_surface *s, uint64_t from)
 {
     bool young = mk_now(c->door->loop) - c->door->opened_ns < STARTING_MS * MK_MS;
     struct mk_bond_status bond;
@@ -101,7 +140,7 @@ static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
     if (door_extra(c, "held") == NULL && door_before(c, c->limit_ms))
         return false;
     mk_bond_status(s->component->bond, &bond);
-    if (mk_archive_status(s->archive)->newest == NULL && (young || 2 * bond.linked > bond.members))
+    if (!door_has_part(s, from) && (young || 2 * bond.linked > bond.members))
         door_fail(c, "starting", "%s: nothing certified has come yet", s->name);
     else if (2 * bond.linked > bond.members && !mk_bond_time(s->component->bond).sure)
         door_fail(c, "unreachable",
@@ -115,22 +154,27 @@ static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
 }
 
 /* Just after a renewal the copy is still that of the deployment before. */
-static bool surfaces_is_loaded(const struct door_surface *s)
+static bool surfaces_is_loaded(const struct door_surface *s, uint64_t from)
 {
     const struct mk_certificate *newest = mk_archive_status(s->archive)->newest;
     const struct door_hosted *hosted = s->component->hosted;
 
-    return newest != NULL &&
+    return door_has_part(s, from) &&
            (hosted == NULL || mk_id_eq(&newest->head.deployment, &hosted->ids.organism_id));
 }
 
 bool door_need(struct door_call *c, struct door_surface *s)
 {
+    return door_need_part(c, s, DOOR_WHOLE);
+}
+
+bool door_need_part(struct door_call *c, struct door_surface *s, uint64_t from)
+{
     const struct mk_archive_status *status;
 
     if (s->component->hosted == NULL && !door_need_membership(c))
         return false;
-    status = door_follow(c->door, s);
+    status = door_follow_part(c->door, s, from);
     if (status == NULL)
         return surfaces_fail_unbound(c, s->component);
     door_rollback_detect(s);
@@ -139,7 +183,7 @@ bool door_need(struct door_call *c, struct door_surface *s)
     if (status->error == 0 && status->newest != NULL)
         s->component->refuses_reads = false;
     if (status->error == 0 || (status->error == MK_ERETIRED && status->newest != NULL))
-        return surfaces_is_loaded(s) || surfaces_wait(c, s);
+        return surfaces_is_loaded(s, from) || surfaces_wait(c, s, from);
     door_fail_by(c, s->component, status->error, &status->fault);
     mk_archive_close(s->archive); /* a refusal may pass, so the next call asks again */
     s->archive = NULL;
@@ -184,15 +228,20 @@ static bool surfaces_lacks_own_write(struct door_call *c, const struct door_surf
     return head->index < expected;
 }
 
-/* Through a single member or a replica, a renewed certificate shows that a majority lives. */
 bool door_need_current(struct door_call *c, struct door_surface *s)
+{
+    return door_need_current_part(c, s, DOOR_WHOLE);
+}
+
+/* Through a single member or a replica, a renewed certificate shows that a majority lives. */
+bool door_need_current_part(struct door_call *c, struct door_surface *s, uint64_t from)
 {
     const struct mk_archive_status *status;
     struct mk_bond_status bond;
 
     if (door_extra(c, "timed") != NULL) /* the caller wants a clock_ahead_ms that is sure */
-        return door_need_time(c, s);
-    if (!door_need(c, s))
+        return door_need_time_part(c, s, from);
+    if (!door_need_part(c, s, from))
         return false;
     if (door_extra(c, "held") != NULL) /* the caller takes the copy as it is, and never waits */
         return true;
@@ -204,14 +253,19 @@ bool door_need_current(struct door_call *c, struct door_surface *s)
     return status->error == MK_ERETIRED || 2 * bond.linked > bond.members ||
            (bond.state == MK_BOND_READY &&
             mk_now(c->door->loop) - status->heard_ns < SILENT_MS * MK_MS) ||
-           surfaces_wait(c, s);
+           surfaces_wait(c, s, from);
 }
 
 bool door_need_time(struct door_call *c, struct door_surface *s)
 {
-    return door_need(c, s) &&
+    return door_need_time_part(c, s, DOOR_WHOLE);
+}
+
+bool door_need_time_part(struct door_call *c, struct door_surface *s, uint64_t from)
+{
+    return door_need_part(c, s, from) &&
            (mk_bond_time(s->component->bond).sure ||
-            mk_archive_status(s->archive)->error == MK_ERETIRED || surfaces_wait(c, s));
+            mk_archive_status(s->archive)->error == MK_ERETIRED || surfaces_wait(c, s, from));
 }
 
 uint64_t door_time_ms(const struct door_surface *s)
@@ -259,8 +313,10 @@ static bool surfaces_find_state(struct door_call *c, struct door_found *io, cons
 
 static bool surfaces_find_item(struct door_call *c, struct door_found *io, const char *name)
 {
-    const struct door_surface *s = io->surface;
+    struct door_surface *s = io->surface;
 
+    if (!door_need_part(c, s, io->ref.index))
+        return false;
     if (!mk_archive_item(s->archive, io->ref.index, &io->payload, NULL))
         return door_fail(c, "not_found", "%s: %s is kept since #%" PRIu64, name, s->name,
                          mk_archive_status(s->archive)->first);
@@ -279,11 +335,11 @@ bool door_find(struct door_call *c, struct door_found *ret, const char *name, js
     s = ret->surface = door_surface_named(&c->door->catalog, ret->ref.surface);
     if (s == NULL)
         return door_fail(c, "not_found", "%s: the coalition has no such surface", name);
-    if (!door_need(c, s))
+    if (!door_need_part(c, s, DOOR_HEAD))
         return false;
     head = mk_archive_status(s->archive)->newest->head.index;
     if (ret->ref.index > head) {
-        if (!door_need_current(c, s) ||
+        if (!door_need_current_part(c, s, DOOR_HEAD) ||
             (ret->ref.index - head <= LAG_COMMITS && door_before(c, c->door->timeout_ms / 2)))
             return false;
         return door_fail(c, "not_found", "%s: %s ends at #%" PRIu64, name, s->name, head);

@@ -5,8 +5,20 @@
 #include "gateway/calls/call.h"
 #include "voice/voice.h"
 
+#include <internal/archive.h>
+
+/* The functions named "part" need only a stream's items from an index on, or one of these. */
+#define DOOR_WHOLE 1u
+#define DOOR_HEAD UINT64_MAX /* of a map too, whose entries are then looked up (lookups.h) */
+
 /** Begins to follow a surface, unless the door does. NULL: its component cannot be bound. */
 const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s);
+const struct mk_archive_status *door_follow_part(struct door *d, struct door_surface *s,
+                                                 uint64_t from);
+/** Is that part here? It starts nothing. */
+bool door_has_part(const struct door_surface *s, uint64_t from);
+/** The bytes so far of the large downloads that are making progress; 0: there is none. */
+uint64_t door_downloading(const struct door *d);
 /** Did an ACL refuse, rather than a machine's rule? */
 bool door_is_acl_refusal(int err, const struct mk_fault *fault);
 /** What to ask for after such a refusal; lent from a. */
@@ -16,11 +28,14 @@ const char *door_ticket_advice(const struct door *d, const struct door_component
 bool door_need_bond(struct door_call *c, struct door_component *k);
 /** Its verified copy is here. */
 bool door_need(struct door_call *c, struct door_surface *s);
+bool door_need_part(struct door_call *c, struct door_surface *s, uint64_t from);
 /** And its committee answers, so the copy is current. */
 bool door_need_current(struct door_call *c, struct door_surface *s);
+bool door_need_current_part(struct door_call *c, struct door_surface *s, uint64_t from);
 
 /** And the time of its committee is sure (mosaik/clock.h). */
 bool door_need_time(struct door_call *c, struct door_surface *s);
+bool door_need_time_part(struct door_call *c, struct door_surface *s, uint64_t from);
 /** That time, of a surface that is followed. */
 uint64_t door_time_ms(const struct door_surface *s);
 
@@ -36,7 +51,7 @@ struct door_found {
     struct door_surface *surface;
     struct mk_evidence_pointer pointer;
     struct mk_bytes payload;        /* of a stream */
-    struct mk_archive_state *state; /* of a collection */
+    struct mk_archive_state *state; /* of a collection; it may be partial */
 };
 /** name is the argument's, for messages. */
 bool door_find(struct door_call *c, struct door_found *ret, const char *name, json_t *ref);

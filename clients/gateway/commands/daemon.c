@@ -3,6 +3,7 @@
  * In the background the door has a session of its own and keeps no descriptor of whoever started
  * it. So a client may kill its process group, or wait for its pipes to close. */
 #include "gateway/calls/log.h"
+#include "gateway/calls/surfaces.h"
 #include "gateway/commands/commands.h"
 #include "gateway/daemon/share.h"
 #include "gateway/directory/home.h"
@@ -224,6 +225,8 @@ static void daemon_look(struct mk_timer *t)
     struct daemon *m = mk_container_of(t, struct daemon, timer);
     struct door_share *share = m->door->share;
 
+    if (door_downloading(m->door) > 0) /* its caller is expected back when that has ended */
+        share->used_ns = mk_now(m->door->loop);
     if (share->fd >= 0 && !door_share_is_home(share))
         door_share_end(share, "stopped", "its directory or its socket is gone");
     else if (share->owner == DOOR_OWNER_CLIENTS && daemon_is_idle(m))

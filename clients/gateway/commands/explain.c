@@ -82,7 +82,9 @@ static void explain_own_advice(struct mk_buf *out, const json_t *error, const ch
 int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, const json_t *error)
 {
     const char *what = web_get_text(error, "what");
-    const bool silent = web_is(error, "code", "starting") || web_is(error, "code", "unreachable");
+    const bool downloading = web_has(error, "downloaded_bytes");
+    const bool silent =
+        !downloading && (web_is(error, "code", "starting") || web_is(error, "code", "unreachable"));
     struct mk_buf text = {0};
     int err = MK_EREFUSED;
 
@@ -93,6 +95,11 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     if (silent) {
         err = MK_EUNREACHABLE;
         mk_buf_printf(&text, "; `coalition doctor %s` looks for the cause", home);
+    } else if (downloading) {
+        err = MK_EUNREACHABLE;
+        mk_buf_put_str(&text, "; it continues in the background, so repeat the command");
+        if (web_has(error, "once"))
+            mk_buf_printf(&text, " with --once %s", web_get_text(error, "once"));
     } else if (web_is(error, "code", "unknown") &&
                (web_has(error, "final") || web_has(error, "retry_s"))) {
         err = MK_EUNREACHABLE;

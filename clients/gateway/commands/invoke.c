@@ -16,6 +16,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#define INVOKE_PROGRESS_EVERY 3u
 #define INVOKE_TRIES_MAX 3u /* doors that may end under one call */
 
 struct invocation {
@@ -377,26 +378,42 @@ static int invoke_ask(struct door_link *l, struct coa_tool *t, json_t *hello, js
                               : web_get_text(call, "word"));
 }
 
+struct invoke_link {
+    struct door_link link;
+    struct coa_tool *tool;
+    unsigned notices; /* of a download; one comes each second */
+};
+
+static void invoke_show_download(struct door_link *link, uint64_t bytes)
+{
+    struct invoke_link *l = mk_container_of(link, struct invoke_link, link);
+
+    if (l->notices++ % INVOKE_PROGRESS_EVERY == 0)
+        coa_tool_note(l->tool, "downloading: %.1f MB so far", (double)bytes / 1e6);
+}
+
 static int invoke_call(const struct invocation *v)
 {
     struct coa_tool *t = v->tool;
     json_t *hello = door_setup_of(&v->options), *answer;
     json_t *call = json_pack("{s:s,s:O,s:o}", "tool", v->name, "arguments", v->arguments, "word",
                              door_word_new(t->loop));
-    struct door_link link = {0};
+    struct invoke_link l = {{.downloaded = invoke_show_download}, t};
     int status;
 
     json_object_set_new(hello, "kind", json_string("command"));
     json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
-    status = invoke_ask(&link, t, hello, call);
-    answer = json_object_get(link.reply, "answer");
+    json_object_set_new(call, "progress", json_boolean(isatty(STDERR_FILENO)));
+    status = invoke_ask(&l.link, t, hello, call);
+    answer = json_object_get(l.link.reply, "answer");
     if (web_has(answer, "question") && invoke_confirm(web_get_text(answer, "question"))) {
         json_object_set_new(call, "confirmed", json_true());
-        status = invoke_ask(&link, t, hello, call);
+        status = invoke_ask(&l.link, t, hello, call);
     }
     if (status == 0)
-        status = invoke_report(v, json_object_get(json_object_get(link.reply, "answer"), "value"));
-    door_link_close(&link);
+        status =
+            invoke_report(v, json_object_get(json_object_get(l.link.reply, "answer"), "value"));
+    door_link_close(&l.link);
     json_decref(call);
     json_decref(hello);
     return status;

@@ -3,6 +3,7 @@
 #include "gateway/directory/cursors.h"
 #include "gateway/directory/home.h"
 
+#include <internal/archive.h>
 #include <mosaik/files.h>
 #include <mosaik/rollback.h>
 
@@ -33,6 +34,15 @@ int door_stop_and_lock(struct coa_tool *t, const char *home, int state, struct m
                     home);
 }
 
+static void resync_drop_copies(struct coa_tool *t, const char *state)
+{
+    json_t *files = door_folder_list(mk_files_join(&t->arena, state, MK_STR(MK_COPIES_FOLDER)));
+
+    for (size_t i = 0; i < json_array_size(files); i++)
+        mk_files_remove(t->loop, web_str(json_array_get(files, i)).p, 0);
+    json_decref(files);
+}
+
 /* The cursors come first: after a crash in between, the rollback is reported again. The old
  * certificates are kept, since they are the evidence against a dishonest host. */
 static int resync_accept(struct coa_tool *t, const char **ret_kept, const char *home,
@@ -47,6 +57,8 @@ static int resync_accept(struct coa_tool *t, const char **ret_kept, const char *
     if (state < 0)
         return errno == ENOENT ? 0 : mk_fault(reterr, MK_EIO, "%s: %s", path, strerror(errno));
     rv = door_stop_and_lock(t, home, state, reterr);
+    if (rv == 0)
+        resync_drop_copies(t, path);
     if (rv == 0)
         rv = door_cursors_invalidate(t->loop, home, reterr);
     if (rv == 0 && renameat(state, MK_READERS_FOLDER, state, kept) == 0)

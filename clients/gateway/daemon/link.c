@@ -29,6 +29,8 @@ static void link_message(struct door_channel *c, json_t *message)
 
     if (l->answer != NULL && web_has(message, "answer")) {
         l->answer(l, json_object_get(message, "answer"));
+    } else if (l->downloaded != NULL && web_has(message, "downloaded")) {
+        l->downloaded(l, web_get_number(message, "downloaded"));
     } else if (mcp == NULL) {
         json_decref(l->reply);
         l->reply = json_incref(message);

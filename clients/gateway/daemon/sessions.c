@@ -11,9 +11,10 @@
  *     {end: {}}, for the end of MCP's input  {bye: "done"}, once all calls are answered
  *     {call: {id, tool, arguments, word,     {answer: {id, value, question?, meta?: its proof}}
  *             raw?, confirmed?,
- *             unattended?, by_owner?}}
- *     {cancel: id}
- *     {listen: {"--listen": [text], ...}}    {listening: {lines, port}}; it lasts as the connection
+ *             unattended?, by_owner?,
+ *             progress?}}                    with `progress`, first {downloaded: bytes} now and
+ * then {cancel: id} {listen: {"--listen": [text], ...}}    {listening: {lines, port}}; it lasts as
+ * the connection
  *
  * Any request may get {refused: {code, what}}, and {bye: why} comes before the door ends. `status`,
  * `stop` and the `protocol` of a hello keep their form, so that any release can replace any door.
@@ -205,6 +206,15 @@ static void sessions_answer(struct door_request *r, const struct door_answer *a)
     sessions_forget(c);
 }
 
+static void sessions_waiting(struct door_request *r)
+{
+    struct call *c = mk_container_of(r, struct call, request);
+
+    if (r->downloaded > 0 && json_is_true(json_object_get(c->asked, "progress")))
+        door_channel_send(&c->session->channel, "downloaded",
+                          json_integer((json_int_t)r->downloaded));
+}
+
 static void sessions_call(struct door_session *s, json_t *asked)
 {
     struct call *c = mk_alloc(sizeof *c);
@@ -213,6 +223,7 @@ static void sessions_call(struct door_session *s, json_t *asked)
     c->asked = json_incref(asked);
     c->request =
         (struct door_request){.done = sessions_answer,
+                              .waiting = sessions_waiting,
                               .raw = json_is_true(json_object_get(asked, "raw")),
                               .confirmed = json_is_true(json_object_get(asked, "confirmed")),
                               .word = web_get_text(asked, "word"),

@@ -96,7 +96,8 @@ void door_session_close(struct door_session *s);
 /** Zeroed but for its callbacks, which may be NULL. */
 struct door_link {
     void (*mcp)(struct door_link *l, json_t *message);
-    void (*answer)(struct door_link *l, json_t *answer); /* of a call; it is then no `reply` */
+    void (*answer)(struct door_link *l, json_t *answer);     /* of a call; it is then no `reply` */
+    void (*downloaded)(struct door_link *l, uint64_t bytes); /* for a call with `progress` */
     struct door_channel channel;
     json_t *reply; /* the door's last message that was no MCP */
     int pid;       /* of the door, also after that went away; 0 once it is closed here */

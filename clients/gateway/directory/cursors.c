@@ -192,6 +192,13 @@ static struct cursor_keys cursors_keys(const struct door_surface *s)
     return keys;
 }
 
+bool door_cursor_needs_items(const json_t *cursors, const struct door_surface *s)
+{
+    const struct cursor_keys keys = cursors_keys(s);
+
+    return !web_has(cursors, keys.index) && web_has(cursors, keys.checkpoints);
+}
+
 uint64_t door_cursor_get(const json_t *cursors, const struct door_surface *s)
 {
     const struct cursor_keys keys = cursors_keys(s);
@@ -211,17 +218,34 @@ uint64_t door_cursor_get(const json_t *cursors, const struct door_surface *s)
     return 0;
 }
 
+/* Given, or NULL. For an item that is not held, the nearest earlier checkpoint stands in. */
+static json_t *cursors_checkpoint(const struct door_surface *s, const json_t *earlier,
+                                  uint64_t index)
+{
+    const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
+    struct mk_id commit = head->commit;
+
+    if (mk_archive_item(s->archive, index, NULL, &commit) || index == head->index)
+        return json_pack("{s:I,s:s}", "index", (json_int_t)index, "commit", MK_HEX(&commit));
+    for (size_t i = 0; i < json_array_size(earlier); i++) {
+        if (web_get_number(json_array_get(earlier, i), "index") <= index)
+            return json_incref(json_array_get(earlier, i));
+    }
+    return NULL;
+}
+
 void door_cursor_set(json_t *cursors, const struct door_surface *s, uint64_t index)
 {
     const struct cursor_keys keys = cursors_keys(s);
+    const json_t *earlier = json_object_get(cursors, keys.checkpoints);
     json_t *checkpoints = json_array();
-    struct mk_id commit;
 
     for (uint64_t behind = 0; behind < index; behind = 2 * behind + 1) {
-        if (mk_archive_item(s->archive, index - behind, NULL, &commit))
-            json_array_append_new(checkpoints,
-                                  json_pack("{s:I,s:s}", "index", (json_int_t)(index - behind),
-                                            "commit", MK_HEX(&commit)));
+        json_t *checkpoint = cursors_checkpoint(s, earlier, index - behind);
+
+        if (!json_equal(checkpoint, json_array_get(checkpoints, json_array_size(checkpoints) - 1)))
+            json_array_append(checkpoints, checkpoint);
+        json_decref(checkpoint);
     }
     web_set_number(cursors, keys.index, index);
     json_object_set_new(cursors, keys.checkpoints, checkpoints);

@@ -33,7 +33,8 @@ void door_cursors_catch_up(struct mk_env *loop, const char *home, const char *wo
  * mk_files_write(). */
 int door_cursors_invalidate(struct mk_env *loop, const char *home, struct mk_fault *reterr);
 
-/** The copy of s must be loaded. */
+/** The head of s must be here. After `agent resync`, a cursor also needs the stream's items. */
+bool door_cursor_needs_items(const json_t *cursors, const struct door_surface *s);
 uint64_t door_cursor_get(const json_t *cursors, const struct door_surface *s);
 void door_cursor_set(json_t *cursors, const struct door_surface *s, uint64_t index);
 

@@ -109,7 +109,8 @@ static void resources_notify(struct door_exchange *x, const char *method, json_t
 
 static json_int_t resources_index(struct door_exchange *x, const char *uri)
 {
-    const struct mk_archive_status *held = door_follow(x->client->door, resources_find(x, uri));
+    const struct mk_archive_status *held =
+        door_follow_part(x->client->door, resources_find(x, uri), DOOR_HEAD);
 
     return held != NULL && held->newest != NULL ? (json_int_t)held->newest->head.index : 0;
 }

@@ -174,6 +174,9 @@ static void tools_waiting(struct door_request *r)
     if (r->total > 0)
         snprintf(message, sizeof message, "%llu of %llu bytes", (unsigned long long)r->progress,
                  (unsigned long long)r->total);
+    else if (r->downloaded > 0)
+        snprintf(message, sizeof message, "downloading: %llu bytes so far",
+                 (unsigned long long)r->downloaded);
     if (token != NULL)
         door_rpc_send(x->client,
                       json_pack("{s:s,s:{s:O,s:i,s:s}}", "method", "notifications/progress",

@@ -80,7 +80,7 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
     if (mail == NULL) {
         door_fail(c, "not_found", "the coalition has no mail any more");
     } else if (!mail_state(c)->posted) {
-        if (door_need(c, mail))
+        if (door_need_part(c, mail, DOOR_HEAD))
             mail_send(c, mail, acts, index);
     } else if (door_workspace_shows(c, mail, &at)) {
         c->result = json_pack("{s:o*,s:o*,s:O*}", "ref", door_ref_at(acts, index), "mail",

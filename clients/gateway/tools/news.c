@@ -1,6 +1,6 @@
 /* news.c - the count in answers, and the tool behind `agent watch` (news.h).
  *
- * Counting the board's news takes a query and a scan, which no answer should pay for. So each
+ * Counting the board's news takes queries and look-ups, which no answer should pay for. So each
  * active worker has a counter: a call without a request, which counts again when a source has
  * grown. Answers copy its last result. */
 #include "gateway/tools/news.h"
@@ -39,7 +39,7 @@ static bool news_is_due(struct door_call *c)
         return true;
     for (unsigned i = 0; i < DOOR_NEWS_SOURCES; i++) {
         const struct mk_archive_status *status =
-            door_peek(c->door, door_news_source(c->door, i), &coming);
+            door_peek_part(c->door, door_news_source(c->door, i), DOOR_HEAD, &coming);
 
         newest.at[i] = status != NULL ? status->last : 0;
     }
@@ -74,7 +74,7 @@ static void news_count(struct door_call *c)
         return;
     rows = json_array();
     s->position.at[DOOR_NEWS_BOARD] = 0;
-    s->complete = door_news_peek(c, rows, &s->position, /* with_ready= */ false);
+    s->complete = door_news_peek(c, rows, &s->position, DOOR_NEWS_COUNT);
     for (size_t i = 0; i < json_array_size(rows); i++)
         of_tasks += web_has(json_array_get(rows, i), "task");
     s->settled += json_array_size(rows) - of_tasks;
@@ -208,7 +208,8 @@ static bool news_is_current(struct door_call *c)
     for (unsigned i = 0; i < DOOR_NEWS_SOURCES; i++) {
         struct door_surface *s = door_news_source(c->door, i);
 
-        if (s != NULL && !(door_rollback_check(c, s->component) && door_need_current(c, s)))
+        if (s != NULL &&
+            !(door_rollback_check(c, s->component) && door_need_current_part(c, s, DOOR_HEAD)))
             return false;
     }
     return news_state(c)->complete;
@@ -238,7 +239,9 @@ static void news_step(struct door_call *c)
         web_u64(&position.at[i], json_array_get(json_object_get(after, "at"), i));
     if (news_is_due(c))
         s->complete = door_news_peek(c, rows, &position,
-                                     json_is_true(json_object_get(c->arguments, "ready")));
+                                     json_is_true(json_object_get(c->arguments, "ready"))
+                                         ? DOOR_NEWS_WITH_READY
+                                         : DOOR_NEWS_OWN);
     approvals = news_peek_unindexed(c, rows, json_object_get(after, "approvals"));
     if (c->result == NULL &&
         (json_array_size(rows) > 0 ? s->complete || door_patience_ended(c)

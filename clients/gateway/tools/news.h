@@ -17,10 +17,12 @@ struct door_news_position {
 
 /** NULL where the coalition lacks that source. */
 struct door_surface *door_news_source(const struct door *d, unsigned source);
+/* The first two leave out tasks that are only ready. A count may leave *io as it is. */
+enum door_news_kind { DOOR_NEWS_COUNT, DOOR_NEWS_OWN, DOOR_NEWS_WITH_READY };
 /** Appends the rows that `wait` has yet to deliver and that lie beyond *io, and advances *io.
  * False: a source is still loading or has not answered, so there may be more. */
 bool door_news_peek(struct door_call *c, json_t *io_rows, struct door_news_position *io,
-                    bool with_ready);
+                    enum door_news_kind kind);
 
 /* --- news.c ----------------------------------------------------------------------------------- */
 

@@ -81,7 +81,7 @@ void door_notes_history(struct door_call *c, struct door_surface *s)
 {
     struct mk_authored_query q;
 
-    if (!notes_query(c, &q, s) || !door_need(c, s) || !door_need_names(c))
+    if (!notes_query(c, &q, s) || !door_need_part(c, s, DOOR_HEAD) || !door_need_names(c))
         return;
     if (!c->queried)
         door_query(c, s->component, &mk_authored_query_type, &q);

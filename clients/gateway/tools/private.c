@@ -124,7 +124,7 @@ bool door_private_encrypt(struct door_call *c, struct mk_bytes *io_body, const j
 
     if (mail == NULL)
         return door_fail(c, "not_found", "the coalition has no mail any more");
-    if (!door_need(c, mail) || !door_attachments(c, &ids))
+    if (!door_need_part(c, mail, DOOR_HEAD) || !door_attachments(c, &ids))
         return false;
     e.deployment = *door_mail_deployment(mail);
     e.files.v = keys = mk_arena_take(&c->arena, (ids.n + 1) * sizeof *keys);

@@ -39,11 +39,22 @@ static json_t *read_find_cited(const struct door_surface *s, const struct mk_evi
                : NULL;
 }
 
-static bool read_is_coming(const struct mk_archive_status *held,
-                           const struct mk_evidence_pointer *p)
+/* Follows as much of a surface as shows whether it has the cited commit. Only the partial streams'
+ * clocks are known to be their indexes. */
+static const struct mk_archive_status *read_follow_cited(struct door *d, struct door_surface *s,
+                                                         const struct mk_evidence_pointer *p)
 {
+    return door_follow_part(d, s, mk_surface_keyed(s->spec.kind) ? DOOR_HEAD : p->clock);
+}
+
+static bool read_is_coming(const struct door_surface *s, const struct mk_evidence_pointer *p)
+{
+    const struct mk_archive_status *held =
+        s != NULL && s->archive != NULL ? mk_archive_status(s->archive) : NULL;
+
     return held != NULL && held->error == 0 &&
-           (held->newest == NULL || p->clock >= held->newest->head.index);
+           (held->newest == NULL || p->clock >= held->newest->head.index ||
+            (!mk_surface_keyed(s->spec.kind) && !door_has_part(s, p->clock)));
 }
 
 struct naming {
@@ -80,8 +91,8 @@ static json_t *read_task(struct naming *n, struct mk_str hex)
 
     if (!door_tasks.offered(n->call->door) || mk_id_unhex(&id, hex) != 0)
         return NULL;
-    n->has_board = n->has_board || door_board_peek(&n->board, n->call);
-    rv = n->has_board ? board_copy_find(&n->board.copy, &card, &id, sizeof id) : MK_ESTALE;
+    n->has_board = n->has_board || door_board_light_peek(&n->board, n->call);
+    rv = n->has_board ? door_board_card_by_id(&n->board, &card, &id) : MK_ESTALE;
     n->coming |= rv == MK_ESTALE;
     return rv == 0 ? door_task_name(card) : NULL;
 }
@@ -104,9 +115,9 @@ static json_t *read_word(struct door_legend *l, const char *hex,
         return p == NULL ? read_name(n, hex) : NULL;
     if (mk_surface_keyed(s->spec.kind))
         return p->clock < DOOR_INDEX_END ? door_ref(s->name, p->clock, &p->commit) : NULL;
-    held = door_follow(n->call->door, s);
+    held = read_follow_cited(n->call->door, s, p);
     ref = held != NULL ? read_find_cited(s, p) : NULL;
-    n->coming |= ref == NULL && read_is_coming(held, p);
+    n->coming |= ref == NULL && read_is_coming(s, p);
     return ref;
 }
 
@@ -172,7 +183,7 @@ static void read_nothing(struct door_call *c, struct door_surface *s)
 
     if (status->error != 0) {
         door_fail_by(c, s->component, status->error, &status->fault);
-    } else if (!door_before(c, read_wait_ms(c)) && door_need_current(c, s)) {
+    } else if (!door_before(c, read_wait_ms(c)) && door_need_current_part(c, s, DOOR_HEAD)) {
         mk_archive_prove_entries(s->archive, door_present(s), &proof, NULL, 0, &c->arena);
         read_answer(c, s, &proof, json_array());
         json_object_set_new(c->result, "next", door_ref(s->name, head->index, &head->commit));
@@ -182,10 +193,13 @@ static void read_nothing(struct door_call *c, struct door_surface *s)
 static void read_stream(struct door_call *c, struct door_surface *s, const struct door_ref *after)
 {
     const struct mk_archive_status *held = mk_archive_status(s->archive);
-    uint64_t limit = web_get_number(c->arguments, "limit"), first = held->first, last = held->last;
+    uint64_t limit = web_get_number(c->arguments, "limit"), first, last = held->last;
     struct mk_answer_proof proof;
     struct door_found found;
 
+    if (!door_need_part(c, s, after != NULL ? after->index : mk_sub_sat(last + 1, limit)))
+        return;
+    first = held->first;
     if (after != NULL && after->index > 0) { /* index 0 stands before the oldest item */
         if (!door_find(c, &found, "after", json_object_get(c->arguments, "after")))
             return;
@@ -222,9 +236,26 @@ static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct doo
     return door_fail(c, "argument", "key: give it as an item of %s shows it", s->name);
 }
 
-/* Proves the entry that the argument `key` names. An absent one is waited for during wait_s. */
-static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret,
-                           const struct door_surface *s, struct mk_archive_state *state)
+/* A partial state can still prove a key while it is the present one. */
+static bool read_prove_at(struct door_call *c, struct mk_answer_proof *ret,
+                          const struct door_surface *s, struct mk_archive_state *state,
+                          struct mk_bytes key)
+{
+    const uint64_t index = mk_archive_head(state)->index;
+
+    if (mk_archive_prove_key_at(s->archive, state, ret, key, &c->arena))
+        return true;
+    if (index < mk_archive_status(s->archive)->newest->head.index)
+        return door_fail(c, "stale", "ref: %s has changed since, and that state is not kept",
+                         s->name);
+    mk_archive_prove_key(s->archive, ret, key, index, &c->arena);
+    return false;
+}
+
+/* Proves the entry that the argument `key` names, at that state or, with NULL, at the present. An
+ * absent one is waited for during wait_s. */
+static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret, struct door_surface *s,
+                           struct mk_archive_state *state)
 {
     struct mk_bytes key;
 
@@ -232,7 +263,10 @@ static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret,
         return door_fail(c, "argument", "key: a stream has none");
     if (!read_key(c, &key, s))
         return false;
-    mk_archive_prove_entries(s->archive, state, ret, &key, 1, &c->arena);
+    if (key.n > MK_KEY_MAX)
+        return door_fail(c, "not_found", "key: %s has no such entry", s->name);
+    if (state == NULL ? !door_lookup_proof(c, s, ret, key) : !read_prove_at(c, ret, s, state, key))
+        return false;
     if (!ret->u.entries.entries.v[0].value.some && !door_before(c, read_wait_ms(c)))
         return door_fail(c, "not_found", "key: %s has no such entry", s->name);
     return ret->u.entries.entries.v[0].value.some;
@@ -249,7 +283,7 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
     struct mk_bytes keys[LIMIT_MAX + 1], value;
     struct mk_answer_proof proof;
 
-    state = state != NULL ? state : door_present(s);
+    state = state != NULL && !mk_archive_state_is_partial(state) ? state : door_present(s);
     while (n <= limit && mk_archive_each(state, &cursor, &keys[n], &value))
         n += prefix.n == 0 || door_key_begins(s, keys[n], prefix);
     if (n == 0) {
@@ -280,13 +314,23 @@ static void read_surface(struct door_call *c, struct door_surface *s, const stru
         door_ref_names(after, &head->commit)) {
         read_nothing(c, s);
     } else if (json_object_get(c->arguments, "key") != NULL) {
-        if (read_prove_key(c, &proof, s, door_present(s)))
+        if (read_prove_key(c, &proof, s, NULL))
             read_answer(c, s, &proof, door_items(s, &proof, c->raw));
     } else if (mk_surface_keyed(s->spec.kind)) {
         read_entries(c, s, after);
     } else {
         read_stream(c, s, after);
     }
+}
+
+/* A program that follows a stream goes on to read it with `held`, which never waits. */
+static uint64_t read_part(const struct door_call *c, const struct door_surface *s)
+{
+    if (door_extra(c, "held") != NULL)
+        return DOOR_WHOLE;
+    return web_has(c->arguments, "key") || (!mk_surface_keyed(s->spec.kind) && !c->raw)
+               ? DOOR_HEAD
+               : DOOR_WHOLE;
 }
 
 static void read_step(struct door_call *c)
@@ -306,8 +350,9 @@ static void read_step(struct door_call *c)
     else if (text != NULL &&
              (!door_ref_parse(&after, web_str(text)) || !mk_str_is(after.surface, s->name)))
         door_fail(c, "argument", "after: a ref of %s", s->name);
-    else if (text != NULL ? door_need(c, s)
-                          : door_need_current(c, s) && door_board_has_caught_up(c, s))
+    else if (text != NULL
+                 ? door_need_part(c, s, read_part(c, s))
+                 : door_need_current_part(c, s, read_part(c, s)) && door_board_has_caught_up(c, s))
         read_surface(c, s, text != NULL ? &after : NULL);
     if (c->raw && json_object_get(c->result, "items") != NULL && s != NULL)
         json_object_set_new(c->result, "clock_ahead_ms",
@@ -344,13 +389,13 @@ static json_t *read_cites(struct door_call *c, const struct door_pointers *point
 
     for (const struct mk_evidence_pointer *p = pointers->v; p < pointers->v + pointers->n; p++) {
         struct door_surface *s = door_surface_of(&c->door->catalog, &p->surface);
-        const struct mk_archive_status *held = s != NULL ? door_follow(c->door, s) : NULL;
+        const struct mk_archive_status *held = s != NULL ? read_follow_cited(c->door, s, p) : NULL;
         json_t *ref = held != NULL ? read_resolve(s, p) : NULL;
 
         if (ref != NULL)
             json_array_append_new(refs, ref);
         else
-            coming |= read_is_coming(held, p);
+            coming |= read_is_coming(s, p);
     }
     if (!coming || !door_before(c, c->limit_ms))
         return refs;

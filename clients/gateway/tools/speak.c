@@ -250,7 +250,8 @@ static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act
 
     if (c->record != NULL)
         return true;
-    if (!door_attachments(c, &attachments) || (mail != NULL && !door_need_time(c, mail)))
+    if (!door_attachments(c, &attachments) ||
+        (mail != NULL && !door_need_time_part(c, mail, DOOR_HEAD)))
         return false;
     if (is_private && !door_private_check_recipient(c, mail, to))
         return false;

@@ -20,11 +20,13 @@
 
 #define ROWS_MAX 20u
 #define PAGE_BYTES (DOOR_PAGE_BYTES / 2) /* it is full after the row that passes this */
+#define COUNT_STEP 128u /* older items that a count fetches at least, if it needs any */
 
 struct source {
     struct door_surface *surface;
     const struct mk_archive_status *status; /* NULL: its copy is not here */
     uint64_t stored, from, at;
+    bool is_placed; /* its cursor is known */
 };
 
 /* --- the cursor ------------------------------------------------------------------------------- */
@@ -33,6 +35,20 @@ static json_t *wait_load(const struct door_call *c)
 {
     return c->worker_named ? door_cursors_load(c->door->loop, c->door->home.path, door_worker(c))
                            : door_worker_load_cursors(c->door, door_worker(c));
+}
+
+/* Until the items after the cursor are here, the source counts as not reached. */
+static void wait_need_items(struct door *d, struct source *s, uint64_t from, bool *io_coming)
+{
+    if (s->status != NULL)
+        s->status = door_peek_part(d, s->surface, from, io_coming);
+}
+
+static void wait_follow(struct door *d, struct source *s, const json_t *stored, bool *io_coming)
+{
+    s->status = door_peek_part(d, s->surface, DOOR_HEAD, io_coming);
+    if (s->status != NULL && door_cursor_needs_items(stored, s->surface))
+        wait_need_items(d, s, DOOR_WHOLE, io_coming);
 }
 
 static bool wait_place(struct door_call *c, struct source *sources, const json_t *stored)
@@ -49,6 +65,7 @@ static bool wait_place(struct door_call *c, struct source *sources, const json_t
         if (s->status != NULL && s->from > s->status->last) /* an `after` from before a rollback */
             s->from = mk_min(s->from, s->stored);
         s->at = s->from;
+        s->is_placed = s->status != NULL;
     }
     return true;
 }
@@ -156,7 +173,10 @@ static bool wait_has_ended(struct door_call *c, const struct source *sources, ui
     if (door_before(c, wait_ms))
         return false;
     for (const struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
-        if (s->surface != NULL && !door_need_current(c, s->surface))
+        const bool is_board = s == &sources[DOOR_NEWS_BOARD];
+        const uint64_t from = is_board || !s->is_placed ? DOOR_HEAD : s->from + 1;
+
+        if (s->surface != NULL && !(door_need_current_part(c, s->surface, from) && s->is_placed))
             return false;
     }
     return true;
@@ -172,11 +192,15 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     c->limit_ms = mk_max(c->limit_ms, wait_ms);
     door_key_changes_news(c, rows, ROWS_MAX);
     door_approvals_news(c, rows, ROWS_MAX - json_array_size(rows));
+    for (unsigned i = 0; i < DOOR_NEWS_BOARD; i++)
+        wait_need_items(c->door, &sources[i], sources[i].from + 1, &coming);
     wait_read(c, &sources[DOOR_NEWS_LAPSES], rows, wait_is_full, wait_lapse_row);
     wait_read(c, &sources[DOOR_NEWS_MAIL], rows, wait_is_full, door_mail_row);
     coming |= !wait_read_board(c, &sources[DOOR_NEWS_BOARD], rows);
-    if (c->result == NULL && (!coming || door_patience_ended(c)) &&
-        (json_array_size(rows) > 0 || wait_has_ended(c, sources, wait_ms)) &&
+    if (c->result == NULL && !door_tasks_cited_are_coming(c) &&
+        (!coming || door_patience_ended(c)) &&
+        (json_array_size(rows) > 0 ||
+         (wait_has_ended(c, sources, wait_ms) && !(coming && door_downloading(c->door) > 0))) &&
         wait_store(c, sources, stored, rows))
         c->result = json_pack("{s:O,s:o,s:b,s:s*}", "items", rows, "next", wait_next(sources),
                               "more", wait_is_full(rows), "warning",
@@ -205,9 +229,10 @@ static void wait_step(struct door_call *c)
         s->surface = door_news_source(d, (unsigned)(s - sources));
         if (s->surface != NULL && !door_rollback_check(c, s->surface->component))
             return;
-        s->status = door_peek(d, s->surface, &coming);
     }
     stored = wait_load(c);
+    for (struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++)
+        wait_follow(d, s, stored, &coming);
     if (wait_place(c, sources, stored))
         wait_answer(c, sources, stored, coming);
     json_decref(stored);
@@ -239,8 +264,33 @@ static bool wait_peek_board(struct door_call *c, struct source *s, json_t *rows,
     return door_board_news(&board, rows, &s->at, DOOR_NEWS_MAX);
 }
 
+/* Counting stops at DOOR_NEWS_MAX, so older items are fetched only while the newer ones are fewer.
+ */
+static void wait_peek_items(struct door_call *c, struct source *s, json_t *io_rows,
+                            enum door_news_kind kind, bool *io_coming)
+{
+    const bool is_mail = s->surface == door_news_source(c->door, DOOR_NEWS_MAIL);
+    const uint64_t from = s->at + 1, first = s->status->first;
+    struct source held = {s->surface, s->status, .at = first - 1};
+    json_t *rows = json_array();
+
+    if (door_has_part(s->surface, from)) {
+        wait_read(c, s, io_rows, wait_has_counted_enough, is_mail ? door_mail_row : wait_lapse_row);
+    } else if (kind != DOOR_NEWS_COUNT) {
+        wait_need_items(c->door, s, from, io_coming);
+    } else {
+        wait_read(c, &held, rows, wait_has_counted_enough,
+                  is_mail ? door_mail_row : wait_lapse_row);
+        if (wait_has_counted_enough(rows))
+            json_array_extend(io_rows, rows);
+        else
+            wait_need_items(c->door, s, mk_max(from, mk_sub_sat(first, COUNT_STEP)), io_coming);
+    }
+    json_decref(rows);
+}
+
 bool door_news_peek(struct door_call *c, json_t *io_rows, struct door_news_position *io,
-                    bool with_ready)
+                    enum door_news_kind kind)
 {
     json_t *stored = wait_load(c);
     bool coming = false;
@@ -248,15 +298,16 @@ bool door_news_peek(struct door_call *c, json_t *io_rows, struct door_news_posit
     for (unsigned i = 0; i < DOOR_NEWS_SOURCES; i++) {
         struct source s = {door_news_source(c->door, i)};
 
-        s.status = door_peek(c->door, s.surface, &coming);
+        wait_follow(c->door, &s, stored, &coming);
         if (s.status == NULL)
             continue;
         s.at = mk_max(io->at[i], door_cursor_get(stored, s.surface));
-        if (i == DOOR_NEWS_BOARD)
-            coming |= !wait_peek_board(c, &s, io_rows, with_ready);
+        if (i != DOOR_NEWS_BOARD)
+            wait_peek_items(c, &s, io_rows, kind, &coming);
+        else if (kind == DOOR_NEWS_COUNT)
+            coming |= !door_board_news_to_count(c, io_rows, s.at, DOOR_NEWS_MAX);
         else
-            wait_read(c, &s, io_rows, wait_has_counted_enough,
-                      i == DOOR_NEWS_MAIL ? door_mail_row : wait_lapse_row);
+            coming |= !wait_peek_board(c, &s, io_rows, kind == DOOR_NEWS_WITH_READY);
         io->at[i] = s.at;
     }
     json_decref(stored);
@@ -276,7 +327,8 @@ bool door_put_held(struct door_call *c, json_t *you)
 
     if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL)
         json_object_set_new(you, "holds", door_holds_of(c, holds));
-    if (web_has(may, "take_task") && door_peek(d, door_board_traces(d), &coming) != NULL) {
+    if (web_has(may, "take_task") &&
+        door_peek_part(d, door_board_traces(d), DOOR_HEAD, &coming) != NULL) {
         if (door_board_peek(&board, c))
             json_object_set_new(you, "tasks", door_tasks_held(&board));
         else

@@ -12,10 +12,16 @@ struct door_surface *door_workspace(const struct door *d, unsigned surface)
 
 const struct mk_archive_status *door_peek(struct door *d, struct door_surface *s, bool *io_coming)
 {
-    const struct mk_archive_status *status =
-        s != NULL && s->component->rollback == NULL ? door_follow(d, s) : NULL;
+    return door_peek_part(d, s, DOOR_WHOLE, io_coming);
+}
 
-    if (status == NULL || status->newest != NULL)
+const struct mk_archive_status *door_peek_part(struct door *d, struct door_surface *s,
+                                               uint64_t from, bool *io_coming)
+{
+    const struct mk_archive_status *status =
+        s != NULL && s->component->rollback == NULL ? door_follow_part(d, s, from) : NULL;
+
+    if (status == NULL || door_has_part(s, from))
         return status;
     *io_coming |= status->error == 0;
     return NULL;
@@ -32,7 +38,8 @@ bool door_workspace_shows(struct door_call *c, struct door_surface *s, uint64_t 
         return door_fail_by(c, s->component, c->status, &c->fault);
     if (mk_decode(ret_index, &mk_u64_type, mk_buf_bytes(&c->answer), NULL, NULL) != 0)
         return door_fail(c, "unreachable", "%s: a member's answer is malformed", s->name);
-    return door_need(c, s) && mk_archive_status(s->archive)->newest->head.index >= *ret_index;
+    return door_need_part(c, s, *ret_index) &&
+           mk_archive_status(s->archive)->newest->head.index >= *ret_index;
 }
 
 void door_act_settle(struct door_call *c)

@@ -26,6 +26,8 @@ struct door_surface *door_workspace(const struct door *d, unsigned surface);
 /** Follows a surface, which may be NULL, and never fails the call. NULL: its copy is not here.
  * *io_coming is then set, unless it is known that it will not come. */
 const struct mk_archive_status *door_peek(struct door *d, struct door_surface *s, bool *io_coming);
+const struct mk_archive_status *door_peek_part(struct door *d, struct door_surface *s,
+                                               uint64_t from, bool *io_coming);
 /** After door_send() to the workspace: has it been taken, and does the copy of s show it? */
 bool door_workspace_shows(struct door_call *c, struct door_surface *s, uint64_t *ret_index);
 /** The error that the step sets next is final, although the act has begun: nothing came of it. */

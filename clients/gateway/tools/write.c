@@ -3,6 +3,7 @@
  * A key's own version is not certified, but its surface's is, and every ref names one. So
  * `if_version` means that the entry is as it was at that version of the surface. The same guard
  * keeps a resumed write from undoing what others wrote since it was first sent. */
+#include "gateway/calls/lookups.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/workspace.h"
 
@@ -101,18 +102,20 @@ static void write_send(struct door_call *c, const struct change *w)
 
 static void write_conflict(struct door_call *c, const struct change *w, bool present)
 {
-    const struct door_surface *s = w->surface;
+    struct door_surface *s = w->surface;
     struct mk_answer_proof proof;
     json_t *items, *entry, *error;
 
+    if (present && !door_lookup_proof(c, s, &proof, w->key))
+        return;
+    present = present && proof.u.entries.entries.v[0].value.some;
     door_act_settle(c);
     door_fail(c, "stale", "if_version: the entry %s; decide anew, and give this `version`",
               present ? "is not as you saw it, and its value is under `untrusted`" : "is absent");
     error = json_object_get(c->result, "error");
-    web_set_number(error, "version", present ? mk_archive_head(door_present(s))->index : 0);
+    web_set_number(error, "version", present ? mk_answer_certificate(&proof)->head.index : 0);
     if (!present)
         return;
-    mk_archive_prove_entries(s->archive, door_present(s), &proof, &w->key, 1, &c->arena);
     items = door_items(s, &proof, false);
     entry = json_array_get(items, 0);
     json_object_set(error, "ref", json_object_get(entry, "ref"));
@@ -125,11 +128,12 @@ static void write_conflict(struct door_call *c, const struct change *w, bool pre
 
 static void write_conclude(struct door_call *c, const struct change *w)
 {
-    const struct door_surface *s = w->surface;
-    const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
+    struct door_surface *s = w->surface;
+    const struct mk_head *head = mk_archive_head(door_present(s));
     struct mk_txn_result outcome;
     struct mk_bytes now;
     bool present, as_written;
+    int rv;
 
     /* A transaction whose guard fails is not refused, so the guard held: nobody has written. */
     if (c->resumed && door_act_was_rejected(c))
@@ -141,7 +145,10 @@ static void write_conclude(struct door_call *c, const struct change *w)
     if (mk_decode(&outcome, &mk_txn_result_type, mk_buf_bytes(&c->answer), &c->arena, NULL) != 0 ||
         outcome.steps.n != 1 || head->index < outcome.steps.v[0].version)
         return;
-    present = mk_archive_get(door_present(s), w->key, &now) == 0;
+    rv = door_lookup(c, s, &now, w->key, head->index);
+    if (rv == MK_ESTALE)
+        return;
+    present = rv == 0;
     as_written = present == w->value.some && (!present || mk_bytes_eq(now, w->value.v));
     if (!outcome.succeeded && !(c->resumed && as_written)) {
         write_conflict(c, w, present);
@@ -158,7 +165,7 @@ static void write_step(struct door_call *c)
     struct change w;
     uint64_t from;
 
-    if (!write_read(c, &w) || !door_need_current(c, w.surface))
+    if (!write_read(c, &w) || !door_need_current_part(c, w.surface, DOOR_HEAD))
         return;
     from = c->record != NULL ? web_get_number(c->record, "from")
                              : mk_archive_status(w.surface->archive)->newest->head.index;

@@ -3,9 +3,30 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/workspace.h"
 
+static bool action_catch_up(struct door_board *v)
+{
+    const json_t *record = v->call->record;
+    const struct mk_id id = web_get_id(record, "task");
+    struct mk_bytes unused;
+
+    if (v->light && web_has(record, "task")) {
+        v->copy.get(v, BOARD_BACKLOG, MK_ID_BYTES(&id), &unused);
+        v->copy.get(v, BOARD_DETAILS, MK_ID_BYTES(&id), &unused);
+    }
+    return door_board_need(v, BOARD_TRACES) != NULL &&
+           (!web_has(record, "from") ||
+            door_board_need_traces(v, web_get_number(record, "from") + 1)) &&
+           v->pending == 0;
+}
+
 bool door_tasks_view(struct door_board *ret, struct door_call *c)
 {
-    return door_board_view(ret, c) && door_board_need(ret, BOARD_TRACES) != NULL;
+    return door_board_view(ret, c) && action_catch_up(ret);
+}
+
+bool door_tasks_light_view(struct door_board *ret, struct door_call *c)
+{
+    return door_board_light_view(ret, c) && action_catch_up(ret);
 }
 
 const struct mk_head *door_tasks_head(const struct door_board *v)
@@ -220,7 +241,7 @@ bool door_tasks_refresh(struct door_call *c, json_t *io)
 
     if (!web_has(c->repeated, "task"))
         return true;
-    if (door_board_peek(&board, c) && door_board_card(&board, &card, "task", &id, sizeof id))
+    if (door_board_light_peek(&board, c) && door_board_card(&board, &card, "task", &id, sizeof id))
         row = door_task_row(&board, card);
     else if (c->result != NULL || door_patience_ended(c))
         row = json_pack("{s:s}", "state", "unknown");
@@ -308,7 +329,8 @@ bool door_tasks_fields(struct door_board *v, struct board_fields *ret, uint16_t 
 
 bool door_tasks_named(struct door_board *v, const struct board_card **ret)
 {
-    return door_board_find(v, ret, "task", json_object_get(v->call->arguments, "task"));
+    return door_board_find(v, ret, "task", json_object_get(v->call->arguments, "task")) &&
+           door_board_recall(v, (*ret)->posted);
 }
 
 bool door_tasks_need_revision(const struct door_board *v, const char *what)

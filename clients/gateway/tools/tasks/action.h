@@ -12,7 +12,9 @@
 
 #define DOOR_EVENT(name) (1u << board_event_##name) /* in a set of events */
 
+/** A view with the traces since the act began, and with the detail of the act's task. */
 bool door_tasks_view(struct door_board *ret, struct door_call *c);
+bool door_tasks_light_view(struct door_board *ret, struct door_call *c);
 const struct mk_head *door_tasks_head(const struct door_board *v);
 /** Has the act left a trace of one of these events? */
 bool door_tasks_traced(const struct door_board *v, struct board_trace *ret, unsigned events);

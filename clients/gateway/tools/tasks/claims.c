@@ -126,12 +126,11 @@ static bool claims_follow(struct door_call *c, const struct door_surface *traces
     const uint64_t fence = web_get_number(c->record, "fence");
     struct board_card card;
     struct mk_bytes value;
-    bool coming = false;
+    const int rv = door_lookup_peek(c->door, backlog, &value, MK_ID_BYTES(&task), 0);
 
-    if (door_peek(c->door, backlog, &coming) == NULL)
+    if (rv == MK_ESTALE)
         return false;
-    if (mk_archive_get(door_present(backlog), MK_ID_BYTES(&task), &value) != 0 ||
-        mk_decode(&card, &board_card_type, value, &c->arena, NULL) != 0)
+    if (rv != 0 || mk_decode(&card, &board_card_type, value, &c->arena, NULL) != 0)
         return true;
     if (card.fence != fence || card.stage.tag != board_stage_Held)
         return card.fence >= fence;

@@ -12,7 +12,10 @@ bool door_board_card(struct door_board *v, const struct board_card **ret, const 
                      const struct mk_id *id, unsigned bytes)
 {
     struct door_call *c = v->call;
-    int rv = board_copy_find(&v->copy, ret, id, bytes);
+    const int rv = !v->revised ? board_copy_find(&v->copy, ret, id, bytes)
+                   : bytes == sizeof *id
+                       ? door_board_card_by_id(v, ret, id)
+                       : door_board_card_by_name(v, ret, id, bytes, find_state(c)->missed);
 
     if (rv != MK_ENOTFOUND)
         return rv == 0;
@@ -36,21 +39,29 @@ static bool find_began_at(const struct board_card *card, uint64_t seq)
            (card->result.some && card->result.v.seq == seq);
 }
 
-/* A ref outlives its trace: this door's journal may know it, and a card knows its traces. */
-static bool find_former(struct door_board *v, const struct board_card **ret, const char *argument,
-                        json_t *ref, uint64_t seq)
+static bool find_in_journal(const struct door *d, struct mk_id *ret, const json_t *ref)
 {
     const char *key;
     json_t *record;
+
+    json_object_foreach(d->home.acts, key, record)
+    {
+        if (json_equal(ref, json_object_get(json_object_get(record, "outcome"), "ref"))) {
+            *ret = web_get_id(record, "task");
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A ref outlives its trace, since a card knows its traces. */
+static bool find_former(struct door_board *v, const struct board_card **ret, const char *argument,
+                        uint64_t seq)
+{
     int rv;
 
-    json_object_foreach(v->call->door->home.acts, key, record)
-    {
-        const struct mk_id id = web_get_id(record, "task");
-
-        if (json_equal(ref, json_object_get(json_object_get(record, "outcome"), "ref")))
-            return door_board_card(v, ret, argument, &id, sizeof id);
-    }
+    if (!door_board_widen(v))
+        return false;
     for (size_t i = 0; i < v->copy.n; i++) {
         *ret = &v->copy.cards[i];
         if (find_began_at(*ret, seq))
@@ -93,6 +104,8 @@ static bool find_imported(struct door_board *v, const struct board_card **ret, c
 {
     struct alias a = {name};
 
+    if (v->has_details && name.n > 0 && door_board_need(v, BOARD_DETAILS) == NULL)
+        return false;
     if (v->has_details && name.n > 0)
         mk_archive_diff(NULL, door_present(door_board_surface(v, BOARD_DETAILS)), find_match_alias,
                         &a);
@@ -126,8 +139,13 @@ bool door_board_find(struct door_board *v, const struct board_card **ret, const 
         return find_imported(v, ret, argument, mk_str_trim(web_str(text)));
     if (door_board_need(v, BOARD_TRACES) == NULL)
         return false;
+    if (ref.index < mk_archive_status(v->traces->archive)->first &&
+        find_in_journal(v->call->door, &id, text))
+        return door_board_card(v, ret, argument, &id, sizeof id);
+    if (!door_board_need_traces(v, ref.index))
+        return false;
     if (ref.index > 0 && ref.index < mk_archive_status(v->traces->archive)->first)
-        return find_former(v, ret, argument, text, ref.index);
+        return find_former(v, ret, argument, ref.index);
     return door_find(v->call, &found, argument, text) && door_board_trace(v, &trace, ref.index) &&
            door_board_card(v, ret, argument, &trace.task, sizeof trace.task);
 }

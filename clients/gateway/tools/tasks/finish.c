@@ -104,7 +104,7 @@ static void tasks_finish(struct door_call *c)
 
     if (c->record == NULL && json_array_size(json_object_get(c->arguments, "cites")) == 0)
         door_board_skip_query(c);
-    if (!door_tasks_view(&v, c))
+    if (!door_tasks_light_view(&v, c))
         return;
     traced =
         door_tasks_traced(&v, &trace,

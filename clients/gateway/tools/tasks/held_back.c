@@ -75,19 +75,34 @@ static int held_back_is_released(const struct door_board *v, bool *ret,
                                  const struct board_card *card, uint64_t since_s)
 {
     const struct membership_list *l = door_member_list_all(v->call->door);
+    const unsigned pending = v->pending;
 
     *ret = false;
     for (uint32_t i = board_copy_detail(&v->copy, &card->id).records; i > 0 && !*ret; i--) {
         const struct board_record *r = door_task_record(v, &card->id, i - 1);
 
         if (r == NULL)
-            return v->states[BOARD_TIMELINE] == NULL ? MK_ESTALE : 0;
+            return v->pending > pending ? MK_ESTALE : 0;
         if (r->at_ms / 1000 <= since_s)
             break;
         *ret = r->kind.tag == board_kind_Edited &&
                held_back_may_release(l, &r->by, v->copy.now_ms / 1000);
     }
     return 0;
+}
+
+static int held_back_check(const struct door_board *v, bool *ret, const struct board_card *card,
+                           const struct mk_buf *authors)
+{
+    const uint64_t since_s = card->stage.tag != board_stage_Cancelled
+                                 ? held_back_since(v, card, (const void *)authors->p,
+                                                   authors->n / sizeof(struct held_author))
+                                 : 0;
+    bool released = since_s == 0;
+    const int rv = released ? 0 : held_back_is_released(v, &released, card, since_s);
+
+    *ret = !released;
+    return rv;
 }
 
 bool door_board_find_held_back(struct door_board *v)
@@ -97,16 +112,13 @@ bool door_board_find_held_back(struct door_board *v)
         v->has_details ? held_back_authors(&authors, door_member_list_all(v->call->door)) : 0;
     int rv = 0;
 
-    for (size_t i = 0; rv == 0 && n > 0 && i < v->copy.n; i++) {
+    for (size_t i = 0; n > 0 && i < v->copy.n; i++) {
         const struct board_card *card = &v->copy.cards[i];
-        const uint64_t since_s = card->stage.tag != board_stage_Cancelled
-                                     ? held_back_since(v, card, (const void *)authors.p, n)
-                                     : 0;
-        bool released = since_s == 0;
+        bool held;
 
-        if (!released)
-            rv = held_back_is_released(v, &released, card, since_s);
-        if (!released)
+        if (held_back_check(v, &held, card, &authors) != 0)
+            rv = MK_ESTALE;
+        if (held)
             mk_buf_put(&ids, &card->id, sizeof card->id);
     }
     v->held_back.n = ids.n / sizeof(struct mk_id);
@@ -121,6 +133,16 @@ bool door_board_find_held_back(struct door_board *v)
 
 bool door_task_is_held_back(const struct door_board *v, const struct board_card *card)
 {
+    struct mk_buf authors = {0};
+    bool held = false;
+
+    if (v->light) {
+        if (card->stage.tag != board_stage_Done &&
+            held_back_authors(&authors, door_member_list_all(v->call->door)) > 0)
+            held_back_check(v, &held, card, &authors);
+        mk_buf_done(&authors);
+        return held;
+    }
     return v->held_back.n > 0 && bsearch(&card->id, v->held_back.v, v->held_back.n, sizeof card->id,
                                          held_back_compare) != NULL;
 }

@@ -6,23 +6,34 @@
 
 #include <mosaik/values.h>
 
+#define RECORDS_AHEAD 3u    /* looked up with one that is missing, since readers go backwards */
+#define RECENT_MESSAGES 64u /* that the first page of a task searches, unless more are here */
+#define SENT_MARGIN_MS 60000u
+
 /* In the order of BOARD_SET_... */
 static const char *const field_names[] = {"text",     "priority", "parent", "assignee",
                                           "reviewer", "review",   "after",  "tags"};
 
 /* --- the timeline ----------------------------------------------------------------------------- */
 
+static int history_get(const struct door_board *v, struct mk_bytes *ret, const struct mk_id *task,
+                       uint64_t index)
+{
+    const struct board_note_key key = {*task, (uint32_t)index};
+
+    return v->copy.get(v->copy.arg, BOARD_TIMELINE,
+                       mk_encode_in(&v->call->arena, &board_note_key_type, &key), ret);
+}
+
 const struct board_record *door_task_record(const struct door_board *v, const struct mk_id *task,
                                             uint64_t index)
 {
-    const struct board_note_key key = {*task, (uint32_t)index};
-    struct mk_arena *a = &v->call->arena;
     struct mk_bytes value;
+    const int rv = history_get(v, &value, task, index);
 
-    if (v->copy.get(v->copy.arg, BOARD_TIMELINE, mk_encode_in(a, &board_note_key_type, &key),
-                    &value) != 0)
-        return NULL;
-    return mk_decode_in(a, &board_record_type, value);
+    for (uint64_t i = mk_sub_sat(index, RECORDS_AHEAD); rv == MK_ESTALE && i < index; i++)
+        history_get(v, &value, task, i);
+    return rv == 0 ? mk_decode_in(&v->call->arena, &board_record_type, value) : NULL;
 }
 
 json_t *door_task_actor(const struct door_board *v, const struct board_record *r)
@@ -131,8 +142,10 @@ static bool history_is_cited(const struct door_board *v, const struct board_card
         struct board_trace trace;
 
         if (mk_id_eq(&cites.v[i].surface, &v->traces->id) &&
-            (seq == card->posted || (seq > card->posted && door_board_trace(v, &trace, seq) &&
-                                     mk_id_eq(&trace.task, &card->id))))
+            (seq == card->posted || (seq > 0 && seq == card->claimed) ||
+             (card->result.some && seq == card->result.v.seq) ||
+             (seq > card->posted && door_board_trace(v, &trace, seq) &&
+              mk_id_eq(&trace.task, &card->id))))
             return true;
     }
     return false;
@@ -160,23 +173,48 @@ static struct door_task_entry history_message(const struct door_board *v,
     return e;
 }
 
-bool door_task_lists(const struct door_board *v, struct door_task_list ret[DOOR_TASK_LISTS],
-                     const struct board_card *card)
+/* No message from before the task was created can cite it. */
+static bool history_mail_reaches_back(const struct door_board *v, const struct door_surface *mail,
+                                      const struct board_detail *detail)
+{
+    struct workspace_letter oldest;
+
+    return door_has_part(mail, DOOR_WHOLE) ||
+           (door_decode(&oldest, mail, &workspace_surfaces[WORKSPACE_MAIL],
+                        mk_archive_status(mail->archive)->first, &v->call->arena) &&
+            oldest.sent_ms + SENT_MARGIN_MS < detail->created_ms);
+}
+
+/* False: more are on their way. A workspace that is down holds up no first page for long. */
+static bool history_list_messages(const struct door_board *v, struct door_task_list *ret,
+                                  const struct board_detail *detail, bool first_page)
 {
     struct door *d = v->call->door;
+    struct door_surface *mail = door_workspace(d, WORKSPACE_MAIL);
+    bool coming = false;
+    const struct mk_archive_status *held = door_peek_part(d, mail, DOOR_HEAD, &coming);
+
+    *ret = (struct door_task_list){"messages", 0, 0, history_message};
+    if (held == NULL)
+        return !coming || door_patience_ended(v->call);
+    *ret = (struct door_task_list){"messages", held->first, held->last + 1, history_message,
+                                   !history_mail_reaches_back(v, mail, detail)};
+    if (ret->has_older && (v->call->raw || !first_page || ret->end - ret->first < RECENT_MESSAGES))
+        door_peek_part(d, mail, mk_sub_sat(held->first, RECENT_MESSAGES), &coming);
+    return !coming || (first_page && door_patience_ended(v->call));
+}
+
+bool door_task_lists(const struct door_board *v, struct door_task_list ret[DOOR_TASK_LISTS],
+                     const struct board_card *card, bool first_page)
+{
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
     /* Most workers then never follow the timeline. */
     const bool only_claimed = !v->call->raw && detail.records == 1 && detail.created_ms > 0 &&
                               card->stage.tag == board_stage_Held;
     const uint32_t records = only_claimed ? 0 : detail.records;
-    bool coming = false;
-    const struct mk_archive_status *mail = door_peek(d, door_workspace(d, WORKSPACE_MAIL), &coming);
+    const bool has_messages =
+        history_list_messages(v, &ret[DOOR_TASK_MESSAGES], &detail, first_page);
 
     ret[DOOR_TASK_HISTORY] = (struct door_task_list){"history", 0, records, history_entry};
-    ret[DOOR_TASK_MESSAGES] =
-        (struct door_task_list){"messages", mail != NULL ? mail->first : 0,
-                                mail != NULL ? mail->last + 1 : 0, history_message};
-    /* A workspace that is down holds up no task for long. */
-    return (records == 0 || door_task_record(v, &card->id, records - 1) != NULL) &&
-           (mail != NULL || !coming || door_patience_ended(v->call));
+    return (records == 0 || door_task_record(v, &card->id, records - 1) != NULL) && has_messages;
 }

@@ -4,14 +4,15 @@
  * Nobody is told of their own action. */
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
-#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/hints.h"
 
 #include <internal/libc.h>
 
 #include <stdlib.h>
 #include <string.h>
 
-#define NOTE_SHOWN 1000u /* characters */
+#define NOTE_SHOWN 1000u   /* characters */
+#define PENDING_COPY 1024u /* look-ups of the timeline at once, beyond which it is copied */
 
 struct event {
     uint64_t seq, order;
@@ -214,21 +215,43 @@ static void news_gather(struct news *n, const struct board_card *card)
     n->newest = mk_max(n->newest, mk_min(detail.updated, n->view->seq));
 }
 
-/* A note does not move a done task to the front of its list, so the traces lead to it. */
+static void news_gather_if_long_done(struct news *n, const struct mk_id *task)
+{
+    const struct board_card *card;
+
+    if (board_copy_find(&n->view->copy, &card, task, sizeof *task) == 0 &&
+        card->stage.tag == board_stage_Done && card->seq <= n->after)
+        news_gather(n, card);
+}
+
+static void news_visit_detail(void *arg, struct mk_bytes key, struct mk_bytes was,
+                              struct mk_bytes value)
+{
+    struct news *n = arg;
+    struct board_detail detail;
+
+    (void)key;
+    (void)was;
+    if (mk_decode(&detail, &board_detail_type, value, NULL, NULL) == 0 && detail.updated > n->after)
+        news_gather_if_long_done(n, &detail.id);
+}
+
+/* A note does not move a done task to the front of its list. The traces lead to it if they are
+ * here, and else a search of all details. */
 static void news_gather_long_done(struct news *n)
 {
     const struct door_board *v = n->view;
-    const struct mk_archive_status *held = mk_archive_status(v->traces->archive);
     struct board_trace trace;
 
-    for (uint64_t i = mk_max(n->after + 1, held->first); door_board_trace(v, &trace, i); i++) {
-        const struct board_card *card;
-
+    if (mk_archive_status(v->traces->archive)->first > n->after + 1) {
+        mk_archive_diff(NULL, door_present(door_board_surface(v, BOARD_DETAILS)), news_visit_detail,
+                        n);
+        return;
+    }
+    for (uint64_t i = n->after + 1; door_board_trace(v, &trace, i); i++) {
         if (trace.event.tag == board_event_Marked &&
-            board_copy_detail(&v->copy, &trace.task).updated == i &&
-            board_copy_find(&v->copy, &card, &trace.task, sizeof trace.task) == 0 &&
-            card->stage.tag == board_stage_Done && card->seq <= n->after)
-            news_gather(n, card);
+            board_copy_detail(&v->copy, &trace.task).updated == i)
+            news_gather_if_long_done(n, &trace.task);
     }
 }
 
@@ -292,6 +315,8 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     const struct board_card *done = NULL;
     int rv;
 
+    if (!door_board_widen(v))
+        return false;
     for (size_t i = 0; i < v->copy.n; i++)
         if (v->copy.briefs == NULL || v->copy.briefs[i].changed > n.after)
             news_gather(&n, &v->copy.cards[i]);
@@ -301,6 +326,9 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     n.behind |= rv != 0 || door_board_need(v, BOARD_TRACES) == NULL;
     if (!n.behind && v->has_details)
         news_gather_long_done(&n);
+    if (v->pending > PENDING_COPY)
+        door_board_need(v, BOARD_TIMELINE);
+    n.behind |= v->pending > 0;
     if (!n.behind) {
         news_tell(&n, io_rows, limit);
         *io_seq = n.newest;
@@ -310,4 +338,53 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
         door_board_ask_newer(v);
     mk_buf_done(&n.events);
     return !n.behind;
+}
+
+/* --- counting --------------------------------------------------------------------------------- */
+
+static bool news_has_copies(const struct door_board *v)
+{
+    return door_has_part(door_board_surface(v, BOARD_BACKLOG), DOOR_WHOLE) &&
+           door_has_part(door_board_surface(v, BOARD_DETAILS), DOOR_WHOLE) &&
+           door_has_part(door_board_surface(v, BOARD_FINISHED), DOOR_WHOLE);
+}
+
+/* MK_ENOTSUP: the hints do not tell the count. */
+static int news_of_hints(struct door_board *v, json_t *io_rows, uint64_t after, size_t limit)
+{
+    struct news n = {v, &v->call->door->key.peer, after, after};
+    const struct board_query q = {board_query_Concerning,
+                                  .u.concerning = {*n.me, door_task_label(v), after}};
+    struct board_batch tasks = {0};
+    int rv = door_board_hint(v, &tasks, &q, v->seq);
+
+    for (size_t i = 0; rv == 0 && i < tasks.n; i++) {
+        const struct board_card *card;
+
+        if (door_board_card_by_id(v, &card, &tasks.v[i]) == 0)
+            news_gather(&n, card);
+    }
+    if (rv == 0 && (n.behind || v->pending > 0))
+        rv = MK_ESTALE;
+    if (rv == 0 && tasks.n >= BOARD_HINTS_MAX && n.events.n / sizeof(struct event) < limit)
+        rv = MK_ENOTSUP;
+    if (rv == 0)
+        news_tell(&n, io_rows, limit);
+    mk_buf_done(&n.events);
+    return rv;
+}
+
+bool door_board_news_to_count(struct door_call *c, json_t *io_rows, uint64_t after, size_t limit)
+{
+    struct door_board v;
+    int rv = MK_ENOTSUP;
+
+    if (!door_board_light_peek(&v, c))
+        return false;
+    if (v.seq <= after)
+        return true;
+    v.skips_ready = true;
+    if (v.light && !news_has_copies(&v))
+        rv = news_of_hints(&v, io_rows, after, limit);
+    return rv == MK_ENOTSUP ? door_board_news(&v, io_rows, &after, limit) : rv == 0;
 }

@@ -12,6 +12,8 @@
 #define FIRST_LIST_ROOM 3000u /* at least, however long the texts are */
 #define PIECE_MIN 400u
 
+#define PENDING_MAX 64u /* look-ups for one page, before it is known how many entries fit */
+
 #define CURSOR_MARK "p"
 
 /* The numbers of a cursor. Each list has two: how many entries are left, and an offset in the last.
@@ -118,8 +120,10 @@ static void pages_put_list(struct pager *p, const struct door_task_list *list, u
 
         fits = e.row == NULL || pages_put_entry(p, rows, &e, io_offset);
         json_decref(e.row);
+        if (p->view->pending > PENDING_MAX && !p->view->call->raw)
+            break;
     }
-    p->more |= *io_end > list->first;
+    p->more |= *io_end > list->first || (list->has_older && !p->view->call->raw);
     if (json_array_size(rows) > 0)
         json_object_set(p->page, list->name, rows);
     json_decref(rows);
@@ -162,7 +166,8 @@ json_t *door_task_page(const struct door_board *v, const struct board_card *card
     struct door_task_list lists[DOOR_TASK_LISTS];
     json_t *words;
 
-    if (!door_task_lists(v, lists, card) || !pages_seek(&p, texts, after))
+    if (!door_task_lists(v, lists, card, !door_task_is_cursor(after)) ||
+        !pages_seek(&p, texts, after))
         return NULL;
     p.page = json_object();
     words = json_object();
@@ -175,5 +180,8 @@ json_t *door_task_page(const struct door_board *v, const struct board_card *card
     else if (!p.is_first)
         json_object_set_new(p.page, "more", json_false());
     json_object_set_new(p.page, "untrusted", words);
-    return p.page;
+    if (v->pending == 0)
+        return p.page;
+    json_decref(p.page);
+    return NULL;
 }

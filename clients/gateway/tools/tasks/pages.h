@@ -21,10 +21,11 @@ struct door_task_list {
     uint64_t first, end;
     struct door_task_entry (*entry)(const struct door_board *v, const struct board_card *card,
                                     uint64_t i);
+    bool has_older; /* entries may exist before `first`, and a later page fetches them */
 };
 enum { DOOR_TASK_HISTORY, DOOR_TASK_MESSAGES, DOOR_TASK_LISTS };
 bool door_task_lists(const struct door_board *v, struct door_task_list ret[DOOR_TASK_LISTS],
-                     const struct board_card *card);
+                     const struct board_card *card, bool first_page);
 
 /** Is this the `next` of a task's page, rather than of a list? */
 bool door_task_is_cursor(struct mk_str after);

@@ -40,11 +40,11 @@ static bool tasks_plan(struct door_board *v, struct board_command *ret)
     v->has_details = door_board_had_details(c->door);
     if (!door_tasks_bytes(c, &p.text, "text", BOARD_TEXT_MAX) ||
         !door_tasks_attachments(c, &p.attachments) || !door_cites_with_tasks(c, &p.cites, NULL) ||
-        (post_has_links(c->arguments) && !door_tasks_view(v, c)) ||
+        (post_has_links(c->arguments) && !door_tasks_light_view(v, c)) ||
         !door_tasks_fields(v, &p.fields, &(uint16_t){0}))
         return false;
     if (!v->has_details && (!post_is_plain(&p) || mk_str_is(p.worker, BOARD_OWNER_LABEL)) &&
-        !door_tasks_view(v, c))
+        !door_tasks_light_view(v, c))
         return false;
     if (v->has_details || post_new_feature(&p) != NULL) {
         *ret = (struct board_command){board_command_Create, .u.create = p};
@@ -65,7 +65,7 @@ static void tasks_posted(struct door_call *c)
     const struct board_card *card;
     struct door_board v;
 
-    if (!door_tasks_view(&v, c))
+    if (!door_tasks_light_view(&v, c))
         return;
     if (door_tasks_recorded(&v, &card, 0)) {
         c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref",
@@ -87,7 +87,7 @@ static void tasks_post(struct door_call *c)
     struct board_trace trace;
     struct mk_id id;
 
-    if (c->resumed ? !door_tasks_view(&v, c) : !door_need(c, v.traces))
+    if (c->resumed ? !door_tasks_light_view(&v, c) : !door_need_part(c, v.traces, DOOR_HEAD))
         return;
     if (door_tasks_traced(&v, &trace, DOOR_EVENT(Posted)) || door_tasks_answered(&v, &answer) ||
         (c->resumed && door_act_was_rejected(c) &&

@@ -82,7 +82,7 @@ static void tasks_review(struct door_call *c)
     struct board_trace trace;
     struct door_board v;
 
-    if (!door_tasks_view(&v, c))
+    if (!door_tasks_light_view(&v, c))
         return;
     if (door_tasks_traced(&v, &trace, DOOR_EVENT(Released)) &&
         web_is(c->arguments, "verdict", "redo")) {

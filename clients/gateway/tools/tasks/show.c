@@ -296,10 +296,7 @@ json_t *door_task_details(const struct door_board *v, const struct board_card *c
         const struct mk_id *id = &card->after.v[i];
         const struct board_card *first = NULL;
 
-        if (board_copy_find(&v->copy, &first, id, sizeof *id) == MK_ESTALE) {
-            json_decref(after);
-            return NULL;
-        }
+        board_copy_find(&v->copy, &first, id, sizeof *id);
         json_array_append_new(
             after,
             json_string(board_name(id, first != NULL ? first->name_bytes : BOARD_NAME_BYTES).text));
@@ -312,7 +309,10 @@ json_t *door_task_details(const struct door_board *v, const struct board_card *c
                          : NULL,
         "last", show_last(v, card, SIZE_MAX));
     show_put_versions(v, details, card);
-    return details;
+    if (v->pending == 0)
+        return details;
+    json_decref(details);
+    return NULL;
 }
 
 /* What the first page of a task has besides its texts; given. NULL: the call has failed or waits.
@@ -343,7 +343,10 @@ static json_t *show_header(struct door_board *v, const struct board_card *card,
                                          "until newer ones displace it.",
                                          texts.body.some ? "result" : "text"));
     json_object_set_new(task, "untrusted", words);
-    return task;
+    if (v->pending == 0)
+        return task;
+    json_decref(task);
+    return NULL;
 }
 
 /* --- the tool `tasks` ------------------------------------------------------------------------- */
@@ -422,7 +425,7 @@ static void show_tasks(struct door_call *c)
     const struct board_card *card;
     struct door_board v;
 
-    if (!door_board_view(&v, c))
+    if (name == NULL ? !door_board_view(&v, c) : !door_board_light_view(&v, c))
         return;
     if (name == NULL)
         show_list(&v);

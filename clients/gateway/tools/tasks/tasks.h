@@ -2,6 +2,8 @@
  *
  *   view.c     the copies
  *   find.c     which task a name means
+ *   short_ids.c  the same for a short id, without the copies
+ *   hints.c    asking a host which tasks to look up
  *   first.c    cards for a board at revision 0, which publishes none
  *   cards.c    the decoded backlog
  *   held_back.c  tasks that a removal holds back
@@ -15,12 +17,19 @@
  *
  * A call first asks a member how far the surfaces have come, and waits for the copies to get there.
  * So it sees what others did before it began. None of this uses the call's own door_query(). As
- * everywhere in the door, false means that the call has failed or must wait. */
+ * everywhere in the door, false means that the call has failed or must wait.
+ *
+ * A full view copies `backlog` and `details`, and `finished` when a list needs it. A light view
+ * copies no map: copy.n is 0, and copy.get looks entries up. Both look up `texts` and `timeline`,
+ * and hold only the recent traces. An entry that is still on its way raises `pending`. Helpers that
+ * cannot wait, such as board_copy_detail(), then give a default, so check it before you answer. A
+ * card that door_board_card() or door_board_find() gives always comes with its detail. */
 #ifndef DOOR_TASKS_H
 #define DOOR_TASKS_H
 
 #include "board/listing.h"
 #include "gateway/calls/acts.h"
+#include "gateway/calls/lookups.h"
 
 /** The board as one step sees it. */
 struct door_board {
@@ -35,7 +44,11 @@ struct door_board {
     bool quiet;              /* of door_board_peek() */
     bool skips_ready;        /* door_board_news() then leaves out "ready" */
     struct mk_ids held_back; /* sorted; lent for the step */
-    const struct mk_archive_state *states[BOARD_SURFACES_V3]; /* that the step has read */
+    bool light;
+    unsigned pending; /* look-ups of this step that have no answer yet */
+    /* The maps that the step has read, and the versions that it waits for. */
+    struct door_surface *maps[BOARD_SURFACES_V3];
+    uint64_t least[BOARD_SURFACES_V3];
 };
 
 /** The stream `traces` of the board; NULL: the coalition has none. */
@@ -43,6 +56,16 @@ struct door_surface *door_board_traces(const struct door *d);
 bool door_board_view(struct door_board *ret, struct door_call *c);
 /** The same, but it never fails the call: for tools that have more to tell than the board. */
 bool door_board_peek(struct door_board *ret, struct door_call *c);
+/** The light forms of both, for calls about single tasks. Before revision 3 they give a full view.
+ * The task of the argument `task` is looked up while the board is asked. */
+bool door_board_light_view(struct door_board *ret, struct door_call *c);
+bool door_board_light_peek(struct door_board *ret, struct door_call *c);
+/** Makes a light view a full one. */
+bool door_board_widen(struct door_board *v);
+/** Fetches the traces from that one on, if that costs little. False: they are on their way. */
+bool door_board_recall(const struct door_board *v, uint64_t seq);
+/** Fetches them whatever it costs, as far as they are retained. */
+bool door_board_need_traces(const struct door_board *v, uint64_t from);
 
 /** Does the loaded copy of a surface have all that this door knew of the board when the call began,
  * such as its own acts? It asks nobody, and is true of other components' surfaces. */
@@ -69,6 +92,12 @@ bool door_board_find(struct door_board *v, const struct board_card **ret, const 
 /** The same by what board_name_parse() gives. */
 bool door_board_card(struct door_board *v, const struct board_card **ret, const char *argument,
                      const struct mk_id *id, unsigned bytes);
+/** A card with its detail. They fail no call for MK_ENOTFOUND. MK_ESTALE: it has failed or waits.
+ * Unless `thorough`, one host's claim that no task has the short id is enough. */
+int door_board_card_by_id(struct door_board *v, const struct board_card **ret,
+                          const struct mk_id *id);
+int door_board_card_by_name(struct door_board *v, const struct board_card **ret,
+                            const struct mk_id *prefix, unsigned bytes, bool thorough);
 /** A call asks the board again only once for a task that it cannot find. This allows it once more.
  */
 void door_board_forget_miss(struct door_call *c);
@@ -87,19 +116,31 @@ json_t *door_tasks_held(const struct door_board *v);
  * "lost", "assigned", "changed" or "note". Start at 0 for all that is kept, or at v->seq. It
  * stops soon after `limit` rows. False: wait. */
 bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, size_t limit);
+/** door_board_news() without "ready", for counting. It copies no map if the hosts give hints. */
+bool door_board_news_to_count(struct door_call *c, json_t *io_rows, uint64_t after, size_t limit);
 
 /** door_cites(), which also takes task ids. */
 bool door_cites_with_tasks(struct door_call *c, struct voice_cites *ret,
                            const struct door_found *first);
 /** The names of the tasks whose held traces these cite, or NULL; given. It never waits. */
 json_t *door_tasks_cited(struct door_call *c, struct voice_cites cites);
+/** Has door_tasks_cited() lacked a trace in this step that is worth waiting for? */
+bool door_tasks_cited_are_coming(struct door_call *c);
 
 /* --- among the files above -------------------------------------------------------------------- */
 
 /** One of board_surfaces_v3, followed or not. */
 struct door_surface *door_board_surface(const struct door_board *v, unsigned surface);
-/** Follows one of board_surfaces_v3, until the copy is current. NULL: it has failed or waits. */
+/** Copies one of board_surfaces_v3, until the copy is current. Of `traces` it needs only the head.
+ * NULL: it has failed or waits. */
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface);
+/** The whole id that a name most likely stands for. False: none is known yet. */
+bool door_board_guess(const struct door_board *v, struct mk_id *ret, struct mk_str name);
+/** The id of a task in a list or a recent call that begins with these bytes. */
+bool door_board_has_seen(const struct door *d, struct mk_id *ret, const struct mk_id *prefix,
+                         unsigned bytes);
+/** Sends the look-ups that showing a task will need. */
+void door_task_prefetch(const struct door_board *v, const struct board_card *card);
 /** Was the board at revision 3 when it last answered? */
 bool door_board_had_details(const struct door *d);
 /** Fails the call unless v->has_details. */

@@ -1,7 +1,9 @@
 /* texts.c - a task's text and result (tasks.h).
  *
- * The maps that have all of them are large, so they are followed only for a long one. */
-#include "gateway/tools/tasks/tasks.h"
+ * They come from the traces that are held, else from look-ups, and from a query where the maps lack
+ * them. */
+#include "gateway/tools/table.h"
+#include "gateway/tools/tasks/pages.h"
 
 #define EXCERPT_MIN 16000u /* bytes; board_excerpt() makes none that is shorter */
 
@@ -42,22 +44,36 @@ struct texts_state {
 };
 DOOR_CALL_STATE(texts_state, NULL)
 
-/* Each as its board_excerpt(). */
-static bool texts_find_short(const struct door_board *v, struct door_task_texts *ret,
-                             const struct board_card *card)
+/* Each as its board_excerpt(). The answer to a claim has the text too. */
+static bool texts_find_held(const struct door_board *v, struct door_task_texts *ret,
+                            const struct board_card *card)
+{
+    const struct door_call *c = v->call;
+    struct board_entry claimed;
+
+    *ret = (struct door_task_texts){0};
+    if (door_board_need(v, BOARD_TRACES) == NULL ||
+        mk_archive_status(v->traces->archive)->last < card->seq ||
+        !door_board_recall(v, card->posted) ||
+        (card->result.some && !door_board_recall(v, card->result.v.seq)))
+        return false;
+    texts_offer_trace(v, &ret->body, &card->text, card->posted);
+    texts_offer_trace(v, &ret->body, &card->text, card->claimed);
+    if (c->sent && !c->queried &&
+        mk_decode(&claimed, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0)
+        texts_offer(&ret->body, &card->text, claimed.body);
+    if (card->result.some)
+        texts_offer_trace(v, &ret->result, &card->result.v.hash, card->result.v.seq);
+    return true;
+}
+
+static bool texts_query(const struct door_board *v, struct door_task_texts *ret,
+                        const struct board_card *card)
 {
     const struct mk_id *result = &card->result.v.hash;
     struct door_call *c = v->call;
     struct board_texts said;
 
-    *ret = (struct door_task_texts){0};
-    if (door_board_need(v, BOARD_TRACES) == NULL ||
-        mk_archive_status(v->traces->archive)->last < card->seq)
-        return false;
-    texts_offer_trace(v, &ret->body, &card->text, card->posted);
-    texts_offer_trace(v, &ret->body, &card->text, card->claimed);
-    if (card->result.some)
-        texts_offer_trace(v, &ret->result, result, card->result.v.seq);
     if (ret->body.some && ret->result.some == card->result.some)
         return true;
     if (!c->queried || texts_state(c)->seq != card->seq) {
@@ -94,30 +110,50 @@ static bool texts_complete(const struct door_board *v, struct mk_opt_blob *io,
     return mk_id_eq(&has, hash);
 }
 
+/* False: wait. */
+static bool texts_look_up(const struct door_board *v, struct door_task_texts *io,
+                          const struct board_card *card)
+{
+    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+    const struct board_record *result = NULL;
+    struct mk_bytes value, text;
+    bool here = true;
+
+    if (!texts_is_whole(&io->body)) {
+        const int rv = v->copy.get(v->copy.arg, BOARD_TEXTS, MK_ID_BYTES(&card->id), &value);
+
+        here = rv != MK_ESTALE &&
+               (rv != 0 || mk_decode(&text, &board_long_text_type, value, NULL, NULL) != 0 ||
+                text.n == 0 || texts_complete(v, &io->body, &card->text, text));
+    }
+    if (!card->result.some || detail.result == 0 || texts_is_whole(&io->result))
+        return here;
+    result = door_task_record(v, &card->id, detail.result - 1);
+    return result != NULL && texts_complete(v, &io->result, &card->result.v.hash, result->text) &&
+           here;
+}
+
+void door_task_prefetch(const struct door_board *v, const struct board_card *card)
+{
+    struct door_task_list lists[DOOR_TASK_LISTS];
+    struct door_task_texts texts;
+
+    door_task_lists(v, lists, card, /* first_page= */ true);
+    if (texts_find_held(v, &texts, card))
+        texts_look_up(v, &texts, card);
+}
+
 bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card)
 {
-    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
-    const struct board_record *result;
-    struct mk_bytes value, text;
-
     /* An edit with if_version must not rest on a new version number beside an old text. */
-    if (detail.updated > v->seq && door_before(v->call, v->call->limit_ms / 2)) {
+    if (board_copy_detail(&v->copy, &card->id).updated > v->seq &&
+        door_before(v->call, v->call->limit_ms / 2)) {
         door_board_ask_again(v->call);
         return false;
     }
-    if (!texts_find_short(v, ret, card))
-        return false;
-    if (!texts_is_whole(&ret->body)) {
-        const int rv = v->copy.get(v->copy.arg, BOARD_TEXTS, MK_ID_BYTES(&card->id), &value);
-
-        if (rv == MK_ESTALE ||
-            (rv == 0 && mk_decode(&text, &board_long_text_type, value, NULL, NULL) == 0 &&
-             text.n > 0 && !texts_complete(v, &ret->body, &card->text, text)))
-            return false;
-    }
-    if (!card->result.some || detail.result == 0 || texts_is_whole(&ret->result))
-        return true;
-    result = door_task_record(v, &card->id, detail.result - 1);
-    return result != NULL && texts_complete(v, &ret->result, &card->result.v.hash, result->text);
+    if (v->call->tool == &door_tasks || v->call->tool == &door_take_task)
+        door_task_prefetch(v, card);
+    return texts_find_held(v, ret, card) && texts_look_up(v, ret, card) &&
+           texts_query(v, ret, card);
 }

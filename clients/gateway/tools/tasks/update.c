@@ -127,13 +127,22 @@ static bool update_read(struct door_board *v, struct board_update *ret,
            door_fail(c, "argument", "update_task: pass a note, or a field to change");
 }
 
+/* The end of the timeline is looked up meanwhile, since the answer needs it. */
+static void update_send(const struct door_board *v, const struct board_command *command,
+                        const struct board_card *card)
+{
+    door_task_record(v, &card->id, mk_sub_sat(board_copy_detail(&v->copy, &card->id).records, 1));
+    door_tasks_send(v, &card->id, command, card);
+}
+
 static void update_step(struct door_call *c)
 {
     struct board_command command = {board_command_Update};
     const struct board_card *card;
     struct door_board v;
 
-    if (!door_tasks_view(&v, c) || !door_board_need_details(&v, "update_task") || update_await(&v))
+    if (!door_tasks_light_view(&v, c) || !door_board_need_details(&v, "update_task") ||
+        update_await(&v))
         return;
     if (c->sent && c->status == MK_EREFUSED && mk_fault_is(&c->fault, "version"))
         door_fail(
@@ -143,7 +152,7 @@ static void update_step(struct door_call *c)
                 : "task: somebody edited it just now; read it, and call again with a new `once`");
     else if (door_tasks_unsent(&v) && door_tasks_named(&v, &card) &&
              update_read(&v, &command.u.update, card))
-        door_tasks_send(&v, &card->id, &command, card);
+        update_send(&v, &command, card);
 }
 
 /* A model that sends "" for what it leaves out does not mean to clear a list with [] either. */

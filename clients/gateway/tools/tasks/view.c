@@ -4,6 +4,7 @@
  * little gives an older certified state, and one that says too much costs half a timeout. */
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
+#include "gateway/tools/table.h"
 #include "gateway/tools/tasks/cards.h"
 #include "gateway/tools/tasks/tasks.h"
 
@@ -11,9 +12,12 @@
 
 #include <string.h>
 
-#define VIEW_RETRY_MS 1000u /* after a query that nobody answered */
-#define FAR_NS (40 * MK_MS) /* a query that takes this long is worth skipping */
-#define LIVE_NS (7 * MK_S)  /* members renew a followed head every 5 s */
+#define VIEW_RETRY_MS 1000u     /* after a query that nobody answered */
+#define FAR_NS (40 * MK_MS)     /* a query that takes this long is worth skipping */
+#define LIVE_NS (7 * MK_S)      /* members renew a followed head every 5 s */
+#define NEAR_BYTES (128u << 10) /* of traces that are fetched only for the sake of a ref */
+#define SEEN_MAX 64u
+#define CITED_TRACE_MS 2000u /* that a message waits for a trace which it cites */
 
 /* What the door keeps of the board. Calls that begin together share one query. */
 struct door_board_state {
@@ -30,6 +34,8 @@ struct door_board_state {
     bool overstated; /* a read has waited for these heads in vain */
 
     struct door_cards backlog;
+    struct mk_id seen[SEEN_MAX]; /* a ring of the tasks that calls have named */
+    size_t n_seen;
 
     /* At revision 0. */
     struct mk_id of[2]; /* the commits from which the cards were made */
@@ -49,6 +55,8 @@ struct view_call {
     bool unconfirmed; /* no query was sent for `heads` */
     bool must_ask;    /* it may not skip the next one */
     bool acted;       /* its command's outcome may replace the next query */
+    bool lacks_cited;
+    uint64_t cited_ms; /* the age up to which it waits for a cited trace */
 };
 DOOR_CALL_STATE(view_call, NULL)
 
@@ -260,29 +268,53 @@ static const struct board_heads_v3 *view_heads(const struct door_board *v,
     return &own->heads;
 }
 
-static bool view_has(const struct door_board *v, struct door_surface *s)
+static bool view_has(const struct door_board *v, struct door_surface *s, uint64_t from)
 {
     const struct mk_archive_status *status;
 
     if (!v->quiet)
-        return door_need(v->call, s);
-    status = door_follow(v->call->door, s);
+        return door_need_part(v->call, s, from);
+    status = door_follow_part(v->call->door, s, from);
     if (status != NULL && status->error != 0 && status->error != MK_ERETIRED &&
         door_every(v->call, VIEW_RETRY_MS))
         view_unfollow(s); /* a refusal may pass */
-    return view_newest(s) != NULL;
+    return door_has_part(s, from);
+}
+
+/* The version that the call still waits for, or 0. */
+static uint64_t view_least(const struct door_board *v, const struct door_surface *s)
+{
+    struct view_call *own = view_call(v->call);
+
+    return own->has_heads && door_before(v->call, own->patience_ms) ? view_head_of(&own->heads, s)
+                                                                    : 0;
+}
+
+static bool view_has_current(const struct door_board *v, struct door_surface *s, uint64_t from)
+{
+    return view_has(v, s, from) && view_newest(s)->head.index >= view_least(v, s);
 }
 
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface)
 {
-    struct view_call *own = view_call(v->call);
     struct door_surface *s = door_board_surface(v, surface);
 
-    if (!view_has(v, s) ||
-        (own->has_heads && view_newest(s)->head.index < view_head_of(&own->heads, s) &&
-         door_before(v->call, own->patience_ms)))
-        return NULL;
-    return s;
+    return view_has_current(v, s, s == v->traces && v->revised ? DOOR_HEAD : DOOR_WHOLE) ? s : NULL;
+}
+
+bool door_board_need_traces(const struct door_board *v, uint64_t from)
+{
+    return view_has_current(v, v->traces, from);
+}
+
+/* Programs of 0.2.0 know a task by the ref of its first trace. */
+bool door_board_recall(const struct door_board *v, uint64_t seq)
+{
+    if (!view_has(v, v->traces, DOOR_HEAD))
+        return false;
+    if (!v->call->as_0_2 && mk_archive_extension_bytes(v->traces->archive, seq) > NEAR_BYTES)
+        return true;
+    return view_has(v, v->traces, seq);
 }
 
 bool door_board_is_current(const struct door_board *v)
@@ -293,10 +325,10 @@ bool door_board_is_current(const struct door_board *v)
     if (!own->has_heads || own->unconfirmed || (v->revised && own->heads.revision == 0))
         return false;
     for (size_t i = 0; i < MK_COUNT(surfaces); i++) {
-        const struct door_surface *s = door_board_surface(v, surfaces[i]);
-        const uint64_t index = view_newest(s) != NULL ? view_newest(s)->head.index : 0;
+        struct door_surface *s = door_board_surface(v, surfaces[i]);
+        const uint64_t index = view_head_of(&own->heads, s);
 
-        if (index < view_head_of(&own->heads, s))
+        if (index > 0 && (!view_has(v, s, DOOR_HEAD) || view_newest(s)->head.index < index))
             return false;
     }
     return true;
@@ -359,21 +391,29 @@ static bool view_first_cards(struct door_board *v, struct door_board_state *s)
     return true;
 }
 
-/* The map `finished` may be large, so it is followed only once somebody needs it. */
+/* A list walks through `finished`, which would take a round trip for each task. */
 static int view_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_bytes *ret)
 {
     struct door_board *v = arg;
+    const bool walks = !v->light && (surface == BOARD_FINISHED || surface == BOARD_TALLIES);
+    struct door_surface *s;
+    int rv = MK_ESTALE;
 
     if (!v->revised || (surface >= BOARD_DETAILS && !v->has_details))
         return MK_ENOTFOUND;
-    if (v->states[surface] == NULL) {
-        const struct door_surface *s = door_board_need(v, surface);
-
-        if (s == NULL)
-            return MK_ESTALE;
-        v->states[surface] = door_present(s);
+    if (v->maps[surface] == NULL) {
+        s = door_board_surface(v, surface);
+        v->maps[surface] = view_has(v, s, walks ? DOOR_WHOLE : DOOR_HEAD) ? s : NULL;
+        v->least[surface] = view_least(v, s);
+    } else {
+        s = v->maps[surface];
     }
-    return mk_archive_get(v->states[surface], key, ret);
+    if (walks ? door_has_part(s, DOOR_WHOLE) || view_has(v, s, DOOR_WHOLE) : s->archive != NULL)
+        rv = mk_archive_lookup(s->archive, ret, key, v->least[surface]);
+    if (v->maps[surface] == NULL)
+        rv = MK_ESTALE;
+    v->pending += rv == MK_ESTALE;
+    return rv;
 }
 
 static struct door_board_state *view_state(struct door *d)
@@ -385,34 +425,126 @@ static struct door_board_state *view_state(struct door *d)
     return d->board;
 }
 
-static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
+/* --- single tasks ----------------------------------------------------------------------------- */
+
+bool door_board_has_seen(const struct door *d, struct mk_id *ret, const struct mk_id *prefix,
+                         unsigned bytes)
 {
+    const struct door_board_state *s = d->board;
+
+    for (size_t i = 0; i < s->backlog.n; i++) {
+        if (s->backlog.cards[i].name_bytes == bytes &&
+            memcmp(&s->backlog.cards[i].id, prefix, bytes) == 0) {
+            *ret = s->backlog.cards[i].id;
+            return true;
+        }
+    }
+    for (size_t i = 0; i < mk_min(s->n_seen, SEEN_MAX); i++) {
+        if (memcmp(&s->seen[i], prefix, bytes) == 0) {
+            *ret = s->seen[i];
+            return true;
+        }
+    }
+    return false;
+}
+
+static void view_note_seen(struct door_board_state *s, const struct mk_id *id)
+{
+    for (size_t i = 0; i < mk_min(s->n_seen, SEEN_MAX); i++) {
+        if (mk_id_eq(&s->seen[i], id))
+            return;
+    }
+    s->seen[s->n_seen++ % SEEN_MAX] = *id;
+}
+
+int door_board_card_by_id(struct door_board *v, const struct board_card **ret,
+                          const struct mk_id *id)
+{
+    const unsigned pending = v->pending;
+    const bool light = v->light;
+    int rv;
+
+    v->light = true; /* so that `finished` is not copied */
+    rv = board_copy_find(&v->copy, ret, id, sizeof *id);
+    v->light = light;
+    board_copy_detail(&v->copy, id);
+    if (v->pending > pending)
+        return MK_ESTALE;
+    if (rv == 0)
+        view_note_seen(v->call->door->board, id);
+    return rv;
+}
+
+/* --- opening ---------------------------------------------------------------------------------- */
+
+static void view_begin(struct door_board *v, uint16_t revision)
+{
+    static const struct board_brief none; /* with briefs, `get` reads the cards and details */
+
+    v->terms = v->traces->component->organism->content;
+    v->has_details = revision >= 3;
+    v->has_roles = revision >= 4;
+    v->light = v->light && v->has_details;
+    v->copy = (struct board_copy){.now_ms = door_time_ms(v->traces),
+                                  .get = view_get,
+                                  .arg = v,
+                                  .arena = &v->call->arena,
+                                  .briefs = v->light ? &none : NULL};
+}
+
+/* The look-ups travel with the query. Their answers are then kept current by the maps' changes. */
+static void view_prefetch(struct door_call *c, struct door_surface *traces)
+{
+    struct door_board v = {c, traces, .revised = true, .quiet = true, .light = true};
+    const struct board_card *card;
+    struct mk_id id;
+
+    if (!door_board_guess(&v, &id, mk_str_trim(web_get_str(c->arguments, "task"))) ||
+        !door_board_had_details(c->door))
+        return;
+    view_begin(&v, c->door->board->heads.revision);
+    if (door_board_card_by_id(&v, &card, &id) == 0 && c->tool == &door_tasks)
+        door_task_prefetch(&v, card);
+}
+
+bool door_board_widen(struct door_board *v)
+{
+    if (!v->light)
+        return true;
+    v->light = false;
+    return view_backlog(v, v->call->door->board) && door_board_find_held_back(v);
+}
+
+static bool view_open(struct door_board *v)
+{
+    struct door_call *c = v->call;
     struct door_surface *backlog, *tasks;
     const struct board_heads_v3 *heads;
 
-    *v = (struct door_board){c, door_board_traces(c->door), .quiet = quiet};
     if (v->traces == NULL)
-        return !quiet && door_fail(c, "not_found", "the coalition has no board");
+        return !v->quiet && door_fail(c, "not_found", "the coalition has no board");
     if (!door_member_has_renewed(c)) /* a refused query would look like a board of revision 0 */
         return false;
     backlog = door_board_surface(v, BOARD_BACKLOG);
     tasks = door_board_surface(v, BOARD_TASKS);
-    if (v->traces->component->bond == NULL && door_follow(c->door, backlog) == NULL)
-        return view_has(v, backlog);
-    heads = view_heads(v, view_state(c->door));
-    if (heads == NULL || !door_need_names(c))
+    if (door_follow_part(c->door, v->traces, DOOR_HEAD) == NULL)
+        return view_has(v, v->traces, DOOR_HEAD);
+    if (view_state(c->door)->answered == 0 && !v->light)
+        door_follow(c->door, backlog);
+    heads = view_heads(v, c->door->board);
+    if (heads == NULL && v->light && c->result == NULL)
+        view_prefetch(c, v->traces);
+    if (!door_need_names(c) || heads == NULL)
         return false;
-    v->terms = v->traces->component->organism->content;
     v->revised = heads->revision > 0 || view_newest(backlog) != NULL;
-    v->has_details = heads->revision >= 3;
-    v->has_roles = heads->revision >= 4;
     if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
         view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
-    v->copy = (struct board_copy){
-        .now_ms = door_time_ms(v->traces), .get = view_get, .arg = v, .arena = &c->arena};
+    view_begin(v, heads->revision);
+    if (!v->light &&
+        !(v->revised ? view_backlog(v, c->door->board) : view_first_cards(v, c->door->board)))
+        return false;
     /* Whoever takes the copy of `tasks` as it is finds there what an act has done. */
-    if (!(v->revised ? view_backlog(v, c->door->board) : view_first_cards(v, c->door->board)) ||
-        (tasks->archive != NULL && door_board_need(v, BOARD_TASKS) == NULL))
+    if (tasks->archive != NULL && !view_has_current(v, tasks, DOOR_HEAD))
         return false;
     v->seq = v->revised ? heads->traces : view_newest(v->traces)->head.index;
     return door_board_find_held_back(v);
@@ -420,12 +552,26 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
 
 bool door_board_view(struct door_board *ret, struct door_call *c)
 {
-    return view_open(ret, c, /* quiet= */ false);
+    *ret = (struct door_board){c, door_board_traces(c->door)};
+    return view_open(ret);
 }
 
 bool door_board_peek(struct door_board *ret, struct door_call *c)
 {
-    return view_open(ret, c, /* quiet= */ true);
+    *ret = (struct door_board){c, door_board_traces(c->door), .quiet = true};
+    return view_open(ret);
+}
+
+bool door_board_light_view(struct door_board *ret, struct door_call *c)
+{
+    *ret = (struct door_board){c, door_board_traces(c->door), .light = true};
+    return view_open(ret);
+}
+
+bool door_board_light_peek(struct door_board *ret, struct door_call *c)
+{
+    *ret = (struct door_board){c, door_board_traces(c->door), .quiet = true, .light = true};
+    return view_open(ret);
 }
 
 void door_board_close(struct door *d)
@@ -459,6 +605,8 @@ bool door_board_list(struct door_board *v, struct board_page *ret, const struct 
 {
     int rv;
 
+    if (!door_board_widen(v))
+        return false;
     if (f->query.n > 0)
         return door_board_search(v, ret, f);
     rv = board_copy_list(&v->copy, ret, f);
@@ -470,7 +618,7 @@ bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint6
 {
     struct mk_bytes item;
 
-    return mk_archive_item(v->traces->archive, seq, &item, NULL) &&
+    return v->traces->archive != NULL && mk_archive_item(v->traces->archive, seq, &item, NULL) &&
            mk_decode(ret, &board_trace_type, item, &v->call->arena, NULL) == 0;
 }
 
@@ -483,8 +631,9 @@ static json_t *view_ref_of(struct door_call *c, json_t *name)
     struct door_board v;
     json_t *ref;
 
-    if (!door_board_view(&v, c) || v.traces == NULL || door_board_need(&v, BOARD_TRACES) == NULL ||
-        !door_board_find(&v, &card, "cites", name) || card == NULL)
+    if (!door_board_light_view(&v, c) || v.traces == NULL ||
+        !door_board_find(&v, &card, "cites", name) || card == NULL ||
+        !door_board_need_traces(&v, card->posted))
         return NULL;
     ref = door_ref_at(v.traces, card->posted);
     if (ref == NULL)
@@ -515,11 +664,31 @@ bool door_cites_with_tasks(struct door_call *c, struct voice_cites *ret,
     return found;
 }
 
+/* Only `wait` shows the names, so only it fetches older traces for them. */
+static bool view_cited_task(const struct door_board *v, struct mk_id *ret, uint64_t seq)
+{
+    struct board_trace trace;
+
+    if (door_board_trace(v, &trace, seq)) {
+        *ret = trace.task;
+        return true;
+    }
+    for (size_t i = 0; seq > 0 && i < v->copy.n; i++) {
+        if (v->copy.cards[i].posted == seq || v->copy.cards[i].claimed == seq) {
+            *ret = v->copy.cards[i].id;
+            return true;
+        }
+    }
+    if (v->call->tool == &door_wait && seq > 0 && !view_has(v, v->traces, seq))
+        view_call(v->call)->lacks_cited = true;
+    return false;
+}
+
 json_t *door_tasks_cited(struct door_call *c, struct voice_cites cites)
 {
-    struct door_board v = {c, door_board_traces(c->door)};
-    struct board_trace trace;
+    struct door_board v = {c, door_board_traces(c->door), .quiet = true};
     json_t *names = NULL;
+    struct mk_id task;
 
     if (v.traces == NULL || view_newest(v.traces) == NULL)
         return NULL;
@@ -527,10 +696,21 @@ json_t *door_tasks_cited(struct door_call *c, struct voice_cites cites)
         (struct board_copy){view_state(c->door)->backlog.cards, view_state(c->door)->backlog.n};
     for (size_t i = 0; i < cites.n; i++) {
         if (!mk_id_eq(&cites.v[i].surface, &v.traces->id) ||
-            !door_board_trace(&v, &trace, cites.v[i].clock))
+            !view_cited_task(&v, &task, cites.v[i].clock))
             continue;
         names = names != NULL ? names : json_array();
-        json_array_append_new(names, door_task_name_of(&v, &trace.task));
+        json_array_append_new(names, door_task_name_of(&v, &task));
     }
     return names;
+}
+
+bool door_tasks_cited_are_coming(struct door_call *c)
+{
+    struct view_call *own = view_call(c);
+    const bool lacks = own->lacks_cited;
+
+    own->lacks_cited = false;
+    if (lacks && own->cited_ms == 0)
+        own->cited_ms = c->elapsed_ms + mk_min(CITED_TRACE_MS, c->timeout_ms / 2);
+    return lacks && door_before(c, own->cited_ms);
 }
