@@ -1,5 +1,6 @@
 /* table.c - a sorted array of pointers to rows, and a list of them by age (table.h). */
 #include "table.h"
+#include "table_order.h"
 
 #include <mosaik/cap.h>
 #include <string.h>
@@ -141,6 +142,26 @@ void *coa_table_put(struct coa_table *t, const void *row)
     mk_encode(&encoded, t->type, row);
     copy = table_put_encoded(t, mk_buf_bytes(&encoded));
     mk_buf_done(&encoded);
+    return copy;
+}
+
+void *coa_table_put_before(struct coa_table *t, const void *row, const void *newer)
+{
+    void *copy = coa_table_put(t, row);
+    struct coa_row *added = t->newest, *next;
+
+    if (copy == NULL || newer == NULL)
+        return copy;
+    next = mk_container_of(newer, struct coa_row, value);
+    t->newest = added->older;
+    t->newest->newer = NULL;
+    added->older = next->older;
+    added->newer = next;
+    added->serial = next->serial;
+    *(next->older != NULL ? &next->older->newer : &t->oldest) = added;
+    next->older = added;
+    for (; next != NULL; next = next->newer)
+        next->serial++;
     return copy;
 }
 

@@ -1,8 +1,8 @@
 /* cards.c - the cards that the board publishes, and how tasks wait for each other (state.h).
  *
  * A card repeats a task's entry, so each change of an entry ends in board_publish(). The cards of
- * done tasks live in the map `finished` alone. They are forgotten oldest first, so only reopening
- * one changes their links to older ones. Before revision 1 there are no cards. */
+ * done tasks live in the map `finished` alone. Each links to the next older one, and the oldest
+ * may link to one that has left the board. Before revision 1 there are no cards. */
 #include "board/listing.h"
 #include "board/state.h"
 
@@ -134,8 +134,22 @@ static void cards_remove_edges(struct board_machine *b, const struct board_card 
         coa_table_remove(&b->edges, &(struct board_edge){card->after.v[i], card->id});
 }
 
-/* Sets `waiting` and `stuck`. A blocker that was forgotten before it was done keeps blocking. */
-static void cards_add_edges(struct board_machine *b, struct board_card *io,
+/* Does a blocker without a card in the backlog hold a task back? One that was forgotten before it
+ * was done keeps blocking. */
+static bool cards_still_blocks(const struct board_machine *b, const struct mk_apply *a,
+                               const struct mk_id *id, const struct board_card *before)
+{
+    struct board_place place;
+
+    if (board_archives(b) && board_has_ended(b, id))
+        return false;
+    if (board_is_archived(b, mk_apply_surfaces(a), &place, id))
+        return place.cancelled;
+    return before != NULL && (before->waiting & cards_bits(before, id)) != 0;
+}
+
+/* Sets `waiting` and `stuck`. */
+static void cards_add_edges(struct board_machine *b, const struct mk_apply *a, struct board_card *io,
                             const struct board_card *before)
 {
     io->waiting = io->stuck = 0;
@@ -143,7 +157,7 @@ static void cards_add_edges(struct board_machine *b, struct board_card *io,
         const struct mk_id *id = &io->after.v[i];
         const struct board_card *first = board_card_of(b, id);
 
-        if (first == NULL && (before == NULL || (before->waiting & cards_bits(before, id)) == 0))
+        if (first == NULL && !cards_still_blocks(b, a, id, before))
             continue;
         io->waiting |= (uint16_t)(1u << i);
         io->stuck |= (uint16_t)((unsigned)(first == NULL || cards_is_hopeless(first)) << i);
@@ -162,7 +176,7 @@ void board_card_replace(struct board_machine *b, struct mk_apply *a, struct boar
         return;
     }
     cards_remove_edges(b, before);
-    cards_add_edges(b, card, before);
+    cards_add_edges(b, a, card, before);
     if (card->stuck != 0 && !was_hopeless && card->stage.tag == board_stage_Blocked)
         cards_stamp(a, card);
     coa_table_put(&b->cards, card);
@@ -189,12 +203,13 @@ void board_card_refresh_dependants(struct board_machine *b, struct mk_apply *a,
 
 /* --- publishing ------------------------------------------------------------------------------- */
 
-/* The fewest bytes that tell a task from all others. An older task keeps its name, so nobody can
- * take that by searching for a similar id. */
-static uint8_t cards_name_bytes(const struct board_machine *b, const struct mk_id *id)
+/* An older task keeps its name, so nobody can take that by searching for a similar id. */
+uint8_t board_name_bytes(const struct board_machine *b, const struct mk_apply *a,
+                         const struct mk_id *id)
 {
     const struct coa_table *tables[] = {&b->unfinished, &b->done, &b->parked, &b->cancelled};
-    size_t bytes = BOARD_NAME_BYTES - 1, alike;
+    const size_t own = board_find(b, id) != NULL;
+    size_t bytes = board_archive_name_bytes(b, mk_apply_surfaces(a), id) - 1, alike;
 
     do {
         bytes++;
@@ -204,16 +219,16 @@ static uint8_t cards_name_bytes(const struct board_machine *b, const struct mk_i
 
             alike += same.end - same.first;
         }
-    } while (alike > 1 && bytes < sizeof *id);
+    } while (alike > own && bytes < sizeof *id);
     return (uint8_t)bytes;
 }
 
-void board_card_open(struct board_machine *b, const struct board_entry *e,
+void board_card_open(struct board_machine *b, struct mk_apply *a, const struct board_entry *e,
                      const struct board_plan *plan)
 {
     char title[BOARD_TITLE_MAX];
     struct board_card card = {.id = e->id,
-                              .name_bytes = cards_name_bytes(b, &e->id),
+                              .name_bytes = board_name_bytes(b, a, &e->id),
                               .seq = e->task.seq,
                               .posted = e->posted,
                               .author = e->task.author,
@@ -224,7 +239,7 @@ void board_card_open(struct board_machine *b, const struct board_entry *e,
                               .review = plan->review,
                               .after = plan->after};
 
-    cards_add_edges(b, &card, NULL);
+    cards_add_edges(b, a, &card, NULL);
     coa_table_put(&b->cards, &card);
 }
 
@@ -307,9 +322,10 @@ static void cards_finish(struct board_machine *b, struct mk_apply *a, struct boa
     cards_unblock(b, a, &task);
 }
 
-/* Takes a done task out of the list of an author, or of all. */
-static void cards_unlink(struct mk_apply *a, const struct board_entry *e,
-                         const struct mk_peer *author, struct mk_opt_id older)
+/* In the list of an author, or of all, makes what follows a done task link to `older`. It adds
+ * `count` to the tally. */
+static void cards_relink(struct mk_apply *a, const struct board_entry *e,
+                         const struct mk_peer *author, struct mk_opt_id older, int count)
 {
     struct board_tally tally = board_tally_of(mk_apply_surfaces(a), author);
     const struct board_entry *newer = coa_table_newer(e);
@@ -324,15 +340,37 @@ static void cards_unlink(struct mk_apply *a, const struct board_entry *e,
     } else {
         tally.newest = older.v;
     }
-    mk_apply_set(a, BOARD_TALLIES, author, --tally.done > 0 ? &tally : NULL);
+    tally.done += (uint32_t)count;
+    mk_apply_set(a, BOARD_TALLIES, author, tally.done > 0 ? &tally : NULL);
+}
+
+static void cards_unlink(struct mk_apply *a, const struct board_entry *e,
+                         const struct board_card *card)
+{
+    cards_relink(a, e, &cards_nobody, card->older, -1);
+    cards_relink(a, e, &e->task.author, card->older_own, -1);
+}
+
+void board_card_refinish(struct board_machine *b, struct mk_apply *a, const struct board_entry *e,
+                         struct board_card *card)
+{
+    const struct mk_opt_id self = {true, e->id};
+
+    for (const struct board_entry *x = coa_table_oldest(&b->done); x != e; x = coa_table_newer(x)) {
+        card->older = (struct mk_opt_id){true, x->id};
+        if (mk_peer_eq(&x->task.author, &e->task.author))
+            card->older_own = card->older;
+    }
+    mk_apply_set(a, BOARD_FINISHED, &e->id, card);
+    cards_relink(a, e, &cards_nobody, self, 1);
+    cards_relink(a, e, &e->task.author, self, 1);
 }
 
 void board_card_unfinish(struct board_machine *b, struct mk_apply *a, const struct board_entry *e)
 {
     struct board_card *card = board_card_copy(b, a, &e->id);
 
-    cards_unlink(a, e, &cards_nobody, card->older);
-    cards_unlink(a, e, &e->task.author, card->older_own);
+    cards_unlink(a, e, card);
     card->older.some = card->older_own.some = false;
     mk_apply_set(a, BOARD_FINISHED, &e->id, NULL);
     coa_table_put(&b->cards, card);
@@ -372,6 +410,11 @@ void board_card_forget(struct board_machine *b, struct mk_apply *a, const struct
 {
     const struct board_card *card = board_card_of(b, &e->id);
 
+    if (card == NULL && e != coa_table_oldest(&b->done)) {
+        cards_unlink(a, e, board_card_copy(b, a, &e->id));
+        mk_apply_set(a, BOARD_FINISHED, &e->id, NULL);
+        return;
+    }
     if (card == NULL) {
         mk_apply_set(a, BOARD_FINISHED, &e->id, NULL);
         cards_uncount(a, &cards_nobody);

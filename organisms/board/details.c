@@ -73,7 +73,7 @@ static bool details_is_open(uint32_t stage)
     return stage != board_stage_Done && stage != board_stage_Cancelled;
 }
 
-static void details_count(struct board_machine *b, struct mk_apply *a, struct mk_opt_id parent,
+void board_detail_count(struct board_machine *b, struct mk_apply *a, struct mk_opt_id parent,
                           int children, int open)
 {
     struct board_detail *detail;
@@ -81,6 +81,10 @@ static void details_count(struct board_machine *b, struct mk_apply *a, struct mk
     if (!parent.some || (children == 0 && open == 0))
         return;
     detail = board_detail_of(b, &parent.v);
+    if (detail == NULL) {
+        board_children_add(a, &parent.v, (struct board_children){children, open});
+        return;
+    }
     detail->children += (uint32_t)children;
     detail->open_children += (uint32_t)open;
     board_detail_publish(b, a, &detail->id);
@@ -92,15 +96,19 @@ void board_detail_set_parent(struct board_machine *b, struct mk_apply *a,
     const struct board_card *card = board_card_of(b, &detail->id);
     const int open = card != NULL && details_is_open(card->stage.tag);
 
-    details_count(b, a, detail->parent, -1, -open);
+    board_detail_count(b, a, detail->parent, -1, -open);
     detail->parent = parent;
-    details_count(b, a, parent, 1, open);
+    board_detail_count(b, a, parent, 1, open);
 }
 
 void board_detail_open(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                        const struct board_create *c, struct board_opt_source source)
 {
+    /* Adopted records may name it, if it was forgotten and is now imported again. */
+    const struct board_children known = board_children_take(b, a, task);
     const struct board_detail detail = {.id = *task,
+.children = (uint32_t)known.children,
+.open_children = (uint32_t)known.open_children,
                                         .priority = c->fields.priority,
                                         .assignee = c->fields.assignee,
                                         .reviewer = c->fields.reviewer,
@@ -145,11 +153,15 @@ void board_detail_follow(struct board_machine *b, struct mk_apply *a, const stru
     }
     if (!has_result)
         detail->result = 0;
-    if (opened < 0)
+    if (opened < 0) {
         coa_table_put(&b->ended, &card->id);
-    if (opened > 0)
+        board_queue_add(b, a, &card->id);
+    }
+    if (opened > 0) {
         coa_table_remove(&b->ended, &card->id);
-    details_count(b, a, detail->parent, 0, opened);
+        board_queue_remove(b, &card->id);
+    }
+    board_detail_count(b, a, detail->parent, 0, opened);
 }
 
 void board_detail_publish(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)
@@ -159,12 +171,13 @@ void board_detail_publish(struct board_machine *b, struct mk_apply *a, const str
     board_offers_update(b, task);
 }
 
-void board_detail_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)
+/* The id of a forgotten task may be posted again, and must not inherit children then. */
+static void details_leave_family(struct board_machine *b, struct mk_apply *a,
+                                 struct board_detail *detail)
 {
-    struct board_detail *detail = board_detail_of(b, task);
+    const struct mk_id *task = &detail->id;
     uint32_t children = detail->children;
 
-    /* The id may be posted again, and must not inherit children then. */
     for (size_t i = 0; children > 0 && i < b->details.n; i++) {
         struct board_detail *child = coa_table_at(&b->details, i);
 
@@ -175,6 +188,14 @@ void board_detail_forget(struct board_machine *b, struct mk_apply *a, const stru
         }
     }
     board_detail_set_parent(b, a, detail, (struct mk_opt_id){0});
+}
+
+void board_detail_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)
+{
+    struct board_detail *detail = board_detail_of(b, task);
+
+    if (!board_archives(b))
+        details_leave_family(b, a, detail);
     board_links_replace(b, task, board_card_copy(b, a, task)->after, (struct board_after){0});
     board_timeline_forget(b, a, detail);
     board_text_set(b, a, task, NULL);

@@ -258,7 +258,7 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
     struct board_edit edit;
 
     if (detail == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "task: this board has none of that id");
+        return mk_fault(reterr, MK_EREFUSED, "%s", board_why_absent(b, mk_apply_surfaces(a), &u->task));
     if (u->set >= 2 * (board_has_roles(b) ? BOARD_HAND_OVER : BOARD_ADD_AFTER))
         return mk_fault(reterr, MK_EREFUSED, "set: this board does not know all of these fields");
     if (board_timeline_has_nonce(a, detail, u->nonce))
@@ -286,6 +286,17 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
         board_set_aside(b, a, board_find(b, &u->task), board_cause_GivenBack);
     board_publish(b, a, board_find(b, &u->task));
     return 0;
+}
+
+void board_edit_unchecked(struct board_machine *b, struct mk_apply *a, const struct board_update *u)
+{
+    struct board_edit edit;
+
+    if (edits_plan(b, a, &edit, u, NULL) != 0)
+        return;
+    edits_publish_trace(b, a, &u->task);
+    edits_apply(b, a, u, &edit);
+    board_publish(b, a, board_find(b, &u->task));
 }
 
 /* The first admin other than this peer and the operator, which is not an agent. */

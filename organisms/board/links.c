@@ -1,7 +1,7 @@
 /* links.c - the graph of blockers and parents, which has no cycles (state.h).
  *
  * A task waits for its blockers, and a parent for its children. Done tasks are part of the graph,
- * since they can be reopened. */
+ * since they can be reopened. Archived ones are checked when they come back. */
 #include "board/listing.h"
 #include "board/state.h"
 
@@ -38,8 +38,9 @@ struct search {
 static void links_visit(struct search *s, const struct mk_id *at)
 {
     const struct coa_range dependants = coa_table_range(&s->b->links, at, sizeof *at);
+    const struct board_detail *detail = board_detail_of(s->b, at);
     const struct mk_opt_id parent =
-        mk_id_eq(at, s->task) ? s->edit->to.parent : board_detail_of(s->b, at)->parent;
+        mk_id_eq(at, s->task) ? s->edit->to.parent : detail != NULL ? detail->parent : (struct mk_opt_id){0};
 
     if ((s->via & VIA_PARENT) != 0 && parent.some)
         coa_table_ensure(&s->reached, &(struct board_edge){parent.v, *at});
@@ -96,19 +97,42 @@ static int links_search(struct search s, struct mk_apply *a, struct mk_fault *re
     return rv;
 }
 
+/* Other trackers let a child wait for its parent, which can then still be taken by name. */
+static int links_search_each_kind(struct search s, struct mk_apply *a, struct mk_fault *reterr)
+{
+    s.via = VIA_AFTER;
+    if (links_search(s, a, reterr) != 0)
+        return MK_EREFUSED;
+    s.via = VIA_PARENT;
+    return links_search(s, a, reterr);
+}
+
+bool board_links_close_cycle(const struct board_machine *b, struct mk_apply *a,
+                             const struct mk_id *task, const struct board_fields *fields)
+{
+    return links_search_each_kind((struct search){b, task, &(struct board_edit){.to = *fields}}, a,
+                                  NULL) != 0;
+}
+
+static bool links_exists(const struct board_machine *b, const struct mk_apply *a,
+                         const struct mk_id *task)
+{
+    return board_find(b, task) != NULL || board_is_archived(b, mk_apply_surfaces(a), NULL, task);
+}
+
 int board_links_check(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                       const struct board_edit *edit, bool imported, struct mk_fault *reterr)
 {
     const struct board_fields *to = &edit->to;
     bool adds = (edit->changed & BOARD_SET_PARENT) != 0 && to->parent.some;
 
-    if (adds && board_find(b, &to->parent.v) == NULL)
+    if (adds && !links_exists(b, a, &to->parent.v))
         return mk_fault(reterr, MK_EREFUSED, "parent: this board has no task %s",
                         MK_HEX(&to->parent.v));
     for (size_t i = 0; i < to->after.n; i++) {
         if (board_after_has(edit->from.after, &to->after.v[i]))
             continue;
-        if (board_find(b, &to->after.v[i]) == NULL)
+        if (!links_exists(b, a, &to->after.v[i]))
             return mk_fault(reterr, MK_EREFUSED, "after: this board has no task %s",
                             MK_HEX(&to->after.v[i]));
         adds = true;
@@ -117,8 +141,5 @@ int board_links_check(const struct board_machine *b, struct mk_apply *a, const s
         return 0;
     if (!imported)
         return links_search((struct search){b, task, edit, VIA_AFTER | VIA_PARENT}, a, reterr);
-    /* Other trackers let a child wait for its parent, which can then still be taken by name. */
-    if (links_search((struct search){b, task, edit, VIA_AFTER}, a, reterr) != 0)
-        return MK_EREFUSED;
-    return links_search((struct search){b, task, edit, VIA_PARENT}, a, reterr);
+    return links_search_each_kind((struct search){b, task, edit}, a, reterr);
 }

@@ -227,14 +227,15 @@ static void machine_outcome(const struct mk_surfaces *s, const struct mk_id *tas
     mk_buf_put(answer, stored.p, stored.n);
 }
 
-static void machine_summary(const struct board_machine *b, struct mk_buf *answer)
+static void machine_summary(const struct board_machine *b, const struct mk_surfaces *s, struct mk_buf *answer)
 {
+    const struct board_archive_tally archived = board_archive_tally_of(s, &(struct mk_peer){{0}});
     const size_t held = board_running(b, (struct coa_range){0, b->holds.n});
-    struct society_count counts[] = {{MK_STR("done"), b->done.n},
+    struct society_count counts[] = {{MK_STR("done"), b->done.n + archived.done},
                                      {MK_STR("held"), held},
                                      {MK_STR("open"), board_unclaimed(b) + b->holds.n - held},
                                      {MK_STR("parked"), b->parked.n},
-                                     {MK_STR("cancelled"), b->cancelled.n},
+                                     {MK_STR("cancelled"), b->cancelled.n + archived.cancelled},
                                      {MK_STR("blocked"), b->totals.blocked},
                                      {MK_STR("review"), b->submissions.n}};
     struct mk_id overdue[SOCIETY_OVERDUE_MAX];
@@ -300,7 +301,7 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
     case board_query_Texts:
         e = board_find(b, &q.u.show.task); /* the three have one type */
         if (e == NULL)
-            return mk_fault(reterr, MK_EREFUSED, "task: this board has none of that id");
+            return mk_fault(reterr, MK_EREFUSED, "%s", board_why_absent(b, s, &q.u.show.task));
         if (q.tag == board_query_Outcome)
             machine_outcome(s, &e->id, answer);
         else
@@ -321,7 +322,7 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, stru
     int rv = 0;
 
     if (mk_bytes_eq(query, SOCIETY_SUMMARY_QUERY))
-        machine_summary(board_machine_of(m), answer);
+        machine_summary(board_machine_of(m), s, answer);
     else if (mk_decode(&q, &board_query_type, query, &arena, reterr) == 0)
         rv = machine_answer(board_machine_of(m), s, q, answer, reterr);
     else
@@ -340,7 +341,7 @@ static void machine_adopt(struct board_machine *b, struct mk_apply *a, const str
     struct mk_arena arena = {0};
     const struct mk_bytes body = done ? machine_traced(s, e->posted, &arena) : e->body;
 
-    board_card_open(b, e, &(struct board_plan){.body = body});
+    board_card_open(b, a, e, &(struct board_plan){.body = body});
     if (done) {
         board_keep(&b->bodies, &b->totals.body_bytes, &e->id, body);
         board_keep(&b->results, &b->totals.result_bytes, &e->id,
@@ -406,6 +407,8 @@ static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
     const struct board_machine *b = board_machine_of(m);
     const struct coa_table *tables[] = REVISION_3_TABLES(b);
 
+    if (board_has_archive(b))
+        board_archive_save(&b->archive, out);
     board_claims_save(b, out);
     for (size_t i = 0; board_has_details(b) && i < MK_COUNT(tables); i++)
         coa_table_save(tables[i], out);
@@ -423,6 +426,9 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     struct coa_table *tables[] = REVISION_3_TABLES(b);
     int rv;
 
+    board_archive_clear(&b->archive);
+    if (board_has_archive(b))
+        board_archive_load(&b->archive, &in);
     board_claims_load(b, &in);
     for (size_t i = 0; i < MK_COUNT(tables); i++) {
         coa_table_clear(tables[i]);
@@ -447,6 +453,7 @@ static void machine_free(struct mk_machine *m)
     for (size_t i = 0; i < MK_COUNT(tables); i++)
         coa_table_clear(tables[i]);
     board_claims_reset(board_machine_of(m));
+    board_archive_clear(&board_machine_of(m)->archive);
     society_machine_free(m);
 }
 
@@ -465,7 +472,8 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
                                               .waits_for = machine_waits_for,
                                               .revision = 5,
                                               .revised = machine_revised,
-                                              .caps = board_caps};
+                                              .caps = board_caps,
+.file_hooks = &board_file_hooks};
     struct board_machine *b = mk_alloc(sizeof *b);
 
     (void)reterr;
@@ -494,6 +502,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
     b->links = (struct coa_table){&board_edge_type, COA_KEY_SIZE(board_edge, task)};
     b->recent = b->ended = (struct coa_table){&mk_id_type, sizeof(struct mk_id)};
     board_claims_reset(b);
+    board_archive_init(&b->archive);
     *ret = &b->base.machine;
     return 0;
 }

@@ -10,6 +10,6 @@ organisms_bench += {'claims': files('bench/claims.c', '../../lib/span/bench/clie
 organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/client.c')}
 organisms_heavy += {'board': files('test/live_board.py')}
 organisms_src += files('checklist.c', 'operate.c', 'roles.c')
-organisms_src += files('segments.c')
+organisms_src += files('adopt.c', 'index.c', 'restore.c', 'sealing.c', 'segments.c')
 organisms_src += files('claim.c', 'offers.c')
 organisms_tests += {'board_claim': files('test/test_claim.c')}

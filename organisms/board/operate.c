@@ -119,6 +119,9 @@ int board_operate(struct board_machine *b, struct mk_apply *a, const struct boar
                          mk_apply_is_operator(a, mk_apply_sender(a)) ? "a quorum of the hosts"
                                                                      : "the board's operator",
                          operate_purpose(c));
+    if (c->tag == board_command_Forget && board_has_archive(b) &&
+        (board_archives(b) || !by_operator))
+        return mk_refuse(a, "archive: tasks leave this board only for its archive, by themselves");
     subject = operate_subject(b, a, c, command);
     if (by_operator || society_endorse(&b->endorsements, a, MK_ID_BYTES(&subject))) {
         n = operate_run(b, a, c);

@@ -71,6 +71,7 @@ static struct board_entry *posts_add(struct board_machine *b, struct mk_apply *a
         *id, {.author = *mk_apply_sender(a), .at_ms = b->progress.now_ms}, .body = plan.body};
     struct board_entry *e;
 
+    board_index_overrule(b, a, id);
     if (board_is_revised(b))
         coa_table_put(&b->origins,
                       &(struct board_origin){*id, posts_digest(a, c), b->totals.traced});
@@ -82,7 +83,7 @@ static struct board_entry *posts_add(struct board_machine *b, struct mk_apply *a
                                      .cites = plan.cites});
     e->posted = e->task.seq;
     if (board_is_revised(b))
-        board_card_open(b, e, &plan);
+        board_card_open(b, a, e, &plan);
     if (board_has_details(b))
         board_detail_open(b, a, id, c, source);
     board_open_or_block(b, e);
@@ -117,6 +118,9 @@ int board_add_task(struct board_machine *b, struct mk_apply *a, struct mk_id *re
                          (unsigned long long)c.nonce);
     if (e != NULL)
         return 0;
+    if (board_is_archived(b, mk_apply_surfaces(a), NULL, ret_id))
+        return mk_refuse(a, BOARD_ARCHIVED ": this key has posted a task with nonce %llu before",
+                         (unsigned long long)c.nonce);
     if (posts_check(b, a, ret_id, &c, /* imported= */ false, &why) != 0)
         return mk_refuse(a, "%s", why.text);
     if (board_check_room(b, a, 1) != 0 || board_check_retained_room(b, a) != 0)
@@ -146,6 +150,12 @@ static void posts_end_imported(struct board_machine *b, struct mk_apply *a, stru
     b->concluding = NULL;
 }
 
+static bool posts_is_known(const struct board_machine *b, const struct mk_apply *a,
+                           const struct mk_id *id)
+{
+    return board_find(b, id) != NULL || board_is_archived(b, mk_apply_surfaces(a), NULL, id);
+}
+
 /* Returns as board_update(). */
 static int posts_import_task(struct board_machine *b, struct mk_apply *a,
                              const struct board_import_task *x, struct mk_fault *reterr)
@@ -154,7 +164,7 @@ static int posts_import_task(struct board_machine *b, struct mk_apply *a,
     const bool ended = x->stage.tag == board_stage_Done || x->stage.tag == board_stage_Cancelled;
     struct board_entry *e;
 
-    if (board_find(b, &id) != NULL)
+    if (posts_is_known(b, a, &id))
         return MK_EEXISTS;
     if (!ended && (x->stage.tag != board_stage_Open || x->result.n > 0))
         return mk_fault(reterr, MK_EREFUSED,
@@ -188,7 +198,7 @@ static int posts_check_import_room(const struct board_machine *b, struct mk_appl
         if (items.v[i].tag != board_import_item_Task)
             continue;
         id = posts_id(a, x->create.nonce);
-        if (board_find(b, &id) == NULL) {
+        if (!posts_is_known(b, a, &id)) {
             added++;
             open += x->stage.tag == board_stage_Open;
         }

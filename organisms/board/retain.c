@@ -2,7 +2,8 @@
  * (state.h).
  *
  * The operator asks which ended tasks are surplus, archives them, and sends Forget. While it does
- * not, the caps fill and posts are refused. Work that was posted can always be finished. */
+ * not, the caps fill and posts are refused. Work that was posted can always be finished. From
+ * revision 5 on, a society's hosts use the archive of archiving.h instead. */
 #include "board/state.h"
 
 #include <internal/apply.h>
@@ -120,7 +121,7 @@ void board_surplus(const struct board_machine *b, const struct mk_surfaces *s,
     struct mk_caps caps = {.n = 0};
 
     board_retained_caps(b, &caps);
-    while (surplus.retains && surplus.tasks.n < SURPLUS_MAX) {
+    while (surplus.retains && !board_archives(b) && surplus.tasks.n < SURPLUS_MAX) {
         const bool results_over =
             retain_is_over(&caps.v[CAP_DONE]) || retain_is_over(&caps.v[CAP_RESULTS]);
         const bool shared_over = retain_is_over(&caps.v[CAP_BODIES]) || retain_is_over(&history);

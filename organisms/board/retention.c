@@ -148,6 +148,8 @@ void board_sweep(struct board_machine *b, struct mk_apply *a)
 
     if (!b->keeping.retention.retains)
         retention_sweep_tasks(b, a);
+    board_seal_surplus(b, a);
+    board_parts_expire(b);
     retention_forget_touches(b, &b->marks, b->terms.half_life);
     retention_forget_touches(b, &b->returns, b->terms.expire);
     while ((streak = coa_table_oldest(&b->streaks)) != NULL &&

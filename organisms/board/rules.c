@@ -447,7 +447,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     const struct board_done *done = &c->u.done;
 
     if (e == NULL)
-        return mk_refuse(a, "task: this board has none of that id");
+        return mk_refuse(a, "%s", board_why_absent(b, mk_apply_surfaces(a), &c->u.claim.task));
     switch ((enum board_command_tag)c->tag) {
     case board_command_Mark:
         return rules_mark(b, a, e, &c->u.mark);
@@ -650,8 +650,12 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 {
     if (board_has_role(b, a, mk_apply_sender(a), board_role_Reader))
         return mk_refuse(a, "role: this key is a reader, and cannot change the board");
-    if (c->tag >= board_command_Restore && c->tag <= board_command_Adopt)
-        return mk_refuse(a, "archive: this board has none");
+    if (c->tag == board_command_Restore)
+        return board_restore(b, a, &c->u.restore);
+    if (c->tag == board_command_Stored)
+        return board_note_stored(b, a, c->u.stored.sealed);
+    if (c->tag == board_command_Adopt)
+        return board_adopt(b, a, &c->u.adopt);
     if (c->tag == board_command_CancelAll)
         return rules_cancel_all(b, a, &c->u.cancel_all);
     if (c->tag == board_command_ClaimNext)

@@ -17,13 +17,14 @@
  *   timeline.c   each task's history
  *   hints.c      which tasks a reader should look up
  *   history.c    what revision 2 kept of that
+ *   archiving.h  lists the files of the archive
  *   machine.c    time, queries, snapshots
  *
  * What is marked "revision 1" stays empty until that is in force (docs/reference/revisions.md). */
 #ifndef ORGANISMS_BOARD_STATE_H
 #define ORGANISMS_BOARD_STATE_H
 
-#include "board/archive.h"
+#include "board/archiving.h"
 #include "board/claim.h"
 #include "kit/endorse.h"
 #include "span/observer.h"
@@ -134,6 +135,8 @@ struct board_machine {
     struct board_claims claims; /* revision 5 */
     struct board_offers offers; /* derived from `cards` and `details` */
 
+    struct board_archive archive; /* revision 5 */
+
     /* Not state. The rules work on excerpts; while they apply a Conclude, the timeline finds the
      * whole of it here. */
     const struct board_conclude *concluding;
@@ -167,6 +170,12 @@ static inline bool board_has_roles(const struct board_machine *b)
 static inline bool board_has_archive(const struct board_machine *b)
 {
     return b->base.machine.revision >= 5;
+}
+
+/** Have the hosts started the archive? Then no task leaves the board in any other way. */
+static inline bool board_archives(const struct board_machine *b)
+{
+    return b->archive.progress.begun;
 }
 
 /** Is the task done or cancelled? */
@@ -291,12 +300,18 @@ struct board_card *board_card_copy(const struct board_machine *b, struct mk_appl
 void board_card_replace(struct board_machine *b, struct mk_apply *a, struct board_card *card);
 /** Moves the card of a task that is still in `done` back into the backlog. */
 void board_card_unfinish(struct board_machine *b, struct mk_apply *a, const struct board_entry *e);
+/** Puts the card of a restored task into the lists of done ones. e is in its place in `done`. */
+void board_card_refinish(struct board_machine *b, struct mk_apply *a, const struct board_entry *e,
+                         struct board_card *card);
+/** The fewest bytes that tell an id from those of all other tasks. */
+uint8_t board_name_bytes(const struct board_machine *b, const struct mk_apply *a,
+                         const struct mk_id *id);
 /** Makes the tasks that name this one in `after` wait for it again. */
 void board_card_refresh_dependants(struct board_machine *b, struct mk_apply *a,
                                    const struct mk_id *task);
 struct board_tally board_tally_of(const struct mk_surfaces *s, const struct mk_peer *author);
 /** These three change a card, which board_publish() then shows. e is in its table already. */
-void board_card_open(struct board_machine *b, const struct board_entry *e,
+void board_card_open(struct board_machine *b, struct mk_apply *a, const struct board_entry *e,
                      const struct board_plan *plan);
 void board_card_note(struct board_machine *b, const struct mk_id *task,
                      const struct board_outcome *outcome);
@@ -378,6 +393,8 @@ int board_check_fields(const struct board_machine *b, struct mk_apply *a, const 
 /** Returns 0, MK_EREFUSED, or MK_EEXISTS if there is nothing to do. It may replace the entry. */
 int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                  struct board_opt_source source, struct mk_fault *reterr);
+/** Applies an edit that the board itself has decided on. */
+void board_edit_unchecked(struct board_machine *b, struct mk_apply *a, const struct board_update *u);
 /** Removes a peer as assignee and reviewer of up to `limit` tasks, and returns their number. An
  * admin reviews its own tasks in its place. */
 uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
@@ -420,6 +437,9 @@ void board_detail_take(struct board_machine *b, const struct board_entry *e,
 /** The card is about to enter that stage. */
 void board_detail_follow(struct board_machine *b, struct mk_apply *a, const struct board_card *card,
                          enum board_stage_tag stage);
+/** Adds to the counts of a parent's children. */
+void board_detail_count(struct board_machine *b, struct mk_apply *a, struct mk_opt_id parent,
+                        int children, int open);
 void board_detail_publish(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
 void board_detail_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
 /** Gives each task its detail, text and timeline, when revision 3 begins. */
@@ -446,6 +466,9 @@ void board_links_replace(struct board_machine *b, const struct mk_id *task, stru
 /** Do the edit's new blockers and parent exist, and close no cycle? The task may be a new one. */
 int board_links_check(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                       const struct board_edit *edit, bool imported, struct mk_fault *reterr);
+/** With these blockers and this parent, would the task be in a cycle of either kind of link? */
+bool board_links_close_cycle(const struct board_machine *b, struct mk_apply *a,
+                             const struct mk_id *task, const struct board_fields *fields);
 
 /* timeline.c */
 /** Lent from s and the arena, until the next change. */

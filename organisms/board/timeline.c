@@ -70,7 +70,10 @@ int board_timeline_check_room(const struct board_machine *b, uint32_t records, e
 static void timeline_append(struct board_machine *b, struct mk_apply *a,
                             struct board_detail *detail, const struct board_record *record)
 {
-    b->keeping.history_bytes += mk_encoded_len(&board_record_type, record);
+    const size_t bytes = mk_encoded_len(&board_record_type, record);
+
+    b->keeping.history_bytes += bytes;
+    board_queue_touch(b, &detail->id, bytes);
     mk_apply_set(a, BOARD_TIMELINE, &(struct board_note_key){detail->id, detail->records}, record);
     detail->records++;
     if (record->kind.tag == board_kind_Result)

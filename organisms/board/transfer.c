@@ -72,6 +72,8 @@ uint32_t board_transfer_tasks(struct board_machine *b, struct mk_apply *a,
             board_detail_publish(b, a, &d->id);
         n += author || assignee || reviewer;
     }
+    if (board_archives(b))
+        board_archive_transfer(a, x);
     if (n > 0) {
         transfer_relink(b, a, &x->from);
         transfer_relink(b, a, &x->to);
