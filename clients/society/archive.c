@@ -132,35 +132,63 @@ static json_t *archive_history(const struct society_local *l, const struct mk_id
     return notes;
 }
 
-/* From revision 3 on, the whole text and the whole result replace their excerpts. */
-static json_t *archive_with_details(const struct society_local *l, json_t *io,
-                                    const struct mk_id *task, struct mk_arena *a)
+/* It takes the history. */
+static json_t *archive_task_row(const struct society_local *l, const struct board_card *card,
+                                const struct board_texts *texts, json_t *history)
 {
-    const struct board_detail *detail = society_local_get(&l->board, BOARD_DETAILS, task, a);
-    const struct mk_bytes *text = society_local_get(&l->board, BOARD_TEXTS, task, a);
-    const struct board_record *record;
-    json_t *rows;
+    return json_pack(
+        "{s:s,s:s,s:o,s:o*,s:o,s:o*,s:o,s:o}", "task", board_name(&card->id, card->name_bytes).text,
+        "state", board_stage_names[card->stage.tag], "by", society_archive_name(l, &card->author),
+        "worker", card->worker.some ? society_archive_name(l, &card->worker.v) : NULL, "text",
+        society_archive_text(texts->body), "result",
+        card->result.some ? society_archive_text(texts->result) : NULL, "history", history, "card",
+        web_json_of(&board_card_type, card));
+}
 
-    if (detail == NULL)
-        return io;
-    rows = json_array();
-    for (struct board_note_key key = {*task};
-         (record = society_local_get(&l->board, BOARD_TIMELINE, &key, a)) != NULL; key.index++) {
-        json_t *row = web_json_of(&board_record_type, record);
+json_t *society_archive_record_json(const struct society_local *l, const struct board_archived *r)
+{
+    const struct board_texts texts = {r->text.some ? r->text.v : MK_BYTES("", 0),
+                                      board_archived_result(r)};
+    json_t *rows = json_array(), *task;
 
-        json_object_set_new(row, "by", society_archive_name(l, &record->by));
-        json_object_set_new(row, "text", society_archive_text(record->text));
-        if (key.index + 1 == detail->result) {
-            json_object_set(io, "result", json_object_get(row, "text"));
+    for (size_t i = 0; i < r->timeline.n; i++) {
+        struct board_record entry = r->timeline.v[i];
+        json_t *row;
+
+        entry.text.n = 0;
+        row = web_json_of(&board_record_type, &entry);
+        json_object_set_new(row, "by", society_archive_name(l, &entry.by));
+        if (i + 1 == r->detail.result)
             json_object_del(row, "text");
-        }
+        else
+            json_object_set_new(row, "text", society_archive_text(r->timeline.v[i].text));
         json_array_append_new(rows, row);
     }
-    json_object_set_new(io, "history", rows);
-    json_object_set_new(io, "detail", web_json_of(&board_detail_type, detail));
-    if (text != NULL)
-        json_object_set_new(io, "text", society_archive_text(*text));
-    return io;
+    task = archive_task_row(l, &r->card, &texts, rows);
+    json_object_set_new(task, "detail", web_json_of(&board_detail_type, &r->detail));
+    return task;
+}
+
+/* From revision 3 on, the whole text and the whole result replace their excerpts. */
+static json_t *archive_task_json(const struct society_local *l, const struct board_card *card,
+                                 const struct board_texts *texts, struct mk_arena *a)
+{
+    const struct board_detail *detail = society_local_get(&l->board, BOARD_DETAILS, &card->id, a);
+    const struct mk_bytes *text = society_local_get(&l->board, BOARD_TEXTS, &card->id, a);
+    const struct board_record *entry;
+    struct board_record *timeline;
+    struct board_note_key key = {card->id};
+
+    if (detail == NULL)
+        return archive_task_row(l, card, texts, archive_history(l, &card->id, a));
+    timeline = mk_arena_take(a, (detail->records + 1) * sizeof *timeline);
+    while (key.index < detail->records &&
+           (entry = society_local_get(&l->board, BOARD_TIMELINE, &key, a)) != NULL)
+        timeline[key.index++] = *entry;
+    return society_archive_record_json(
+        l, &(struct board_archived){*card, .detail = *detail,
+                                    .text = {true, text != NULL ? *text : texts->body},
+                                    .result = texts->result, .timeline = {timeline, key.index}});
 }
 
 int society_archive_task(const struct society_local *l, const struct mk_id *task,
@@ -178,21 +206,8 @@ int society_archive_task(const struct society_local *l, const struct mk_id *task
     if (card == NULL || texts == NULL)
         rv = mk_fault(reterr, MK_ENOTFOUND, "the board has no task %s", MK_HEX(task));
     else
-        rv = society_archive_write_json(
-            l, mk_arena_printf(&a, "tasks/%s.json", MK_HEX(task)),
-            archive_with_details(
-                l,
-                json_pack("{s:s,s:s,s:o,s:o*,s:o,s:o*,s:o,s:o}", "task",
-                          board_name(task, card->name_bytes).text, "state",
-                          board_stage_names[card->stage.tag], "by",
-                          society_archive_name(l, &card->author), "worker",
-                          card->worker.some ? society_archive_name(l, &card->worker.v) : NULL,
-                          "text", society_archive_text(texts->body), "result",
-                          card->result.some ? society_archive_text(texts->result) : NULL, "history",
-                          archive_history(l, task, &a), "card",
-                          web_json_of(&board_card_type, card)),
-                task, &a),
-            reterr);
+        rv = society_archive_write_json(l, mk_arena_printf(&a, "tasks/%s.json", MK_HEX(task)),
+                                        archive_task_json(l, card, texts, &a), reterr);
     mk_arena_done(&a);
     return rv;
 }

@@ -1,6 +1,6 @@
 /* archive.h - a host's folder `archive`: history that has left the society's committees, or may.
  *
- *   tasks/ID.json                     a task with its text, result and history
+ *   tasks/ID.json                     a task that left the board before its revision 5
  *   artifacts/HASH, HASH.json         an artifact's bytes; its name and owner
  *   notes/END-HASH.jsonl              replaced or deleted versions of notes, one a line
  *   mail/LAST.jsonl, traces/LAST.jsonl  a stream's items up to that index, one a line
@@ -10,6 +10,7 @@
 #ifndef SOCIETY_ARCHIVE_H
 #define SOCIETY_ARCHIVE_H
 
+#include "board/archive.h"
 #include "board/listing.h"
 #include "web/json.h"
 #include "workspace/workspace.h"
@@ -43,6 +44,8 @@ int society_archive_write_json(const struct society_local *l, const char *name, 
 json_t *society_archive_name(const struct society_local *l, const struct mk_peer *peer);
 json_t *society_archive_text(struct mk_bytes b);
 
+/** A record in the form of a file of `tasks`; given. Of l it uses only `names`. */
+json_t *society_archive_record_json(const struct society_local *l, const struct board_archived *r);
 int society_archive_task(const struct society_local *l, const struct mk_id *task,
                          struct mk_fault *reterr);
 int society_archive_artifact(const struct society_local *l, const struct workspace_copy *copy,

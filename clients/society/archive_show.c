@@ -1,5 +1,6 @@
 /* archive_show.c - `society archive`: reads a host's archive (archive.h), also while it is down. */
 #include "archive.h"
+#include "archive_segments.h"
 #include "internal.h"
 
 #include <errno.h>
@@ -18,8 +19,15 @@ static const char *show_text(struct coa_tool *t, json_t *row, const char *key)
 
 static void show_task_line(struct coa_tool *t, json_t *task, const char *path)
 {
+    /* Before the title, which whoever wrote the record has chosen. */
+    const char *stated = web_has(task, "stated_by")
+                             ? mk_arena_printf(&t->arena, " (not certified: stated by host %s)",
+                                               show_text(t, task, "stated_by"))
+                             : "";
+
     (void)path;
-    coa_tool_print(t, "%s %s %s", show_text(t, task, "task"), show_text(t, task, "state"),
+    coa_tool_print(t, "%s %s%s%s %s", show_text(t, task, "task"), show_text(t, task, "state"),
+                   stated, web_has(task, "replaced") ? " (replaced)" : "",
                    show_text(t, json_object_get(task, "card"), "title"));
 }
 
@@ -107,8 +115,17 @@ static int show_file(struct coa_tool *t, const struct listing *l, const char *pa
     return coa_tool_fail(t, rv, &fault);
 }
 
-/* A damaged file does not hide the others. */
-static int show_all(struct coa_tool *t, const char *dir, const struct listing *l)
+static void show_record(struct coa_tool *t, json_t *row)
+{
+    if (t->json)
+        web_print(t, json_incref(row));
+    else
+        (coa_tool_has(t, "--task") ? show_task : show_task_line)(t, row, NULL);
+}
+
+/* A damaged file does not hide the others. segments is NULL unless tasks are listed. */
+static int show_all(struct coa_tool *t, const char *dir, const struct listing *l,
+                    struct society_segment_walk *segments)
 {
     const char **paths = society_archive_list(dir, l->part, l->suffix, &t->arena);
     bool found = false;
@@ -124,10 +141,15 @@ static int show_all(struct coa_tool *t, const char *dir, const struct listing *l
             found = true;
         }
     }
+    if (segments != NULL) {
+        const int walked = society_segments_walk(t, segments);
+
+        status = status != 0 ? status : walked;
+        found |= segments->shown > 0 || walked != 0;
+    }
     if (!found && l->prefix[0] != '\0')
-        return coa_tool_error(
-            t, MK_ENOTFOUND,
-            "this host's archive has no such task; look on the board, or on an older host");
+        return coa_tool_error(t, MK_ENOTFOUND,
+                              "this host's archive has no such task; look on the board");
     if (!found && !t->json)
         coa_tool_note(t, "this host has archived no %s", l->part);
     return status;
@@ -137,14 +159,16 @@ int society_archive_show(struct coa_tool *t)
 {
     const char *dir = coa_tool_word(t, "DIR", 0), *task = coa_tool_word(t, "--task", 0);
     struct listing l = {"tasks", ".json", show_task_line, ""};
+    struct society_segment_walk segments = {dir, .show = show_record};
     struct mk_id id;
-    unsigned bytes;
 
     if (!door_path_exists(mk_files_join(&t->arena, dir, MK_STR("node.toml"))))
         return coa_tool_error(
             t, MK_EINVALID,
             "%s has no node.toml; name the directory that `society new` or `society host` made",
             dir);
+    if (coa_tool_has(t, "--missing"))
+        return society_segments_print_missing(t, dir);
     if (coa_tool_has(t, "--mail")) {
         l = (struct listing){"mail", ".jsonl", show_message, ""};
     } else if (coa_tool_has(t, "--notes")) {
@@ -152,10 +176,11 @@ int society_archive_show(struct coa_tool *t)
     } else if (coa_tool_has(t, "--artifacts")) {
         l = (struct listing){"artifacts", ".json", show_artifact, ""};
     } else if (task != NULL) {
-        if (!board_name_parse(&id, &bytes, mk_str_of(task)))
+        if (!board_name_parse(&id, &segments.bytes, mk_str_of(task)))
             return coa_tool_misuse(t, "--task: expected an id such as t-49673f4e");
         l.show = show_task;
-        l.prefix = mk_arena_printf(&t->arena, "%.*s", (int)(2 * bytes), MK_HEX(&id));
+        l.prefix = mk_arena_printf(&t->arena, "%.*s", (int)(2 * segments.bytes), MK_HEX(&id));
+        segments.task = &id;
     }
-    return show_all(t, dir, &l);
+    return show_all(t, dir, &l, strcmp(l.part, "tasks") == 0 ? &segments : NULL);
 }

@@ -1,6 +1,7 @@
 /* keep.c - see keep.h. */
 #include "keep.h"
 
+#include "board/archiving.h"
 #include "internal.h"
 #include "roles.h"
 
@@ -18,7 +19,11 @@ static const struct {
 } warnings[] = {
     [SOCIETY_WARN_TASKS] =
         {"tasks", "The board's room for ended tasks is half full. From two thirds on, the "
-                  "oldest move to the archive."},
+                  "oldest move to the hosts' archives. Agents cannot read those until all hosts "
+                  "are upgraded."},
+    [SOCIETY_WARN_SEGMENTS] = {"segments",
+                               "Old ended tasks have begun to move to the board's archive, which "
+                               "every host keeps. Upgrade a gateway that no longer shows them."},
     [SOCIETY_WARN_ARTIFACTS] =
         {"artifacts", "The room for attachments, or a member's quota, is half full. From two "
                       "thirds on, old ones that no unfinished task needs move to the archive."},
@@ -341,8 +346,11 @@ static int keep_move_tasks(struct society_node *s, struct mk_arena *a, struct mk
 static int keep_make_room(struct society_node *s, const struct society_local *l, bool surplus_tasks,
                           struct mk_arena *a, struct mk_fault *reterr)
 {
-    int rv = keep_board_is_half_full(l) ? society_keep_warn(s, SOCIETY_WARN_TASKS, a, reterr) : 0;
+    int rv;
 
+    if (board_archive_of(l->board.machine) != NULL)
+        return society_keep_tasks(s, reterr);
+    rv = keep_board_is_half_full(l) ? society_keep_warn(s, SOCIETY_WARN_TASKS, a, reterr) : 0;
     if (rv == 0 && surplus_tasks)
         rv = keep_move_tasks(s, a, reterr);
     return rv;

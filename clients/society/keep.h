@@ -2,12 +2,14 @@
  *
  * The hosts lift the time limits of the board and the workspace. When a cap fills they warn the
  * members. Each writes the oldest history to its own archive, and only then endorses its removal.
+ * From the board's revision 5 on, tasks move to its own archive instead (keep_tasks.h).
  * They also archive the streams, and copy what the old rules may delete while an upgrade is
  * incomplete. Each step follows from the committees' state and the archive, so any of them may be
  * repeated. */
 #ifndef SOCIETY_KEEP_H
 #define SOCIETY_KEEP_H
 
+#include "keep_tasks.h"
 #include "old_notes.h"
 
 struct society_node;
@@ -26,6 +28,7 @@ struct society_keeper {
     unsigned warned;                            /* a bit for each warning that was sent */
     struct society_batch tasks, artifacts;
     struct society_old_notes notes;
+    struct society_task_keeper segments;
 
     /* While the old rules apply. */
     uint64_t copy_due_ns;
@@ -45,7 +48,12 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr);
 int society_keep_look(const struct society_node *s, struct society_local *ret,
                       struct mk_fault *reterr);
 
-enum society_warning { SOCIETY_WARN_TASKS, SOCIETY_WARN_ARTIFACTS, SOCIETY_WARN_MAIL };
+enum society_warning {
+    SOCIETY_WARN_TASKS,
+    SOCIETY_WARN_SEGMENTS,
+    SOCIETY_WARN_ARTIFACTS,
+    SOCIETY_WARN_MAIL
+};
 /** Mails the members a warning, once. A file remembers that across restarts. */
 int society_keep_warn(struct society_node *s, enum society_warning warning, struct mk_arena *a,
                       struct mk_fault *reterr);

@@ -103,6 +103,7 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     s->registrar.decide = society_registrar_decide;
     society_keep_open(s);
     society_old_notes_open(s);
+    society_keep_tasks_open(s);
     society_renewals_open(&s->renewals, &r->m);
     r->net = mk_node_network(o->node);
     r->every_ms = ASK_MS;
@@ -193,6 +194,7 @@ void society_node_close(struct society_node *s)
     mk_buf_done(&s->renewals.peers);
     membership_renewer_done(&s->renewer);
     society_old_notes_close(s);
+    society_keep_tasks_close(s);
     society_view_close(s);
     if (s->applications != NULL)
         mk_issuer_signer_close(s->applications);

@@ -172,8 +172,11 @@ static const char *const fork_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
 static const char *const follow_help[] = {HELP_ACCEPT, NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
-    "--artifacts: List the attachments, with their paths", "--mail: Show the messages",
-    "--notes: Show former members' replaced or deleted notes", NULL};
+    "--missing: List the tasks that left the board under an earlier release, and that no host has",
+    "--artifacts: List the attachments, with their paths",
+    "--mail: Show the messages",
+    "--notes: Show former members' replaced or deleted notes",
+    NULL};
 static const char *const address_help[] = {
     HELP_AT,
     HELP_VIA,
@@ -245,10 +248,10 @@ static const struct coa_command commands[] = {
      "Members follow by themselves. For those who reach no host, this prints a signed line. `--via "
      "none` removes the relays, and `--at none` leaves only them.",
      "peer, at, listen, via, line", society_address, address_help, true},
-    {"society archive", "DIR [--task ID | --artifacts | --mail | --notes]",
+    {"society archive", "DIR [--task ID | --missing | --artifacts | --mail | --notes]",
      "List the old tasks in a host's archive.",
-     "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
-     true},
+     "task, state, by, worker, text, result, history, card, stated_by", society_archive_show,
+     archive_help, true},
     {"agent join",
      "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--keep-key FILE] [--entry NAME] [--yes] "
      "[--expect HEX] [--timeout S]",

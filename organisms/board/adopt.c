@@ -5,11 +5,10 @@
  * about a task each have their record stored. */
 #include "board/state.h"
 
+#include <internal/apply.h>
 #include <mosaik/distrust.h>
 
 #include <string.h>
-
-#define PENDING_OF_HOST 2u
 
 struct adopt_records {
     size_t n;
@@ -34,8 +33,8 @@ static bool adopt_parse(struct adopt_records *ret, struct mk_bytes segment, stru
     return rest.n == 0 && !rest.failed;
 }
 
-static const struct board_place *adopt_place_of(struct mk_apply *a,
-                                                const struct adopt_records *all, size_t i)
+static const struct board_place *adopt_place_of(struct mk_apply *a, const struct adopt_records *all,
+                                                size_t i)
 {
     const struct mk_id hash = mk_hash(all->bytes[i]);
 
@@ -58,7 +57,8 @@ static size_t adopt_add_host(struct mk_apply *a, const struct board_place *place
         hosts[segment->hosts.n++] = *host;
     for (size_t i = 0; i < segment->hosts.n; i++) {
         stated[place->position] |= (uint32_t)mk_peer_eq(&hosts[i], host) << i;
-        n += (stated[place->position] >> i & 1) != 0 && mk_roster_has(mk_apply_roster(a), &hosts[i]);
+        n +=
+            (stated[place->position] >> i & 1) != 0 && mk_roster_has(mk_apply_roster(a), &hosts[i]);
     }
     segment->hosts.v = hosts;
     segment->stated.v = stated;
@@ -97,7 +97,7 @@ bool board_adopt_commit(struct board_machine *b, struct mk_apply *a,
     struct adopt_records all;
     bool added = adopt_parse(&all, sealed->bytes, mk_apply_arena(a));
 
-    MK_ASSERT(added);
+    BOARD_INVARIANT(added);
     board_filing_begin(&filing, a, sealed);
     for (size_t i = 0; i < all.n; i++) {
         if (adopt_place_of(a, &all, i) == NULL)
@@ -112,11 +112,11 @@ bool board_adopt_commit(struct board_machine *b, struct mk_apply *a,
     return added;
 }
 
-static size_t adopt_pending(const struct board_machine *b, const struct mk_peer *host)
+size_t board_archive_pending_of(const struct board_archive *x, const struct mk_peer *host)
 {
     size_t n = 0;
 
-    for (const struct board_sealed *s = coa_table_oldest(&b->archive.sealed); s != NULL;
+    for (const struct board_sealed *s = coa_table_oldest(&x->sealed); s != NULL;
          s = coa_table_newer(s))
         n += !s->stored && s->host.some && mk_peer_eq(&s->host.v, host);
     return n;
@@ -128,12 +128,15 @@ int board_adopt(struct board_machine *b, struct mk_apply *a, const struct board_
     struct mk_bytes offered = {0};
     struct adopt_records all;
     struct mk_buf unknown = {0};
+    char why[MK_RULE_MAX];
     struct mk_id hash;
 
     if (!society_sent_by_member(a))
         return mk_refuse(a, "operator: only the hosts have old archives");
-    if (!board_archives(b) || adopt_pending(b, host) >= PENDING_OF_HOST)
+    if (!board_archives(b) || board_archive_pending_of(&b->archive, host) >= BOARD_PENDING_OF_HOST)
         return mk_refuse(a, "full: the archive takes no more of this host's records yet");
+    if (mk_apply_lacks_room(a, why))
+        return mk_refuse(a, "%s", why);
     if (board_parts_join(b, a, &offered, part) != 0)
         return MK_EREFUSED;
     if (offered.n == 0)

@@ -13,9 +13,12 @@
 
 struct board_machine;
 
+/** Stops the member before a mistake in these rules can lose a task. On in releases too. */
+#define BOARD_INVARIANT(holds) ((holds) ? (void)0 : __builtin_trap())
+
 /** An ended task that is in no sealed segment. */
-#define BOARD_QUEUED_TABLE(F, S) \
-    F(S, mk_id, task)            \
+#define BOARD_QUEUED_TABLE(F, S)                            \
+    F(S, mk_id, task)                                       \
     F(S, mk_u64, turn) /* orders the rows of both queues */ \
     F(S, mk_u64, bytes)
 MK_STRUCT_DECLARE(board_queued, BOARD_QUEUED_TABLE)
@@ -41,9 +44,9 @@ MK_STRUCT_DECLARE(board_sealed, BOARD_SEALED_TABLE)
     F(S, board_part_bytes, bytes)
 MK_STRUCT_DECLARE(board_staged, BOARD_STAGED_TABLE)
 
-#define BOARD_ARCHIVING_TABLE(F, S)                                    \
-    F(S, mk_bool, begun)                                               \
-    F(S, mk_u64, begun_at) /* the newest trace at that time */         \
+#define BOARD_ARCHIVING_TABLE(F, S)                                       \
+    F(S, mk_bool, begun)                                                  \
+    F(S, mk_u64, begun_at) /* the newest trace at that time */            \
     F(S, mk_u64, turns)    /* numbers queued tasks and sealed segments */ \
     F(S, mk_u64, queued_bytes)
 MK_STRUCT_DECLARE(board_archiving, BOARD_ARCHIVING_TABLE)
@@ -156,6 +159,9 @@ int board_restore(struct board_machine *b, struct mk_apply *a, const struct boar
 
 /* --- adopt.c ---------------------------------------------------------------------------------- */
 
+#define BOARD_PENDING_OF_HOST 2u
+/** How many of a host's segments wait to be stored. At the limit, its Adopt is refused. */
+size_t board_archive_pending_of(const struct board_archive *x, const struct mk_peer *host);
 int board_adopt(struct board_machine *b, struct mk_apply *a, const struct board_part *part);
 /** Enters a host's segment once it is stored. Returns as board_filing_end(). */
 bool board_adopt_commit(struct board_machine *b, struct mk_apply *a,

@@ -149,8 +149,8 @@ static bool cards_still_blocks(const struct board_machine *b, const struct mk_ap
 }
 
 /* Sets `waiting` and `stuck`. */
-static void cards_add_edges(struct board_machine *b, const struct mk_apply *a, struct board_card *io,
-                            const struct board_card *before)
+static void cards_add_edges(struct board_machine *b, const struct mk_apply *a,
+                            struct board_card *io, const struct board_card *before)
 {
     io->waiting = io->stuck = 0;
     for (size_t i = 0; i < io->after.n; i++) {

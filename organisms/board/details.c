@@ -74,7 +74,7 @@ static bool details_is_open(uint32_t stage)
 }
 
 void board_detail_count(struct board_machine *b, struct mk_apply *a, struct mk_opt_id parent,
-                          int children, int open)
+                        int children, int open)
 {
     struct board_detail *detail;
 
@@ -107,8 +107,8 @@ void board_detail_open(struct board_machine *b, struct mk_apply *a, const struct
     /* Adopted records may name it, if it was forgotten and is now imported again. */
     const struct board_children known = board_children_take(b, a, task);
     const struct board_detail detail = {.id = *task,
-.children = (uint32_t)known.children,
-.open_children = (uint32_t)known.open_children,
+                                        .children = (uint32_t)known.children,
+                                        .open_children = (uint32_t)known.open_children,
                                         .priority = c->fields.priority,
                                         .assignee = c->fields.assignee,
                                         .reviewer = c->fields.reviewer,

@@ -102,9 +102,9 @@ bool board_is_archived(const struct board_machine *b, const struct mk_surfaces *
 const char *board_why_absent(const struct board_machine *b, const struct mk_surfaces *s,
                              const struct mk_id *task)
 {
-    return board_is_archived(b, s, NULL, task)
-               ? BOARD_ARCHIVED "; a current gateway can show it and bring it back"
-               : "task: this board has none of that id";
+    return board_is_archived(b, s, NULL, task) ? BOARD_ARCHIVED
+               "; a current gateway can show it and bring it back"
+                                               : "task: this board has none of that id";
 }
 
 unsigned board_archive_name_bytes(const struct board_machine *b, const struct mk_surfaces *s,
@@ -196,7 +196,7 @@ static void index_change(struct index_page *p, struct mk_apply *a, const void *e
             return;
         }
     }
-    MK_ASSERT(!"each record has its entries");
+    BOARD_INVARIANT(!"each record has its entries");
 }
 
 #define PAGE_OF_PLACE(place) \
@@ -223,7 +223,8 @@ static void index_count(struct mk_apply *a, const struct mk_peer *author,
     struct board_archive_tally t = board_archive_tally_of(mk_apply_surfaces(a), author);
 
     t.done = adds ? t.done + by.done : (uint32_t)mk_sub_sat(t.done, by.done);
-    t.cancelled = adds ? t.cancelled + by.cancelled : (uint32_t)mk_sub_sat(t.cancelled, by.cancelled);
+    t.cancelled =
+        adds ? t.cancelled + by.cancelled : (uint32_t)mk_sub_sat(t.cancelled, by.cancelled);
     t.stated = adds ? t.stated + by.stated : (uint32_t)mk_sub_sat(t.stated, by.stated);
     t.segments += by.segments;
     mk_apply_set(a, BOARD_ARCHIVE_TALLIES, author, index_is_empty(t) ? NULL : &t);
@@ -261,7 +262,8 @@ void board_filing_begin(struct board_filing *ret, const struct mk_apply *a,
     *ret = (struct board_filing){
         sealed,
         board_archive_tally_of(mk_apply_surfaces(a), &index_everybody).segments,
-        {{sealed->hash, (uint32_t)sealed->bytes.n}, .authors = {ret->authors, 0},
+        {{sealed->hash, (uint32_t)sealed->bytes.n},
+         .authors = {ret->authors, 0},
          .hosts = {&sealed->host.v, sealed->host.some}}};
 }
 
@@ -292,7 +294,7 @@ void board_filing_add(struct board_filing *f, struct mk_apply *a, const struct b
     const struct board_archive_tally weight = index_weight(&place);
     struct board_archive_tally *own = &f->tallies[place.author];
 
-    MK_ASSERT(f->segment.records < BOARD_SEGMENT_TASKS);
+    BOARD_INVARIANT(f->segment.records < BOARD_SEGMENT_TASKS);
     f->stated[f->segment.records++] = standing != board_standing_Certified;
     own->done += weight.done;
     own->cancelled += weight.cancelled;
@@ -309,7 +311,7 @@ void board_filing_add(struct board_filing *f, struct mk_apply *a, const struct b
 
 void board_filing_skip(struct board_filing *f)
 {
-    MK_ASSERT(f->segment.records < BOARD_SEGMENT_TASKS);
+    BOARD_INVARIANT(f->segment.records < BOARD_SEGMENT_TASKS);
     index_mark_superseded(&f->segment, f->segment.records++);
 }
 
@@ -340,7 +342,7 @@ static void index_supersede(struct mk_apply *a, const struct board_place *place)
 {
     struct board_segment *segment = mk_apply_get(a, BOARD_SEGMENTS, &place->segment);
 
-    MK_ASSERT(!board_segment_is_superseded(segment, place->position));
+    BOARD_INVARIANT(!board_segment_is_superseded(segment, place->position));
     index_mark_superseded(segment, place->position);
     segment->done -= !place->cancelled;
     segment->cancelled -= place->cancelled;
@@ -373,7 +375,8 @@ void board_index_certify(struct mk_apply *a, const struct board_place *place)
     struct board_segment *segment = mk_apply_get(a, BOARD_SEGMENTS, &place->segment);
     uint32_t stated[BOARD_SEGMENT_TASKS];
 
-    MK_ASSERT(place->standing.tag == board_standing_Stated && place->position < segment->stated.n);
+    BOARD_INVARIANT(place->standing.tag == board_standing_Stated &&
+                    place->position < segment->stated.n);
     memcpy(stated, segment->stated.v, segment->stated.n * sizeof *stated);
     stated[place->position] = 0;
     segment->stated.v = stated;

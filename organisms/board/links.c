@@ -39,8 +39,9 @@ static void links_visit(struct search *s, const struct mk_id *at)
 {
     const struct coa_range dependants = coa_table_range(&s->b->links, at, sizeof *at);
     const struct board_detail *detail = board_detail_of(s->b, at);
-    const struct mk_opt_id parent =
-        mk_id_eq(at, s->task) ? s->edit->to.parent : detail != NULL ? detail->parent : (struct mk_opt_id){0};
+    const struct mk_opt_id parent = mk_id_eq(at, s->task) ? s->edit->to.parent
+                                    : detail != NULL      ? detail->parent
+                                                          : (struct mk_opt_id){0};
 
     if ((s->via & VIA_PARENT) != 0 && parent.some)
         coa_table_ensure(&s->reached, &(struct board_edge){parent.v, *at});
@@ -108,9 +109,9 @@ static int links_search_each_kind(struct search s, struct mk_apply *a, struct mk
 }
 
 bool board_links_close_cycle(const struct board_machine *b, struct mk_apply *a,
-                             const struct mk_id *task, const struct board_fields *fields)
+                             const struct mk_id *task, const struct board_fields *to)
 {
-    return links_search_each_kind((struct search){b, task, &(struct board_edit){.to = *fields}}, a,
+    return links_search_each_kind((struct search){b, task, &(struct board_edit){.to = *to}}, a,
                                   NULL) != 0;
 }
 

@@ -227,7 +227,8 @@ static void machine_outcome(const struct mk_surfaces *s, const struct mk_id *tas
     mk_buf_put(answer, stored.p, stored.n);
 }
 
-static void machine_summary(const struct board_machine *b, const struct mk_surfaces *s, struct mk_buf *answer)
+static void machine_summary(const struct board_machine *b, const struct mk_surfaces *s,
+                            struct mk_buf *answer)
 {
     const struct board_archive_tally archived = board_archive_tally_of(s, &(struct mk_peer){{0}});
     const size_t held = board_running(b, (struct coa_range){0, b->holds.n});
@@ -473,7 +474,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
                                               .revision = 5,
                                               .revised = machine_revised,
                                               .caps = board_caps,
-.file_hooks = &board_file_hooks};
+                                              .file_hooks = &board_file_hooks};
     struct board_machine *b = mk_alloc(sizeof *b);
 
     (void)reterr;

@@ -62,8 +62,9 @@ void board_parts_drop(struct board_machine *b, const struct mk_apply *a,
 {
     const struct board_staged first = restore_part_key(a, subject, 0);
 
-    coa_table_remove_range(&b->archive.staged, coa_table_range(&b->archive.staged, &first,
-                                                               COA_KEY_SIZE(board_staged, subject)));
+    coa_table_remove_range(
+        &b->archive.staged,
+        coa_table_range(&b->archive.staged, &first, COA_KEY_SIZE(board_staged, subject)));
 }
 
 void board_parts_expire(struct board_machine *b)

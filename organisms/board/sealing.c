@@ -26,16 +26,19 @@ _Static_assert(BOARD_SEGMENT_MAX <= MK_FILE_MAX, "a segment is one file");
 
 /* --- the state -------------------------------------------------------------------------------- */
 
-#define ARCHIVE_TABLES(x) {&(x)->done, &(x)->cancelled, &(x)->sealed, &(x)->receipts, &(x)->staged}
+#define ARCHIVE_TABLES(x)                                                       \
+    {                                                                           \
+        &(x)->done, &(x)->cancelled, &(x)->sealed, &(x)->receipts, &(x)->staged \
+    }
 
 void board_archive_init(struct board_archive *ret)
 {
-    *ret = (struct board_archive){
-        .done = {&board_queued_type, sizeof(struct mk_id)},
-        .cancelled = {&board_queued_type, sizeof(struct mk_id)},
-        .sealed = {&board_sealed_type, sizeof(struct mk_id)},
-        .receipts = {&board_touch_type, COA_KEY_SIZE(board_touch, task)},
-        .staged = {&board_staged_type, COA_KEY_SIZE(board_staged, index)}};
+    *ret =
+        (struct board_archive){.done = {&board_queued_type, sizeof(struct mk_id)},
+                               .cancelled = {&board_queued_type, sizeof(struct mk_id)},
+                               .sealed = {&board_sealed_type, sizeof(struct mk_id)},
+                               .receipts = {&board_touch_type, COA_KEY_SIZE(board_touch, task)},
+                               .staged = {&board_staged_type, COA_KEY_SIZE(board_staged, index)}};
 }
 
 void board_archive_clear(struct board_archive *x)
@@ -246,7 +249,7 @@ static struct board_queued sealing_oldest(const struct board_archive *x, bool on
 
     if (cancelled != NULL && (only_cancelled || done == NULL || cancelled->turn < done->turn))
         return *cancelled;
-    MK_ASSERT(done != NULL);
+    BOARD_INVARIANT(done != NULL);
     return *done;
 }
 
@@ -329,8 +332,8 @@ static void sealing_remove_task(struct board_machine *b, struct mk_apply *a,
 {
     struct mk_arena arena = {0};
     struct board_archived r;
-    const bool ended = board_archived_decode(&r, record, &arena, NULL) == 0 &&
-                       board_has_ended(b, &r.card.id);
+    const bool ended =
+        board_archived_decode(&r, record, &arena, NULL) == 0 && board_has_ended(b, &r.card.id);
 
     if (ended &&
         mk_bytes_eq(record, sealing_record_of(b, mk_apply_surfaces(a), &r.card.id, &arena))) {

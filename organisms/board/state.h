@@ -394,7 +394,8 @@ int board_check_fields(const struct board_machine *b, struct mk_apply *a, const 
 int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                  struct board_opt_source source, struct mk_fault *reterr);
 /** Applies an edit that the board itself has decided on. */
-void board_edit_unchecked(struct board_machine *b, struct mk_apply *a, const struct board_update *u);
+void board_edit_unchecked(struct board_machine *b, struct mk_apply *a,
+                          const struct board_update *u);
 /** Removes a peer as assignee and reviewer of up to `limit` tasks, and returns their number. An
  * admin reviews its own tasks in its place. */
 uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
@@ -468,7 +469,7 @@ int board_links_check(const struct board_machine *b, struct mk_apply *a, const s
                       const struct board_edit *edit, bool imported, struct mk_fault *reterr);
 /** With these blockers and this parent, would the task be in a cycle of either kind of link? */
 bool board_links_close_cycle(const struct board_machine *b, struct mk_apply *a,
-                             const struct mk_id *task, const struct board_fields *fields);
+                             const struct mk_id *task, const struct board_fields *to);
 
 /* timeline.c */
 /** Lent from s and the arena, until the next change. */

@@ -5,6 +5,7 @@ fuzz_src = files(
   'backlog.c',
   'backup.c', '../../programs/coalition/operate/backup_manifest.c',
   'batch.c',
+  'board_segment.c',
   'chain.c',
   'ordered.c',
   'chronicle.c',

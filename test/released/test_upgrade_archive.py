@@ -1,0 +1,133 @@
+"""A society of 0.4.0 whose hosts have different archives is upgraded. Speaks TAP.
+
+  test_upgrade_archive.py PROGRAM
+"""
+import contextlib
+import json
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from builds import built, date_of, must
+from program import PROGRAM as NEW
+from tap import PATIENCE, free_port, play, until
+
+RELEASE = Path('12b695db')
+WAIT = '--timeout', str(PATIENCE)
+HOSTS = 'team', 'carol', 'dave'
+LONG = 'é' * 8000  # 44 such results fill two thirds of the board
+
+
+class Society:
+    def __init__(self):
+        self.processes, self.imported = {}, 0
+
+    def stop(self, name):
+        if process := self.processes.pop(name, None):
+            process.terminate()
+            process.wait(PATIENCE)
+
+    def start(self, program, name):
+        self.stop(name)
+        with open(f'{name}.log', 'w') as log:
+            self.processes[name] = subprocess.Popen([program, 'society', 'run', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.says(name, 'ready:')
+
+    def says(self, name, text):
+        until(lambda: text in Path(f'{name}.log').read_text(), f'"{text}" from {name}')
+
+    def fill(self, count, host='team'):
+        """Imports done tasks, and waits until the released rules have moved the surplus."""
+        issues = [{'id': f'bd-{i}', 'title': f'Job {i}', 'status': 'closed', 'close_reason': LONG,
+                   'comments': [{'author': 'dev', 'text': f'Note {i}'}]} for i in range(self.imported, self.imported + count)]
+        self.imported += count
+        Path('issues.jsonl').write_text(''.join(json.dumps(issue) + '\n' for issue in issues))
+        must(self.old, 'agent', 'import', 'ann', 'issues.jsonl', '--yes', *WAIT)
+        until(lambda: len(must(self.old, 'agent', 'export', 'ann', *WAIT).splitlines()) == 43, 'the removals')
+        return files(host)
+
+
+def files(host):
+    return {path.stem: json.loads(path.read_text()) for path in Path(host, 'archive/tasks').glob('*.json')}
+
+
+def archive(host, *options):
+    rows = map(json.loads, must(NEW, 'society', 'archive', host, '--json', *options).splitlines())
+    return {row.get('id') or row['card']['id']: row for row in rows}
+
+
+def content(row):
+    return {**row, 'card': {**row['card'], 'older': None, 'older_own': None}, 'stated_by': None}
+
+
+def founded(s):
+    """the founder archives tasks alone and loses one file; then two more hosts archive with it"""
+    date_of(RELEASE)
+    s.old = built(RELEASE)
+    must(s.old, 'society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')
+    with open('team/board.organism.toml', 'a') as board:
+        board.write('results_mib = 1\n')
+    s.start(s.old, 'team')
+    must(s.old, 'society', 'invite', 'team', '--name', 'ann')
+    must(s.old, 'agent', 'join', 'ann.invite', '--yes', *WAIT)
+    s.early = s.fill(48)
+    s.lost = s.early.popitem()[0]
+    Path(f'team/archive/tasks/{s.lost}.json').rename('lost.json')
+    for name in HOSTS[1:]:
+        must(s.old, 'society', 'add-host', 'team', '--name', name)
+        must(s.old, 'society', 'host', f'{name}.invite', '--at', f'127.0.0.1:{free_port()}', '-o', name, '--yes', *WAIT)
+        s.start(s.old, name)
+    until(lambda: json.loads(must(s.old, 'society', 'members', 'ann', '--json'))['trust'] == 'majority', 'majority trust')
+    s.shared = s.fill(4, 'carol')
+    assert len(s.early) == len(s.shared) == 4
+
+
+def one_old_host(s):
+    """while a host of the release is left, tasks go to the hosts' own files as before"""
+    for name in HOSTS[:2]:
+        s.start(NEW, name)
+    s.shared = s.fill(3, 'carol')
+    until(lambda: files('dave') == s.shared, 'the same files from both releases')
+    assert len(s.shared) == 7
+
+
+def adopted(s):
+    """what two hosts had is certified, what one had is marked, and what none has is reported"""
+    s.stop('dave')
+    for path in Path('dave/archive/tasks').iterdir():  # so that it can show only what the board has adopted
+        path.unlink()
+    s.start(NEW, 'dave')
+
+    def settled():
+        rows = archive('dave')
+        return {*s.early, *s.shared} <= {*rows} and not any('stated_by' in rows[task] for task in s.shared) and rows
+    rows = until(settled, 'the adopted tasks')
+    for task, row in {**s.early, **s.shared}.items():
+        assert content(rows[task]) == content(row), (rows[task], row)
+        assert rows[task].get('stated_by') == ('founder' if task in s.early else None)
+    shown = must(NEW, 'society', 'archive', 'dave', '--task', next(iter(s.early))).decode()
+    assert 'not certified: stated by host founder' in shown and LONG in shown
+    assert [*archive('dave', '--missing')] == [s.lost]
+
+
+def recovered(s):
+    """a file from a backup is adopted at the next start, and a damaged one is named"""
+    Path('lost.json').rename(f'carol/archive/tasks/{s.lost}.json')
+    Path(f'carol/archive/tasks/{"0" * 64}.json').write_text('{"task":')
+    s.start(NEW, 'carol')
+    until(lambda: archive('dave').get(s.lost, {}).get('stated_by') == 'carol', 'the lost task')
+    assert not archive('dave', '--missing')
+    s.says('carol', '1 old tasks cannot be read')
+
+
+with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.chdir(folder):
+    society = Society()
+    try:
+        failed = play([founded, one_old_host, adopted, recovered], society)
+    finally:
+        if Path('ann').exists():
+            subprocess.run([society.old, 'agent', 'stop', 'ann'], capture_output=True)
+        for running in list(society.processes):
+            society.stop(running)
+sys.exit(1 if failed else 0)
