@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <internal/file_parts.h>
 #include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/key.h>
@@ -176,6 +177,20 @@ static bool files_put(int fd, struct mk_bytes content)
             return false;
         done += n > 0 ? (size_t)n : 0;
     }
+    return true;
+}
+
+/* `more` may be NULL. */
+static bool files_fill(int fd, struct mk_bytes content, const struct mk_file_parts *more)
+{
+    do {
+        if (!files_put(fd, content))
+            return false;
+        if (more != NULL && !more->next(more->arg, &content)) {
+            errno = ECANCELED;
+            return false;
+        }
+    } while (more != NULL && content.n > 0);
     return mk_os_sync_data(fd) == 0;
 }
 
@@ -261,7 +276,8 @@ static bool files_rename(int base, const char *from, const char *to, unsigned fl
 }
 
 static int files_store(struct mk_env *e, const char *path, unsigned flags, unsigned mode,
-                       struct mk_bytes content, struct mk_fault *reterr)
+                       struct mk_bytes content, const struct mk_file_parts *more,
+                       struct mk_fault *reterr)
 {
     const int base = files_base(e, flags);
     int fd, rv = files_check_replaceable(base, path, flags, reterr);
@@ -277,7 +293,7 @@ static int files_store(struct mk_env *e, const char *path, unsigned flags, unsig
     fd = openat(base, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0)
         return files_fail(path, reterr);
-    if (!files_put(fd, content) || !files_rename(base, temporary, path, flags) ||
+    if (!files_fill(fd, content, more) || !files_rename(base, temporary, path, flags) ||
         !files_sync_name(base, path)) {
         rv = errno == EEXIST ? files_refuse_taken(path, reterr) : files_fail(path, reterr);
         unlinkat(base, temporary, 0);
@@ -291,8 +307,18 @@ static int files_store(struct mk_env *e, const char *path, unsigned flags, unsig
 int mk_files_store(const char *path, unsigned flags, unsigned mode, struct mk_bytes content,
                    struct mk_fault *reterr)
 {
-    const int rv = files_store(NULL, path, flags, mode, content, reterr);
+    const int rv = files_store(NULL, path, flags, mode, content, NULL, reterr);
 
+    return rv == MK_EIO && errno == ENOTDIR ? MK_ENOTFOUND : rv;
+}
+
+int mk_files_store_parts(const char *path, unsigned flags, unsigned mode,
+                         const struct mk_file_parts *parts, struct mk_fault *reterr)
+{
+    const int rv = files_store(NULL, path, flags, mode, (struct mk_bytes){0}, parts, reterr);
+
+    if (rv == MK_EIO && errno == ECANCELED)
+        return MK_ECANCELED;
     return rv == MK_EIO && errno == ENOTDIR ? MK_ENOTFOUND : rv;
 }
 
@@ -303,7 +329,7 @@ static int files_write(struct mk_env *e, const char *path, unsigned flags, struc
 
     if (!files_make_folders(base, path))
         return files_fail(path, reterr);
-    return files_store(e, path, flags, (flags & MK_FILES_SECRET) != 0 ? 0600 : 0644, content,
+    return files_store(e, path, flags, (flags & MK_FILES_SECRET) != 0 ? 0600 : 0644, content, NULL,
                        reterr);
 }
 
