@@ -14,6 +14,9 @@ organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/ta
   'tools/tasks/held_back.c', 'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
   'tools/tasks/view.c')
 organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c')
+organisms_src += files('directory/segment_cache.c', 'tools/tasks/archived.c', 'tools/tasks/bulk_archive.c', 'tools/tasks/older.c',
+  'tools/tasks/pieces.c', 'tools/tasks/restore.c', 'tools/tasks/scan.c')
+organisms_heavy += {'gateway_archived': files('../../test/page/test_archived_tasks.py')}
 organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c', 'protocols/oauth.c',
   'protocols/mcp.c', 'protocols/mcp_resources.c', 'protocols/mcp_tools.c', 'protocols/reply.c', 'protocols/rpc.c',
   'protocols/stdio.c')

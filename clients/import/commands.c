@@ -1,21 +1,27 @@
 /* commands.c - `agent import` and `agent export`. docs/how-to/import.md is their manual. */
-#include "import/export.h"
-#include "import/omitted.h"
+#include "import/exporting.h"
 #include "import/plan.h"
-#include "import/session.h"
+#include "import/reading.h"
 
+#include <internal/os.h>
 #include <mosaik/base64.h>
 #include <mosaik/display.h>
+#include <mosaik/refusal.h>
 
 #include <string.h>
 
-#define PROGRESS_NS (2 * MK_S)
 #define REFUSALS_SHOWN 5u
+#define GROUP_BATCHES 64u         /* whose hashes are sent with each of them */
+#define ROOM_RETRY_MS 200u        /* while the board is full */
+#define ROOM_PATIENCE_TIMEOUTS 4u /* how long one batch waits for room */
 
 struct run {
     struct coa_tool *tool;
     struct import_session session;
+    struct backlog backlog;
+    struct import_knowledge known;
     struct import_plan plan;
+    json_t *groups;               /* of the batches, each as their hashes in hex */
     size_t tasks, notes, refused; /* so far */
 };
 
@@ -86,19 +92,59 @@ static void commands_refusal(struct run *r, const struct board_import_item *item
                   mk_display_text(a, name).p, mk_display_text(a, why).p);
 }
 
-static int commands_send_batch(struct run *r, json_t *permit, struct board_import batch)
+static void commands_show_progress(const struct run *r, const char *remark)
 {
-    struct board_import_results results = {0};
-    struct mk_arena arena = {0};
+    coa_tool_note(r->tool, "%zu of %zu tasks, %zu of %zu notes%s", r->tasks, r->plan.tasks,
+                  r->notes, r->plan.notes, remark);
+}
+
+/* Is the board full of tasks that its hosts are about to archive? */
+static bool commands_needs_room(const char *refusal)
+{
+    return refusal != NULL && mk_str_starts(mk_str_of(refusal), MK_RULE_FULL ":") &&
+           strstr(refusal, "archive") != NULL;
+}
+
+/* Sends the permit's command once. *ret_full: all or some of it needs room. */
+static int commands_try(struct run *r, struct board_import_results *ret, bool *ret_full,
+                        json_t *permit, struct mk_arena *a)
+{
+    struct import_session *s = &r->session;
+    int status = import_session_try(s, "import_batch", json_incref(permit));
+
+    *ret = (struct board_import_results){0};
+    *ret_full = status == 0 && commands_needs_room(import_session_refusal(s));
+    if (status != 0 || *ret_full)
+        return status;
+    status = import_session_report(s);
+    if (status == 0)
+        status = import_session_decode(s, ret, &board_import_results_type, "results", a);
+    for (size_t i = 0; status == 0 && i < ret->n; i++)
+        *ret_full |= ret->v[i].tag == board_import_result_Refused &&
+                     commands_needs_room(mk_arena_str(a, ret->v[i].u.refused.reason).p);
+    return status;
+}
+
+/* Items take effect at most once, so the whole batch is repeated until there is room. */
+static int commands_send_batch(struct run *r, json_t *permit, struct board_import batch,
+                               struct mk_arena *a)
+{
+    const uint64_t until_ns =
+        mk_os_clock_ns() + ROOM_PATIENCE_TIMEOUTS * (uint64_t)r->session.timeout_ms * MK_MS;
+    struct board_import_results results;
     struct mk_buf text = {0};
+    bool full;
     int status;
 
-    mk_base64_put(&text, commands_encode(batch, &arena));
+    mk_base64_put(&text, commands_encode(batch, a));
     json_object_set_new(permit, "command", web_json_string(&text));
-    status = import_session_call(&r->session, "import_batch", json_incref(permit), NULL);
+    while ((status = commands_try(r, &results, &full, permit, a)) == 0 && full &&
+           mk_os_clock_ns() < until_ns && coa_tool_pause(r->tool, ROOM_RETRY_MS)) {
+        if (import_session_is_due(&r->session))
+            commands_show_progress(r, "; waiting for the hosts to archive old tasks");
+    }
     if (status == 0)
-        status = import_session_decode(&r->session, &results, &board_import_results_type, "results",
-                                       &arena);
+        status = import_session_report(&r->session);
     for (size_t i = 0; status == 0 && i < mk_min(results.n, batch.items.n); i++) {
         const struct board_import_item *item = &batch.items.v[i];
 
@@ -109,24 +155,37 @@ static int commands_send_batch(struct run *r, json_t *permit, struct board_impor
         else
             r->notes += item->u.update.update.note.n > 0;
     }
-    mk_arena_done(&arena);
     return status;
+}
+
+/* Appends the hashes of the next batches to r->groups, and gives the hash of that group. */
+static struct mk_id commands_add_group(struct run *r, size_t *io_next)
+{
+    struct mk_buf group = {0};
+    struct mk_id hash;
+
+    for (size_t i = 0; i < GROUP_BATCHES && !import_plan_has_ended(&r->plan, *io_next); i++) {
+        struct mk_arena arena = {0};
+
+        hash = mk_hash(commands_encode(import_plan_batch(&r->plan, io_next, &arena), &arena));
+        mk_buf_put_hex(&group, hash.b, sizeof hash.b);
+        mk_arena_done(&arena);
+    }
+    hash = mk_hash(mk_buf_bytes(&group));
+    json_array_append_new(r->groups, web_json_string(&group));
+    return hash;
 }
 
 /* Has the whole import allowed as one action, and fills in what each batch must show. */
 static int commands_ask(struct run *r, json_t *io_permit)
 {
     struct mk_buf hashes = {0};
-    struct board_import batch;
     struct mk_id digest;
     int status;
 
-    for (size_t next = 0; (batch = import_plan_batch(&r->plan, &next)).items.n > 0;) {
-        struct mk_arena arena = {0};
-
-        digest = mk_hash(commands_encode(batch, &arena));
+    for (size_t next = 0; !import_plan_has_ended(&r->plan, next);) {
+        digest = commands_add_group(r, &next);
         mk_buf_put_hex(&hashes, digest.b, sizeof digest.b);
-        mk_arena_done(&arena);
     }
     digest = mk_hash(mk_buf_bytes(&hashes));
     status = import_session_call(
@@ -144,25 +203,22 @@ static int commands_ask(struct run *r, json_t *io_permit)
 /* One batch at a time, since each may name the tasks of those before it. */
 static int commands_send(struct run *r, json_t *permit)
 {
-    struct coa_tool *t = r->tool;
-    struct board_import batch;
-    uint64_t shown_ns = 0;
     int status = 0;
 
-    for (size_t next = 0;
-         status == 0 && (batch = import_plan_batch(&r->plan, &next)).items.n > 0;) {
-        if (r->tasks + r->notes > 0 &&
-            (shown_ns == 0 || mk_now(t->loop) - shown_ns >= PROGRESS_NS)) {
-            coa_tool_note(t, "%zu of %zu tasks, %zu of %zu notes", r->tasks, r->plan.tasks,
-                          r->notes, r->plan.notes);
-            shown_ns = mk_now(t->loop);
-        }
-        status = commands_send_batch(r, permit, batch);
+    for (size_t next = 0, sent = 0; status == 0 && !import_plan_has_ended(&r->plan, next); sent++) {
+        struct mk_arena arena = {0};
+
+        if (sent == 1 || (sent > 1 && import_session_is_due(&r->session)))
+            commands_show_progress(r, "");
+        json_object_set(permit, "group", json_array_get(r->groups, sent / GROUP_BATCHES));
+        status = commands_send_batch(r, permit, import_plan_batch(&r->plan, &next, &arena), &arena);
+        mk_arena_done(&arena);
     }
     if (status == 0 && r->refused == 0)
         return 0;
     coa_tool_note(
-        t, "imported only %zu of %zu tasks and %zu of %zu notes; the same command adds the rest",
+        r->tool,
+        "imported only %zu of %zu tasks and %zu of %zu notes; the same command adds the rest",
         r->tasks, r->plan.tasks, r->notes, r->plan.notes);
     return status != 0 ? status : 1;
 }
@@ -189,20 +245,63 @@ static int commands_load(struct coa_tool *t, struct backlog *b)
     return status;
 }
 
+static void commands_show_loading(const struct backlog *b)
+{
+    struct run *r = mk_container_of(b, struct run, backlog);
+
+    if (import_session_is_due(&r->session))
+        coa_tool_note(r->tool, "reading the backlog: %zu tasks", json_object_size(b->records));
+}
+
+static void commands_show_planning(const struct import_plan *p)
+{
+    struct run *r = mk_container_of(p, struct run, plan);
+
+    if (import_session_is_due(&r->session))
+        coa_tool_note(r->tool, "checking the backlog: %zu of %zu tasks", p->tasks + p->present,
+                      p->n_nodes);
+}
+
+static int commands_learn(void *arg, const struct import_task *t, struct mk_bytes rows)
+{
+    struct run *r = arg;
+
+    (void)rows;
+    import_knowledge_add(&r->known, &r->backlog, t);
+    return 0;
+}
+
+static int commands_read_board(struct run *r, struct import_snapshot *io)
+{
+    struct import_reading reading = {commands_learn, r, r->backlog.records,
+                                     .ignore_lost = coa_tool_has(r->tool, "--ignore-lost")};
+    int status;
+
+    import_knowledge_init(&r->known, &r->backlog);
+    reading.ids = r->known.wanted;
+    status = import_read(&r->session, io, &reading);
+    if (status == 0 && io->lost > 0)
+        coa_tool_note(r->tool, "warning: no host has %s of the archive, which may be added again",
+                      commands_counted(r->tool, io->lost, "task"));
+    return status;
+}
+
 static int commands_import(struct coa_tool *t)
 {
     const bool dry_run = coa_tool_has(t, "--dry-run");
-    struct backlog backlog = backlog_new();
     struct import_snapshot board = {0};
-    struct run r = {t, .plan = {&backlog, &board, coa_tool_word(t, "--source", 0)}};
+    struct run r = {t, .backlog = backlog_new(), .groups = json_array()};
     json_t *permit = json_object();
     struct mk_fault fault;
     int status = import_session_open(&r.session, t);
 
+    r.backlog.progress = commands_show_loading;
+    r.plan = (struct import_plan){&r.backlog, &board, &r.known, coa_tool_word(t, "--source", 0),
+                                  .progress = commands_show_planning};
     if (status == 0)
-        status = commands_load(t, &backlog);
+        status = commands_load(t, &r.backlog);
     if (status == 0)
-        status = import_session_read(&r.session, &board, /* count_archived= */ false);
+        status = commands_read_board(&r, &board);
     if (status == 0)
         status = coa_tool_fail(t, import_plan_make(&r.plan, &fault), &fault);
     if (status == 0 && !dry_run && r.plan.items.n > 0)
@@ -212,54 +311,18 @@ static int commands_import(struct coa_tool *t)
     if (status == 0)
         commands_report(&r, dry_run);
     json_decref(permit);
+    json_decref(r.groups);
+    json_decref(board.names);
     import_session_close(&r.session);
     import_plan_done(&r.plan);
-    import_snapshot_done(&board);
-    backlog_done(&backlog);
+    import_knowledge_done(&r.known);
+    backlog_done(&r.backlog);
     return status;
 }
 
-static void commands_report_export(struct coa_tool *t, const struct import_snapshot *board)
-{
-    json_t *omitted = import_omitted(board);
-
-    import_omitted_explain(t, omitted);
-    if (t->json)
-        web_print(t, json_pack("{s:I,s:O}", "tasks", (json_int_t)board->n, "omitted", omitted));
-    json_decref(omitted);
-}
-
-static int commands_export(struct coa_tool *t)
-{
-    const char *path = coa_tool_word_or(t, "-o", "-");
-    struct import_snapshot board = {0};
-    struct import_session session;
-    struct mk_buf lines = {0};
-    int status = import_session_open(&session, t);
-
-    if (status == 0 && t->json && strcmp(path, "-") == 0)
-        status =
-            coa_tool_misuse(t, "--json prints a summary, so name a file for the tasks with -o");
-    if (status == 0)
-        status = import_session_read(&session, &board, /* count_archived= */ true);
-    if (status == 0)
-        status = import_session_read_old_results(&session, &board);
-    import_session_close(&session);
-    if (status == 0)
-        import_export(&lines, &board);
-    if (status == 0 && strcmp(path, "-") != 0)
-        status = coa_tool_write(t, path, false, mk_buf_bytes(&lines));
-    else if (lines.n > 0)
-        coa_tool_print_buf(t, &lines);
-    if (status == 0)
-        commands_report_export(t, &board);
-    mk_buf_done(&lines);
-    import_snapshot_done(&board);
-    return status;
-}
-
-#define HELP_REACH                                                 \
-    "--file: The coalition's file (default: HOME/coalition.toml)", \
+#define HELP_REACH                                                               \
+    "--ignore-lost: Go on without the archived tasks that no host has any more", \
+        "--file: The coalition's file (default: HOME/coalition.toml)",           \
         "--timeout: How long each request waits for the board (default: 30s)"
 
 static const char *const import_help[] = {
@@ -274,7 +337,8 @@ static const char *const export_help[] = {
 
 static const struct coa_command commands[] = {
     {"agent import",
-     "HOME PATH [--dry-run] [--yes] [--done STATUS...] [--source NAME] [--file COALITION] "
+     "HOME PATH [--dry-run] [--yes] [--done STATUS...] [--source NAME] [--ignore-lost] [--file "
+     "COALITION] "
      "[--timeout S]",
      "Import tasks from beads, Backlog.md, Task Master or GitHub.\n"
      "PATH is a project's folder, a file, or - for standard input. The format is detected.\n"
@@ -282,10 +346,10 @@ static const struct coa_command commands[] = {
      "Running it again adds only what the board lacks.",
      "format, source, dry_run, tasks, notes, links, present, unmapped", commands_import,
      import_help, true},
-    {"agent export", "HOME [-o FILE] [--file COALITION] [--timeout S]",
-     "Export the board's tasks with their history, as beads JSON Lines.\n"
-     "It says on standard error what it omits, such as archived tasks. --json needs -o.",
-     "tasks, omitted", commands_export, export_help, true},
+    {"agent export", "HOME [-o FILE] [--ignore-lost] [--file COALITION] [--timeout S]",
+     "Export all tasks with their history, archived ones too, as beads JSON Lines.\n"
+     "It says on standard error what it omits, such as attachments. --json needs -o.",
+     "tasks, omitted", import_run_export, export_help, true},
     {0}};
 
 const struct coa_service import_service = {

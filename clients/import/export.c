@@ -17,10 +17,7 @@
 #define ALIASED_MAX 200u /* bytes of an id, so that its alias is a valid id too */
 
 struct line {
-    const struct import_snapshot *board;
-    const json_t *ids;     /* by a task's id in hex, its id in the export */
-    const json_t *taken;   /* the set of those ids */
-    const json_t *aliases; /* the same ids, by export_alias() */
+    const struct import_export *all;
     const struct import_task *task;
     json_t *record, *own; /* own is its member `coalition` */
     bool *used;           /* by index in the timeline: the record has it already */
@@ -37,7 +34,7 @@ static json_t *export_date(uint64_t ms)
 static json_t *export_member(const struct line *l, const struct mk_peer *peer, struct mk_str label)
 {
     char hex[MK_ID_HEX];
-    const char *name = web_get_text(l->board->names, mk_peer_hex(peer, hex));
+    const char *name = web_get_text(l->all->board->names, mk_peer_hex(peer, hex));
 
     if (*name == '\0')
         name = hex;
@@ -49,12 +46,19 @@ static json_t *export_opt_member(const struct line *l, const struct mk_opt_peer 
     return peer->some ? export_member(l, &peer->v, MK_STR("")) : NULL;
 }
 
+/* An entry begins with its task's id. */
+static int export_by_task(const void *x, const void *y)
+{
+    return mk_id_cmp(x, y);
+}
+
 static json_t *export_task_id(const struct line *l, const struct mk_id *id)
 {
-    json_t *known = json_object_get(l->ids, MK_HEX(id));
+    const struct import_export_entry *known =
+        bsearch(id, l->all->entries.p, l->all->n, sizeof *known, export_by_task);
     const struct board_name name = board_name(id, BOARD_NAME_BYTES);
 
-    return known != NULL ? json_incref(known) : json_string(name.text);
+    return json_string(known != NULL ? known->id : name.text);
 }
 
 static void export_default(json_t *o, const char *key, json_t *taken)
@@ -270,9 +274,9 @@ static void export_retarget(struct line *l, json_t *link)
     const struct mk_str id = web_get_str(link, "depends_on_id");
     const char *alias = export_alias(l->task, id, &l->arena);
 
-    if (web_has(l->aliases, alias))
-        json_object_set(link, "depends_on_id", json_object_get(l->aliases, alias));
-    else if (web_has(l->taken, id.p))
+    if (web_has(l->all->aliases, alias))
+        json_object_set(link, "depends_on_id", json_object_get(l->all->aliases, alias));
+    else if (web_has(l->all->taken, id.p))
         json_object_set_new(link, "depends_on_id", json_string(alias));
 }
 
@@ -350,6 +354,7 @@ static void export_fields(struct line *l)
                                              export_opt_member(l, &d->reviewer), "review",
                                              t->card.review ? json_true() : NULL));
     export_attachments(l->own, "attachments", t->card.attachments);
+    json_object_set_new(l->own, "stated_by", export_opt_member(l, &t->stated_by));
 }
 
 /* --- notes and history ------------------------------------------------------------------------ */
@@ -504,9 +509,10 @@ static void export_print(struct mk_buf *out, json_t *record)
     mk_buf_done(&text);
 }
 
-static void export_line(struct mk_buf *out, struct line l)
+void import_export_line(struct mk_buf *out, const struct import_export *x,
+                        const struct import_task *t)
 {
-    const struct import_task *t = l.task;
+    struct line l = {x, t};
     const uint64_t late_links = import_nonce("links", "");
 
     l.used = mk_arena_take(&l.arena, t->n_records + 1);
@@ -538,52 +544,101 @@ static void export_line(struct mk_buf *out, struct line l)
     mk_arena_done(&l.arena);
 }
 
-struct named {
-    const char *id;
-    const struct import_task *task;
-};
+/* --- ids and their order ---------------------------------------------------------------------- */
+
+void import_export_add(struct import_export *x, const struct import_task *t, uint64_t offset,
+                       uint64_t size)
+{
+    const struct mk_str source_id = t->detail.source.v.id;
+    struct mk_arena scratch = {0};
+    const struct import_export_entry e = {
+        t->card.id,
+        t->card.posted,
+        offset,
+        size,
+        x->n++,
+        t->rank,
+        t->card.name_bytes,
+        mk_arena_str(&x->arena, mk_str_trim(source_id)),
+        t->detail.source.some
+            ? mk_arena_str(&x->arena, mk_str_of(export_alias(t, source_id, &scratch))).p
+            : NULL};
+
+    mk_buf_put(&x->entries, &e, sizeof e);
+    mk_arena_done(&scratch);
+}
+
+/* The copy of a task that counts comes first. */
+static int export_by_copy(const void *a, const void *b)
+{
+    const struct import_export_entry *x = a, *y = b;
+
+    if (!mk_id_eq(&x->task, &y->task))
+        return export_by_task(x, y);
+    if (x->rank != y->rank)
+        return x->rank > y->rank ? -1 : 1;
+    return (x->turn < y->turn) - (x->turn > y->turn);
+}
+
+static int export_by_age(const void *a, const void *b)
+{
+    const struct import_export_entry *x = *(const struct import_export_entry *const *)a;
+    const struct import_export_entry *y = *(const struct import_export_entry *const *)b;
+
+    if (x->posted != y->posted)
+        return x->posted < y->posted ? -1 : 1;
+    return export_by_task(x, y);
+}
 
 static int export_by_id(const void *a, const void *b)
 {
-    return mk_compare_versions(((const struct named *)a)->id, ((const struct named *)b)->id);
+    return mk_compare_versions((*(const struct import_export_entry *const *)a)->id,
+                               (*(const struct import_export_entry *const *)b)->id);
 }
 
 /* Its source's id, unless an older task has that. So later imports rename nothing. */
-static json_t *export_choose_id(const struct import_task *t, json_t *taken)
+static void export_choose_id(struct import_export *x, struct import_export_entry *e)
 {
-    const struct board_name name = board_name(&t->card.id, t->card.name_bytes);
-    json_t *id = json_text(mk_str_trim(t->detail.source.v.id));
+    const struct board_name name = board_name(&e->task, e->name_bytes);
 
-    for (unsigned i = 1; web_str(id).n == 0 || strlen(web_str(id).p) != web_str(id).n ||
-                         web_has(taken, web_str(id).p);
-         i++) {
-        json_decref(id);
-        id = i == 1 ? json_string(name.text) : json_sprintf("%s~%u", name.text, i);
-    }
-    json_object_set_new(taken, web_str(id).p, json_true());
-    return id;
+    e->id = strlen(e->source_id.p) == e->source_id.n ? e->source_id.p : "";
+    for (unsigned i = 1; *e->id == '\0' || web_has(x->taken, e->id); i++)
+        e->id = i == 1 ? mk_arena_printf(&x->arena, "%s", name.text)
+                       : mk_arena_printf(&x->arena, "%s~%u", name.text, i);
+    json_object_set_new(x->taken, e->id, json_true());
+    if (e->alias != NULL)
+        json_object_set_new(x->aliases, e->alias, json_string(e->id));
 }
 
-void import_export(struct mk_buf *out, const struct import_snapshot *board)
+void import_export_order(struct import_export *x)
 {
-    struct named *all = mk_alloc((board->n + 1) * sizeof *all);
-    json_t *ids = json_object(), *taken = json_object(), *aliases = json_object();
-    struct mk_arena arena = {0};
+    struct import_export_entry *all = (void *)x->entries.p;
+    const size_t added = x->n, pointer = sizeof(struct import_export_entry *);
 
-    for (size_t i = 0; i < board->n; i++) {
-        const struct import_task *t = &board->tasks[i];
-        json_t *id = export_choose_id(t, taken);
-
-        all[i] = (struct named){web_str(id).p, t};
-        json_object_set(aliases, export_alias(t, t->detail.source.v.id, &arena), id);
-        json_object_set_new(ids, MK_HEX(&t->card.id), id);
+    x->taken = json_object();
+    x->aliases = json_object();
+    if (added == 0)
+        return;
+    mk_sort(all, added, sizeof *all, export_by_copy);
+    x->lines = (const struct import_export_entry **)mk_arena_take(&x->arena, added * pointer);
+    x->n = 0;
+    for (size_t i = 0; i < added; i++) {
+        if (x->n > 0 && mk_id_eq(&all[i].task, &all[x->n - 1].task))
+            continue;
+        all[x->n] = all[i];
+        x->lines[x->n] = &all[x->n];
+        x->n++;
     }
-    mk_sort(all, board->n, sizeof *all, export_by_id);
-    for (size_t i = 0; i < board->n; i++)
-        export_line(out, (struct line){board, ids, taken, aliases, all[i].task});
-    json_decref(ids);
-    json_decref(taken);
-    json_decref(aliases);
-    mk_arena_done(&arena);
-    mk_free(all);
+    mk_sort((void *)x->lines, x->n, pointer, export_by_age);
+    for (size_t i = 0; i < x->n; i++)
+        export_choose_id(x, &all[x->lines[i] - all]);
+    mk_sort((void *)x->lines, x->n, pointer, export_by_id);
+}
+
+void import_export_done(struct import_export *x)
+{
+    json_decref(x->taken);
+    json_decref(x->aliases);
+    mk_buf_done(&x->entries);
+    mk_arena_done(&x->arena);
 }

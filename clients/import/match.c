@@ -9,64 +9,42 @@
 #include "kit/numbers.h"
 
 #include <inttypes.h>
-
-/* By source id, the list of the tasks' indexes. */
-static json_t *match_aliases(const struct import_snapshot *s)
-{
-    json_t *aliases = json_object();
-
-    for (size_t i = 0; i < s->n; i++) {
-        const struct mk_str id = s->tasks[i].detail.source.v.id;
-
-        if (s->tasks[i].origin == NULL || id.n == 0)
-            continue;
-        if (json_object_getn(aliases, id.p, id.n) == NULL)
-            json_object_setn_new(aliases, id.p, id.n, json_array());
-        json_array_append_new(json_object_getn(aliases, id.p, id.n), json_integer((json_int_t)i));
-    }
-    return aliases;
-}
+#include <string.h>
 
 /* In how many of title and creation time they differ. If in both, the id was used again. */
-static unsigned match_differences(struct import_plan *p, const struct import_node *n,
-                                  const struct import_task *t)
+static unsigned match_differences(const struct import_node *n, const struct import_known *t)
 {
-    const uint64_t created_ms = t->detail.source.v.created_ms;
+    struct mk_arena a = {0};
+    const bool renamed = strcmp(t->title, import_key(web_get_str(n->record, "title"), &a)) != 0;
 
-    return !web_is(t->origin, "title", import_key(web_get_str(n->record, "title"), &p->arena)) +
-           (created_ms != n->created_ms && created_ms != 0 && n->created_ms != 0);
+    mk_arena_done(&a);
+    return (unsigned)renamed +
+           (t->created_ms != n->created_ms && t->created_ms != 0 && n->created_ms != 0);
 }
 
-static void match_vote(struct import_plan *p, json_t *votes, const struct import_node *n,
-                       const json_t *namesakes)
+static void match_vote(const struct import_plan *p, json_t *votes, const struct import_node *n)
 {
-    for (size_t i = 0; i < json_array_size(namesakes); i++) {
-        const struct import_task *t =
-            &p->board->tasks[json_integer_value(json_array_get(namesakes, i))];
-        const char *source = web_get_text(t->origin, "source");
-        const json_int_t sum = json_integer_value(json_object_get(votes, source));
-        const bool same =
-            match_differences(p, n, t) == 0 ||
-            (n->created_ms % COA_MINUTE_MS != 0 && n->created_ms == t->detail.source.v.created_ms);
+    for (const struct import_known *t = import_known_by_name(p->known, n->name); t != NULL;
+         t = t->namesake) {
+        const json_int_t sum = json_integer_value(json_object_get(votes, t->source));
+        const bool same = match_differences(n, t) == 0 ||
+                          (n->created_ms % COA_MINUTE_MS != 0 && n->created_ms == t->created_ms);
 
-        json_object_set_new(votes, source, json_integer(sum + (same ? 1 : -1)));
+        json_object_set_new(votes, t->source, json_integer(sum + (same ? 1 : -1)));
     }
 }
 
-static void match_find(struct import_plan *p, const json_t *votes, struct import_node *n,
-                       const json_t *namesakes)
+static void match_find(const struct import_plan *p, const json_t *votes, struct import_node *n)
 {
-    n->present = import_snapshot_find(
-        p->board, web_get_text(json_object_get(n->record, "coalition"), "task"));
+    n->present =
+        import_known_by_id(p->known, web_get_text(json_object_get(n->record, "coalition"), "task"));
     n->is_own_export = n->present != NULL;
-    for (size_t i = 0; !n->is_own_export && i < json_array_size(namesakes); i++) {
-        const struct import_task *t =
-            &p->board->tasks[json_integer_value(json_array_get(namesakes, i))];
-        const json_t *sum = json_object_get(votes, web_get_text(t->origin, "source"));
+    for (const struct import_known *t = import_known_by_name(p->known, n->name);
+         !n->is_own_export && t != NULL; t = t->namesake) {
+        const json_t *sum = json_object_get(votes, t->source);
 
         if (sum != NULL && json_integer_value(sum) >= 0 &&
-            match_differences(p, n, t) <
-                (n->present != NULL ? match_differences(p, n, n->present) : 2))
+            match_differences(n, t) < (n->present != NULL ? match_differences(n, n->present) : 2))
             n->present = t;
     }
 }
@@ -78,7 +56,7 @@ static const char *match_source(struct import_plan *p)
 
     for (const struct import_node *n = p->nodes; n < p->nodes + p->n_nodes; n++) {
         if (n->present != NULL && !n->is_own_export)
-            return web_get_text(n->present->origin, "source");
+            return n->present->source;
     }
     all = json_array();
     for (const struct import_node *n = p->nodes; n < p->nodes + p->n_nodes; n++)
@@ -90,23 +68,23 @@ static const char *match_source(struct import_plan *p)
 
 void import_match(struct import_plan *p)
 {
-    json_t *aliases = match_aliases(p->board), *votes = json_object();
+    json_t *votes = json_object();
     struct import_node *const end = p->nodes + p->n_nodes;
 
     if (p->source != NULL)
         web_set_number(votes, p->source, 0);
     for (struct import_node *n = p->nodes; p->source == NULL && n < end; n++)
-        match_vote(p, votes, n, json_object_get(aliases, n->name));
+        match_vote(p, votes, n);
     for (struct import_node *n = p->nodes; n < end; n++)
-        match_find(p, votes, n, json_object_get(aliases, n->name));
+        match_find(p, votes, n);
     if (p->source == NULL)
         p->source = match_source(p);
     for (struct import_node *n = p->nodes; n < end; n++) {
         const enum backlog_status status = backlog_status_of(n->record);
 
         if (n->present != NULL) {
-            n->id = n->present->card.id;
-            n->stage = n->present->card.stage.tag;
+            n->id = n->present->id;
+            n->stage = n->present->stage;
             continue;
         }
         n->nonce = import_nonce(p->source,
@@ -116,6 +94,5 @@ void import_match(struct import_plan *p)
                    : status == BACKLOG_CANCELLED ? board_stage_Cancelled
                                                  : board_stage_Open;
     }
-    json_decref(aliases);
     json_decref(votes);
 }

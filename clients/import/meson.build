@@ -1,2 +1,3 @@
-organisms_src += files('commands.c', 'export.c', 'match.c', 'omitted.c', 'order.c', 'plan.c', 'session.c', 'snapshot.c', 'texts.c')
+organisms_src += files('commands.c', 'export.c', 'exporting.c', 'known.c', 'match.c', 'omitted.c', 'order.c', 'plan.c',
+  'reading.c', 'session.c', 'snapshot.c', 'texts.c')
 organisms_heavy += {'backlog_import': files('test/live_import.py')}

@@ -9,27 +9,29 @@ static void omitted_add_files(json_t *files, struct board_attachments list)
         json_object_set_new(files, MK_HEX(&list.v[i]), json_true());
 }
 
-json_t *import_omitted(const struct import_snapshot *board)
+void import_omissions_add(struct import_omissions *io, const struct import_task *t)
 {
-    json_t *files = json_object(), *omitted;
-    size_t texts = 0;
+    if (io->files == NULL)
+        io->files = json_object();
+    io->texts += !t->text.some;
+    omitted_add_files(io->files, t->card.attachments);
+    if (t->card.result.some)
+        omitted_add_files(io->files, t->card.result.v.attachments);
+    for (size_t k = 0; k < t->n_records; k++)
+        omitted_add_files(io->files, t->records[k].attachments);
+}
 
-    for (size_t i = 0; i < board->n; i++) {
-        const struct import_task *t = &board->tasks[i];
+json_t *import_omitted(struct import_omissions *o, const struct import_snapshot *board)
+{
+    json_t *omitted = json_pack(
+        "{s:I,s:b,s:o*,s:I,s:I,s:[s,s,s,s,s]}", "archived_tasks", (json_int_t)board->archived,
+        "archived_tasks_exact", board->archived_exact, "lost_tasks",
+        board->lost > 0 ? json_integer((json_int_t)board->lost) : NULL, "expired_texts",
+        (json_int_t)o->texts, "attachments", (json_int_t)json_object_size(o->files), "other",
+        "messages", "private_messages", "shared_notes", "reservations", "proofs");
 
-        texts += !t->text.some;
-        omitted_add_files(files, t->card.attachments);
-        if (t->card.result.some)
-            omitted_add_files(files, t->card.result.v.attachments);
-        for (size_t k = 0; k < t->n_records; k++)
-            omitted_add_files(files, t->records[k].attachments);
-    }
-    omitted =
-        json_pack("{s:I,s:b,s:I,s:I,s:[s,s,s,s,s]}", "archived_tasks", (json_int_t)board->archived,
-                  "archived_tasks_exact", board->archived_exact, "expired_texts", (json_int_t)texts,
-                  "attachments", (json_int_t)json_object_size(files), "other", "messages",
-                  "private_messages", "shared_notes", "reservations", "proofs");
-    json_decref(files);
+    json_decref(o->files);
+    o->files = NULL;
     return omitted;
 }
 
@@ -41,8 +43,9 @@ static void omitted_explain_tasks(struct coa_tool *t, size_t n, bool exact)
                                  n == 1 ? "task that has" : "tasks that have");
 
     coa_tool_note(t,
-                  "warning: the export omits %s. A society archives them: a host's owner lists "
-                  "them with `coalition society archive DIR --json`. Other boards delete them.",
+                  "warning: the export omits %s. A society exports them once all of its hosts are "
+                  "upgraded; until then, a host's owner lists them with `coalition society archive "
+                  "DIR --json`. Other boards delete them.",
                   which);
 }
 
@@ -53,7 +56,10 @@ void import_omitted_explain(struct coa_tool *t, const json_t *omitted)
     const size_t files = web_get_number(omitted, "attachments");
     const bool exact = json_is_true(json_object_get(omitted, "archived_tasks_exact"));
 
-    if (tasks > 0 || !exact)
+    if (web_has(omitted, "lost_tasks"))
+        coa_tool_note(t, "warning: the export omits %zu archived task%s that no host has any more.",
+                      tasks, tasks == 1 ? "" : "s");
+    else if (tasks > 0 || !exact)
         omitted_explain_tasks(t, tasks, exact);
     if (texts > 0)
         coa_tool_note(t,

@@ -1,4 +1,4 @@
-/* omitted.h - what an export leaves out, and where to get it. */
+/* omitted.h - what an export leaves out. */
 #ifndef IMPORT_OMITTED_H
 #define IMPORT_OMITTED_H
 
@@ -6,9 +6,15 @@
 
 #include <coalition/tool.h>
 
-/** {archived_tasks, archived_tasks_exact, expired_texts, attachments, other}; given. */
-json_t *import_omitted(const struct import_snapshot *board);
-/** Explains that object on standard error. */
+/** All zero is empty. */
+struct import_omissions {
+    json_t *files; /* the set of attachments that were named */
+    size_t texts;  /* that have expired */
+};
+void import_omissions_add(struct import_omissions *io, const struct import_task *t);
+/** The key `omitted` of the export's summary; given. It frees the members of o. */
+json_t *import_omitted(struct import_omissions *o, const struct import_snapshot *board);
+/** Says the same on standard error. */
 void import_omitted_explain(struct coa_tool *t, const json_t *omitted);
 
 #endif

@@ -51,6 +51,8 @@ static void order_resolve(struct import_plan *p, struct import_node *n, const js
             order_drop(p, n, l, "links that name neither a blocker nor a parent");
         else if (!web_has(index, other))
             order_drop(p, n, l, "links to tasks that are not in the source");
+        else if (l->to->present != NULL && l->to->present->uncertified)
+            order_drop(p, n, l, "links to tasks that have only an uncertified record");
         else if (l->is_parent && n->parent != NULL)
             order_drop(p, n, l, "parents after the first");
         else if (l->is_parent)

@@ -21,6 +21,7 @@ struct mapping {
     const struct import_node *node;
     json_t *origin, *rest;
     struct mk_buf notes; /* of struct board_import_item */
+    struct mk_arena arena;
 };
 
 static void plan_count(const struct mapping *m, const char *what)
@@ -40,7 +41,7 @@ static struct mk_str plan_source_text(const json_t *record, const char *key)
 static void plan_parts(struct mapping *m, const char *key, size_t part, struct mk_str text,
                        const json_t *comment)
 {
-    struct mk_arena *a = &m->plan->arena;
+    struct mk_arena *a = &m->arena;
 
     if (text.n > (part == 0 ? BOARD_TEXT_MAX : 0))
         plan_count(m, "texts over 64 KiB, continued in notes");
@@ -54,7 +55,7 @@ static void plan_parts(struct mapping *m, const char *key, size_t part, struct m
                          {mk_str_of(id), plan_source_text(comment, "author"),
                           .created_ms = import_date_ms(comment, "created_at")}}};
 
-        if (import_task_part(m->node->present, key, part) == NULL)
+        if (!import_known_has_part(m->node->present, id))
             mk_buf_put(&m->notes, &item, sizeof item);
     }
 }
@@ -63,11 +64,11 @@ static void plan_parts(struct mapping *m, const char *key, size_t part, struct m
 static struct mk_bytes plan_text(struct mapping *m, const char *name, struct mk_str text,
                                  size_t max)
 {
-    const char *key = import_key(text, &m->plan->arena);
-    const struct mk_bytes start = import_next_part(&text, max, &m->plan->arena);
+    const char *key = import_key(text, &m->arena);
+    const struct mk_bytes start = import_next_part(&text, max, &m->arena);
 
     json_object_set_new(m->origin, name, json_string(key));
-    if (m->node->present == NULL || web_is(m->node->present->origin, name, key))
+    if (m->node->present == NULL || import_known_has_key(m->node->present, name, key))
         plan_parts(m, key, 1, text, NULL);
     return start;
 }
@@ -93,9 +94,9 @@ static void plan_comments(struct mapping *m)
         }
         key = import_key_of(
             json_pack("[O,O]", json_object_get(c, "author"), json_object_get(c, "text")),
-            &m->plan->arena);
+            &m->arena);
         while (web_has(seen, key))
-            key = import_key(mk_str_of(key), &m->plan->arena);
+            key = import_key(mk_str_of(key), &m->arena);
         json_object_set_new(seen, key, json_true());
         json_array_append_new(keys, json_string(key));
         json_object_del(json_array_get(json_object_get(m->rest, "comments"), i), "text");
@@ -110,7 +111,7 @@ static void plan_notes(struct mapping *m)
     json_t *notes = json_object_get(m->node->record, "notes");
 
     if (web_str(notes).n > 0) {
-        const char *key = import_key_of(json_pack("[O]", notes), &m->plan->arena);
+        const char *key = import_key_of(json_pack("[O]", notes), &m->arena);
 
         json_object_set_new(m->origin, "notes", json_string(key));
         json_object_del(m->rest, "notes");
@@ -136,7 +137,7 @@ static bool plan_tag(struct mk_str *tags, size_t *io_n, struct mk_str tag)
 static struct board_tags plan_tags(struct mapping *m)
 {
     const json_t *record = m->node->record, *labels = json_object_get(record, "labels");
-    struct mk_str *tags = mk_arena_take(&m->plan->arena, BOARD_TAGS_MAX * sizeof *tags);
+    struct mk_str *tags = mk_arena_take(&m->arena, BOARD_TAGS_MAX * sizeof *tags);
     json_t *list = json_array();
     size_t n = 0;
 
@@ -177,7 +178,7 @@ static struct mk_opt_peer plan_member(const struct mapping *m, struct mk_str nam
 static void plan_links(struct mapping *m, struct board_fields *io)
 {
     const struct import_node *n = m->node;
-    struct mk_id *after = mk_arena_take(&m->plan->arena, n->n_after * sizeof *after);
+    struct mk_id *after = mk_arena_take(&m->arena, n->n_after * sizeof *after);
 
     for (size_t i = 0; i < n->n_links; i++)
         backlog_append(m->origin, "links",
@@ -213,9 +214,8 @@ static struct board_fields plan_fields(struct mapping *m)
         plan_count(m, "tasks in progress or in review, imported as open");
     } else if (status == BACKLOG_UNKNOWN) {
         plan_count(m, mk_arena_printf(
-                          &m->plan->arena,
-                          "tasks with the status \"%s\", imported as open (see --done)",
-                          mk_arena_str(&m->plan->arena, plan_source_text(record, "status")).p));
+                          &m->arena, "tasks with the status \"%s\", imported as open (see --done)",
+                          mk_arena_str(&m->arena, plan_source_text(record, "status")).p));
     }
     if (web_has(exported, "history") || web_has(exported, "attachments"))
         plan_count(m, "tasks with history or attachments on another board");
@@ -246,7 +246,7 @@ static const char *plan_digest(const json_t *record, struct mk_str text, struct 
 static bool plan_task(struct mapping *m, struct board_import_task *ret)
 {
     const struct import_node *n = m->node;
-    struct mk_arena *a = &m->plan->arena;
+    struct mk_arena *a = &m->arena;
     const struct mk_str text = import_text_of(n->record, a);
     const struct mk_str result = web_get_str(n->record, "close_reason");
     struct mk_buf extra = {0}, rest = {0};
@@ -281,31 +281,34 @@ static bool plan_task(struct mapping *m, struct board_import_task *ret)
     return ret->extra.n <= BOARD_TEXT_MAX;
 }
 
-/* The blockers that could not be posted before the task, unless an earlier import added them. */
-static void plan_late_links(struct import_plan *p, struct mk_buf *out, const struct import_node *n,
-                            const json_t *origin)
+/* Items are kept encoded, which takes a fraction of the memory. */
+static void plan_put(struct import_plan *p, struct mk_buf *out,
+                     const struct board_import_item *item)
 {
-    const json_t *late = json_object_get(origin, "late");
-    const size_t count = mk_min(json_array_size(late), BOARD_AFTER_MAX);
-    struct mk_id *after = mk_arena_take(&p->arena, count * sizeof *after);
-    struct board_update u = {.task = n->id,
-                             .nonce = import_nonce("links", ""),
-                             .set = BOARD_ADD_AFTER,
-                             .fields.after.v = after};
+    struct mk_buf encoded = {0};
+    struct mk_bytes kept;
 
-    if (n->present != NULL && !mk_peer_eq(&n->present->card.author, &p->board->me))
+    mk_encode(&encoded, &board_import_item_type, item);
+    kept = mk_arena_bytes(&p->arena, mk_buf_bytes(&encoded));
+    mk_buf_put(out, &kept, sizeof kept);
+    mk_buf_done(&encoded);
+}
+
+/* The blockers that could not be posted before the task, unless an earlier import added them. */
+static void plan_late_links(struct mapping *m, struct mk_buf *out)
+{
+    const struct import_known *present = m->node->present;
+    const struct mk_ids late =
+        present != NULL ? present->late : import_late_blockers(m->origin, &m->arena);
+    const struct board_update u = {.task = m->node->id,
+                                   .nonce = import_nonce("links", ""),
+                                   .set = BOARD_ADD_AFTER,
+                                   .fields.after = {late.v, late.n}};
+
+    if (late.n == 0 || (present != NULL && !mk_peer_eq(&present->author, &m->plan->board->me)))
         return;
-    for (size_t i = 0; n->present != NULL && i < n->present->n_records; i++) {
-        if (n->present->records[i].nonce == u.nonce)
-            return;
-    }
-    for (size_t i = 0; i < count; i++)
-        u.fields.after.n +=
-            mk_id_unhex(&after[u.fields.after.n], web_str(json_array_get(late, i))) == 0;
-    p->links += u.fields.after.n;
-    if (u.fields.after.n > 0)
-        mk_buf_put(out, &(struct board_import_item){board_import_item_Update, .u.update = {u}},
-                   sizeof(struct board_import_item));
+    m->plan->links += late.n;
+    plan_put(m->plan, out, &(struct board_import_item){board_import_item_Update, .u.update = {u}});
 }
 
 static int plan_record(struct import_plan *p, struct mk_buf *late, const struct import_node *n,
@@ -315,22 +318,25 @@ static int plan_record(struct import_plan *p, struct mk_buf *late, const struct 
     struct board_import_item item = {board_import_item_Task};
     int rv = 0;
 
-    if (!plan_task(&m, &item.u.task) || m.notes.n / sizeof item > NOTES_MAX)
+    if (!plan_task(&m, &item.u.task) || m.notes.n / sizeof item > NOTES_MAX ||
+        mk_validate(&board_import_item_type, &item, NULL) != 0) {
         rv = mk_fault(reterr, MK_ELIMIT, "%s is too large for one task; split it", n->name);
-    if (n->present == NULL) {
-        mk_buf_put(&p->items, &item, sizeof item);
+    } else if (n->present == NULL) {
+        plan_put(p, &p->items, &item);
         p->tasks++;
         p->links +=
             item.u.task.create.fields.after.n - (n->n_after - n->n_own) + (n->parent != NULL);
-    } else if (!web_is(n->present->origin, "digest", web_get_text(m.origin, "digest"))) {
+    } else if (!web_is(m.origin, "digest", n->present->digest)) {
         backlog_count(p->backlog,
                       "tasks that differ from their earlier import, not updated (see --source)",
                       n->name);
     }
-    mk_buf_put(&p->items, m.notes.p, m.notes.n);
+    for (size_t i = 0; i < m.notes.n / sizeof item; i++)
+        plan_put(p, &p->items, (const struct board_import_item *)(const void *)m.notes.p + i);
     p->notes += m.notes.n / sizeof item;
-    plan_late_links(p, late, n, n->present != NULL ? n->present->origin : m.origin);
+    plan_late_links(&m, late);
     mk_buf_done(&m.notes);
+    mk_arena_done(&m.arena);
     json_decref(m.origin);
     json_decref(m.rest);
     return rv;
@@ -348,12 +354,37 @@ static int plan_by_age(const void *a, const void *b)
     return (x->position > y->position) - (x->position < y->position);
 }
 
+/* The board holds a quarter more than one author may have, for all the others. */
+static int plan_check_room(struct import_plan *p, struct mk_fault *reterr)
+{
+    const size_t most = p->board->open_max;
+    size_t all = 0, room;
+    const char *author;
+    json_t *count;
+
+    for (size_t i = 0; i < p->n_nodes; i++)
+        p->open += p->nodes[i].present == NULL && p->nodes[i].stage == board_stage_Open;
+    json_object_foreach(p->known->open, author, count)
+    {
+        all += (size_t)json_integer_value(count);
+    }
+    room = mk_min(mk_sub_sat(most, web_get_number(p->known->open, MK_HEX(&p->board->me))),
+                  mk_sub_sat(most + most / 4, all));
+    if (most == 0 || p->open <= room)
+        return 0;
+    return mk_fault(
+        reterr, MK_ELIMIT,
+        "the backlog adds %zu open tasks, but there is room for only %zu (an author may "
+        "have %zu); import a part of it, or treat a status as done with --done",
+        p->open, room, most);
+}
+
 int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
 {
     struct mk_buf late = {0};
     const char *name;
     json_t *record;
-    int rv = 0;
+    int rv;
 
     p->nodes =
         mk_arena_take(&p->arena, (json_object_size(p->backlog->records) + 1) * sizeof *p->nodes);
@@ -365,11 +396,19 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
     }
     mk_sort(p->nodes, p->n_nodes, sizeof *p->nodes, plan_by_age);
     import_match(p);
-    import_order(p);
+    rv = plan_check_room(p, reterr);
+    if (rv == 0)
+        import_order(p);
     for (const struct import_node *n = p->first; rv == 0 && n != NULL; n = n->next) {
         p->present += n->present != NULL;
-        if (!n->is_own_export)
+        if (n->present != NULL && n->present->uncertified)
+            backlog_count(p->backlog, "tasks that have only one host's uncertified record, skipped",
+                          n->name);
+        else if (!n->is_own_export)
             rv = plan_record(p, &late, n, reterr);
+        json_object_clear(n->record); /* so that the items can reuse its memory */
+        if (p->progress != NULL)
+            p->progress(p);
     }
     mk_buf_put(&p->items, late.p, late.n);
     mk_buf_done(&late);
@@ -382,19 +421,24 @@ void import_plan_done(struct import_plan *p)
     mk_arena_done(&p->arena);
 }
 
-struct board_import import_plan_batch(const struct import_plan *p, size_t *io_next)
+bool import_plan_has_ended(const struct import_plan *p, size_t next)
 {
-    const struct board_import_item *all = (const void *)p->items.p;
-    const size_t first = *io_next, end = mk_min(p->items.n / sizeof *all, first + BOARD_IMPORT_MAX);
-    struct mk_arena arena = {0};
+    return next >= p->items.n / sizeof(struct mk_bytes);
+}
 
-    if (first >= end)
-        return (struct board_import){0};
-    for (size_t bytes = 0; *io_next < end; ++*io_next) {
-        bytes += mk_encode_in(&arena, &board_import_item_type, &all[*io_next]).n;
-        if (bytes > BATCH_BYTES_MAX && *io_next > first)
+struct board_import import_plan_batch(const struct import_plan *p, size_t *io_next,
+                                      struct mk_arena *a)
+{
+    const struct mk_bytes *all = (const void *)p->items.p;
+    struct board_import_item *items = mk_arena_take(a, BOARD_IMPORT_MAX * sizeof *items);
+    size_t n = 0;
+
+    for (size_t bytes = 0; n < BOARD_IMPORT_MAX && !import_plan_has_ended(p, *io_next);
+         ++*io_next) {
+        bytes += all[*io_next].n;
+        if (bytes > BATCH_BYTES_MAX && n > 0)
             break;
+        mk_decode(&items[n++], &board_import_item_type, all[*io_next], a, NULL);
     }
-    mk_arena_done(&arena);
-    return (struct board_import){{all + first, *io_next - first}};
+    return (struct board_import){{items, n}};
 }

@@ -5,7 +5,7 @@
 #ifndef IMPORT_PLAN_H
 #define IMPORT_PLAN_H
 
-#include "import/snapshot.h"
+#include "import/known.h"
 
 struct import_link {
     struct import_node *to; /* NULL: the board gets no link for this dependency */
@@ -20,8 +20,8 @@ struct import_node {
     uint64_t created_ms;
 
     /* By import_match(). */
-    const struct import_task *present; /* NULL: it is new */
-    bool is_own_export;                /* of that very task */
+    const struct import_known *present; /* NULL: it is new */
+    bool is_own_export;                 /* of that very task */
     uint64_t nonce;
     struct mk_id id;
     enum board_stage_tag stage;
@@ -37,23 +37,30 @@ struct import_node {
 };
 
 struct import_plan {
-    struct backlog *backlog; /* it gets the counts of what cannot be mapped */
+    struct backlog *backlog; /* it gets the counts of what cannot be mapped, and loses its fields */
     const struct import_snapshot *board;
-    const char *source; /* NULL: recognize it */
+    const struct import_knowledge *known;
+    const char *source;                            /* NULL: recognize it */
+    void (*progress)(const struct import_plan *p); /* after each record; may be NULL */
 
     struct import_node *nodes, *first; /* oldest first; and as a list in the order of posting */
     size_t n_nodes;
-    struct mk_buf items; /* of struct board_import_item */
+    struct mk_buf items; /* of struct mk_bytes, each an encoded board_import_item */
     size_t tasks, notes, links, present;
+    size_t open; /* of `tasks`, the unfinished ones */
     struct mk_arena arena;
 };
 
-/** Fills a plan whose first three members are set; they are borrowed. MK_ELIMIT: one record is
- * larger than a task with all its notes can be. Call import_plan_done() in either case. */
+/** Fills a plan whose first five members are set; they are borrowed. MK_ELIMIT: one record is
+ * larger than a task with all its notes can be, or the open tasks are more than the board takes.
+ * Call import_plan_done() in either case. */
 int import_plan_make(struct import_plan *p, struct mk_fault *reterr);
 void import_plan_done(struct import_plan *p);
-/** The items from *io_next on that fit in one command; none at the end. Lent. */
-struct board_import import_plan_batch(const struct import_plan *p, size_t *io_next);
+/** Are there no items from that one on? */
+bool import_plan_has_ended(const struct import_plan *p, size_t next);
+/** The items from *io_next on that fit in one command; none at the end. Lent from p and a. */
+struct board_import import_plan_batch(const struct import_plan *p, size_t *io_next,
+                                      struct mk_arena *a);
 
 /** Its steps: which records are on the board already; and the links and order of posting. */
 void import_match(struct import_plan *p);

@@ -3,9 +3,9 @@
 
 #include "gateway/calls/acts.h"
 #include "gateway/directory/mandate.h"
-#include "gateway/tools/tasks/bulk.h"
 #include "prompt.h"
 
+#include <internal/os.h>
 #include <mosaik/base64.h>
 
 #include <stdio.h>
@@ -13,6 +13,7 @@
 
 #define TIMEOUT_S 30u /* the first call may have to load a large board */
 #define TRIES_MAX 3u
+#define PROGRESS_NS (2 * MK_S)
 
 int import_session_open(struct import_session *ret, struct coa_tool *t)
 {
@@ -21,7 +22,8 @@ int import_session_open(struct import_session *ret, struct coa_tool *t)
     const struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "HOME", 0),
                                    .timeout_ms = 1000u * seconds};
 
-    *ret = (struct import_session){t, door_setup_of(&o)};
+    *ret = (struct import_session){t, door_setup_of(&o), .shown_ns = mk_os_clock_ns(),
+                                   .timeout_ms = o.timeout_ms};
     json_object_set_new(ret->hello, "kind", json_string("command"));
     return status;
 }
@@ -105,7 +107,23 @@ static int session_confirm(struct coa_tool *t, const char *question)
     return agreed ? 0 : coa_tool_error(t, MK_EREFUSED, "nothing was imported");
 }
 
-static int session_report(const struct import_session *s)
+bool import_session_is_due(struct import_session *s)
+{
+    if (mk_os_clock_ns() - s->shown_ns < PROGRESS_NS)
+        return false;
+    s->shown_ns = mk_os_clock_ns();
+    return true;
+}
+
+const char *import_session_refusal(const struct import_session *s)
+{
+    const json_t *error = json_object_get(s->value, "error");
+
+    return error != NULL ? web_get_text(error, web_has(error, "untrusted") ? "untrusted" : "what")
+                         : NULL;
+}
+
+int import_session_report(const struct import_session *s)
 {
     const json_t *error = json_object_get(s->value, "error");
 
@@ -118,14 +136,28 @@ static int session_report(const struct import_session *s)
                               "an older gateway is running; end it with `coalition agent stop %s`",
                               coa_tool_word(s->tool, "HOME", 0));
     return coa_tool_error(s->tool, session_is_unanswered(s) ? MK_EUNREACHABLE : MK_EREFUSED, "%s",
-                          web_get_text(error, web_has(error, "untrusted") ? "untrusted" : "what"));
+                          import_session_refusal(s));
+}
+
+static json_t *session_call_of(struct import_session *s, const char *tool, json_t *arguments)
+{
+    return json_pack("{s:s,s:o,s:o,s:b}", "tool", tool, "arguments", arguments, "word",
+                     door_word_new(s->tool->loop), "raw", true);
+}
+
+int import_session_try(struct import_session *s, const char *tool, json_t *arguments)
+{
+    json_t *call = session_call_of(s, tool, arguments);
+    const int status = session_ask(s, call);
+
+    json_decref(call);
+    return status;
 }
 
 int import_session_call(struct import_session *s, const char *tool, json_t *arguments,
                         const char *question)
 {
-    json_t *call = json_pack("{s:s,s:o,s:o,s:b}", "tool", tool, "arguments", arguments, "word",
-                             door_word_new(s->tool->loop), "raw", true);
+    json_t *call = session_call_of(s, tool, arguments);
     int status = session_ask(s, call);
 
     if (question != NULL && session_failed_with(s, "consent")) {
@@ -136,7 +168,7 @@ int import_session_call(struct import_session *s, const char *tool, json_t *argu
             status = session_ask(s, call);
     }
     json_decref(call);
-    return status != 0 ? status : session_report(s);
+    return status != 0 ? status : import_session_report(s);
 }
 
 int import_session_decode(struct import_session *s, void *ret, const struct mk_type *type,
@@ -149,73 +181,4 @@ int import_session_decode(struct import_session *s, void *ret, const struct mk_t
         return 0;
     return coa_tool_error(s->tool, MK_EPROTOCOL,
                           "the gateway is of another release; end it with `coalition agent stop`");
-}
-
-static void session_add_row(struct mk_buf *tasks, const struct door_bulk_row *row,
-                            struct mk_arena *a)
-{
-    struct import_task *last;
-
-    if (row->tag == door_bulk_row_Task) {
-        const struct door_bulk_task *t = &row->u.task;
-
-        last = (void *)mk_buf_grow(tasks, sizeof *last);
-        *last = (struct import_task){t->card, t->detail, t->text};
-        last->detail.records = (uint32_t)mk_min(t->detail.records, BOARD_RECORDS_MAX);
-        last->records = mk_arena_take(a, last->detail.records * sizeof *last->records);
-    } else if (tasks->n > 0) {
-        last = (void *)(tasks->p + tasks->n - sizeof *last);
-        if (last->n_records < last->detail.records)
-            last->records[last->n_records++] = row->u.record;
-    }
-}
-
-int import_session_read(struct import_session *s, struct import_snapshot *io, bool count_archived)
-{
-    struct mk_buf tasks = {0};
-    json_t *next = NULL, *archived;
-    int status;
-
-    do {
-        struct door_bulk_rows rows = {0};
-
-        status = import_session_call(s, "export_page",
-                                     json_pack("{s:O*,s:o*}", "next", next, "count_archived",
-                                               count_archived ? json_true() : NULL),
-                                     NULL);
-        if (status == 0)
-            status = import_session_decode(s, &rows, &door_bulk_rows_type, "rows", &io->arena);
-        for (size_t i = 0; status == 0 && i < rows.n; i++)
-            session_add_row(&tasks, &rows.v[i], &io->arena);
-        next = json_object_get(s->value, "next");
-    } while (status == 0 && next != NULL);
-    archived = json_object_get(s->value, "archived");
-    io->archived = web_get_number(archived, "tasks");
-    io->archived_exact = json_is_true(json_object_get(archived, "exact"));
-    io->deployment = web_get_id(s->value, "deployment");
-    mk_peer_unhex(&io->me, web_get_str(s->value, "peer"));
-    io->names = json_incref(json_object_get(s->value, "names"));
-    io->tasks = mk_arena_copy(&io->arena, tasks.p, tasks.n);
-    io->n = tasks.n / sizeof *io->tasks;
-    mk_buf_done(&tasks);
-    import_snapshot_index(io);
-    return status;
-}
-
-int import_session_read_old_results(struct import_session *s, struct import_snapshot *io)
-{
-    int status = 0;
-
-    for (size_t i = 0; status == 0 && i < io->n; i++) {
-        struct import_task *t = &io->tasks[i];
-
-        if (!t->card.result.some || t->detail.result > 0 || t->detail.source.some)
-            continue;
-        status =
-            import_session_call(s, "tasks", json_pack("{s:o}", "task", json_id(&t->card.id)), NULL);
-        t->old_result = mk_arena_bytes(
-            &io->arena,
-            mk_str_bytes(web_get_str(json_object_get(s->value, "untrusted"), "result")));
-    }
-    return status;
 }

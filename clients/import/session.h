@@ -3,13 +3,14 @@
 #define IMPORT_SESSION_H
 
 #include "gateway/daemon/share.h"
-#include "import/snapshot.h"
 
 struct import_session {
     struct coa_tool *tool;
     json_t *hello;
     struct door_link link;
     json_t *value; /* of the last call; lent until the next */
+    uint64_t shown_ns;
+    uint32_t timeout_ms;
 };
 
 /** Reads HOME, --file and --timeout. The gateway is found or started at the first call. Close the
@@ -23,10 +24,13 @@ int import_session_call(struct import_session *s, const char *tool, json_t *argu
 /** Decodes a member of s->value that is a datum in base64; lent from a. */
 int import_session_decode(struct import_session *s, void *ret, const struct mk_type *type,
                           const char *key, struct mk_arena *a);
-/** Reads the whole board into a snapshot that is all zero. Counting the archived tasks costs a
- * further download. */
-int import_session_read(struct import_session *s, struct import_snapshot *io, bool count_archived);
-/** Adds the results that were handed in before the board had a timeline. */
-int import_session_read_old_results(struct import_session *s, struct import_snapshot *io);
+/** The message of the last call's error; lent until the next. NULL: it has none. */
+const char *import_session_refusal(const struct import_session *s);
+/** import_session_call() without a question, which leaves an error to the caller, unreported. */
+int import_session_try(struct import_session *s, const char *tool, json_t *arguments);
+/** Reports the last call's error, if it has one. */
+int import_session_report(const struct import_session *s);
+/** True every two seconds, from two seconds after the session began: time to show progress. */
+bool import_session_is_due(struct import_session *s);
 
 #endif

@@ -1,21 +1,50 @@
 /* snapshot.c - see snapshot.h. */
 #include "import/snapshot.h"
 
-#include <internal/libc.h>
+#include "board/archive.h"
+#include "gateway/tools/tasks/bulk.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
-static int snapshot_by_age(const void *a, const void *b)
+static bool snapshot_next_row(struct door_bulk_row *ret, struct mk_reader *rest, struct mk_arena *a)
 {
-    const struct import_task *x = a, *y = b;
+    struct mk_bytes row;
 
-    if (x->card.posted != y->card.posted)
-        return x->card.posted < y->card.posted ? -1 : 1;
-    return mk_id_cmp(&x->card.id, &y->card.id);
+    return board_segment_next(rest, &row) && mk_decode(ret, &door_bulk_row_type, row, a, NULL) == 0;
 }
 
-static void snapshot_read_origin(struct import_task *t)
+bool import_task_decode(struct import_task *ret, struct mk_bytes rows, struct mk_arena *a)
+{
+    struct mk_reader rest = {rows.p, rows.n};
+    struct door_bulk_row row;
+    const struct door_bulk_archived *x = &row.u.archived;
+
+    if (!snapshot_next_row(&row, &rest, a) || row.tag == door_bulk_row_Record)
+        return false;
+    if (row.tag == door_bulk_row_Task)
+        *ret = (struct import_task){row.u.task.card, row.u.task.detail, row.u.task.text,
+                                    .rank = IMPORT_CURRENT};
+    else
+        *ret = (struct import_task){x->card,
+                                    x->detail,
+                                    x->text,
+                                    x->result,
+                                    x->stated_by,
+                                    true,
+                                    !x->superseded      ? IMPORT_CURRENT
+                                    : x->stated_by.some ? IMPORT_REPLACED
+                                                        : IMPORT_SUPERSEDED};
+    ret->n_records = mk_min(ret->detail.records, BOARD_RECORDS_MAX);
+    ret->records = mk_arena_take(a, ret->n_records * sizeof *ret->records);
+    for (size_t i = 0; i < ret->n_records; i++) {
+        if (!snapshot_next_row(&row, &rest, a) || row.tag != door_bulk_row_Record)
+            return false;
+        ret->records[i] = row.u.record;
+    }
+    return true;
+}
+
+void import_task_read_origin(struct import_task *t)
 {
     for (size_t i = 0; t->origin == NULL && i < t->n_records; i++) {
         if (t->records[i].kind.tag == board_kind_Imported && t->records[i].text.n > 0) {
@@ -26,31 +55,6 @@ static void snapshot_read_origin(struct import_task *t)
             t->origin = json_loadb(line.p, line.n, JSON_ALLOW_NUL, NULL);
         }
     }
-}
-
-void import_snapshot_index(struct import_snapshot *s)
-{
-    if (s->n > 0)
-        mk_sort(s->tasks, s->n, sizeof *s->tasks, snapshot_by_age);
-    s->index = json_object();
-    for (size_t i = 0; i < s->n; i++) {
-        web_set_number(s->index, MK_HEX(&s->tasks[i].card.id), i);
-        snapshot_read_origin(&s->tasks[i]);
-    }
-}
-
-void import_snapshot_done(struct import_snapshot *s)
-{
-    for (size_t i = 0; i < s->n; i++)
-        json_decref(s->tasks[i].origin);
-    json_decref(s->names);
-    json_decref(s->index);
-    mk_arena_done(&s->arena);
-}
-
-const struct import_task *import_snapshot_find(const struct import_snapshot *s, const char *id)
-{
-    return web_has(s->index, id) ? &s->tasks[web_get_number(s->index, id)] : NULL;
 }
 
 const struct board_record *import_task_part(const struct import_task *t, const char *key,

@@ -1,4 +1,4 @@
-/* snapshot.h - a whole board in memory, with what earlier imports stored in it.
+/* snapshot.h - a board's tasks as they are read, with what earlier imports stored in them.
  *
  * An imported task's `extra` is two lines of JSON. The second is the source's record without the
  * texts that are on the board. The first, the origin, says how the record was mapped:
@@ -20,34 +20,40 @@
 #include "backlog/backlog.h"
 #include "board/listing.h"
 
+/** A task may be read twice while it moves between the board and its archive. The copy with the
+ * higher rank counts, and among equals the later one. */
+enum import_rank { IMPORT_REPLACED, IMPORT_SUPERSEDED, IMPORT_CURRENT };
+
 struct import_task {
     struct board_card card;
     struct board_detail detail;
     struct mk_opt_blob text;
-    struct mk_bytes old_result; /* from before the board had a timeline */
+    struct mk_bytes old_result;   /* from before the board had a timeline */
+    struct mk_opt_peer stated_by; /* the host that has the only, uncertified record of it */
+    bool archived;
+    enum import_rank rank;
     struct board_record *records;
     size_t n_records;
-    json_t *origin;     /* NULL: it was not imported */
+    json_t *origin;     /* NULL: it was not imported, or import_task_read_origin() has not run */
     struct mk_str rest; /* what follows the origin */
 };
 
+/** What is known of a board besides its tasks. */
 struct import_snapshot {
     struct mk_id deployment;
     struct mk_peer me;
-    json_t *names;             /* by peer, in hex */
-    struct import_task *tasks; /* oldest first, once it is indexed */
-    size_t n;
-    size_t archived;     /* tasks that have left the board, if they were counted */
+    json_t *names;   /* by peer, in hex */
+    size_t open_max; /* unfinished tasks of one author; 0: unknown */
+    size_t archived; /* tasks that have left the board and were not read, if they were counted */
     bool archived_exact; /* else there may be more */
-    json_t *index;       /* by id, in hex */
-    struct mk_arena arena;
+    size_t lost;         /* of those, the ones in segments that no host has */
 };
 
-/** Call it once all tasks are there. */
-void import_snapshot_index(struct import_snapshot *s);
-void import_snapshot_done(struct import_snapshot *s);
-/** The task with that id in hex, or NULL. */
-const struct import_task *import_snapshot_find(const struct import_snapshot *s, const char *id);
+/** Decodes one task from its rows (gateway/tools/tasks/bulk.h), each with its length as a varint;
+ * lent from them and from a. False: they are malformed or incomplete. */
+bool import_task_decode(struct import_task *ret, struct mk_bytes rows, struct mk_arena *a);
+/** Sets `origin`, which is given, and `rest`. */
+void import_task_read_origin(struct import_task *t);
 /** The imported note that has this part of a text, or NULL. */
 const struct board_record *import_task_part(const struct import_task *t, const char *key,
                                             size_t part);

@@ -134,8 +134,9 @@ struct board_page_key board_index_key(const struct mk_id *id);
 void board_index_consider(struct board_place *io, const struct board_index_page *page,
                           const struct mk_id *id, unsigned bytes);
 
-/** An entry of `sources` has 8 bytes of the hash of an imported id, and then 8 bytes of the id of a
- * task that may have it. Look that up in `index`, and compare the record's `source`. */
+/** An entry of `sources` has 8 bytes of the hash of an imported id in ASCII lower case, and then 8
+ * bytes of the id of a task that may have it. Look that up in `index`, and compare the record's
+ * `source`. */
 #define BOARD_ALIAS_BYTES 8u
 MK_SEQ_DECLARE(board_aliases, mk_b16)
 #define BOARD_SOURCES_PAGE_TABLE(F, S) \

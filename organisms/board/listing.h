@@ -127,6 +127,8 @@ struct board_filter {
     /* Do claims under this other label count as the worker's too? NULL: none does. */
     bool (*shares_label)(const void *arg, struct mk_str label);
     const void *shares_arg;
+    bool whole_archive; /* as `query`: a search covers all archived tasks, not only the recent ones
+                         */
 };
 /** Does the filter let the task through, but for its stages? */
 bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
@@ -142,6 +144,8 @@ struct board_page {
     size_t counts[BOARD_STAGES]; /* of what the filter lets through but for its stages */
     bool counts_done; /* false: nobody asked for done tasks, and they would take a walk */
     const char *next; /* NULL: this is the last page */
+    /* By door_board_list(): archived tasks that were too old to search, or that no host has. */
+    size_t left_out, unavailable;
 };
 /** MK_EINVALID: `after` is no page's `next`. */
 int board_copy_list(const struct board_copy *c, struct board_page *ret,

@@ -130,16 +130,30 @@ void board_index_consider(struct board_place *io, const struct board_index_page 
     }
 }
 
+/* People type an imported id in any case, such as TASK-7 for task-7. */
+static struct mk_id segments_alias_hash(struct mk_str imported_id)
+{
+    uint8_t lower[BOARD_SOURCE_MAX];
+    const size_t n = mk_min(imported_id.n, sizeof lower);
+
+    for (size_t i = 0; i < n; i++) {
+        const uint8_t c = (uint8_t)imported_id.p[i];
+
+        lower[i] = c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
+    }
+    return mk_hash(MK_BYTES(lower, n));
+}
+
 struct board_page_key board_sources_key(struct mk_str imported_id)
 {
-    const struct mk_id hash = mk_hash(mk_str_bytes(imported_id));
+    const struct mk_id hash = segments_alias_hash(imported_id);
 
     return board_index_key(&hash);
 }
 
 struct mk_b16 board_alias_of(struct mk_str imported_id, const struct mk_id *task)
 {
-    const struct mk_id hash = mk_hash(mk_str_bytes(imported_id));
+    const struct mk_id hash = segments_alias_hash(imported_id);
     struct mk_b16 alias;
 
     memcpy(alias.b, hash.b, BOARD_ALIAS_BYTES);
@@ -150,7 +164,7 @@ struct mk_b16 board_alias_of(struct mk_str imported_id, const struct mk_id *task
 bool board_sources_next(const struct board_sources_page *page, size_t *io, struct mk_id *ret,
                         struct mk_str imported_id)
 {
-    const struct mk_id hash = mk_hash(mk_str_bytes(imported_id));
+    const struct mk_id hash = segments_alias_hash(imported_id);
 
     while (*io < page->aliases.n) {
         const struct mk_b16 *alias = &page->aliases.v[(*io)++];

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import contextlib
 import secrets
+import warnings
 from dataclasses import dataclass, field
 from typing import Any, AsyncIterator, Mapping, Optional, Sequence
 
@@ -100,16 +101,19 @@ class Tasks:
         while page['more']:
             page = await self._call('tasks', **_given(**arguments), after=page['next'])
             rows += page['items']
+        if 'left_out' in page or 'unavailable' in page:
+            warnings.warn(page['note'], stacklevel=3)
         return [_info(row) for row in rows]
 
     async def tasks(self, state: str = 'open', *, tag: Optional[str] = None, parent: Optional[str] = None,
-                    assignee: Optional[str] = None, query: Optional[str] = None) -> list[TaskInfo]:
-        """All tasks in a state of TaskInfo, or those that are open (unfinished), mine, posted, or all."""
-        return await self._list(state=state, tag=tag, parent=parent, assignee=assignee, query=query)
+                    assignee: Optional[str] = None, query: Optional[str] = None, archive: bool = False) -> list[TaskInfo]:
+        """All tasks in a state of TaskInfo, or those that are open (unfinished), mine, posted, or all. A filter
+        covers the newest 40,960 archived tasks, and warns if there are more; with `archive` it covers all."""
+        return await self._list(state=state, tag=tag, parent=parent, assignee=assignee, query=query, archive=archive or None)
 
-    async def search_tasks(self, query: str) -> list[TaskInfo]:
-        """The tasks in any state that contain all of these words, best match first."""
-        return await self._list(query=query)
+    async def search_tasks(self, query: str, *, archive: bool = False) -> list[TaskInfo]:
+        """The tasks in any state that contain all of these words, best match first. `archive` is as in tasks()."""
+        return await self._list(query=query, archive=archive or None)
 
     async def task_counts(self) -> dict[str, int]:
         """How many tasks the board has in each state that has any."""

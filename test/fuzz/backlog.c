@@ -9,13 +9,14 @@
 static void check_plan(struct backlog *b)
 {
     const struct import_snapshot empty = {0};
-    struct import_plan plan = {b, &empty};
+    struct import_plan plan = {b, &empty, &(struct import_knowledge){0}};
     const bool made = import_plan_make(&plan, NULL) == 0;
     const struct import_node *node = plan.first;
     json_t *posted = json_object();
     struct board_import batch, again;
 
-    for (size_t next = 0; made && (batch = import_plan_batch(&plan, &next)).items.n > 0;) {
+    for (size_t next = 0;
+         made && (batch = import_plan_batch(&plan, &next, &plan.arena)).items.n > 0;) {
         FUZZ_CHECK(mk_decode(&again, &board_import_type,
                              mk_encode_in(&plan.arena, &board_import_type, &batch), &plan.arena,
                              NULL) == 0);
@@ -83,16 +84,18 @@ bool fuzz_backlog_extra(const uint8_t *p, size_t n)
                                .text = {true, mk_str_bytes(MK_STR("Title\n\nText"))},
                                .records = &record,
                                .n_records = 1};
-    struct import_snapshot board = {.tasks = &task, .n = 1};
+    struct import_export board = {&(struct import_snapshot){0}};
     struct backlog b = backlog_new();
     struct mk_buf out = {0};
 
-    import_snapshot_index(&board);
+    import_task_read_origin(&task);
     /* A fuzzer would never find the hashes that a member simply computes. */
     json_object_set_new(task.origin, "rest", json_string(import_key(task.rest, &board.arena)));
     json_object_set_new(task.origin, "text",
                         json_string(import_key(mk_bytes_str(task.text.v), &board.arena)));
-    import_export(&out, &board);
+    import_export_add(&board, &task, 0, 0);
+    import_export_order(&board);
+    import_export_line(&out, &board, &task);
     FUZZ_CHECK(backlog_read(&b, "export", mk_buf_bytes(&out), NULL, NULL) == 0);
     FUZZ_CHECK(json_object_size(b.records) == 1);
     FUZZ_CHECK(
@@ -100,7 +103,8 @@ bool fuzz_backlog_extra(const uint8_t *p, size_t n)
                   mk_bytes_str(task.text.v)));
     mk_buf_done(&out);
     backlog_done(&b);
-    import_snapshot_done(&board);
+    json_decref(task.origin);
+    import_export_done(&board);
     return true;
 }
 

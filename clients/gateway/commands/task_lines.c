@@ -113,6 +113,12 @@ void door_task_lines(struct mk_buf *out, const json_t *page, unsigned columns)
     mk_buf_printf(out, "%zu of %u", json_array_size(rows), (unsigned)web_get_number(page, "total"));
     if (web_has(page, "next"))
         mk_buf_printf(out, "; for the next page, add --after %s", web_get_text(page, "next"));
+    if (web_has(page, "left_out"))
+        mk_buf_printf(out, "; to search %u older tasks too, add --archive",
+                      (unsigned)web_get_number(page, "left_out"));
+    if (web_has(page, "unavailable"))
+        mk_buf_printf(out, "; archived tasks that no host has: %u",
+                      (unsigned)web_get_number(page, "unavailable"));
     if (web_has(page, "news"))
         mk_buf_printf(out, "; unread news: %u", (unsigned)web_get_number(page, "news"));
     mk_buf_put_u8(out, '\n');

@@ -21,7 +21,7 @@ let approvals = [];
 let shown = {}; // the place that is on the screen
 let timer, asking, typing;
 
-const listOf = ({state, tag, query, parent, after}) => JSON.stringify([state, tag, query, parent, after]);
+const listOf = ({state, tag, query, parent, after, archive}) => JSON.stringify([state, tag, query, parent, after, archive]);
 
 function renderStatus() {
   const [label, sentence] = trouble ? explain(trouble) : ['Live'];
@@ -91,7 +91,7 @@ async function refresh() {
   const at = place();
   const [newView, selected, pending, newAccess] = await Promise.all([
     ask('page_view', {state: Object.hasOwn(STATES, at.state) ? at.state : '', tag: at.tag, query: at.query,
-      parent: at.parent, after: at.after?.split(',').pop(), mail: Number(at.mail), read: Number(at.read)}, signal),
+      archive: Boolean(at.archive), parent: at.parent, after: at.after?.split(',').pop(), mail: Number(at.mail), read: Number(at.read)}, signal),
     at.task && at.task !== 'new' ? ask('page_task', {task: at.task, history: Number(at.history)}, signal) : at.task,
     ask('approvals', {}, signal), ask('access', {}, signal)]);
   if (!newView.error) {

@@ -10,7 +10,8 @@ export const STATES = {
 export const PRIORITIES = ['Critical', 'High', 'Normal', 'Low', 'Someday'];
 export const DEFAULT_PRIORITY = 2;
 
-// The address holds state, tag, query, parent, after (the cursors of the pages so far), task, history, mail and read.
+// The address holds state, tag, query, parent, archive, after (the cursors of the pages so far), task, history,
+// mail and read.
 export const place = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 export const href = (changes) =>
   `#${new URLSearchParams(Object.entries({...place(), ...'task' in changes && {history: ''}, ...changes})

@@ -36,7 +36,7 @@ function proof(task) {
   return h('div', {class: 'proof'},
     h('p', {}, h('strong', {}, who)),
     hint(`${worth} It shows who submitted the result, not that the result is right.` +
-      (task.proof.tool === 'read' ? ' The proof contains only the hash of the result.' : '') +
+      (task.proof.tool === 'read' ? ` The proof contains only the hash of the ${task.archived ? 'archived task' : 'result'}.` : '') +
       (task.proof_is_cut ? ' The proof covers only the beginning of this long result.' : '')),
     h('p', {}, download('Download the proof', 'secondary', file, task.proof.tool, task.proof.arguments)),
     hint('Check it offline, in the directory where you saved it:'),
@@ -55,7 +55,7 @@ function description(task) {
   const body = bodyOf(task);
   return (body !== '' || task.attachments.length > 0) && part('Description',
     body !== '' && text(`${task.task} text`, body),
-    task.uncertified && hint('This text comes from one host, and is not certified.'), files(task.attachments));
+    task.uncertified && !task.stated_by && hint('This text comes from one host, and is not certified.'), files(task.attachments));
 }
 
 function facts(task) {
@@ -112,6 +112,7 @@ export function taskView(task, {now_ms: now, society}) {
   const head = (...children) => h('div', {class: 'head'}, ...children,
     link({task: ''}, {class: 'close', 'aria-keyshortcuts': 'Escape'}, 'Close'));
   if (task.error) {
+    if (task.error.what?.includes('archive')) return [head(), h('p', {class: 'empty'}, task.error.what)];
     return [head(), h('p', {class: 'empty'}, ['not_found', 'argument'].includes(task.error.code) ?
       'The board has no such task. It may have ended too long ago.' : 'This task cannot be read at the moment.')];
   }
@@ -120,6 +121,8 @@ export function taskView(task, {now_ms: now, society}) {
     head(pill(task.state), h('code', {}, task.task)),
     h('h2', {dir: 'auto'}, title(task)),
     h('p', {class: 'standing'}, standing(task, now)),
+    Boolean(task.stated_by) && h('p', {class: 'problem'}, 'This task comes from the old archive of the host ',
+      h('bdi', {}, words(task.stated_by)), '. It is not certified, and cannot be changed.'),
     editing ? editTask(task, society) : facts(task),
     h('p', {class: 'pager', 'data-key': 'tools'},
       access.write && (task.may_edit || task.may_triage) && !editing && toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'),
@@ -128,7 +131,7 @@ export function taskView(task, {now_ms: now, society}) {
     subtasks(task),
     task.after.length > 0 && part('Depends on', mentions(task.after)),
     task.dependents.total > 0 && part('Needed by', mentions(task.dependents.items), rest(task.dependents)),
-    Boolean(task.proof) && part('Result', text(`${task.task} result`, task.result), files(task.result_attachments),
+    Boolean(task.proof || (task.stated_by && task.result)) && part('Result', text(`${task.task} result`, task.result), files(task.result_attachments),
       task.outdated && h('p', {class: 'problem'}, 'The task\'s text was edited after this work began.')),
     task.state === 'review' ? [respond(task), history(task, now)] : [history(task, now), respond(task)],
     Boolean(task.proof) && part('Proof of the result', proof(task)));

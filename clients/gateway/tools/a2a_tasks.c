@@ -1,8 +1,9 @@
 /* a2a_tasks.c - the board's tasks as A2A shows them, one or a list.
  *
- * A task's id is its id on the board. Its context is its first tag, or else that id. */
+ * A task's id is its id on the board. Its context is its first tag, or else that id. A list has the
+ * board's tasks by the time of their last change, and then the archive's. */
 #include "gateway/tools/table.h"
-#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/workspace.h"
 #include "sources/json.h"
 
@@ -52,11 +53,16 @@ static json_t *a2a_task(const struct door_board *v, const struct board_card *car
 {
     char id[MK_ID_HEX];
     const struct mk_str context = a2a_context(card, id);
+    json_t *marks = json_object();
     json_t *task =
         json_pack("{s:s,s:s%,s:{s:s,s:o}}", "id", MK_HEX(&card->id), "contextId", context.p,
                   context.n, "status", "state", a2a_states[board_stage_at(card, v->copy.now_ms)],
                   "timestamp", a2a_timestamp(card->at_ms));
 
+    door_archived_mark(v, marks, card);
+    if (web_has(marks, "stated_by"))
+        json_object_set(task, "metadata", marks);
+    json_decref(marks);
     if (card->stage.tag > board_stage_Done && card->last.some && card->last.v.reason.n > 0)
         a2a_put_message(task, card, card->last.v.reason);
     return task;
@@ -158,6 +164,9 @@ struct listing {
     struct board_card before; /* the last of the page before: at_ms and posted */
     struct mk_buf cards;      /* pointers to those that follow it */
     size_t total;
+    struct mk_str in_archive; /* the page token, if it is a cursor of the archive */
+    bool reaches_archive;     /* since_ms is before the oldest done task of the board */
+    const char *next;         /* a cursor of the archive */
 };
 
 static int a2a_newest_first(const void *x, const void *y)
@@ -198,20 +207,31 @@ static bool a2a_read_listing(struct listing *ret, struct door_call *c, const jso
             NULL)
         return door_fail(c, "argument",
                          "statusTimestampAfter: a time such as 2027-01-31T12:00:00Z");
-    if (token.n > 0 && (mk_str_u64(&ret->before.at_ms, mk_str_cut(&token, '.'), UINT64_MAX) != 0 ||
-                        mk_str_u64(&ret->before.posted, token, UINT64_MAX) != 0))
+    if (door_is_archive_cursor(token)) {
+        ret->in_archive = token;
+        ret->before.at_ms = 0;
+    } else if (token.n > 0 &&
+               (mk_str_u64(&ret->before.at_ms, mk_str_cut(&token, '.'), UINT64_MAX) != 0 ||
+                mk_str_u64(&ret->before.posted, token, UINT64_MAX) != 0)) {
         return door_fail(c, "argument", "pageToken: nextPageToken of the last answer");
+    }
     return true;
+}
+
+static bool a2a_passes(const void *listing, const struct board_card *card)
+{
+    const struct listing *l = listing;
+    char id[MK_ID_HEX];
+
+    return card->at_ms >= l->since_ms &&
+           (l->context.n == 0 || mk_str_eq(l->context, a2a_context(card, id)));
 }
 
 static void a2a_gather(struct listing *l, const struct door_board *v, const struct board_card *card)
 {
     const struct board_card *before = &l->before;
-    char id[MK_ID_HEX];
 
-    if ((l->stages & 1u << board_stage_at(card, v->copy.now_ms)) == 0 ||
-        card->at_ms < l->since_ms ||
-        (l->context.n > 0 && !mk_str_eq(l->context, a2a_context(card, id))))
+    if ((l->stages & 1u << board_stage_at(card, v->copy.now_ms)) == 0 || !a2a_passes(l, card))
         return;
     l->total++;
     if (a2a_newest_first(&before, &card) < 0)
@@ -228,7 +248,8 @@ static bool a2a_gather_all(struct listing *l, struct door_board *v)
     size_t backlog;
     int rv = 0;
 
-    if (counted && !door_board_list(v, &all, &(struct board_filter){l->stages, .limit = 1}))
+    if (counted &&
+        board_copy_list(&v->copy, &all, &(struct board_filter){l->stages, .limit = 1}) != 0)
         return false;
     for (size_t i = 0; i < v->copy.n; i++)
         a2a_gather(l, v, &v->copy.cards[i]);
@@ -241,6 +262,32 @@ static bool a2a_gather_all(struct listing *l, struct door_board *v)
             oldest_ms = done->at_ms;
     }
     l->total = counted ? all.total : l->total;
+    l->reaches_archive = counted || done == NULL;
+    return rv == 0;
+}
+
+/* Sorts the board's cards, and fills what they leave of the page from the archive. */
+static bool a2a_add_archive(struct listing *l, struct door_board *v)
+{
+    const size_t pointer = sizeof(const struct board_card *), n = l->cards.n / pointer;
+    const struct board_filter f = {l->stages, .after = l->in_archive, .limit = l->size};
+    struct board_page page = {
+        (const struct board_card **)mk_arena_take(&v->call->arena, l->size * pointer),
+        mk_min(n, l->size), l->total, .next = n > l->size ? "" : NULL};
+    const struct door_task_test test = {a2a_passes, l};
+    int rv;
+
+    if (n > 0)
+        mk_sort(l->cards.p, n, pointer, a2a_newest_first);
+    if (!l->reaches_archive)
+        return true;
+    rv = door_page_add_archive(v, &page, &f, l->context.n > 0 || l->since_ms > 0 ? &test : NULL);
+    if (rv == MK_EINVALID)
+        return door_fail(v->call, "argument", "pageToken: nextPageToken of the last answer");
+    if (rv == 0 && page.n > n)
+        mk_buf_put(&l->cards, (const void *)(page.cards + n), (page.n - n) * pointer);
+    l->total = page.total;
+    l->next = page.next;
     return rv == 0;
 }
 
@@ -251,8 +298,6 @@ static json_t *a2a_page(struct listing *l, const struct door_board *v, bool with
     const size_t n = l->cards.n / sizeof(const struct board_card *);
     json_t *tasks = json_array();
 
-    if (n > 0)
-        mk_sort((void *)cards, n, sizeof(const struct board_card *), a2a_newest_first);
     for (size_t i = 0; i < n && i < l->size; i++) {
         json_t *task = a2a_task(v, cards[i]);
 
@@ -265,7 +310,7 @@ static json_t *a2a_page(struct listing *l, const struct door_board *v, bool with
     return json_pack("{s:o,s:o,s:I,s:I}", "tasks", tasks, "nextPageToken",
                      n > l->size ? json_sprintf("%" PRIu64 ".%" PRIu64, cards[l->size - 1]->at_ms,
                                                 cards[l->size - 1]->posted)
-                                 : json_string(""),
+                                 : json_string(l->next != NULL ? l->next : ""),
                      "pageSize", (json_int_t)l->size, "totalSize", (json_int_t)l->total);
 }
 
@@ -276,7 +321,8 @@ static void a2a_list(struct door_call *c)
     struct listing l;
 
     if (a2a_read_listing(&l, c, params) &&
-        (door_board_traces(c->door) == NULL || (door_board_view(&v, c) && a2a_gather_all(&l, &v))))
+        (door_board_traces(c->door) == NULL ||
+         (door_board_view(&v, c) && a2a_gather_all(&l, &v) && a2a_add_archive(&l, &v))))
         page = a2a_page(&l, &v, json_is_true(json_object_get(params, "includeArtifacts")));
     if (page != NULL)
         c->result = page;

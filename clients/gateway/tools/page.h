@@ -29,5 +29,7 @@ struct membership_hosts door_page_hosts(const struct door *d);
 /** Sets `mail` and `unread`. */
 void door_page_put_mail(struct door_call *c, json_t *io, const struct door_surface *mail,
                         const struct door_surface *artifacts);
+/** The name of a host, or else of a member; given. */
+json_t *door_page_host_name(struct door *d, const struct mk_peer *peer);
 
 #endif

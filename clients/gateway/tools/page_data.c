@@ -5,6 +5,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/tools/page.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/workspace.h"
 
 #include <mosaik/values.h>
@@ -52,6 +53,17 @@ static json_t *data_title(const struct door_board *v, const struct board_card *c
     return json_pack("s%+", n > 0 ? line.p : "", n, n < line.n ? "…" : "");
 }
 
+json_t *door_page_host_name(struct door *d, const struct mk_peer *peer)
+{
+    const struct membership_hosts hosts = door_page_hosts(d);
+
+    for (size_t i = 0; i < hosts.n; i++) {
+        if (mk_peer_eq(&hosts.v[i].peer, peer))
+            return door_body(mk_str_bytes(hosts.v[i].name));
+    }
+    return door_name_of(d, peer);
+}
+
 json_t *door_page_mention(const struct door_board *v, const struct board_card *card)
 {
     return json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
@@ -70,7 +82,7 @@ static json_t *data_after(const struct door_board *v, const struct board_card *c
 
         if ((bits & 1u << i) == 0)
             continue;
-        if (board_copy_find(&v->copy, &first, id, sizeof *id) == MK_ESTALE) {
+        if (door_task_find_mentioned(v, &first, id) == MK_ESTALE) {
             json_decref(list);
             return NULL;
         }
@@ -93,10 +105,12 @@ static json_t *data_worker(const struct door_board *v, const struct board_card *
 json_t *door_page_row(const struct door_board *v, const struct board_card *card, unsigned after)
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
-    const struct board_card *parent;
+    const struct board_card *parent = NULL;
+    const bool waits =
+        detail.parent.some && door_task_find_mentioned(v, &parent, &detail.parent.v) == MK_ESTALE;
     json_t *firsts = data_after(v, card, after), *row, *details;
 
-    if (firsts == NULL || (details = door_task_details(v, card)) == NULL) {
+    if (waits || firsts == NULL || (details = door_task_details(v, card)) == NULL) {
         json_decref(firsts);
         return NULL;
     }
@@ -108,8 +122,7 @@ json_t *door_page_row(const struct door_board *v, const struct board_card *card,
     if (web_has(row, "worker"))
         json_object_set_new(row, "worker", data_worker(v, card));
     json_object_del(row, "parent");
-    if (detail.parent.some &&
-        board_copy_find(&v->copy, &parent, &detail.parent.v, sizeof detail.parent.v) == 0)
+    if (parent != NULL)
         json_object_set_new(row, "parent", door_page_mention(v, parent));
     web_set_number(row, "until_ms", card->until_ms);
     web_set_number(row, "files", card->attachments.n + card->result.v.attachments.n);
@@ -130,6 +143,13 @@ static json_t *data_group(const struct door_board *v, const struct board_page *p
     return json_pack("{s:o,s:s*}", "items", rows, "next", page->next);
 }
 
+/* Each list of a filter covers the same segments. */
+static void data_put_omissions(json_t *io, const struct board_page *page)
+{
+    web_set_number(io, "left_out", mk_max(web_get_number(io, "left_out"), page->left_out));
+    web_set_number(io, "unavailable", mk_max(web_get_number(io, "unavailable"), page->unavailable));
+}
+
 /* A search scans every text, so it runs once, and gives one list for all states. */
 static bool data_put_matches(struct door_board *v, json_t *io, struct board_filter f)
 {
@@ -140,6 +160,7 @@ static bool data_put_matches(struct door_board *v, json_t *io, struct board_filt
         f.stages = BOARD_ANY_STAGE;
     if (!door_board_list(v, &page, &f))
         return false;
+    data_put_omissions(io, &page);
     for (unsigned stage = 0; stage < BOARD_STAGES; stage++)
         web_set_number(json_object_get(io, "counts"), board_stage_names[stage], page.counts[stage]);
     return json_object_set_new(io, "matches", data_group(v, &page)) == 0;
@@ -155,7 +176,8 @@ static bool data_put_backlog(struct door_board *v, json_t *io)
     struct board_filter f = {.tag = web_get_str(arguments, "tag"),
                              .after = web_get_str(arguments, "after"),
                              .limit = PAGE_ROWS,
-                             .query = web_get_str(arguments, "query")};
+                             .query = web_get_str(arguments, "query"),
+                             .whole_archive = json_is_true(json_object_get(arguments, "archive"))};
     struct mk_opt_id parent;
 
     json_object_set_new(io, "counts", counts);
@@ -178,6 +200,7 @@ static bool data_put_backlog(struct door_board *v, json_t *io)
              json_object_set_new(groups, board_stage_names[stage], data_group(v, &page)) != 0))
             return false;
         web_set_number(counts, board_stage_names[stage], page.total);
+        data_put_omissions(io, &page);
     }
     return true;
 }

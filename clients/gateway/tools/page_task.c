@@ -3,6 +3,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/tools/page.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/workspace.h"
 #include "membership/roles.h"
 
@@ -11,22 +12,12 @@
 #define HISTORY_ENTRIES 20u
 #define CHILDREN_MAX 20u
 
-static json_t *task_host_name(struct door *d, const struct mk_peer *peer)
-{
-    const struct membership_hosts hosts = door_page_hosts(d);
-
-    for (size_t i = 0; i < hosts.n; i++) {
-        if (mk_peer_eq(&hosts.v[i].peer, peer))
-            return door_body(mk_str_bytes(hosts.v[i].name));
-    }
-    return door_name_of(d, peer);
-}
-
-/* The trace of a result has its text. Once that is gone, the task's entry has its hash. NULL: it
- * must wait. */
+/* The trace of a result has its text. Once that is gone, the task's entry has its hash, and the
+ * archive's index that of its record. NULL: it must wait. */
 static json_t *task_proof(const struct door_board *v, const struct board_card *card)
 {
     const uint64_t seq = card->result.v.seq;
+    const struct door_archived *archived = door_archived_loaded(v, &card->id);
     const struct door_surface *s = v->traces;
     const struct mk_certificate *certificate;
     json_t *ref = door_ref_at(s, seq), *signers, *arguments;
@@ -34,7 +25,16 @@ static json_t *task_proof(const struct door_board *v, const struct board_card *c
     struct mk_bond_status bond;
     struct mk_answer_proof proof;
 
-    if (ref != NULL) {
+    if (archived != NULL) {
+        const struct mk_bytes key =
+            mk_encode_in(&v->call->arena, &board_page_key_type, &archived->page);
+
+        json_decref(ref);
+        s = door_board_surface(v, BOARD_INDEX);
+        certificate = mk_archive_status(s->archive)->newest;
+        arguments = json_pack("{s:s,s:s+}", "surface", s->name, "key",
+                              "hex:", mk_arena_hex(&v->call->arena, key.p, key.n));
+    } else if (ref != NULL) {
         mk_archive_prove_items(s->archive, &proof, seq, seq, &v->call->arena);
         certificate = mk_answer_certificate(&proof);
         arguments = json_pack("{s:o}", "ref", ref);
@@ -50,7 +50,7 @@ static json_t *task_proof(const struct door_board *v, const struct board_card *c
     mk_bond_status(s->component->bond, &bond);
     signers = json_array();
     for (size_t i = 0; i < certificate->signatures.n; i++)
-        json_array_append_new(signers, task_host_name(d, &certificate->signatures.v[i].peer));
+        json_array_append_new(signers, door_page_host_name(d, &certificate->signatures.v[i].peer));
     return json_pack("{s:s,s:o,s:o,s:i,s:b,s:o}", "tool", s == v->traces ? "verify" : "read",
                      "arguments", arguments, "signers", signers, "members",
                      (int)mk_archive_members(s->archive, certificate), "majority",
@@ -123,7 +123,8 @@ static json_t *task_history(const struct door_board *v, const struct door_surfac
     const uint64_t first = mk_sub_sat(end, HISTORY_ENTRIES);
     json_t *items;
 
-    if (end > 0 && door_board_need(v, BOARD_TIMELINE) == NULL)
+    if (end > 0 && door_archived_loaded(v, &detail->id) == NULL &&
+        door_board_need(v, BOARD_TIMELINE) == NULL)
         return NULL;
     items = json_array();
     for (uint64_t i = first; i < end; i++) {
@@ -147,7 +148,8 @@ static json_t *task_children(struct door_board *v, const struct board_detail *de
     items = json_array();
     for (size_t i = 0; i < page.n; i++)
         json_array_append_new(items, door_page_mention(v, page.cards[i]));
-    return door_page_list(items, page.total);
+    return door_page_list(items,
+                          page.left_out > 0 ? mk_max(page.total, detail->children) : page.total);
 }
 
 static membership_role_d task_own_role(struct door *d)
@@ -202,7 +204,8 @@ static void task_step(struct door_call *c)
         !door_board_find(&v, &card, "task", json_object_get(c->arguments, "task")) ||
         !door_task_texts(&v, &texts, card) || (task = door_page_row(&v, card, UINT16_MAX)) == NULL)
         return;
-    if (card->result.some && (proof = task_proof(&v, card)) == NULL) {
+    if (card->result.some && !web_has(task, "stated_by") &&
+        (proof = task_proof(&v, card)) == NULL) {
         json_decref(task);
         return;
     }
@@ -215,7 +218,7 @@ static void task_step(struct door_call *c)
     json_object_update_new(
         task, json_pack("{s:o*,s:b,s:o,s:o,s:o*,s:o,s:o*}", "text",
                         texts.body.some ? door_body(texts.body.v) : NULL, "uncertified",
-                        texts.uncertified, "attachments",
+                        texts.uncertified || web_has(task, "stated_by"), "attachments",
                         door_page_files_of(artifacts, card->attachments.v, card->attachments.n),
                         "dependents", task_dependents(&v, card), "result",
                         texts.result.some ? door_body(texts.result.v) : NULL, "result_attachments",

@@ -274,8 +274,8 @@ def consent_covers_only_the_batches_that_were_announced(team, _):
         def call(tool, **arguments):
             return ask(call={'tool': tool, 'arguments': arguments})['answer']['value']
 
-        def send(permit, batches, command):
-            value = call('import_batch', batches=batches, command=base64.b64encode(command).decode(), **{'import': permit})
+        def send(permit, batches, command, **group):
+            value = call('import_batch', batches=batches, command=base64.b64encode(command).decode(), **{'import': permit}, **group)
             return value.get('error', {}).get('code')
 
         welcome = ask(hello={'protocol': 1, 'kind': 'command', 'timeout_ms': 1000 * PATIENCE,
@@ -286,6 +286,12 @@ def consent_covers_only_the_batches_that_were_announced(team, _):
         assert send(permit, batches, empty_import) == send('', batches, empty_import) == 'mandate'
         permit = call('import', digest=hash_of(batches.encode()))['import']
         assert [send(permit, batches, c) for c in (empty_import, retain, b'other')] == [None, 'argument', 'mandate']
+        # An allowed command whose text names another is no group of commands.
+        group, naming = hash_of(empty_import), '\x17' + hash_of(empty_import)
+        groups = hash_of(group.encode()) + hash_of(naming.encode())
+        grouped = call('import', digest=hash_of(groups.encode()))['import']
+        assert [send(grouped, groups, empty_import, group=g) for g in (group, naming, group * 2)] == [None, 'mandate', 'mandate']
+        assert send(grouped, groups, retain, group=group) == 'mandate'
         with mandate(team, 'alice', '[may]\nsay = "1/h"'):
             assert send(permit, batches, empty_import) == 'mandate'
 
@@ -340,21 +346,12 @@ def the_export_says_what_it_omits(_, team):
     file.parent.mkdir(exist_ok=True)
     file.write_text('A log')
     do(team, 'post_task', 'Read the log', '--attachments', do(team, 'attach', file)['artifact'])
-    total = len(exported(team)) + 2800  # a board archives cancelled tasks from 2,731 on
-    imported(team, [issue(f'old-{i}', status='closed', resolution='cancelled') for i in range(2800)])
-
-    def export():
-        ran = run('agent', 'export', 'alice', '-o', 'export.jsonl', '--json', cwd=team.folder)
-        assert ran.status == 0, ran
-        report = json.loads(ran.out)
-        archived = len(list((team.folder / 'team/archive/tasks').glob('*.json')))
-        return 0 < archived == report['omitted']['archived_tasks'] == total - report['tasks'] and (report, ran.err)
-
-    report, warnings = until(export, 'an export that counts the archived tasks')
-    assert report['tasks'] == len((team.folder / 'export.jsonl').read_bytes().splitlines())
-    assert report['omitted']['archived_tasks_exact'] and report['omitted']['attachments'] == 1, report
-    for words in f'omits {total - report["tasks"]} tasks', 'society archive', '1 attachment', 'private':
-        assert words in warnings, warnings
+    ran = run('agent', 'export', 'alice', '-o', 'export.jsonl', '--json', cwd=team.folder)
+    report = json.loads(ran.out)
+    assert ran.status == 0 and report['tasks'] == len((team.folder / 'export.jsonl').read_bytes().splitlines()), ran
+    assert report['omitted']['archived_tasks'] == 0 and report['omitted']['attachments'] == 1, report
+    assert '1 attachment' in ran.err and 'private' in ran.err, ran
+    assert 'never overwritten' in team.does('agent', 'export', 'alice', '-o', 'alice/peer.key', status=2)
     team.does('agent', 'export', 'alice', '--json', status=2)
 
 

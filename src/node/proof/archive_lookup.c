@@ -66,7 +66,7 @@ void mk_archive_lookups_trim(struct mk_archive *a, const struct mk_head *next)
     const bool idle = mk_now(a->bond->network->env) - a->lookups.asked_ns > LOOKUP_IDLE_NS;
 
     if (a->lookups.bytes > (idle ? LOOKUP_IDLE_BYTES : LOOKUP_BUSY_BYTES) ||
- (a->newest != NULL && a->newest->head.epoch != next->epoch))
+        (a->newest != NULL && a->newest->head.epoch != next->epoch))
         lookup_forget_all(a);
 }
 
@@ -294,11 +294,10 @@ bool mk_archive_prove_key_at(const struct mk_archive *a, struct mk_archive_state
         return true;
     }
     if (mk_trie_get(&s->proofs, key, &encoded) != 0 ||
- mk_decode(entry, &mk_page_entry_type, encoded, arena, NULL) != 0)
+        mk_decode(entry, &mk_page_entry_type, encoded, arena, NULL) != 0)
         return false;
     mk_archive_prove_entries(a, s, ret, NULL, 0, arena);
-    ret->u.entries.entries =
-        (struct mk_page_entries){entry, 1};
+    ret->u.entries.entries = (struct mk_page_entries){entry, 1};
     return true;
 }
 

@@ -1,6 +1,7 @@
 /* action.c - see action.h. */
 #include "gateway/tools/tasks/action.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/workspace.h"
 
 static bool action_catch_up(struct door_board *v)
@@ -9,6 +10,8 @@ static bool action_catch_up(struct door_board *v)
     const struct mk_id id = web_get_id(record, "task");
     struct mk_bytes unused;
 
+    if (!door_restore_for_action(v))
+        return false;
     if (v->light && web_has(record, "task")) {
         v->copy.get(v, BOARD_BACKLOG, MK_ID_BYTES(&id), &unused);
         v->copy.get(v, BOARD_DETAILS, MK_ID_BYTES(&id), &unused);
@@ -169,15 +172,20 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
                      const struct board_command *command, const struct board_card *card)
 {
     struct door_call *c = v->call;
-    json_t *note = json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
-                             card != NULL ? door_task_name(card) : NULL, "from",
-                             (json_int_t)door_tasks_head(v)->index);
+    const struct mk_bytes encoded = mk_encode_in(&c->arena, &board_command_type, command);
+    json_t *note;
 
+    if (!door_archived_may_change(v, id))
+        return;
+    note = json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
+                     card != NULL ? door_task_name(card) : NULL, "from",
+                     (json_int_t)door_tasks_head(v)->index);
     if (c->resumed)
         json_object_del(note, "from");
     if (!door_act_begin(c, note, card != NULL ? door_tasks_posting(v, card) : NULL))
         return;
-    door_send(c, v->traces->component, &board_command_type, command);
+    door_restore_keep(c, encoded);
+    door_send_bytes(c, v->traces->component, encoded);
     door_board_await_command(c);
 }
 

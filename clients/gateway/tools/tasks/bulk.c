@@ -5,7 +5,7 @@
 #include "gateway/calls/surfaces.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/table.h"
-#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/workspace.h"
 
 #include <mosaik/base64.h>
@@ -15,6 +15,7 @@
 #define PAGE_BYTES (512u << 10)
 
 MK_STRUCT_DEFINE(door_bulk_task, "BulkTask", DOOR_BULK_TASK_TABLE)
+MK_STRUCT_DEFINE(door_bulk_archived, "BulkArchived", DOOR_BULK_ARCHIVED_TABLE)
 MK_ENUM_DEFINE(door_bulk_row, "BulkRow", DOOR_BULK_ROW_TABLE)
 MK_SEQ_DEFINE(door_bulk_rows, door_bulk_row, DOOR_BULK_ROWS_MAX, 0)
 
@@ -38,6 +39,7 @@ struct page {
     size_t n, bytes;
     uint64_t seq; /* the maps have all that happened up to this trace */
     bool ended;
+    size_t open_max, archived;
 };
 
 static bool bulk_get(struct page *p, void *ret, unsigned map, const void *key)
@@ -58,6 +60,10 @@ static bool bulk_add_row(struct page *p)
     struct door_bulk_task *t = &row->u.task;
     struct mk_bytes key, value;
 
+    /* It was archived after the last page. */
+    if (p->record.index < p->records &&
+        mk_archive_get(p->maps[BOARD_DETAILS], MK_ID_BYTES(&p->record.task), &value) != 0)
+        p->records = 0;
     if (p->record.index < p->records) {
         row->tag = door_bulk_row_Record;
         if (!bulk_get(p, &row->u.record, BOARD_TIMELINE, &p->record))
@@ -120,13 +126,26 @@ static bool bulk_count_archived(struct door_call *c, json_t **ret, const struct 
     return true;
 }
 
+/* As board_cap_of_tasks(). No map says whether the board retains its tasks, but a society's does.
+ * 0: unknown. */
+static size_t bulk_open_max(const struct door_board *v, const struct board_archive_tally *archive)
+{
+    const struct board_content *usual = board_service.content.defaults;
+
+    if (v->terms->open != usual->open)
+        return v->terms->open;
+    return v->call->door->member != NULL || archive->segments > 0 ? BOARD_OPEN_MAX : 0;
+}
+
 static bool bulk_need_maps(struct door_call *c, struct page *p)
 {
     static const unsigned maps[] = {BOARD_BACKLOG, BOARD_FINISHED, BOARD_DETAILS, BOARD_TEXTS,
                                     BOARD_TIMELINE};
+    struct board_archive_tally archive;
     struct door_board v;
 
-    if (!door_board_view(&v, c) || !door_need_names(c))
+    if (!door_board_view(&v, c) || !door_need_names(c) ||
+        door_archived_tally(&v, &archive, NULL) != 0)
         return false;
     if (!v.has_details)
         return door_fail(c, "refused", "the board is too old for this; upgrade all of its hosts");
@@ -138,6 +157,8 @@ static bool bulk_need_maps(struct door_call *c, struct page *p)
         p->maps[maps[i]] = door_present(s);
     }
     p->seq = v.seq;
+    p->open_max = bulk_open_max(&v, &archive);
+    p->archived = (size_t)archive.done + archive.cancelled;
     return true;
 }
 
@@ -156,8 +177,12 @@ static void bulk_export_page(struct door_call *c)
         if (!bulk_add_row(&p))
             return;
     }
-    if (p.ended && web_has(c->arguments, "count_archived") &&
-        !bulk_count_archived(c, &archived, &p))
+    if (p.archived > 0)
+        archived = json_pack("{s:I,s:b}", "tasks",
+                             web_has(c->arguments, "reads_archive") ? 0 : (json_int_t)p.archived,
+                             "exact", true);
+    else if (p.ended && web_has(c->arguments, "count_archived") &&
+             !bulk_count_archived(c, &archived, &p))
         return;
     c->result =
         json_pack("{s:o*,s:o,s:o,s:o,s:o}", "archived", archived, "rows",
@@ -165,6 +190,7 @@ static void bulk_export_page(struct door_call *c)
                                            &(struct door_bulk_rows){p.rows, p.n})),
                   "deployment", json_id(&mk_archive_head(p.maps[BOARD_DETAILS])->deployment),
                   "peer", json_id(&c->door->key.peer), "names", bulk_names(c->door));
+    web_set_number(c->result, "open_max", p.open_max);
     if (!p.ended)
         json_object_set_new(c->result, "next",
                             json_pack("{s:o,s:o,s:i,s:i}", "cursor", json_id(&p.cursor), "task",
@@ -189,13 +215,27 @@ static void bulk_import(struct door_call *c)
 
 const struct door_tool door_import = {"import", bulk_import, door_board_traces};
 
+/* A group must be all hex. Else an allowed command could pass for one, and its texts name others.
+ */
+static bool bulk_is_listed(const json_t *arguments, struct mk_bytes command)
+{
+    const struct mk_str group = web_get_str(arguments, "group");
+    const char *batches = web_get_text(arguments, "batches");
+    const struct mk_id hash = mk_hash(command), group_hash = mk_hash(mk_str_bytes(group));
+
+    if (group.n == 0)
+        return strstr(batches, MK_HEX(&hash)) != NULL;
+    return strspn(group.p, "0123456789abcdef") == group.n &&
+           strstr(group.p, MK_HEX(&hash)) != NULL && strstr(batches, MK_HEX(&group_hash)) != NULL;
+}
+
 /* The mandate is read again, so that an owner can stop an import by editing it. */
 static bool bulk_is_allowed(struct door_call *c, struct mk_bytes command)
 {
     const json_t *record =
         json_object_get(c->door->home.acts, web_get_text(c->arguments, "import"));
     const struct mk_str batches = web_get_str(c->arguments, "batches");
-    const struct mk_id digest = mk_hash(mk_str_bytes(batches)), hash = mk_hash(command);
+    const struct mk_id digest = mk_hash(mk_str_bytes(batches));
     const struct door_deed deed = {door_import.name, mk_wall_ms(c->door->loop)};
     json_t *mandate = door_mandate(c->door, NULL);
     const bool permitted =
@@ -204,28 +244,72 @@ static bool bulk_is_allowed(struct door_call *c, struct mk_bytes command)
 
     json_decref(mandate);
     if (!permitted || !web_is(record, "tool", door_import.name) ||
-        !web_is(record, "digest", MK_HEX(&digest)) || strstr(batches.p, MK_HEX(&hash)) == NULL)
+        !web_is(record, "digest", MK_HEX(&digest)) || !bulk_is_listed(c->arguments, command))
         return door_fail(c, "mandate", "this is not part of an import that the mandate allows");
     return (mk_decode(&decoded, &board_command_type, command, &c->arena, NULL) == 0 &&
             decoded.tag == board_command_Import) ||
            door_fail(c, "argument", "command: expected an Import");
 }
 
+/* Asks for the archived tasks to be restored that the board has refused a note or a link for. */
+static bool bulk_needs_restore(struct door_call *c)
+{
+    struct board_import_results results;
+    struct board_command sent;
+    struct mk_buf command = {0};
+
+    if (c->status == 0 && mk_decode(&results, &board_import_results_type, mk_buf_bytes(&c->answer),
+                                    &c->arena, NULL) == 0) {
+        for (size_t i = 0; i < results.n; i++) {
+            if (results.v[i].tag != board_import_result_Refused ||
+                !door_restore_resolves(results.v[i].u.refused.reason))
+                continue;
+            if (command.n == 0 &&
+                (mk_base64_get(&command, web_get_str(c->arguments, "command")) != 0 ||
+                 mk_decode(&sent, &board_command_type, mk_buf_bytes(&command), &c->arena, NULL) !=
+                     0))
+                break;
+            if (i < sent.u.import.items.n &&
+                sent.u.import.items.v[i].tag == board_import_item_Update)
+                door_restore_add(c, &sent.u.import.items.v[i].u.update.update.task);
+        }
+    }
+    mk_buf_done(&command);
+    return door_restore_is_running(c);
+}
+
+static void bulk_send_batch(struct door_call *c, struct door_surface *traces)
+{
+    struct mk_buf command = {0};
+
+    if (mk_base64_get(&command, web_get_str(c->arguments, "command")) != 0) {
+        door_fail(c, "argument", "command: expected base64");
+    } else if (bulk_is_allowed(c, mk_buf_bytes(&command)) &&
+               (traces->component->bond != NULL || door_need(c, traces))) {
+        door_restore_keep(c, mk_buf_bytes(&command));
+        door_send_bytes(c, traces->component, mk_buf_bytes(&command));
+    }
+    mk_buf_done(&command);
+}
+
 static void bulk_import_batch(struct door_call *c)
 {
     struct door_surface *traces = door_board_traces(c->door);
-    struct mk_buf command = {0};
+    struct door_board v;
 
-    if (traces == NULL)
+    if (traces == NULL) {
         door_fail(c, "not_found", "the coalition has no board");
-    else if (door_was_sent(c, traces->component))
-        json_object_set_new(c->result, "results", bulk_base64(mk_buf_bytes(&c->answer)));
-    else if (mk_base64_get(&command, web_get_str(c->arguments, "command")) != 0)
-        door_fail(c, "argument", "command: expected base64");
-    else if (bulk_is_allowed(c, mk_buf_bytes(&command)) &&
-             (traces->component->bond != NULL || door_need(c, traces)))
-        door_send_bytes(c, traces->component, mk_buf_bytes(&command));
-    mk_buf_done(&command);
+    } else if (door_restore_is_running(c)) {
+        if (door_board_view(&v, c))
+            door_restore_step(&v);
+    } else if (c->sent && bulk_needs_restore(c)) {
+        door_board_ask_again(c);
+    } else if (door_was_sent(c, traces->component)) {
+        if (c->status == 0)
+            json_object_set_new(c->result, "results", bulk_base64(mk_buf_bytes(&c->answer)));
+    } else {
+        bulk_send_batch(c, traces);
+    }
 }
 
 const struct door_tool door_import_batch = {"import_batch", bulk_import_batch};

@@ -1,7 +1,7 @@
 /* find.c - which task or member an argument names (tasks.h). */
 #include "board/words.h"
 #include "gateway/calls/names.h"
-#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/archived.h"
 
 struct find_state {
     bool missed; /* a task was not found, and the board was asked again */
@@ -12,10 +12,11 @@ bool door_board_card(struct door_board *v, const struct board_card **ret, const 
                      const struct mk_id *id, unsigned bytes)
 {
     struct door_call *c = v->call;
-    const int rv = !v->revised ? board_copy_find(&v->copy, ret, id, bytes)
-                   : bytes == sizeof *id
-                       ? door_board_card_by_id(v, ret, id)
-                       : door_board_card_by_name(v, ret, id, bytes, find_state(c)->missed);
+    const int on_board = !v->revised ? board_copy_find(&v->copy, ret, id, bytes)
+                         : bytes == sizeof *id
+                             ? door_board_card_by_id(v, ret, id)
+                             : door_board_card_by_name(v, ret, id, bytes, find_state(c)->missed);
+    const int rv = door_archived_find(v, ret, on_board, id, bytes);
 
     if (rv != MK_ENOTFOUND)
         return rv == 0;
@@ -109,6 +110,13 @@ static bool find_imported(struct door_board *v, const struct board_card **ret, c
     if (v->has_details && name.n > 0)
         mk_archive_diff(NULL, door_present(door_board_surface(v, BOARD_DETAILS)), find_match_alias,
                         &a);
+    if (name.n > 0 && door_archived_match_imported(v, &a.task, &a.matches, name) != 0)
+        return false;
+    if (a.matches == 0 && v->has_archive && !find_state(v->call)->missed) { /* as for an id */
+        find_state(v->call)->missed = true;
+        door_board_ask_again(v->call);
+        return false;
+    }
     if (a.matches == 1)
         return door_board_card(v, ret, argument, &a.task, sizeof a.task);
     if (a.matches > 1)

@@ -2,6 +2,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/pages.h"
 #include "gateway/tools/workspace.h"
 
@@ -198,10 +199,12 @@ static void show_put_fields(const struct door_board *v, json_t *io, const struct
 static json_t *show_hit(const struct door_board *v, const struct board_card *card)
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+    json_t *row = json_pack("{s:o,s:s,s:o*,s:{s:o}}", "task", door_task_name(card), "state",
+                            door_task_state(v, card), "priority", show_priority(&detail),
+                            "untrusted", "title", door_task_words(v, mk_str_bytes(card->title)));
 
-    return json_pack("{s:o,s:s,s:o*,s:{s:o}}", "task", door_task_name(card), "state",
-                     door_task_state(v, card), "priority", show_priority(&detail), "untrusted",
-                     "title", door_task_words(v, mk_str_bytes(card->title)));
+    door_archived_mark(v, row, card);
+    return row;
 }
 
 json_t *door_task_row(const struct door_board *v, const struct board_card *card)
@@ -231,6 +234,7 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
         json_object_set_new(row, "held_back", json_true());
     show_put_fields(v, row, &detail);
     show_put_setback(v, row, card);
+    door_archived_mark(v, row, card);
     json_object_set_new(row, "untrusted",
                         json_pack("{s:o,s:o*}", "title",
                                   door_task_words(v, mk_str_bytes(card->title)), "tags",
@@ -292,15 +296,8 @@ json_t *door_task_details(const struct door_board *v, const struct board_card *c
 {
     json_t *after = card->after.n > 0 ? json_array() : NULL, *details;
 
-    for (size_t i = 0; i < card->after.n; i++) {
-        const struct mk_id *id = &card->after.v[i];
-        const struct board_card *first = NULL;
-
-        board_copy_find(&v->copy, &first, id, sizeof *id);
-        json_array_append_new(
-            after,
-            json_string(board_name(id, first != NULL ? first->name_bytes : BOARD_NAME_BYTES).text));
-    }
+    for (size_t i = 0; i < card->after.n; i++)
+        json_array_append_new(after, json_string(door_task_exact_name(v, &card->after.v[i]).text));
     details = json_pack(
         "{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref", show_ref(v, card), "after", after, "attachments",
         show_attachments(card->attachments), "review", card->review ? json_true() : NULL, "redo",
@@ -390,7 +387,9 @@ static bool show_read_filter(struct door_board *v, struct board_filter *ret)
                                  .label = door_worker(c),
                                  .query = query,
                                  .shares_label = show_shares_label,
-                                 .shares_arg = c};
+                                 .shares_arg = c,
+                                 .whole_archive =
+                                     json_is_true(json_object_get(c->arguments, "archive"))};
     board_filter_by_word(
         ret, state.n > 0 ? state : mk_str_of(query.n > 0 || parent->some ? "all" : "open"),
         &c->door->key.peer);
@@ -417,6 +416,7 @@ static void show_list(struct door_board *v)
     c->result =
         json_pack("{s:o,s:I,s:o,s:s*,s:b}", "counts", counts, "total", (json_int_t)page.total,
                   "items", rows, "next", page.next, "more", page.next != NULL);
+    door_page_put_omissions(c->result, &page);
 }
 
 static void show_tasks(struct door_call *c)

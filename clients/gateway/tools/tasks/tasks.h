@@ -12,6 +12,7 @@
  *   history.c  its timeline, and the messages that cite it
  *   pages.c    both in pages
  *   search.c   `query`
+ *   archived.h tasks in the archive
  *   news.c     what `wait` reports
  *   action.c   what post.c, update.c, take.c, finish.c and review.c share
  *
@@ -27,6 +28,7 @@
 #ifndef DOOR_TASKS_H
 #define DOOR_TASKS_H
 
+#include "board/archive.h"
 #include "board/listing.h"
 #include "gateway/calls/acts.h"
 #include "gateway/calls/lookups.h"
@@ -39,16 +41,18 @@ struct door_board {
     bool revised;            /* false: it works by revision 0, without plans and timed claims */
     bool has_details;        /* it works by revision 3 */
     bool has_roles;          /* and by revision 4 */
+    bool has_archive;        /* and by revision 5 */
     uint64_t seq;            /* the copies have all that happened up to this trace */
     struct board_copy copy;  /* lent for the step; it points to this view */
     bool quiet;              /* of door_board_peek() */
     bool skips_ready;        /* door_board_news() then leaves out "ready" */
     struct mk_ids held_back; /* sorted; lent for the step */
+    struct door_archived *archived; /* the archived tasks that the step has loaded */
     bool light;
     unsigned pending; /* look-ups of this step that have no answer yet */
     /* The maps that the step has read, and the versions that it waits for. */
-    struct door_surface *maps[BOARD_SURFACES_V3];
-    uint64_t least[BOARD_SURFACES_V3];
+    struct door_surface *maps[BOARD_SURFACES_V5];
+    uint64_t least[BOARD_SURFACES_V5];
 };
 
 /** The stream `traces` of the board; NULL: the coalition has none. */
@@ -129,9 +133,9 @@ bool door_tasks_cited_are_coming(struct door_call *c);
 
 /* --- among the files above -------------------------------------------------------------------- */
 
-/** One of board_surfaces_v3, followed or not. */
+/** One of board_surfaces_v5, followed or not. */
 struct door_surface *door_board_surface(const struct door_board *v, unsigned surface);
-/** Copies one of board_surfaces_v3, until the copy is current. Of `traces` it needs only the head.
+/** Copies one of board_surfaces_v5, until the copy is current. Of `traces` it needs only the head.
  * NULL: it has failed or waits. */
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface);
 /** The whole id that a name most likely stands for. False: none is known yet. */

@@ -3,6 +3,7 @@
  * They come from the traces that are held, else from look-ups, and from a query where the maps lack
  * them. */
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/pages.h"
 
 #define EXCERPT_MIN 16000u /* bytes; board_excerpt() makes none that is shorter */
@@ -146,6 +147,17 @@ void door_task_prefetch(const struct door_board *v, const struct board_card *car
 bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card)
 {
+    const struct door_archived *x = door_archived_loaded(v, &card->id);
+
+    if (x != NULL) {
+        const struct mk_bytes result = board_archived_result(&x->record);
+
+        *ret = (struct door_task_texts){{x->record.text.some, x->record.text.v}};
+        texts_offer(&ret->result, &card->result.v.hash, board_excerpt(result, &v->call->arena));
+        ret->result =
+            (struct mk_opt_blob){card->result.some && (ret->result.some || result.n > 0), result};
+        return door_board_need(v, BOARD_TRACES) != NULL;
+    }
     /* An edit with if_version must not rest on a new version number beside an old text. */
     if (board_copy_detail(&v->copy, &card->id).updated > v->seq &&
         door_before(v->call, v->call->limit_ms / 2)) {

@@ -5,6 +5,7 @@
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/cards.h"
 #include "gateway/tools/tasks/tasks.h"
 
@@ -29,9 +30,9 @@ struct door_board_state {
         query_ns; /* how long one takes; it rises slowly, so that load is not taken for distance */
     int status;   /* of the last that was answered */
     struct mk_fault fault;
-    struct board_heads_v3 heads;
-    bool asked_v3;   /* only once the board is known to work by revision 3 */
-    bool overstated; /* a read has waited for these heads in vain */
+    struct board_heads_v5 heads;
+    enum board_query_tag asked_for; /* the newest query that the board was known to answer */
+    bool overstated;                /* a read has waited for these heads in vain */
 
     struct door_cards backlog;
     struct mk_id seen[SEEN_MAX]; /* a ring of the tasks that calls have named */
@@ -48,7 +49,7 @@ struct door_board_state {
 struct view_call {
     uint64_t query; /* the number of the query that it waits for; 0: none */
     bool has_heads;
-    struct board_heads_v3 heads; /* the answer to that query */
+    struct board_heads_v5 heads; /* the answer to that query */
     uint64_t patience_ms; /* the age up to which the call waits for the copies to get there */
     bool has_index;
     uint64_t index;   /* that door_board_has_caught_up() waits for */
@@ -70,7 +71,7 @@ struct door_surface *door_board_traces(const struct door *d)
 struct door_surface *door_board_surface(const struct door_board *v, unsigned surface)
 {
     return door_surface_like(&v->call->door->catalog, v->traces->component,
-                             &board_surfaces_v3[surface]);
+                             &board_surfaces_v5[surface]);
 }
 
 static const struct mk_certificate *view_newest(const struct door_surface *s)
@@ -87,26 +88,36 @@ static void view_unfollow(struct door_surface *s)
 /* --- how far the surfaces have come ----------------------------------------------------------- */
 
 /* NULL: the query does not report that surface. */
-static uint64_t *view_head_field(struct board_heads_v3 *heads, const struct door_surface *s)
+static uint64_t *view_head_field(struct board_heads_v5 *heads, const struct door_surface *s)
 {
 #define HEAD(S, type, field)               \
     if (strcmp(s->spec.name, #field) == 0) \
         return _Generic(&heads->field, uint64_t * : &heads->field, default : NULL);
-    BOARD_HEADS_V3_TABLE(HEAD, board_heads_v3)
+    BOARD_HEADS_V5_TABLE(HEAD, board_heads_v5)
 #undef HEAD
     return NULL;
 }
 
-static uint64_t view_head_of(struct board_heads_v3 *heads, const struct door_surface *s)
+static uint64_t view_head_of(struct board_heads_v5 *heads, const struct door_surface *s)
 {
     const uint64_t *index = view_head_field(heads, s);
 
     return index != NULL ? *index : 0;
 }
 
+static enum board_query_tag view_query_for(uint16_t revision)
+{
+    return revision >= 5   ? board_query_HeadsV5
+           : revision >= 3 ? board_query_HeadsV3
+                           : board_query_Heads;
+}
+
 static void view_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                           const struct mk_fault *fault)
 {
+    static const struct mk_type *const types[] = {[board_query_Heads] = &board_heads_type,
+                                                  [board_query_HeadsV3] = &board_heads_v3_type,
+                                                  [board_query_HeadsV5] = &board_heads_v5_type};
     struct door_board_state *s = mk_container_of(x, struct door_board_state, exec);
     const uint64_t took_ns = mk_now(s->door->loop) - s->asked_ns + 1;
 
@@ -115,12 +126,11 @@ static void view_answered(struct mk_exec *x, int status, const struct mk_outcome
     s->overstated = false;
     s->status =
         mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
-    s->heads = (struct board_heads_v3){0};
-    if (status != 0 || mk_decode(&s->heads, s->asked_v3 ? &board_heads_v3_type : &board_heads_type,
-                                 outcome->answer, NULL, NULL) != 0)
-        s->heads = (struct board_heads_v3){0};
+    s->heads = (struct board_heads_v5){0};
+    if (status != 0 || mk_decode(&s->heads, types[s->asked_for], outcome->answer, NULL, NULL) != 0)
+        s->heads = (struct board_heads_v5){0};
     /* The older query says nothing of the newer maps, so its number is asked once more. */
-    if (!s->asked_v3 && s->heads.revision >= 3)
+    if (view_query_for(s->heads.revision) > s->asked_for)
         s->answered = --s->asked;
     door_wake(s->door);
 }
@@ -134,16 +144,15 @@ static bool view_was_heard(int status)
 static void view_ask(const struct door_board *v, struct door_board_state *s)
 {
     struct door_call *c = v->call;
-    struct mk_bytes query = mk_encode_in(
-        &c->arena, &board_query_type,
-        &(struct board_query){s->heads.revision >= 3 ? board_query_HeadsV3 : board_query_Heads});
+    struct mk_bytes query = mk_encode_in(&c->arena, &board_query_type,
+                                         &(struct board_query){view_query_for(s->heads.revision)});
     int rv;
 
     if (v->quiet && !view_was_heard(s->status) &&
         mk_now(c->door->loop) - s->asked_ns < VIEW_RETRY_MS * MK_MS)
         return;
     s->asked++;
-    s->asked_v3 = s->heads.revision >= 3;
+    s->asked_for = view_query_for(s->heads.revision);
     s->asked_ns = mk_now(c->door->loop);
     rv = mk_query(v->traces->component->bond, &s->exec, query, MK_READ_LINEAR, c->door->timeout_ms);
     if (rv != 0)
@@ -176,7 +185,7 @@ void door_board_await_command(struct door_call *c)
     view_call(c)->acted = true;
 }
 
-static void view_set_heads(struct door_call *c, const struct board_heads_v3 *heads)
+static void view_set_heads(struct door_call *c, const struct board_heads_v5 *heads)
 {
     struct view_call *own = view_call(c);
 
@@ -191,7 +200,7 @@ static void view_use_outcome(const struct door_board *v, const struct door_board
 {
     struct door_call *c = v->call;
     const struct mk_commit_ref *commits = (const void *)c->commits.p;
-    struct board_heads_v3 heads = {s->heads.revision};
+    struct board_heads_v5 heads = {s->heads.revision};
 
     for (size_t i = 0; c->status == 0 && i < c->commits.n / sizeof *commits; i++) {
         const struct door_surface *changed =
@@ -227,7 +236,7 @@ void door_board_skip_query(struct door_call *c)
         !view_is_live(&v, BOARD_BACKLOG) || !view_is_live(&v, BOARD_DETAILS) ||
         !view_is_live(&v, BOARD_TRACES))
         return;
-    view_set_heads(c, &(struct board_heads_v3){s->heads.revision});
+    view_set_heads(c, &(struct board_heads_v5){s->heads.revision});
     own->unconfirmed = true;
 }
 
@@ -240,7 +249,7 @@ bool door_board_confirm(struct door_call *c)
 }
 
 /* The answer to a query that was sent after the call began. */
-static const struct board_heads_v3 *view_heads(const struct door_board *v,
+static const struct board_heads_v5 *view_heads(const struct door_board *v,
                                                struct door_board_state *s)
 {
     struct door_call *c = v->call;
@@ -401,6 +410,8 @@ static int view_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_
 
     if (!v->revised || (surface >= BOARD_DETAILS && !v->has_details))
         return MK_ENOTFOUND;
+    if (door_archived_serve(v, surface, key, ret, &rv))
+        return rv;
     if (v->maps[surface] == NULL) {
         s = door_board_surface(v, surface);
         v->maps[surface] = view_has(v, s, walks ? DOOR_WHOLE : DOOR_HEAD) ? s : NULL;
@@ -484,6 +495,7 @@ static void view_begin(struct door_board *v, uint16_t revision)
     v->terms = v->traces->component->organism->content;
     v->has_details = revision >= 3;
     v->has_roles = revision >= 4;
+    v->has_archive = revision >= 5;
     v->light = v->light && v->has_details;
     v->copy = (struct board_copy){.now_ms = door_time_ms(v->traces),
                                   .get = view_get,
@@ -519,7 +531,7 @@ static bool view_open(struct door_board *v)
 {
     struct door_call *c = v->call;
     struct door_surface *backlog, *tasks;
-    const struct board_heads_v3 *heads;
+    const struct board_heads_v5 *heads;
 
     if (v->traces == NULL)
         return !v->quiet && door_fail(c, "not_found", "the coalition has no board");
@@ -609,7 +621,7 @@ bool door_board_list(struct door_board *v, struct board_page *ret, const struct 
         return false;
     if (f->query.n > 0)
         return door_board_search(v, ret, f);
-    rv = board_copy_list(&v->copy, ret, f);
+    rv = door_list_with_archive(v, ret, f);
     return rv == MK_EINVALID ? door_fail(v->call, "argument", "after: `next` of the last answer")
                              : rv == 0;
 }

@@ -1,0 +1,54 @@
+/* known.h - the tasks of a board that a backlog's records may be. Pure.
+ *
+ * It keeps a few hundred bytes of each task whose imported id or own id the backlog names, and
+ * nothing of the others. */
+#ifndef IMPORT_KNOWN_H
+#define IMPORT_KNOWN_H
+
+#include "import/snapshot.h"
+
+#define IMPORT_KEY_TEXT 17u /* bytes of a key (snapshot.h), with its zero */
+
+struct import_known {
+    struct import_known *namesake; /* the next newer task with the same imported id */
+    struct mk_id id;
+    struct mk_peer author;
+    enum board_stage_tag stage;
+    enum import_rank rank;
+    uint64_t posted, created_ms;
+    bool uncertified; /* the board takes no note for it, and no link to it */
+    /* From its origin; "" where that has none. */
+    const char *source;
+    char title[IMPORT_KEY_TEXT], digest[IMPORT_KEY_TEXT];
+    char text[IMPORT_KEY_TEXT], result[IMPORT_KEY_TEXT], rest[IMPORT_KEY_TEXT];
+    struct mk_ids late; /* blockers that the import has yet to add */
+    const char *parts;  /* the source ids of its notes, each between two line feeds */
+};
+
+/** All zero is empty. */
+struct import_knowledge {
+    json_t *wanted;      /* the set of ids in hex that records have as `coalition.task` */
+    json_t *by_id;       /* in hex, the index in `tasks` */
+    json_t *by_name;     /* by imported id, the index of the oldest */
+    struct mk_buf tasks; /* pointers to struct import_known */
+    json_t *open;        /* by author in hex, the number of unfinished tasks */
+    struct mk_arena arena;
+};
+
+void import_knowledge_init(struct import_knowledge *ret, const struct backlog *b);
+void import_knowledge_done(struct import_knowledge *k);
+/** Takes note of a task whose origin has been read. */
+void import_knowledge_add(struct import_knowledge *k, const struct backlog *b,
+                          const struct import_task *t);
+/** The task with that id in hex; and the oldest with that imported id. NULL: there is none. */
+const struct import_known *import_known_by_id(const struct import_knowledge *k, const char *id);
+const struct import_known *import_known_by_name(const struct import_knowledge *k, const char *name);
+
+/** Is this the key of its "text", "result" or "rest"? */
+bool import_known_has_key(const struct import_known *t, const char *name, const char *key);
+/** Has it a note with that source id? t may be NULL. */
+bool import_known_has_part(const struct import_known *t, const char *id);
+/** The blockers that an origin lists as `late`; lent from a. */
+struct mk_ids import_late_blockers(const json_t *origin, struct mk_arena *a);
+
+#endif

@@ -1,0 +1,222 @@
+#!/usr/bin/env python3
+"""Archived tasks as agents see them, in a society whose board keeps only about 256 ended tasks.
+
+  test_archived_tasks.py PROGRAM
+"""
+import asyncio
+import concurrent.futures
+import json
+import pathlib
+import shutil
+import sys
+import tempfile
+import warnings
+
+from door_bed import WebDoor
+from owner_bed import Page, join_alice_and
+from program import run
+from tap import PATIENCE, play, until
+from team_bed import Team
+
+from coalition.aio import Agent
+
+IMPORTED = 700
+LONG_TEXT = 'Native\n' + 'words ' * 10000
+
+
+def issue(i, prefix='old', **fields):
+    return {'id': f'{prefix}-{i}', 'title': f'Idea {i} of word{i}x', 'description': f'Common text of {prefix}',
+            'status': 'tombstone' if i % 10 == 5 else 'closed', 'close_reason': f'Ended {i}', 'labels': [f'tag{i % 7}'],
+            'created_at': f'2026-01-01T{i // 3600:02}:{i // 60 % 60:02}:{i % 60:02}Z', **fields}
+
+
+BACKLOG = [issue(i, **({'parent': 'old-1'} if i in (2, 3) else {})) for i in range(IMPORTED)]
+
+
+def load(team, records, *options, agent='alice', status=0):
+    path = team.folder / f'{agent}.jsonl'
+    path.write_text(''.join(json.dumps(r) + '\n' for r in records))
+    ran = run('agent', 'import', agent, path, '--yes', '--json', *options, cwd=team.folder)
+    assert ran.status == status, ran
+    return json.loads(ran.out) if status == 0 else ran.err
+
+
+def export(team, *options):
+    report = json.loads(run('agent', 'export', 'bob', '-o', 'export.jsonl', '--json', *options, cwd=team.folder).out)
+    lines = [json.loads(line) for line in (team.folder / 'export.jsonl').read_bytes().splitlines()]
+    assert report['tasks'] == len(lines) == len({line['coalition']['task'] for line in lines}), report
+    return {line['id']: line for line in lines}, report
+
+
+def all_pages(door, **arguments):
+    pages = [door.tool('tasks', **arguments)]
+    while pages[-1]['more']:
+        pages.append(door.tool('tasks', **arguments, after=pages[-1]['next']))
+    names = [row['task'] for page in pages for row in page['items']]
+    assert len(names) == len(set(names)) == pages[0]['total'], (arguments, len(names), len(set(names)), pages[0]['total'])
+    return names
+
+
+def in_python(team, use):
+    async def main():
+        async with Agent(team.folder / 'bob/coalition.toml', home=str(team.folder / 'bob'), timeout=PATIENCE) as agent:
+            return await use(agent)
+    return asyncio.run(main())
+
+
+def differences(x, y):
+    """A gateway gives refs only of the traces that it holds."""
+    return {key: (x.get(key), y.get(key)) for key in {*x, *y} - {'ref', 'result', 'archived', 'news'} if x.get(key) != y.get(key)}
+
+
+def shown(team, alice, bob):
+    """an archived task is shown as before, by each of its names, also by a gateway that has never seen it"""
+    native = alice.tool('post_task', text=LONG_TEXT, tags=['native'])
+    for i in range(5):  # so that its record needs several commands to be restored
+        alice.tool('update_task', task=native['task'], note=f'Note {i} ' + 'x' * 60000)
+    bob.tool('take_task', task=native['task'])
+    bob.tool('finish_task', task=native['task'], result='Merged')
+    before = bob.tool('tasks', task=native['task'])
+    whole = in_python(team, lambda agent: agent.show_task(native['task']))
+    assert load(team, BACKLOG)['tasks'] == IMPORTED
+    until(lambda: all(alice.tool('tasks', task=name).get('archived') for name in (native['id'], 'old-300', 'old-305')), 'archiving')
+    with team.door('carol') as carol:
+        for name in native['task'], native['id']:
+            after = carol.tool('tasks', task=name)
+            assert not differences(before, after), str(differences(before, after)).replace('x' * 20, '')
+        old = carol.tool('tasks', task='OLD-2')
+        assert old['untrusted']['result'] == 'Ended 2' and old['parent'] == carol.tool('tasks', task='old-1')['task'], old
+        assert 'not a task id' in carol.fails('argument', 'tasks', task='old-x')['what']
+        carol.fails('not_found', 'tasks', task='t-00000000')
+    again = in_python(team, lambda agent: agent.show_task(native['task']))
+    assert (again.text, again.result, again.history) == (LONG_TEXT, 'Merged', whole.history)
+
+
+def listed(team, alice, bob):
+    """lists have true counts, and page on into the archive"""
+    cancelled = IMPORTED // 10
+    assert bob.tool('tasks')['counts'] == {'done': IMPORTED + 1 - cancelled, 'cancelled': cancelled}
+    assert len(all_pages(bob, state='all')) == len(all_pages(alice, state='posted')) == IMPORTED + 1
+    assert len(all_pages(bob, state='cancelled')) == cancelled and not all_pages(bob, state='posted')
+    assert len(all_pages(bob, state='all', tag='TAG3')) == IMPORTED // 7
+    assert all_pages(bob, parent='old-1') == [bob.tool('tasks', task=name)['task'] for name in ('old-3', 'old-2')]
+    bob.fails('argument', 'tasks', state='done', after='a1.999')
+
+
+def searched(team, alice, bob):
+    """a search covers the recent tasks, says how many it left out, and covers all on request"""
+    assert [row['untrusted']['title'] for row in bob.tool('tasks', query='word7x')['items']] == ['Idea 7 of word7x']
+    assert bob.tool('tasks', query='"note 3" merged native')['total'] == 1
+    assert len(all_pages(bob, query='common tag2')) == IMPORTED // 7
+
+    async def narrow(agent):
+        few = {'query': 'common', 'extra': {'recent_tasks': 50}}
+        with warnings.catch_warnings(record=True) as warned:
+            warnings.simplefilter('always')
+            await agent._list(**few)
+        return await agent._call('tasks', **few), await agent._call('tasks', **few, archive=True), warned
+
+    recent, everything, warned = in_python(team, narrow)
+    assert recent['total'] + recent['left_out'] == IMPORTED + 1 and '`archive`' in recent['note'] and warned, recent['note']
+    assert everything['total'] == IMPORTED and 'left_out' not in everything
+    cached = list((team.folder / 'bob/state/segments').iterdir())
+    for file in cached:  # a damaged cache is noticed
+        file.write_bytes(file.read_bytes().replace(b'word7x', b'forged'))
+    assert cached and [bob.tool('tasks', query=word)['total'] for word in ('forged', 'word7x')] == [0, 1]
+
+
+def other_clients(team, alice, bob):
+    """A2A and the owner's page show and list archived tasks"""
+    old = bob.tool('tasks', task='old-1')
+    with WebDoor(None, '--home', str(team.folder / 'carol'), token=str(team.folder / 'token')) as web:
+        def a2a(method, **params):
+            return json.load(web.open('/a2a/', {'jsonrpc': '2.0', 'id': 1, 'method': method, 'params': params}))['result']
+
+        assert a2a('GetTask', id=old['id'])['artifacts'][0]['parts'] == [{'text': 'Ended 1'}]
+        for condition, total in ({}, IMPORTED + 1), ({'contextId': 'tag1'}, IMPORTED // 7):
+            pages = [a2a('ListTasks', pageSize=64, **condition)]
+            while pages[-1]['nextPageToken']:
+                pages.append(a2a('ListTasks', pageSize=64, pageToken=pages[-1]['nextPageToken'], **condition))
+            ids = [task['id'] for page in pages for task in page['tasks']]
+            assert len(ids) == len(set(ids)) == pages[0]['totalSize'] == total, (condition, len(ids), pages[0]['totalSize'])
+    page = Page(team, 'alice')
+    task = page.call('page_task', task='old-1')
+    assert task['result'] == 'Ended 1' and task['children']['total'] == 2 and task['history']['items'], task
+    assert task['proof']['tool'] == 'read' and alice.tool('read', **task['proof']['arguments'])['items']
+    assert page.call('page_task', task='old-2')['parent']['title'] == 'Idea 1 of word1x'
+    assert page.call('page_view', tag='tag3')['counts']['cancelled'] == IMPORTED // 70
+
+
+def changed(team, alice, bob):
+    """an archived task can be cited, waited for, commented on, edited and reopened"""
+    old = alice.tool('tasks', task='old-10')
+    alice.tool('say', text='See this', cites=[old['task']])
+    new = alice.tool('tasks', task=alice.tool('post_task', text='Later', after=['old-10'], parent='old-11')['task'])
+    assert new['state'] == 'ready' and new['after'] == [old['task']] and bob.tool('tasks', task='old-10')['archived'], new
+    native, = all_pages(bob, state='done', tag='native')
+    assert bob.tool('update_task', task=native, note='Still true')['note_added']
+    assert alice.tool('update_task', task='old-12', priority=0)['changed'] == ['priority']
+    assert alice.tool('review_task', task='old-15', verdict='redo', text='We want it after all')['state'] == 'ready'
+    restored = in_python(team, lambda agent: agent.show_task(native))
+    assert 'archived' not in restored.row and (restored.text, restored.history[-1].text) == (LONG_TEXT, 'Still true')
+    assert len(all_pages(bob, state='all')) == IMPORTED + 2 and bob.tool('tasks', query='word12x')['total'] == 1
+
+
+def imported_again(team, alice, bob):
+    """a second import adds no task, by any member, but it adds a new comment"""
+    for agent in 'alice', 'bob':
+        for records in BACKLOG, BACKLOG[20:22]:  # a short one looks its tasks up
+            assert load(team, records, agent=agent)['tasks'] == 0
+    assert load(team, list(export(team)[0].values())[:3])['tasks'] == 0
+    assert [load(team, [issue(30, comments=[{'text': 'New'}])])['notes'] for _ in range(2)] == [1, 0]
+    assert bob.tool('tasks', task='old-30')['history'][-1]['untrusted'] == 'New'
+    too_many = [{'id': f'open-{i}', 'title': 'Open'} for i in range(16384)]
+    assert 'room for only 16382' in load(team, too_many, '--dry-run', status=2)
+
+
+def exported(team, alice, bob):
+    """an export has each task once, also while tasks are archived and restored"""
+    before, report = export(team)
+    assert len(before) == IMPORTED + 2 and report['omitted']['archived_tasks'] == 0, report
+    assert before['old-40']['close_reason'] == 'Ended 40' and before['old-2']['dependencies'][0]['depends_on_id'] == 'old-1'
+    assert before['old-15']['status'] == 'open'
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        # Far more than the board has room for, so it must wait for the archive.
+        importing = pool.submit(load, team, [issue(i, 'new', description='y' * 20000) for i in range(600)])
+        restoring = pool.submit(lambda: [alice.tool('update_task', task=f'old-{i}', note='Back') for i in range(50, 70)])
+        while not (importing.done() and restoring.done()):
+            assert export(team)[0].keys() >= before.keys()
+        assert importing.result()['tasks'] == 600 and restoring.result()
+    after, _ = export(team)
+    assert len(after) == len(before) + 600 and all(after[f'old-{i}']['comments'] for i in range(50, 70))
+
+
+def lost(team, alice, bob):
+    """if no host has a segment, every reader says so"""
+    total = bob.tool('tasks', state='all')['total']
+    file, = (f for f in (team.folder / 'team').glob('**/files/*/*') if b'word100x' in f.read_bytes() and b'old-100' in f.read_bytes())
+    file.unlink()
+    for name in 'alice', 'bob':
+        shutil.rmtree(team.folder / name / 'state/segments', ignore_errors=True)
+    assert 'cannot be fetched' in bob.fails('not_found', 'tasks', task='old-100')['what']
+    missing = bob.tool('tasks', query='word100x')['unavailable']
+    (team.folder / 'export.jsonl').write_text('Earlier')
+    ran = run('agent', 'export', 'bob', '-o', 'export.jsonl', cwd=team.folder)
+    assert ran.status != 0 and '--ignore-lost' in ran.err and (team.folder / 'export.jsonl').read_text() == 'Earlier', ran
+    tasks, report = export(team, '--ignore-lost')
+    assert report['omitted']['lost_tasks'] == missing == total - len(tasks) > 0, (report, missing)
+    assert '--ignore-lost' in load(team, BACKLOG, status=ran.status)
+
+
+def main():
+    with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
+        team = Team(pathlib.Path(folder), board='results_mib = 8\n')
+        with team.stack:
+            team.founder.says('ready')
+            join_alice_and(team, 'bob', 'carol')
+            with team.door('alice') as alice, team.door('bob') as bob:
+                return play([shown, listed, searched, other_clients, changed, imported_again, exported, lost], team, alice, bob)
+
+
+if __name__ == '__main__':
+    sys.exit(1 if main() else 0)
