@@ -52,6 +52,13 @@ int coa_proof_check(struct mk_proven *ret, struct mk_bytes proof,
                     const struct coa_coalition_file *f, const char *component,
                     const struct mk_proof_rules *rules, struct mk_arena *arena,
                     struct mk_fault *reterr);
+struct mk_page_rules;
+struct mk_proven_page;
+/** The same for mk_page_proof_check() of <mosaik/range_read.h>. */
+int coa_page_proof_check(struct mk_proven_page *ret, struct mk_bytes proof,
+                         const struct coa_coalition_file *f, const char *component,
+                         const struct mk_page_rules *rules, struct mk_arena *arena,
+                         struct mk_fault *reterr);
 
 /** The reference to a module that the file ships: version 0 when the file states its committee,
  * else by the file's operator. Lent from f and arena. MK_ENOTFOUND: not shipped. */

@@ -10,6 +10,7 @@
 #define MOSAIK_ARCHIVE_H
 
 #include <mosaik/evidence.h>
+#include <mosaik/range.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -57,12 +58,24 @@ MK_SEQ_DECLARE(mk_page_entries, mk_page_entry)
     F(S, mk_page_entries, entries) /* empty: only the head is proven, of a stream too */
 MK_STRUCT_DECLARE(mk_answer_entries, MK_ANSWER_ENTRIES_TABLE)
 
-#define MK_ANSWER_PROOF_TABLE(F, S)        \
-    F(S, Items, 0, mk_answer_items, items) \
-    F(S, Entries, 1, mk_answer_entries, entries)
+/* A page of an ordered map. The answer shows `count` of its entries, from `first` on. */
+#define MK_ANSWER_RANGE_TABLE(F, S)   \
+    F(S, mk_opt_deployment, record)   \
+    F(S, mk_roster_changes, chain)    \
+    F(S, mk_certificate, certificate) \
+    F(S, mk_range, range)             \
+    F(S, mk_range_proof, page)        \
+    F(S, mk_u32, first)               \
+    F(S, mk_u32, count)
+MK_STRUCT_DECLARE(mk_answer_range, MK_ANSWER_RANGE_TABLE)
+
+#define MK_ANSWER_PROOF_TABLE(F, S)              \
+    F(S, Items, 0, mk_answer_items, items)       \
+    F(S, Entries, 1, mk_answer_entries, entries) \
+    F(S, Range, 2, mk_answer_range, range)
 MK_ENUM_DECLARE(mk_answer_proof, MK_ANSWER_PROOF_TABLE)
 
-/** The certificate of either variant; lent from p. */
+/** The certificate of any variant; lent from p. */
 const struct mk_certificate *mk_answer_certificate(const struct mk_answer_proof *p);
 /** The hash of the i-th item of a page; 0 is `first`. Its links must reach that far. */
 struct mk_id mk_answer_commit(const struct mk_answer_items *p, size_t i);

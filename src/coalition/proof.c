@@ -1,7 +1,8 @@
-/* proof.c - the proof of a look-up, judged by what a file states (coalition/bind.h). */
+/* proof.c - the proof of a look-up or a page, verified by what a file states (coalition/bind.h). */
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <internal/proof_types.h>
+#include <mosaik/range_read.h>
 
 static int proof_component(struct coa_component *ret, struct mk_bytes proof,
                            const struct coa_coalition_file *f, struct mk_arena *arena,
@@ -9,7 +10,7 @@ static int proof_component(struct coa_component *ret, struct mk_bytes proof,
 {
     char hex[MK_ID_HEX];
     struct mk_proof p;
-    int rv = mk_proof_decode(&p, proof, arena, reterr);
+    int rv = mk_proof_decode_origin(&p, proof, arena, reterr);
 
     if (rv == 0 && coa_file_component(ret, f, mk_id_hex(&p.stable_id, hex), arena, NULL) != 0)
         return mk_fault(reterr, MK_EREFUSED,
@@ -18,17 +19,21 @@ static int proof_component(struct coa_component *ret, struct mk_bytes proof,
 }
 
 /* Where the file declares the surfaces, a name must mean what the judge reads there. */
-static bool proof_is_declared(const struct mk_proven *p, struct coa_surfaces declared)
+static int proof_check_declared(const struct mk_surface_spec *s, const struct mk_id *stable_id,
+                                struct coa_surfaces declared, struct mk_fault *reterr)
 {
-    struct mk_id proven = mk_surface_id(&p->surface, &p->stable_id);
+    struct mk_id proven = mk_surface_id(s, stable_id);
 
     for (size_t i = 0; i < declared.n; i++) {
-        struct mk_id id = coa_surface_id_of(&declared.v[i], &p->stable_id);
+        struct mk_id id = coa_surface_id_of(&declared.v[i], stable_id);
 
         if (mk_id_eq(&id, &proven))
-            return true;
+            return 0;
     }
-    return declared.n == 0;
+    if (declared.n == 0)
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED, "the file declares no %s \"%s\" with these types",
+                    mk_surface_kind_name(s->kind), s->name);
 }
 
 /* The file's types for the surface that the proof names, if that one can grow; else NULL. */
@@ -38,7 +43,7 @@ proof_grown_surface(struct mk_bytes proof, struct coa_surfaces declared, struct 
     struct mk_surface_spec spec;
     struct mk_proof p;
 
-    if (mk_proof_decode(&p, proof, arena, NULL) != 0)
+    if (mk_proof_decode_origin(&p, proof, arena, NULL) != 0)
         return NULL;
     for (size_t i = 0; i < declared.n; i++) {
         if (declared.v[i].grown.n > 0 && mk_str_eq(p.surface, declared.v[i].name) &&
@@ -61,11 +66,33 @@ int coa_proof_check(struct mk_proven *ret, struct mk_bytes proof,
     if (rv == 0)
         rv = mk_proof_check_as(&proven, proof, &c.reference, rules,
                                proof_grown_surface(proof, c.surfaces, arena), arena, reterr);
+    if (rv == 0)
+        rv = proof_check_declared(&proven.surface, &proven.stable_id, c.surfaces, reterr);
+    if (rv == 0)
+        *ret = proven;
+    return rv;
+}
+
+int coa_page_proof_check(struct mk_proven_page *ret, struct mk_bytes proof,
+                         const struct coa_coalition_file *f, const char *component,
+                         const struct mk_page_rules *rules, struct mk_arena *arena,
+                         struct mk_fault *reterr)
+{
+    const struct mk_surface_spec *grown;
+    struct coa_component c;
+    struct mk_proven_page proven;
+    int rv = component != NULL ? coa_file_component(&c, f, component, arena, reterr)
+                               : proof_component(&c, proof, f, arena, reterr);
+
+    if (rv == 0)
+        rv = mk_page_proof_check(&proven, proof, &c.reference, rules, arena, reterr);
+    if (rv == 0)
+        rv = proof_check_declared(&proven.surface, &proven.stable_id, c.surfaces, reterr);
     if (rv != 0)
         return rv;
-    if (!proof_is_declared(&proven, c.surfaces))
-        return mk_fault(reterr, MK_EREFUSED, "the file declares no %s \"%s\" with these types",
-                        mk_surface_kind_name(proven.surface.kind), proven.surface.name);
+    grown = proof_grown_surface(proof, c.surfaces, arena);
+    if (grown != NULL)
+        proven.surface.value = grown->value;
     *ret = proven;
     return 0;
 }

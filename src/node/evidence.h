@@ -23,6 +23,23 @@ struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const stru
 int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
                        const struct mk_reference *anchor, struct mk_fault *reterr);
 
+/** The steps of mk_proof_check() that a range's proof shares. mk_proof_unwrap() takes the magic
+ * line off, and decodes hex. mk_proof_check_surface() compares the component and the surface with
+ * the anchor, the rules and the certificate, and builds the surface's types in the arena. */
+int mk_proof_unwrap(struct mk_bytes *io, const char *magic, struct mk_arena *arena,
+                    struct mk_fault *reterr);
+int mk_proof_check_anchor(const struct mk_reference *anchor, struct mk_fault *reterr);
+int mk_proof_check_surface(struct mk_surface_spec *ret, const struct mk_proof *p,
+                           const struct mk_reference *anchor, const struct mk_proof_rules *rules,
+                           struct mk_arena *arena, struct mk_fault *reterr);
+
+/** A proof's fields up to its certificate (prove.c); lent from the bond, spec, c and the arena. */
+struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                const struct mk_certificate *c, struct mk_arena *arena);
+/** mk_bond_wait(), and a try to get the Deployment that a proof should carry. Subtracts the time
+ * that it took. */
+int mk_bond_wait_to_prove(struct mk_bond *b, uint32_t *io_timeout_ms, struct mk_fault *reterr);
+
 /** The changes that lead from the bond's Deployment to an epoch; lent from arena. */
 struct mk_roster_changes mk_bond_chain_to(struct mk_bond *b, uint64_t epoch,
                                           struct mk_arena *arena);

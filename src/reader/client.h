@@ -171,8 +171,18 @@ struct mk_get {
     void *impl;
     const struct mk_map_proof *path; /* lent during a cb that has a certificate */
     const struct mk_type *order;     /* set by the caller: mk_surface_order() of the surface */
+    /* Of a range, in the place of `path`: */
+    const struct mk_range *range;
+    const struct mk_range_proof *page;
+    bool more;
 };
 int mk_client_get(struct mk_client *c, struct mk_get *g, const struct mk_id *surface,
                   struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms);
+/** The first page of a range of an ordered map, in the same way. cb has no value, and an empty page
+ * is 0 too. range is copied. */
+int mk_client_get_range(struct mk_client *c, struct mk_get *g, const struct mk_id *surface,
+                        const struct mk_range *range, uint64_t max_age_ms, uint32_t timeout_ms);
+/** Ends one that is under way; no cb follows. */
+void mk_client_cancel_get(struct mk_get *g);
 
 #endif /* READER_CLIENT_H */

@@ -8,7 +8,7 @@
 
 #define MK_CALL_SAID_MAX 200u
 
-/** One conversation under "surface" for single keys of one map. */
+/** One conversation under "surface" for single keys of one map, or for its ranges. */
 struct mk_lookups {
     struct mk_list node; /* of the client */
     struct mk_client *client;
@@ -23,6 +23,11 @@ struct mk_lookups {
     uint64_t ids;
     uint64_t heard_ns; /* the answer that was due first, or when gets began to wait */
     unsigned misses;   /* members in a row that were left without a useful answer */
+    bool of_ranges;
+    /* Of ranges, on the present conversation: */
+    unsigned unanswered;               /* also those that have ended here */
+    struct mk_certificate certificate; /* the last that came; all zero: none */
+    struct mk_arena certificate_mem;
     struct mk_task task;
     struct mk_timer timer;
 };

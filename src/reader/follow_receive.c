@@ -219,6 +219,9 @@ static void follow_dispatch(struct mk_follow *f, const struct mk_surface_message
     case mk_surface_message_Gone:
         mk_follow_partial_answer(f, m);
         return;
+    case mk_surface_message_FoundRange:
+        mk_follow_reject_liar(f, "an unsolicited answer");
+        return;
     }
 }
 

@@ -1,11 +1,12 @@
-/* lookup.c - single keys of a map, each with a proof against a fresh certificate.
+/* lookup.c - single keys of a map, or pages of an ordered map, each with a proof against a fresh
+ * certificate.
  *
  * A conversation for each map, kept while keys are asked for and closed when it was idle
  * for a while (a member keeps its heads fresh for readers that are there). An answer
  * counts when its certificate is of the roster, its proof adds up to the certified root,
  * and the head is as fresh as the caller wants. A stale one is asked for again until the
  * deadline, since heads are renewed, and soon at another member; one that does not add up costs the
- * member its place. */
+ * member its place. Ranges have a conversation of their own, so a large page delays no key. */
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "reader/rollback.h"
@@ -34,7 +35,8 @@ struct get {
     struct mk_lookups *of;
     struct mk_get *user;
     uint64_t id;
-    struct mk_buf key;
+    struct mk_buf key; /* or the bounds of the range */
+    struct mk_range range;
     uint64_t max_age_ms;
     uint64_t deadline_ns, again_ns;
     uint64_t sent_ns;  /* last */
@@ -52,17 +54,25 @@ static void lookups_wake(struct mk_lookups *l)
         mk_later(l->client->env, &l->task);
 }
 
+static void lookup_get_detach(struct get *g)
+{
+    mk_list_del(&g->node);
+    g->of->n_gets--;
+    g->user->impl = NULL;
+}
+
+static void lookup_get_free(struct get *g)
+{
+    mk_buf_done(&g->key);
+    mk_free(g);
+}
+
 static void lookup_get_end(struct get *g, int status, struct mk_bytes value,
                            const struct mk_certificate *c, const struct mk_fault *fault)
 {
-    struct mk_get *user = g->user;
-
-    mk_list_del(&g->node);
-    g->of->n_gets--;
-    mk_buf_done(&g->key);
-    mk_free(g);
-    user->impl = NULL;
-    user->cb(user, status, value, c, fault);
+    lookup_get_detach(g);
+    g->user->cb(g->user, status, value, c, fault);
+    lookup_get_free(g);
 }
 
 static void lookup_get_fail(struct get *g, int status, const struct mk_fault *fault)
@@ -166,6 +176,10 @@ static struct get *lookups_answered(struct mk_lookups *l, uint64_t id)
 {
     uint64_t first_ns = UINT64_MAX;
 
+    if (l->unanswered > 0 && l->unanswered-- == MK_RANGE_LOOKUPS_MAX) {
+        l->blocked = false;
+        lookups_wake(l);
+    }
     mk_list_each_of (struct get, g, &l->gets, node) {
         if (!g->with_member)
             continue;
@@ -229,6 +243,18 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
     lookups_reject(l, g, rv, &fault);
 }
 
+/** The answer is proven. False: it is too old, and is asked for again. */
+static bool lookup_accept(struct mk_lookups *l, struct get *g, const struct mk_certificate *c)
+{
+    mk_chooser_served(&l->chooser, &l->peer);
+    if (lookup_check_fresh(l, g, c, &g->said) != 0) {
+        lookup_on_stale(l, g);
+        return false;
+    }
+    l->misses = 0;
+    return true;
+}
+
 static void lookup_on_found(struct mk_lookups *l, const struct mk_found *m)
 {
     struct get *g = lookups_answered(l, m->id);
@@ -245,15 +271,44 @@ static void lookup_on_found(struct mk_lookups *l, const struct mk_found *m)
         lookups_reject(l, g, rv, &fault);
         return;
     }
-    mk_chooser_served(&l->chooser, &l->peer);
-    if (lookup_check_fresh(l, g, &m->certificate, &g->said) != 0) {
-        lookup_on_stale(l, g);
+    if (!lookup_accept(l, g, &m->certificate))
         return;
-    }
-    l->misses = 0;
     g->user->path = &m->proof;
     lookup_get_end(g, m->value.some ? 0 : MK_ENOTFOUND,
                    m->value.some ? m->value.v : MK_BYTES(NULL, 0), &m->certificate, NULL);
+}
+
+/* It is verified with the first page that needs it. */
+static void lookups_keep_certificate(struct mk_lookups *l, const struct mk_certificate *c)
+{
+    mk_arena_done(&l->certificate_mem);
+    mk_datum_copy(&l->certificate, &mk_certificate_type, c, &l->certificate_mem);
+}
+
+static void lookup_on_found_range(struct mk_lookups *l, const struct mk_found_range *m)
+{
+    struct get *g = lookups_answered(l, m->id);
+    const struct mk_certificate *c = &l->certificate;
+    struct mk_fault fault;
+    int rv;
+
+    if (g == NULL)
+        return;
+    rv = lookups_believe(l, c, &fault);
+    if (rv == 0)
+        rv = mk_range_proof_check(&g->user->more, &c->head.state, g->user->order, &g->range,
+                                  &m->proof, &fault);
+    if (rv != 0) {
+        lookups_reject(l, g, rv, &fault);
+        return;
+    }
+    if (!lookup_accept(l, g, c))
+        return;
+    g->user->range = &g->range;
+    g->user->page = &m->proof;
+    /* The callback may close the client, which frees l, so it gets the memory's certificate. */
+    mk_reader_newest(l->client->memory, &l->surface, &c);
+    lookup_get_end(g, 0, MK_BYTES(NULL, 0), c, NULL);
 }
 
 static void lookups_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
@@ -270,8 +325,12 @@ static void lookups_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
     rv = mk_decode(&m, &mk_surface_message_type, bytes, &arena, &fault);
     if (rv != 0) {
         lookup_drop_member(l, MK_CLOSE_MALFORMED, fault.text, /* lied= */ true);
-    } else if (m.tag == mk_surface_message_Found) {
+    } else if (m.tag == mk_surface_message_Found && !l->of_ranges) {
         lookup_on_found(l, &m.u.found);
+    } else if (m.tag == mk_surface_message_FoundRange && l->of_ranges) {
+        lookup_on_found_range(l, &m.u.found_range);
+    } else if (m.tag == mk_surface_message_Certificate && l->of_ranges) {
+        lookups_keep_certificate(l, &m.u.certificate);
     } else if (m.tag == mk_surface_message_Gone) {
         lookups_got_gone(l, &m.u.gone);
     } else if (m.tag == mk_surface_message_RosterChange) {
@@ -312,16 +371,33 @@ static void lookups_open_conv(struct mk_lookups *l, struct mk_link *link)
                                      .stable_id = c->component.stable_id,
                                      .surface = l->surface,
                                      .epoch = mk_reader_epoch(c->memory),
-                                     .from.tag = mk_from_Lookups,
+                                     .from.tag = l->of_ranges ? mk_from_Ranges : mk_from_Lookups,
                                      .tickets = mk_component_tickets(&c->component, shown)};
     int rv;
 
     l->peer = *mk_link_peer(link);
+    l->unanswered = 0;
+    l->certificate = (struct mk_certificate){0};
     rv = mk_conv_open_datum(link, &l->conv, "surface", &mk_surface_hello_type, &hello,
                             &lookups_conv_cbs, l);
     l->heard_ns = mk_now(c->env);
     if (rv != 0)
         lookup_lose_member(l, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
+}
+
+static bool lookup_send(struct mk_lookups *l, const struct get *g, struct mk_buf *scratch)
+{
+    if (l->unanswered == MK_RANGE_LOOKUPS_MAX)
+        return false;
+    mk_buf_clear(scratch);
+    if (l->of_ranges)
+        mk_encode(scratch, &mk_range_lookup_type, &(struct mk_range_lookup){g->id, g->range});
+    else
+        mk_encode(scratch, &mk_lookup_type, &(struct mk_lookup){g->id, mk_buf_bytes(&g->key)});
+    if (mk_conv_send(l->conv, mk_buf_bytes(scratch)) != 0)
+        return false;
+    l->unanswered += l->of_ranges;
+    return true;
 }
 
 /* Returns whether anybody waits for an answer. */
@@ -332,12 +408,8 @@ static bool lookups_send(struct mk_lookups *l)
     bool waiting = false;
 
     mk_list_each_of (struct get, g, &l->gets, node) {
-        struct mk_lookup m = {.id = g->id, .key = mk_buf_bytes(&g->key)};
-
         if (!g->with_member && g->again_ns <= now && !l->blocked) {
-            mk_buf_clear(&b);
-            mk_encode(&b, &mk_lookup_type, &m);
-            g->with_member = mk_conv_send(l->conv, mk_buf_bytes(&b)) == 0;
+            g->with_member = lookup_send(l, g, &b);
             l->blocked = !g->with_member;
             g->sent_ns = now;
             if (g->with_member && !waiting)
@@ -390,6 +462,7 @@ static void lookups_free(struct mk_lookups *l)
     mk_timer_stop(&l->timer);
     mk_list_del(&l->node);
     mk_chooser_done(&l->chooser);
+    mk_arena_done(&l->certificate_mem);
     l->client->n_lookups--;
     mk_free(l);
 }
@@ -516,13 +589,14 @@ void mk_lookups_close(struct mk_client *c)
     }
 }
 
-static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *surface)
+static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *surface,
+                                     bool of_ranges)
 {
     struct mk_lookups *l;
 
     mk_list_each_of (struct mk_lookups, lookups, &c->lookups, node) {
         l = lookups;
-        if (mk_id_eq(&l->surface, surface))
+        if (mk_id_eq(&l->surface, surface) && l->of_ranges == of_ranges)
             return l;
     }
     if (c->n_lookups >= LOOKUP_MAPS_MAX)
@@ -530,6 +604,7 @@ static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *su
     l = mk_alloc(sizeof *l);
     l->client = c;
     l->surface = *surface;
+    l->of_ranges = of_ranges;
     mk_list_init(&l->gets);
     l->task.cb = lookups_task_cb;
     l->timer.cb = lookups_timer_cb;
@@ -541,31 +616,72 @@ static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *su
     return l;
 }
 
+/** l may be NULL. NULL: too many are under way. */
+static struct get *lookup_get_new(struct mk_lookups *l, struct mk_get *user, uint64_t max_age_ms,
+                                  uint32_t timeout_ms)
+{
+    struct get *g;
+
+    if (l == NULL || l->n_gets >= GETS_MAX)
+        return NULL;
+    g = mk_alloc(sizeof *g);
+    g->user = user;
+    g->id = ++l->ids;
+    g->max_age_ms = max_age_ms;
+    g->ack = mk_acks_newest(l->client->component.acks, &l->surface);
+    g->timeout_ms = timeout_ms;
+    g->deadline_ns = mk_now(l->client->env) + timeout_ms * MK_MS;
+    user->impl = g;
+    mk_list_add_tail(&l->gets, &g->node);
+    g->of = l;
+    l->n_gets++;
+    lookups_wake(l);
+    return g;
+}
+
 int mk_client_get(struct mk_client *c, struct mk_get *user, const struct mk_id *surface,
                   struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms)
 {
-    struct mk_lookups *l;
     struct get *g;
 
     if (c->closed)
         return MK_ECLOSED;
     if (key.n > MK_KEY_MAX)
         return MK_ELIMIT;
-    l = lookups_of(c, surface);
-    if (l == NULL || l->n_gets >= GETS_MAX)
+    g = lookup_get_new(lookups_of(c, surface, /* of_ranges= */ false), user, max_age_ms,
+                       timeout_ms);
+    if (g == NULL)
         return MK_EFULL;
-    g = mk_alloc(sizeof *g);
-    g->user = user;
-    g->id = ++l->ids;
     mk_buf_put(&g->key, key.p, key.n);
-    g->max_age_ms = max_age_ms;
-    g->ack = mk_acks_newest(c->component.acks, surface);
-    g->timeout_ms = timeout_ms;
-    g->deadline_ns = mk_now(c->env) + timeout_ms * MK_MS;
-    user->impl = g;
-    mk_list_add_tail(&l->gets, &g->node);
-    g->of = l;
-    l->n_gets++;
-    lookups_wake(l);
     return 0;
+}
+
+int mk_client_get_range(struct mk_client *c, struct mk_get *user, const struct mk_id *surface,
+                        const struct mk_range *range, uint64_t max_age_ms, uint32_t timeout_ms)
+{
+    const struct mk_bytes to = range->to.some ? range->to.v : MK_BYTES(NULL, 0);
+    struct get *g;
+
+    if (c->closed)
+        return MK_ECLOSED;
+    if (range->from.n > MK_SORT_KEY_MAX || to.n > MK_SORT_KEY_MAX)
+        return MK_ELIMIT;
+    g = lookup_get_new(lookups_of(c, surface, /* of_ranges= */ true), user, max_age_ms, timeout_ms);
+    if (g == NULL)
+        return MK_EFULL;
+    mk_buf_put(&g->key, range->from.p, range->from.n);
+    mk_buf_put(&g->key, to.p, to.n);
+    g->range = *range;
+    g->range.from.p = g->key.p;
+    g->range.to.v = MK_BYTES(to.n > 0 ? g->key.p + range->from.n : NULL, to.n);
+    return 0;
+}
+
+void mk_client_cancel_get(struct mk_get *user)
+{
+    struct get *g = user->impl;
+
+    lookup_get_detach(g);
+    lookups_wake(g->of);
+    lookup_get_free(g);
 }

@@ -7,6 +7,8 @@
 
 #include "state/entry.h"
 
+#include <mosaik/range.h>
+
 #define MK_WIRE_TICKETS_MAX 8u
 #define MK_WIRE_CHUNK (256u << 10) /* bytes of a snapshot chunk */
 
@@ -127,7 +129,8 @@ MK_STRUCT_DECLARE(mk_from_after, MK_FROM_AFTER_TABLE)
     F(S, After, 1, mk_from_after, after) \
     F(S, Oldest, 2, mk_unit, oldest)     \
     F(S, Newest, 3, mk_unit, newest)     \
-    F(S, Lookups, 4, mk_unit, lookups)
+    F(S, Lookups, 4, mk_unit, lookups)   \
+    F(S, Ranges, 5, mk_unit, ranges)
 MK_ENUM_DECLARE(mk_from, MK_FROM_TABLE)
 
 /* First message of a reader. */
@@ -145,6 +148,12 @@ MK_STRUCT_DECLARE(mk_surface_hello, MK_SURFACE_HELLO_TABLE)
     F(S, mk_u64, id)          \
     F(S, mk_blob, key)
 MK_STRUCT_DECLARE(mk_lookup, MK_LOOKUP_TABLE)
+/* What it sends instead after From::Ranges, which only an ordered map takes. */
+#define MK_RANGE_LOOKUP_TABLE(F, S) \
+    F(S, mk_u64, id)                \
+    F(S, mk_range, range)
+MK_STRUCT_DECLARE(mk_range_lookup, MK_RANGE_LOOKUP_TABLE)
+#define MK_RANGE_LOOKUPS_MAX 128u /* that a reader leaves unanswered on one conversation */
 
 /* The member's position, and where what it sends from now on begins. It comes again when the reader
  * fell behind what is retained. index: of the newest certified head; oldest: retained; next: the
@@ -192,6 +201,12 @@ MK_STRUCT_DECLARE(mk_snap_begin, MK_SNAP_BEGIN_TABLE)
     F(S, mk_certificate, certificate)
 MK_STRUCT_DECLARE(mk_found, MK_FOUND_TABLE)
 
+/* The first page of a range, at the head of the last Certificate on this conversation. */
+#define MK_FOUND_RANGE_TABLE(F, S) \
+    F(S, mk_u64, id)               \
+    F(S, mk_range_proof, proof)
+MK_STRUCT_DECLARE(mk_found_range, MK_FOUND_RANGE_TABLE)
+
 /* From protocol 3 on, in the place of Found once a retirement is in effect: the marker, which is
  * the certified head's commit and continues `before`. */
 #define MK_GONE_TABLE(F, S) \
@@ -210,7 +225,8 @@ MK_STRUCT_DECLARE(mk_gone, MK_GONE_TABLE)
     F(S, Certificate, 5, mk_certificate, certificate)      \
     F(S, Found, 6, mk_found, found)                        \
     F(S, RosterChange, 7, mk_roster_change, roster_change) \
-    F(S, Gone, 8, mk_gone, gone)
+    F(S, Gone, 8, mk_gone, gone)                           \
+    F(S, FoundRange, 9, mk_found_range, found_range)
 MK_ENUM_DECLARE(mk_surface_message, MK_SURFACE_MESSAGE_TABLE)
 
 #endif

@@ -1,5 +1,5 @@
-/* proof.c - the judges of look-up proofs and of excerpts: whatever they accept is true of the map
- * or the stream that was signed. */
+/* proof.c - the judges of look-up proofs, pages and excerpts: whatever they accept is true of the
+ * map or the stream that was signed. */
 #include "targets.h"
 
 #include "../unit/proof_bed.h"
@@ -40,6 +40,35 @@ void fuzz_make_proof(struct fuzz_random *r, struct mk_buf *out)
 
     p.record.some = fuzz_below(r, 2) == 0;
     mk_proof_encode(out, &p);
+}
+
+bool fuzz_page_proof(const uint8_t *p, size_t n)
+{
+    struct mk_arena arena = {0};
+    struct mk_fault fault = {{0}};
+    struct mk_proven_page proven;
+    const int rv =
+        mk_page_proof_check(&proven, MK_BYTES(p, n), &proof_bed()->by_roster, NULL, &arena, &fault);
+
+    FUZZ_CHECK(rv == 0 ? proof_bed_page_is_true(&proven) : fault.text[0] != '\0');
+    mk_arena_done(&arena);
+    return rv == 0;
+}
+
+void fuzz_make_page_proof(struct fuzz_random *r, struct mk_buf *out)
+{
+    uint8_t bounds[2];
+    struct mk_range range = {.to.v = MK_BYTES(&bounds[1], 1)};
+    struct mk_page_proof p;
+
+    for (size_t i = 0; i < sizeof bounds; i++)
+        bounds[i] = (uint8_t)fuzz_below(r, PROOF_KEYS + 2);
+    range.from = MK_BYTES(&bounds[0], fuzz_below(r, 2));
+    range.to.some = fuzz_below(r, 2) == 0;
+    range.reverse = fuzz_below(r, 2) == 0;
+    range.limit = (uint32_t)fuzz_below(r, PROOF_KEYS);
+    p = proof_bed_prove_page(proof_bed(), &range, 1 + (unsigned)fuzz_below(r, PROOF_EPOCHS));
+    mk_page_proof_encode(out, &p);
 }
 
 /* Item i of this stream is the byte i. */

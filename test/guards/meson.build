@@ -4,8 +4,8 @@ guards_lib = static_library('guards', 'signers.c', '../unit/reader_bed.c', '../u
                             dependencies: [headers_dep, cmocka_dep, sim_dep.partial_dependency(includes: true)])
 guards_objects = {'files': program_lib.extract_objects('image/boot_input.c', 'operate/backup_manifest.c')}
 guards_link_args = {'coupons': '-Wl,--wrap=mk_execute_wait'}
-foreach name : ['barriers', 'coupons', 'files', 'keys', 'lookups', 'members', 'messages', 'proofs', 'quorums', 'reports',
-                'seats', 'tickets']
+foreach name : ['barriers', 'coupons', 'files', 'keys', 'lookups', 'members', 'messages', 'proofs', 'quorums', 'ranges',
+                'reports', 'seats', 'tickets']
   test('guards_' + name,
        executable('test_' + name, 'test_' + name + '.c',
                   include_directories: [organisms_test_inc, include_directories('../../programs/coalition')],

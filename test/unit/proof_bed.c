@@ -123,3 +123,52 @@ bool proof_bed_is_true(const struct proof_bed *b, const struct mk_proven *p)
            mk_str_is(p->layout, "u8>u8") && mk_id_eq(&p->stable_id, &b->record.stable_id) &&
            mk_id_eq(&p->deployment, &b->record.deployment);
 }
+
+struct mk_page_proof proof_bed_prove_page(struct proof_bed *b, const struct mk_range *range,
+                                          unsigned epoch)
+{
+    struct mk_surface_spec ordered = proof_squares;
+    struct mk_proof origin = proof_bed_prove(b, 0, epoch);
+    struct mk_page_proof p = {origin.stable_id, origin.surface, origin.layout,
+                              origin.record,    origin.chain,   .range = *range};
+    struct mk_range_proof lent;
+    struct mk_trie map;
+
+    ordered.kind = MK_SURFACE_ORDERED;
+    mk_trie_init(&map, &mk_u8_type);
+    for (uint8_t k = 0; k < PROOF_KEYS; k++) {
+        uint8_t square = (uint8_t)(k * k);
+
+        mk_trie_set(&map, MK_BYTES(&k, 1), MK_BYTES(&square, 1));
+    }
+    origin.certificate.head.surface = mk_surface_id(&ordered, &p.stable_id);
+    origin.certificate.head.state = mk_trie_root(&map);
+    proof_bed_certify(b, &origin, epoch, 2);
+    p.certificate = origin.certificate;
+    mk_trie_range_prove(&map, &lent, range, &b->arena);
+    mk_datum_copy(&p.page, &mk_range_proof_type, &lent, &b->arena);
+    mk_trie_done(&map);
+    return p;
+}
+
+bool proof_bed_page_is_true(const struct mk_proven_page *p)
+{
+    const struct mk_range_entries *entries = &p->page.entries;
+    size_t in_range = 0;
+
+    for (unsigned i = 0; i < PROOF_KEYS; i++) {
+        const uint8_t k = (uint8_t)(p->range.reverse ? PROOF_KEYS - 1 - i : i);
+        const uint8_t square = (uint8_t)(k * k);
+
+        if (!mk_range_contains(&p->range, &(struct mk_sort_key){1, {k}}))
+            continue;
+        if (in_range < entries->n &&
+            !(mk_bytes_eq(entries->v[in_range].key, MK_BYTES(&k, 1)) &&
+              mk_bytes_eq(entries->v[in_range].value, MK_BYTES(&square, 1))))
+            return false;
+        in_range++;
+    }
+    return entries->n == (p->range.limit > 0 ? mk_min(in_range, p->range.limit) : in_range) &&
+           p->page.more == (entries->n < in_range) && p->page.version == PROOF_KEYS &&
+           mk_str_is(p->layout, "u8>u8");
+}

@@ -5,7 +5,7 @@
 #ifndef PROOF_BED_H
 #define PROOF_BED_H
 
-#include <mosaik/proof.h>
+#include <mosaik/range_read.h>
 
 #define PROOF_KEYS 12u
 #define PROOF_EPOCHS 3u
@@ -30,5 +30,10 @@ struct mk_proof proof_bed_prove(struct proof_bed *b, uint8_t key, unsigned epoch
 void proof_bed_certify(struct proof_bed *b, struct mk_proof *p, unsigned first, unsigned n);
 /** Is that true of the map? */
 bool proof_bed_is_true(const struct proof_bed *b, const struct mk_proven *p);
+
+/** The same two for a page of an ordered map with those entries. */
+struct mk_page_proof proof_bed_prove_page(struct proof_bed *b, const struct mk_range *range,
+                                          unsigned epoch);
+bool proof_bed_page_is_true(const struct mk_proven_page *p);
 
 #endif

@@ -451,7 +451,7 @@ static void *member_boot(struct mk_env *e, unsigned i, void *arg)
                      0);
     snprintf(address, sizeof address, "n%u:7000", i);
     assert_int_equal(mk_net_listen(m->net, address, NULL), 0);
-    mk_surfaces_init(&m->surfaces, specs, 2, &b->stable_id, &b->deployment);
+    mk_surfaces_init(&m->surfaces, b->specs, 2, &b->stable_id, &b->deployment);
     m->host = (struct mk_serve_host){host_surfaces, host_judge,    host_epoch,
                                      host_change,   host_interest, host_certificate};
     assert_int_equal(mk_serve_open(e, &m->serve, &m->host), 0);
@@ -481,6 +481,11 @@ static int by_peer(const void *a, const void *b)
 
 struct bed *bed_new(uint64_t seed)
 {
+    return bed_new_of(seed, MK_SURFACE_MAP);
+}
+
+struct bed *bed_new_of(uint64_t seed, enum mk_surface_kind map)
+{
     struct bed *b = mk_alloc(sizeof *b);
 
     for (unsigned i = 0; i <= BED_MEMBERS; i++) {
@@ -496,7 +501,9 @@ struct bed *bed_new(uint64_t seed)
     b->roster = (struct mk_roster){
         .deployment = b->deployment, .epoch = 1, .peers = {b->peers, BED_MEMBERS}};
     b->first = b->roster;
-    mk_surfaces_init(&b->truth, specs, 2, &b->stable_id, &b->deployment);
+    memcpy(b->specs, specs, sizeof specs);
+    b->specs[BED_MAP].kind = map;
+    mk_surfaces_init(&b->truth, b->specs, 2, &b->stable_id, &b->deployment);
     b->w = world_new(seed);
     for (unsigned i = 0; i < BED_MEMBERS; i++)
         world_boot(b->w, i, &member_program, b);

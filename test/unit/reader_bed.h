@@ -78,6 +78,7 @@ struct bed_member {
 
 struct bed {
     struct world *w;
+    struct mk_surface_spec specs[2];
     struct mk_key keys[BED_MEMBERS + 1]; /* members in roster order, then a stranger */
     struct mk_peer peers[BED_MEMBERS];
     struct mk_roster roster, first;
@@ -103,6 +104,8 @@ struct bed {
 };
 
 struct bed *bed_new(uint64_t seed);
+/** The same with a map of that kind. */
+struct bed *bed_new_of(uint64_t seed, enum mk_surface_kind map);
 void bed_free(struct bed *b);
 /** One insert, on the truth and on every member alike. */
 void bed_put(struct bed *b, const char *key, const char *value);

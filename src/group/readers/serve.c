@@ -142,13 +142,29 @@ void mk_serve_retake(struct mk_serve *s, const struct mk_peer *peer,
     mk_serve_rejudge(s, &who);
 }
 
+static bool serve_can_read(enum mk_surface_kind kind, enum mk_from_tag from)
+{
+    switch (from) {
+    case mk_from_After:
+        return true;
+    case mk_from_Oldest:
+    case mk_from_Newest:
+        return !mk_surface_keyed(kind);
+    case mk_from_Snapshot:
+    case mk_from_Lookups:
+        return mk_surface_keyed(kind);
+    case mk_from_Ranges:
+        return kind == MK_SURFACE_ORDERED;
+    }
+    return false;
+}
+
 /* Which surface, and can it be read as asked? */
 static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_hello *hello,
                                   unsigned *ret_surface, char detail[MK_REASON_MAX])
 {
     struct mk_surfaces *surfaces = s->host->surfaces(s->host);
     struct mk_surface *found;
-    bool map;
 
     if (surfaces == NULL) {
         snprintf(detail, MK_REASON_MAX, "this member is not founded, or is installing a snapshot");
@@ -166,9 +182,7 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
                  found->spec->name, found->spec->since);
         return MK_CLOSE_NOT_READY;
     }
-    map = mk_surface_keyed(found->spec->kind);
-    if (map ? hello->from.tag == mk_from_Oldest || hello->from.tag == mk_from_Newest
-            : hello->from.tag == mk_from_Snapshot || hello->from.tag == mk_from_Lookups) {
+    if (!serve_can_read(found->spec->kind, hello->from.tag)) {
         snprintf(detail, MK_REASON_MAX, "%s is a %s and cannot be read like that",
                  found->spec->name, mk_surface_kind_name(found->spec->kind));
         return MK_CLOSE_MALFORMED;

@@ -41,7 +41,7 @@ enum mk_reader_state {
 
 struct mk_asked {
     uint64_t id;
-    uint8_t *key;
+    uint8_t *key; /* or the whole pc(RangeLookup) */
     size_t n_key;
 };
 
@@ -69,7 +69,7 @@ struct mk_serve_reader {
     struct mk_trie snap;          /* SNAPSHOT: what is sent, from which index on */
     struct mk_trie_walk *snap_at; /* what comes next of it */
     bool any_sent;                /* a certificate went out: */
-    uint64_t sent_index, sent_ms;
+    uint64_t sent_index, sent_ms, sent_epoch;
     struct mk_asked *asked; /* [MK_SERVE_LOOKUPS_MAX]; NULL until the first look-up */
     unsigned n_asked;
     struct mk_arena tickets_mem;

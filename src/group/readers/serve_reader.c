@@ -30,6 +30,12 @@ static struct mk_surface *reader_surface_of(const struct mk_serve_reader *r)
     return surfaces == NULL ? NULL : &surfaces->v[r->surface];
 }
 
+/* Does it follow the surface, or only send requests? */
+static bool reader_follows(const struct mk_serve_reader *r)
+{
+    return r->from.tag != mk_from_Lookups && r->from.tag != mk_from_Ranges;
+}
+
 /* Bytes sent; 0 when there is no credit now. */
 static size_t reader_send_encoded(struct mk_serve_reader *r, const struct mk_buf *b)
 {
@@ -80,7 +86,7 @@ void mk_serve_reader_free(struct mk_serve_reader *r)
 void mk_serve_reader_restart(struct mk_serve_reader *r)
 {
     reader_snap_done(r);
-    if (r->state == MK_READER_FOLLOWS && r->from.tag != mk_from_Lookups) {
+    if (r->state == MK_READER_FOLLOWS && reader_follows(r)) {
         r->from.tag = mk_from_After;
         r->from.u.after.index = r->next - 1;
     }
@@ -93,7 +99,8 @@ void mk_serve_reader_restart(struct mk_serve_reader *r)
 
 static bool reader_certificate_is_new(const struct mk_serve_reader *r, const struct mk_head *head)
 {
-    return !r->any_sent || head->index != r->sent_index || head->time_ms != r->sent_ms;
+    return !r->any_sent || head->index != r->sent_index || head->time_ms != r->sent_ms ||
+           (r->from.tag == mk_from_Ranges && head->epoch != r->sent_epoch);
 }
 
 /* The chain of rosters comes before the first certificate that needs it. */
@@ -131,6 +138,7 @@ static size_t reader_send_certificate(struct mk_serve_reader *r)
         r->any_sent = true;
         r->sent_index = head->index;
         r->sent_ms = head->time_ms;
+        r->sent_epoch = head->epoch;
     }
     return sent;
 }
@@ -194,6 +202,7 @@ static bool reader_plan_welcome(const struct mk_serve_reader *r, const struct mk
         w->follows = false;
         break;
     case mk_from_Lookups:
+    case mk_from_Ranges:
         break;
     }
     w->next = head->index + 1;
@@ -312,7 +321,7 @@ static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surf
     struct mk_served *v = reader_served_of(r);
     const struct mk_head *head = &v->certificate.head;
 
-    if (!v->certified || r->from.tag == mk_from_Lookups)
+    if (!v->certified || !reader_follows(r))
         return 0;
     if (r->epoch < head->epoch)
         return reader_send_roster_change(r, head->epoch);
@@ -348,6 +357,17 @@ static bool reader_knows_gone(const struct mk_serve_reader *r)
     return mk_link_protocols(r->conv->link).newest >= MK_PROTOCOL_RETIRE;
 }
 
+static void reader_prove_range(const struct mk_served *v, struct mk_range_proof *ret,
+                               struct mk_bytes request, struct mk_arena *arena)
+{
+    struct mk_range_lookup ask;
+    int rv = mk_decode(&ask, &mk_range_lookup_type, request, arena, NULL);
+
+    if (rv == 0)
+        rv = mk_trie_range_prove(&v->map, ret, &ask.range, arena);
+    MK_ASSERT(rv == 0); /* the request and the surface's kind were checked when they came */
+}
+
 static size_t reader_step_lookup(struct mk_serve_reader *r, const struct mk_surface *s)
 {
     struct mk_surface_message m = {.tag = mk_surface_message_Found};
@@ -369,6 +389,12 @@ static size_t reader_step_lookup(struct mk_serve_reader *r, const struct mk_surf
         m.tag = mk_surface_message_Gone;
         m.u.gone = (struct mk_gone){.id = a->id, .marker = marker, .certificate = v->certificate};
         mk_surface_hash_at(s, s->index - 1, &m.u.gone.before);
+    } else if (r->from.tag == mk_from_Ranges) {
+        if (reader_certificate_is_new(r, &v->certificate.head))
+            return reader_send_certificate(r);
+        m.tag = mk_surface_message_FoundRange;
+        m.u.found_range.id = a->id;
+        reader_prove_range(v, &m.u.found_range.proof, key, &arena);
     } else {
         m.u.found.id = a->id;
         m.u.found.value.some = mk_trie_get(&v->map, key, &m.u.found.value.v) == 0;
@@ -393,18 +419,32 @@ static void reader_end(struct mk_serve_reader *r, unsigned close, const char *de
     mk_serve_reader_free(r);
 }
 
+/* ret->key is lent from bytes. For a range it is the whole request. */
+static int reader_decode_request(const struct mk_serve_reader *r, struct mk_lookup *ret,
+                                 struct mk_bytes bytes, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    struct mk_range_lookup ranged = {0};
+    int rv;
+
+    if (r->from.tag == mk_from_Ranges) {
+        rv = mk_decode(&ranged, &mk_range_lookup_type, bytes, &arena, reterr);
+        *ret = (struct mk_lookup){ranged.id, bytes};
+    } else {
+        rv = mk_decode(ret, &mk_lookup_type, bytes, &arena, reterr);
+    }
+    mk_arena_done(&arena);
+    return rv;
+}
+
 static void reader_message_cb(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_serve_reader *r = c->owner;
     const struct mk_surface *s = reader_surface_of(r);
-    struct mk_arena arena = {0};
     struct mk_fault fault = {{0}};
     struct mk_lookup ask;
-    int rv;
 
-    rv = mk_decode(&ask, &mk_lookup_type, bytes, &arena, &fault);
-    mk_arena_done(&arena);
-    if (rv != 0) {
+    if (reader_decode_request(r, &ask, bytes, &fault) != 0) {
         reader_end(r, MK_CLOSE_MALFORMED, fault.text);
         return;
     }
@@ -417,7 +457,8 @@ static void reader_message_cb(struct mk_conv *c, struct mk_bytes bytes)
         reader_end(r, MK_CLOSE_REFUSED, fault.text); /* the code at which such a build gives up */
         return;
     }
-    if (ask.key.n > MK_KEY_MAX || r->n_asked >= MK_SERVE_LOOKUPS_MAX) {
+    if ((r->from.tag != mk_from_Ranges && ask.key.n > MK_KEY_MAX) ||
+        r->n_asked >= MK_SERVE_LOOKUPS_MAX) {
         reader_end(r, MK_CLOSE_TOO_LONG, "a key over its limit, or too many look-ups at once");
         return;
     }

@@ -15,6 +15,7 @@
 
 #include <internal/carry.h>
 #include <internal/bond_hosts.h>
+#include <internal/proof_types.h>
 #include <mosaik/files.h>
 #include <mosaik/proof.h>
 #include <mosaik/text.h>
@@ -190,7 +191,7 @@ int mk_proof_check_stored(struct mk_env *e, struct mk_bytes proof,
     struct mk_arena a = {0};
     struct mk_fault why;
     struct mk_proof p;
-    int rv = mk_proof_decode(&p, proof, &a, reterr);
+    int rv = mk_proof_decode_origin(&p, proof, &a, reterr);
 
     if (rv == 0 && anchor->has_version0 &&
         mk_id_eq(&anchor->deployment, &p.certificate.head.deployment))

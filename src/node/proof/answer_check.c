@@ -13,10 +13,13 @@ MK_STRUCT_DEFINE(mk_answer_items, "Items", MK_ANSWER_ITEMS_TABLE)
 MK_STRUCT_DEFINE(mk_page_entry, "Entry", MK_PAGE_ENTRY_TABLE)
 MK_SEQ_DEFINE(mk_page_entries, mk_page_entry, MK_ANSWER_ITEMS_MAX, 0)
 MK_STRUCT_DEFINE(mk_answer_entries, "Entries", MK_ANSWER_ENTRIES_TABLE)
+MK_STRUCT_DEFINE(mk_answer_range, "RangeAnswer", MK_ANSWER_RANGE_TABLE)
 MK_ENUM_DEFINE(mk_answer_proof, "AnswerProof", MK_ANSWER_PROOF_TABLE)
 
 const struct mk_certificate *mk_answer_certificate(const struct mk_answer_proof *p)
 {
+    if (p->tag == mk_answer_proof_Range)
+        return &p->u.range.certificate;
     return p->tag == mk_answer_proof_Items ? &p->u.items.first.certificate
                                            : &p->u.entries.certificate;
 }
@@ -73,22 +76,49 @@ static int answer_check_entries(const struct mk_answer_entries *p,
     return rv;
 }
 
+static int answer_check_range(const struct mk_answer_range *p, const struct mk_surface_spec *spec,
+                              struct mk_fault *reterr)
+{
+    bool more;
+
+    if (spec->kind != MK_SURFACE_ORDERED)
+        return mk_fault(reterr, MK_EREFUSED, "it has a range, and only an ordered map has those");
+    if ((uint64_t)p->first + p->count > p->page.entries.n)
+        return mk_fault(reterr, MK_ESIGNATURE, "it shows more entries than its page has");
+    return mk_range_proof_check(&more, &p->certificate.head.state, spec->key, &p->range, &p->page,
+                                reterr);
+}
+
+static struct mk_proof answer_origin(const struct mk_answer_proof *p)
+{
+    const bool items = p->tag == mk_answer_proof_Items, range = p->tag == mk_answer_proof_Range;
+    const struct mk_roster_changes *chain = items   ? &p->u.items.first.chain
+                                            : range ? &p->u.range.chain
+                                                    : &p->u.entries.chain;
+
+    return (struct mk_proof){.record = items   ? p->u.items.first.record
+                                       : range ? p->u.range.record
+                                               : p->u.entries.record,
+                             .chain = {chain->v, chain->n},
+                             .certificate = *mk_answer_certificate(p)};
+}
+
 int mk_answer_check(unsigned *ret_members, const struct mk_answer_proof *p,
                     const struct mk_reference *anchor, const struct mk_surface_spec *spec,
                     struct mk_fault *reterr)
 {
-    bool items = p->tag == mk_answer_proof_Items;
-    struct mk_roster_changes chain = items ? p->u.items.first.chain : p->u.entries.chain;
-    struct mk_proof trust = {.stable_id = anchor->stable_id,
-                             .record = items ? p->u.items.first.record : p->u.entries.record,
-                             .chain = {chain.v, chain.n},
-                             .certificate = *mk_answer_certificate(p)};
+    struct mk_proof trust = answer_origin(p);
     struct mk_id surface = mk_surface_id(spec, &anchor->stable_id);
     int rv;
 
     if (!mk_id_eq(&surface, &trust.certificate.head.surface))
         return mk_fault(reterr, MK_EREFUSED, "it is for another surface");
-    rv = items ? answer_check_items(&p->u.items, spec, reterr)
-               : answer_check_entries(&p->u.entries, spec, reterr);
+    trust.stable_id = anchor->stable_id;
+    if (p->tag == mk_answer_proof_Items)
+        rv = answer_check_items(&p->u.items, spec, reterr);
+    else if (p->tag == mk_answer_proof_Range)
+        rv = answer_check_range(&p->u.range, spec, reterr);
+    else
+        rv = answer_check_entries(&p->u.entries, spec, reterr);
     return rv != 0 ? rv : mk_proof_certified(ret_members, &trust, anchor, reterr);
 }

@@ -36,7 +36,8 @@ static bool proof_skip(struct mk_bytes *io, const char *prefix)
 }
 
 /* Hex as editors and mailers leave it: with a byte order mark, and white space anywhere. */
-static int proof_unhex(struct mk_bytes *io, struct mk_arena *arena, struct mk_fault *reterr)
+static int proof_unhex(struct mk_bytes *io, const char *magic, struct mk_arena *arena,
+                       struct mk_fault *reterr)
 {
     char *digits = mk_arena_take(arena, io->n + 1);
     uint8_t *bytes = mk_arena_take(arena, io->n / 2 + 1);
@@ -52,11 +53,20 @@ static int proof_unhex(struct mk_bytes *io, struct mk_arena *arena, struct mk_fa
     if (n == 0)
         return mk_fault(reterr, MK_EMALFORMED, "not a proof: it is empty");
     *io = MK_BYTES(bytes, n / 2);
-    if (mk_unhex(bytes, n / 2, digits, n) != 0 || !proof_skip(io, MK_PROOF_MAGIC))
+    if (mk_unhex(bytes, n / 2, digits, n) != 0 || !proof_skip(io, magic))
         return mk_fault(reterr, MK_EMALFORMED,
-                        "not a proof: bytes that begin with the line \"mosaik.proof.v1\" are "
-                        "expected, or two hex digits for each of them");
+                        "not a proof: bytes that begin with the line \"%.*s\" are "
+                        "expected, or two hex digits for each of them",
+                        (int)strlen(magic) - 1, magic);
     return 0;
+}
+
+int mk_proof_unwrap(struct mk_bytes *io, const char *magic, struct mk_arena *arena,
+                    struct mk_fault *reterr)
+{
+    if (io->n > MK_PROOF_MAX)
+        return mk_fault(reterr, MK_ELIMIT, "a proof has at most %u bytes", MK_PROOF_MAX);
+    return proof_skip(io, magic) ? 0 : proof_unhex(io, magic, arena, reterr);
 }
 
 /* A copy of the struct t in which `field` has another type. */
@@ -85,12 +95,10 @@ static int proof_decode_as(struct mk_proof *ret, const struct mk_type *t, struct
                            struct mk_arena *arena, struct mk_fault *reterr)
 {
     struct mk_fault why = {{0}};
-    int rv;
+    int rv = mk_proof_unwrap(&proof, MK_PROOF_MAGIC, arena, reterr);
 
-    if (proof.n > MK_PROOF_MAX)
-        return mk_fault(reterr, MK_ELIMIT, "a proof has at most %u bytes", MK_PROOF_MAX);
-    if (!proof_skip(&proof, MK_PROOF_MAGIC) && proof_unhex(&proof, arena, reterr) != 0)
-        return MK_EMALFORMED;
+    if (rv != 0)
+        return rv;
     rv = mk_decode(ret, t, proof, arena, &why);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "the proof is damaged or cut off: %.300s", why.text);
 }
@@ -197,6 +205,24 @@ static int proof_subject(const struct mk_proof *p, const struct mk_reference *an
     return 0;
 }
 
+int mk_proof_check_surface(struct mk_surface_spec *ret, const struct mk_proof *p,
+                           const struct mk_reference *anchor, const struct mk_proof_rules *rules,
+                           struct mk_arena *arena, struct mk_fault *reterr)
+{
+    const int rv = proof_subject(p, anchor, rules, reterr);
+
+    return rv != 0 ? rv : proof_surface(ret, p, arena, reterr);
+}
+
+int mk_proof_check_anchor(const struct mk_reference *anchor, struct mk_fault *reterr)
+{
+    if (anchor->has_version0 || anchor->operator_.some)
+        return 0;
+    return mk_fault(reterr, MK_EINVALID,
+                    "neither a committee nor an operator is stated for %.*s, so nobody is trusted",
+                    (int)anchor->label.n, anchor->label.n > 0 ? anchor->label.p : "");
+}
+
 /* The proof may be from before a rotation, or from after one. */
 static int proof_of_other_deployment(const struct mk_proof *p, const struct mk_id *trusted,
                                      struct mk_fault *reterr)
@@ -295,19 +321,14 @@ static int proof_check_whole(struct mk_proven *ret, struct mk_bytes proof,
     struct mk_proven proven = {0};
     struct mk_proof p;
     unsigned members;
-    int rv;
+    int rv = mk_proof_check_anchor(anchor, reterr);
 
-    if (!anchor->has_version0 && !anchor->operator_.some)
-        return mk_fault(
-            reterr, MK_EINVALID,
-            "neither a committee nor an operator is stated for %.*s, so nobody is trusted",
-            (int)anchor->label.n, anchor->label.n > 0 ? anchor->label.p : "");
+    if (rv != 0)
+        return rv;
     rules = rules != NULL ? rules : &none;
     rv = proof_decode_for(&p, proof, rules->surface, arena, reterr);
     if (rv == 0)
-        rv = proof_subject(&p, anchor, rules, reterr);
-    if (rv == 0)
-        rv = proof_surface(&proven.surface, &p, arena, reterr);
+        rv = mk_proof_check_surface(&proven.surface, &p, anchor, rules, arena, reterr);
     if (rv == 0 && known != NULL)
         proof_take_types(&proven.surface, &p, known);
     if (rv == 0 && !(later_keys && proof_has_later_key(&p, &proven.surface, arena)))

@@ -57,37 +57,44 @@ static struct mk_proof_chain prove_chain(struct mk_bond *b, const struct mk_opt_
     return (struct mk_proof_chain){chain.v, chain.n};
 }
 
+struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                const struct mk_certificate *c, struct mk_arena *arena)
+{
+    struct mk_buf layout = {0};
+    struct mk_proof p = {.stable_id = b->reference.stable_id,
+                         .kind = (uint8_t)spec->kind,
+                         .surface = mk_str_of(spec->name)};
+
+    /* The read counted a known renewal of this head towards its age, so the verifier needs it. */
+    mk_reader_newest(b->memory, &c->head.surface, &c);
+    p.certificate = *c;
+    /* Older verifiers follow no hand-over, so the pinned key's record goes first. */
+    p.record = prove_record(b, &b->reference.operator_.v, c->head.epoch);
+    if (!p.record.some)
+        p.record = prove_record(b, &b->operator_, c->head.epoch);
+    p.chain = prove_chain(b, &p.record, c->head.epoch, arena);
+    if (spec->key != NULL) {
+        mk_layout(&layout, spec->key);
+        mk_buf_put_u8(&layout, '>');
+    }
+    mk_layout(&layout, spec->value);
+    p.layout = mk_arena_str(arena, mk_buf_str(&layout));
+    mk_buf_done(&layout);
+    return p;
+}
+
 static int prove_put(struct proving *w, struct mk_opt_blob stored, const struct mk_certificate *c)
 {
     struct mk_arena arena = {0};
-    struct mk_buf layout = {0};
-    struct mk_proof p = {.stable_id = w->bond->reference.stable_id,
-                         .kind = (uint8_t)w->spec->kind,
-                         .surface = mk_str_of(w->spec->name),
-                         .key = w->key,
-                         .stored = stored,
-                         .path = *w->get.path};
+    struct mk_proof p = mk_proof_origin(w->bond, w->spec, c, &arena);
     int rv;
 
-    /* The look-up counted a known renewal of the same head towards its age, so the judge needs it.
-     */
-    mk_reader_newest(w->bond->memory, &c->head.surface, &c);
-    p.certificate = *c;
-    /* Older verifiers follow no hand-over, so the pinned key's record goes first. */
-    p.record = prove_record(w->bond, &w->bond->reference.operator_.v, c->head.epoch);
-    if (!p.record.some)
-        p.record = prove_record(w->bond, &w->bond->operator_, c->head.epoch);
-    p.chain = prove_chain(w->bond, &p.record, c->head.epoch, &arena);
-    if (w->spec->key != NULL) {
-        mk_layout(&layout, w->spec->key);
-        mk_buf_put_u8(&layout, '>');
-    }
-    mk_layout(&layout, w->spec->value);
-    p.layout = mk_buf_str(&layout);
+    p.key = w->key;
+    p.stored = stored;
+    p.path = *w->get.path;
     rv = mk_validate(&mk_proof_type, &p, &w->wait.fault);
     if (rv == 0)
         mk_proof_encode(w->out, &p);
-    mk_buf_done(&layout);
     mk_arena_done(&arena);
     return rv;
 }
@@ -124,23 +131,33 @@ static void prove_fetch_record(struct mk_bond *b, uint32_t timeout_ms)
     }
 }
 
+int mk_bond_wait_to_prove(struct mk_bond *b, uint32_t *io_timeout_ms, struct mk_fault *reterr)
+{
+    const uint64_t began = mk_now(b->network->env);
+    const int rv = mk_bond_wait(b, *io_timeout_ms, reterr);
+    uint64_t spent_ms;
+
+    if (rv != 0)
+        return rv;
+    prove_fetch_record(b, *io_timeout_ms / 2);
+    spent_ms = (mk_now(b->network->env) - began) / MK_MS;
+    *io_timeout_ms = spent_ms < *io_timeout_ms ? *io_timeout_ms - (uint32_t)spent_ms : 1;
+    return 0;
+}
+
 int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *spec,
                              struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms,
                              struct mk_buf *out, struct mk_fault *reterr)
 {
     struct proving w = {.get = {.cb = prove_cb}, .bond = b, .spec = spec, .key = key, .out = out};
     struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id), element;
-    uint64_t began = mk_now(b->network->env), spent_ms;
     int rv;
 
     if (!mk_surface_keyed(spec->kind))
         return mk_fault(reterr, MK_EINVALID, "%s is a stream; it has no keys", spec->name);
-    rv = mk_bond_wait(b, timeout_ms, reterr);
+    rv = mk_bond_wait_to_prove(b, &timeout_ms, reterr);
     if (rv != 0)
         return rv;
-    prove_fetch_record(b, timeout_ms / 2);
-    spent_ms = (mk_now(b->network->env) - began) / MK_MS;
-    timeout_ms = spent_ms < timeout_ms ? timeout_ms - (uint32_t)spent_ms : 1;
     if (spec->kind == MK_SURFACE_SET)
         key = mk_element_key(&element, key);
     w.get.order = mk_surface_order(spec);
