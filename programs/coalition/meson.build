@@ -10,7 +10,8 @@ coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json
   'cli/service_tool.c', 'cli/signing.c', 'cli/terminal.c', 'cli/tilde.c', 'cli/trace.c', 'cli/usage.c')
 coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
   'data/cmd_stream.c', 'data/cmd_watch.c', 'data/collection_lease.c', 'data/collection_surface.c',
-  'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c')
+  'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c',
+  'data/entry_range.c', 'data/key_range.c')
 coalition_src += files('cli/confirm.c', 'cli/examined.c', 'cli/target.c', 'cli/target_words.c')
 coalition_src += files('doctor/cmd_doctor.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
 coalition_src += files('doctor/gaps.c', 'doctor/skips.c', 'doctor/up_logs.c')

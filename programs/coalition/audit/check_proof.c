@@ -1,11 +1,12 @@
-/* check_proof.c - `coalition check proof PROOF --trust FILE`: the proof of a look-up, judged by the
- * committee or the operator that a file states (mosaik/proof.h). */
+/* check_proof.c - `coalition check proof PROOF --trust FILE`: the proof of a look-up or a range,
+ * verified by the committee or the operator that a file states (mosaik/proof.h). */
 #include "check.h"
 #include "collection.h"
+#include "key_range.h"
 
 #include <coalition/bind.h>
 #include <internal/bond_hosts.h>
-#include <mosaik/proof.h>
+#include <mosaik/range_read.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -17,6 +18,7 @@
 struct proof_input {
     struct words words; /* PROOF */
     const char *trust, *component, *surface, *key;
+    struct key_range keys;
     struct mk_proof_rules rules;
 };
 
@@ -31,6 +33,7 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
         {"component", 0, "NAME", "Refuse a proof of another component", .text = &in->component},
         {"surface", 0, "NAME", "Refuse a proof of another surface", .text = &in->surface},
         {"key", 0, "KEY", "Refuse a proof of another key", .text = &in->key},
+        OPTIONS_KEY_RANGE(&in->keys),
         {"max-age", 0, "S", "Refuse a certificate older than this", .number = &age_s, .min = 1,
          .max = UINT64_MAX / 1000, .unit_ms = SECOND_MS},
         {"at", 0, "UNIX", "Measure the age at this Unix time (default: now)", .number = &now_s,
@@ -65,6 +68,8 @@ static int proof_is_wanted(const struct proof_input *in, const struct mk_proven 
 
     if (in->surface != NULL && strcmp(in->surface, p->surface.name) != 0)
         return mk_fault(reterr, MK_EREFUSED, "it is for another surface, \"%s\"", p->surface.name);
+    if (key_range_is_given(&in->keys))
+        return mk_fault(reterr, MK_EREFUSED, "it is for one key, not for a range");
     if (in->key == NULL)
         return 0;
     if (type != NULL && datum_parse(&key, type, in->key, "--key", arena) != 0)
@@ -118,13 +123,13 @@ static json_t *proof_item(const struct mk_proven *p, bool json)
 }
 
 /* Former members can still sign for their epoch, and only the change that ended it shows that. */
-static int proof_check_epoch(const struct mk_proven *p, struct mk_bytes proof,
+static int proof_check_epoch(const struct mk_id *stable_id, struct mk_bytes proof,
                              const struct coa_coalition_file *trusted, struct mk_arena *arena,
                              struct mk_fault *reterr)
 {
     struct mk_env *loop = NULL;
     struct coa_component c;
-    int rv = coa_file_component(&c, trusted, MK_HEX(&p->stable_id), arena, reterr);
+    int rv = coa_file_component(&c, trusted, MK_HEX(stable_id), arena, reterr);
 
     if (rv == 0)
         rv = mk_loop_open(&loop, NULL, reterr);
@@ -134,17 +139,78 @@ static int proof_check_epoch(const struct mk_proven *p, struct mk_bytes proof,
     return rv;
 }
 
-static int proof_judge(const struct proof_input *in, const struct coa_coalition_file *trusted,
-                       struct mk_arena *arena)
+/* --- a page of a range ------------------------------------------------------------------------ */
+
+/** As proof_is_wanted(). */
+static int proof_page_is_wanted(const struct proof_input *in, const struct mk_proven_page *p,
+                                struct mk_arena *arena, struct mk_fault *reterr)
 {
+    struct mk_range range;
+
+    if (in->surface != NULL && strcmp(in->surface, p->surface.name) != 0)
+        return mk_fault(reterr, MK_EREFUSED, "it is for another surface, \"%s\"", p->surface.name);
+    if (in->key != NULL)
+        return mk_fault(reterr, MK_EREFUSED, "it is for a range, not for one key");
+    if (!key_range_is_given(&in->keys))
+        return 0;
+    if (key_range_parse(&range, &in->keys, p->surface.key, arena) != 0)
+        return MK_EINVALID;
+    return mk_page_answers(p, &range, reterr);
+}
+
+static json_t *proof_neighbour(const struct mk_proven_page *p, const struct mk_opt_blob *key,
+                               bool json)
+{
+    return key->some ? proof_datum(p->surface.key, key->v, json) : NULL;
+}
+
+static void proof_print_page(const struct mk_proven_page *p, bool json)
+{
+    const struct mk_range_page *page = &p->page;
+    json_t *entries = json_array();
+
+    for (size_t i = 0; i < page->entries.n; i++)
+        json_array_append_new(
+            entries, json_pack("{s:o, s:o}", "key",
+                               proof_datum(p->surface.key, page->entries.v[i].key, json), "value",
+                               proof_datum(p->surface.value, page->entries.v[i].value, json)));
+    print_item(json_pack("{s:s, s:s, s:s, s:o, s:o*, s:o*, s:I, s:o, s:I, s:I, s:o, s:o}",
+                         "verdict", page->more ? "partial" : "complete", "kind",
+                         mk_surface_kind_name(p->surface.kind), "surface", p->surface.name,
+                         "entries",
+                         json ? json_incref(entries) : json_integer((json_int_t)page->entries.n),
+                         "lower", proof_neighbour(p, &p->lower, json), "higher",
+                         proof_neighbour(p, &p->higher, json), "version", (json_int_t)page->version,
+                         "time", proof_time(page->time_ms), "time_ms", (json_int_t)page->time_ms,
+                         "epoch", (json_int_t)p->epoch, "stable_id", json_id(&p->stable_id),
+                         "deployment", json_id(&p->deployment)),
+               json);
+    for (size_t i = 0; !json && i < json_array_size(entries); i++)
+        print_item(json_incref(json_array_get(entries, i)), /* json= */ false);
+    json_decref(entries);
+}
+
+/* --- the command ------------------------------------------------------------------------------ */
+
+static int proof_verify(const struct proof_input *in, const struct coa_coalition_file *trusted,
+                        struct mk_arena *arena)
+{
+    const struct mk_page_rules page_rules = {.max_age_ms = in->rules.max_age_ms,
+                                             .now_ms = in->rules.now_ms};
     struct mk_fault fault = {{0}};
+    struct mk_proven_page page;
     struct mk_proven proven;
     struct mk_bytes bytes;
+    bool is_page;
     int rv = load_kept(arena, in->words.v[0], &bytes, &fault);
 
     if (rv != 0)
         return complain_of(rv, &fault);
-    rv = coa_proof_check(&proven, bytes, trusted, in->component, &in->rules, arena, &fault);
+    is_page = mk_is_page_proof(bytes);
+    rv =
+        is_page
+            ? coa_page_proof_check(&page, bytes, trusted, in->component, &page_rules, arena, &fault)
+            : coa_proof_check(&proven, bytes, trusted, in->component, &in->rules, arena, &fault);
     if (rv == MK_EINVALID)
         return complain(STATUS_USAGE,
                         "%s: %s; trust the file that its operator published, or the directory of "
@@ -153,15 +219,21 @@ static int proof_judge(const struct proof_input *in, const struct coa_coalition_
     if (rv == MK_ENOTFOUND)
         return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
     if (rv == 0)
-        rv = proof_check_epoch(&proven, bytes, trusted, arena, &fault);
+        rv = proof_check_epoch(is_page ? &page.stable_id : &proven.stable_id, bytes, trusted, arena,
+                               &fault);
     if (rv == 0)
-        rv = proof_is_wanted(in, &proven, arena, &fault);
+        rv = is_page ? proof_page_is_wanted(in, &page, arena, &fault)
+                     : proof_is_wanted(in, &proven, arena, &fault);
     if (rv == MK_EINVALID)
         return STATUS_USAGE;
-    print_item(
-        rv == 0 ? proof_item(&proven, in->words.json)
-                : json_pack("{s:s, s:o?}", "verdict", "refused", "reason", json_string(fault.text)),
-        in->words.json);
+    if (rv != 0)
+        print_item(
+            json_pack("{s:s, s:o?}", "verdict", "refused", "reason", json_string(fault.text)),
+            in->words.json);
+    else if (is_page)
+        proof_print_page(&page, in->words.json);
+    else
+        print_item(proof_item(&proven, in->words.json), in->words.json);
     return rv == 0 ? STATUS_DONE : STATUS_CHECK;
 }
 
@@ -175,7 +247,7 @@ int check_proof(int argc, char **argv)
     proof_parse(&in, argc, argv);
     status = load_bindable(&trusted, in.trust);
     if (status == 0)
-        status = proof_judge(&in, &trusted, &arena);
+        status = proof_verify(&in, &trusted, &arena);
     coa_coalition_file_done(&trusted);
     mk_arena_done(&arena);
     return status;

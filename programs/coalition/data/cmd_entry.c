@@ -9,6 +9,7 @@
 #include <coalition/service.h>
 #include <internal/calls.h>
 #include <internal/bond_hosts.h>
+#include <internal/proof_types.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
@@ -17,9 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ENTRY_AGAIN_MS 10u    /* before a member that was behind is asked again */
-#define ENTRY_RECENT_MS 1000u /* the age that a proof is renewed at, without --max-age */
-#define ENTRY_RENEW_MS 2000u  /* how long that may take */
+#define ENTRY_AGAIN_MS 10u /* before a member that was behind is asked again */
 
 /** Finds the one map that the options leave. */
 static int entry_find_map(struct entry_call *c)
@@ -430,6 +429,15 @@ static void entry_warn_of_outdated_file(const struct entry_call *c, const struct
                        MK_HEX(proven));
 }
 
+int entry_keep_proof(struct entry_call *c, struct mk_bytes proof)
+{
+    struct mk_proof origin;
+
+    if (mk_proof_decode_origin(&origin, proof, &c->agent.arena, NULL) == 0)
+        entry_warn_of_outdated_file(c, &origin);
+    return entry_save_proof(c, proof);
+}
+
 static int entry_show(struct entry_call *c, const struct mk_proof *p)
 {
     struct entry e = {.key = p->key, .value = p->stored.v};
@@ -449,6 +457,40 @@ static int entry_show(struct entry_call *c, const struct mk_proof *p)
     return 0;
 }
 
+/** A struct key is printed as JSON, so the start of that text is a prefix too. */
+static int entry_parse_struct_prefix(struct entry_call *c)
+{
+    const char *text = c->keys.prefix;
+    json_t *whole;
+
+    if (c->spec->key->kind != MK_KIND_STRUCT || text == NULL || text[0] == '\0')
+        return 0;
+    whole = json_loads(text, JSON_ALLOW_NUL, NULL);
+    c->fields.some = whole != NULL || text[0] != '{';
+    json_decref(whole);
+    return c->fields.some ? key_range_parse_fields(&c->fields.v, c->spec->key, text, "--prefix",
+                                                   &c->agent.arena)
+                          : 0;
+}
+
+static int entry_get_many(struct entry_call *c)
+{
+    const bool needs_page = c->proof != NULL || c->reach.max_age_ms > 0;
+    const char *option = key_range_needs_order(&c->keys);
+    int status;
+
+    /* A whole map comes as a copy, which is of one version whatever its size. */
+    if (c->spec->kind == MK_SURFACE_ORDERED)
+        return needs_page || key_range_is_given(&c->keys) ? entry_list_range(c) : entry_list(c);
+    if (option != NULL)
+        return complain(STATUS_USAGE, "%s needs a map of the kind \"ordered\", and %s is not one",
+                        option, c->spec->name);
+    if (needs_page)
+        return complain(STATUS_USAGE, "--proof and --max-age need a KEY, or an ordered map");
+    status = entry_parse_struct_prefix(c);
+    return status != 0 ? status : entry_list(c);
+}
+
 static int entry_get(struct entry_call *c)
 {
     struct mk_buf bytes = {0};
@@ -456,23 +498,20 @@ static int entry_get(struct entry_call *c)
     struct mk_bytes key;
     int status;
 
-    if (c->words.n > 1 && c->prefix != NULL)
-        return complain(STATUS_USAGE, "give a KEY or --prefix, not both");
+    if (c->words.n > 1 && key_range_is_given(&c->keys))
+        return complain(STATUS_USAGE, "give a KEY or %s, not both",
+                        c->keys.prefix != NULL ? "--prefix" : key_range_needs_order(&c->keys));
     if (c->watch)
         return entry_watch(c);
     if (c->count > 0)
         return complain(STATUS_USAGE, "--count needs --watch");
-    if (c->words.n == 1 && (c->proof != NULL || c->reach.max_age_ms > 0))
-        return complain(STATUS_USAGE, "--proof and --max-age need a KEY");
     if (c->words.n == 1)
-        return entry_list(c);
+        return entry_get_many(c);
     status = datum_parse(&key, c->spec->key, c->words.v[1], "KEY", &c->agent.arena);
     if (status == 0)
         status = entry_look_up(c, key, &proof, &bytes);
-    if (status == 0 && c->proof != NULL) {
-        entry_warn_of_outdated_file(c, &proof);
-        status = entry_save_proof(c, mk_buf_bytes(&bytes));
-    }
+    if (status == 0 && c->proof != NULL)
+        status = entry_keep_proof(c, mk_buf_bytes(&bytes));
     if (status == 0)
         status = entry_show(c, &proof);
     mk_buf_done(&bytes);
@@ -546,14 +585,14 @@ int cmd_get(int argc, char **argv)
 {
     struct entry_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     const struct cli_option options[] = {
-        {"prefix", 0, "TEXT", "List the keys that begin with TEXT", .text = &c.prefix},
+        OPTIONS_KEY_RANGE(&c.keys),
         {"watch", 'w', NULL, "Print the entries, and then each change to them", .given = &c.watch},
         {"count", 'n', "N", "With --watch, exit after N entries and changes", .number = &c.count,
          .min = 1, .max = UINT32_MAX},
         {"null", 0, NULL, "End each listed key and value with NUL, for `xargs -0`",
          .given = &c.null},
         {"proof", 0, "OUT",
-         "Write the proof of the key's value or absence to this file, for `coalition check proof`",
+         "Write the proof of the key or the range to this file, for `coalition check proof`",
          .text = &c.proof},
         {"stale", 0, NULL,
          "Accept any certified version: this needs no majority, but may be out of date",

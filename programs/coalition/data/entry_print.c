@@ -35,15 +35,26 @@ static int entry_order(const void *x, const void *y)
     return negative ? -order : order;
 }
 
-static void entry_print_one(struct entry_call *c, const struct entry *e)
+void entry_print_line(const struct entry_call *c, const struct entry *e, struct mk_arena *arena)
 {
-    const struct mk_str value = datum_word(c->spec->value, e->value, &c->agent.arena);
+    const struct mk_str value = datum_word(c->spec->value, e->value, arena);
 
-    entry_print(e->word, c->null ? '\0' : '\t');
+    entry_print(e->word.p != NULL ? e->word : datum_word(c->spec->key, e->key, arena),
+                c->null ? '\0' : '\t');
     fwrite(value.p, 1, value.n, stdout);
     if (!c->null)
         names_print_of("\t# ", c->spec->key, e->key);
     putchar(c->null ? '\0' : '\n');
+}
+
+static bool entry_has_prefix(const struct entry_call *c, const struct entry *e)
+{
+    const struct mk_bytes fields = c->fields.v;
+    const char *text = c->keys.prefix;
+
+    if (c->fields.some)
+        return e->key.n >= fields.n && mk_bytes_eq(MK_BYTES(e->key.p, fields.n), fields);
+    return text == NULL || strncmp(e->word.p, text, strlen(text)) == 0;
 }
 
 void entry_print_all(struct entry_call *c, const struct mk_view *view, uint64_t version)
@@ -57,14 +68,15 @@ void entry_print_all(struct entry_call *c, const struct mk_view *view, uint64_t 
     while (mk_view_next(view, &cursor, &v[n].key, &v[n].value)) {
         v[n].word = datum_word(c->spec->key, v[n].key, arena);
         v[n].numeric = c->spec->key->kind <= MK_KIND_I128;
-        n += c->prefix == NULL || strncmp(v[n].word.p, c->prefix, strlen(c->prefix)) == 0;
+        n += entry_has_prefix(c, &v[n]);
     }
-    mk_sort(v, n, sizeof *v, entry_order);
+    if (c->spec->kind != MK_SURFACE_ORDERED)
+        mk_sort(v, n, sizeof *v, entry_order);
     for (size_t i = 0; i < n; i++) {
         if (c->words.json) {
             json_array_append_new(entries, entry_json(c, &v[i]));
         } else {
-            entry_print_one(c, &v[i]);
+            entry_print_line(c, &v[i], arena);
         }
     }
     if (c->words.json)

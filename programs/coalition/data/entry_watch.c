@@ -89,7 +89,7 @@ static void watch_ended(struct mk_map *m, int status, const struct mk_fault *fau
 static int entry_watch_parse(struct entry_call *c, struct mk_bytes *ret)
 {
     const enum mk_kind kind = c->spec->key->kind;
-    const char *prefix = c->prefix != NULL ? c->prefix : "";
+    const char *prefix = c->keys.prefix != NULL ? c->keys.prefix : "";
     const size_t n = strlen(prefix);
     uint8_t *bytes;
 
@@ -122,6 +122,8 @@ int entry_watch(struct entry_call *c)
 
     if (c->proof != NULL || c->reach.max_age_ms > 0)
         return complain(STATUS_USAGE, "--watch takes neither --proof nor --max-age");
+    if (key_range_needs_order(&c->keys) != NULL)
+        return complain(STATUS_USAGE, "--watch takes no %s", key_range_needs_order(&c->keys));
     rv = entry_watch_parse(c, &selected);
     if (rv == 0)
         rv = entry_begin_read(c, NULL, &bond, &version);

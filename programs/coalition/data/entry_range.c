@@ -1,0 +1,156 @@
+/* entry_range.c - `coalition get` for a range of an ordered map. It reads proven pages, and
+ * downloads no copy. */
+#include "entry.h"
+
+#include <mosaik/range_read.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+struct range_listing {
+    struct entry_call *call;
+    struct mk_bond *bond;
+    uint64_t least; /* the version that includes every finished write */
+    struct mk_range_request request;
+    struct mk_range_page page; /* the last */
+    struct mk_arena page_mem;
+    uint64_t count, first_version;
+    json_t *entries; /* with --json */
+};
+
+/** As for a key's proof, a certificate that will be kept should be recent. */
+static bool range_read_recent(struct range_listing *l, struct mk_arena *arena)
+{
+    const struct entry_call *c = l->call;
+    struct mk_range_request recent = l->request;
+
+    recent.max_age_ms = ENTRY_RECENT_MS;
+    recent.timeout_ms = (uint32_t)mk_min(left_until(c->deadline) / 2 + 1, ENTRY_RENEW_MS);
+    return c->proof != NULL && c->reach.max_age_ms == 0 && !c->stale &&
+           mk_range_read_wait(l->bond, &l->page, c->spec, &recent, arena, NULL) == 0;
+}
+
+static int range_read_page(struct range_listing *l, struct mk_arena *arena)
+{
+    struct entry_call *c = l->call;
+    struct mk_fault fault = {{0}};
+    int rv = 0;
+
+    if (!range_read_recent(l, arena)) {
+        l->request.timeout_ms = left_until(c->deadline);
+        rv = mk_range_read_wait(l->bond, &l->page, c->spec, &l->request, arena, &fault);
+    }
+    if (rv == MK_ESTALE && l->least > 0 && c->reach.max_age_ms == 0)
+        return complain(STATUS_TIMEOUT, "%s; --stale reads what one member has", fault.text);
+    if (rv != 0)
+        return entry_complain(c, rv, &fault);
+    if (l->page.version < l->least)
+        return complain(STATUS_TIMEOUT,
+                        "the member that answers has version %" PRIu64 " of %" PRIu64
+                        "; --stale takes that",
+                        l->page.version, l->least);
+    return 0;
+}
+
+static void range_print_page(struct range_listing *l)
+{
+    for (size_t i = 0; i < l->page.entries.n; i++) {
+        const struct entry e = {.key = l->page.entries.v[i].key,
+                                .value = l->page.entries.v[i].value};
+
+        if (l->entries != NULL)
+            json_array_append_new(l->entries, entry_json(l->call, &e));
+        else
+            entry_print_line(l->call, &e, &l->page_mem);
+    }
+}
+
+static void range_print_end(struct range_listing *l)
+{
+    const struct mk_range_page *p = &l->page;
+    json_t *o;
+
+    if (l->entries == NULL) {
+        if (p->more)
+            complain(STATUS_DONE, "more entries follow; add --after with the last key for those");
+        if (p->version != l->first_version)
+            complain(STATUS_DONE,
+                     "the map changed during the listing, from version %" PRIu64 " to %" PRIu64,
+                     l->first_version, p->version);
+        return;
+    }
+    o = json_pack("{s:O, s:I, s:b}", "entries", l->entries, "version", (json_int_t)p->version,
+                  "more", p->more);
+    if (p->version != l->first_version)
+        json_object_set_new(o, "first_version", json_integer((json_int_t)l->first_version));
+    if (p->more) {
+        const struct mk_str next =
+            datum_word(l->call->spec->key, p->entries.v[p->entries.n - 1].key, &l->page_mem);
+
+        json_object_set_new(o, "next", json_stringn(next.p, next.n));
+    }
+    print_json(o);
+}
+
+static int range_list_pages(struct range_listing *l)
+{
+    struct entry_call *c = l->call;
+    const uint64_t limit = c->keys.limit;
+
+    do {
+        struct mk_arena next_mem = {0};
+        const int status = range_read_page(l, &next_mem);
+
+        mk_arena_done(&l->page_mem); /* only now, since it held the request's bounds */
+        l->page_mem = next_mem;
+        if (status != 0)
+            return status;
+        if (l->count == 0)
+            l->first_version = l->page.version;
+        l->count += l->page.entries.n;
+        range_print_page(l);
+        l->request.range = l->page.next;
+        l->request.range.limit = limit > 0 ? (uint32_t)(limit - l->count) : 0;
+        c->deadline = deadline_in(c->reach.timeout_ms); /* --timeout is for each page */
+    } while (l->page.more && l->count != limit);
+    range_print_end(l);
+    return 0;
+}
+
+static int range_prove_page(struct range_listing *l)
+{
+    struct entry_call *c = l->call;
+    int status = range_read_page(l, &l->page_mem);
+
+    if (status != 0)
+        return status;
+    if (l->page.more && l->page.entries.n != c->keys.limit)
+        return complain(STATUS_USAGE,
+                        "one proof holds only the first %zu entries of this range; give --limit "
+                        "%zu, and prove the next page with --after",
+                        l->page.entries.n, l->page.entries.n);
+    status = entry_keep_proof(c, l->page.proof);
+    if (status != 0 || strcmp(c->proof, "-") == 0)
+        return status;
+    l->first_version = l->page.version;
+    range_print_page(l);
+    range_print_end(l);
+    return 0;
+}
+
+int entry_list_range(struct entry_call *c)
+{
+    struct range_listing l = {
+        .call = c, .request = {.max_age_ms = c->reach.max_age_ms, .with_proof = c->proof != NULL}};
+    int status = key_range_parse(&l.request.range, &c->keys, c->spec->key, &c->agent.arena);
+
+    if (status == 0)
+        status = entry_begin_read(c, NULL, &l.bond, &l.least);
+    if (status != 0)
+        return status;
+    l.entries = c->words.json ? json_array() : NULL;
+    status = c->proof != NULL ? range_prove_page(&l) : range_list_pages(&l);
+    json_decref(l.entries);
+    mk_arena_done(&l.page_mem);
+    return status;
+}
