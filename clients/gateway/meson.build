@@ -69,3 +69,5 @@ organisms_live += {'gateway_approvals': files('../../test/page/test_approvals.py
                    'gateway_page_server': files('../../test/page/test_owner_server.py')}
 organisms_src += files('calls/key_changes.c', 'calls/member_list.c')
 organisms_src += files('directory/floor.c', 'tools/handover.c')
+organisms_src += files('calls/ranges.c', 'data/bounds.c')
+organisms_live += {'gateway_ranges': files('test/live_ranges.py')}

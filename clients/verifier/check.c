@@ -6,6 +6,7 @@
 
 #include <internal/growth.h>
 #include <internal/proof_types.h>
+#include <mosaik/range_read.h>
 
 #include <ctype.h>
 #include <string.h>
@@ -96,6 +97,62 @@ static json_t *check_map_entry(const struct mk_surface_spec *s, struct mk_bytes 
     return check_item(json_pack("{s:o}", "key", shown), value, newer);
 }
 
+static const struct door_component *check_component(const struct door_catalog *c,
+                                                    const struct mk_id *stable_id,
+                                                    struct mk_fault *reterr)
+{
+    const struct door_component *component = door_component_of(c, stable_id);
+
+    if (component == NULL)
+        mk_fault(reterr, MK_EREFUSED,
+                 "the proof is from a service that the trust file does not list");
+    return component;
+}
+
+/* The bounds of a range are sort keys, which nobody can read. The keys next to the entries that are
+ * shown say as much: the map has no other between them. */
+static json_t *check_neighbours(const struct mk_type *key, const struct mk_answer_range *r)
+{
+    const struct mk_range_entries *entries = &r->page.entries;
+    const size_t end = (size_t)r->first + r->count;
+    struct mk_opt_blob lower = {r->page.lower.some, r->page.lower.v.key};
+    struct mk_opt_blob higher = {r->page.higher.some, r->page.higher.v.key};
+
+    if (r->first > 0)
+        *(r->range.reverse ? &higher : &lower) =
+            (struct mk_opt_blob){true, entries->v[r->first - 1].key};
+    if (end < entries->n)
+        *(r->range.reverse ? &lower : &higher) = (struct mk_opt_blob){true, entries->v[end].key};
+    return json_pack("{s:o*,s:o*}", "lower", lower.some ? door_value(key, lower.v) : NULL, "higher",
+                     higher.some ? door_value(key, higher.v) : NULL);
+}
+
+static json_t *check_page(struct door_catalog *c, struct mk_bytes bytes, struct mk_fault *reterr)
+{
+    const struct door_component *component;
+    struct mk_page_proof proof;
+    struct mk_proven_page p;
+    json_t *items, *verdict;
+
+    if (mk_page_proof_decode(&proof, bytes, &c->arena, reterr) != 0)
+        return NULL;
+    component = check_component(c, &proof.stable_id, reterr);
+    if (component == NULL ||
+        mk_page_proof_check(&p, bytes, &component->reference, NULL, &c->arena, reterr) != 0)
+        return NULL;
+    items = json_array();
+    for (size_t i = 0; i < p.page.entries.n; i++)
+        json_array_append_new(
+            items, check_map_entry(&p.surface, p.page.entries.v[i].key, p.page.entries.v[i].value));
+    verdict = check_verdict(component, p.surface.name, &proof.certificate, items);
+    json_object_set_new(verdict, "range",
+                        check_neighbours(p.surface.key, &(struct mk_answer_range){
+                                                            .range = proof.range,
+                                                            .page = proof.page,
+                                                            .count = (uint32_t)p.page.entries.n}));
+    return verdict;
+}
+
 static json_t *check_lookup(struct door_catalog *c, struct mk_bytes bytes, struct mk_fault *reterr)
 {
     const struct door_component *component;
@@ -105,13 +162,9 @@ static json_t *check_lookup(struct door_catalog *c, struct mk_bytes bytes, struc
 
     if (mk_proof_decode(&proof, bytes, &c->arena, reterr) != 0)
         return NULL;
-    component = door_component_of(c, &proof.stable_id);
-    if (component == NULL) {
-        mk_fault(reterr, MK_EREFUSED,
-                 "the proof is from a service that the trust file does not list");
-        return NULL;
-    }
-    if (mk_proof_check_any_revision(&p, bytes, &component->reference, &c->arena, reterr) != 0)
+    component = check_component(c, &proof.stable_id, reterr);
+    if (component == NULL ||
+        mk_proof_check_any_revision(&p, bytes, &component->reference, &c->arena, reterr) != 0)
         return NULL;
     if (mk_surface_is_map(p.surface.kind) && p.present)
         entry = check_map_entry(&p.surface, p.key, p.value);
@@ -126,8 +179,8 @@ static json_t *check_result_items(const struct door_surface *s, const struct mk_
     const struct mk_answer_items *run = &p->u.items;
     json_t *items = json_array();
 
-    for (size_t i = 0; p->tag == mk_answer_proof_Entries && i < p->u.entries.entries.n; i++) {
-        const struct mk_page_entry *e = &p->u.entries.entries.v[i];
+    for (size_t i = 0; i < door_entry_count(p); i++) {
+        const struct mk_page_entry entry = door_entry_at(p, i), *e = &entry;
 
         /* Nothing has checked that an absent key is one that the surface could have. */
         if (e->value.some)
@@ -190,6 +243,8 @@ static json_t *check_result(struct door_catalog *c, const struct verifier_trust 
                      ? "; if a revision has added fields since, its publisher must export the "
                        "trust file again"
                      : "");
+    if (s != NULL && proof.tag == mk_answer_proof_Range)
+        json_object_set_new(verdict, "range", check_neighbours(s->spec.key, &proof.u.range));
     json_decref(result);
     return verdict;
 }
@@ -215,8 +270,12 @@ json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file, struct
     if (verifier_trust_read(&trust, trust_file, &c.arena, &fault) == 0 &&
         check_fingerprint(&trust, fingerprint, &fault) == 0) {
         verifier_trust_catalog(&trust, &c, VERIFIER_FIRST_STRICT);
-        proven = check_is_json(proof) ? check_result(&c, &trust, proof, &fault)
-                                      : check_lookup(&c, proof, &fault);
+        if (check_is_json(proof))
+            proven = check_result(&c, &trust, proof, &fault);
+        else if (mk_is_page_proof(proof))
+            proven = check_page(&c, proof, &fault);
+        else
+            proven = check_lookup(&c, proof, &fault);
     }
     if (proven != NULL) {
         verdict = json_pack("{s:b,s:o}", "valid", true, "coalition", json_text(trust.name));

@@ -8,12 +8,16 @@
 void door_rollback_detect(struct door_surface *s)
 {
     const struct mk_archive_status *status = mk_archive_status(s->archive);
-    struct door_component *k = s->component;
+
+    door_rollback_note(s->component, status->error, &status->fault);
+}
+
+void door_rollback_note(struct door_component *k, int err, const struct mk_fault *fault)
+{
     struct door *d = k->door;
     struct mk_arena *a = &d->catalog.arena;
 
-    if (k->rollback != NULL || status->error == 0 ||
-        (status->error != MK_ECONFLICT && !mk_is_rollback(&status->fault)))
+    if (k->rollback != NULL || err == 0 || (err != MK_ECONFLICT && !mk_is_rollback(fault)))
         return;
     k->rollback = mk_arena_printf(
         a,

@@ -1,6 +1,7 @@
 /* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
 #include "gateway/calls/surfaces.h"
 #include "gateway/calls/member.h"
+#include "gateway/calls/ranges.h"
 #include "gateway/calls/rollback.h"
 #include "membership/membership.h"
 
@@ -362,6 +363,24 @@ bool door_decode(void *ret, const struct door_surface *s, const struct mk_surfac
            mk_decode(ret, spec->value, payload, a, NULL) == 0;
 }
 
+/* Sets only the pointer, which for an ordered map needs no copy. */
+static bool surfaces_find_cited(struct door_call *c, struct door_found *ret, json_t *ref)
+{
+    struct door_surface *s = door_ref_parse(&ret->ref, web_str(ref))
+                                 ? door_surface_named(&c->door->catalog, ret->ref.surface)
+                                 : NULL;
+    struct door_range page;
+
+    if (s == NULL || s->spec.kind != MK_SURFACE_ORDERED)
+        return door_find(c, ret, "cites", ref);
+    if (!door_find_range(c, &page, s, &ret->ref, "cites", NULL))
+        return false;
+    ret->pointer =
+        (struct mk_evidence_pointer){mk_member_id_of(&s->component->reference.stable_id), s->id,
+                                     ret->ref.index, page.proof.u.range.certificate.head.commit};
+    return true;
+}
+
 bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first,
                 const json_t *refs)
 {
@@ -373,7 +392,7 @@ bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_
     if (first != NULL)
         v[ret->n++] = first->pointer;
     for (size_t i = 0; i < json_array_size(refs); i++) {
-        if (!door_find(c, &found, "cites", json_array_get(refs, i)))
+        if (!surfaces_find_cited(c, &found, json_array_get(refs, i)))
             return false;
         if (first == NULL || !mk_id_eq(&found.pointer.commit, &first->pointer.commit))
             v[ret->n++] = found.pointer;

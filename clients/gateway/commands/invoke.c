@@ -429,9 +429,11 @@ int door_invoke(struct coa_tool *t)
                            .tickets = mk_arena_take(&t->arena, n * sizeof *v.tickets)};
     int status;
 
-    /* Whether `bid` takes these depends on the market, which the door knows. */
+    /* Whether `bid` and `read` take these depends on the coalition, which the gateway knows. */
     json_object_update_recursive(json_object_get(v.tools, "bid"),
                                  json_object_get(schema, "numbered_bid"));
+    json_object_update_recursive(json_object_get(v.tools, "read"),
+                                 json_object_get(schema, "ordered_read"));
     v.options =
         (struct door_options){.with = v.with, .tickets = v.tickets, .timeout_ms = DOOR_TIMEOUT_MS};
     words[0] = coa_tool_word(t, "HOME", 0);

@@ -1,6 +1,7 @@
 /* lifecycle.c - opening and closing a gateway (lifecycle.h). */
 #include "gateway/calls/approvals.h"
 #include "gateway/calls/member.h"
+#include "gateway/calls/ranges.h"
 #include "gateway/calls/tickets.h"
 #include "gateway/daemon/share.h"
 #include "gateway/daemon/upkeep.h"
@@ -101,6 +102,7 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
     door_hint(d);
     door_floor_open(d);
     door_bid_extend(d);
+    door_read_extend(d);
     door_broker_open(d, net.n_tickets > 0 || net.witness != NULL);
     return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
 }
@@ -254,8 +256,10 @@ void door_close(struct door *d)
     door_broker_close(d);
     door_member_close(d);
     door_upkeep_done(&d->upkeep);
-    for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next)
+    for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
         mk_archive_close(s->archive);
+        door_ranges_forget(s);
+    }
     mk_network_close(d->home.reader);
     if (d->home.node != NULL)
         mk_node_close(d->home.node);

@@ -32,7 +32,8 @@ struct door_surface {
     struct mk_surface_spec spec;
     struct mk_str layout, first_layout; /* with and without what revisions added */
     struct mk_id id;
-    struct mk_archive *archive; /* a running door's; NULL until it is first needed */
+    struct mk_archive *archive;    /* a running door's; NULL until it is first needed */
+    struct door_kept_pages *pages; /* of an ordered map (calls/ranges.h); may be NULL */
 };
 
 /** All zero before door_catalog_open(), but for `folder`. */
@@ -83,6 +84,9 @@ struct door_surface *door_surface_like(const struct door_catalog *c,
 
 /* --- items (items.c) -------------------------------------------------------------------------- */
 
+/** How many entries of a collection a proof shows, absent ones included, and the i-th of them. */
+size_t door_entry_count(const struct mk_answer_proof *p);
+struct mk_page_entry door_entry_at(const struct mk_answer_proof *p, size_t i);
 /** What a proof holds, as a list of {ref, by, at_ms, key?, untrusted}, not yet cut or escaped. With
  * raw, `key` and `value` are the hex of their encodings. Given. */
 json_t *door_items(const struct door_surface *s, const struct mk_answer_proof *p, bool raw);

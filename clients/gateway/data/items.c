@@ -169,16 +169,34 @@ static json_t *items_add(json_t *list, const struct door_surface *s, const struc
     return item;
 }
 
+size_t door_entry_count(const struct mk_answer_proof *p)
+{
+    if (p->tag == mk_answer_proof_Range)
+        return p->u.range.count;
+    return p->tag == mk_answer_proof_Entries ? p->u.entries.entries.n : 0;
+}
+
+struct mk_page_entry door_entry_at(const struct mk_answer_proof *p, size_t i)
+{
+    const struct mk_range_entry *e;
+
+    if (p->tag == mk_answer_proof_Entries)
+        return p->u.entries.entries.v[i];
+    e = &p->u.range.page.entries.v[p->u.range.first + i];
+    return (struct mk_page_entry){.key = e->key, .value = {true, e->value}};
+}
+
 json_t *door_items(const struct door_surface *s, const struct mk_answer_proof *p, bool raw)
 {
     const struct mk_answer_items *run = &p->u.items;
-    const struct mk_page_entries *entries = &p->u.entries.entries;
     struct mk_head at = mk_answer_certificate(p)->head;
     json_t *list = json_array();
 
-    for (size_t i = 0; p->tag == mk_answer_proof_Entries && i < entries->n; i++) {
-        if (entries->v[i].value.some)
-            items_put_entry(items_add(list, s, &at), s, &entries->v[i], raw);
+    for (size_t i = 0; i < door_entry_count(p); i++) {
+        const struct mk_page_entry e = door_entry_at(p, i);
+
+        if (e.value.some)
+            items_put_entry(items_add(list, s, &at), s, &e, raw);
     }
     for (size_t i = 0; p->tag == mk_answer_proof_Items && i <= run->payloads.n; i++) {
         struct mk_bytes payload = i == 0 ? run->first.payload : run->payloads.v[i - 1];
@@ -208,15 +226,14 @@ json_t *door_items_certified(const struct door_surface *s, const struct mk_answe
 void door_pointers_of(struct door_pointers *ret, const struct door_surface *s,
                       const struct mk_answer_proof *p)
 {
-    const struct mk_page_entries *entries = &p->u.entries.entries;
     uint64_t priority;
 
     ret->n = ret->left_out = 0;
     if (p->tag == mk_answer_proof_Items)
         json_decref(items_decode(s->spec.value, p->u.items.first.payload, ret));
-    else if (entries->n > 0 && entries->v[0].value.some)
-        json_decref(
-            items_decode(s->spec.value, items_unrank(&priority, s, entries->v[0].value.v), ret));
+    else if (door_entry_count(p) > 0 && door_entry_at(p, 0).value.some)
+        json_decref(items_decode(s->spec.value,
+                                 items_unrank(&priority, s, door_entry_at(p, 0).value.v), ret));
 }
 
 void door_put_cites(json_t *item, json_t *cites, const struct door_pointers *of)

@@ -3,6 +3,7 @@
 
 #include <mosaik/text.h>
 #include <mosaik/base64.h>
+#include <mosaik/range.h>
 #include <mosaik/display.h>
 
 #include <ctype.h>
@@ -71,6 +72,13 @@ json_t *door_ref(const char *surface, uint64_t index, const struct mk_id *commit
     return json_sprintf("%s#%" PRIu64 "~%s", surface, index, check);
 }
 
+static bool text_is_hex(const char *digits, size_t n)
+{
+    uint8_t bytes[MK_SORT_KEY_MAX];
+
+    return n / 2 <= sizeof bytes && mk_unhex(bytes, n / 2, digits, n) == 0;
+}
+
 bool door_ref_parse(struct door_ref *ret, struct mk_str text)
 {
     struct mk_str surface = mk_str_cut(&text, '#');
@@ -78,6 +86,10 @@ bool door_ref_parse(struct door_ref *ret, struct mk_str text)
     struct mk_str check = mk_str_cut(&text, '@');
 
     *ret = (struct door_ref){.surface = surface};
+    if (text.n > 1 && text.p[0] == 'k' && text_is_hex(text.p + 1, text.n - 1)) {
+        ret->place = (struct mk_str){text.p + 1, text.n - 1};
+        text.p = NULL;
+    }
     return mk_str_u64(&ret->index, index, DOOR_INDEX_END - 1) == 0 &&
            mk_unhex(ret->check, sizeof ret->check, check.p, check.n) == 0 &&
            (text.p == NULL || mk_id_unhex(&ret->cursor, text) == 0);

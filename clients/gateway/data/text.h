@@ -27,6 +27,7 @@ struct door_ref {
     uint64_t index;
     uint8_t check[DOOR_CHECK_BYTES];
     struct mk_id cursor; /* zero: none */
+    struct mk_str place; /* the cursor in an ordered map: the hex of a sort key, after "@k" */
 };
 /** "component:surface", both escaped; lent from a. */
 const char *door_surface_name(struct mk_str component, struct mk_str surface, struct mk_arena *a);

@@ -1,5 +1,8 @@
-/* read.c - the tools `read` and `verify`. They answer from the archives. */
+/* read.c - the tools `read` and `verify`. They answer from the archives, or for an ordered map from
+ * single proven pages. */
 #include "gateway/calls/names.h"
+#include "gateway/calls/ranges.h"
+#include "gateway/data/bounds.h"
 #include "gateway/tools/notes.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/table.h"
@@ -163,6 +166,8 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
     n = json_array_size(json_object_get(c->result, "items"));
     if (p->tag == mk_answer_proof_Items)
         p->u.items.payloads.n = n - 1;
+    else if (p->tag == mk_answer_proof_Range)
+        p->u.range.count = (uint32_t)mk_min(p->u.range.count, n);
     else if (p->u.entries.entries.n > n)
         p->u.entries.entries.n = n;
     c->proof = door_base64url(mk_encode_in(&c->arena, &mk_answer_proof_type, p));
@@ -323,6 +328,82 @@ static void read_surface(struct door_call *c, struct door_surface *s, const stru
     }
 }
 
+/* --- ordered maps ----------------------------------------------------------------------------- */
+
+static bool read_need_page(struct door_call *c, struct door_range *ret, struct door_surface *s,
+                           const struct door_ref *after)
+{
+    struct mk_range range;
+    struct mk_bytes key;
+    const char *wrong;
+
+    if (web_has(c->arguments, "key"))
+        return read_key(c, &key, s) && door_need_range_entry(c, ret, s, key, 0);
+    wrong = door_bounds_parse(&range, s, c->arguments, after, &c->arena);
+    if (wrong == NULL)
+        return door_need_range(c, ret, s, &range, 0);
+    return door_fail(c, "argument", "%s: it does not fit the keys of %s; %s", wrong, s->name,
+                     s->spec.key->kind == MK_KIND_STRUCT
+                         ? "give a JSON object of their leading fields"
+                         : "give `from` and `to` as its items show them");
+}
+
+static void read_put_next(struct door_call *c, const struct door_surface *s, struct mk_bytes key)
+{
+    struct mk_sort_key place = {0};
+
+    mk_sort_key_of(&place, s->spec.key, key, NULL);
+    json_object_set_new(c->result, "next",
+                        json_sprintf("%s@k%s", web_get_text(c->result, "next"),
+                                     mk_arena_hex(&c->arena, place.b, place.n)));
+    json_object_set_new(c->result, "more", json_true());
+}
+
+static void read_ordered(struct door_call *c, struct door_surface *s, const struct door_ref *after)
+{
+    struct door_range page;
+    struct mk_answer_range *p = &page.proof.u.range;
+    const struct mk_head *head = &p->certificate.head;
+    bool has_seen;
+    size_t shown;
+
+    if (!read_need_page(c, &page, s, after))
+        return;
+    has_seen = after != NULL && after->place.n == 0 && after->index == head->index &&
+               door_ref_names(after, &head->commit);
+    if (has_seen)
+        p->count = 0;
+    if (p->count == 0 && door_before(c, read_wait_ms(c))) {
+        door_range_poll(c);
+        return;
+    }
+    if (p->count == 0 && !has_seen && web_has(c->arguments, "key")) {
+        door_fail(c, "not_found", "key: %s has no such entry", s->name);
+        return;
+    }
+    shown = read_answer(c, s, &page.proof, door_items(s, &page.proof, c->raw));
+    if (p->count == 0)
+        json_object_set_new(c->result, "next", door_ref(s->name, head->index, &head->commit));
+    else if (shown > 0 && (page.more || shown < p->page.entries.n))
+        read_put_next(c, s, p->page.entries.v[shown - 1].key);
+}
+
+static bool read_asks_for_order(const json_t *arguments)
+{
+    return web_get_str(arguments, "from").n > 0 || web_get_str(arguments, "to").n > 0 ||
+           json_is_true(json_object_get(arguments, "reverse"));
+}
+
+void door_read_extend(struct door *d)
+{
+    json_t *tool = json_object_get(json_object_get(d->schema, "tools"), door_read.name);
+
+    for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
+        if (s->spec.kind == MK_SURFACE_ORDERED)
+            json_object_update_recursive(tool, json_object_get(d->schema, "ordered_read"));
+    }
+}
+
 /* A program that follows a stream goes on to read it with `held`, which never waits. */
 static uint64_t read_part(const struct door_call *c, const struct door_surface *s)
 {
@@ -350,6 +431,10 @@ static void read_step(struct door_call *c)
     else if (text != NULL &&
              (!door_ref_parse(&after, web_str(text)) || !mk_str_is(after.surface, s->name)))
         door_fail(c, "argument", "after: a ref of %s", s->name);
+    else if (s->spec.kind == MK_SURFACE_ORDERED)
+        read_ordered(c, s, text != NULL ? &after : NULL);
+    else if (read_asks_for_order(c->arguments))
+        door_fail(c, "argument", "from, to, reverse: %s is not an ordered map", s->name);
     else if (text != NULL
                  ? door_need_part(c, s, read_part(c, s))
                  : door_need_current_part(c, s, read_part(c, s)) && door_board_has_caught_up(c, s))
@@ -389,9 +474,13 @@ static json_t *read_cites(struct door_call *c, const struct door_pointers *point
 
     for (const struct mk_evidence_pointer *p = pointers->v; p < pointers->v + pointers->n; p++) {
         struct door_surface *s = door_surface_of(&c->door->catalog, &p->surface);
-        const struct mk_archive_status *held = s != NULL ? read_follow_cited(c->door, s, p) : NULL;
+        const bool is_ordered = s != NULL && s->spec.kind == MK_SURFACE_ORDERED;
+        const struct mk_archive_status *held =
+            s != NULL && !is_ordered ? read_follow_cited(c->door, s, p) : NULL;
         json_t *ref = held != NULL ? read_resolve(s, p) : NULL;
 
+        if (is_ordered && door_range_was_read(s, p->clock, &p->commit))
+            ref = door_ref(s->name, p->clock, &p->commit);
         if (ref != NULL)
             json_array_append_new(refs, ref);
         else
@@ -415,9 +504,44 @@ static bool read_prove_found(struct door_call *c, struct mk_answer_proof *ret,
     return true;
 }
 
-static void read_verify(struct door_call *c)
+/* The item that `verify` shows, in a list. Takes cites. */
+static json_t *read_certified(const struct door_call *c, const struct door_surface *s,
+                              const struct mk_answer_proof *proof, unsigned members, json_t *cites)
 {
-    uint64_t at_ms;
+    json_t *items = door_items_certified(s, proof, c->raw, members);
+    struct door_pointers pointers;
+
+    door_pointers_of(&pointers, s, proof);
+    web_set_number(json_array_get(items, 0), "age_ms",
+                   mk_sub_sat(door_time_ms(s), mk_answer_certificate(proof)->head.time_ms));
+    door_put_cites(json_array_get(items, 0), cites, &pointers);
+    return items;
+}
+
+static void read_verify_ordered(struct door_call *c, struct door_surface *s,
+                                const struct door_ref *ref)
+{
+    const bool has_key = web_has(c->arguments, "key");
+    struct door_pointers pointers;
+    struct door_range page;
+    struct mk_bytes key;
+    json_t *cites;
+
+    if ((has_key && !read_key(c, &key, s)) ||
+        !door_find_range(c, &page, s, ref, "ref", has_key ? &key : NULL))
+        return;
+    if (has_key && door_entry_count(&page.proof) == 0) {
+        door_fail(c, "not_found", "key: %s has no such entry", s->name);
+        return;
+    }
+    door_pointers_of(&pointers, s, &page.proof);
+    cites = read_cites(c, &pointers);
+    if (cites != NULL)
+        read_answer(c, s, &page.proof, read_certified(c, s, &page.proof, page.members, cites));
+}
+
+static void read_verify_copied(struct door_call *c)
+{
     struct mk_answer_proof proof;
     struct door_pointers pointers;
     struct door_found f;
@@ -435,18 +559,28 @@ static void read_verify(struct door_call *c)
         json_decref(cites);
         return;
     }
-    at_ms = mk_answer_certificate(&proof)->head.time_ms;
-    items =
-        door_items_certified(f.surface, &proof, c->raw,
-                             mk_archive_members(f.surface->archive, mk_answer_certificate(&proof)));
-    web_set_number(json_array_get(items, 0), "age_ms", mk_sub_sat(door_time_ms(f.surface), at_ms));
-    door_put_cites(json_array_get(items, 0), cites, &pointers);
+    items = read_certified(c, f.surface, &proof,
+                           mk_archive_members(f.surface->archive, mk_answer_certificate(&proof)),
+                           cites);
     decrypted = door_private_reveal(c, json_array_get(items, 0), &f);
     read_answer(c, f.surface, &proof, items);
     if (decrypted) { /* the hosts certified the ciphertext */
         json_decref(c->proof);
         c->proof = NULL;
     }
+}
+
+static void read_verify(struct door_call *c)
+{
+    struct door_ref ref;
+    struct door_surface *s = door_ref_parse(&ref, web_get_str(c->arguments, "ref"))
+                                 ? door_surface_named(&c->door->catalog, ref.surface)
+                                 : NULL;
+
+    if (s != NULL && s->spec.kind == MK_SURFACE_ORDERED)
+        read_verify_ordered(c, s, &ref);
+    else
+        read_verify_copied(c);
 }
 
 const struct door_tool door_read = {"read", read_step};

@@ -61,6 +61,8 @@ bool door_is_judge_of(const struct door_component *agent, const struct door_surf
 
 /** Gives `bid` its further arguments, if the coalition has a market of numbered items. */
 void door_bid_extend(struct door *d);
+/** Gives `read` its arguments for ranges, if the coalition has an ordered map. */
+void door_read_extend(struct door *d);
 
 /* --- the broker (ask.c) ----------------------------------------------------------------------- */
 

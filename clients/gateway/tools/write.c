@@ -51,6 +51,8 @@ static const char *write_scope(const json_t *arguments, struct mk_arena *a)
 
 static bool write_read(struct door_call *c, struct change *ret)
 {
+    struct mk_sort_key place;
+
     *ret = (struct change){
         door_surface_named(&c->door->catalog, mk_str_of(write_scope(c->arguments, &c->arena)))};
     if (ret->surface == NULL || !write_fits(ret->surface))
@@ -58,6 +60,10 @@ static bool write_read(struct door_call *c, struct change *ret)
     if (!door_key_parse(&ret->key, ret->surface, web_get_str(c->arguments, "key"), &c->arena) ||
         ret->key.n > MK_KEY_MAX)
         return door_fail(c, "argument", "key: as the entries of %s show it, and up to 1,000 bytes",
+                         ret->surface->name);
+    if (ret->surface->spec.kind == MK_SURFACE_ORDERED &&
+        mk_sort_key_of(&place, ret->surface->spec.key, ret->key, NULL) != 0)
+        return door_fail(c, "argument", "key: as the entries of %s show it, and up to 500 bytes",
                          ret->surface->name);
     return write_encode(c, ret);
 }

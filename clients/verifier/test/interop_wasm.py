@@ -46,6 +46,9 @@ def the_page_accepts_good_proofs_and_refuses_altered_ones(s):
         assert 'hello' in submit(s.present, *s.map_trust)
         shown = submit(s.grown.entries['ann'], *s.grown.trust)
         assert shown.startswith('Verified') and 'balance' in shown and 'newer layout' in shown, shown
+        shown = submit(s.ranges.jobs, *s.ranges.trust)
+        assert '3 records' in shown and 'there is no higher key' in shown, shown
+        page('audit', 'verifier-range')
         assert 'had no value' in submit(s.absent, *s.map_trust)
         assert submit(s.task.replace(b'parse.c', b'parse.h'), *s.team_trust).startswith('Not verified')
         assert submit(s.forged, *s.map_trust).startswith('Not verified')

@@ -38,6 +38,18 @@ def map_proofs(folder, value):
         return (folder / 'greeting').read_bytes(), (folder / 'nothing').read_bytes(), exported(up.file)
 
 
+def range_proofs(folder):
+    folder.mkdir()
+    (folder / 'map.toml').write_text(MAP.replace('"map"', '"ordered"'))
+    with Up(str(folder), str(folder / 'map.toml')) as up, Door(up.file) as gateway:
+        assert run('put', up.file, 'a', '0', 'job/1', 'open', 'job/2', 'done', 'job/3', 'late', '-t', PATIENCE).status == 0
+        assert run('get', up.file, '--prefix', 'job/', '--proof', folder / 'jobs', '-t', PATIENCE).status == 0
+        read = gateway.call('read', {'surface': 'demo:notes', 'prefix': 'job/', 'reverse': True, 'wait_s': 50})
+        one = gateway.call('verify', {'ref': read['result']['structuredContent']['next'], 'key': 'job/2'})
+        return types.SimpleNamespace(jobs=(folder / 'jobs').read_bytes(), read=json.dumps(read).encode(),
+                                     one=json.dumps(one).encode(), trust=exported(up.file))
+
+
 @contextlib.contextmanager
 def as_program(folder, module):
     script, stock = folder / module, program.PROGRAM
@@ -90,6 +102,7 @@ def proofs():
         s.present, s.absent, s.map_trust = map_proofs(team.folder / 'map', 'hello')
         s.forged, _, s.forger_trust = map_proofs(team.folder / 'forger', 'forged')
         s.grown = grown_proofs(team.folder / 'grown')
+        s.ranges = range_proofs(team.folder / 'ranges')
         yield s
 
 
@@ -103,6 +116,21 @@ def a_map_proof_shows_a_value_or_its_absence(s):
     assert verdict['valid'] and verdict['surface'] == 'notes' and len(verdict['signers']) >= 2, verdict
     assert verdict['items'] == [{'key': 'greeting', 'present': True, 'value': 'hello'}]
     assert s.verify(s.absent, *s.map_trust)['items'] == [{'key': 'nothing', 'present': False}]
+
+
+def a_range_proof_shows_its_entries_and_the_keys_next_to_them(s):
+    r = s.ranges
+    items = [{'key': f'job/{n}', 'present': True, 'value': value} for n, value in enumerate(('open', 'done', 'late'), 1)]
+    for proof, shown, neighbours in ((r.jobs, items, {'lower': 'a'}), (r.read, items[::-1], {'lower': 'a'}),
+                                     (r.one, items[1:2], {'lower': 'job/1', 'higher': 'job/3'})):
+        verdict = s.verify(proof, *r.trust)
+        assert (verdict.get('items'), verdict.get('range')) == (shown, neighbours), verdict
+    last = b'\6\5job/3\5\4late'.hex().encode()
+    refused(s, 'proof', r.jobs.replace(last, b'').replace(b'\3\6\5job/1'.hex().encode(), b'\2\6\5job/1'.hex().encode()), *r.trust)
+    encoded = json.loads(r.read)['result']['_meta']['coalition/proof'].encode()
+    altered = base64.urlsafe_b64encode(base64.urlsafe_b64decode(encoded + b'==').replace(b'late', b'lost')).rstrip(b'=')
+    refused(s, 'proof', r.read.replace(encoded, altered).replace(b'"late', b'"lost'), *r.trust)
+    refused(s, '', r.jobs, *s.map_trust)
 
 
 def a_task_proof_shows_the_result_and_the_key_of_its_author(s):
@@ -187,7 +215,8 @@ def files_as_people_save_them_work_or_name_the_cause(s):
         refused(s, '64 hexadecimal digits', s.task, trust, wrong)
 
 
-CASES = [a_map_proof_shows_a_value_or_its_absence, a_task_proof_shows_the_result_and_the_key_of_its_author,
+CASES = [a_map_proof_shows_a_value_or_its_absence, a_range_proof_shows_its_entries_and_the_keys_next_to_them,
+         a_task_proof_shows_the_result_and_the_key_of_its_author,
          a_value_of_a_newer_layout_is_verified_and_marked, altered_proofs_are_refused,
          a_committee_with_the_same_name_is_refused, no_flipped_bit_changes_what_is_proven,
          files_as_people_save_them_work_or_name_the_cause]

@@ -32,6 +32,21 @@ function renderItem({present, newer_layout: newer, ...fields}) {
       + 'later are left out, and may change its meaning. A key or value with a new variant is shown as hex.'));
 }
 
+function renderRange({lower, higher}) {
+  return element('section', element('h3', 'Nothing is left out'),
+    element('p', 'The map has no other records between these two keys. Check that they enclose the keys you asked about.'),
+    element('dl',
+      element('dt', 'next lower key'), element('dd', lower === undefined ? element('i', 'there is no lower key') : render(lower)),
+      element('dt', 'next higher key'), element('dd', higher === undefined ? element('i', 'there is no higher key') : render(higher))));
+}
+
+function summary({items, range}) {
+  if (range) return `The hosts certified ${items.length} record${items.length === 1 ? '' : 's'} in this range. The map may have changed since.`;
+  return items.length > 0
+    ? 'The hosts certified the record below. Check that it is the one you asked about. It may have changed since.'
+    : 'The signatures are valid, but this proof contains no record.';
+}
+
 function show(verdict) {
   result.className = verdict.valid ? 'valid' : 'refused';
   if (!verdict.valid) {
@@ -41,9 +56,8 @@ function show(verdict) {
   }
   result.replaceChildren(
     element('h2', 'Verified'),
-    element('p', verdict.items.length > 0
-      ? 'The hosts certified the record below. Check that it is the one you asked about. It may have changed since.'
-      : 'The signatures are valid, but this proof contains no record.'),
+    element('p', summary(verdict)),
+    ...verdict.range ? [renderRange(verdict.range)] : [],
     ...verdict.items.map(renderItem),
     element('h3', 'Certificate'),
     render({

@@ -22,6 +22,8 @@ export interface Valid {
   time_ms: number | string;
   signers: string[];
   items: Item[];
+  /** Of an ordered map: it has no entries between these two keys besides `items`. Without a key, the map ends on that side. */
+  range?: {lower?: unknown; higher?: unknown};
 }
 
 export interface Refused {
