@@ -578,6 +578,27 @@ MKF int mkf_prove_begin(struct mk_bond *b, const struct mkf_surface *s, const ui
 MKF int mkf_signer_begin(struct signer_client *c, const uint8_t *body, size_t n, uint8_t floor,
                          uint32_t timeout_ms, mkf_done *done, void *arg);
 
+/* --- ranges of ordered maps (ranges.c) -------------------------------------------------------- */
+/* A query is {reverse:bool,limit:u32,cuts:*bytes}. A cut is one byte of enum mk_range_cut, and then
+ * a key or a struct's leading fields. The prefix of a text, of bytes or of an id may be its start.
+ * A page is {entries:*{key:bytes,value:bytes},more:bool,version:u64,time_ms:u64,proof:bytes}. */
+
+/** mk_range_read_wait(). ret: a page. */
+MKF int mkf_range_read(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surface *s,
+                       const uint8_t *query, size_t n, bool with_proof, uint64_t max_age_ms,
+                       uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+/** mk_range_read(). result: a page. */
+MKF int mkf_range_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *query,
+                        size_t n, bool with_proof, uint32_t timeout_ms, mkf_done *done, void *arg,
+                        char *err);
+/** coa_page_proof_check(); component and query may be NULL. ret: {stable_id:id,surface:id,
+ * deployment:id,name:str,layout:str,epoch:u64,lower:?bytes,higher:?bytes,page}; given: mkf_free().
+ */
+MKF int mkf_file_check_range(const struct mkf_file *f, const uint8_t *proof, size_t n,
+                             const char *component, const uint8_t *query, size_t n_query,
+                             uint64_t max_age_ms, uint64_t now_ms, struct mkf_bytes *ret,
+                             char *err);
+
 /* --- excerpts of streams (excerpt.c): as in mosaik/excerpt.h ---------------------------------- */
 
 /** A request as above; result: pc(Excerpt). */

@@ -21,13 +21,15 @@ from .collections import (Cell, Collection, Map, Once, PriorityQueue, Set, Vec, 
 from .layout import type_of
 from .leases import Lease, LeaseInfo, Lock as Lock, lease_info, revoke_lease  # noqa: F401
 from .proofs import Proven, check_proof, prove
+from .ranges import (Page as Page, ProvenRange as ProvenRange, check_range as check_range,  # noqa: F401
+                     read_range as read_range, scan as scan)
 from .streams import Consumer, Feed, Item, Producer, append
 from .transactions import Entry as Entry, Result as Result, Transaction, read as read  # noqa: F401
 from .watches import Change as Change, Watch as Watch  # noqa: F401
 
 __version__: str = library.version().decode()
 
-# Without Change, Entry, Lock, Result, Watch and read: `import *` must not hide a program's own, or threading's.
+# Without the names that are imported `as` themselves: `import *` must not hide a program's own, or threading's.
 __all__ = ['Acl', 'Agent', 'BadSignature', 'Bond', 'Cell', 'Closed', 'Collection', 'Consumer',
            'Feed', 'Item', 'JwtKeys', 'Lease', 'LeaseInfo', 'Malformed', 'Map', 'MosaikError',
            'NotFound', 'Once', 'PriorityQueue', 'Producer', 'Proven', 'Refused', 'Set', 'Stale',

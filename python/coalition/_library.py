@@ -128,6 +128,8 @@ _SIGNATURES = {
     'layout_check': (c_int, [_S, _S]),
     'prove': (c_int, [_A, _A, _A, _S, c_size_t, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'proof_check': (c_int, [_S, c_size_t, _S, _S, c_uint64, c_uint64, POINTER(Bytes), _S]),
+    'range_read': (c_int, [_A, _A, _A, _S, c_size_t, c_bool, c_uint64, c_uint32, POINTER(Bytes), _S]),
+    'file_check_range': (c_int, [_A, _S, c_size_t, _S, _S, c_size_t, c_uint64, c_uint64, POINTER(Bytes), _S]),
     'free': (None, [_A]),
     'surface_new': (c_int, [POINTER(_A), _S, _S, _S, _S, c_uint64, c_uint32, c_uint32, _S]),
     'surface_free': (None, [_A]),

@@ -124,7 +124,7 @@ def wait_in_slices(timeout: float, wait: Callable[[int], None]) -> None:
 class Surface:
     """A surface of a component: its kind, name and types. The same for writer and reader.
 
-    kind: map, vec, set, cell, once, queue or stream. key: of a map or a queue. capacity: of a queue.
+    kind: map, ordered, vec, set, cell, once, queue or stream. key: of a map or a queue. capacity: of a queue.
     retain_commits, retain_bytes: how much of its past the members of one's own component keep for
     readers that come back (0: 65,536 commits, 16 MiB); readers need not say it.
     """
@@ -145,14 +145,14 @@ class Surface:
     def of_layout(kind: str, name: str, layout: str, capacity: int = 0) -> Surface:
         """A surface as a file declares it: Surface.of_layout('map', 'stock', 'str>u64')."""
         key, two, value = layout.rpartition('>')
-        if bool(two) != (kind in ('map', 'queue')):
+        if bool(two) != (kind in ('map', 'ordered', 'queue')):
             raise ValueError(f'the layout of a {kind} has {"one type" if two else "two types, K>V"}')
         return Surface(kind, name, type_of(value), type_of(key) if two else None, capacity)
 
     def _skipping_later_fields(self) -> Surface:
         if self._skips:
             return self
-        key = _growth.skipping_later_fields(self.key) if self.kind == 'map' else None
+        key = _growth.skipping_later_fields(self.key) if self.kind in ('map', 'ordered') else None
         surface = Surface(self.kind, self.name, _growth.skipping_later_fields(self.value), key)
         surface._skips = True
         return surface

@@ -68,7 +68,7 @@ class Collection(Part):
     @checked
     def __init__(self, bond: Bond, surface: Surface, *, timeout: float = 10,
                  certified: bool = True) -> None:
-        if surface.kind != self.kind:
+        if self.kind != ('map' if surface.kind == 'ordered' else surface.kind):
             raise ValueError(f'{surface.name} is a {surface.kind}, not a {self.kind}')
         surface = bond._for_reading(surface)
         super().__init__(bond.agent, handle(library.collection_open, bond.handle, OUT,
@@ -160,7 +160,7 @@ class Collection(Part):
 
 
 class Map(Collection):
-    """Keys and values, in no particular order."""
+    """Keys and values, in no particular order. Those of an ordered map come in the order of their keys."""
 
     kind = 'map'
 
@@ -414,7 +414,7 @@ class PriorityQueue(Collection):
         return self._write(3, self._key(key) + self._optional(expected) + self._optional(new))
 
 
-SHAPES = {shape.kind: shape for shape in (Map, Vec, Set, Cell, Once, PriorityQueue)}
+SHAPES = {shape.kind: shape for shape in (Map, Vec, Set, Cell, Once, PriorityQueue)} | {'ordered': Map}
 
 
 def _open(bond: Bond, surface: Surface, timeout: float) -> Collection:
