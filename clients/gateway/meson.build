@@ -60,6 +60,7 @@ organisms_live += {'gateway_compatibility': files('test/live_compatibility.py')}
 organisms_heavy += {'gateway_reach': files('test/live_reach.py')}
 organisms_heavy += {'gateway_far_claims': files('test/live_far_claims.py')}
 organisms_heavy += {'gateway_retries': files('test/live_retries.py')}
+organisms_heavy += {'gateway_downloads': files('test/live_downloads.py')}
 organisms_live += {'gateway_full_disk': files('test/live_full_disk.py')}
 organisms_heavy += {'gateway_frameworks': files('test/live_frameworks.py'), 'gateway_tokens': files('test/live_tokens.py')}
 organisms_heavy += {'gateway_page': files('../../test/page/test_owners.py'),
