@@ -2,8 +2,9 @@
  *
  * A partial archive of a stream begins at the newest head, and fetches older items on request. One
  * of a map looks entries up with proofs, and follows the map's changes from then on. So an entry is
- * fetched once and stays current, and one that has changed since needs no look-up. A small map that
- * is looked up again and again is copied whole.
+ * fetched once and stays current, and one that has changed since needs no look-up. The map is
+ * copied whole once its look-ups have cost about as much as that, or if it is small and often
+ * needed.
  *
  * A stored archive is written to MK_COPIES_FOLDER in the loop's directory. The next one verifies
  * that file, and fetches only what has changed. It shows nothing of it until a member has continued

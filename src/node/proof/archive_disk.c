@@ -1,4 +1,4 @@
-/* archive_disk.c - an archive's stored copy (internal/archive.h; spec/committees.md).
+/* archive_disk.c - an archive's stored copy (internal/archive.h; spec/committees.md, "Readers").
  *
  *     copies/<surface id>    DISK_MAGIC, then pc(StoredCopy)
  *

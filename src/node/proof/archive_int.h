@@ -42,7 +42,7 @@ struct mk_archive_lookups {
     struct mk_trie asked; /* their keys */
     struct mk_trie known; /* by key: u64le version, a byte "present", the value */
     size_t bytes;         /* put into `known` and the proofs since they were last emptied */
-    uint64_t asked_ns;
+    uint64_t asked_ns, waited_ms;
     unsigned rounds, probes;
     uint64_t answers, depths, values, value_bytes; /* sums, to estimate the size of the map */
 };

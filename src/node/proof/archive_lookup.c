@@ -19,7 +19,11 @@
 #define LOOKUP_IDLE_BYTES (4u << 20)
 #define LOOKUP_BUSY_BYTES (512u << 20)
 #define LOOKUP_IDLE_NS (10 * MK_S)
-#define LOOKUP_ROUNDS_FREE 4u /* one task takes fewer */
+#define LOOKUP_ROUNDS_FREE 4u     /* one task takes fewer */
+#define LOOKUP_ENTRY_BYTES 1024u  /* assumed until an entry has been found */
+#define LOOKUP_BYTES_PER_MS 1250u /* what 10 Mbit/s would carry in that time */
+#define LOOKUP_TRIP_MAX_MS 300u   /* a longer wait means a slow line, where a copy is no help */
+#define LOOKUP_TINY_MAP (16u << 10)
 #define LOOKUP_SMALL_MAP (512u << 10)
 #define LOOKUP_ANSWER_BYTES 800u /* a typical proof with its certificate */
 #define LOOKUP_DEPTH_MAX 32u
@@ -122,14 +126,17 @@ void mk_archive_lookups_apply(struct mk_archive *a, uint64_t index, struct mk_by
 
 /* --- answers ---------------------------------------------------------------------------------- */
 
-/* A path has about log2(entries) steps. */
+/* A map is copied once the look-ups have cost as much as that would, in bytes or in time. A path
+ * has about log2(entries) steps. */
 static bool lookup_copy_is_cheaper(const struct mk_archive_lookups *l)
 {
     const uint64_t depth = mk_min((l->depths + l->answers / 2) / l->answers, LOOKUP_DEPTH_MAX);
-    const uint64_t map_bytes = (l->value_bytes / mk_max(l->values, 1) + 1) << depth;
+    const uint64_t entry_bytes = l->values > 0 ? l->value_bytes / l->values : LOOKUP_ENTRY_BYTES;
+    const uint64_t spent = l->answers * LOOKUP_ANSWER_BYTES + l->waited_ms * LOOKUP_BYTES_PER_MS;
 
-    return l->rounds > LOOKUP_ROUNDS_FREE &&
-           map_bytes <= mk_max(LOOKUP_SMALL_MAP, l->answers * LOOKUP_ANSWER_BYTES);
+    if (l->rounds <= LOOKUP_ROUNDS_FREE)
+        return l->rounds > 1 && entry_bytes << depth <= LOOKUP_TINY_MAP;
+    return entry_bytes << depth <= mk_max(LOOKUP_SMALL_MAP, spent);
 }
 
 static void lookup_follow_changes(struct mk_archive *a, const struct mk_certificate *c)
@@ -159,6 +166,9 @@ static void lookup_found(struct mk_archive *a, const struct mk_page_entry *entry
     l->bytes += proof.n + LOOKUP_OVERHEAD;
     mk_buf_done(&proof);
     l->answers++;
+    if (l->asked.count == 0 && l->rounds > 0)
+        l->waited_ms +=
+            mk_min((mk_now(a->bond->network->env) - l->asked_ns) / MK_MS, LOOKUP_TRIP_MAX_MS);
     l->depths += entry->proof.siblings.n;
     l->values += entry->value.some;
     l->value_bytes += entry->value.some ? entry->key.n + entry->value.v.n : 0;

@@ -186,6 +186,9 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
         return;
     door_restore_keep(c, encoded);
     door_send_bytes(c, v->traces->component, encoded);
+    if (card != NULL && c->tool == &door_take_task &&
+        v->revised) /* while the claim is on its way */
+        door_task_prefetch(v, card);
     door_board_await_command(c);
 }
 
