@@ -118,14 +118,14 @@ def measure_restarts(b: Bench, agent: Agent, size: str) -> None:
 
 def measure_calls(b: Bench, active: Sequence[Agent]) -> None:
     ann, bob = active[:2]
-    b.row(f"team, {RTT_MS} ms: round trips of an agent's first claim", [(claim_and_finish(bob)[0], 1)], '')
+    report(b, "round trips of an agent's first claim", [claim_and_finish(agent)[0] for agent in active[1:4]], 8)
     claims, finishes = zip(*(claim_and_finish(bob) for _ in range(b.rounds + 2)))
     report(b, 'round trips of a claim', claims, 5)
     report(b, 'round trips of finishing a task', finishes, 5)
     report(b, 'round trips until another agent has a message', [news(ann, bob, 'say', to=bob.name) for _ in claims], 5)
     report(b, 'round trips until another agent has a new task', [news(ann, bob, 'post_task') for _ in claims], 7)
     at_once = [side_by_side([functools.partial(claim_and_finish, agent) for agent in active]) for _ in range(b.rounds)]
-    report(b, f'round trips of {len(active)} claims at once', [median(claim for claim, _ in times) for times in at_once], 10)
+    report(b, f'round trips of {len(active)} claims at once', [median(claim for claim, _ in times) for times in at_once], 5)
 
 
 def rows_team(b: Bench) -> None:

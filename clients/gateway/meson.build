@@ -11,7 +11,7 @@ organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', '
 organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks/pages.c', 'tools/tasks/search.c',
   'tools/tasks/texts.c', 'tools/tasks/update.c', 'commands/task_lines.c')
 organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
-  'tools/tasks/held_back.c', 'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
+  'tools/tasks/held_back.c', 'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c', 'tools/tasks/take_next.c',
   'tools/tasks/view.c')
 organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c')
 organisms_src += files('directory/segment_cache.c', 'tools/tasks/archived.c', 'tools/tasks/bulk_archive.c', 'tools/tasks/older.c',
@@ -72,3 +72,4 @@ organisms_src += files('calls/key_changes.c', 'calls/member_list.c')
 organisms_src += files('directory/floor.c', 'tools/handover.c')
 organisms_src += files('calls/ranges.c', 'data/bounds.c')
 organisms_live += {'gateway_ranges': files('test/live_ranges.py')}
+organisms_live += {'gateway_claims': files('test/live_claims.py')}

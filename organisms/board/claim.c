@@ -65,24 +65,47 @@ static struct board_claim_records claim_newest_records(struct mk_apply *a,
     return (struct board_claim_records){v, n};
 }
 
-static void claim_answer(const struct board_machine *b, struct mk_apply *a,
-                         const struct board_receipt *receipt, bool briefs)
+static bool claim_has_short_name(const struct board_machine *b, struct mk_apply *a,
+                                 const struct mk_id *task)
 {
-    const struct board_entry *e = receipt->tag == board_receipt_Granted
-                                      ? coa_table_find(&b->unfinished, &receipt->u.granted.task)
+    const struct board_card *card = board_card_copy(b, a, task);
+
+    return card != NULL && card->name_bytes == BOARD_NAME_BYTES;
+}
+
+static struct board_briefing claim_briefing(const struct board_machine *b, struct mk_apply *a,
+                                            const struct board_entry *e)
+{
+    struct board_briefing x = {*board_card_of(b, &e->id), *board_detail_of(b, &e->id)};
+
+    x.posting.some =
+        mk_stream_commit(mk_apply_surfaces(a), BOARD_TRACES, e->posted, &x.posting.v) == 0;
+    x.short_names = !x.detail.parent.some || claim_has_short_name(b, a, &x.detail.parent.v);
+    for (size_t i = 0; i < x.card.after.n; i++)
+        x.short_names &= claim_has_short_name(b, a, &x.card.after.v[i]);
+    x.records = claim_newest_records(a, &x.detail);
+    return x;
+}
+
+static void claim_describe(const struct board_machine *b, struct mk_apply *a,
+                           struct board_claimed *io, const struct board_claim_next *c)
+{
+    const struct board_entry *e = io->receipt.tag == board_receipt_Granted
+                                      ? coa_table_find(&b->unfinished, &io->receipt.u.granted.task)
                                       : NULL;
-    struct board_claimed answer = {*receipt, {e != NULL}, {e != NULL && briefs}};
-    struct board_briefing *task = &answer.briefing.v;
 
     if (e != NULL)
-        answer.entry.v = *e;
-    if (e != NULL && briefs) {
-        *task = (struct board_briefing){*board_card_of(b, &e->id), *board_detail_of(b, &e->id)};
-        task->posting.some =
-            mk_stream_commit(mk_apply_surfaces(a), BOARD_TRACES, e->posted, &task->posting.v) == 0;
-        task->records = claim_newest_records(a, &task->detail);
-    }
-    mk_apply_answer(a, &board_claimed_type, &answer);
+        io->entry = (struct board_opt_entry){true, *e};
+    if (e != NULL && c->worker.some)
+        io->briefing = (struct board_opt_briefing){true, claim_briefing(b, a, e)};
+}
+
+struct mk_id board_claimed_digest(const struct board_claimed *x, struct mk_arena *arena)
+{
+    const struct mk_bytes parts[] = {mk_encode_in(arena, &board_opt_entry_type, &x->entry),
+                                     mk_encode_in(arena, &board_opt_briefing_type, &x->briefing)};
+
+    return mk_hash_many(parts, MK_COUNT(parts));
 }
 
 /* --- the command ------------------------------------------------------------------------------ */
@@ -134,8 +157,7 @@ static int claim_best(struct board_machine *b, struct mk_apply *a, struct board_
         e = board_find(b, &id);
         board_publish(b, a, e);
         if (e->task.state.tag == board_state_Held) {
-            *ret = (struct board_receipt){board_receipt_Granted,
-                                          .u.granted = {id, e->task.fence, claim_traces(a)}};
+            *ret = (struct board_receipt){board_receipt_Granted, .u.granted = {id, e->task.fence}};
             return 0;
         }
     }
@@ -147,16 +169,18 @@ int board_claim_next(struct board_machine *b, struct mk_apply *a, const struct b
 {
     const struct board_nonce nonce = {{*mk_apply_sender(a), c->nonce}, claim_traces(a)};
     const struct board_receipt *earlier = mk_apply_get(a, BOARD_CLAIMS, &nonce.key);
-    struct board_receipt receipt;
+    struct board_claimed answer = {0};
 
-    if (earlier != NULL) {
-        claim_answer(b, a, earlier, c->worker.some);
-        return 0;
-    }
-    if (claim_check(b, a, c) != 0 || claim_best(b, a, &receipt, c) != 0)
+    if (earlier != NULL)
+        answer.receipt = *earlier;
+    else if (claim_check(b, a, c) != 0 || claim_best(b, a, &answer.receipt, c) != 0)
         return MK_EREFUSED;
-    claim_store(b, a, &nonce, &receipt);
-    claim_answer(b, a, &receipt, c->worker.some);
+    claim_describe(b, a, &answer, c);
+    if (earlier == NULL && answer.entry.some)
+        answer.receipt.u.granted.digest = board_claimed_digest(&answer, mk_apply_arena(a));
+    if (earlier == NULL)
+        claim_store(b, a, &nonce, &answer.receipt);
+    mk_apply_answer(a, &board_claimed_type, &answer);
     return 0;
 }
 

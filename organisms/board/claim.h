@@ -36,7 +36,7 @@ MK_STRUCT_DECLARE(board_ready, BOARD_READY_TABLE)
 MK_STRUCT_DECLARE(board_claim_key, BOARD_CLAIM_KEY_TABLE)
 #define BOARD_GRANT_TABLE(F, S) \
     BOARD_FENCED_TABLE(F, S)    \
-    F(S, mk_u64, seq) /* the newest trace afterwards */
+    F(S, mk_id, digest) /* board_claimed_digest() of the first answer */
 MK_STRUCT_DECLARE(board_grant, BOARD_GRANT_TABLE)
 /** A value of that map. A miss has `ready` if the command ended early, after it had parked
  * BOARD_BATCH_MAX tasks whose last attempt had lapsed. */
@@ -51,6 +51,7 @@ MK_SEQ_DECLARE(board_claim_records, board_record)
     F(S, board_card, card)                                                                         \
     F(S, board_detail, detail)                                                                     \
     F(S, mk_opt_id, posting)           /* the commit of its first trace, while that is retained */ \
+    F(S, mk_bool, short_names)         /* its blockers and parent need only BOARD_NAME_BYTES */    \
     F(S, board_claim_records, records) /* the end of its timeline, newest first, in 8 KiB */
 MK_STRUCT_DECLARE(board_briefing, BOARD_BRIEFING_TABLE)
 MK_OPTION_DECLARE(board_opt_briefing, board_briefing)
@@ -62,5 +63,7 @@ MK_OPTION_DECLARE(board_opt_entry, board_entry)
     F(S, board_opt_entry, entry)       /* none also if the task has ended since */ \
     F(S, board_opt_briefing, briefing) /* with the entry, if the command has a `worker` */
 MK_STRUCT_DECLARE(board_claimed, BOARD_CLAIMED_TABLE)
+/** The hash of its entry and briefing. With it the receipt proves those too. */
+struct mk_id board_claimed_digest(const struct board_claimed *x, struct mk_arena *arena);
 
 #endif /* ORGANISMS_BOARD_CLAIM_H */

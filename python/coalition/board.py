@@ -47,7 +47,7 @@ _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:p
                  'posted:u64,body:bytes}')
 _COUNTS = 'ready:bool,blocked:u32,held:u32,review:u32,restricted:u32,held_back:u32'
 _READY = type_of('BoardReady{traces:u64,lapse_ms:u64,paused:bool,%s}' % _COUNTS)
-_CLAIMED = type_of('BoardClaimed{receipt:(Granted=0{task:id,fence:u32,seq:u64},Missed=1{%s}),entry:?%s,briefed:bool}'
+_CLAIMED = type_of('BoardClaimed{receipt:(Granted=0{task:id,fence:u32,digest:id},Missed=1{%s}),entry:?%s,briefed:bool}'
                    % (_COUNTS, _ENTRY.name.removeprefix('BoardEntry')))
 _TERMS = type_of('Board{half_life:u64,lease:u64,attempts:u8,claims:u16,open:u32,mark:u32,keep:u64}')
 _MALFORMED, _NOT_FOUND = -3, -5

@@ -14,11 +14,13 @@ foreach name : ['barriers', 'coupons', 'files', 'keys', 'lookups', 'members', 'm
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
 
-forger_exe = executable('coalition-forger', 'key_forger.c', 'mail_forger.c',
-  link_args: ['-Wl,--wrap=mk_stream_append', '-Wl,--wrap=signer_session_await'],
+forger_exe = executable('coalition-forger', 'key_forger.c', 'mail_forger.c', 'claim_forger.c',
+  link_args: ['-Wl,--wrap=mk_stream_append', '-Wl,--wrap=signer_session_await', '-Wl,--wrap=mk_apply_answer'],
   objects: coalition_objects, dependencies: [organisms_dep, mosaik_dep])
 if python_loads_library
   test('guards_gateway', python, args: [apart, files('live_gateway.py'), forger_exe], depends: mosaik_ffi,
+       env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
+  test('guards_claims', python, args: [apart, files('live_claims.py'), forger_exe], depends: mosaik_ffi,
        env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
   test('guards_commands', python, args: [apart, files('live_commands.py'), forger_exe], depends: mosaik_ffi,
        env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)

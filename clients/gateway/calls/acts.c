@@ -275,6 +275,33 @@ bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *
     return begun;
 }
 
+bool door_act_needs_consent(struct door_call *c)
+{
+    const struct door_deed deed = {acts_kind(c), mk_wall_ms(c->door->loop), c->microusd};
+    json_t *mandate = door_mandate(c->door, NULL);
+    const bool confirm =
+        mandate != NULL && door_mandate_judge(mandate, &c->door->home.deeds, &deed).confirm;
+
+    json_decref(mandate);
+    return confirm;
+}
+
+void door_act_withdraw(struct door_call *c)
+{
+    const struct door_deed deed = acts_deed(c->record);
+
+    door_deeds_remove(&c->door->home.deeds, &deed);
+    json_object_set_new(c->record, "outcome",
+                        door_schema_error(c->door->schema, "not_found", "it had no effect"));
+    json_object_set_new(c->record, "unstored", json_true());
+    door_journal_append_or_defer(&c->door->home.acts_file, c->record);
+    acts_rotate(c->door);
+    json_decref(c->record);
+    c->record = NULL;
+    c->resumed = c->sent = false;
+    door_wake(c->door);
+}
+
 static bool acts_is_in_flight(const struct door *d, const json_t *record)
 {
     mk_list_each_of (const struct door_call, c, &d->calls, node) {

@@ -12,6 +12,11 @@ void door_act_end(struct door_call *c);
  * the members of note (taken), from which a later call can tell what became of it. about is a ref
  * for the person who is asked, or NULL. */
 bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about);
+/** Would door_act_begin() need a person's confirmation? */
+bool door_act_needs_consent(struct door_call *c);
+/** The act is proven to have had no effect, and its commands can have none later. The call goes on
+ * as if it had not begun: it does not count against the mandate, and its `once` stays unused. */
+void door_act_withdraw(struct door_call *c);
 /** A resumed call has found that no earlier call had an effect, so an error of this step is final.
  * False: that cannot be said yet, since an earlier call's command is still in flight. */
 bool door_act_found_unapplied(struct door_call *c);

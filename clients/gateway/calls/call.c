@@ -202,6 +202,16 @@ void door_send(struct door_call *c, struct door_component *to, const struct mk_t
     door_send_bytes(c, to, mk_encode_in(&c->arena, type, command));
 }
 
+static void call_query(struct door_call *c, struct door_component *to, struct mk_bytes query,
+                       enum mk_read read)
+{
+    int rv = mk_query(to->bond, &c->exec, query, read, c->door->timeout_ms);
+
+    c->sending = c->querying = true;
+    if (rv != 0)
+        call_sent(&c->exec, rv, NULL, NULL);
+}
+
 void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
                 const void *query)
 {
@@ -210,11 +220,13 @@ void door_query(struct door_call *c, struct door_component *to, const struct mk_
 
 void door_query_bytes(struct door_call *c, struct door_component *to, struct mk_bytes query)
 {
-    int rv = mk_query(to->bond, &c->exec, query, MK_READ_LINEAR, c->door->timeout_ms);
+    call_query(c, to, query, MK_READ_LINEAR);
+}
 
-    c->sending = c->querying = true;
-    if (rv != 0)
-        call_sent(&c->exec, rv, NULL, NULL);
+void door_query_any(struct door_call *c, struct door_component *to, const struct mk_type *type,
+                    const void *query)
+{
+    call_query(c, to, mk_encode_in(&c->arena, type, query), MK_READ_WEAK);
 }
 
 bool door_was_sent(struct door_call *c, const struct door_component *to)

@@ -127,6 +127,9 @@ void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_b
 void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
                 const void *query);
 void door_query_bytes(struct door_call *c, struct door_component *to, struct mk_bytes query);
+/** door_query() that any member may answer from its own state, which saves a round trip. */
+void door_query_any(struct door_call *c, struct door_component *to, const struct mk_type *type,
+                    const void *query);
 /** Has door_send() ended? Then so has the call, with {} or the error. */
 bool door_was_sent(struct door_call *c, const struct door_component *to);
 /** A member of `extra`: arguments for programs, which tools.json does not offer to models. */

@@ -63,6 +63,12 @@ struct door_upkeep {
     unsigned surfaces;
 };
 
+/** What the calls of `take_task` share. */
+struct door_claiming {
+    uint64_t missed_ns; /* when a claim got no task; 0: the last one got one */
+    uint64_t spread_ms; /* the longest random delay of a waiting call's query */
+};
+
 struct door {
     struct mk_env *loop;
     struct mk_network *net;
@@ -78,11 +84,12 @@ struct door {
     struct mk_id files;         /* the hash of what it and HOME say of who runs where */
     void (*log)(void *arg, const char *line); /* may be NULL */
     void *log_arg;
-    struct door_broker *broker;            /* NULL: a guest, or the coalition has none */
-    struct door_approvals *approvals;      /* NULL until they are needed */
-    struct door_member_list *member_list;  /* NULL until a call needs it */
-    struct door_keys *keys;                /* NULL until they are needed */
-    struct door_board_state *board;        /* NULL until a call needs the board */
+    struct door_broker *broker;           /* NULL: a guest, or the coalition has none */
+    struct door_approvals *approvals;     /* NULL until they are needed */
+    struct door_member_list *member_list; /* NULL until a call needs it */
+    struct door_keys *keys;               /* NULL until they are needed */
+    struct door_board_state *board;       /* NULL until a call needs the board */
+    struct door_claiming claiming;
     enum door_compatibility compatibility; /* by the last valid mandate */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */

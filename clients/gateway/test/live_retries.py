@@ -95,6 +95,22 @@ def lost_claim():
     t.bob.tool('finish_task', task=second, result='Done')
 
 
+def lost_claim_answer():
+    """a claim whose answer was lost gets the same task again, also once that is done, and never a second"""
+    t = team()
+    first, second = t.post('First'), t.post('Second')
+    answer = t.bob.tool('take_task', once='answer')
+    assert answer['task'] == first
+    t.lose_outcomes('answer')
+    again = t.bob.tool('take_task', once='answer')
+    assert (again['task'], again['untrusted'], again['ref']) == (first, 'First', answer['ref']) and 'state' not in again, again
+    t.bob.tool('finish_task', task=first, result='Done')
+    t.lose_outcomes('answer')
+    again = t.bob.tool('take_task', once='answer')
+    assert (again['task'], again['state']) == (first, 'done'), again
+    t.ann_does(second)
+
+
 def lost_result():
     """a result that never arrived is refused once the task is cancelled, or has another result"""
     t = team()
@@ -144,5 +160,5 @@ def lost_edit_and_verdict():
 
 
 with contextlib.ExitStack() as stack:
-    failed = play([lost_claim, lost_result, lost_answers, lost_edit_and_verdict], go_on=True)
+    failed = play([lost_claim, lost_claim_answer, lost_result, lost_answers, lost_edit_and_verdict], go_on=True)
 sys.exit(1 if failed else 0)

@@ -1,6 +1,7 @@
 /* held_back.c - which tasks a removal holds back (tasks.h).
  *
- * It follows from the member list and the tasks' timelines, so the board stores nothing for it. */
+ * It follows from the member list and the tasks' timelines, so the board stores nothing for it.
+ * board/offers.c applies the same rule to the keys that a ClaimNext names. */
 #include "gateway/calls/member_list.h"
 #include "gateway/tools/tasks/tasks.h"
 
@@ -13,13 +14,6 @@
  * dates this soon after a removal counts as earlier. */
 #define HELD_BACK_MARGIN_S 1u
 
-/* A key whose tasks are held back. */
-struct held_author {
-    struct mk_peer peer;
-    uint64_t removed_s; /* with the margin */
-    bool is_back;       /* so its later tasks are not */
-};
-
 static int held_back_compare(const void *x, const void *y)
 {
     return memcmp(x, y, sizeof(struct mk_id));
@@ -30,7 +24,7 @@ static size_t held_back_authors(struct mk_buf *out, const struct membership_list
 {
     for (const struct membership_record *x = l->v; x < l->v + l->n; x++) {
         const struct mk_peer *heir;
-        struct held_author author = {x->peer.v, x->ended_s + HELD_BACK_MARGIN_S};
+        struct board_removed author = {x->peer.v, x->ended_s + HELD_BACK_MARGIN_S};
 
         if (!x->details.removal.hold_tasks || !x->peer.some)
             continue;
@@ -38,18 +32,18 @@ static size_t held_back_authors(struct mk_buf *out, const struct membership_list
         mk_buf_put(out, &author, sizeof author);
         heir = membership_list_heir(l, &x->peer.v);
         if (heir != NULL)
-            mk_buf_put(out, &(struct held_author){*heir, author.removed_s, true}, sizeof author);
+            mk_buf_put(out, &(struct board_removed){*heir, author.removed_s, true}, sizeof author);
     }
-    return out->n / sizeof(struct held_author);
+    return out->n / sizeof(struct board_removed);
 }
 
 /* When the task's author was last removed with that option; 0: the task is not held back. */
 static uint64_t held_back_since(const struct door_board *v, const struct board_card *card,
-                                const struct held_author *authors, size_t n)
+                                const struct board_removed *authors, size_t n)
 {
     uint64_t since_s = 0;
 
-    for (const struct held_author *a = authors; a < authors + n; a++) {
+    for (const struct board_removed *a = authors; a < authors + n; a++) {
         if (mk_peer_eq(&a->peer, &card->author) &&
             (!a->is_back ||
              board_copy_detail(&v->copy, &card->id).created_ms / 1000 <= a->removed_s))
@@ -59,15 +53,20 @@ static uint64_t held_back_since(const struct door_board *v, const struct board_c
 }
 
 /* A host's key does not count, since the hosts edit tasks when they evict an assignee. */
+static bool held_back_is_releaser(const struct membership_list *l,
+                                  const struct membership_record *x, uint64_t now_s)
+{
+    return x != NULL && !x->host && membership_record_admits(x, now_s) &&
+           (x->details.role == membership_role_Editor ||
+            membership_list_acts_as_admin(l, x, now_s));
+}
+
 static bool held_back_may_release(const struct membership_list *l, const struct mk_peer *peer,
                                   uint64_t now_s)
 {
     const struct membership_record *x = membership_list_of(l, peer);
 
-    x = x != NULL ? membership_list_current(l, &x->identity) : NULL;
-    return x != NULL && !x->host && membership_record_admits(x, now_s) &&
-           (x->details.role == membership_role_Editor ||
-            membership_list_acts_as_admin(l, x, now_s));
+    return x != NULL && held_back_is_releaser(l, membership_list_current(l, &x->identity), now_s);
 }
 
 /* MK_ESTALE: the timeline is still on its way. */
@@ -96,7 +95,7 @@ static int held_back_check(const struct door_board *v, bool *ret, const struct b
 {
     const uint64_t since_s = card->stage.tag != board_stage_Cancelled
                                  ? held_back_since(v, card, (const void *)authors->p,
-                                                   authors->n / sizeof(struct held_author))
+                                                   authors->n / sizeof(struct board_removed))
                                  : 0;
     bool released = since_s == 0;
     const int rv = released ? 0 : held_back_is_released(v, &released, card, since_s);
@@ -160,4 +159,36 @@ struct board_copy door_board_without_held_back(const struct door_board *v)
             briefs[i].stage = board_stage_Blocked;
     }
     return copy;
+}
+
+/* Every key that an editor or an admin has had. */
+static void held_back_releasers(struct mk_buf *out, const struct membership_list *l, uint64_t now_s)
+{
+    for (const struct membership_record *x = l->v; x < l->v + l->n; x++) {
+        if (!held_back_is_releaser(l, x, now_s))
+            continue;
+        for (const struct membership_record *y = l->v; y < l->v + l->n; y++) {
+            if (y->peer.some && mk_id_eq(&y->identity, &x->identity) &&
+                held_back_may_release(l, &y->peer.v, now_s))
+                mk_buf_put(out, &y->peer.v, sizeof y->peer.v);
+        }
+    }
+}
+
+bool door_board_match_held_back(struct door_call *c, struct board_match *io)
+{
+    const struct membership_list *l = door_member_list_all(c->door);
+    struct mk_buf authors = {0}, releasers = {0};
+
+    io->removed.n = held_back_authors(&authors, l);
+    if (io->removed.n > 0) {
+        held_back_releasers(&releasers, l, door_time_ms(door_board_traces(c->door)) / 1000);
+        io->removed.v = mk_arena_copy(&c->arena, authors.p, authors.n);
+    }
+    io->releasers.n = releasers.n / sizeof(struct mk_peer);
+    if (io->releasers.n > 0)
+        io->releasers.v = mk_arena_copy(&c->arena, releasers.p, releasers.n);
+    mk_buf_done(&authors);
+    mk_buf_done(&releasers);
+    return io->removed.n <= BOARD_REMOVED_MAX && io->releasers.n <= BOARD_REMOVED_MAX;
 }

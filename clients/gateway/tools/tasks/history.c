@@ -204,6 +204,16 @@ static bool history_list_messages(const struct door_board *v, struct door_task_l
     return !coming || (first_page && door_patience_ended(v->call));
 }
 
+void door_task_prefetch_messages(struct door *d)
+{
+    struct door_surface *mail = door_workspace(d, WORKSPACE_MAIL);
+    bool coming = false;
+    const struct mk_archive_status *held = door_peek_part(d, mail, DOOR_HEAD, &coming);
+
+    if (held != NULL && held->last + 1 - held->first < RECENT_MESSAGES)
+        door_peek_part(d, mail, mk_sub_sat(held->first, RECENT_MESSAGES), &coming);
+}
+
 bool door_task_lists(const struct door_board *v, struct door_task_list ret[DOOR_TASK_LISTS],
                      const struct board_card *card, bool first_page)
 {

@@ -1,8 +1,9 @@
 /* take.c - the tool `take_task`, and renewing its claim. */
+#include "gateway/tools/tasks/take.h"
+
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
-#include "gateway/tools/tasks/action.h"
 #include "gateway/tools/tasks/claims.h"
 #include "gateway/tools/tasks/pages.h"
 
@@ -26,12 +27,12 @@ static void take_state_done(void *arg)
 
 DOOR_CALL_STATE(take_state, take_state_done)
 
-static uint64_t tasks_wait_ms(const struct door_call *c)
+uint64_t door_take_wait_ms(const struct door_call *c)
 {
     return COA_SECOND_MS * web_get_number(c->arguments, "wait_s");
 }
 
-static uint64_t tasks_claim_ms(const struct door_call *c)
+uint64_t door_take_claim_ms(const struct door_call *c)
 {
     return COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
 }
@@ -46,7 +47,7 @@ static bool tasks_is_tied(const struct door_call *c)
  * to run out if it hangs. */
 static bool tasks_is_kept(const struct door_call *c)
 {
-    return tasks_claim_ms(c) == DEFAULT_CLAIM_MS &&
+    return door_take_claim_ms(c) == DEFAULT_CLAIM_MS &&
            (door_worker(c)[0] != '\0' || door_scope_rules(c) == DOOR_WORKERS_0_4);
 }
 
@@ -112,29 +113,35 @@ static void tasks_refuse_claim(const struct door_board *v, const struct board_ca
     json_object_set_new(json_object_get(v->call->result, "error"), "untrusted", reason);
 }
 
-static void tasks_none_is_ready(struct door_board *v)
+void door_take_fail_none(struct door_call *c, const struct board_counts *n)
 {
-    struct door_call *c = v->call;
-    size_t n[BOARD_STAGES] = {0}, withheld = 0;
-
-    for (size_t i = 0; i < v->copy.n; i++) {
-        const enum board_stage_tag stage = board_stage_at(&v->copy.cards[i], v->copy.now_ms);
-
-        n[stage]++;
-        withheld += stage == board_stage_Open && v->has_details && v->copy.briefs[i].restricted;
-    }
-    door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review%s%s",
-              web_has(c->arguments, "tags") ? " with one of these tags" : "",
-              n[board_stage_Blocked], n[board_stage_Held], n[board_stage_Submitted],
-              withheld > 0
-                  ? mk_arena_printf(&c->arena, ", %zu assigned or with open subtasks", withheld)
+    door_fail(c, "not_found", "task: none is open%s; %u are blocked, %u held, %u in review%s%s",
+              web_has(c->arguments, "tags") ? " with one of these tags" : "", n->blocked, n->held,
+              n->review,
+              n->restricted > 0
+                  ? mk_arena_printf(&c->arena, ", %u assigned or with open subtasks", n->restricted)
                   : "",
-              v->held_back.n > 0
-                  ? mk_arena_printf(&c->arena, ", %zu held back after a removal", v->held_back.n)
+              n->held_back > 0
+                  ? mk_arena_printf(&c->arena, ", %u held back after a removal", n->held_back)
                   : "");
     door_advise(c, web_get_number(c->arguments, "wait_s") > 0
                        ? "None became ready in that time. Call again, or call coalition_wait."
                        : "With wait_s this call waits for one.");
+}
+
+static void tasks_none_is_ready(struct door_board *v)
+{
+    struct board_counts n = {.held_back = (uint32_t)v->held_back.n};
+
+    for (size_t i = 0; i < v->copy.n; i++) {
+        const enum board_stage_tag stage = board_stage_at(&v->copy.cards[i], v->copy.now_ms);
+
+        n.blocked += stage == board_stage_Blocked;
+        n.held += stage == board_stage_Held;
+        n.review += stage == board_stage_Submitted;
+        n.restricted += stage == board_stage_Open && v->has_details && v->copy.briefs[i].restricted;
+    }
+    door_take_fail_none(v->call, &n);
 }
 
 static bool tasks_choose(struct door_board *v, const struct board_card **ret)
@@ -149,7 +156,7 @@ static bool tasks_choose(struct door_board *v, const struct board_card **ret)
                            v->terms->half_life);
     if (*ret != NULL || !door_board_confirm(c))
         return *ret != NULL;
-    if (!door_before(c, tasks_wait_ms(c)))
+    if (!door_before(c, door_take_wait_ms(c)))
         tasks_none_is_ready(v);
     else if (door_every(c, TAKE_RETRY_MS))
         mk_buf_clear(&take_state(c)->lost);
@@ -193,7 +200,7 @@ static json_t *tasks_text(const struct door_board *v, struct mk_bytes body, json
 static void tasks_plan_renewals(const struct door_board *v, const struct board_card *card)
 {
     struct door_call *c = v->call;
-    uint64_t due = mk_wall_ms(c->door->loop) + tasks_claim_ms(c);
+    uint64_t due = mk_wall_ms(c->door->loop) + door_take_claim_ms(c);
 
     mk_list_each_of (struct door_call, other, &c->door->calls, node) {
         if (other->is_duty && other->tool == c->tool && other->result == NULL &&
@@ -230,12 +237,11 @@ static json_t *tasks_first_text(const struct door_board *v, const struct board_c
     return json_incref(json_is_string(piece) ? piece : json_object_get(piece, "hex"));
 }
 
-static void tasks_taken(struct door_board *v, const struct board_card *card)
+void door_take_succeed(struct door_board *v, const struct board_card *card,
+                       const struct door_task_texts *texts, json_t *ref)
 {
     struct door_call *c = v->call;
-    struct door_task_texts texts;
-    json_t *page =
-        door_task_texts(v, &texts, card) ? door_task_page(v, card, &texts, MK_STR("")) : NULL;
+    json_t *page = door_task_page(v, card, texts, MK_STR(""));
     json_t *details = page != NULL ? door_task_details(v, card) : NULL;
 
     if (details == NULL) {
@@ -245,22 +251,33 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
     c->result = json_pack("{s:o,s:o,s:O,s:o*}", "task", door_task_name(card), "by",
                           door_name_of(c->door, &card->author), "minutes",
                           json_object_get(c->arguments, "minutes"), "uncertified",
-                          texts.uncertified ? json_true() : NULL);
+                          texts->uncertified ? json_true() : NULL);
     door_mark(c->door, c->result, "by", &card->author);
     json_object_del(details, "updated"); /* by this claim */
+    if (ref != NULL)
+        json_object_set(details, "ref", ref);
     json_object_update_new(c->result, details);
     json_object_update_new(c->result, page);
-    json_object_set_new(c->result, "untrusted", tasks_first_text(v, card, c->result, texts.body.v));
-    if (c->resumed && !door_tasks_holds(v, card)) /* the claim has ended since the first call */
+    json_object_set_new(c->result, "untrusted",
+                        tasks_first_text(v, card, c->result, texts->body.v));
+    if (!door_tasks_holds(v, card)) /* the claim has ended already */
         json_object_set_new(c->result, "state", json_string(door_task_state(v, card)));
     else
         tasks_plan_renewals(v, card);
 }
 
+static void tasks_taken(struct door_board *v, const struct board_card *card)
+{
+    struct door_task_texts texts;
+
+    if (door_task_texts(v, &texts, card))
+        door_take_succeed(v, card, &texts, NULL);
+}
+
 static void tasks_claim(struct door_board *v, const struct board_card *card)
 {
     struct board_command command = {board_command_Take,
-                                    .u.take = {card->id, tasks_claim_ms(v->call)}};
+                                    .u.take = {card->id, door_take_claim_ms(v->call)}};
     const bool leased = !v->revised || tasks_is_tied(v->call);
 
     if (leased && door_tasks_holds(v, card) && tasks_may_extend(v->call))
@@ -270,7 +287,7 @@ static void tasks_claim(struct door_board *v, const struct board_card *card)
     else if (v->has_details)
         command = (struct board_command){
             board_command_Start,
-            .u.start = {card->id, door_task_label_for(v, card), tasks_claim_ms(v->call)}};
+            .u.start = {card->id, door_task_label_for(v, card), door_take_claim_ms(v->call)}};
     door_tasks_send(v, &card->id, &command, card);
 }
 
@@ -336,17 +353,29 @@ static bool tasks_may_skip_query(struct door_call *c, bool named)
                                  tasks_claim_lost(c) && take_state(c)->lost.n == 0);
 }
 
+/* Only a person's confirmation needs the task's first trace before the claim. */
+static bool tasks_find_named(struct door_board *v, const struct board_card **ret)
+{
+    struct door_call *c = v->call;
+
+    return door_board_find(v, ret, "task", json_object_get(c->arguments, "task")) &&
+           (door_board_recall(v, (*ret)->posted) ||
+            (c->result == NULL && !door_act_needs_consent(c)));
+}
+
 static void tasks_take(struct door_call *c)
 {
     const bool named = web_has(c->arguments, "task");
     const struct board_card *card;
     struct door_board v;
 
-    c->limit_ms = tasks_wait_ms(c) + c->door->timeout_ms;
+    c->limit_ms = door_take_wait_ms(c) + c->door->timeout_ms;
+    if (!named && door_take_next(c))
+        return;
     if (tasks_may_skip_query(c, named))
         door_board_skip_query(c);
-    if (!door_tasks_view(&v, c) || (tasks_is_claiming(c) && tasks_has_claimed(&v)) ||
-        !tasks_resume(&v))
+    if (!(named ? door_tasks_light_view : door_tasks_view)(&v, c) ||
+        (tasks_is_claiming(c) && tasks_has_claimed(&v)) || !tasks_resume(&v))
         return;
     if (c->sent && !c->resumed && tasks_claim_lost(c)) {
         const struct mk_id id = web_get_id(c->record, "task");
@@ -356,7 +385,7 @@ static void tasks_take(struct door_call *c)
         mk_buf_put(&take_state(c)->lost, &id, sizeof id);
     }
     if (!door_tasks_unsent(&v) || !(c->resumed ? door_tasks_recorded(&v, &card, 0)
-                                    : named    ? door_tasks_named(&v, &card)
+                                    : named    ? tasks_find_named(&v, &card)
                                                : tasks_choose(&v, &card)))
         return;
     if (card->stage.tag != board_stage_Open && !door_board_confirm(c))
@@ -368,7 +397,7 @@ static void tasks_take(struct door_call *c)
     else if (c->resumed || door_tasks_holds(&v, card) ||
              board_stage_at(card, v.copy.now_ms) == board_stage_Open)
         tasks_claim(&v, card);
-    else if (card->stage.tag >= board_stage_Done || !door_before(c, tasks_wait_ms(c)))
+    else if (card->stage.tag >= board_stage_Done || !door_before(c, door_take_wait_ms(c)))
         tasks_refuse_claim(&v, card);
 }
 

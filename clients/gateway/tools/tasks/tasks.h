@@ -14,7 +14,7 @@
  *   search.c   `query`
  *   archived.h tasks in the archive
  *   news.c     what `wait` reports
- *   action.c   what post.c, update.c, take.c, finish.c and review.c share
+ *   action.c   what post.c, update.c, take*.c, finish.c and review.c share
  *
  * A call first asks a member how far the surfaces have come, and waits for the copies to get there.
  * So it sees what others did before it began. None of this uses the call's own door_query(). As
@@ -83,6 +83,8 @@ bool door_board_is_current(const struct door_board *v);
  * or editor's agent has edited them since. Opening a view calls it. */
 bool door_board_find_held_back(struct door_board *v);
 bool door_task_is_held_back(const struct door_board *v, const struct board_card *card);
+/** For ClaimNext: sets `removed` and `releasers`, lent for the step. False: they are too many. */
+bool door_board_match_held_back(struct door_call *c, struct board_match *io);
 /** For board_copy_pick(): a copy in which those tasks are not ready. */
 struct board_copy door_board_without_held_back(const struct door_board *v);
 
@@ -145,6 +147,11 @@ bool door_board_has_seen(const struct door *d, struct mk_id *ret, const struct m
                          unsigned bytes);
 /** Sends the look-ups that showing a task will need. */
 void door_task_prefetch(const struct door_board *v, const struct board_card *card);
+/** The revision that a member last named, or 0; and noting one that another query has given. */
+uint16_t door_board_last_revision(const struct door *d);
+void door_board_note_revision(struct door *d, uint16_t revision);
+/** Starts to fetch the messages that the first page of a task searches. */
+void door_task_prefetch_messages(struct door *d);
 /** Was the board at revision 3 when it last answered? */
 bool door_board_had_details(const struct door *d);
 /** Fails the call unless v->has_details. */
@@ -183,6 +190,8 @@ struct door_task_texts {
  * maps. */
 bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card);
+/** Is this board_excerpt() certain to be the whole text? */
+bool door_task_text_is_whole(const struct mk_opt_blob *text);
 /** What a worker needs beside the text; given. NULL: the call has failed or waits. */
 json_t *door_task_details(const struct door_board *v, const struct board_card *card);
 /** Others' bytes: escaped for a model, exact for a program; given. */

@@ -96,7 +96,7 @@ static bool texts_query(const struct door_board *v, struct door_task_texts *ret,
     return true;
 }
 
-static bool texts_is_whole(const struct mk_opt_blob *text)
+bool door_task_text_is_whole(const struct mk_opt_blob *text)
 {
     return text->some && text->v.n < EXCERPT_MIN;
 }
@@ -120,14 +120,14 @@ static bool texts_look_up(const struct door_board *v, struct door_task_texts *io
     struct mk_bytes value, text;
     bool here = true;
 
-    if (!texts_is_whole(&io->body)) {
+    if (!door_task_text_is_whole(&io->body)) {
         const int rv = v->copy.get(v->copy.arg, BOARD_TEXTS, MK_ID_BYTES(&card->id), &value);
 
         here = rv != MK_ESTALE &&
                (rv != 0 || mk_decode(&text, &board_long_text_type, value, NULL, NULL) != 0 ||
                 text.n == 0 || texts_complete(v, &io->body, &card->text, text));
     }
-    if (!card->result.some || detail.result == 0 || texts_is_whole(&io->result))
+    if (!card->result.some || detail.result == 0 || door_task_text_is_whole(&io->result))
         return here;
     result = door_task_record(v, &card->id, detail.result - 1);
     return result != NULL && texts_complete(v, &io->result, &card->result.v.hash, result->text) &&

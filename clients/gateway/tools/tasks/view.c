@@ -595,6 +595,17 @@ void door_board_close(struct door *d)
     mk_free(d->board);
 }
 
+uint16_t door_board_last_revision(const struct door *d)
+{
+    return d->board != NULL ? d->board->heads.revision : 0;
+}
+
+void door_board_note_revision(struct door *d, uint16_t revision)
+{
+    if (door_board_last_revision(d) == 0)
+        view_state(d)->heads.revision = revision;
+}
+
 bool door_board_had_details(const struct door *d)
 {
     return d->board != NULL && d->board->heads.revision >= 3;
