@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 use std::{fmt, ptr};
 
 use crate::agent::{Agent, Completion, Handle, Local, milliseconds};
+use crate::file::{Declared, ORDERED};
 use crate::streams::Stream;
 use crate::{Component, Datum, Error, ErrorKind, File, Map, Network, Result};
-use crate::{Raw, Surface, SurfaceKind, UniqueId, datum, growth, sys};
+use crate::{Raw, SurfaceKind, UniqueId, datum, growth, sys};
 
 /// A bond with one component's committee. It fails over between members by itself, and follows
 /// new rosters and deployments. Clones share it.
@@ -23,11 +24,13 @@ pub struct Bond {
 }
 
 /// The lines "kind|name|layout" of mkf_bound_surfaces(); the others are not about surfaces.
-fn parse_surfaces(lines: &[u8]) -> Vec<Surface> {
+fn parse_surfaces(lines: &[u8]) -> Vec<Declared> {
     let parse = |line: &str| {
         let mut words = line.split('|').map(String::from);
-        let kind = words.next()?.try_into().ok()?;
-        Some(Surface { kind, name: words.next()?, layout: words.next()? })
+        let is_kind =
+            |kind: &String| kind == ORDERED || SurfaceKind::try_from(kind.clone()).is_ok();
+        let kind = words.next().filter(is_kind)?;
+        Some(Declared { kind, name: words.next()?, layout: words.next()? })
     };
     String::from_utf8_lossy(lines).lines().filter_map(parse).collect()
 }
@@ -57,7 +60,7 @@ impl Bond {
             }
         };
         let (handle, lines, can_grow) = network.agent.call(open).await?;
-        let component = Component { surfaces: parse_surfaces(&lines), ..component.clone() }.into();
+        let component = component.with_surfaces(parse_surfaces(&lines)).into();
         let bond =
             Self { handle, file: file.clone(), timeout: network.timeout, can_grow, component };
         bond.wait().await.map(|()| bond)
@@ -95,7 +98,8 @@ impl Bond {
         self.surface::<Raw, T>(SurfaceKind::Stream, name).map(Stream::new)
     }
 
-    /// One of its maps. This sends nothing, and fails if `K` or `V` does not fit the layout.
+    /// One of its maps, ordered or not. This sends nothing, and fails if `K` or `V` does not fit
+    /// the layout.
     pub fn map<K: Datum, V: Datum>(&self, name: &str) -> Result<Map<K, V>> {
         self.surface::<K, V>(SurfaceKind::Map, name).map(Map::new)
     }
@@ -166,10 +170,11 @@ impl Bond {
     }
 
     fn surface<K: Datum, V: Datum>(&self, kind: SurfaceKind, name: &str) -> Result<BoundSurface> {
-        let Component { label, surfaces, .. } = &*self.component;
-        let Some(surface) = surfaces.iter().find(|s| s.kind == kind && s.name == name) else {
+        let Component { label, declared: surfaces, .. } = &*self.component;
+        let fits = |s: &str| s == kind.name() || (s == ORDERED && kind == SurfaceKind::Map);
+        let Some(surface) = surfaces.iter().find(|s| fits(&s.kind) && s.name == name) else {
             let known: Vec<_> =
-                surfaces.iter().map(|s| format!("the {} `{}`", s.kind.name(), s.name)).collect();
+                surfaces.iter().map(|s| format!("the {} `{}`", s.kind, s.name)).collect();
             let known = if known.is_empty() { "none".into() } else { known.join(", ") };
             let text =
                 format!("{label} has no {} `{name}`; its file declares {known}", kind.name());
@@ -180,7 +185,7 @@ impl Bond {
             Some((key, value)) => (Some(sys::text(key)?), sys::text(value)?),
             None => (None, sys::text(&*surface.layout)?),
         };
-        let (kind, name) = (sys::text(kind.name())?, sys::text(name)?);
+        let (kind, name) = (sys::text(&*surface.kind)?, sys::text(name)?);
         // SAFETY: the texts are terminated and outlive the call, which copies them.
         let spec = sys::make(|ret, err| unsafe {
             let (kind, name, key) = (kind.as_ptr(), name.as_ptr(), sys::or_null(&key));

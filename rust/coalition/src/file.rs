@@ -33,10 +33,14 @@ impl SurfaceKind {
 
     /// The id of a surface of this kind. `schema` is the hash of its layout.
     pub const fn id(self, stable_id: UniqueId, name: &str, schema: &UniqueId) -> UniqueId {
-        let mut h = Hasher::new();
-        h.part_tag("surface").part_id(stable_id).part(self.name().as_bytes());
-        h.part(name.as_bytes()).part_id(*schema).finalize()
+        surface_id(self.name(), stable_id, name, schema)
     }
+}
+
+const fn surface_id(kind: &str, stable_id: UniqueId, name: &str, schema: &UniqueId) -> UniqueId {
+    let mut h = Hasher::new();
+    h.part_tag("surface").part_id(stable_id).part(kind.as_bytes());
+    h.part(name.as_bytes()).part_id(*schema).finalize()
 }
 
 impl TryFrom<String> for SurfaceKind {
@@ -67,7 +71,17 @@ pub struct Surface {
     pub layout: String,
 }
 
-impl Surface {
+/// A surface of any kind. [`SurfaceKind`] cannot gain ordered maps, since programs match on it.
+#[derive(Clone, Debug, Deserialize)]
+pub(crate) struct Declared {
+    pub(crate) kind: String,
+    pub(crate) name: String,
+    pub(crate) layout: String,
+}
+
+pub(crate) const ORDERED: &str = "ordered";
+
+impl Declared {
     /// Compares the types with the layout; `K` only if that has a key.
     pub(crate) fn check<K: Datum, V: Datum>(&self) -> Result<()> {
         match self.layout.split_once('>') {
@@ -76,6 +90,12 @@ impl Surface {
         }
     }
 
+    pub(crate) fn id(&self, stable_id: UniqueId) -> UniqueId {
+        surface_id(&self.kind, stable_id, &self.name, &UniqueId::hash(self.layout.as_bytes()))
+    }
+}
+
+impl Surface {
     /// Its id under the component with that stable id.
     pub fn id(&self, stable_id: UniqueId) -> UniqueId {
         self.kind.id(stable_id, &self.name, &UniqueId::hash(self.layout.as_bytes()))
@@ -102,11 +122,26 @@ pub struct Component {
     /// The type of its content, such as `signer`; it may be empty.
     pub service: String,
     pub(crate) clauses: Vec<Vec<u8>>,
-    /// What it publishes.
+    pub(crate) declared: Vec<Declared>,
+    /// What it publishes, besides its [`ordered_maps`](Self::ordered_maps).
+    #[serde(skip)]
     pub surfaces: Vec<Surface>,
 }
 
 impl Component {
+    /// The name and the layout of each ordered map that it publishes.
+    pub fn ordered_maps(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.declared.iter().filter(|s| s.kind == ORDERED).map(|s| (&*s.name, &*s.layout))
+    }
+
+    pub(crate) fn with_surfaces(&self, declared: Vec<Declared>) -> Self {
+        let surface = |Declared { kind, name, layout }| {
+            Some(Surface { kind: kind.try_into().ok()?, name, layout })
+        };
+        let surfaces = declared.iter().cloned().filter_map(surface).collect();
+        Self { declared, surfaces, ..self.clone() }
+    }
+
     pub(crate) fn has_id(&self, id: UniqueId) -> bool {
         self.stable_id == id || self.module_fp == Some(id) || self.deployment == Some(id)
     }
@@ -183,8 +218,9 @@ impl File {
             sys::mkf_file_describe(parsed.0, &mut described);
             described.take()
         };
-        let (fingerprint, components): (_, Vec<_>) = decode(&described)?;
-        Ok(Self { parsed: Arc::new(parsed), path, fingerprint, components: components.into() })
+        let (fingerprint, components): (_, Vec<Component>) = decode(&described)?;
+        let components = components.iter().map(|c| c.with_surfaces(c.declared.clone())).collect();
+        Ok(Self { parsed: Arc::new(parsed), path, fingerprint, components })
     }
 
     /// The same, but it fails with [`ErrorKind::Identity`] unless the file is of this coalition.
@@ -229,9 +265,7 @@ impl File {
         })?;
         // SAFETY: on success the result is given to us.
         let p: ProvenEntry<Vec<u8>, Vec<u8>> = decode(&unsafe { proven.take() })?;
-        let component = self.components.iter().filter(|c| c.stable_id == p.stable_id);
-        let mut surfaces = component.flat_map(|c| &c.surfaces);
-        surfaces.find(|s| s.id(p.stable_id) == p.surface).map_or(Ok(()), Surface::check::<K, V>)?;
+        self.check_types::<K, V>(p.stable_id, p.surface)?;
         let can_grow = self.can_grow(p.stable_id);
         Ok(ProvenEntry {
             stable_id: p.stable_id,
@@ -244,7 +278,18 @@ impl File {
         })
     }
 
-    fn can_grow(&self, stable_id: UniqueId) -> bool {
+    /// Compares the types with the surface's layout, if the file declares it.
+    pub(crate) fn check_types<K: Datum, V: Datum>(
+        &self,
+        stable_id: UniqueId,
+        surface: UniqueId,
+    ) -> Result<()> {
+        let component = self.components.iter().filter(|c| c.stable_id == stable_id);
+        let mut surfaces = component.flat_map(|c| &c.declared);
+        surfaces.find(|s| s.id(stable_id) == surface).map_or(Ok(()), Declared::check::<K, V>)
+    }
+
+    pub(crate) fn can_grow(&self, stable_id: UniqueId) -> bool {
         let mut lines = sys::Bytes::NONE;
         // SAFETY: the file is open, the id outlives the call, and the result is given to us.
         unsafe {

@@ -20,7 +20,7 @@ const OP_REMOVE: u8 = 2;
 /// A map of a bound component. All that it gives is verified against a majority's signatures.
 /// Only those of a `[[surface]]` in an organism file take writes.
 #[derive(Debug)]
-pub struct Map<K, V>(BoundSurface, PhantomData<fn() -> (K, V)>);
+pub struct Map<K, V>(pub(crate) BoundSurface, PhantomData<fn() -> (K, V)>);
 
 impl<K, V> Clone for Map<K, V> {
     fn clone(&self) -> Self {

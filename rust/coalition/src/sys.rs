@@ -161,6 +161,8 @@ unsafe extern "C" {
     pub fn mkf_write_begin(b: *mut Bond, s: *const Surface, op: *const u8, n: usize, if_version: *const u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_newest_begin(b: *mut Bond, s: *const Surface, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_prove_begin(b: *mut Bond, s: *const Surface, key: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_range_begin(b: *mut Bond, s: *const Surface, query: *const u8, n: usize, with_proof: bool, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_file_check_range(f: *const File, proof: *const u8, n: usize, component: Text, query: *const u8, n_query: usize, max_age_ms: u64, now_ms: u64, ret: *mut Bytes, err: Err) -> c_int;
     pub fn mkf_excerpt_begin(b: *mut Bond, s: *const Surface, deployment: *const UniqueId, first: u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_file_check_excerpt(f: *const File, component: Text, stream: Text, excerpt: *const u8, n: usize, err: Err) -> c_int;
 

@@ -9,5 +9,6 @@ mod identity;
 mod layouts;
 mod organisms;
 mod producers;
+mod ranges;
 mod rules;
 mod support;
