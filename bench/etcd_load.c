@@ -13,6 +13,7 @@
 
 #include <nghttp2/nghttp2.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -25,7 +26,14 @@
     }
 
 /* Fields of etcdserverpb's PutRequest, RangeRequest, WatchRequest and WatchCreateRequest. */
-enum { FIELD_KEY = 1, PUT_VALUE = 2, WATCH_CREATE = 1, WATCH_RANGE_END = 2 };
+enum {
+    FIELD_KEY = 1,
+    PUT_VALUE = 2,
+    RANGE_END = 2,
+    RANGE_SERIALIZABLE = 7,
+    WATCH_CREATE = 1,
+    WATCH_RANGE_END = 2
+};
 
 struct call {
     struct mk_buf body;
@@ -40,6 +48,7 @@ static struct call calls[WORKLOAD_SLOTS];
 static nghttp2_session *sessions[WORKLOAD_CLIENTS_MAX];
 static struct pollfd sockets[WORKLOAD_CLIENTS_MAX];
 static unsigned n_connections, n_clients;
+static bool serializable; /* KV_SERIALIZABLE: one node answers a range without asking the others */
 
 static void etcd_put_field(struct mk_buf *out, unsigned field, const void *bytes, size_t n)
 {
@@ -109,6 +118,20 @@ static bool etcd_read(unsigned slot, const char *key)
     struct call *c = etcd_begin(slot);
 
     etcd_put_field(&c->body, FIELD_KEY, key, WORKLOAD_KEY_BYTES);
+    return etcd_submit(c, "/etcdserverpb.KV/Range");
+}
+
+static bool etcd_range(unsigned slot, const char *prefix)
+{
+    struct call *c = etcd_begin(slot);
+    char end[WORKLOAD_PREFIX_BYTES];
+
+    memcpy(end, prefix, sizeof end);
+    end[sizeof end - 1]++;
+    etcd_put_field(&c->body, FIELD_KEY, prefix, WORKLOAD_PREFIX_BYTES);
+    etcd_put_field(&c->body, RANGE_END, end, sizeof end);
+    if (serializable)
+        mk_buf_put(&c->body, (uint8_t[]){RANGE_SERIALIZABLE << 3, true}, 2);
     return etcd_submit(c, "/etcdserverpb.KV/Range");
 }
 
@@ -233,10 +256,12 @@ int main(int argc, char **argv)
         ports[n] = (uint16_t)strtoul(server, NULL, 10);
     }
     n_clients = workload_clients();
+    serializable = getenv("KV_SERIALIZABLE") != NULL;
     for (unsigned i = 0; i < (n_clients > 1 ? n_clients : n); i++)
         etcd_connect(hosts[i % n], ports[i % n]);
     workload = (struct workload){.write = etcd_write,
                                  .read = etcd_read,
+                                 .range = etcd_range,
                                  .watch = etcd_watch,
                                  .turn = etcd_turn,
                                  .keys = workload_keys()};

@@ -13,6 +13,14 @@ const struct mk_surface_spec kv_surfaces[1] = {
     {.kind = MK_SURFACE_MAP, .name = "kv", .key = &mk_blob_type, .value = &mk_blob_type},
 };
 
+const struct mk_surface_spec *kv_surface(void)
+{
+    static const struct mk_surface_spec ordered = {
+        .kind = MK_SURFACE_ORDERED, .name = "kv", .key = &mk_blob_type, .value = &mk_blob_type};
+
+    return getenv("KV_ORDERED") != NULL ? &ordered : kv_surfaces;
+}
+
 static int kv_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     struct mk_arena arena = {0};
@@ -60,7 +68,7 @@ struct mk_machine *kv_machine_new(void)
     struct mk_machine *m;
 
     if (getenv("KV_COLLECTIONS") != NULL)
-        return mk_collections_machine_new("bench-collections", 1, kv_surfaces, 1);
+        return mk_collections_machine_new("bench-collections", 1, kv_surface(), 1);
     m = mk_alloc(sizeof *m);
     m->ops = &kv_ops;
     return m;

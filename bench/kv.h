@@ -15,6 +15,8 @@
 MK_STRUCT_DECLARE(kv_put, KV_PUT_TABLE)
 
 extern const struct mk_surface_spec kv_surfaces[1];
+/** The map of the machine of collections: that one, or with KV_ORDERED an ordered one. */
+const struct mk_surface_spec *kv_surface(void);
 struct mk_machine *kv_machine_new(void);
 
 /** A committee whose keys follow from member numbers, so that benchmark processes need no

@@ -6,12 +6,13 @@
  * A fifth argument of `load` spreads its writes and keys over that many groups. With KV_COLLECTIONS
  * in the environment the members run the machine of collections, and this client sends what the
  * variable says: "write" or "transaction". With KV_CERTIFIED a write waits for its certificate, and
- * a read brings a proof instead of being linearizable. A watcher keeps a verified copy. */
+ * a read brings a proof instead of being linearizable. A watcher keeps a verified copy. With
+ * KV_ORDERED the writes go to an ordered map, whose ranges are verified. */
 #include "kv.h"
 #include "workload.h"
 
 #include <mosaik/map.h>
-#include <mosaik/proof.h>
+#include <mosaik/range_read.h>
 #include <mosaik/transaction.h>
 
 #include <stdio.h>
@@ -23,6 +24,8 @@
 static struct workload workload;
 static struct mk_exec execs[WORKLOAD_SLOTS];
 static struct mk_proving provings[WORKLOAD_SLOTS];
+static struct mk_range_reading readings[WORKLOAD_SLOTS];
+static const struct mk_surface_spec *surface;
 static struct mk_map *watchers[WORKLOAD_SLOTS];
 static struct mk_env *loop;
 static enum mk_step step;
@@ -35,11 +38,20 @@ static void encode_put(struct mk_buf *out, const struct kv_put *put)
     mk_encode(out, &kv_put_type, put);
 }
 
+/* An ordered map takes only keys that are of its type. */
+static struct mk_bytes encode_key(uint8_t out[1 + WORKLOAD_KEY_BYTES], struct mk_bytes key)
+{
+    out[0] = (uint8_t)key.n;
+    memcpy(out + 1, key.p, key.n);
+    return MK_BYTES(out, 1 + key.n);
+}
+
 static void encode_write(struct mk_buf *out, const struct kv_put *put)
 {
-    struct mk_op_entry entry = {put->key, put->value};
+    uint8_t key[1 + WORKLOAD_KEY_BYTES];
+    struct mk_op_entry entry = {encode_key(key, put->key), put->value};
 
-    mk_collection_command_put(out, kv_surfaces,
+    mk_collection_command_put(out, surface,
                               &(struct mk_op){.tag = mk_op_Extend, .u.extend = {{&entry, 1}}});
 }
 
@@ -47,10 +59,12 @@ static void encode_write(struct mk_buf *out, const struct kv_put *put)
 static void encode_transaction(struct mk_buf *out, const struct kv_put *put)
 {
     struct mk_txn *t = mk_txn_new();
+    uint8_t encoded[1 + WORKLOAD_KEY_BYTES];
+    const struct mk_bytes key = encode_key(encoded, put->key);
 
-    mk_txn_if(t, kv_surfaces, put->key, MK_TXN_KEY_VERSION, MK_TXN_LESS, UINT32_MAX);
-    mk_txn_put(t, MK_TXN_THEN, kv_surfaces, put->key, put->value, 0);
-    mk_txn_get(t, MK_TXN_ELSE, kv_surfaces, put->key, /* with_value= */ true);
+    mk_txn_if(t, surface, key, MK_TXN_KEY_VERSION, MK_TXN_LESS, UINT32_MAX);
+    mk_txn_put(t, MK_TXN_THEN, surface, key, put->value, 0);
+    mk_txn_get(t, MK_TXN_ELSE, surface, key, /* with_value= */ true);
     mk_txn_command_put(out, t, NULL);
     mk_txn_free(t);
 }
@@ -93,6 +107,35 @@ static bool load_read(unsigned slot, const char *key)
     if (step == MK_STEP_CERTIFIED)
         return mk_collection_prove(bond, &provings[slot], kv_surfaces, bytes, 0, TIMEOUT_MS) == 0;
     return mk_query(bond, &execs[slot], bytes, MK_READ_LINEAR, TIMEOUT_MS) == 0;
+}
+
+static void load_page_cb(struct mk_range_reading *r, int status, const struct mk_range_page *page,
+                         const struct mk_fault *fault)
+{
+    const char *error = status != 0 ? fault->text : NULL;
+
+    if (status == 0 && (page->entries.n != WORKLOAD_RANGE_KEYS || page->more))
+        error = "a range does not have ten keys";
+    workload_answered(&workload, (unsigned)(r - readings), error);
+}
+
+static bool load_range(unsigned slot, const char *prefix)
+{
+    struct mk_range_request request = {.timeout_ms = TIMEOUT_MS};
+    uint8_t encoded[1 + WORKLOAD_KEY_BYTES];
+    struct mk_arena arena = {0};
+    struct mk_sort_key start;
+    int rv = mk_sort_key_prefix(&start, surface->key,
+                                encode_key(encoded, MK_BYTES(prefix, WORKLOAD_PREFIX_BYTES)),
+                                /* partial= */ true, NULL);
+
+    readings[slot].cb = load_page_cb;
+    if (rv == 0) {
+        mk_range_narrow(&request.range, MK_RANGE_PREFIX, &start, &arena);
+        rv = mk_range_read(bonds[slot % n_bonds], &readings[slot], surface, &request);
+    }
+    mk_arena_done(&arena);
+    return rv == 0;
 }
 
 static void load_synced_cb(struct mk_map *m)
@@ -178,9 +221,11 @@ int main(int argc, char **argv)
     }
     workload = (struct workload){.write = load_write,
                                  .read = load_read,
+                                 .range = load_range,
                                  .watch = load_watch,
                                  .turn = load_turn,
                                  .keys = (workload_keys() + n_groups - 1) / n_groups};
+    surface = kv_surface();
     if (collections != NULL) {
         encode = strcmp(collections, "transaction") == 0 ? encode_transaction : encode_write;
         workload.sequence = measure_ns(); /* runs share a committee, and must write new values */

@@ -1,10 +1,15 @@
 /* measure.c - clocks and percentiles for the benchmark programs. */
 #include "measure.h"
 
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
+
+#define DESCRIPTORS_MAX 4096
 
 static uint64_t measure_read(clockid_t clock)
 {
@@ -46,6 +51,20 @@ double measure_servers_cpu_us(void)
 
     while (next != NULL && (pid = strtol(next, &next, 10)) > 0)
         total += measure_cpu_us((pid_t)pid);
+    return total;
+}
+
+double measure_received_bytes(void)
+{
+    double total = 0;
+
+    for (int fd = 0; fd < DESCRIPTORS_MAX; fd++) {
+        struct tcp_info info;
+        socklen_t n = sizeof info;
+
+        if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &n) == 0)
+            total += (double)info.tcpi_bytes_received;
+    }
     return total;
 }
 

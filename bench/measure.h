@@ -16,6 +16,9 @@ double measure_cpu_us(pid_t pid);
 /** The same, summed over the processes that the environment variable PIDS lists. */
 double measure_servers_cpu_us(void);
 
+/** The bytes that this process's open TCP connections have received. */
+double measure_received_bytes(void);
+
 /** Sorts the n values, and returns the one below which `part` (0 to 1) of them lie; 0 if n is 0. */
 double measure_percentile(double *values, size_t n, double part);
 

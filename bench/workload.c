@@ -12,19 +12,39 @@
 #define KILL_WARM_NS NS_PER_S
 #define PATIENCE_NS (30 * NS_PER_S)
 
+/* Jumps about, so that no cache holds the next key of an ordered map. */
+static uint64_t workload_scatter(uint64_t sequence)
+{
+    return (sequence * UINT64_C(0x9e3779b97f4a7c15)) >> 32;
+}
+
+static bool workload_read(struct workload *w, unsigned slot, const char *key)
+{
+    const uint64_t scattered = workload_scatter(w->sequence);
+    char prefix[16];
+
+    if (!w->ranges)
+        return w->read(slot, key);
+    snprintf(prefix, sizeof prefix, "k%07u",
+             (unsigned)(scattered % (w->keys / WORKLOAD_RANGE_KEYS)));
+    return w->range(slot, prefix);
+}
+
 static void workload_issue(struct workload *w, unsigned slot, uint64_t due_ns)
 {
     uint8_t value[WORKLOAD_VALUE_MAX];
     uint64_t stamp = measure_ns(); /* a write must change its key, also after an earlier run */
     char key[16];
 
-    snprintf(key, sizeof key, "k%08u", (unsigned)(w->sequence % w->keys));
+    snprintf(key, sizeof key, "k%08u",
+             (unsigned)((w->scatters ? workload_scatter(w->sequence) : w->sequence) % w->keys));
     memset(value, 'v', w->value_bytes);
     memcpy(value, &stamp, sizeof stamp);
     w->sequence++;
     w->begun_ns[slot] = due_ns;
     w->unseen = w->watchers;
-    if (w->value_bytes == 0 ? !w->read(slot, key) : !w->write(slot, key, value, w->value_bytes))
+    if (w->value_bytes == 0 ? !workload_read(w, slot, key)
+                            : !w->write(slot, key, value, w->value_bytes))
         workload_answered(w, slot, "the client did not take the request");
 }
 
@@ -44,6 +64,8 @@ void workload_answered(struct workload *w, unsigned slot, const char *error)
             fprintf(stderr, "first error: %s\n", error);
         return;
     }
+    if (w->ranges && w->first_bytes == 0)
+        w->first_bytes = measure_received_bytes();
     w->done++;
     samples_add(&w->latencies, (double)(now - begun) / 1e3);
     if (w->killed_ns != 0 && begun > w->killed_ns && w->recovered_ns == 0)
@@ -100,16 +122,20 @@ static bool workload_report(struct workload *w)
 
 static bool workload_load(struct workload *w, unsigned outstanding, double warm, double seconds)
 {
-    double cpu;
+    double cpu, received;
 
     workload_start_closed(w, outstanding, UINT64_MAX);
     workload_turn_for(w, warm);
     w->done = w->latencies.n = 0;
     cpu = measure_servers_cpu_us();
+    received = w->ranges ? measure_received_bytes() : 0;
     seconds = workload_turn_for(w, seconds);
     cpu = measure_servers_cpu_us() - cpu;
     if (w->done == 0)
         return false;
+    if (w->ranges)
+        printf("first_bytes=%.0f bytes_per_op=%.0f ", w->first_bytes,
+               (measure_received_bytes() - received) / (double)w->done);
     printf("rate=%.0f srv_cpu_us_per_op=%.2f srv_cores=%.2f ", (double)w->done / seconds,
            cpu / (double)w->done, cpu / 1e6 / seconds);
     return workload_report(w);
@@ -200,12 +226,14 @@ int workload_run(struct workload *w, const char *mode, int n_args, char **args)
     bool ok;
 
     w->value_bytes = 128;
+    w->ranges = strcmp(mode, "range") == 0 && w->range != NULL && w->keys >= WORKLOAD_RANGE_KEYS;
     if (strcmp(mode, "load") == 0 && n_args >= 3) {
+        w->scatters = getenv("KV_SCATTERED") != NULL;
         if (n_args > 3)
             workload_set_value_bytes(w, args[3]);
         ok = workload_load(w, workload_number(args[0], 1, WORKLOAD_SLOTS), strtod(args[1], NULL),
                            strtod(args[2], NULL));
-    } else if (strcmp(mode, "read") == 0 && n_args == 3 && w->read != NULL) {
+    } else if (n_args == 3 && ((strcmp(mode, "read") == 0 && w->read != NULL) || w->ranges)) {
         w->value_bytes = 0;
         ok = workload_load(w, workload_number(args[0], 1, WORKLOAD_SLOTS), strtod(args[1], NULL),
                            strtod(args[2], NULL));
