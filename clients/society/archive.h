@@ -1,7 +1,7 @@
 /* archive.h - a host's folder `archive`: history that has left the society's committees, or may.
  *
  *   tasks/ID.json                     a task that left the board before its revision 5
- *   artifacts/HASH, HASH.json         an artifact's bytes; its name and owner
+ *   artifacts/HASH, HASH.json         an artifact of an earlier release; its name and owner
  *   notes/END-HASH.jsonl              replaced or deleted versions of notes, one a line
  *   mail/LAST.jsonl, traces/LAST.jsonl  a stream's items up to that index, one a line
  *
@@ -60,12 +60,18 @@ struct society_stream_cursor {
     bool loaded;
     uint64_t written, measured; /* indexes */
     uint64_t bytes;             /* between the two */
+    uint64_t version;           /* of `mail_archive`, when it last had nothing more to write */
 };
 /** Each writes a file whenever a quarter of what the stream retains is in none. */
 int society_archive_mail(const struct society_local *l, struct society_stream_cursor *io,
                          struct mk_fault *reterr);
 int society_archive_traces(const struct society_local *l, struct society_stream_cursor *io,
                            struct mk_fault *reterr);
+struct mk_filestore;
+/** From the workspace's revision 4 on, it writes the certified segments instead, a few at a time.
+ */
+int society_archive_mail_segments(const struct society_local *l, struct mk_filestore *store,
+                                  struct society_stream_cursor *io, struct mk_fault *reterr);
 
 /** The paths of the files in one of the archive's folders, sorted; the list ends with NULL and is
  * lent from a. NULL: the folder cannot be read, see errno. A missing one is empty. */

@@ -155,6 +155,18 @@ static int show_all(struct coa_tool *t, const char *dir, const struct listing *l
     return status;
 }
 
+static void show_missing_files(struct coa_tool *t, const char *dir)
+{
+    const char *path =
+        mk_arena_printf(&t->arena, "%s/" SOCIETY_ARCHIVE "/" SOCIETY_MISSING_FILES, dir);
+    struct mk_buf list = {0};
+
+    if (!t->json && mk_files_read(t->loop, &list, path, 0, SOCIETY_ARCHIVE_FILE_MAX, NULL) == 0 &&
+        list.n > 0)
+        coa_tool_note(t, "tasks name attachments that no host has; %s lists them", path);
+    mk_buf_done(&list);
+}
+
 int society_archive_show(struct coa_tool *t)
 {
     const char *dir = coa_tool_word(t, "DIR", 0), *task = coa_tool_word(t, "--task", 0);
@@ -175,6 +187,7 @@ int society_archive_show(struct coa_tool *t)
         l = (struct listing){"notes", ".jsonl", show_note, ""};
     } else if (coa_tool_has(t, "--artifacts")) {
         l = (struct listing){"artifacts", ".json", show_artifact, ""};
+        show_missing_files(t, dir);
     } else if (task != NULL) {
         if (!board_name_parse(&id, &segments.bytes, mk_str_of(task)))
             return coa_tool_misuse(t, "--task: expected an id such as t-49673f4e");

@@ -1,6 +1,7 @@
 /* archive_streams.c - copies mail and traces to the archive (archive.h). */
 #include "archive.h"
 
+#include <internal/filestore.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -8,6 +9,7 @@
 
 #define SEGMENT_BYTES (4u << 20)
 #define SEGMENT_ITEMS 16384u
+#define SEGMENTS_AT_ONCE 4U
 
 struct stream {
     const struct mk_hosted *of;
@@ -37,6 +39,13 @@ static json_t *archive_trace_row(const struct society_local *l, const void *item
     return row;
 }
 
+static void archive_put_row(struct mk_buf *out, json_t *taken, uint64_t index)
+{
+    web_set_number(taken, "index", index);
+    web_put(out, taken);
+    mk_buf_put_u8(out, '\n');
+}
+
 static int archive_segment(const struct society_local *l, const struct stream *s,
                            struct society_stream_cursor *io, struct mk_fault *reterr)
 {
@@ -50,14 +59,9 @@ static int archive_segment(const struct society_local *l, const struct stream *s
         const void *value = mk_stream_get(s->of->surfaces, s->surface, i, &item) == 0
                                 ? mk_decode_in(&a, spec->value, item)
                                 : NULL;
-        json_t *row;
 
-        if (value == NULL)
-            continue;
-        row = s->row(l, value);
-        web_set_number(row, "index", i);
-        web_put(&lines, row);
-        mk_buf_put_u8(&lines, '\n');
+        if (value != NULL)
+            archive_put_row(&lines, s->row(l, value), i);
     }
     rv = society_archive_write(
         l, mk_arena_printf(&a, "%s/%012" PRIu64 ".jsonl", spec->name, io->measured), &lines,
@@ -120,4 +124,88 @@ int society_archive_traces(const struct society_local *l, struct society_stream_
 {
     return archive_stream(l, &(struct stream){&l->board, BOARD_TRACES, archive_trace_row}, io,
                           reterr);
+}
+
+/* --- mail that the workspace has archived ----------------------------------------------------- */
+
+/* Finds the first segment that ends after that index; 0: there is none. */
+static uint64_t archive_find_mail(const struct society_local *l, uint64_t after,
+                                  struct workspace_segment *ret, struct mk_arena *a)
+{
+    const struct workspace_segment *next =
+        society_local_get(&l->workspace, WORKSPACE_MAIL_ARCHIVE, &(uint64_t){after + 1}, a);
+    struct workspace_segment segment;
+    struct mk_id cursor = MK_ZERO_ID;
+    struct mk_bytes key, value;
+    uint64_t found = 0, first;
+
+    if (next != NULL) {
+        *ret = *next;
+        return after + 1;
+    }
+    while (mk_map_next(l->workspace.surfaces, WORKSPACE_MAIL_ARCHIVE, &cursor, &key, &value)) {
+        if (mk_decode(&first, &mk_u64_type, key, NULL, NULL) == 0 &&
+            mk_decode(&segment, &workspace_segment_type, value, NULL, NULL) == 0 &&
+            segment.last > after && (found == 0 || first < found)) {
+            found = first;
+            *ret = segment;
+        }
+    }
+    return found;
+}
+
+/* MK_ENOTFOUND: the file has not arrived. */
+static int archive_write_mail(const struct society_local *l, struct mk_filestore *store,
+                              uint64_t first, const struct workspace_segment *segment,
+                              uint64_t after, struct mk_arena *a, struct mk_fault *reterr)
+{
+    const struct mk_file_id id = {segment->file, segment->bytes};
+    const struct workspace_mail_items *items;
+    struct mk_buf file = {0}, lines = {0};
+    struct mk_id hash;
+    int rv = 0;
+
+    while (rv == 0 && file.n < id.size)
+        rv = mk_filestore_read(store, &file, &id, file.n,
+                               mk_min(id.size - file.n, MK_FILE_PIECE_MAX));
+    hash = mk_hash(mk_buf_bytes(&file));
+    items = mk_decode_in(a, &workspace_mail_items_type, mk_str_bytes(mk_arena_keep(a, &file)));
+    if (items == NULL || !mk_id_eq(&hash, &id.hash))
+        return MK_ENOTFOUND;
+    for (uint64_t i = mk_max(first, after + 1); i - first < items->n; i++) {
+        const void *letter = mk_decode_in(a, &workspace_letter_type, items->v[i - first]);
+
+        if (letter != NULL)
+            archive_put_row(&lines, archive_mail_row(l, letter), i);
+    }
+    return society_archive_write(l, mk_arena_printf(a, "mail/%012" PRIu64 ".jsonl", segment->last),
+                                 &lines, reterr);
+}
+
+int society_archive_mail_segments(const struct society_local *l, struct mk_filestore *store,
+                                  struct society_stream_cursor *io, struct mk_fault *reterr)
+{
+    const uint64_t version = mk_surface_index(l->workspace.surfaces, WORKSPACE_MAIL_ARCHIVE);
+    struct mk_filestore_status status;
+    int rv = 0;
+
+    if (!io->loaded)
+        archive_load_cursor(l, "mail", io);
+    mk_filestore_status(store, &status);
+    for (unsigned n = 0; rv == 0 && n < SEGMENTS_AT_ONCE && io->version != version; n++) {
+        struct workspace_segment segment = {0};
+        struct mk_arena a = {0};
+        const uint64_t first = archive_find_mail(l, io->written, &segment, &a);
+
+        if (!segment.stored)
+            io->version = version;
+        else
+            rv = archive_write_mail(l, store, first, &segment, io->written, &a, reterr);
+        /* The file store reports a lost file, which must not hold up later ones. */
+        if (segment.stored &&
+            (rv == 0 || (rv == MK_ENOTFOUND && status.lost > 0 && status.lost == status.missing)))
+            io->written = io->measured = segment.last;
+        mk_arena_done(&a);
+    }
+    return rv == MK_ENOTFOUND ? 0 : rv;
 }

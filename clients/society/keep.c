@@ -24,9 +24,6 @@ static const struct {
     [SOCIETY_WARN_SEGMENTS] = {"segments",
                                "Old ended tasks have begun to move to the board's archive, which "
                                "every host keeps. Upgrade a gateway that no longer shows them."},
-    [SOCIETY_WARN_ARTIFACTS] =
-        {"artifacts", "The room for attachments, or a member's quota, is half full. From two "
-                      "thirds on, old ones that no unfinished task needs move to the archive."},
     [SOCIETY_WARN_MAIL] = {"mail",
                            "The room for mail is a quarter full. Once it is full, the oldest "
                            "messages are only in the archive, even if they are unread."}};
@@ -51,7 +48,6 @@ void society_keep_open(struct society_node *s)
         } else if (mk_str_is(file, "workspace" MEMBERSHIP_ORGANISM) &&
                    f->service == &workspace_service) {
             k->workspace = ids.organism_id;
-            k->terms = *(const struct workspace_content *)f->content;
         }
     }
     /* Later revisions expire the same things, so a host that is away must not delay the clock. */
@@ -381,6 +377,7 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
     struct society_local l;
     int streams, workspace, admins, rv = 0;
 
+    society_missing_files_find(s, NULL); /* before tasks leave the board; a failure shows below */
     if (society_keep_look(s, &l, NULL) != 0)
         return 0;
     streams = society_archive_traces(&l, &k->traces, reterr);

@@ -10,6 +10,7 @@
 #define SOCIETY_KEEP_H
 
 #include "keep_tasks.h"
+#include "old_files.h"
 #include "old_notes.h"
 
 struct society_node;
@@ -22,11 +23,10 @@ struct society_batch {
 
 struct society_keeper {
     struct mk_id board, workspace, names, memory; /* deployments */
-    struct workspace_content terms;
     struct society_stream_cursor mail, traces;
-    uint64_t artifacts_index, artifacts_due_ns; /* they are examined when either has passed */
-    unsigned warned;                            /* a bit for each warning that was sent */
-    struct society_batch tasks, artifacts;
+    unsigned warned; /* a bit for each warning that was sent */
+    struct society_batch tasks;
+    struct society_old_files old_files;
     struct society_old_notes notes;
     struct society_task_keeper segments;
 
@@ -48,12 +48,7 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr);
 int society_keep_look(const struct society_node *s, struct society_local *ret,
                       struct mk_fault *reterr);
 
-enum society_warning {
-    SOCIETY_WARN_TASKS,
-    SOCIETY_WARN_SEGMENTS,
-    SOCIETY_WARN_ARTIFACTS,
-    SOCIETY_WARN_MAIL
-};
+enum society_warning { SOCIETY_WARN_TASKS, SOCIETY_WARN_SEGMENTS, SOCIETY_WARN_MAIL };
 /** Mails the members a warning, once. A file remembers that across restarts. */
 int society_keep_warn(struct society_node *s, enum society_warning warning, struct mk_arena *a,
                       struct mk_fault *reterr);

@@ -173,7 +173,7 @@ static const char *const follow_help[] = {HELP_ACCEPT, NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
     "--missing: List the tasks that left the board under an earlier release, and that no host has",
-    "--artifacts: List the attachments, with their paths",
+    "--artifacts: List the attachments that earlier releases archived, with their paths",
     "--mail: Show the messages",
     "--notes: Show former members' replaced or deleted notes",
     NULL};

@@ -1,12 +1,47 @@
-/* artifacts.c - the rules of artifacts. Begin reserves the size, Put stores chunks in any order,
- * and Finish checks the hash. A whole artifact never changes, so any owner's copy is as good as
- * another's. Readers ask for chunks by query and check the hash themselves. */
+/* artifacts.c - the commands on artifacts.
+ *
+ * Declare reserves the size, and the bytes go to the members' file stores (pending.c). Released
+ * gateways send the bytes through the log instead: Begin reserves the size, Put stores chunks in
+ * any order, and Finish checks the hash. A whole artifact never changes, so any owner's copy is as
+ * good as another's. */
 #include "workspace/state.h"
+
+#include <internal/apply.h>
 
 #include <inttypes.h>
 
+#define LIFTED_MIB (1u << 20) /* more than the disks of most hosts, which are then the limit */
+
+/* The content is part of the id, so a society cannot change the limits that were meant for memory.
+ */
+static bool artifacts_are_lifted(const struct workspace_machine *w)
+{
+    return workspace_has_files(w) && w->retention.retains;
+}
+
+static uint32_t artifacts_total_mib(const struct workspace_machine *w)
+{
+    const struct workspace_content *usual = workspace_service.content.defaults;
+    const uint32_t mib = w->terms.artifacts_mib;
+
+    return artifacts_are_lifted(w) &&
+                   (mib == usual->artifacts_mib || mib == WORKSPACE_ARTIFACTS_MIB_MAX)
+               ? LIFTED_MIB
+               : mib;
+}
+
+static uint32_t artifacts_quota_mib(const struct workspace_machine *w)
+{
+    const struct workspace_content *usual = workspace_service.content.defaults;
+
+    return artifacts_are_lifted(w) && w->terms.quota_mib == usual->quota_mib ? LIFTED_MIB
+                                                                             : w->terms.quota_mib;
+}
+
 static const char *artifacts_remedy(const struct workspace_machine *w)
 {
+    if (artifacts_are_lifted(w))
+        return "remove artifacts with `coalition artifact rm`";
     return w->retention.retains
                ? "remove artifacts with `coalition artifact rm`, or wait until old ones are "
                  "archived"
@@ -17,18 +52,19 @@ struct mk_cap workspace_artifacts_cap(const struct workspace_machine *w,
                                       const struct mk_surfaces *s)
 {
     return (struct mk_cap){"artifacts", mk_map_count(s, WORKSPACE_ARTIFACTS),
-                           WORKSPACE_ARTIFACTS_MAX, .remedy = artifacts_remedy(w)};
+                           artifacts_are_lifted(w) ? WORKSPACE_RETAINED_MAX
+                                                   : WORKSPACE_ARTIFACTS_MAX,
+                           .remedy = artifacts_remedy(w)};
 }
 
 struct mk_cap workspace_bytes_cap(const struct workspace_machine *w)
 {
     return (struct mk_cap){"artifact_bytes", w->totals.artifact_bytes,
-                           (uint64_t)w->terms.artifacts_mib << 20, .remedy = artifacts_remedy(w)};
+                           (uint64_t)artifacts_total_mib(w) << 20, .remedy = artifacts_remedy(w)};
 }
 
-/* Lent until the next mutation. */
-static bool artifacts_chunk(const struct mk_surfaces *s, struct mk_bytes *ret,
-                            const struct workspace_place *place, struct mk_arena *arena)
+bool workspace_chunk(const struct mk_surfaces *s, struct mk_bytes *ret,
+                     const struct workspace_place *place, struct mk_arena *arena)
 {
     struct mk_bytes key = mk_encode_in(arena, &workspace_place_type, place), stored;
 
@@ -37,63 +73,150 @@ static bool artifacts_chunk(const struct mk_surfaces *s, struct mk_bytes *ret,
 }
 
 static int artifacts_remove(struct workspace_machine *w, struct mk_apply *a,
-                            const struct workspace_copy *copy, uint32_t bytes)
+                            const struct workspace_copy *copy)
 {
-    for (uint32_t i = 0; i < workspace_chunks(bytes); i++)
-        mk_apply_set(a, WORKSPACE_CHUNKS, &(struct workspace_place){*copy, i}, NULL);
-    w->totals.artifact_bytes = mk_sub_sat(w->totals.artifact_bytes, bytes);
-    return mk_apply_set(a, WORKSPACE_ARTIFACTS, copy, NULL);
+    workspace_set_copy(w, a, copy, NULL, WORKSPACE_IN_CHUNKS);
+    return 0;
 }
 
-static int artifacts_keep(struct workspace_machine *w, struct mk_apply *a,
-                          const struct workspace_copy *copy, struct workspace_artifact *io)
+/* --- room ------------------------------------------------------------------------------------- */
+
+static struct workspace_usage artifacts_usage(const struct workspace_machine *w, struct mk_apply *a,
+                                              const struct mk_peer *owner)
 {
-    io->until_ms = mk_apply_time_ms(a) + (io->whole ? w->terms.keep : WORKSPACE_UPLOAD_MS);
-    if (io->whole && w->retention.retains)
-        io->until_ms += SOCIETY_CENTURY_MS;
-    else
-        workspace_wake_at(w, a, io->until_ms);
-    return mk_apply_set(a, WORKSPACE_ARTIFACTS, copy, io);
+    const struct workspace_usage *known = coa_table_find(&w->usage, owner);
+    struct workspace_usage own = {*owner};
+    struct workspace_entries all;
+
+    if (workspace_has_files(w))
+        return known != NULL ? *known : own;
+    all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
+    for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
+        if (mk_peer_eq(&((const struct workspace_copy *)e->key)->owner, owner)) {
+            own.count++;
+            own.bytes += ((const struct workspace_artifact *)e->value)->bytes;
+        }
+    }
+    return own;
 }
 
-static int artifacts_admit(struct workspace_machine *w, struct mk_apply *a, uint32_t bytes)
+static int artifacts_admit(struct workspace_machine *w, struct mk_apply *a,
+                           const struct mk_peer *owner, uint32_t bytes, uint32_t quota_mib)
 {
-    const struct workspace_entries all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
+    const struct workspace_usage own = artifacts_usage(w, a, owner);
     const struct mk_cap count = workspace_artifacts_cap(w, mk_apply_surfaces(a));
     const struct mk_cap size = workspace_bytes_cap(w);
-    const struct mk_peer *sender = mk_apply_sender(a);
-    uint64_t own = 0, own_bytes = 0;
 
     if (bytes > WORKSPACE_ARTIFACT_MAX)
         return mk_refuse(a, "bytes: an artifact has %u MiB at most", WORKSPACE_ARTIFACT_MAX >> 20);
-    for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
-        if (mk_peer_eq(&((const struct workspace_copy *)e->key)->owner, sender)) {
-            own++;
-            own_bytes += ((const struct workspace_artifact *)e->value)->bytes;
-        }
-    }
-    if (own_bytes + bytes > (uint64_t)w->terms.quota_mib << 20)
-        return mk_refuse(a, "full: a key keeps %" PRIu32 " MiB at most; %s", w->terms.quota_mib,
+    if (own.bytes + bytes > (uint64_t)quota_mib << 20)
+        return mk_refuse(a, "full: a key keeps %" PRIu32 " MiB at most; %s", quota_mib,
                          artifacts_remedy(w));
-    return mk_cap_admit(a, &count, sender, own, 1) != 0
+    if (own.unfinished >= WORKSPACE_UNFINISHED_OF_KEY)
+        return mk_refuse(a, "full: this key has %u unfinished uploads; each ends after an hour",
+                         WORKSPACE_UNFINISHED_OF_KEY);
+    return mk_cap_admit(a, &count, owner, own.count, 1) != 0
                ? MK_EREFUSED
-               : mk_cap_admit(a, &size, sender, own_bytes, bytes);
+               : mk_cap_admit(a, &size, owner, own.bytes, bytes);
+}
+
+/* Chunks are in memory, so the limits of the content go on applying to them. */
+static int artifacts_admit_chunks(struct workspace_machine *w, struct mk_apply *a, uint32_t bytes)
+{
+    const struct mk_cap cap = {"chunk_bytes", w->storage.chunk_bytes,
+                               (uint64_t)w->terms.artifacts_mib << 20,
+                               .remedy = "wait for other uploads to end, or upgrade the gateway"};
+    uint64_t own;
+
+    if (!artifacts_are_lifted(w))
+        return 0;
+    own = artifacts_usage(w, a, mk_apply_sender(a)).chunk_bytes;
+    if (own + bytes > (uint64_t)w->terms.quota_mib << 20)
+        return mk_refuse(a, "full: a key uploads %" PRIu32 " MiB at a time; %s", w->terms.quota_mib,
+                         cap.remedy);
+    return mk_cap_admit(a, &cap, mk_apply_sender(a), own, bytes);
+}
+
+/* --- attaching -------------------------------------------------------------------------------- */
+
+static bool artifacts_is_stored(struct mk_apply *a, const struct mk_id *artifact, uint32_t bytes)
+{
+    const struct workspace_file *file = mk_apply_get(a, WORKSPACE_FILES, artifact);
+
+    return file != NULL && file->bytes == bytes;
+}
+
+/* Adds or renews a copy. `wanted` is how its bytes will come, unless they are here. */
+static int artifacts_open(struct workspace_machine *w, struct mk_apply *a,
+                          const struct workspace_begin *c, const struct mk_peer *owner,
+                          enum workspace_medium wanted, uint32_t quota_mib)
+{
+    const struct workspace_copy copy = {c->artifact, *owner};
+    const struct workspace_artifact *was = mk_apply_get(a, WORKSPACE_ARTIFACTS, &copy);
+    const bool had_chunks =
+        was != NULL && workspace_medium_of(a, &copy, was) == WORKSPACE_IN_CHUNKS;
+    struct workspace_artifact now = {c->bytes, c->name, .whole = true};
+    enum workspace_medium medium = wanted;
+
+    if (was != NULL && was->bytes != c->bytes)
+        return mk_refuse(a, "bytes: it was begun with another size; drop it first");
+    if (was == NULL && artifacts_admit(w, a, owner, c->bytes, quota_mib) != 0)
+        return MK_EREFUSED;
+    if (artifacts_is_stored(a, &c->artifact, c->bytes))
+        medium = WORKSPACE_IN_FILE;
+    else if (was != NULL && was->whole)
+        medium = WORKSPACE_IN_CHUNKS;
+    else
+        now.whole = false;
+    if (medium == WORKSPACE_IN_CHUNKS && !had_chunks && artifacts_admit_chunks(w, a, c->bytes) != 0)
+        return MK_EREFUSED;
+    workspace_renew(w, a, &now);
+    workspace_set_copy(w, a, &copy, &now, medium);
+    return 0;
 }
 
 int workspace_begin(struct workspace_machine *w, struct mk_apply *a,
                     const struct workspace_begin *c)
 {
-    const struct workspace_copy copy = {c->artifact, *mk_apply_sender(a)};
-    const struct workspace_artifact *was = mk_apply_get(a, WORKSPACE_ARTIFACTS, &copy);
-    struct workspace_artifact now = {c->bytes, c->name, .whole = was != NULL && was->whole};
+    return artifacts_open(w, a, c, mk_apply_sender(a), WORKSPACE_IN_CHUNKS, artifacts_quota_mib(w));
+}
 
-    if (was != NULL && was->bytes != c->bytes)
-        return mk_refuse(a, "bytes: it was begun with another size; drop it first");
-    if (was == NULL && artifacts_admit(w, a, c->bytes) != 0)
+int workspace_declare(struct workspace_machine *w, struct mk_apply *a,
+                      const struct workspace_begin *c)
+{
+    return artifacts_open(w, a, c, mk_apply_sender(a), WORKSPACE_IN_UPLOAD, artifacts_quota_mib(w));
+}
+
+/* The file was within its owner's quota once, so only the caps of all keys apply. */
+int workspace_adopt(struct workspace_machine *w, struct mk_apply *a,
+                    const struct workspace_adopt *c, struct mk_bytes command)
+{
+    const struct workspace_copy copy = {c->file.artifact, c->owner};
+    const struct mk_roster *roster = mk_apply_roster(a);
+    const struct workspace_artifact *was = mk_apply_get(a, WORKSPACE_ARTIFACTS, &copy);
+
+    if (!society_sent_by_member(a) || !w->retention.retains)
+        return mk_refuse(a, "sender: only a host of a society adopts an artifact");
+    if (mk_peer_eq(&c->owner, &(struct mk_peer){{0}}))
+        return mk_refuse(a, "owner: it must be a key");
+    if (was != NULL)
+        return 0;
+    if (!society_endorse(&w->endorsements, a, command)) {
+        if (artifacts_open(w, a, &c->file, mk_apply_sender(a), WORKSPACE_IN_UPLOAD, LIFTED_MIB) !=
+            0)
+            return MK_EREFUSED;
+        coa_table_put(&w->adopted,
+                      &(struct workspace_adopted){{copy.artifact, *mk_apply_sender(a)}, c->owner});
+        return 0;
+    }
+    if (artifacts_open(w, a, &c->file, &c->owner, WORKSPACE_IN_UPLOAD, LIFTED_MIB) != 0)
         return MK_EREFUSED;
-    if (was == NULL)
-        w->totals.artifact_bytes += c->bytes;
-    return artifacts_keep(w, a, &copy, &now);
+    society_endorsements_spend(&w->endorsements, a, command);
+    for (size_t i = 0; i < roster->peers.n; i++) {
+        if (!mk_peer_eq(&roster->peers.v[i], &c->owner))
+            artifacts_remove(w, a, &(struct workspace_copy){copy.artifact, roster->peers.v[i]});
+    }
+    return 0;
 }
 
 int workspace_put(struct mk_apply *a, const struct workspace_put *c)
@@ -101,7 +224,7 @@ int workspace_put(struct mk_apply *a, const struct workspace_put *c)
     const struct workspace_place place = {{c->artifact, *mk_apply_sender(a)}, c->index};
     const struct workspace_artifact *begun = mk_apply_get(a, WORKSPACE_ARTIFACTS, &place.copy);
 
-    if (begun == NULL)
+    if (begun == NULL || workspace_medium_of(a, &place.copy, begun) == WORKSPACE_IN_UPLOAD)
         return mk_refuse(a, "artifact: this key has not begun it");
     if (c->data.n == 0 || c->data.n != workspace_chunk_bytes(begun->bytes, c->index))
         return mk_refuse(a, "data: the artifact has no such chunk of that size");
@@ -118,14 +241,14 @@ int workspace_finish(struct workspace_machine *w, struct mk_apply *a, const stru
     struct mk_id hash;
     uint32_t n;
 
-    if (begun == NULL)
+    if (begun == NULL || workspace_medium_of(a, &copy, begun) == WORKSPACE_IN_UPLOAD)
         return mk_refuse(a, "artifact: this key has not begun it");
     if (begun->whole)
         return 0;
     n = workspace_chunks(begun->bytes);
     chunks = mk_arena_take(mk_apply_arena(a), (n + 1) * sizeof *chunks);
     for (uint32_t i = 0; i < n; i++) {
-        if (!artifacts_chunk(mk_apply_surfaces(a), &chunks[i], &(struct workspace_place){copy, i},
+        if (!workspace_chunk(mk_apply_surfaces(a), &chunks[i], &(struct workspace_place){copy, i},
                              mk_apply_arena(a)))
             return mk_refuse(a, "missing: chunk %" PRIu32 " has not been put", i);
     }
@@ -133,17 +256,30 @@ int workspace_finish(struct workspace_machine *w, struct mk_apply *a, const stru
     for (uint32_t i = 0; i < n; i++)
         mk_hasher_put(&hasher, chunks[i].p, chunks[i].n);
     hash = mk_hasher_end(&hasher);
-    begun->whole = mk_id_eq(&hash, artifact);
-    return begun->whole ? artifacts_keep(w, a, &copy, begun)
-                        : artifacts_remove(w, a, &copy, begun->bytes);
+    if (!mk_id_eq(&hash, artifact))
+        return artifacts_remove(w, a, &copy);
+    begun->whole = true;
+    workspace_renew(w, a, begun);
+    workspace_set_copy(w, a, &copy, begun,
+                       artifacts_is_stored(a, artifact, begun->bytes) ? WORKSPACE_IN_FILE
+                                                                      : WORKSPACE_IN_CHUNKS);
+    return 0;
 }
+
+/* --- keeping and removing --------------------------------------------------------------------- */
 
 int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct mk_id *artifact)
 {
-    const struct workspace_copy copy = {*artifact, *mk_apply_sender(a)};
-    const struct workspace_artifact *begun = mk_apply_get(a, WORKSPACE_ARTIFACTS, &copy);
+    const struct coa_range hosts = coa_table_range(&w->adopted, artifact, sizeof *artifact);
 
-    return begun != NULL ? artifacts_remove(w, a, &copy, begun->bytes) : 0;
+    for (size_t i = hosts.end; i > hosts.first; i--) {
+        const struct workspace_adopted row =
+            *(struct workspace_adopted *)coa_table_at(&w->adopted, i - 1);
+
+        if (mk_peer_eq(&row.named, mk_apply_sender(a)))
+            artifacts_remove(w, a, &row.copy);
+    }
+    return artifacts_remove(w, a, &(struct workspace_copy){*artifact, *mk_apply_sender(a)});
 }
 
 /* Each `until_ms` moves by a century, so it still tells when `keep` has passed. */
@@ -154,6 +290,9 @@ int workspace_retain(struct workspace_machine *w, struct mk_apply *a)
     if (w->retention.retains)
         return 0;
     w->retention = (struct society_retention){.retains = true};
+    coa_table_clear(&w->expiring);
+    if (workspace_has_files(w))
+        mk_apply_save_memory(a);
     all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
     for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
         struct workspace_artifact artifact = *(const struct workspace_artifact *)e->value;
@@ -169,16 +308,19 @@ int workspace_forget(struct workspace_machine *w, struct mk_apply *a,
 {
     const struct workspace_artifact *kept = mk_apply_get(a, WORKSPACE_ARTIFACTS, &c->copy);
 
-    return kept != NULL && kept->until_ms == c->until_ms
-               ? artifacts_remove(w, a, &c->copy, kept->bytes)
-               : 0;
+    return kept != NULL && kept->until_ms == c->until_ms ? artifacts_remove(w, a, &c->copy) : 0;
 }
 
 void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
                                 const struct mk_peer *evicted)
 {
-    const struct workspace_entries all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
+    struct workspace_entries all;
 
+    if (workspace_has_files(w) && evicted == NULL) {
+        workspace_expire_copies(w, a);
+        return;
+    }
+    all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
     for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
         const struct workspace_artifact *artifact = e->value;
         const struct workspace_copy *copy = e->key;
@@ -188,42 +330,6 @@ void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
             workspace_wake_at(w, a, artifact->until_ms);
         if ((expires && artifact->until_ms <= mk_apply_time_ms(a)) ||
             (evicted != NULL && mk_peer_eq(evicted, &copy->owner)))
-            artifacts_remove(w, a, copy, artifact->bytes);
+            artifacts_remove(w, a, copy);
     }
-}
-
-static void artifacts_stored(const struct mk_surfaces *s, const struct workspace_copy *copy,
-                             struct mk_buf *answer, struct mk_arena *arena)
-{
-    struct mk_bytes key = mk_encode_in(arena, &workspace_copy_type, copy), value;
-    struct workspace_artifact begun;
-
-    if (mk_map_get(s, WORKSPACE_ARTIFACTS, key, &value) != 0 ||
-        mk_decode(&begun, &workspace_artifact_type, value, NULL, NULL) != 0)
-        return;
-    for (uint32_t i = 0; i < workspace_chunks(begun.bytes); i++)
-        mk_buf_put_u8(answer,
-                      artifacts_chunk(s, &value, &(struct workspace_place){*copy, i}, arena));
-}
-
-int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
-                    struct mk_buf *answer, struct mk_fault *reterr)
-{
-    struct mk_arena arena = {0};
-    struct workspace_query q;
-    struct mk_bytes data;
-    int rv = 0;
-
-    if (mk_decode(&q, &workspace_query_type, query, NULL, reterr) != 0)
-        return MK_EMALFORMED;
-    if (q.tag == workspace_query_Retains)
-        mk_encode(answer, &mk_bool_type, &workspace_machine_of(m)->retention.retains);
-    else if (q.tag == workspace_query_Stored)
-        artifacts_stored(s, &q.u.stored, answer, &arena);
-    else if (artifacts_chunk(s, &data, &q.u.chunk, &arena))
-        mk_buf_put(answer, data.p, data.n);
-    else
-        rv = mk_fault(reterr, MK_EREFUSED, "chunk: it is not stored");
-    mk_arena_done(&arena);
-    return rv;
 }

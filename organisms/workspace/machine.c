@@ -1,11 +1,34 @@
 /* machine.c - the workspace's machine: which rule takes a command, and when things end. */
 #include "workspace/state.h"
 
+#include <internal/apply.h>
 #include <internal/growth.h>
 
 MK_STRUCT_DEFINE(workspace_posted, "WorkspacePosted", WORKSPACE_POSTED_TABLE)
 MK_STRUCT_DEFINE(workspace_author, "WorkspaceAuthor", WORKSPACE_AUTHOR_TABLE)
 MK_STRUCT_DEFINE(workspace_totals, "WorkspaceTotals", WORKSPACE_TOTALS_TABLE)
+MK_STRUCT_DEFINE(workspace_usage, "WorkspaceUsage", WORKSPACE_USAGE_TABLE)
+MK_STRUCT_DEFINE(workspace_deadline, "WorkspaceDeadline", WORKSPACE_DEADLINE_TABLE)
+MK_STRUCT_DEFINE(workspace_adopted, "WorkspaceAdopted", WORKSPACE_ADOPTED_TABLE)
+MK_STRUCT_DEFINE(workspace_floor, "WorkspaceFloor", WORKSPACE_FLOOR_TABLE)
+MK_STRUCT_DEFINE(workspace_storage, "WorkspaceStorage", WORKSPACE_STORAGE_TABLE)
+
+/* The tables of revision 4, in the order of a snapshot. */
+#define STORAGE_TABLES(w)                                                                        \
+    {                                                                                            \
+        &(w)->usage, &(w)->floors, &(w)->unfinished, &(w)->expiring, &(w)->spares, &(w)->adopted \
+    }
+
+const void *workspace_get(const struct mk_surfaces *s, unsigned surface, const void *key,
+                          struct mk_arena *arena)
+{
+    const struct mk_surface_spec *spec = &workspace_surfaces[surface];
+    struct mk_bytes value;
+
+    if (mk_map_get(s, surface, mk_encode_in(arena, spec->key, key), &value) != 0)
+        return NULL;
+    return mk_decode_in(arena, spec->value, value);
+}
 
 struct workspace_entries workspace_entries_of(struct mk_apply *a, unsigned surface)
 {
@@ -84,7 +107,7 @@ static const struct workspace_command *machine_decode(const struct mk_machine *m
 {
     static const uint32_t last[] = {workspace_command_EndHolds, workspace_command_Forget,
                                     workspace_command_ChangeMembers,
-                                    workspace_command_ImportEntries};
+                                    workspace_command_ImportEntries, workspace_command_Adopt};
     struct workspace_command c;
     struct mk_fault fault;
 
@@ -97,7 +120,7 @@ static const struct workspace_command *machine_decode(const struct mk_machine *m
     return mk_apply_command_until(a, &workspace_command_type, last[m->revision], command);
 }
 
-static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+static int machine_dispatch(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     const struct workspace_command *c = machine_decode(m, a, command);
     struct workspace_machine *w = workspace_machine_of(m);
@@ -117,6 +140,12 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return workspace_post(w, a, &c->u.post);
     case workspace_command_Begin:
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_begin(w, a, &c->u.begin));
+    case workspace_command_Declare:
+        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_declare(w, a, &c->u.declare));
+    case workspace_command_Have:
+        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_have(w, a, &c->u.have));
+    case workspace_command_Adopt:
+        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_adopt(w, a, &c->u.adopt, command));
     case workspace_command_Put:
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_put(a, &c->u.put));
     case workspace_command_Finish:
@@ -143,6 +172,15 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         break;
     }
     return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_drop(w, a, &c->u.drop.artifact));
+}
+
+static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    const int rv = machine_dispatch(m, a, command);
+
+    if (rv == 0)
+        workspace_archive_mail(workspace_machine_of(m), a);
+    return rv;
 }
 
 static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
@@ -179,6 +217,12 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
             (struct society_retention){.grace_ms = SOCIETY_GRACE_MS, .now_ms = mk_apply_time_ms(a)};
     if (m->revision == MEMBERSHIP_DETAILS_SINCE)
         workspace_revise_members(w, a);
+    if (m->revision == WORKSPACE_FILES_SINCE) {
+        workspace_revise_copies(w, a);
+        workspace_archive_mail(w, a);
+        if (w->retention.retains)
+            mk_apply_save_memory(a);
+    }
 }
 
 static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
@@ -190,12 +234,44 @@ static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s
     mk_caps_put(io, workspace_bytes_cap(workspace_machine_of(m)));
 }
 
+static void machine_save_storage(const struct workspace_machine *w, struct mk_buf *out)
+{
+    const struct coa_table *tables[] = STORAGE_TABLES(w);
+
+    for (size_t i = 0; i < MK_COUNT(tables); i++)
+        coa_table_save(tables[i], out);
+    mk_put_varint(out, mk_encoded_len(&workspace_storage_type, &w->storage));
+    mk_encode(out, &workspace_storage_type, &w->storage);
+}
+
+static void machine_clear_storage(struct workspace_machine *w)
+{
+    struct coa_table *tables[] = STORAGE_TABLES(w);
+
+    for (size_t i = 0; i < MK_COUNT(tables); i++)
+        coa_table_clear(tables[i]);
+    w->storage = (struct workspace_storage){0};
+}
+
+static void machine_load_storage(struct workspace_machine *w, struct mk_reader *in)
+{
+    struct coa_table *tables[] = STORAGE_TABLES(w);
+
+    for (size_t i = 0; i < MK_COUNT(tables); i++)
+        coa_table_load(tables[i], in);
+    if (mk_decode(&w->storage, &workspace_storage_type, mk_read_bytes(in, mk_read_varint(in)), NULL,
+                  NULL) != 0)
+        in->failed = true;
+}
+
 static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     if (m->revision >= WORKSPACE_MEMBERS_SINCE)
         coa_table_save(&workspace_machine_of(m)->endorsements, out);
     if (m->revision >= MEMBERSHIP_DETAILS_SINCE)
         coa_table_save(&workspace_machine_of(m)->readers, out);
+    if (m->revision >= WORKSPACE_FILES_SINCE)
+        machine_save_storage(workspace_machine_of(m), out);
     society_machine_snapshot(m, out);
 }
 
@@ -210,6 +286,9 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     coa_table_clear(&workspace_machine_of(m)->readers);
     if (m->revision >= MEMBERSHIP_DETAILS_SINCE)
         coa_table_load(&workspace_machine_of(m)->readers, &in);
+    machine_clear_storage(workspace_machine_of(m));
+    if (m->revision >= WORKSPACE_FILES_SINCE)
+        machine_load_storage(workspace_machine_of(m), &in);
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of workspace is damaged");
     return society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
@@ -219,6 +298,7 @@ static void machine_free(struct mk_machine *m)
 {
     coa_table_clear(&workspace_machine_of(m)->endorsements);
     coa_table_clear(&workspace_machine_of(m)->readers);
+    machine_clear_storage(workspace_machine_of(m));
     society_machine_free(m);
 }
 
@@ -236,9 +316,10 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
-                                              .revision = 3,
+                                              .revision = WORKSPACE_FILES_SINCE,
                                               .revised = machine_revised,
-                                              .caps = machine_caps};
+                                              .caps = machine_caps,
+                                              .file_hooks = &workspace_file_hooks};
     struct workspace_machine *w = mk_alloc(sizeof *w);
 
     (void)reterr;
@@ -250,6 +331,12 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
     society_machine_since(&w->base, 1, &society_retention_type, &w->retention);
     w->endorsements = society_endorsements();
     w->readers = (struct coa_table){&mk_peer_type, sizeof(struct mk_peer)};
+    w->usage = (struct coa_table){&workspace_usage_type, sizeof(struct mk_peer)};
+    w->floors = (struct coa_table){&workspace_floor_type, sizeof(struct mk_peer)};
+    w->unfinished = (struct coa_table){&workspace_deadline_type, sizeof(struct workspace_copy)};
+    w->expiring = w->unfinished;
+    w->adopted = (struct coa_table){&workspace_adopted_type, sizeof(struct workspace_copy)};
+    w->spares = (struct coa_table){&workspace_copy_type, sizeof(struct workspace_copy)};
     *ret = &w->base.machine;
     return 0;
 }

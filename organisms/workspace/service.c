@@ -1,10 +1,9 @@
-/* service.c - the workspace as a service (coalition/service.h). It has no driver. */
+/* service.c - the workspace as a service (coalition/service.h). */
 #include "workspace/state.h"
 
 #define KEEP_MAX (365 * COA_DAY_MS)
 /* With the operator's reserve this stays within the 16 MiB and 65,536 items of the stream. */
 #define MAIL_KIB_MAX (12u << 10)
-#define ARTIFACTS_MIB_MAX 960u /* with the reserve, a replica can still copy the map `chunks` */
 
 static int service_check(const void *content, struct mk_fault *reterr)
 {
@@ -14,9 +13,9 @@ static int service_check(const void *content, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EMALFORMED, "keep: keep must be \"1s\" to \"365d\"");
     if (w->mail_kib == 0 || w->mail_kib > MAIL_KIB_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "mail_kib: mail_kib must be 1 to %u", MAIL_KIB_MAX);
-    if (w->artifacts_mib == 0 || w->artifacts_mib > ARTIFACTS_MIB_MAX)
+    if (w->artifacts_mib == 0 || w->artifacts_mib > WORKSPACE_ARTIFACTS_MIB_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "artifacts_mib: artifacts_mib must be 1 to %u",
-                        ARTIFACTS_MIB_MAX);
+                        WORKSPACE_ARTIFACTS_MIB_MAX);
     return 0;
 }
 
@@ -49,6 +48,7 @@ const struct coa_service workspace_service = {
     .content = {.type = &workspace_content_type, .defaults = &defaults, .check = service_check},
     COA_SURFACES(workspace_surfaces),
     .machine = workspace_machine_open,
+    .driver = workspace_driver_open,
     .commands = commands,
     .command = &workspace_command_type,
     .query = &workspace_query_type,

@@ -22,8 +22,21 @@ MK_STRUCT_DEFINE(workspace_forget, "WorkspaceForget", WORKSPACE_FORGET_TABLE)
 MK_STRUCT_DEFINE(workspace_change, "WorkspaceChange", WORKSPACE_CHANGE_TABLE)
 MK_STRUCT_DEFINE(workspace_import, "WorkspaceImport", WORKSPACE_IMPORT_TABLE)
 MK_STRUCT_DEFINE(workspace_import_entries, "WorkspaceImportEntries", WORKSPACE_ENTRIES_TABLE)
+MK_STRUCT_DEFINE(workspace_file, "WorkspaceFile", WORKSPACE_FILE_TABLE)
+MK_STRUCT_DEFINE(workspace_span, "WorkspaceSpan", WORKSPACE_SPAN_TABLE)
+MK_ENUM_DEFINE(workspace_source, "WorkspaceSource", WORKSPACE_SOURCE_TABLE)
+MK_SEQ_DEFINE(workspace_holders, mk_peer, MK_ROSTER_MAX, 0)
+MK_STRUCT_DEFINE(workspace_pending, "WorkspacePending", WORKSPACE_PENDING_TABLE)
+MK_STRUCT_DEFINE(workspace_segment, "WorkspaceSegment", WORKSPACE_SEGMENT_TABLE)
+MK_SEQ_DEFINE(workspace_mail_items, mk_blob, 65536, 0)
+MK_STRUCT_DEFINE(workspace_report, "WorkspaceReport", WORKSPACE_REPORT_TABLE)
+MK_SEQ_DEFINE(workspace_reports, workspace_report, WORKSPACE_REPORTS_MAX, 0)
+MK_STRUCT_DEFINE(workspace_have, "WorkspaceHave", WORKSPACE_HAVE_TABLE)
+MK_STRUCT_DEFINE(workspace_adopt, "WorkspaceAdopt", WORKSPACE_ADOPT_TABLE)
 MK_ENUM_DEFINE(workspace_command, "WorkspaceCommand", WORKSPACE_COMMAND_TABLE)
 MK_ENUM_DEFINE(workspace_query, "WorkspaceQuery", WORKSPACE_QUERY_TABLE)
+
+#define RETAIN_BYTES (256u << 10) /* nobody needs the history of these maps */
 
 const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES] = {
     [WORKSPACE_HOLDS] = {MK_SURFACE_MAP, "holds", &workspace_name_type, &workspace_hold_type},
@@ -36,6 +49,13 @@ const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES] = {
                            .since = WORKSPACE_MEMBERS_SINCE},
     [WORKSPACE_MEMBER_DETAILS] = {MK_SURFACE_MAP, "member_details", &mk_id_type,
                                   &membership_details_type, .since = MEMBERSHIP_DETAILS_SINCE},
+    [WORKSPACE_FILES] = {MK_SURFACE_MAP, "files", &mk_id_type, &workspace_file_type,
+                         .retain_bytes = RETAIN_BYTES, .since = WORKSPACE_FILES_SINCE},
+    [WORKSPACE_PENDING] = {MK_SURFACE_MAP, "pending", &workspace_copy_type, &workspace_pending_type,
+                           .retain_bytes = RETAIN_BYTES, .since = WORKSPACE_FILES_SINCE},
+    [WORKSPACE_MAIL_ARCHIVE] = {MK_SURFACE_MAP, "mail_archive", &mk_u64_type,
+                                &workspace_segment_type, .retain_bytes = RETAIN_BYTES,
+                                .since = WORKSPACE_FILES_SINCE},
 };
 
 uint32_t workspace_chunks(uint32_t bytes)

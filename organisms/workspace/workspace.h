@@ -20,6 +20,8 @@
 
 #define WORKSPACE_ARTIFACT_MAX (64u << 20)
 #define WORKSPACE_ARTIFACTS_MAX 4096u
+#define WORKSPACE_RETAINED_MAX 262144u /* in its place, from revision 4 and Retain on */
+#define WORKSPACE_UNFINISHED_OF_KEY 256u
 #define WORKSPACE_CHUNK (60u << 10) /* it fits the answer to a query */
 #define WORKSPACE_UPLOAD_MS COA_HOUR_MS
 
@@ -66,12 +68,49 @@ MK_STRUCT_DECLARE(workspace_copy, WORKSPACE_COPY_TABLE)
     F(S, mk_u32, bytes)                \
     F(S, workspace_name, name)         \
     F(S, mk_u64, until_ms)             \
-    F(S, mk_bool, whole) /* the machine has checked its hash */
+    F(S, mk_bool, whole) /* a quorum of the members has bytes with that hash */
 MK_STRUCT_DECLARE(workspace_artifact, WORKSPACE_ARTIFACT_TABLE)
 #define WORKSPACE_PLACE_TABLE(F, S) \
     F(S, workspace_copy, copy)      \
     F(S, mk_u32, index)
 MK_STRUCT_DECLARE(workspace_place, WORKSPACE_PLACE_TABLE)
+
+/* From this revision on, the bytes of artifacts and of old mail are in the members' file stores. */
+#define WORKSPACE_FILES_SINCE 4u
+
+/** An artifact that a quorum has as a file, with the copy that was attached last. */
+#define WORKSPACE_FILE_TABLE(F, S) \
+    F(S, mk_u32, bytes)            \
+    F(S, mk_peer, owner)           \
+    F(S, workspace_name, name)
+MK_STRUCT_DECLARE(workspace_file, WORKSPACE_FILE_TABLE)
+
+#define WORKSPACE_SPAN_TABLE(F, S) F(S, mk_u64, first) /* a key of `mail_archive` */
+MK_STRUCT_DECLARE(workspace_span, WORKSPACE_SPAN_TABLE)
+/** Where a member gets the bytes of a pending file, unless another member has it already. */
+#define WORKSPACE_SOURCE_TABLE(F, S) \
+    F(S, Upload, 0, mk_unit, upload) \
+    F(S, Chunks, 1, mk_unit, chunks) \
+    F(S, Mail, 2, workspace_span, mail)
+MK_ENUM_DECLARE(workspace_source, WORKSPACE_SOURCE_TABLE)
+MK_SEQ_DECLARE(workspace_holders, mk_peer)
+/** A file that no quorum has yet. The key's owner is zero for mail. */
+#define WORKSPACE_PENDING_TABLE(F, S)                             \
+    F(S, mk_u32, bytes)                                           \
+    F(S, mk_u64, serial) /* differs from every earlier entry's */ \
+    F(S, workspace_source, source)                                \
+    F(S, workspace_holders, holders)
+MK_STRUCT_DECLARE(workspace_pending, WORKSPACE_PENDING_TABLE)
+
+/** A run of items of `mail`, by the index of its first. The file is pc(workspace_mail_items). */
+#define WORKSPACE_SEGMENT_TABLE(F, S)                          \
+    F(S, mk_u64, last)                                         \
+    F(S, mk_id, file)                                          \
+    F(S, mk_u32, bytes)                                        \
+    F(S, mk_u64, closed_ms) /* every item was posted before */ \
+    F(S, mk_bool, stored)   /* a quorum has the file */
+MK_STRUCT_DECLARE(workspace_segment, WORKSPACE_SEGMENT_TABLE)
+MK_SEQ_DECLARE(workspace_mail_items, mk_blob)
 
 enum {
     WORKSPACE_HOLDS,
@@ -81,6 +120,9 @@ enum {
     WORKSPACE_CHUNKS,
     WORKSPACE_MEMBERS,
     WORKSPACE_MEMBER_DETAILS,
+    WORKSPACE_FILES,
+    WORKSPACE_PENDING,
+    WORKSPACE_MAIL_ARCHIVE,
     WORKSPACE_SURFACES
 };
 extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
@@ -125,6 +167,22 @@ MK_STRUCT_DECLARE(workspace_import, WORKSPACE_IMPORT_TABLE)
 #define WORKSPACE_ENTRIES_TABLE(F, S) F(S, membership_entries, entries)
 MK_STRUCT_DECLARE(workspace_import_entries, WORKSPACE_ENTRIES_TABLE)
 
+/** A member has the file of that entry of `pending` durably. */
+#define WORKSPACE_REPORT_TABLE(F, S) \
+    F(S, workspace_copy, copy)       \
+    F(S, mk_u64, serial)
+MK_STRUCT_DECLARE(workspace_report, WORKSPACE_REPORT_TABLE)
+#define WORKSPACE_REPORTS_MAX 64u
+MK_SEQ_DECLARE(workspace_reports, workspace_report)
+#define WORKSPACE_HAVE_TABLE(F, S) F(S, workspace_reports, reports)
+MK_STRUCT_DECLARE(workspace_have, WORKSPACE_HAVE_TABLE)
+/** A member declares a file that an earlier release moved to its archive. The copy is the member's
+ * own until a quorum has named the same owner. */
+#define WORKSPACE_ADOPT_TABLE(F, S) \
+    F(S, workspace_begin, file)     \
+    F(S, mk_peer, owner)
+MK_STRUCT_DECLARE(workspace_adopt, WORKSPACE_ADOPT_TABLE)
+
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
 #define WORKSPACE_COMMAND_TABLE(F, S)                                             \
@@ -142,7 +200,10 @@ MK_STRUCT_DECLARE(workspace_import_entries, WORKSPACE_ENTRIES_TABLE)
     F(S, ImportMembers, 11, workspace_import, import_members)                     \
     F(S, ChangeMembers, 12, workspace_change, change_members)                     \
     F(S, ImportEntries, 13, workspace_import_entries, import_entries,             \
-      .since = MEMBERSHIP_DETAILS_SINCE)
+      .since = MEMBERSHIP_DETAILS_SINCE)                                          \
+    F(S, Declare, 14, workspace_begin, declare, .since = WORKSPACE_FILES_SINCE)   \
+    F(S, Have, 15, workspace_have, have, .since = WORKSPACE_FILES_SINCE)          \
+    F(S, Adopt, 16, workspace_adopt, adopt, .since = WORKSPACE_FILES_SINCE)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

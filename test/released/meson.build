@@ -35,6 +35,9 @@ test('released_upgrade_private', python, args: [apart, files('test_upgrade_priva
 if get_option('b_sanitize') == 'none' # a sanitizer must be the first preloaded library
   test('released_upgrade_society', python, args: [apart, files('test_upgrade_society.py'), coalition_exe, clock_shift],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
+  test('released_upgrade_files', python, args: [apart, files('test_upgrade_files.py'), coalition_exe, clock_shift],
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
   test('team_year', python, args: [apart, files('../team/test_team_year.py'), coalition_exe, clock_shift],
        depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 1800)
 endif

@@ -201,7 +201,7 @@ def artifacts(team):
 
 
 def resuming(team):
-    """attach sends only the chunks that are missing; the operator evicts what a key left behind"""
+    """attach replaces an unfinished upload of chunks; the operator evicts what a key left behind"""
     alice = team.member('alice')
     data = random.Random(2).randbytes(200_000)
     (alice / 'outbox/data').write_bytes(data)
@@ -218,7 +218,6 @@ def resuming(team):
         bond.execute(b'\3' + digest + u32(len(data)) + b'\0', timeout=PATIENCE)
         bond.execute(b'\4' + digest + u32(0) + type_of('bytes').encode(bytes(60 << 10)), timeout=PATIENCE)
     with team.door(alice) as a:
-        a.fails('stale', 'attach', once=once(), path='data')
         assert a.tool('attach', once=once(), path='data')['artifact'] == artifact
 
 

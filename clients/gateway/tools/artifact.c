@@ -1,8 +1,10 @@
 /* artifact.c - attach, fetch and detach, and the argument `attachments`.
  *
- * Only the small map `artifacts` is followed. A fetch appends to a hidden file in HOME/inbox, which
- * gets its name once the hash is right. The owner chose the artifact's name, so the file takes only
- * the extension from it. */
+ * Entries are looked up, and the bytes travel as a file. With hosts of an earlier release, the map
+ * `artifacts` is followed and the bytes travel in chunks. A fetch appends to a hidden file in
+ * HOME/inbox, which gets its name once the hash is right. The owner chose the artifact's name, so
+ * the file takes only the extension from it. */
+#include "gateway/calls/lookups.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/transfer.h"
@@ -23,14 +25,23 @@
 #define NAME_DIGITS 20
 #define EXTENSION_MAX 8u
 
-enum stage { STAGE_NEW, STAGE_BEGUN, STAGE_ASKED, STAGE_MOVING, STAGE_FINISHED };
+enum stage {
+    STAGE_NEW,
+    STAGE_DECLARED,
+    STAGE_UPLOADING,
+    STAGE_BEGUN,
+    STAGE_ASKED,
+    STAGE_MOVING,
+    STAGE_FINISHED
+};
 
 struct artifact_state {
     enum stage stage;
     struct door_transfer *transfer; /* NULL until it begins */
+    uint64_t version;               /* of `artifacts`, that shows the declaration */
     json_t *name;
-    struct door_file_key key; /* of a private upload; it borrows name */
-    json_t *part, *path;      /* of a fetch: the partial file, and the final one */
+    struct door_private_upload upload; /* of a private upload; it borrows name */
+    json_t *part, *path;               /* of a fetch: the partial file, and the final one */
 };
 
 static void artifact_state_done(void *arg)
@@ -38,7 +49,7 @@ static void artifact_state_done(void *arg)
     struct artifact_state *s = arg;
 
     door_transfer_free(s->transfer);
-    mk_wipe(&s->key, sizeof s->key);
+    mk_wipe(&s->upload, sizeof s->upload);
     json_decref(s->name);
     json_decref(s->part);
     json_decref(s->path);
@@ -98,18 +109,99 @@ bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
     return ret->whole;
 }
 
-/* It may have been attached a moment ago, so its absence is believed only after a while. */
-static bool artifact_find(struct door_call *c, struct workspace_copy *io,
-                          struct workspace_artifact *ret, const char *argument)
+struct artifact_found {
+    struct workspace_copy copy;
+    uint32_t bytes;
+    struct mk_str name; /* lent for the step */
+    bool is_file;
+};
+
+/* These return 0, MK_ENOTFOUND, or MK_ESTALE if the call has failed or must wait. */
+static int artifact_look_up_copy(struct door_call *c, struct workspace_artifact *ret,
+                                 const struct workspace_copy *copy, uint64_t least)
+{
+    struct mk_bytes value;
+    const int rv = door_lookup(c, artifact_target(c->door), &value,
+                               mk_encode_in(&c->arena, &workspace_copy_type, copy), least);
+
+    if (rv != 0)
+        return rv;
+    return mk_decode(ret, &workspace_artifact_type, value, NULL, NULL) == 0 ? 0 : MK_ENOTFOUND;
+}
+
+static int artifact_find_in_all(struct door_call *c, struct artifact_found *io)
 {
     struct door_surface *s = artifact_target(c->door);
+    struct workspace_artifact kept;
 
     if (!door_need_current(c, s))
-        return false;
-    if (!door_artifact_kept(s, io, ret) && door_patience_ended(c))
-        door_fail(c, "not_found", "%s: %.8s… was not attached, or has expired or been archived",
-                  argument, MK_HEX(&io->artifact));
-    return ret->whole;
+        return MK_ESTALE;
+    if (!door_artifact_kept(s, &io->copy, &kept))
+        return MK_ENOTFOUND;
+    *io = (struct artifact_found){io->copy, kept.bytes, kept.name};
+    return 0;
+}
+
+/* What an older gateway has attached is in chunks until a quorum has it as a file. */
+static int artifact_find_pending(struct door_call *c, struct artifact_found *io)
+{
+    struct door_surface *s = door_workspace(c->door, WORKSPACE_PENDING);
+    struct workspace_artifact kept;
+    struct workspace_copy copy;
+    struct mk_bytes key, value;
+    struct mk_id cursor = {0};
+    int rv = MK_ENOTFOUND;
+
+    if (!door_need_current(c, s))
+        return MK_ESTALE;
+    while (rv == MK_ENOTFOUND && mk_archive_each(door_present(s), &cursor, &key, &value)) {
+        if (mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) != 0 ||
+            !mk_id_eq(&copy.artifact, &io->copy.artifact))
+            continue;
+        rv = artifact_look_up_copy(c, &kept, &copy, 0);
+        if (rv == 0 && !kept.whole)
+            rv = MK_ENOTFOUND;
+        if (rv == 0)
+            *io = (struct artifact_found){copy, kept.bytes, kept.name};
+    }
+    return rv;
+}
+
+static int artifact_find_file(struct door_call *c, struct artifact_found *io)
+{
+    struct door_surface *files = door_workspace(c->door, WORKSPACE_FILES);
+    const struct mk_bytes key = MK_ID_BYTES(&io->copy.artifact);
+    const struct mk_archive_status *status;
+    struct workspace_file file;
+    struct mk_bytes value;
+    bool coming = false;
+    int rv;
+
+    door_lookup_peek(c->door, files, &value, key, 0); /* it travels with the request for the head */
+    status = door_peek_part(c->door, files, DOOR_HEAD, &coming);
+    if (!door_need_current_part(c, artifact_target(c->door), DOOR_HEAD) ||
+        (coming && !door_patience_ended(c)))
+        return MK_ESTALE;
+    if (status == NULL || status->error != 0 || status->newest->head.index == 0)
+        return artifact_find_in_all(c, io);
+    rv = door_lookup(c, files, &value, key, 0);
+    if (rv == MK_ESTALE)
+        return rv;
+    if (rv != 0 || mk_decode(&file, &workspace_file_type, value, NULL, NULL) != 0)
+        return artifact_find_pending(c, io);
+    *io = (struct artifact_found){{io->copy.artifact, file.owner}, file.bytes, file.name, true};
+    return 0;
+}
+
+/* It may have been attached a moment ago, so its absence is believed only after a while. */
+static bool artifact_find(struct door_call *c, struct artifact_found *io, const char *argument)
+{
+    const int rv = artifact_find_file(c, io);
+
+    if (rv == MK_ENOTFOUND && door_patience_ended(c))
+        door_fail(c, "not_found", "%s: %.8s… was not attached, or has been removed or lost",
+                  argument, MK_HEX(&io->copy.artifact));
+    return rv == 0;
 }
 
 bool door_attachments(struct door_call *c, struct mk_ids *ret)
@@ -117,14 +209,12 @@ bool door_attachments(struct door_call *c, struct mk_ids *ret)
     json_t *given = json_object_get(c->arguments, "attachments");
     struct mk_id *v = mk_arena_take(&c->arena, (json_array_size(given) + 1) * sizeof *v);
     const bool checks = c->record == NULL && artifact_target(c->door) != NULL;
-    struct workspace_artifact artifact;
 
     *ret = (struct mk_ids){v, json_array_size(given)};
     for (size_t i = 0; i < ret->n; i++) {
         if (!artifact_parse(c, &v[i], "attachments", json_array_get(given, i)) ||
-            (checks &&
-             !(artifact_find(c, &(struct workspace_copy){v[i]}, &artifact, "attachments") &&
-               door_private_check_attachment(c, &v[i]))))
+            (checks && !(artifact_find(c, &(struct artifact_found){{v[i]}}, "attachments") &&
+                         door_private_check_attachment(c, &v[i]))))
             return false;
     }
     return true;
@@ -147,6 +237,18 @@ static struct mk_str artifact_fit_name(struct mk_str name)
     return name;
 }
 
+/* Sends Declare or Begin. */
+static void artifact_open(struct door_call *c, enum stage stage, uint32_t tag)
+{
+    const struct artifact_state *s = artifact_state(c);
+    const struct mk_str name =
+        door_private_is_wanted(c) ? MK_STR(DOOR_FILE_PUBLIC_NAME) : web_str(s->name);
+
+    artifact_send(c, stage,
+                  (struct workspace_command){
+                      tag, .u.begin = {s->transfer->copy.artifact, s->transfer->bytes, name}});
+}
+
 static void artifact_begin(struct door_call *c, struct door_surface *s)
 {
     struct door_transfer *t = artifact_state(c)->transfer;
@@ -159,47 +261,47 @@ static void artifact_begin(struct door_call *c, struct door_surface *s)
             return;
         name = artifact_fit_name(name);
         artifact_state(c)->name = json_stringn(name.p, name.n);
-        if (is_private && !door_private_encrypt_file(c, &artifact_state(c)->key, &t->data,
+        if (is_private && !door_private_encrypt_file(c, &artifact_state(c)->upload, &t->data,
                                                      web_str(artifact_state(c)->name)))
             return;
         t->up = true;
         t->bytes = (uint32_t)t->data.n;
         t->copy = (struct workspace_copy){mk_hash(mk_buf_bytes(&t->data)), c->door->key.peer};
     }
-    name = is_private ? MK_STR(DOOR_FILE_PUBLIC_NAME) : web_str(artifact_state(c)->name);
-    if (door_need_time(c, s) &&
+    if (door_need_time_part(c, s, DOOR_HEAD) &&
         door_act_begin(c,
                        json_pack("{s:o,s:O}", "artifact", artifact_shown(&t->copy.artifact), "name",
                                  artifact_state(c)->name),
                        NULL) &&
-        (!is_private || door_private_save_key(c, &artifact_state(c)->key)))
-        artifact_send(c, STAGE_BEGUN,
-                      (struct workspace_command){workspace_command_Begin,
-                                                 .u.begin = {t->copy.artifact, t->bytes, name}});
+        (!is_private || door_private_save_upload(c, &artifact_state(c)->upload)))
+        artifact_open(c, STAGE_DECLARED, workspace_command_Declare);
 }
 
-/* Ends the call if the workspace has that copy whole. */
-static bool artifact_is_attached(struct door_call *c, const struct door_surface *s,
-                                 const struct workspace_copy *copy)
+static void artifact_answer(struct door_call *c, const struct workspace_copy *copy,
+                            const struct workspace_artifact *kept)
 {
-    struct mk_bytes key = mk_encode_in(&c->arena, &workspace_copy_type, copy), value;
-    struct workspace_artifact kept;
+    const uint64_t minutes = door_minutes_until(artifact_target(c->door), kept->until_ms);
 
-    if (mk_archive_get(door_present(s), key, &value) != 0 ||
-        mk_decode(&kept, &workspace_artifact_type, value, NULL, NULL) != 0 || !kept.whole)
-        return false;
     c->result = json_pack("{s:o,s:I,s:I}", "artifact", artifact_shown(&copy->artifact), "bytes",
-                          (json_int_t)kept.bytes, "hours_left",
-                          (json_int_t)((door_minutes_until(s, kept.until_ms) + 30) / 60));
-    return true;
+                          (json_int_t)kept->bytes, "hours_left", (json_int_t)((minutes + 30) / 60));
 }
 
-static void artifact_attached(struct door_call *c, const struct door_surface *s)
+/* Ends the call once that version or a later one has the copy whole, or no longer has it. */
+static void artifact_await_whole(struct door_call *c, uint64_t version)
 {
-    if (artifact_is_attached(c, s, &artifact_state(c)->transfer->copy))
-        return;
-    door_act_settle(c);
-    door_fail(c, "stale", "the upload was removed, or had a wrong chunk from before; attach again");
+    const struct artifact_state *s = artifact_state(c);
+    struct workspace_artifact kept;
+    const int rv = artifact_look_up_copy(c, &kept, &s->transfer->copy, version);
+
+    if (rv == 0 && kept.whole) {
+        if (door_private_is_wanted(c))
+            door_private_end_upload(c, &s->upload);
+        artifact_answer(c, &s->transfer->copy, &kept);
+    } else if (rv == MK_ENOTFOUND) {
+        door_act_settle(c);
+        door_fail(c, "stale",
+                  "the upload was removed, or had a wrong chunk from before; attach again");
+    }
 }
 
 /* The file may have changed or gone since the first call, so its upload is looked for first. False:
@@ -207,16 +309,44 @@ static void artifact_attached(struct door_call *c, const struct door_surface *s)
 static bool artifact_needs_upload(struct door_call *c, struct door_surface *s)
 {
     struct workspace_copy first = {{{0}}, c->door->key.peer};
+    struct workspace_artifact kept;
+    int rv;
 
     if (!c->resumed)
         return true;
-    if (artifact_state(c)->stage == STAGE_NEW &&
-        (!door_need_current(c, s) || !door_need_time(c, s) ||
-         !artifact_parse(c, &first.artifact, "artifact", json_object_get(c->record, "artifact")) ||
-         artifact_is_attached(c, s, &first)))
-        return false;
+    if (artifact_state(c)->stage == STAGE_NEW) {
+        if (!door_need_time_part(c, s, DOOR_HEAD) ||
+            !artifact_parse(c, &first.artifact, "artifact", json_object_get(c->record, "artifact")))
+            return false;
+        rv = artifact_look_up_copy(c, &kept, &first, 0);
+        if (rv == 0 && kept.whole)
+            artifact_answer(c, &first, &kept);
+        if (rv == MK_ESTALE || c->result != NULL)
+            return false;
+    }
     door_act_found_unapplied(c);
     return true;
+}
+
+/* A stored file is uploaded too. That costs nothing unless the hosts have lost it. */
+static void artifact_upload(struct door_call *c, struct door_surface *s)
+{
+    struct artifact_state *own = artifact_state(c);
+
+    if (own->stage == STAGE_DECLARED && !door_workspace_shows(c, s, &own->version))
+        return;
+    own->stage = STAGE_UPLOADING;
+    own->transfer->as_file = true;
+    if (door_transfer_step(own->transfer))
+        artifact_await_whole(c, own->version);
+}
+
+/* Until all hosts are upgraded, the workspace cannot decode Declare. */
+static bool artifact_needs_chunks(const struct door_call *c)
+{
+    struct mk_str rule = mk_str_of(c->fault.text);
+
+    return c->status == MK_EREFUSED && mk_str_skip(&rule, "command:");
 }
 
 static void artifact_attach(struct door_call *c)
@@ -230,15 +360,19 @@ static void artifact_attach(struct door_call *c)
         return;
     if (stage == STAGE_NEW) {
         artifact_begin(c, s);
+    } else if (stage == STAGE_DECLARED && artifact_needs_chunks(c)) {
+        artifact_open(c, STAGE_BEGUN, workspace_command_Begin);
     } else if (c->status != 0) {
         door_fail_by(c, s->component, c->status, &c->fault);
+    } else if (stage == STAGE_DECLARED || stage == STAGE_UPLOADING) {
+        artifact_upload(c, s);
     } else if (stage == STAGE_BEGUN) {
         artifact_state(c)->stage = STAGE_ASKED;
         door_query(c, s->component, &workspace_query_type,
                    &(struct workspace_query){workspace_query_Stored, .u.stored = t->copy});
     } else if (stage == STAGE_FINISHED) {
         if (door_workspace_shows(c, s, &version))
-            artifact_attached(c, s);
+            artifact_await_whole(c, version);
     } else {
         if (stage == STAGE_ASKED)
             mk_buf_put(&t->stored, c->answer.p, c->answer.n);
@@ -331,18 +465,19 @@ static bool artifact_has_turn(struct door_call *c, const struct mk_id *id)
 
 static bool artifact_resume(struct door_call *c)
 {
-    struct workspace_artifact artifact;
-    struct workspace_copy copy;
+    struct artifact_found found = {0};
+    const struct mk_id *id = &found.copy.artifact;
     struct door_transfer *t;
 
-    if (!artifact_parse(c, &copy.artifact, "artifact", json_object_get(c->arguments, "artifact")) ||
-        !artifact_has_turn(c, &copy.artifact) || !artifact_find(c, &copy, &artifact, "artifact") ||
-        !door_act_begin(c, json_pack("{s:o}", "artifact", artifact_shown(&copy.artifact)), NULL) ||
-        !artifact_name_files(c, &copy.artifact, artifact.name))
+    if (!artifact_parse(c, &found.copy.artifact, "artifact",
+                        json_object_get(c->arguments, "artifact")) ||
+        !artifact_has_turn(c, id) || !artifact_find(c, &found, "artifact") ||
+        !door_act_begin(c, json_pack("{s:o}", "artifact", artifact_shown(id)), NULL) ||
+        !artifact_name_files(c, id, found.name))
         return false;
     t = artifact_state(c)->transfer = door_transfer_new(c, artifact_target(c->door)->component);
-    t->copy = copy;
-    t->bytes = (uint32_t)mk_min(artifact.bytes, WORKSPACE_ARTIFACT_MAX);
+    t->copy = found.copy;
+    t->bytes = (uint32_t)mk_min(found.bytes, WORKSPACE_ARTIFACT_MAX);
     if (mk_files_read(c->door->loop, &t->data, web_str(artifact_state(c)->path).p, 0, t->bytes,
                       NULL) == 0 &&
         artifact_is_whole(t) && !door_file_is_private(mk_buf_bytes(&t->data))) {
@@ -354,7 +489,8 @@ static bool artifact_resume(struct door_call *c)
                       NULL) != 0)
         mk_buf_clear(&t->data);
     t->asked = t->done = (uint32_t)(t->data.n / WORKSPACE_CHUNK);
-    t->data.n = (size_t)t->done * WORKSPACE_CHUNK;
+    t->saved = t->data.n = (size_t)t->done * WORKSPACE_CHUNK;
+    t->as_file = found.is_file && t->done == 0; /* the file store sends no rest without its hash */
     mk_buf_reserve(&t->data, t->bytes - t->data.n);
     return true;
 }
@@ -403,7 +539,7 @@ static void artifact_decrypt(struct door_call *c)
 static void artifact_fetch(struct door_call *c)
 {
     const char *part;
-    size_t had;
+    struct door_transfer *t;
     bool all;
 
     if (c->resumed) /* a download changes nothing for others */
@@ -415,9 +551,12 @@ static void artifact_fetch(struct door_call *c)
     if (artifact_state(c)->transfer == NULL && !artifact_resume(c))
         return;
     part = web_str(artifact_state(c)->part).p;
-    had = artifact_state(c)->transfer->data.n;
-    all = door_transfer_step(artifact_state(c)->transfer);
-    if ((!all && had == artifact_state(c)->transfer->data.n) || !artifact_save(c, had, all) || !all)
+    t = artifact_state(c)->transfer;
+    all = door_transfer_step(t);
+    if ((!all && t->saved == t->data.n) || !artifact_save(c, t->saved, all))
+        return;
+    t->saved = t->data.n;
+    if (!all)
         return;
     if (!artifact_is_whole(artifact_state(c)->transfer)) {
         unlink(part);
@@ -452,7 +591,7 @@ static void artifact_detach(struct door_call *c)
     else if (!c->sent &&
              artifact_parse(c, &drop.u.drop.artifact, "artifact",
                             json_object_get(c->arguments, "artifact")) &&
-             door_need_current(c, s))
+             door_need_current_part(c, s, DOOR_HEAD))
         artifact_send(c, STAGE_FINISHED, drop);
 }
 

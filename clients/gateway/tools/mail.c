@@ -8,6 +8,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/private.h"
+#include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
 #include "gateway/tools/workspace.h"
 #include "membership/membership.h"
@@ -144,30 +145,57 @@ static json_t *mail_kind(struct door_call *c, uint32_t tag)
     return tag != voice_kind_Say ? json_string(name) : NULL;
 }
 
-json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint64_t index)
+/* It takes ref, which is NULL for an archived message. */
+static json_t *mail_row(struct door_call *c, const struct door_surface *mail,
+                        const struct workspace_letter *letter, json_t *ref)
 {
-    struct workspace_letter letter;
-    json_t *ref, *text, *row;
+    json_t *text, *row;
 
-    if (!door_decode(&letter, mail, &workspace_surfaces[WORKSPACE_MAIL], index, &c->arena) ||
-        !mail_concerns(c->door, &letter) || !door_mail_is_genuine(mail, index, &letter))
-        return NULL;
-    ref = door_ref_at(mail, index);
     row = json_pack(
-        "{s:s,s:o,s:s,s:o*,s:I,s:O,s:o*}", "news", "mail", "from",
-        door_name_of(c->door, &letter.author), "to",
-        letter.to.some || letter.act.to.some ? "you" : "all", "kind",
-        mail_kind(c, letter.act.kind.tag), "age_s",
-        (json_int_t)(mk_sub_sat(door_time_ms(mail), letter.sent_ms) / 1000), "ref", ref,
+        "{s:s,s:o,s:s,s:o*,s:I,s:O*,s:o*}", "news", "mail", "from",
+        door_name_of(c->door, &letter->author), "to",
+        letter->to.some || letter->act.to.some ? "you" : "all", "kind",
+        mail_kind(c, letter->act.kind.tag), "age_s",
+        (json_int_t)(mk_sub_sat(door_time_ms(mail), letter->sent_ms) / 1000), "ref", ref,
         "attachments",
-        door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}));
-    text = door_body(door_private_read(c, row, mail, &letter).text);
+        door_attachments_shown((struct mk_ids){letter->attachments.v, letter->attachments.n}));
+    text = door_body(door_private_read(c, row, mail, letter).text);
     json_object_set_new(row, "untrusted",
-                        c->raw ? json_incref(text) : door_shown(text, SHOWN_MAX, web_str(ref).p));
-    json_object_set_new(row, "tasks", door_tasks_cited(c, letter.act.cites));
-    if (door_mail_is_owners(&letter.author, &letter.act))
+                        c->raw ? json_incref(text)
+                               : door_shown(text, SHOWN_MAX, ref != NULL ? web_str(ref).p : ""));
+    json_object_set_new(row, "tasks", door_tasks_cited(c, letter->act.cites));
+    if (door_mail_is_owners(&letter->author, &letter->act))
         json_object_set_new(row, "by_owner", json_true());
     json_decref(text);
     json_decref(ref);
+    return row;
+}
+
+json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint64_t index)
+{
+    struct workspace_letter letter;
+    struct mk_bytes item;
+
+    if (!door_decode(&letter, mail, &workspace_surfaces[WORKSPACE_MAIL], index, &c->arena) ||
+        !mail_concerns(c->door, &letter) || !door_mail_is_genuine(mail, index, &letter) ||
+        !mk_archive_item(mail->archive, index, &item, NULL) ||
+        (c->tool == &door_wait && !door_private_keep_message(c, &letter, item)))
+        return NULL;
+    return mail_row(c, mail, &letter, door_ref_at(mail, index));
+}
+
+json_t *door_mail_archived_row(struct door_call *c, const struct door_surface *mail,
+                               struct mk_bytes item)
+{
+    const struct workspace_letter *letter = mk_decode_in(&c->arena, &workspace_letter_type, item);
+    json_t *row;
+
+    if (letter == NULL || !mail_concerns(c->door, letter) ||
+        mk_verify_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG,
+                        door_mail_deployment(mail), &letter->author) != 0 ||
+        !door_private_keep_message(c, letter, item))
+        return NULL;
+    row = mail_row(c, mail, letter, NULL);
+    json_object_set_new(row, "archived", json_true());
     return row;
 }

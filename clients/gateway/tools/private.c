@@ -2,11 +2,14 @@
 #include "gateway/tools/private.h"
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/names.h"
+#include "gateway/data/folder.h"
 #include "gateway/directory/pins.h"
 #include "gateway/tools/table.h"
 
 #include <mosaik/files.h>
 #include <mosaik/values.h>
+
+#include <string.h>
 
 static bool private_is_explicit(const struct door_call *c)
 {
@@ -45,7 +48,7 @@ static bool private_load_key(struct door_call *c, struct door_file_key *ret,
     return loaded;
 }
 
-bool door_private_save_key(struct door_call *c, const struct door_file_key *k)
+static bool private_save_key(struct door_call *c, const struct door_file_key *k)
 {
     struct mk_fault fault;
     const int rv = mk_files_write(c->door->loop, private_key_path(c, &k->artifact),
@@ -199,12 +202,43 @@ bool door_private_reveal(struct door_call *c, json_t *io_item, const struct door
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-bool door_private_encrypt_file(struct door_call *c, struct door_file_key *ret, struct mk_buf *io,
-                               struct mk_str name)
+/* The file that holds the salt of an unfinished upload. Its name reveals nothing of the content. */
+static const char *private_upload_path(struct door_call *c, const struct mk_id *upload)
 {
-    const struct mk_id salt = door_act_secret(c->door, c->arguments, 0);
+    return mk_arena_printf(&c->arena, "%s/private/uploads/%s", c->door->home.path, MK_HEX(upload));
+}
 
-    *ret = door_file_encrypt(io, name, &c->door->key, &salt);
+bool door_private_save_upload(struct door_call *c, const struct door_private_upload *u)
+{
+    struct mk_fault fault;
+
+    if (!private_save_key(c, &u->key))
+        return false;
+    return mk_files_write(c->door->loop, private_upload_path(c, &u->id), MK_FILES_SECRET,
+                          MK_ID_BYTES(&u->salt), &fault) == 0 ||
+           door_fail_storage(c, fault.text);
+}
+
+void door_private_end_upload(struct door_call *c, const struct door_private_upload *u)
+{
+    mk_files_remove(c->door->loop, private_upload_path(c, &u->id), 0);
+}
+
+bool door_private_encrypt_file(struct door_call *c, struct door_private_upload *ret,
+                               struct mk_buf *io, struct mk_str name)
+{
+    const struct mk_bytes parts[] = {
+        {c->door->key.secret, sizeof c->door->key.secret}, mk_str_bytes(name), mk_buf_bytes(io)};
+    struct mk_buf earlier = {0};
+
+    ret->id = mk_tagged("private-file-upload", parts, MK_COUNT(parts));
+    ret->salt = door_act_secret(c->door, c->arguments, 0);
+    if (mk_files_read(c->door->loop, &earlier, private_upload_path(c, &ret->id), MK_FILES_SECRET,
+                      sizeof ret->salt, NULL) == 0 &&
+        earlier.n == sizeof ret->salt)
+        memcpy(&ret->salt, earlier.p, earlier.n);
+    mk_buf_done(&earlier);
+    ret->key = door_file_encrypt(io, name, &c->door->key, &ret->salt);
     return io->n <= WORKSPACE_ARTIFACT_MAX ||
            door_fail(c, "argument",
                      "path: once encrypted, it is %zu bytes over the limit of %u MiB",
@@ -225,20 +259,42 @@ bool door_private_check_attachment(struct door_call *c, const struct mk_id *arti
                      MK_HEX(artifact));
 }
 
+static const char *private_messages_folder(struct door_call *c, const struct mk_id *artifact)
+{
+    return mk_arena_printf(&c->arena, "%s/private/messages/%s", c->door->home.path,
+                           MK_HEX(artifact));
+}
+
+bool door_private_keep_message(struct door_call *c, const struct workspace_letter *message,
+                               struct mk_bytes item)
+{
+    const struct mk_id name = mk_hash(item);
+    struct mk_fault fault;
+
+    for (size_t i = 0; door_body_is_private(message->act.body) && i < message->attachments.n; i++) {
+        const char *path =
+            mk_arena_printf(&c->arena, "%s/%s",
+                            private_messages_folder(c, &message->attachments.v[i]), MK_HEX(&name));
+
+        if (!mk_files_exists(c->door->loop, path, 0) &&
+            mk_files_write(c->door->loop, path, MK_FILES_SECRET, item, &fault) != 0)
+            return door_fail_storage(c, fault.text);
+    }
+    return true;
+}
+
 /* Anybody can send a wrong key for a file, so only one that fits ends the search. */
 static bool private_key_in(struct door_call *c, struct door_file_key *io,
-                           const struct door_surface *mail, uint64_t index, struct mk_bytes file)
+                           const struct door_surface *mail, const struct workspace_letter *message,
+                           struct mk_bytes file)
 {
-    struct workspace_letter message;
     struct door_envelope e;
     bool listed = false;
 
-    if (!private_message_at(&message, mail, index, &c->arena))
-        return false;
-    for (size_t i = 0; i < message.attachments.n; i++)
-        listed |= mk_id_eq(&message.attachments.v[i], &io->artifact);
+    for (size_t i = 0; i < message->attachments.n; i++)
+        listed |= mk_id_eq(&message->attachments.v[i], &io->artifact);
     if (!listed ||
-        !door_envelope_decrypt(&e, &message, door_mail_deployment(mail), &c->door->key, &c->arena))
+        !door_envelope_decrypt(&e, message, door_mail_deployment(mail), &c->door->key, &c->arena))
         return false;
     for (size_t i = 0; i < e.files.n; i++) {
         if (door_file_key_fits(&e.files.v[i], file)) {
@@ -247,6 +303,26 @@ static bool private_key_in(struct door_call *c, struct door_file_key *io,
         }
     }
     return false;
+}
+
+static bool private_key_in_kept(struct door_call *c, struct door_file_key *io,
+                                const struct door_surface *mail, struct mk_bytes file)
+{
+    json_t *paths = door_folder_list(private_messages_folder(c, &io->artifact));
+    bool found = false;
+
+    for (size_t i = 0; !found && i < json_array_size(paths); i++) {
+        const struct workspace_letter *message;
+        struct mk_buf item = {0};
+
+        mk_files_read(c->door->loop, &item, json_string_value(json_array_get(paths, i)), 0,
+                      WORKSPACE_LETTER_MAX, NULL);
+        message = mk_decode_in(&c->arena, &workspace_letter_type,
+                               mk_str_bytes(mk_arena_keep(&c->arena, &item)));
+        found = message != NULL && private_key_in(c, io, mail, message, file);
+    }
+    json_decref(paths);
+    return found;
 }
 
 static bool private_refuse_file(struct door_call *c, const char *why)
@@ -269,8 +345,13 @@ static bool private_find_key(struct door_call *c, struct door_file_key *ret,
         return false;
     held = mk_archive_status(mail->archive);
     ret->artifact = *artifact;
+    if (private_key_in_kept(c, ret, mail, file))
+        return true;
     for (uint64_t i = held->last; i > 0 && i >= held->first; i--) {
-        if (private_key_in(c, ret, mail, i, file))
+        struct workspace_letter message;
+
+        if (private_message_at(&message, mail, i, &c->arena) &&
+            private_key_in(c, ret, mail, &message, file))
             return true;
     }
     return door_patience_ended(c) && private_refuse_file(c, "no message to you has its key");

@@ -24,10 +24,21 @@ struct door_envelope door_private_read(struct door_call *c, json_t *io_row,
 /** If the item of `verify` is a private message of this agent, puts the plaintext into it. */
 bool door_private_reveal(struct door_call *c, json_t *io_item, const struct door_found *f);
 
+/** Until a private file is attached, another attempt gets the same ciphertext, and so resumes. */
+struct door_private_upload {
+    struct mk_id id, salt;
+    struct door_file_key key;
+};
 /** Encrypts a file for `attach`. *ret borrows name. */
-bool door_private_encrypt_file(struct door_call *c, struct door_file_key *ret, struct mk_buf *io,
-                               struct mk_str name);
-bool door_private_save_key(struct door_call *c, const struct door_file_key *k);
+bool door_private_encrypt_file(struct door_call *c, struct door_private_upload *ret,
+                               struct mk_buf *io, struct mk_str name);
+/** Call the first before anything is sent, and the second once the file is attached. */
+bool door_private_save_upload(struct door_call *c, const struct door_private_upload *u);
+void door_private_end_upload(struct door_call *c, const struct door_private_upload *u);
+/** Stores a delivered message that has the keys of files, since it will leave the stream. item is
+ * its encoding. */
+bool door_private_keep_message(struct door_call *c, const struct workspace_letter *message,
+                               struct mk_bytes item);
 /** Refuses a private file in a public place, and a public file in a message with `private`. */
 bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact);
 /** Replaces a fetched file by its plaintext. *ret_name is lent for the step. */

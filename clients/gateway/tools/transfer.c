@@ -23,10 +23,14 @@ void door_transfer_free(struct door_transfer *t)
             mk_exec_abandon(&k->exec);
         mk_buf_done(&k->data);
     }
+    mk_file_upload_cancel(&t->file.upload);
+    mk_file_fetch_cancel(&t->file.fetch);
     mk_buf_done(&t->data);
     mk_buf_done(&t->stored);
     mk_free(t);
 }
+
+/* --- in chunks -------------------------------------------------------------------------------- */
 
 static void transfer_arrived(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                              const struct mk_fault *fault)
@@ -76,7 +80,7 @@ static void transfer_ask(struct door_transfer *t, uint32_t index)
         transfer_arrived(&k->exec, rv, NULL, NULL);
 }
 
-bool door_transfer_step(struct door_transfer *t)
+static bool transfer_step_chunks(struct door_transfer *t)
 {
     const uint32_t n = workspace_chunks(t->bytes), before = t->asked;
     struct door_call *c = t->call;
@@ -102,4 +106,102 @@ bool door_transfer_step(struct door_transfer *t)
         c->request->total = t->bytes;
     }
     return t->done == n;
+}
+
+/* --- as a file -------------------------------------------------------------------------------- */
+
+static void transfer_end_file(struct door_transfer *t, int status, const struct mk_fault *fault)
+{
+    t->file.ended = true;
+    t->file.status =
+        mk_fault(&t->file.fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_later(t->call->door->loop, &t->call->task);
+}
+
+static void transfer_uploaded_cb(struct mk_file_upload *x, int status, const struct mk_fault *fault)
+{
+    transfer_end_file(mk_container_of(x, struct door_transfer, file.upload), status, fault);
+}
+
+static void transfer_fetched_cb(struct mk_file_fetch *x, int status, struct mk_bytes piece,
+                                const struct mk_fault *fault)
+{
+    (void)piece;
+    transfer_end_file(mk_container_of(x, struct door_transfer, file.fetch), status, fault);
+}
+
+static bool transfer_data_cb(struct mk_file_fetch *x, uint64_t offset, struct mk_bytes bytes)
+{
+    struct door_transfer *t = mk_container_of(x, struct door_transfer, file.fetch);
+
+    t->data.n = mk_min(t->data.n, offset);
+    t->saved = mk_min(t->saved, offset);
+    mk_buf_put(&t->data, bytes.p, bytes.n);
+    mk_later(t->call->door->loop, &t->call->task);
+    return true;
+}
+
+static void transfer_begin_file(struct door_transfer *t)
+{
+    const uint32_t timeout_ms = STALL_TIMEOUTS * t->call->door->timeout_ms;
+    const struct mk_file_id id = {t->copy.artifact, t->bytes};
+    int rv;
+
+    t->file.begun = true;
+    if (t->up) {
+        t->file.upload =
+            (struct mk_file_upload){transfer_uploaded_cb, id, {mk_buf_bytes(&t->data)}};
+        rv = mk_file_upload(t->workspace->bond, &t->file.upload, timeout_ms);
+    } else {
+        t->file.fetch = (struct mk_file_fetch){transfer_fetched_cb, transfer_data_cb, id,
+                                               .length = id.size, .piece_hash = id.hash};
+        rv = mk_file_fetch(t->workspace->bond, &t->file.fetch, timeout_ms);
+    }
+    if (rv != 0)
+        transfer_end_file(t, rv, NULL);
+}
+
+static bool transfer_fail_file(struct door_transfer *t)
+{
+    struct door_call *c = t->call;
+
+    if (t->file.status == MK_ENOSPACE) {
+        door_act_settle(c);
+        door_fail(c, "refused", "the hosts have no room on their disks for this file");
+        door_advise(c, "Remove attachments with `coalition artifact rm`, or tell the hosts' "
+                       "owners. Then attach it again.");
+        return false;
+    }
+    if (t->file.status == MK_ENOTFOUND && !t->up) {
+        door_act_settle(c);
+        door_fail(c, "not_found", "artifact: no host that answers has an intact copy of it");
+        door_advise(c, "Fetch it again when all hosts are up. If that fails too, ask its owner to "
+                       "attach it again.");
+        return false;
+    }
+    c->status = t->file.status;
+    return door_fail_by(c, t->workspace, t->file.status, &t->file.fault);
+}
+
+bool door_transfer_step(struct door_transfer *t)
+{
+    struct door_call *c = t->call;
+
+    if (t->as_file && !t->file.begun)
+        transfer_begin_file(t);
+    if (t->as_file && !t->up && t->file.status == MK_ENOTSUP) { /* a read replica, for instance */
+        t->as_file = false;
+        t->saved = t->data.n = 0;
+    }
+    if (!t->as_file)
+        return transfer_step_chunks(t);
+    if (t->file.status != 0)
+        return transfer_fail_file(t);
+    if (!t->file.ended) /* it ends by itself once it stalls */
+        c->limit_ms = c->elapsed_ms + (uint64_t)STALL_TIMEOUTS * c->door->timeout_ms;
+    if (c->request != NULL) {
+        c->request->progress = t->up ? t->file.upload.done : t->data.n;
+        c->request->total = t->bytes;
+    }
+    return t->file.ended;
 }

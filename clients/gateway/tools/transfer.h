@@ -1,4 +1,4 @@
-/* transfer.h - the chunks of one artifact on their way, several at a time.
+/* transfer.h - one artifact on its way: as a file, or in chunks, several at a time.
  *
  * A transfer belongs to a call and ends with it. What has arrived stays where it is, in the
  * workspace or in a file, so the next call goes on from there. */
@@ -6,6 +6,8 @@
 #define DOOR_TRANSFER_H
 
 #include "gateway/tools/workspace.h"
+
+#include <internal/filestore.h>
 
 #define DOOR_TRANSFER_WINDOW 16u /* chunks in flight: just under a link's first credit */
 
@@ -17,6 +19,17 @@ struct door_transfer {
     struct mk_buf data;   /* up: all of it. Down: what has come, in order */
     struct mk_buf stored; /* up: the answer to Stored */
     bool up;
+    size_t saved; /* down: the caller has saved so much of data. It is lowered if a host has lied */
+
+    bool as_file; /* it goes to or from the hosts' file stores */
+    struct {
+        struct mk_file_upload upload;
+        struct mk_file_fetch fetch;
+        bool begun, ended;
+        int status;
+        struct mk_fault fault;
+    } file;
+
     uint32_t asked, done; /* chunks before these were sent for; have arrived */
     struct door_chunk {
         struct door_transfer *of;

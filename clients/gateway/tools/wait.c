@@ -149,6 +149,18 @@ static void wait_read(struct door_call *c, struct source *s, json_t *rows,
     }
 }
 
+static enum door_old_mail wait_read_mail(struct door_call *c, struct source *s, json_t *rows,
+                                         uint64_t wait_ms)
+{
+    const enum door_old_mail old =
+        s->status != NULL ? door_old_mail(c, s->surface, &s->at, rows, wait_is_full, wait_ms)
+                          : DOOR_OLD_MAIL_DONE;
+
+    if (old == DOOR_OLD_MAIL_DONE)
+        wait_read(c, s, rows, wait_is_full, door_mail_row);
+    return old;
+}
+
 /* False: the board has not answered yet. */
 static bool wait_read_board(struct door_call *c, struct source *s, json_t *rows)
 {
@@ -188,6 +200,7 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     const struct membership *m = door_membership(c->door);
     char notice[MK_FAULT_MAX];
     json_t *rows = json_array();
+    enum door_old_mail old;
 
     c->limit_ms = mk_max(c->limit_ms, wait_ms);
     door_key_changes_news(c, rows, ROWS_MAX);
@@ -195,15 +208,15 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     for (unsigned i = 0; i < DOOR_NEWS_BOARD; i++)
         wait_need_items(c->door, &sources[i], sources[i].from + 1, &coming);
     wait_read(c, &sources[DOOR_NEWS_LAPSES], rows, wait_is_full, wait_lapse_row);
-    wait_read(c, &sources[DOOR_NEWS_MAIL], rows, wait_is_full, door_mail_row);
+    old = wait_read_mail(c, &sources[DOOR_NEWS_MAIL], rows, wait_ms);
     coming |= !wait_read_board(c, &sources[DOOR_NEWS_BOARD], rows);
-    if (c->result == NULL && !door_tasks_cited_are_coming(c) &&
+    if (c->result == NULL && old != DOOR_OLD_MAIL_FETCHING && !door_tasks_cited_are_coming(c) &&
         (!coming || door_patience_ended(c)) &&
         (json_array_size(rows) > 0 ||
          (wait_has_ended(c, sources, wait_ms) && !(coming && door_downloading(c->door) > 0))) &&
         wait_store(c, sources, stored, rows))
         c->result = json_pack("{s:O,s:o,s:b,s:s*}", "items", rows, "next", wait_next(sources),
-                              "more", wait_is_full(rows), "warning",
+                              "more", wait_is_full(rows) || old != DOOR_OLD_MAIL_DONE, "warning",
                               m != NULL ? membership_notice(m, notice) : NULL);
     json_decref(rows);
 }

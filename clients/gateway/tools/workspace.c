@@ -38,7 +38,8 @@ bool door_workspace_shows(struct door_call *c, struct door_surface *s, uint64_t 
         return door_fail_by(c, s->component, c->status, &c->fault);
     if (mk_decode(ret_index, &mk_u64_type, mk_buf_bytes(&c->answer), NULL, NULL) != 0)
         return door_fail(c, "unreachable", "%s: a member's answer is malformed", s->name);
-    return door_need_part(c, s, *ret_index) &&
+    return door_need_part(
+               c, s, s == door_workspace(c->door, WORKSPACE_ARTIFACTS) ? DOOR_HEAD : *ret_index) &&
            mk_archive_status(s->archive)->newest->head.index >= *ret_index;
 }
 

@@ -81,6 +81,23 @@ bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,
 /** The row of `wait` for an item of `mail`; given. NULL: it is not for this agent, or is forged or
  * repeated. */
 json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint64_t index);
+/** The same for an item of the archive, which has no ref. */
+json_t *door_mail_archived_row(struct door_call *c, const struct door_surface *mail,
+                               struct mk_bytes item);
+
+/* --- old_mail.c ------------------------------------------------------------------------------- */
+
+enum door_old_mail {
+    DOOR_OLD_MAIL_DONE,     /* the stream has the rest, or nobody has */
+    DOOR_OLD_MAIL_MORE,     /* the archive has more, for the next call */
+    DOOR_OLD_MAIL_FETCHING, /* the call should not answer yet */
+    DOOR_OLD_MAIL_DOWN,     /* the archive cannot be reached */
+};
+/** Appends the rows of messages after *io_at that have left the stream, until is_full, and advances
+ * *io_at. The copy of `mail` must be here. It searches for about search_ms. */
+enum door_old_mail door_old_mail(struct door_call *c, const struct door_surface *mail,
+                                 uint64_t *io_at, json_t *io_rows, bool (*is_full)(const json_t *),
+                                 uint64_t search_ms);
 
 /* --- artifact.c ------------------------------------------------------------------------------- */
 

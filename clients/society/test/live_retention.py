@@ -80,7 +80,7 @@ def texts(team):
 
 
 def time_passes(team):
-    """after 40 days all work is there; a full quota moves only a file that no task names"""
+    """after 40 days all work is there, with the attachments of a quota that is nearly full"""
     files = [os.urandom(250_000) for _ in range(3)]
     with team.door('ann') as ann:
         ids = [attach(team, ann, f'{i}.bin', content) for i, content in enumerate(files)]
@@ -91,17 +91,13 @@ def time_passes(team):
         done = work(ann, act(ann, 'post_task', text='Choose')['task'], result='SQLite', attachments=ids[1:2])
         waiting = work(ann, act(ann, 'post_task', text='Migrate', review=True)['task'], result='untested')
         act(ann, 'say', text='unread', to='bob')
-    team.founder.says('room for attachments')
-    assert not team.archived('--artifacts')
     team.restart_on_day(40)
-    until(lambda: ids[2] in str(team.archived('--artifacts')), 'the archived file')
-    assert pathlib.Path(team.folder, team.does('society', 'archive', 'team', '--artifacts').split()[0]).read_bytes() == files[2]
     with team.door('bob') as bob:
         until(lambda: 'error' not in bob.value('tasks'), 'new tickets')
         assert [bob.tool('tasks', task=task)['state'] for task in (ready, done, waiting)] == ['ready', 'done', 'review']
-        assert [fetch(bob, artifact) for artifact in ids[:2]] == files[:2]
+        assert [fetch(bob, artifact) for artifact in ids] == files
         news = str(bob.tool('wait'))
-        assert 'unread' in news and news.count('room for attachments') == 1, news
+        assert 'unread' in news, news
     key = '--key', 'team/operator.key'
     team.does('tickets', 'request', 'team/coalition.toml', '--aud', 'board', '--days', 1, '-o', 'board.ticket', *key)
     team.does('board', 'accept', 'team/coalition.toml', 'board', '--task', waiting, *key, '--ticket', 'board.ticket')
@@ -128,10 +124,9 @@ def tasks_move(team):
 def mail_moves(team):
     """mail is archived long before its stream drops any"""
     with team.door('bob') as bob:
-        for _ in range(270):
+        for _ in range(70):
             act(bob, 'say', text='😀' * 4000, to='ann')
-    team.founder.says('room for mail')
-    mail = team.archived('--mail')
+    mail = until(lambda: team.archived('--mail'), 'the archived mail')
     assert [m['index'] for m in mail] == list(range(1, len(mail) + 1)) and mail[-1]['text'] == '😀' * 4000
     assert 'Message by ann:\nunread' in team.does('society', 'archive', 'team', '--mail')
 

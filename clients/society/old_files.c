@@ -1,0 +1,186 @@
+/* old_files.c - gives archived attachments back to the workspace (old_files.h). */
+#include "internal.h"
+
+#include <mosaik/loop.h>
+
+#include <errno.h>
+#include <string.h>
+
+#define ADOPT_BATCH 32U
+#define ADOPT_AGAIN_NS MK_S
+#define ADOPT_AFTER_ERROR_NS (60 * MK_S)
+#define ADOPT_WRITE_MS 120000U
+
+struct old_files_write {
+    struct mk_file_add add;
+    bool has_ended;
+    int status;
+};
+
+static void old_files_written_cb(struct mk_file_add *x, int status)
+{
+    struct old_files_write *w = mk_container_of(x, struct old_files_write, add);
+
+    w->has_ended = true;
+    w->status = status;
+}
+
+static bool old_files_is_written(void *arg)
+{
+    return ((const struct old_files_write *)arg)->has_ended;
+}
+
+static int old_files_store(struct society_node *s, const char *path, const struct mk_file_id *id,
+                           struct mk_fault *reterr)
+{
+    struct old_files_write w = {{old_files_written_cb, *id}};
+    struct mk_filestore *store = mk_hosted_filestore(s->o.node, &s->keeper.workspace);
+    struct mk_buf content = {0};
+    int rv;
+
+    if (store == NULL)
+        return mk_fault(reterr, MK_ECLOSED, "the workspace has stopped");
+    if (mk_filestore_has(store, id))
+        return 0;
+    rv = mk_files_read(s->o.loop, &content, path, 0, WORKSPACE_ARTIFACT_MAX, reterr);
+    if (rv != 0)
+        return rv;
+    w.add.source.bytes = mk_buf_bytes(&content);
+    rv = content.n == id->size ? mk_filestore_add(store, &w.add) : MK_ECORRUPT;
+    if (rv == 0)
+        rv = mk_loop_run_until(s->o.loop, old_files_is_written, &w, ADOPT_WRITE_MS) ? w.status
+                                                                                    : MK_ETIMEDOUT;
+    mk_file_add_cancel(&w.add);
+    mk_buf_done(&content);
+    if (rv == MK_ECORRUPT)
+        return mk_fault(reterr, rv,
+                        "%s is damaged; restore it from a backup, or delete it and its .json file",
+                        path);
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", path, mk_strerror(rv));
+}
+
+/* Releases recorded the owner's name, or its key if it had none. An unknown one leaves the host. */
+static struct mk_peer old_files_owner(const struct society_node *s, const struct society_local *l,
+                                      struct mk_str by, struct mk_arena *a)
+{
+    const struct mk_peer *named = society_local_get(&l->names, 0, &by, a);
+    struct mk_peer key;
+
+    if (named != NULL)
+        return *named;
+    return mk_peer_unhex(&key, by) == 0 ? key : s->o.key->peer;
+}
+
+static int old_files_read(const struct society_node *s, const struct society_local *l,
+                          struct workspace_adopt *ret, const char *path, struct mk_arena *a,
+                          struct mk_fault *reterr)
+{
+    const char *about = mk_arena_printf(a, "%s.json", path);
+    struct mk_buf text = {0};
+    int rv = mk_files_read(s->o.loop, &text, about, 0, COA_FILE_MAX, reterr);
+    json_t *row = rv == 0 ? door_parse(mk_buf_bytes(&text)) : NULL;
+    const struct mk_str name = web_get_str(row, "name");
+
+    if (rv == 0 &&
+        (!web_has(row, "bytes") || web_get_number(row, "bytes") > WORKSPACE_ARTIFACT_MAX ||
+         name.n > WORKSPACE_NAME_MAX ||
+         mk_id_unhex(&ret->file.artifact, mk_str_of(strrchr(path, '/') + 1)) != 0))
+        rv = mk_fault(reterr, MK_ECORRUPT, "%s is damaged; restore it from a backup, or delete it",
+                      about);
+    if (rv == 0) {
+        ret->file.bytes = (uint32_t)web_get_number(row, "bytes");
+        ret->file.name = mk_arena_str(a, name);
+        ret->owner = old_files_owner(s, l, web_get_str(row, "by"), a);
+    }
+    json_decref(row);
+    mk_buf_done(&text);
+    return rv;
+}
+
+/* Takes the file's next step. *ret_is_done: it needs no more. */
+static int old_files_adopt(struct society_node *s, bool *ret_is_done, const char *path,
+                           struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct workspace_command c = {workspace_command_Adopt};
+    const struct workspace_begin *file = &c.u.adopt.file;
+    const struct workspace_artifact *copy;
+    struct society_local l;
+    bool is_declared;
+    int rv = society_keep_look(s, &l, reterr);
+
+    if (rv == 0)
+        rv = old_files_read(s, &l, &c.u.adopt, path, a, reterr);
+    if (rv != 0)
+        return rv;
+    copy = society_local_get(&l.workspace, WORKSPACE_ARTIFACTS,
+                             &(struct workspace_copy){file->artifact, c.u.adopt.owner}, a);
+    if (copy == NULL)
+        copy = society_local_get(&l.workspace, WORKSPACE_ARTIFACTS,
+                                 &(struct workspace_copy){file->artifact, s->o.key->peer}, a);
+    is_declared = copy != NULL;
+    *ret_is_done = is_declared && copy->whole;
+    if (*ret_is_done)
+        return mk_files_write(s->o.loop, mk_arena_printf(a, "%s.adopted", path), 0, MK_BYTES("", 0),
+                              reterr);
+    rv = old_files_store(s, path, &(struct mk_file_id){file->artifact, file->bytes}, reterr);
+    if (rv != 0 || is_declared)
+        return rv;
+    return society_send(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &c, reterr);
+}
+
+/* A file that fails does not hold up the others. Returns whether the round has ended. */
+static bool old_files_batch(struct society_node *s, const char *const *paths, struct mk_arena *a)
+{
+    struct society_old_files *x = &s->keeper.old_files;
+    size_t n = 0, taken = 0;
+
+    while (paths[n] != NULL)
+        n++;
+    for (; x->next < n && taken < ADOPT_BATCH; x->next++) {
+        const char *about = paths[x->next];
+        const char *path = mk_arena_printf(a, "%.*s", (int)(strrchr(about, '.') - about), about);
+        bool is_done = false;
+        struct mk_fault why;
+        int rv;
+
+        if (mk_files_exists(s->o.loop, mk_arena_printf(a, "%s.adopted", path), 0))
+            continue;
+        taken++;
+        rv = old_files_adopt(s, &is_done, path, a, &why);
+        x->unfinished |= rv == 0 && !is_done;
+        if (rv != 0)
+            x->error = mk_fault(&x->fault, rv, "%s", why.text);
+        if (rv == MK_ETIMEDOUT)
+            taken = ADOPT_BATCH;
+    }
+    return x->next >= n;
+}
+
+int society_adopt_files(struct society_node *s, struct mk_fault *reterr)
+{
+    struct society_old_files *x = &s->keeper.old_files;
+    struct mk_arena a = {0};
+    const char **paths;
+
+    if (mk_now(s->o.loop) >= x->adopt_ns && society_has_duties(s)) {
+        if (x->next == 0) {
+            x->unfinished = false;
+            x->error = 0;
+        }
+        paths = society_archive_list(s->o.folder, "artifacts", ".json", &a);
+        if (paths == NULL)
+            x->error = mk_fault(&x->fault, MK_EIO, "%s/" SOCIETY_ARCHIVE "/artifacts: %s",
+                                s->o.folder, strerror(errno));
+        if (paths == NULL || old_files_batch(s, paths, &a)) {
+            x->next = 0;
+            x->adopt_ns = x->unfinished   ? mk_now(s->o.loop) + ADOPT_AGAIN_NS
+                          : x->error != 0 ? mk_now(s->o.loop) + ADOPT_AFTER_ERROR_NS
+                                          : UINT64_MAX;
+        }
+    }
+    mk_arena_done(&a);
+    return x->error == 0 ? 0
+                         : mk_fault(reterr, x->error,
+                                    "an archived attachment cannot be fetched by agents yet: %s",
+                                    x->fault.text);
+}

@@ -1,0 +1,388 @@
+/* test_files.c - the workspace's rules for files: uploads, the migration of chunks, and old mail.
+ */
+#include "state/state.h"
+#include "twins.h"
+#include "workspace/state.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <string.h>
+
+#define ALICE (&t->stranger)
+#define BOB (&bob)
+#define HOST(i) (&t->members[i])
+#define ORGANISM \
+    "schema_version = 1\nkind = 'organism'\nname = 'w'\n[content]\ntype = 'workspace'\n"
+
+static struct twins *t;
+static struct mk_arena arena;
+static struct mk_key bob;
+static const uint8_t file[WORKSPACE_CHUNK + 5] = "the file";
+static struct mk_id id;
+
+static int send_as(const struct mk_key *sender, struct workspace_command c)
+{
+    return twins_send(t, sender, &workspace_command_type, &c);
+}
+
+static void revise_and_retain(void)
+{
+    twins_revise(t);
+    assert_int_equal(send_as(&t->operator_, (struct workspace_command){workspace_command_Retain}),
+                     0);
+}
+
+static void open_unrevised(const char *text)
+{
+    t = twins_open_unrevised(&workspace_service, text);
+    twins_advance(t, 1000);
+    mk_key_from_seed(&bob, (const uint8_t[32]){'b'});
+    id = mk_hash(MK_BYTES(file, sizeof file));
+}
+
+static void open_society(const char *text)
+{
+    open_unrevised(text);
+    revise_and_retain();
+}
+
+static int close_twins(void **state)
+{
+    (void)state;
+    mk_arena_done(&arena);
+    return twins_close(t) ? 0 : -1;
+}
+
+static size_t count(unsigned surface)
+{
+    return mk_map_count(twins_surfaces(t), surface);
+}
+
+static const void *get(unsigned surface, const void *key)
+{
+    return workspace_get(twins_surfaces(t), surface, key, &arena);
+}
+
+static const struct workspace_machine *machine(void)
+{
+    return workspace_machine_of(mk_state_machine(t->plain));
+}
+
+static struct workspace_report report_of(struct workspace_copy copy)
+{
+    const struct workspace_pending *p = get(WORKSPACE_PENDING, &copy);
+
+    assert_non_null(p);
+    return (struct workspace_report){copy, p->serial};
+}
+
+static int have(const struct mk_key *host, struct workspace_report r)
+{
+    return send_as(host, (struct workspace_command){workspace_command_Have, .u.have = {{&r, 1}}});
+}
+
+static void store(struct workspace_copy copy)
+{
+    const struct workspace_report r = report_of(copy);
+
+    assert_int_equal(have(HOST(0), r) | have(HOST(2), r), 0);
+}
+
+/* --- artifacts -------------------------------------------------------------------------------- */
+
+static int declare(const struct mk_key *owner, struct mk_id hash, uint32_t bytes, const char *name)
+{
+    return send_as(owner, (struct workspace_command){workspace_command_Declare,
+                                                     .u.declare = {hash, bytes, mk_str_of(name)}});
+}
+
+static int begin(const struct mk_key *owner, struct mk_id hash, uint32_t bytes)
+{
+    return send_as(owner,
+                   (struct workspace_command){workspace_command_Begin, .u.begin = {hash, bytes}});
+}
+
+static int drop(const struct mk_key *owner)
+{
+    return send_as(owner, (struct workspace_command){workspace_command_Drop, .u.drop = {id}});
+}
+
+static int put_chunks(const struct mk_key *owner)
+{
+    int rv = 0;
+
+    for (uint32_t i = 0; i < 2; i++) {
+        const struct mk_bytes data = {file + (size_t)i * WORKSPACE_CHUNK,
+                                      workspace_chunk_bytes(sizeof file, i)};
+
+        rv |= send_as(owner,
+                      (struct workspace_command){workspace_command_Put, .u.put = {id, i, data}});
+    }
+    return rv |
+           send_as(owner, (struct workspace_command){workspace_command_Finish, .u.finish = {id}});
+}
+
+static bool is_whole(const struct mk_key *owner)
+{
+    const struct workspace_artifact *x =
+        get(WORKSPACE_ARTIFACTS, &(struct workspace_copy){id, owner->peer});
+
+    return x != NULL && x->whole;
+}
+
+static int ask_chunk(const struct mk_key *owner)
+{
+    const struct workspace_query q = {workspace_query_Chunk, .u.chunk = {{id, owner->peer}, 1}};
+    struct mk_buf answer = {0};
+    const int rv = twins_query(t, mk_encode_in(&arena, &workspace_query_type, &q), &answer);
+
+    mk_buf_done(&answer);
+    return rv;
+}
+
+static void assert_empty(void)
+{
+    const struct workspace_machine *w = machine();
+
+    assert_int_equal(count(WORKSPACE_ARTIFACTS) + count(WORKSPACE_CHUNKS), 0);
+    assert_int_equal(count(WORKSPACE_FILES) + count(WORKSPACE_PENDING), 0);
+    assert_int_equal(w->usage.n + w->spares.n + w->unfinished.n + w->expiring.n, 0);
+    assert_int_equal(w->totals.artifact_bytes + w->storage.chunk_bytes, 0);
+}
+
+static void test_only_a_quorum_of_hosts_makes_an_upload_whole(void **state)
+{
+    struct workspace_report r;
+
+    (void)state;
+    open_society(ORGANISM);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a"), 0);
+    r = report_of((struct workspace_copy){id, ALICE->peer});
+    assert_int_equal(have(ALICE, r), MK_EREFUSED);
+    assert_int_equal(have(&t->operator_, r), MK_EREFUSED);
+    assert_int_equal(have(HOST(0), r), 0);
+    assert_int_equal(have(HOST(0), r), 0);
+    assert_int_equal(put_chunks(ALICE), MK_EREFUSED);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a"), 0); /* a repeat keeps the report */
+    assert_false(is_whole(ALICE));
+    assert_int_equal(have(HOST(1), r), 0);
+    assert_true(is_whole(ALICE) && count(WORKSPACE_FILES) == 1 && count(WORKSPACE_PENDING) == 0);
+    assert_int_equal(ask_chunk(ALICE), MK_EFULL); /* twins have no file, and the client repeats */
+    assert_int_equal(drop(ALICE), 0);
+    assert_empty();
+}
+
+static void test_a_late_report_does_not_count_for_a_later_upload(void **state)
+{
+    struct workspace_report late;
+
+    (void)state;
+    open_society(ORGANISM);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a"), 0);
+    late = report_of((struct workspace_copy){id, ALICE->peer});
+    assert_int_equal(drop(ALICE) | declare(ALICE, id, sizeof file, "a"), 0);
+    assert_int_equal(have(HOST(0), late) | have(HOST(1), late), 0);
+    assert_false(is_whole(ALICE));
+    twins_advance(t, WORKSPACE_UPLOAD_MS + 1000);
+    assert_empty();
+}
+
+static void test_a_file_stays_until_its_last_owner_drops_it(void **state)
+{
+    const struct workspace_file *kept;
+
+    (void)state;
+    open_society(ORGANISM);
+    assert_int_equal(declare(BOB, id, 7, "the wrong size"), 0);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a"), 0);
+    store((struct workspace_copy){id, ALICE->peer});
+    assert_int_equal(declare(BOB, id, 7, "the wrong size"), 0);
+    assert_true(is_whole(ALICE) && !is_whole(BOB));
+    assert_int_equal(drop(BOB) | begin(BOB, id, sizeof file), 0);
+    assert_true(is_whole(BOB));
+    assert_int_equal(put_chunks(BOB), 0);
+    assert_int_equal(count(WORKSPACE_CHUNKS), 0);
+    assert_int_equal(drop(BOB), 0);
+    kept = get(WORKSPACE_FILES, &id);
+    assert_true(kept != NULL && mk_peer_eq(&kept->owner, &ALICE->peer) &&
+                mk_str_is(kept->name, "a"));
+    assert_int_equal(declare(BOB, id, sizeof file, "b") | drop(ALICE), 0);
+    assert_int_equal(count(WORKSPACE_FILES), 1);
+    assert_int_equal(send_as(&t->operator_, (struct workspace_command){workspace_command_Evict,
+                                                                       .u.evict = {BOB->peer}}),
+                     0);
+    assert_empty();
+}
+
+static void test_chunks_go_only_once_a_quorum_has_the_file(void **state)
+{
+    struct workspace_report r;
+
+    (void)state;
+    open_unrevised(ORGANISM);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a"), MK_EREFUSED);
+    assert_memory_equal(t->outcome.rule.p, "command:", 8); /* gateways fall back on this */
+    assert_int_equal(begin(ALICE, id, sizeof file), 0);
+    assert_int_equal(put_chunks(ALICE) | begin(BOB, id, sizeof file), 0);
+    revise_and_retain();
+    r = report_of((struct workspace_copy){id, ALICE->peer});
+    assert_int_equal(have(HOST(1), r), 0);
+    assert_true(is_whole(ALICE) && count(WORKSPACE_CHUNKS) == 2 && ask_chunk(ALICE) == 0);
+    assert_int_equal(have(HOST(2), r), 0);
+    assert_true(is_whole(ALICE) && count(WORKSPACE_CHUNKS) == 0);
+    assert_int_equal(put_chunks(BOB), 0); /* it began before the revision */
+    assert_true(is_whole(BOB) && count(WORKSPACE_CHUNKS) == 0);
+    assert_int_equal(drop(ALICE) | drop(BOB), 0);
+    assert_empty();
+}
+
+static void test_without_retain_a_file_still_expires(void **state)
+{
+    (void)state;
+    open_unrevised(ORGANISM "keep = '2h'\n");
+    twins_revise(t);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a"), 0);
+    store((struct workspace_copy){id, ALICE->peer});
+    twins_advance(t, 2 * COA_HOUR_MS - 1000);
+    assert_true(is_whole(ALICE));
+    twins_advance(t, 2000);
+    assert_empty();
+}
+
+static void test_default_limits_rise_for_files_but_not_for_chunks(void **state)
+{
+    uint8_t n = 0;
+
+    (void)state;
+    open_society(ORGANISM);
+    while (n < 32)
+        assert_int_equal(declare(ALICE, (struct mk_id){{n++}}, WORKSPACE_ARTIFACT_MAX, ""), 0);
+    while (n < 35)
+        assert_int_equal(begin(ALICE, (struct mk_id){{n++}}, WORKSPACE_ARTIFACT_MAX), 0);
+    assert_int_equal(begin(ALICE, id, 1), MK_EREFUSED);
+    assert_int_equal(begin(ALICE, (struct mk_id){{0}}, WORKSPACE_ARTIFACT_MAX), MK_EREFUSED);
+    for (unsigned i = n; i < WORKSPACE_UNFINISHED_OF_KEY; i++)
+        assert_int_equal(declare(ALICE, (struct mk_id){{(uint8_t)i}}, 1, ""), 0);
+    assert_int_equal(declare(ALICE, id, 1, ""), MK_EREFUSED);
+    assert_int_equal(declare(BOB, id, 1, ""), 0);
+}
+
+static void test_a_chosen_quota_stays_but_does_not_hinder_adoption(void **state)
+{
+    struct workspace_command adopt = {workspace_command_Adopt};
+
+    (void)state;
+    open_society(ORGANISM "quota_mib = 1\n");
+    assert_int_equal(declare(ALICE, id, 2U << 20, ""), MK_EREFUSED);
+    adopt.u.adopt = (struct workspace_adopt){{id, 2U << 20}, ALICE->peer};
+    assert_int_equal(send_as(BOB, adopt), MK_EREFUSED);
+    assert_int_equal(send_as(HOST(0), adopt), 0);
+    assert_false(is_whole(ALICE));
+    store((struct workspace_copy){id, ALICE->peer});
+    assert_true(is_whole(ALICE));
+}
+
+/* --- mail ------------------------------------------------------------------------------------- */
+
+static struct workspace_command letter(const struct mk_key *author, uint64_t seq)
+{
+    struct workspace_command c = {
+        workspace_command_Post, .u.post = {author->peer, .sent_ms = t->now_ms + seq, .act = {seq}}};
+
+    mk_sign_value(&workspace_letter_type, &c.u.post, WORKSPACE_LETTER_TAG,
+                  &t->example.start.deployment, author);
+    return c;
+}
+
+static uint64_t post_until_refused(uint64_t seq)
+{
+    while (send_as(BOB, letter(BOB, seq + 1)) == 0)
+        assert_true(++seq < 1000);
+    return seq;
+}
+
+/* Stores the segments from that index on, and checks each against the stream. */
+static void store_segments(uint64_t first)
+{
+    const struct workspace_segment *found;
+
+    while ((found = get(WORKSPACE_MAIL_ARCHIVE, &first)) != NULL) {
+        const struct workspace_segment segment = *found;
+        struct mk_bytes items[64];
+        struct mk_id hash;
+        size_t n = 0;
+
+        for (; first <= segment.last; first++)
+            assert_int_equal(mk_stream_get(twins_surfaces(t), WORKSPACE_MAIL, first, &items[n++]),
+                             0);
+        hash = mk_hash(mk_encode_in(&arena, &workspace_mail_items_type,
+                                    &(struct workspace_mail_items){items, n}));
+        assert_true(mk_id_eq(&hash, &segment.file));
+        if (!segment.stored)
+            store((struct workspace_copy){hash});
+    }
+}
+
+static void test_mail_makes_room_only_in_order_and_once_a_quorum_has_it(void **state)
+{
+    struct workspace_segment oldest;
+    uint64_t sent;
+
+    (void)state;
+    open_unrevised(ORGANISM "mail_kib = 16\n");
+    sent = post_until_refused(0);
+    revise_and_retain();
+    oldest = *(const struct workspace_segment *)get(WORKSPACE_MAIL_ARCHIVE, &(uint64_t){1});
+    store_segments(oldest.last + 1);
+    assert_int_equal(have(HOST(1), report_of((struct workspace_copy){oldest.file})), 0);
+    twins_advance(t, 8 * COA_DAY_MS); /* time alone no longer lets a message go */
+    assert_int_equal(post_until_refused(sent), sent);
+    store_segments(1);
+    assert_true(post_until_refused(sent) > sent + sent / 2);
+}
+
+static void test_repeats_are_refused_with_few_digests(void **state)
+{
+    struct workspace_command first, last;
+    uint64_t sent = 0;
+
+    (void)state;
+    open_society(ORGANISM "mail_kib = 16\n");
+    first = letter(BOB, 1);
+    while (sent < 150) {
+        sent = post_until_refused(sent);
+        store_segments(1);
+    }
+    last = letter(BOB, sent);
+    assert_true(machine()->posted.n < 64);
+    for (unsigned day = 0; day < 9; day++) {
+        assert_int_equal(send_as(BOB, first), MK_EREFUSED);
+        assert_int_equal(send_as(BOB, last), day < 7 ? 0 : MK_EREFUSED);
+        twins_advance(t, COA_DAY_MS + 1000);
+    }
+    assert_int_equal(mk_surface_index(twins_surfaces(t), WORKSPACE_MAIL), sent);
+    assert_int_equal(machine()->posted.n + machine()->floors.n, 0);
+}
+
+#define CASE(test) cmocka_unit_test_teardown(test, close_twins)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(test_only_a_quorum_of_hosts_makes_an_upload_whole),
+        CASE(test_a_late_report_does_not_count_for_a_later_upload),
+        CASE(test_a_file_stays_until_its_last_owner_drops_it),
+        CASE(test_chunks_go_only_once_a_quorum_has_the_file),
+        CASE(test_without_retain_a_file_still_expires),
+        CASE(test_default_limits_rise_for_files_but_not_for_chunks),
+        CASE(test_a_chosen_quota_stays_but_does_not_hinder_adoption),
+        CASE(test_mail_makes_room_only_in_order_and_once_a_quorum_has_it),
+        CASE(test_repeats_are_refused_with_few_digests),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
