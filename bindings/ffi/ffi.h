@@ -240,6 +240,11 @@ MKF int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *comma
                     bool certified, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 MKF int mkf_query(struct mkf_agent *a, struct mk_bond *b, const uint8_t *query, size_t n,
                   bool linear, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+/** mk_file_fetch() of a piece, until it ends; file and piece are hashes of 32 bytes. ret is lent.
+ */
+MKF int mkf_fetch_piece(struct mkf_agent *a, struct mk_bond *b, const uint8_t *file, uint64_t size,
+                        const uint8_t *piece, uint64_t offset, uint64_t length, uint32_t timeout_ms,
+                        struct mkf_bytes *ret, char *err);
 
 /* --- an agent's streams for societies (voice.c) ----------------------------------------------- */
 

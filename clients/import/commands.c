@@ -102,7 +102,7 @@ static void commands_show_progress(const struct run *r, const char *remark)
 static bool commands_needs_room(const char *refusal)
 {
     return refusal != NULL && mk_str_starts(mk_str_of(refusal), MK_RULE_FULL ":") &&
-           strstr(refusal, "archive") != NULL;
+           (strstr(refusal, "archive") != NULL || strstr(refusal, "leave the board") != NULL);
 }
 
 /* Sends the permit's command once. *ret_full: all or some of it needs room. */

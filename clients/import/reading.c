@@ -143,10 +143,10 @@ static int reading_segment(struct pass *p, uint64_t number)
         return status;
     return coa_tool_error(
         s->tool, MK_EUNREACHABLE,
-        "no host that answers has segment %llu of the archive, with %zu tasks; "
+        "no host that answers has segment %llu of the archive, with %zu task%s; "
         "start the other hosts or restore a backup, or add --ignore-lost to go on "
         "without those tasks",
-        (unsigned long long)number, lost);
+        (unsigned long long)number, lost, lost == 1 ? "" : "s");
 }
 
 /* The number of segments is asked after the pass over the board. */
@@ -156,6 +156,10 @@ static int reading_archive(struct pass *p)
     int status = import_session_call(s, "locate_archived", json_object(), NULL);
     const uint64_t segments = web_get_number(s->value, "segments");
 
+    if (segments > 0) { /* the first may have come after the gateway had counted */
+        p->board->archived = 0;
+        p->board->archived_exact = true;
+    }
     for (uint64_t i = 0; status == 0 && i < segments; i++) {
         char key[sizeof "18446744073709551615"];
 

@@ -2,6 +2,7 @@
  * that it has come. At revision 0 the cards are made from `tasks`, and have no titles. */
 #include "board/browse.h"
 
+#include "board/archive.h"
 #include "board/listing.h"
 #include "kit/field_options.h"
 #include "typed.h"
@@ -45,8 +46,9 @@ MK_STRUCT_DEFINE(board_list, "BoardList", LIST_TABLE)
 struct browser {
     struct coa_tool *tool;
     struct mk_bond *bond;
-    uint64_t heads[BOARD_ALL_SURFACES];
-    struct mk_map *maps[BOARD_ALL_SURFACES];
+    uint16_t revision;
+    uint64_t heads[BOARD_SURFACES_V5];
+    struct mk_map *maps[BOARD_SURFACES_V5];
     struct board_copy copy;
     struct mk_fault fault;
 };
@@ -58,7 +60,7 @@ static int browse_fetch(struct browser *b, unsigned surface)
 
     if (*map != NULL)
         return 0;
-    rv = mk_map_open(b->bond, map, &board_all_surfaces[surface], NULL, NULL);
+    rv = mk_map_open(b->bond, map, &board_surfaces_v5[surface], NULL, NULL);
     if (rv == 0)
         rv = mk_map_wait(*map, b->tool->max_age_ms, coa_tool_left_ms(b->tool), &b->fault);
     while (rv == 0 && mk_map_version(*map) < b->heads[surface])
@@ -113,6 +115,7 @@ static int browse_open(struct browser *b, struct coa_tool *t, struct mk_bond *bo
     coa_typed_query(bond, call, coa_tool_left_ms(t), NULL);
     *b = (struct browser){t,
                           bond,
+                          heads.revision,
                           {[BOARD_TASKS] = heads.tasks,
                            [BOARD_BACKLOG] = heads.backlog,
                            [BOARD_FINISHED] = heads.finished,
@@ -129,6 +132,20 @@ static bool browse_again(struct browser *b, int rv)
 {
     return rv == MK_ESTALE && b->fault.text[0] == '\0' && coa_tool_left_ms(b->tool) > PAUSE_MS &&
            coa_tool_pause(b->tool, PAUSE_MS);
+}
+
+/* These commands read only the board's maps, so they say what that leaves out. */
+static void browse_note_archive(struct browser *b)
+{
+    struct board_archive_tally all;
+    struct mk_bytes value;
+
+    if (b->revision >= 5 && b->fault.text[0] == '\0' &&
+        browse_get(b, BOARD_ARCHIVE_TALLIES, MK_ID_BYTES(&MK_ZERO_ID), &value) == 0 &&
+        mk_decode(&all, &board_archive_tally_type, value, NULL, NULL) == 0)
+        coa_tool_note(b->tool,
+                      "this leaves out %u archived tasks; `coalition agent do HOME tasks` has them",
+                      all.done + all.cancelled);
 }
 
 static int browse_close(struct browser *b, int rv)
@@ -158,6 +175,8 @@ int board_browse_task(struct coa_tool *t, struct mk_bond *bond, const char *opti
     do
         rv = board_copy_find(&b.copy, &card, &id, bytes);
     while (browse_again(&b, rv));
+    if (rv == MK_ENOTFOUND)
+        browse_note_archive(&b);
     if (rv == 0)
         *io = card->id;
     else if (rv == MK_ENOTFOUND)
@@ -282,6 +301,8 @@ int board_browse_list(struct coa_tool *t)
     do
         rv = board_copy_list(&b.copy, &page, &f);
     while (browse_again(&b, rv));
+    if (rv == 0 && (f.stages & (BOARD_STAGE(Done) | BOARD_STAGE(Cancelled))) != 0)
+        browse_note_archive(&b);
     if (rv == 0)
         browse_say(&b, &page);
     else if (rv == MK_EINVALID)

@@ -174,6 +174,7 @@ _SIGNATURES = {
     'unlock': (c_int, [_A, _A, _S, c_size_t, c_uint32, _S]),
     'hash': (None, [_S, c_size_t, _S]),
     'execute': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
+    'fetch_piece': (c_int, [_A, _A, _S, c_uint64, _S, c_uint64, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'query': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'fabric_claim': (c_int, [_A, _A, _S, _S, c_uint32, POINTER(Bytes), _S]),
     'compute_layout': (c_int, [_A, _S, POINTER(Bytes), _S]),

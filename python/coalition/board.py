@@ -11,6 +11,7 @@ import threading
 from contextlib import suppress
 from typing import Any, Optional, Sequence
 
+from ._board_archive import Archive
 from ._checked import checked
 from ._library import MosaikError, Refused, fail, library
 from ._society import POINTER, REFUSED, ask, poll
@@ -34,11 +35,13 @@ _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,
                    'attachments:*id},ClaimNext=31{nonce:u64,from:u64,worker:?str,ms:u64,%s})' % ((_CITES,) * 6 + (_MATCH,)))
 _CAUSES = {'GiveBack': 'GivenBack', 'Fail': 'Failed', 'Cancel': 'Cancelled', 'Redo': 'Redo', 'Accept': 'Accepted'}
 _QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
-                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV3=9,Ready=11{peer:peer,%s})' % _MATCH)
+                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV3=9,HeadsV5=10,Ready=11{peer:peer,%s})' % _MATCH)
 _TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')
 _HEADS = type_of('BoardHeads{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64}')
 _HEADS_V3 = type_of('BoardHeadsV3{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64,history:u64,'
                     'details:u64,texts:u64,timeline:u64,admins:u64}')
+_HEADS_V5 = type_of('BoardHeadsV5{%s,roles:u64,segments:u64,sealed:u64,index:u64,sources:u64,archived:u64,children:u64,'
+                    'transfers:u64,claims:u64}' % _HEADS_V3.name.removeprefix('BoardHeadsV3')[1:-1])
 _CUT = b'\n[The text is cut here. A newer coalition gateway shows all of it.]'
 _OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,Expired=3,Cancelled=4,Redo=5,Accepted=6),'
                    'by:peer,reason:str}')
@@ -98,10 +101,17 @@ class Board:
             if heads['revision'] < 3:
                 raise fail(REFUSED, 'the board has histories once every member of its committee is upgraded')
             heads = ask(self.bond, _QUERY.encode('HeadsV3'), _HEADS_V3, self.timeout)
+        if name not in heads:
+            heads = ask(self.bond, _QUERY.encode('HeadsV5'), _HEADS_V5, self.timeout)
         if name not in self._copies:
             self._copies[name] = self.bond.open(name, self.timeout)
         self._copies[name].wait(heads[name], self.timeout)
         return self._copies[name]
+
+    def _archive(self) -> Optional[Archive]:
+        if ask(self.bond, _QUERY.encode('Heads'), _HEADS, self.timeout)['revision'] < 5 or not self._copy('archived'):
+            return None
+        return Archive(self.bond, self._copy, self.timeout)
 
     def _shown(self, card: dict[str, Any], now_ms: int) -> dict[str, Any]:
         lapsed = card['stage'] == 'Held' and card['until_ms'] <= now_ms
@@ -117,6 +127,10 @@ class Board:
     def card(self, task: str) -> dict[str, Any]:
         """The task's certified card (board.h), with its short id as `task`, its `state` as tasks() names it,
         and `waiting` and `stuck` as lists of ids. NotFound: the board has none."""
+        return self._find(task)[0]
+
+    def _find(self, task: str) -> tuple[dict[str, Any], Optional[dict[str, Any]]]:
+        """Its card; and if it is archived, its record."""
         for name in 'backlog', 'finished':
             copy = self._copy(name)
             if task.startswith('t-'):
@@ -124,7 +138,9 @@ class Board:
             else:
                 card = copy.get(task)
             if card is not None:
-                return self._shown(card, self.bond.time_ms())
+                return self._shown(card, self.bond.time_ms()), None
+        if (archive := self._archive()) and (record := archive.find(task)):
+            return self._shown(record['card'], self.bond.time_ms()), record
         raise fail(_NOT_FOUND, f'the board has no task {task}')
 
     @checked
@@ -137,6 +153,9 @@ class Board:
             raise ValueError(f'tasks(): state is one of {", ".join(wanted)}')
         found = {card['id']: card for name in ['backlog'] + ['finished'] * ('done' in wanted[state])
                  for card in self._copy(name).values()}
+        ended = ['done' in wanted[state], 'cancelled' in wanted[state]]
+        if any(ended) and (archive := self._archive()):
+            found = {card['id']: card for card in archive.cards(*ended)} | found
         now_ms, role = self.bond.time_ms(), {'mine': 'worker', 'posted': 'author'}.get(state)
         cards = (self._shown(card, now_ms) for card in sorted(found.values(), key=lambda card: int(card['posted'])))
         return [card for card in cards if card['state'] in wanted[state] and (tag is None or tag in card['tags'])
@@ -146,7 +165,10 @@ class Board:
     def texts(self, task: str) -> tuple[Optional[bytes], Optional[bytes]]:
         """The task's body and its result, also one that waits for a review; both checked against its card.
         None: there is none, or it is kept no more."""
-        card = self.card(task)
+        card, record = self._find(task)
+        if record is not None:
+            position = record['detail']['result']
+            return record['text'], card['result'] and (record['timeline'][position - 1]['text'] if position else record['result'])
         said = ask(self.bond, _QUERY.encode({'Texts': {'task': card['id']}}), _TEXTS, self.timeout)
         body = said['body'] if hash_of(said['body']) == card['text'] else None
         result = said['result'] if card['result'] and hash_of(said['result']) == card['result']['hash'] else None
@@ -168,6 +190,8 @@ class Board:
         records: list[dict[str, Any]] = []
         while (record := copy.get({'task': task, 'index': len(records)})) is not None:
             records.append(record)
+        if not records and (archive := self._archive()) and (archived := archive.find(task)):
+            return list(archived['timeline'])
         return records
 
     @checked

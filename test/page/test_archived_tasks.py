@@ -8,17 +8,20 @@ import concurrent.futures
 import json
 import pathlib
 import shutil
+import subprocess
 import sys
 import tempfile
 import warnings
 
 from door_bed import WebDoor
 from owner_bed import Page, join_alice_and
-from program import run
+from program import PROGRAM, run
 from tap import PATIENCE, play, until
 from team_bed import Team
 
+import coalition
 from coalition.aio import Agent
+from coalition.board import Board
 
 IMPORTED = 700
 LONG_TEXT = 'Native\n' + 'words ' * 10000
@@ -147,6 +150,18 @@ def other_clients(team, alice, bob):
     assert page.call('page_view', tag='tag3')['counts']['cancelled'] == IMPORTED // 70
 
 
+def without_a_gateway(team, alice, bob):
+    """Python's Board reads the archive too, and `board list` says what it leaves out"""
+    home, old = team.folder / 'carol', bob.tool('tasks', task='old-4')
+    with coalition.Agent(key=coalition.read_key(home / 'peer.key'), tickets=[(home / 'tickets/board.ticket').read_bytes()]) as agent:
+        board = Board(agent.bind_file(str(home / 'coalition.toml'), 'board').wait(PATIENCE), PATIENCE)
+        assert board.card(old['task']) == board.card(old['id']) and board.card(old['id'])['state'] == 'done'
+        assert board.texts(old['task']) == (old['untrusted']['text'].encode(), b'Ended 4')
+        assert board.history(old['id'])[-1]['text'] == b'Ended 4'
+        assert [len(board.tasks(state)) for state in ('all', 'cancelled')] == [IMPORTED + 1, IMPORTED // 10]
+    assert 'archived tasks;' in team.does('board', 'list', 'carol', 'board', '--key', 'carol/peer.key', '--state', 'done')
+
+
 def changed(team, alice, bob):
     """an archived task can be cited, waited for, commented on, edited and reopened"""
     old = alice.tool('tasks', task='old-10')
@@ -181,14 +196,37 @@ def exported(team, alice, bob):
     assert before['old-40']['close_reason'] == 'Ended 40' and before['old-2']['dependencies'][0]['depends_on_id'] == 'old-1'
     assert before['old-15']['status'] == 'open'
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        # Far more than the board has room for, so it must wait for the archive.
-        importing = pool.submit(load, team, [issue(i, 'new', description='y' * 20000) for i in range(600)])
+        importing = pool.submit(load, team, [issue(i, 'new', description='y' * 2000) for i in range(600)])
         restoring = pool.submit(lambda: [alice.tool('update_task', task=f'old-{i}', note='Back') for i in range(50, 70)])
         while not (importing.done() and restoring.done()):
             assert export(team)[0].keys() >= before.keys()
         assert importing.result()['tasks'] == 600 and restoring.result()
     after, _ = export(team)
     assert len(after) == len(before) + 600 and all(after[f'old-{i}']['comments'] for i in range(50, 70))
+
+
+def import_waits(team, alice, bob):
+    """an import waits while the board is full, and goes on when the host can store segments again"""
+    first = alice.tool('post_task', text='Named by its ref')
+    alice.tool('review_task', task=first['task'], verdict='cancel')
+    folder, = (f for f in (team.folder / 'team').glob('**/files/*') if any(b'word200x' in g.read_bytes() for g in f.iterdir()))
+    path = team.folder / 'large.jsonl'
+    path.write_text(''.join(json.dumps(issue(i, 'large', description='z' * 16000)) + '\n' for i in range(1100)))
+    with subprocess.Popen([PROGRAM, 'agent', 'import', 'alice', path, '--yes'], cwd=team.folder, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        assert any('of 1100 tasks, ' in line for line in process.stderr)
+        folder.rename(folder.with_name('aside'))
+        folder.touch()
+        lines = []
+        waited = any(lines.append(line) or 'waiting for the hosts' in line for line in process.stderr)
+        folder.unlink()
+        folder.with_name('aside').rename(folder)
+        out, err = process.communicate(timeout=4 * PATIENCE)
+    assert waited and 'Imported 1100 tasks' in out, (lines, out, err)
+    # The stream of traces has moved on meanwhile, but a ref still names its task.
+    until(lambda: bob.tool('tasks', task=first['id']).get('archived'), 'archiving')
+    with team.door('carol') as carol:
+        assert carol.tool('tasks', task=first['ref'])['id'] == first['id']
 
 
 def lost(team, alice, bob):
@@ -215,7 +253,8 @@ def main():
             team.founder.says('ready')
             join_alice_and(team, 'bob', 'carol')
             with team.door('alice') as alice, team.door('bob') as bob:
-                return play([shown, listed, searched, other_clients, changed, imported_again, exported, lost], team, alice, bob)
+                return play([shown, listed, searched, other_clients, without_a_gateway, changed, imported_again, exported,
+                             import_waits, lost], team, alice, bob)
 
 
 if __name__ == '__main__':

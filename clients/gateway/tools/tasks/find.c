@@ -55,6 +55,42 @@ static bool find_in_journal(const struct door *d, struct mk_id *ret, const json_
     return false;
 }
 
+struct former_state {
+    struct door_scan scan;
+    uint64_t seq;
+    struct mk_opt_id task;
+};
+DOOR_CALL_STATE(former_state, NULL)
+
+static bool find_visit_archived(void *arg, const struct door_scanned *x)
+{
+    struct former_state *s = arg;
+    struct mk_arena arena = {0};
+    struct board_archived r;
+
+    if (door_scanned_decode(&r, x, &arena) && find_began_at(&r.card, s->seq))
+        s->task = (struct mk_opt_id){true, r.card.id};
+    mk_arena_done(&arena);
+    return !s->task.some;
+}
+
+/* No index has the traces, so this searches the recent tasks, for one ref in a call. */
+static bool find_former_archived(struct door_board *v, const struct board_card **ret,
+                                 const char *argument, uint64_t seq)
+{
+    struct former_state *s = former_state(v->call);
+    const struct door_scanner how = {find_visit_archived, s, BOARD_ANY_STAGE, .reads_on = true};
+
+    if (s->seq == 0)
+        s->seq = seq;
+    if (s->seq == seq && door_scan_archive(v, &s->scan, &how) != 0)
+        return false;
+    if (s->seq == seq && s->task.some)
+        return door_board_card(v, ret, argument, &s->task.v, sizeof s->task.v);
+    return door_fail(v->call, "not_found",
+                     "%s: that trace is kept no more; name the task by its id", argument);
+}
+
 /* A ref outlives its trace, since a card knows its traces. */
 static bool find_former(struct door_board *v, const struct board_card **ret, const char *argument,
                         uint64_t seq)
@@ -72,10 +108,7 @@ static bool find_former(struct door_board *v, const struct board_card **ret, con
     do
         rv = board_copy_older(&v->copy, ret, NULL);
     while (*ret != NULL && !find_began_at(*ret, seq));
-    return *ret != NULL ||
-           (rv == 0 &&
-            door_fail(v->call, "not_found",
-                      "%s: that trace is kept no more; name the task by its id", argument));
+    return *ret != NULL || (rv == 0 && find_former_archived(v, ret, argument, seq));
 }
 
 struct alias {
