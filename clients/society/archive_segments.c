@@ -17,6 +17,7 @@
 struct segment_reader {
     struct coa_tool *t;
     struct membership membership;
+    struct membership_list members; /* empty if the host has no copy */
     struct mk_env *store;
     struct coa_copy board, names;
     struct mk_id deployment; /* of the board */
@@ -60,6 +61,7 @@ static int reader_open(struct segment_reader *r, const char *dir)
     rv = society_read(t, &r->membership, dir);
     if (rv != 0)
         return rv;
+    society_copy_read(&r->membership, &r->members, &(uint64_t){0}, NULL);
     rv = mk_loop_open(&r->store, mk_files_join(&t->arena, dir, MK_STR("state")), &why);
     if (rv == 0)
         rv = reader_replay(r, &r->board, &r->local.board, "board" MEMBERSHIP_ORGANISM, &why);
@@ -75,6 +77,7 @@ static void reader_close(struct segment_reader *r)
     coa_copy_close(&r->board);
     coa_copy_close(&r->names);
     mk_loop_free(r->store);
+    membership_list_done(&r->members);
     membership_done(&r->membership);
 }
 
@@ -94,6 +97,14 @@ static int reader_load(struct segment_reader *r, struct mk_buf *out, const struc
     }
     return mk_filestore_load(r->store, out, &r->deployment,
                              &(struct mk_file_id){file->hash, file->size});
+}
+
+/* The map `names` has only agents. */
+static json_t *reader_host_name(const struct segment_reader *r, const struct mk_peer *host)
+{
+    const struct membership_record *x = membership_list_of(&r->members, host);
+
+    return x != NULL ? json_text(x->name) : json_id(host);
 }
 
 static void reader_show_record(struct segment_reader *r, struct society_segment_walk *io,
@@ -116,7 +127,7 @@ static void reader_show_record(struct segment_reader *r, struct society_segment_
             society_local_get(&r->local.board, BOARD_CHILDREN, &record.card.id, &a));
         row = society_archive_record_json(&r->local, &record);
         if (host != NULL)
-            json_object_set_new(row, "stated_by", society_archive_name(&r->local, host));
+            json_object_set_new(row, "stated_by", reader_host_name(r, host));
         if (place->standing.tag == board_standing_Replaced)
             json_object_set_new(row, "replaced", json_true());
         io->show(r->t, row);

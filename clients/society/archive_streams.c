@@ -31,8 +31,11 @@ static json_t *archive_mail_row(const struct society_local *l, const void *item)
 static json_t *archive_trace_row(const struct society_local *l, const void *item)
 {
     const struct board_trace *trace = item;
-    json_t *row = web_json_of(&board_trace_type, trace);
+    struct board_trace rest = *trace;
+    json_t *row;
 
+    rest.body.n = 0; /* printing and parsing it as hex would slow an import down */
+    row = web_json_of(&board_trace_type, &rest);
     json_object_del(row, "body");
     json_object_set_new(row, "by", society_archive_name(l, &trace->author));
     json_object_set_new(row, "text", society_archive_text(trace->body));

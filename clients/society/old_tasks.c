@@ -171,7 +171,7 @@ int society_adopt_old_tasks(struct society_node *s, struct mk_fault *reterr)
 
     if (rv == 0 && x->ended_ns != 0 && x->unreadable > 0)
         return mk_fault(reterr, MK_ECORRUPT,
-                        "%zu old tasks cannot be read; restore their files from a backup, and "
+                        "cannot read %zu of the old tasks; restore their files from a backup, and "
                         "restart the host: %s",
                         x->unreadable, x->damage.text);
     if (rv != 0 || x->ended_ns != 0 || l.names.replaying || !society_has_duties(s) ||

@@ -1,4 +1,4 @@
-/* archive.h - the archive of a society's board, from revision 5 on (spec/society.md).
+/* archive.h - the archive of a society's board, from revision 5 on (spec/society.md "The archive").
  *
  * Old ended tasks leave the board's maps for segments, which are files of the file store. A segment
  * is a sequence of records, each with all of one task. The board builds each segment from its own

@@ -118,7 +118,7 @@ def recovered(s):
     s.start(NEW, 'carol')
     until(lambda: archive('dave').get(s.lost, {}).get('stated_by') == 'carol', 'the lost task')
     assert not archive('dave', '--missing')
-    s.says('carol', '1 old tasks cannot be read')
+    s.says('carol', 'cannot read 1 of the old tasks')
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.chdir(folder):

@@ -10,14 +10,14 @@ import sys
 import tempfile
 
 from tap import PATIENCE, free_port, play, until
-from team_bed import Host, Team
+from team_bed import Host, Team, running_team
 
 KEPT = 33  # the most ended tasks that a board with results_mib = 1 keeps
 HOSTS = {}
 
 
-def imported(team, first, count):
-    issues = [{'id': f'bd-{i}', 'title': f'Job {i}', 'status': 'closed', 'close_reason': f'Result {i}'}
+def imported(team, first, count, status='closed'):
+    issues = [{'id': f'bd-{i}', 'title': f'Job {i}', 'status': status, 'close_reason': f'Result {i}'}
               for i in range(first, first + count)]
     (team.folder / 'issues.jsonl').write_text(''.join(json.dumps(issue) + '\n' for issue in issues))
     team.does('agent', 'import', 'ann', 'issues.jsonl', '--yes', '--timeout', PATIENCE)
@@ -25,7 +25,7 @@ def imported(team, first, count):
 
 def archived(team, folder):
     rows = [json.loads(line) for line in team.does('society', 'archive', folder, '--json').splitlines()]
-    assert all(row['result'] == f'Result {row["detail"]["source"]["id"][3:]}' and row['by'] == 'ann' for row in rows), rows
+    assert all(row['text'] == f'Job {row["detail"]["source"]["id"][3:]}' and row['by'] == 'ann' for row in rows), rows
     return sorted(row['detail']['source']['id'] for row in rows)
 
 
@@ -77,7 +77,7 @@ def founder_lost(team):
 
 
 def founder_replaced(team):
-    """the host that replaces the founder gets all of it, and so does a fork of that host"""
+    """the host that replaces the founder gets all of it"""
     erin = team.host('erin', by='carol-host')
     HOSTS['dave'].says('proposes that erin gets a seat')
     team.does('society', 'add-host', 'dave-host', '--name', 'erin')
@@ -87,15 +87,29 @@ def founder_replaced(team):
     for host in erin, *HOSTS.values():
         host.stop()
     assert archived(team, 'erin-host') == team.ids
-    team.does('society', 'fork', 'erin-host', '--at', f'127.0.0.1:{free_port()}', '-o', 'fork')
-    with Host(team.folder / 'fork') as fork:
-        fork.says('ready:')
-        assert archived(team, 'fork') == team.ids
+
+
+def forked(_):
+    """with the default limits, a fork of the second host has every task after the founder is lost"""
+    with running_team() as team:
+        team.join('ann', '--days', 0)
+        imported(team, 0, 3700, status='tombstone')
+        until(lambda: len(segments(team, 'team')) == 6, 'more segments than the state keeps')
+        team.host('carol').says('ready:')
+        until(lambda: len(archived(team, 'carol-host')) == 6 * 256, "carol's archive")
+        ids = archived(team, 'team')
+        team.does('agent', 'stop', 'ann')
+        team.founder.kill()
+        shutil.rmtree(team.folder / 'team')
+        team.does('society', 'fork', 'carol-host', '--at', f'127.0.0.1:{free_port()}', '-o', 'fork')
+        with Host(team.folder / 'fork') as fork:
+            fork.says('ready:')
+            assert archived(team, 'fork') == ids
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     small = Team(pathlib.Path(folder), board='results_mib = 1\n')
     with small.stack:
         small.founder.says('ready')
-        failed = play([founder_alone, late_hosts, founder_lost, founder_replaced], small)
+        failed = play([founder_alone, late_hosts, founder_lost, founder_replaced, forked], small)
 sys.exit(1 if failed else 0)

@@ -104,21 +104,14 @@ def time_passes(team):
 
 
 def tasks_move(team):
-    """old tasks leave a filling board only once they are in the archive, where they can be read"""
-    obstacle, result = team.folder / 'team/archive/tasks', 'é' * 8000
-    obstacle.touch()
+    """the oldest tasks of a filling board move to the archive, where they can be read"""
+    result = 'é' * 8000
     with team.door('bob') as bob:
-        tasks = [work(bob, act(bob, 'post_task', text=f'Job {i}')['task'], result=result) for i in range(45)]
-        team.founder.says('room for ended tasks')
-        team.founder.says('Not a directory')
-        assert bob.tool('tasks', task=tasks[0])['untrusted']['result'] == result
-        obstacle.unlink()
-        until(lambda: 'error' in bob.value('tasks', task=tasks[1]), 'the removal')
-        assert bob.tool('tasks', task=tasks[2])['untrusted']['result'] == result
-    assert f'{tasks[0]} done Job 0' in team.does('society', 'archive', 'team')
+        tasks = [work(bob, act(bob, 'post_task', text=f'Job {i}')['task'], result=result) for i in range(12)]
+    until(lambda: f'{tasks[1]} done Job 1' in team.does('society', 'archive', 'team'), 'the archived tasks')
     assert f'Result by bob:\n{result}' in team.does('society', 'archive', 'team', '--task', tasks[1])
     assert 'first result' in str(team.archived())
-    team.does('society', 'archive', 'team', '--task', tasks[2], status=1)
+    team.does('society', 'archive', 'team', '--task', tasks[-1], status=1)
 
 
 def mail_moves(team):

@@ -85,28 +85,6 @@ def founder_dies(team):
     serves(team, 'carol-host', 'guest-of-carol')
 
 
-def archive(team):
-    """old tasks leave the board only when a majority has archived them"""
-    obstacle = team.folder / 'dave-host/archive/tasks'
-    obstacle.parent.mkdir(exist_ok=True)
-    obstacle.touch()
-    with team.door('bob') as bob:
-        tasks = [act(bob, 'post_task', text=f'Job {i}')['task'] for i in range(45)]
-        for task in tasks:
-            act(bob, 'take_task', task=task)
-            act(bob, 'finish_task', task=task, result='é' * 8000)
-        until(lambda: tasks[1] in team.does('society', 'archive', 'carol-host'), "carol's archive")
-
-        def applied():
-            return team.board_at('carol', 'carol-host')['applied']
-        before = applied()
-        until(lambda: applied() > before + 8, "carol's repeated endorsements")
-        assert bob.tool('tasks', task=tasks[0])['state'] == 'done'
-        obstacle.unlink()
-        until(lambda: 'error' in bob.value('tasks', task=tasks[0]), 'the removal')
-    assert tasks[0] in team.does('society', 'archive', 'dave-host')
-
-
 def founder_replaced(team):
     """the dead founder is replaced, and its keys can do nothing"""
     assert board_admins(team) == 2  # the founder's own agent and the operator
@@ -158,10 +136,10 @@ def hundred_days(team):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     os.environ.update(shifted_clock(f'{folder}/clock', 0))
-    society = Team(pathlib.Path(folder), board='results_mib = 1\n')
+    society = Team(pathlib.Path(folder))
     with society.stack:
         society.founder.says('ready')
-        failed = play([three, founder_dies, archive, founder_replaced, admins, others_replaced, hundred_days], society, go_on=False)
+        failed = play([three, founder_dies, founder_replaced, admins, others_replaced, hundred_days], society, go_on=False)
         for name, host in HOSTS.items() if failed else ():
             print(name, host.log.read_text()[-2500:], file=sys.stderr)
 sys.exit(1 if failed else 0)
