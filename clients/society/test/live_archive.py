@@ -77,8 +77,13 @@ def founder_lost(team):
 
 
 def founder_replaced(team):
-    """the host that replaces the founder gets all of it"""
-    erin = team.host('erin', by='carol-host')
+    """the host that replaces the founder gets all of it, and can read it from an encrypted store"""
+    team.does('society', 'add-host', 'carol-host', '--name', 'erin', '-o', 'erin.seat')
+    team.does('society', 'host', 'erin.seat', '--at', f'127.0.0.1:{free_port()}', '-o', 'erin-host', '--yes', '--timeout', PATIENCE)
+    team.does('key', 'new', 'erin-host/store.key')
+    node = team.folder / 'erin-host/node.toml'
+    node.write_text('store_key = "store.key"\n' + node.read_text())
+    erin = team.stack.enter_context(Host(team.folder / 'erin-host'))
     HOSTS['dave'].says('proposes that erin gets a seat')
     team.does('society', 'add-host', 'dave-host', '--name', 'erin')
     erin.says('ready:')
