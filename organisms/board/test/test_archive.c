@@ -1,5 +1,5 @@
 /* test_archive.c - who may move tasks into the archive and back, and hosts' old records. */
-#include "archive_bed.h"
+#include "test_archive.h"
 
 #include "kit/numbers.h"
 

@@ -2,7 +2,7 @@
  *
  * A client that restores on demand must not be able to tell the two apart, whenever hosts report.
  */
-#include "archive_bed.h"
+#include "test_archive.h"
 
 #include "board/state.h"
 #include "kit/numbers.h"
@@ -259,10 +259,13 @@ static void play(uint8_t seed)
 
 static void test_the_archive_changes_nothing_for_a_client(void **state)
 {
-    const char *seeds = getenv("BOARD_SEEDS"); /* each takes seconds */
+    const char *setting = getenv("BOARD_SEEDS"); /* each takes seconds */
+    uint64_t seeds = 1;
 
     (void)state;
-    for (unsigned long seed = 1; seed <= (seeds != NULL ? strtoul(seeds, NULL, 10) : 1); seed++)
+    if (setting != NULL)
+        assert_int_equal(mk_str_u64(&seeds, mk_str_of(setting), UINT8_MAX), 0);
+    for (uint64_t seed = 1; seed <= seeds; seed++)
         play((uint8_t)seed);
 }
 

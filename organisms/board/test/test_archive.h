@@ -1,6 +1,6 @@
-/* archive_bed.h - twin boards with an archive, and the hosts' files in memory. */
-#ifndef BOARD_TEST_ARCHIVE_BED_H
-#define BOARD_TEST_ARCHIVE_BED_H
+/* test_archive.h - twin boards with an archive, and the hosts' files in memory. */
+#ifndef BOARD_TEST_ARCHIVE_H
+#define BOARD_TEST_ARCHIVE_H
 
 #include "unit.h"
 
