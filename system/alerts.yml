@@ -77,6 +77,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Members signed two histories. `coalition status` names them, and `coalition conflicts` fetches the evidence.
+      - alert: FilesMissing
+        expr: coalition_component_files_missing > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: A member lacks attachments or archived tasks. `coalition doctor` says why.
       - alert: DiskCorrupt
         expr: increase(coalition_component_damages_total[1d]) > 0 or (coalition_component_damages_total > 0 and on (instance) coalition_node_up_seconds < 86400)
         labels: {severity: warning}

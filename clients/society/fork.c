@@ -60,6 +60,10 @@ static int fork_organism(struct forking *f, size_t i, struct mk_fault *reterr)
         rv = society_fork_read_members(&f->old, &f->members, mk_replay_content(copy.replay), &why);
     if (rv == 0)
         rv = coa_copy_continue(&copy, f->to, &f->next.charter->organisms[i], emptied, &why);
+    if (rv == 0 && copy.files.missing > 0)
+        coa_tool_note(
+            f->t, "warning: %.*s: %s. The fork lacks them too; another host may have them",
+            SOCIETY_STR(old->config.name), mk_stored_files_text(&copy.files, &f->t->arena));
     coa_copy_close(&copy);
     if (rv == 0)
         return 0;

@@ -1,4 +1,5 @@
 /* hosts.c - which hosts answer, and how many may fail. See hosts.h. */
+#include "host_files.h"
 #include "internal.h"
 
 #define SURVEY_MS 2000u
@@ -23,6 +24,7 @@ struct survey {
         bool answered;
     } * v;
     size_t n;
+    json_t *components; /* of society_host_files_ask(); may be NULL */
 };
 
 static void hosts_answered_cb(struct mk_application *x, int status,
@@ -46,7 +48,8 @@ static bool hosts_are_surveyed(void *arg)
 }
 
 /* The request is empty, and only makes the network dial. A link proves the host's key. */
-static void hosts_ask(struct survey *s, const struct membership *m)
+static void hosts_ask(struct survey *s, const struct membership *m,
+                      const struct membership_hosts *hosts)
 {
     if (mk_network_open(m->loop, &s->net, &(struct mk_network_options){0}, NULL) != 0)
         return;
@@ -61,28 +64,44 @@ static void hosts_ask(struct survey *s, const struct membership *m)
         s->v[i].answered |= s->v[i].peer != NULL && mk_network_reaches(s->net, s->v[i].peer);
         mk_application_cancel(&s->v[i].application);
     }
+    s->components = society_host_files_ask(s->net, hosts);
     mk_network_close(s->net);
     mk_loop_turn(m->loop, 0);
+}
+
+static struct survey hosts_survey(struct coa_tool *t, const struct membership *m,
+                                  const struct membership_hosts *hosts)
+{
+    struct survey s = {NULL, mk_arena_take(&t->arena, (hosts->n + 1) * sizeof *s.v), hosts->n};
+    const bool stopped = society_is_host(t, m->folder) && !society_is_running(t, m->folder);
+
+    for (size_t i = 0; i < s.n; i++)
+        s.v[i] = (struct question){
+            {hosts_answered_cb},
+            stopped && mk_str_eq(hosts->v[i].name, m->state.name) ? NULL : &hosts->v[i].peer};
+    hosts_ask(&s, m, hosts);
+    return s;
+}
+
+json_t *society_hosts_components(struct coa_tool *t, const struct membership *m,
+                                 const struct membership_hosts *hosts)
+{
+    return hosts_survey(t, m, hosts).components;
 }
 
 struct society_availability society_hosts_survey(struct coa_tool *t, json_t *rows,
                                                  const struct membership *m,
                                                  const struct membership_hosts *hosts)
 {
-    struct survey s = {NULL, mk_arena_take(&t->arena, (hosts->n + 1) * sizeof *s.v), hosts->n};
-    const bool stopped = society_is_host(t, m->folder) && !society_is_running(t, m->folder);
+    const struct survey s = hosts_survey(t, m, hosts);
     struct society_availability all = {0};
 
-    for (size_t i = 0; i < s.n; i++)
-        s.v[i] = (struct question){
-            {hosts_answered_cb},
-            stopped && mk_str_eq(hosts->v[i].name, m->state.name) ? NULL : &hosts->v[i].peer};
-    hosts_ask(&s, m);
     for (size_t i = 0; i < s.n; i++) {
         json_t *row = json_array_get(rows, i);
 
         json_object_set_new(row, "votes", json_boolean(hosts->v[i].seated));
         json_object_set_new(row, "answers", json_boolean(s.v[i].answered));
+        society_host_files_put(row, json_array_get(s.components, i));
         all.voters += hosts->v[i].seated;
         all.answering += hosts->v[i].seated && s.v[i].answered;
         if (hosts_is_replica(m, hosts, i)) {
@@ -90,6 +109,7 @@ struct society_availability society_hosts_survey(struct coa_tool *t, json_t *row
             all.replicas++;
         }
     }
+    json_decref(s.components);
     return all;
 }
 

@@ -1,4 +1,5 @@
 /* members.c - `society members` and `society remove`. */
+#include "host_files.h"
 #include "internal.h"
 #include "left_behind.h"
 #include "membership/advice.h"
@@ -252,6 +253,7 @@ static void members_list(struct coa_tool *t, const struct membership *m,
             t, "If they have moved or were replaced since, " MEMBERSHIP_ADVICE_FOLLOW("%s") ".",
             society_quote(&t->arena, m->folder));
     members_warn(t, rows);
+    society_host_files_warn(t, rows);
     if (r->v == NULL && membership_notice(m, why) != NULL)
         coa_tool_note(t, "warning: %s", why);
     json_decref(rows);
@@ -340,6 +342,8 @@ static int members_remove(struct coa_tool *t, const struct membership *m, struct
     if (status == 0 && (list.n > 0 || !agrees))
         status = society_list(t, &list, m);
     x = membership_list_named(&list, name, host);
+    if (status == 0 && host && x != NULL)
+        status = society_host_files_check_removal(t, m, &list, x);
     /* The unreadable file may be that member's present record. */
     if (status == 0 && skipped.text[0] != '\0' &&
         (x == NULL || x->ended != membership_standing_Member))

@@ -48,7 +48,8 @@ int coa_copy_continue(struct coa_copy *c, struct mk_env *to, const struct coa_or
                       uint64_t emptied, struct mk_fault *reterr)
 {
     struct mk_fork_options o = {.founding.default_operator = next->notes.operator,
-                                .emptied = emptied };
+                                .emptied = emptied,
+                                .ret_files = &c->files};
     struct coa_organism_ids ids;
     struct mk_arena arena = {0};
     int rv;

@@ -4,12 +4,14 @@
 #define KIT_FORKING_H
 
 #include <coalition/service.h>
+#include <internal/stored_files.h>
 #include <mosaik/replay.h>
 
 /** One host's copy of a component, replayed to the end of its log. */
 struct coa_copy {
     struct mk_replay *replay;
-    struct mk_machine *machine; /* lent from the replay */
+    struct mk_machine *machine;   /* lent from the replay */
+    struct mk_stored_files files; /* that coa_copy_continue() has taken along, or missed */
 };
 
 /** Replays a component's log below the directory of `from`, and changes nothing there. The host may

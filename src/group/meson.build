@@ -29,4 +29,4 @@ mosaik_src += files('transport/admission.c', 'transport/beat.c', 'transport/disp
   'transport/outbox.c', 'transport/peers.c', 'transport/wire.c')
 mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fetch.c', 'files/index.c',
   'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c', 'files/upkeep.c',
-  'files/wire.c', 'files/writer.c')
+  'files/offline.c', 'files/wire.c', 'files/writer.c')

@@ -65,7 +65,7 @@ static void check_sizes(struct files_options o)
     assert_int_equal(files_status(b, 2).files, MK_COUNT(sizes));
     assert_int_equal(files_status(b, 2).missing, 0);
     assert_int_equal(world_disk_read(b->w, 0, files_path(b, &f).text, &stored), 0);
-    assert_int_equal(memcmp(stored.p, f.content.p, 64) != 0, o.encrypted);
+    assert_int_equal(memcmp(stored.p + 1, f.content.p, 64) != 0, o.encrypted);
     mk_buf_done(&stored);
     files_bed_free(b);
 }
@@ -254,6 +254,67 @@ static void test_an_upload_outlasts_a_member_that_only_claims_the_file(void **st
     files_bed_free(b);
 }
 
+struct probe {
+    struct mk_conv *conv; /* NULL: it is closed */
+    unsigned close, n_messages;
+};
+
+static void probe_message(struct mk_conv *c, struct mk_bytes m)
+{
+    (void)m;
+    ((struct probe *)c->owner)->n_messages++;
+}
+
+static void probe_closed(struct mk_conv *c, unsigned close, const char *detail)
+{
+    struct probe *p = c->owner;
+
+    (void)detail;
+    p->conv = NULL;
+    p->close = close;
+}
+
+/* Sends member 0 a request, and then a message of so many bytes if it waits for one. */
+static struct probe probe(struct files_bed *b, struct mk_file_request request, size_t bytes)
+{
+    static const struct mk_conv_cbs cbs = {.message = probe_message, .closed = probe_closed};
+    const struct mk_file_hello hello = {files_group(b, 0)->deployment, .request = request};
+    struct mk_link *link = mk_net_link(b->clients[0].network->net, &b->peers[0]);
+    struct probe p = {0};
+
+    assert_int_equal(mk_file_conv_open(link, &p.conv, &hello, &cbs, &p), 0);
+    world_run(b->w, 100);
+    if (p.conv != NULL)
+        assert_int_equal(mk_conv_send(p.conv, files_make(b, bytes).content), 0);
+    world_run(b->w, 100);
+    assert_null(p.conv);
+    return p;
+}
+
+static void test_requests_that_break_the_protocol_are_refused(void **state)
+{
+    struct files_bed *b = three(22);
+    const struct files_file f = files_attach(b, KIB), expected = files_make(b, KIB);
+    const struct mk_file_get gets[] = {{f.id, 1, KIB}, {f.id, KIB + 1, 0}, {f.id, 2, UINT64_MAX}};
+    const struct mk_file_request put = {mk_file_request_Put, .u.put = {expected.id}};
+
+    (void)state;
+    files_command(b, 0, FILES_EXPECT, &expected);
+    for (size_t i = 0; i < MK_COUNT(gets); i++) {
+        const struct probe p =
+            probe(b, (struct mk_file_request){mk_file_request_Get, .u.get = gets[i]}, 0);
+
+        assert_int_equal(p.close, MK_CLOSE_MALFORMED);
+        assert_int_equal(p.n_messages, 0);
+    }
+    assert_int_equal(probe(b, put, KIB + 1).close, MK_CLOSE_MALFORMED);
+    assert_int_equal(probe(b, put, 1).close, MK_CLOSE_MALFORMED);
+    assert_int_equal(probe(b, (struct mk_file_request){mk_file_request_Tell}, 0).close,
+                     MK_CLOSE_NOT_READY);
+    assert_int_equal(files_upload(b, 0, &expected), 0);
+    files_bed_free(b);
+}
+
 /* --- disks ------------------------------------------------------------------------------------ */
 
 static void test_damage_is_found_and_repaired(void **state)
@@ -324,6 +385,21 @@ static void test_a_full_disk_fails_one_file_and_recovers(void **state)
         world_disk_capacity(b->w, i, 0);
     files_await_holders(b, ALL, &large);
     assert_int_equal(files_status(b, 1).error, 0);
+    files_bed_free(b);
+}
+
+static void test_files_leave_room_for_the_log(void **state)
+{
+    struct files_bed *b = files_bed_new(33, (struct files_options){.members = 1});
+    const struct files_file large = files_make(b, 4 * MIB);
+
+    (void)state;
+    world_headroom(b->w, 0, (struct mk_headroom){0, UINT64_MAX, 4096 * MIB, 83 * MIB});
+    world_run(b->w, 2000);
+    files_command(b, 0, FILES_EXPECT, &large);
+    assert_int_equal(files_upload(b, 0, &large), MK_ENOSPACE);
+    assert_int_equal(files_disk_used(b, 0), 0);
+    files_attach(b, MIB);
     files_bed_free(b);
 }
 
@@ -546,6 +622,71 @@ static void test_a_successor_inherits_the_files(void **state)
     files_bed_free(b);
 }
 
+/* --- random faults ---------------------------------------------------------------------------- */
+
+static void disturb(struct world *w, void *bed)
+{
+    const unsigned i = (unsigned)world_chaos(w, 3);
+
+    switch (world_chaos(w, 4)) {
+    case 0:
+        restart(bed, i);
+        break;
+    case 1:
+        world_break(w, i, (i + 1) % 3);
+        break;
+    case 2:
+        world_break(w, i, 10);
+        break;
+    default:
+        world_disk_fail(w, i, MK_FILE_FOLDER "/", world_chaos(w, 2) ? MK_EIO : MK_ENOSPACE, 1);
+    }
+}
+
+/* Afterwards each disk has exactly the files that are named. */
+static void check_random_faults(uint64_t seed)
+{
+    struct files_bed *b = files_bed_new(seed, (struct files_options){3, .encrypted = seed % 2});
+    struct files_file files[8];
+    uint64_t kept = 0;
+
+    for (size_t i = 0; i < MK_COUNT(files); i++) {
+        unsigned attempts = 0;
+
+        files[i] = files_make(b, world_workload(b->w, 600 * KIB));
+        files_command(b, 0, FILES_EXPECT, &files[i]);
+        for (unsigned k = 0; k < 3; k++)
+            world_after(b->w, world_chaos(b->w, 20), disturb, b);
+        while (files_upload(b, 0, &files[i]) != 0)
+            assert_true(++attempts < 10);
+        files_command(b, 0, i % 3 == 0 ? FILES_REMOVE : FILES_COMMIT, &files[i]);
+    }
+    world_run(b->w, 100);
+    for (unsigned i = 0; i < 3; i++)
+        world_disk_fail(b->w, i, NULL, 0, 0);
+    for (size_t i = 0; i < MK_COUNT(files); i++) {
+        struct mk_buf stored = {0};
+
+        if (i % 3 == 0)
+            continue;
+        files_await_holders(b, ALL, &files[i]);
+        assert_int_equal(world_disk_read(b->w, 0, files_path(b, &files[i]).text, &stored), 0);
+        kept += stored.n;
+        mk_buf_done(&stored);
+    }
+    world_run(b->w, 3 * DELETED_MS);
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(files_disk_used(b, i), kept);
+    files_bed_free(b);
+}
+
+static void test_random_faults_lose_nothing_and_leave_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 200; seed < 240; seed++)
+        check_random_faults(seed);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -558,9 +699,11 @@ int main(void)
         cmocka_unit_test(test_clients_and_members_get_past_a_liar),
         cmocka_unit_test(test_nobody_takes_wrong_bytes_when_all_lie),
         cmocka_unit_test(test_an_upload_outlasts_a_member_that_only_claims_the_file),
+        cmocka_unit_test(test_requests_that_break_the_protocol_are_refused),
         cmocka_unit_test(test_damage_is_found_and_repaired),
         cmocka_unit_test(test_a_lost_file_is_reported_and_can_be_put_back),
         cmocka_unit_test(test_a_full_disk_fails_one_file_and_recovers),
+        cmocka_unit_test(test_files_leave_room_for_the_log),
         cmocka_unit_test(test_a_file_that_a_member_has_survives_a_power_cut),
         cmocka_unit_test(test_a_file_is_deleted_with_its_last_name),
         cmocka_unit_test(test_a_member_that_is_behind_deletes_nothing),
@@ -570,6 +713,7 @@ int main(void)
         cmocka_unit_test(test_the_only_holder_leaves_only_if_it_is_gone),
         cmocka_unit_test(test_a_lost_file_holds_up_no_roster_change),
         cmocka_unit_test(test_a_successor_inherits_the_files),
+        cmocka_unit_test(test_random_faults_lose_nothing_and_leave_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

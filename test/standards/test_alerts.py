@@ -102,6 +102,7 @@ def stories(folder):
         story('no certificates', 'CommitsUncertified', surface_uncertified_seconds=f'0+{STEP}x{STEPS}'),
         story('an old copy was restored', 'LogWentBack', component_forgot_total='0+0x9 1+0x10'),
         story('two histories were signed', 'Conflict', component_conflicts=1),
+        story('a member that never gets a file', 'FilesMissing', steps=250, component_files_missing=1),
         story('a fast disk', steps=60, **syncs(0)),
         story('a slow disk', 'SlowDisk', steps=60, **syncs(5)),
         story('a member that catches up', component_member_lag='20000-1000x20'),

@@ -115,6 +115,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     snprintf(x->label, sizeof x->label, "%.*s", (int)o->label.n, o->label.p);
     x->deployment = o->deployment;
     x->beside = all->beside;
+    if (!x->beside)
+        mk_replay_check_files(x->r, &x->files);
     if (mk_replay_marker(x->r).n == 0)
         upgrade_warn_pending(o);
     all->n++;
@@ -267,6 +269,18 @@ static json_t *replay_surface_json(struct replayed *x, unsigned i)
                      (json_int_t)s.index, "commit", json_id(&s.commit), "state", json_id(&s.state));
 }
 
+static json_t *replay_files_json(const struct mk_stored_files *f)
+{
+    json_t *listed = json_array();
+
+    for (size_t i = 0; i < mk_min(f->missing, MK_FILES_LISTED); i++)
+        json_array_append_new(listed, json_pack("{s:o, s:I}", "hash", json_id(&f->listed[i].hash),
+                                                "size", (json_int_t)f->listed[i].size));
+    return json_pack("{s:I, s:I, s:I, s:o}", "count", (json_int_t)f->files, "bytes",
+                     (json_int_t)f->bytes, "missing", (json_int_t)f->missing, "first_missing",
+                     listed);
+}
+
 static json_t *replay_result_json(struct replayed *x)
 {
     const struct mk_replay_step *v;
@@ -278,6 +292,8 @@ static json_t *replay_result_json(struct replayed *x)
     o = json_pack("{s:s, s:s, s:I, s:I, s:I, s:o}", "member", x->member, "component", x->label,
                   "snapshot", (json_int_t)mk_replay_snapshot(x->r), "entries", (json_int_t)n,
                   "last", (json_int_t)replayed_last(x), "surfaces", surfaces);
+    if (x->files.files > 0)
+        json_object_set_new(o, "files", replay_files_json(&x->files));
     if (json_array_size(mk_replay_skipped(x->r)) > 0)
         json_object_set(o, "skipped", mk_replay_skipped(x->r));
     if (mk_replay_undecided(x->r) != NULL)
@@ -308,6 +324,16 @@ static void replay_print_skips(const struct replayed *x)
     }
     printf("%s", mk_buf_text(&text));
     mk_buf_done(&text);
+}
+
+static void replay_warn_of_files(const struct replayed *x)
+{
+    struct mk_arena a = {0};
+
+    if (x->files.missing > 0)
+        complain(STATUS_DONE, "warning: %s: %s: %s", x->member, x->label,
+                 mk_stored_files_text(&x->files, &a));
+    mk_arena_done(&a);
 }
 
 static void replay_print_result(struct replayed *x)
@@ -395,6 +421,7 @@ static int replay_report(struct replaying *all, const struct followed *f, json_t
         json_array_append_new(v, replay_result_json(&all->v[i]));
         if (!json)
             replay_print_result(&all->v[i]);
+        replay_warn_of_files(&all->v[i]);
     }
     o = json_pack("{s:b, s:o, s:o, s:n, s:o, s:O}", "ok",
                   lie == NULL && a == NULL && !f->has_broken && all->n_unread == 0, "replays", v,

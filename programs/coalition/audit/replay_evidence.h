@@ -6,6 +6,7 @@
 #include "options.h"
 #include "program.h"
 
+#include <internal/stored_files.h>
 #include <mosaik/replay.h>
 
 /** A component of a member, replayed. */
@@ -15,6 +16,7 @@ struct replayed {
     struct mk_id deployment;
     bool beside; /* of --with: it is there to be pointed at */
     struct mk_replay *r;
+    struct mk_stored_files files;
 };
 
 /** The index of its last entry. */

@@ -12,6 +12,7 @@
 #include "operate/status_results.h"
 #include "operate/status_upgrade.h"
 
+#include <internal/stored_files.h>
 #include <internal/reach.h>
 #include <internal/roots.h>
 #include <mosaik/http_guard.h>
@@ -329,6 +330,16 @@ static void network_check_disk(struct doctor *d, const json_t *node, const json_
                     "the disk of the node at %s is full", network_host(d, node));
 }
 
+static void network_check_files(struct doctor *d, const json_t *node, const json_t *component)
+{
+    struct mk_files_problem problem;
+
+    if (mk_files_problem_of(&problem, component))
+        doctor_note(d, DOCTOR_DISK, problem.lasts ? DOCTOR_PROBLEM : DOCTOR_WARNING, problem.advice,
+                    "%s: the node at %s %s", text_at(component, "component"), network_host(d, node),
+                    problem.text);
+}
+
 /* What a node runs, although no file that can be read here describes it. */
 static void network_check_unlisted(struct doctor *d, const struct round *r, const json_t *node)
 {
@@ -502,8 +513,10 @@ static void network_check_node(struct doctor *d, const struct round *r, const js
     network_report_answer(d, node);
     network_check_clock(d, r, node);
     network_check_build(d, node);
-    for (size_t i = 0; i < json_array_size(components); i++)
+    for (size_t i = 0; i < json_array_size(components); i++) {
         network_check_disk(d, node, json_array_get(components, i));
+        network_check_files(d, node, json_array_get(components, i));
+    }
     if (!network_is_peer(node, d->own_address))
         return;
     network_check_unlisted(d, r, node);

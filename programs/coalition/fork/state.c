@@ -51,6 +51,9 @@ static int state_store_organism(struct fork *f, struct fork_part *p, struct mk_e
     state_note_sources(f, p);
     if (coa_copy_continue(&p->copy, to, &p->fork, state_emptied(p), &why) != 0)
         return complain(STATUS_CHECK, "%s: %s", p->name, why.text);
+    if (p->copy.files.missing > 0)
+        fork_note(p, "%s. Another host may have them.",
+                  mk_stored_files_text(&p->copy.files, &f->arena));
     return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "releases.h"
 #include "society/records.h"
 
+#include <internal/stored_files.h>
 #include <mosaik/replay.h>
 
 #include <string.h>
@@ -17,6 +18,19 @@ struct loading {
     int status; /* of the first component that failed */
     struct mk_fault *reterr;
 };
+
+/* It only warns, because a file that nobody has any more must not stop all later backups. */
+static void backup_check_files(struct mk_replay *replay, struct mk_str label)
+{
+    struct mk_stored_files files;
+    struct mk_arena a = {0};
+
+    mk_replay_check_files(replay, &files);
+    if (files.missing > 0)
+        complain(STATUS_DONE, "warning: %.*s: in this backup %s. Another member may have them",
+                 (int)label.n, label.p, mk_stored_files_text(&files, &a));
+    mk_arena_done(&a);
+}
 
 static int backup_load_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
@@ -45,6 +59,8 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
         return 0;
     if (rv == 0 && o->type != NULL && strcmp(o->type, "chronicle") == 0)
         rv = chronicle_history_check(o->machine, l->loop, &why);
+    if (rv == 0 && replay != NULL)
+        backup_check_files(replay, o->label);
     if (rv != 0)
         l->status = mk_fault(l->reterr, MK_ECORRUPT, "%.*s does not load: %s", (int)o->label.n,
                              o->label.p, why.text);

@@ -17,10 +17,17 @@
 /* With the mark of host.h, restored members would found a second history. */
 static bool backup_leaves_out(const char *name)
 {
-    static const char *const patterns[] = {
-        "damaged/*",         "diverged/*",      "listening/*", "lock",
-        "found-once",        "*.tmp",           "*.part",      "notes/*.nobackup",
-        (BACKUP_STAGE "/*"), ORGANISM_NOTE_FILE};
+    static const char *const patterns[] = {"damaged/*",
+                                           "diverged/*",
+                                           "listening/*",
+                                           "lock",
+                                           "found-once",
+                                           "*.tmp",
+                                           "*.part",
+                                           "notes/*.nobackup",
+                                           (BACKUP_STAGE "/*"),
+                                           ORGANISM_NOTE_FILE,
+                                           "files/*/*-*.*" /* unfinished */};
 
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
         if (fnmatch(patterns[i], name, 0) == 0)
@@ -33,7 +40,7 @@ static int backup_data_file(struct backup *b, struct backup_store *s, const char
     return backup_copy(backup_join(&b->arena, s->dir, name), backup_join(&b->arena, s->copy, name));
 }
 
-/** part: "log/", "snap/", "history/", or "" for all the rest. */
+/** part: "log/", "snap/", "history/", "files/", or "" for all the rest. */
 static int backup_data_part(struct backup *b, struct backup_store *s, const char *part)
 {
     const char *key = s->node->key != NULL ? backup_inside(b, s->dir, s->node->key) : NULL;
@@ -68,14 +75,21 @@ static int backup_pass(struct backup *b, struct backup_store *s)
     return status != 0 ? status : backup_data_part(b, s, "snap/");
 }
 
-/* A snapshot may rest on files in `history` that were written after the first copy of that folder,
- * or that the member is only about to write. */
+/* The state may name files that were written after the first copy of these folders, or that the
+ * member is only about to write. */
+static int backup_late_files(struct backup *b, struct backup_store *s)
+{
+    const int status = backup_data_part(b, s, "history/");
+
+    return status != 0 ? status : backup_data_part(b, s, "files/");
+}
+
 static int backup_load(struct backup *b, struct backup_store *s)
 {
     struct mk_fault fault = {{0}};
 
     for (unsigned pass = 0; pass < LOADS_MAX; pass++) {
-        int status = backup_data_part(b, s, "history/");
+        int status = backup_late_files(b, s);
 
         if (status != 0 || backup_load_logs(s->node->path, s->copy, &s->node->store, &fault) == 0)
             return status;
@@ -118,7 +132,7 @@ int backup_add_store(struct backup *b, struct backup_store *s)
     if (status == 0 && s->node->path != NULL)
         status = backup_load(b, s);
     else if (status == 0)
-        status = backup_data_part(b, s, "history/");
+        status = backup_late_files(b, s);
     if (s->node->path == NULL)
         json_object_set_new(b->manifest, "loaded", json_false());
     for (size_t i = 0; status == 0 && i < s->logs.n; i++)

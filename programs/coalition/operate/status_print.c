@@ -6,6 +6,7 @@
 #include "status_upgrade.h"
 
 #include <internal/skips.h>
+#include <internal/stored_files.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -183,6 +184,18 @@ static void status_print_skips(const json_t *c)
     mk_buf_done(&text);
 }
 
+static void status_print_files(const json_t *c)
+{
+    const json_t *files = json_object_get(c, "files");
+    struct mk_files_problem problem;
+
+    if (number_of(files, "count") > 0 && isatty(STDOUT_FILENO))
+        printf("    %lld files, %lld bytes\n", number_of(files, "count"),
+               number_of(files, "bytes"));
+    if (mk_files_problem_of(&problem, c))
+        printf("    warning: this member %s; %s\n", problem.text, problem.advice);
+}
+
 static void status_print_component(const json_t *c, const json_t *all)
 {
     char name[STATUS_NAME_MAX];
@@ -213,6 +226,7 @@ static void status_print_component(const json_t *c, const json_t *all)
     if (json_is_string(json_object_get(c, "unpinned")))
         printf("    warning: acl: %s\n", shown_at(c, "unpinned"));
     status_print_skips(c);
+    status_print_files(c);
     status_print_damage(c);
     status_print_bonds(c);
     status_print_paths(c);

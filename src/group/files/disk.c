@@ -10,6 +10,9 @@
 #include <string.h>
 
 #define DISK_CHECKSUM 16u
+/* Begins each block. No UTF-8 text has it, so a stored file never passes for a node file, which
+ * `restore` would change or refuse. */
+#define DISK_MARK 0xffu
 
 /* --- names ------------------------------------------------------------------------------------ */
 
@@ -95,7 +98,7 @@ static struct mk_id disk_checksum(const struct disk_place *place, struct mk_byte
 
 static size_t disk_overhead(const struct mk_env *e)
 {
-    return mk_env_encrypts(e) ? MK_BOX_MORE : DISK_CHECKSUM;
+    return 1 + (mk_env_encrypts(e) ? MK_BOX_MORE : DISK_CHECKSUM);
 }
 
 uint64_t mk_file_position(const struct mk_env *e, uint64_t offset)
@@ -113,6 +116,7 @@ void mk_file_put_blocks(struct mk_env *e, struct mk_buf *out, const struct mk_fi
         const struct mk_bytes block = {content.p + at, mk_min(content.n - at, MK_FILE_BLOCK)};
         const struct disk_place place = disk_place_of(id, offset + at);
 
+        mk_buf_put_u8(out, DISK_MARK);
         mk_box_put(e, out, MK_BYTES(place.b, sizeof place.b), block);
         if (!mk_env_encrypts(e)) {
             const struct mk_id sum = disk_checksum(&place, block);
@@ -134,14 +138,15 @@ static int disk_get_block(struct mk_file *f, struct mk_buf *out, struct mk_buf *
     mk_buf_clear(stored);
     if (mk_file_read(f, mk_buf_grow(stored, whole), whole, mk_file_position(f->env, offset),
                      &got) != 0 ||
-        got != whole)
+        got != whole || stored->p[0] != DISK_MARK)
         return MK_ECORRUPT;
     if (mk_env_encrypts(f->env))
-        return mk_box_open(f->env, out, MK_BYTES(place.b, sizeof place.b), mk_buf_bytes(stored));
-    sum = disk_checksum(&place, MK_BYTES(stored->p, n));
-    if (memcmp(sum.b, stored->p + n, DISK_CHECKSUM) != 0)
+        return mk_box_open(f->env, out, MK_BYTES(place.b, sizeof place.b),
+                           MK_BYTES(stored->p + 1, whole - 1));
+    sum = disk_checksum(&place, MK_BYTES(stored->p + 1, n));
+    if (memcmp(sum.b, stored->p + 1 + n, DISK_CHECKSUM) != 0)
         return MK_ECORRUPT;
-    mk_buf_put(out, stored->p, n);
+    mk_buf_put(out, stored->p + 1, n);
     return 0;
 }
 

@@ -24,8 +24,6 @@ int mk_filestore_check_roster(struct mk_filestore *s, const struct mk_roster *ne
 /** Has it still to fetch what it lacked when it started? Files that come later do not count, or a
  * busy member would never be ready for long. s may be NULL. */
 bool mk_filestore_is_catching_up(struct mk_filestore *s);
-/** Some of the committed files that no reachable member has. Returns how many. */
-size_t mk_filestore_unavailable(struct mk_filestore *s, struct mk_file_id *ret, size_t room);
 /** A warning for the log that was not given yet; false: there is none. s may be NULL. */
 bool mk_filestore_news(struct mk_filestore *s, struct mk_fault *ret);
 

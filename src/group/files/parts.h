@@ -179,6 +179,7 @@ int mk_file_writer_open(struct mk_filestore *s, struct mk_file_writer **ret,
 void mk_file_writer_put(struct mk_file_writer *w, struct mk_bytes bytes);
 /** No callback follows, and what was written is kept for the next attempt. NULL is fine. */
 void mk_file_writer_cancel(struct mk_file_writer *w);
+bool mk_file_has_writer(const struct mk_filestore *s, const struct mk_file_id *id);
 /** Notes the start of a file that lies on the disk. */
 void mk_file_partial_add(struct mk_filestore *s, const struct mk_file_id *id,
                          const struct mk_peer *sender);

@@ -22,8 +22,15 @@ bool mk_filestore_is_complete(struct mk_filestore *s)
 
 bool mk_filestore_is_catching_up(struct mk_filestore *s)
 {
+    const struct mk_member *leader;
+
     if (s == NULL || s->has_caught_up)
         return false;
+    /* The state may not name all files yet. A leader of an older release never says when it does.
+     */
+    leader = mk_member_leader(s->g);
+    if (leader != NULL && leader->newest >= MK_PROTOCOL_FILES)
+        return true;
     mk_file_index_refresh(s);
     return !mk_filestore_is_complete(s);
 }
@@ -39,9 +46,8 @@ static uint64_t report_roster_sources(const struct mk_filestore *s)
     return sources;
 }
 
-/* Counts the committed files that all those sources lack, and lists the first of them. */
-static uint64_t report_lacking(const struct mk_filestore *s, uint64_t sources,
-                               struct mk_file_id *ret, size_t room)
+/* Counts the committed files that all those sources lack. */
+static uint64_t report_lacking(const struct mk_filestore *s, uint64_t sources)
 {
     uint64_t n = 0;
 
@@ -50,20 +56,10 @@ static uint64_t report_lacking(const struct mk_filestore *s, uint64_t sources,
             return 0;
     }
     for (unsigned queue = MK_FILES_WANTED; queue < MK_FILE_QUEUES; queue++) {
-        mk_list_each_of (const struct mk_file_entry, f, &s->queues[queue], node) {
-            if (f->n_committed == 0 || (f->lacking & sources) != sources)
-                continue;
-            if (n < room)
-                ret[n] = f->id;
-            n++;
-        }
+        mk_list_each_of (const struct mk_file_entry, f, &s->queues[queue], node)
+            n += f->n_committed > 0 && (f->lacking & sources) == sources;
     }
     return n;
-}
-
-size_t mk_filestore_unavailable(struct mk_filestore *s, struct mk_file_id *ret, size_t room)
-{
-    return mk_min(report_lacking(s, mk_file_sources(s), ret, room), room);
 }
 
 static int report_error(const struct mk_filestore *s)
@@ -81,8 +77,8 @@ void mk_filestore_status(struct mk_filestore *s, struct mk_filestore_status *ret
     ret->error = report_error(s);
     if (ret->missing == 0)
         return;
-    ret->unavailable = report_lacking(s, mk_file_sources(s), NULL, 0);
-    ret->lost = report_lacking(s, mk_file_sources(s) | report_roster_sources(s), NULL, 0);
+    ret->unavailable = report_lacking(s, mk_file_sources(s));
+    ret->lost = report_lacking(s, mk_file_sources(s) | report_roster_sources(s));
 }
 
 bool mk_filestore_news(struct mk_filestore *s, struct mk_fault *ret)

@@ -66,7 +66,10 @@ static void store_turn(struct mk_task *t)
         s->was_complete = !s->was_complete;
         mk_group_changed(s->g);
     }
-    s->has_caught_up = s->has_caught_up || (s->was_complete && mk_filestore_is_current(s));
+    if (!s->has_caught_up && s->was_complete && mk_filestore_is_current(s)) {
+        s->has_caught_up = true;
+        mk_group_changed(s->g);
+    }
     if (s->counts.missing > 0) /* a link falls silent without an event */
         mk_filestore_due(s, mk_now(s->env) + MK_S);
     if (s->due_ns == UINT64_MAX)

@@ -30,7 +30,10 @@ static void upkeep_delete(struct mk_filestore *s, enum mk_file_queue queue, uint
         }
         if (!mk_filestore_spend(s, MK_FILE_BLOCK))
             return;
-        rv = mk_unlink(s->env, mk_file_path(&s->g->deployment, &f->id, NULL).text);
+        /* A writer may have just renamed a new copy, and be about to report it. */
+        rv = mk_file_has_writer(s, &f->id)
+                 ? MK_EINUSE
+                 : mk_unlink(s->env, mk_file_path(&s->g->deployment, &f->id, NULL).text);
         if (rv == 0 || rv == MK_ENOTFOUND)
             mk_file_forget(s, f);
         else

@@ -5,6 +5,7 @@
  * Each batch of blocks is synced on the disk's thread before the next begins, so a large file never
  * piles up unwritten pages that the log's next sync would have to wait for. */
 #include "group/files/parts.h"
+#include "group/member/headroom.h"
 
 #define WRITER_BATCH (4 * (size_t)MK_FILE_PIECE_MAX)
 
@@ -73,6 +74,15 @@ void mk_file_partials_sweep(struct mk_filestore *s)
         mk_list_del(&p->node);
         mk_free(p);
     }
+}
+
+bool mk_file_has_writer(const struct mk_filestore *s, const struct mk_file_id *id)
+{
+    mk_list_each_of (const struct mk_file_writer, w, &s->writers, node) {
+        if (mk_file_id_eq(&w->id, id))
+            return true;
+    }
+    return false;
 }
 
 /* --- ending ----------------------------------------------------------------------------------- */
@@ -284,6 +294,20 @@ static int writer_open_file(struct mk_file_writer *w)
     return rv == 0 ? 0 : writer_error(rv);
 }
 
+/* Files stop well before the log and the snapshots would lack room, so that a file can still be
+ * removed, and everything else goes on. */
+static bool writer_fits(const struct mk_file_writer *w)
+{
+    const struct mk_filestore *s = w->store;
+    uint64_t needed = mk_headroom_disk_needed(s->g), kept = 0;
+
+    needed += needed / 4;
+    mk_list_each_of (const struct mk_file_writer, other, &s->writers, node)
+        needed += other->cbs != NULL ? other->id.size - other->offset : 0;
+    (void)mk_file_size(w->file, &kept);
+    return mk_add_sat(mk_env_headroom(s->env).disk_free, kept) >= needed;
+}
+
 int mk_file_writer_open(struct mk_filestore *s, struct mk_file_writer **ret,
                         const struct mk_file_id *id, const struct mk_peer *sender,
                         const struct mk_file_writer_cbs *cbs, void *owner)
@@ -308,6 +332,10 @@ int mk_file_writer_open(struct mk_filestore *s, struct mk_file_writer **ret,
                                  .resuming = true};
     mk_list_add_tail(&s->writers, &w->node);
     rv = writer_open_file(w);
+    if (rv == 0 && !writer_fits(w)) {
+        (void)mk_unlink(s->env, writer_path(w).text);
+        rv = MK_ENOSPACE;
+    }
     if (rv != 0) {
         writer_note_result(s, rv);
         writer_free(w);

@@ -32,14 +32,14 @@ static uint64_t headroom_snapshot_bytes(const struct mk_group *g)
 }
 
 /* The old snapshot is deleted only after the next one is written. */
-static uint64_t headroom_disk_needed(const struct mk_group *g)
+uint64_t mk_headroom_disk_needed(const struct mk_group *g)
 {
     return headroom_snapshot_bytes(g) + mk_min(DISK_MARGIN, g->headroom.measured.disk_size / 8);
 }
 
 static bool headroom_disk_is_short(const struct mk_group *g)
 {
-    const uint64_t needed = headroom_disk_needed(g);
+    const uint64_t needed = mk_headroom_disk_needed(g);
 
     /* A snapshot that is being written already uses a part of what is needed. */
     if (mk_snap_is_busy(g))
@@ -225,6 +225,6 @@ bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
         snprintf(out, MK_REASON_MAX,
                  "member %.16s is short of disk space (%" PRIu64 " MiB free, %" PRIu64
                  " needed for its next snapshot and its log): free some, or delete data",
-                 self, m->disk_free >> 20, headroom_disk_needed(g) >> 20);
+                 self, m->disk_free >> 20, mk_headroom_disk_needed(g) >> 20);
     return g->headroom.lacks_memory || g->headroom.lacks_disk;
 }

@@ -16,6 +16,8 @@ void mk_headroom_applied(struct mk_group *g, size_t bytes);
 
 /** The most bytes of entries that should wait for a snapshot. */
 uint64_t mk_headroom_log_max(const struct mk_group *g);
+/** The free disk space below which this member counts as short of it. */
+uint64_t mk_headroom_disk_needed(const struct mk_group *g);
 /** False: this member has enough room. Otherwise out says what it lacks, and what to do. */
 bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX]);
 

@@ -4,6 +4,7 @@
  * not finish and the log has not skipped it, a second pass ends before that entry. */
 #include "node/host/replay_skips.h"
 #include "node/proof/inquiry.h"
+#include "group/files/offline.h"
 #include "group/certificates/conflicts.h"
 #include "group/roster/fork.h"
 #include "state/image.h"
@@ -39,7 +40,8 @@ struct walked {
 };
 
 struct mk_replay {
-    struct mk_id stable_id;
+    struct mk_env *env;
+    struct mk_id stable_id, deployment;
     struct made made[MK_SURFACES_MAX];
     struct walked commits[MK_SURFACES_MAX], entries;
     struct mk_buf conflicts; /* see mk_replay_conflicts() */
@@ -326,7 +328,9 @@ int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_rep
     int rv;
 
     r->reterr = reterr;
+    r->env = e;
     r->stable_id = o->stable_id;
+    r->deployment = o->deployment;
     r->state = mk_state_new(&so);
     rv = replay_run(r, e, o);
     if (r->group != NULL)
@@ -373,7 +377,22 @@ void mk_replay_position(struct mk_replay *r, uint64_t *ret_index, struct mk_id *
 int mk_replay_fork(struct mk_replay *r, struct mk_env *e, const struct mk_fork_options *o,
                    struct mk_fault *reterr)
 {
+    struct mk_stored_files unread;
+    const int rv = mk_files_visit(r->state, o->ret_files != NULL ? o->ret_files : &unread,
+                                  (struct mk_file_place){r->env, &r->deployment},
+                                  (struct mk_file_place){e, &o->founding.deployment}, o->emptied);
+
+    if (rv != 0)
+        return mk_fault(reterr, rv, "its files cannot be copied: %s", mk_strerror(rv));
     return mk_fork_store(e, r->state, o, reterr);
+}
+
+void mk_replay_check_files(struct mk_replay *r, struct mk_stored_files *ret)
+{
+    const int rv = mk_files_visit(r->state, ret, (struct mk_file_place){r->env, &r->deployment},
+                                  (struct mk_file_place){0}, 0);
+
+    MK_ASSERT(rv == 0);
 }
 
 static int replay_append(struct mk_replay *r, struct mk_logged e, struct mk_fault *reterr)

@@ -168,7 +168,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
             continue; /* the other members of a retired component may leave */
         if (mk_filestore_is_catching_up(mk_group_filestore(h->group))) {
             mk_host_put_name(h, out);
-            mk_buf_put_str(out, ": fetching files from the other members\n");
+            mk_buf_put_str(out, ": catching up with the other members' files\n");
             ready = false;
         }
         if (mk_standby_is_current(h->group) || mk_host_awaits_marker(h))

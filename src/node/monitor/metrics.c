@@ -5,6 +5,7 @@
  * number is which metric. So a metric's samples come together, as the format wants them, and a name
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
+#include "group/files/files.h"
 #include "group/member/clocks.h"
 #include "group/member/headroom.h"
 #include "group/certificates/conflicts.h"
@@ -292,6 +293,7 @@ struct component_facts {
     const struct mk_subject *subject;
     struct mk_group_status st;
     struct mk_serve_stats serve;
+    struct mk_filestore_status files;
     uint64_t conflicts, writes_blocked, short_of_room, clock_s;
     uint64_t leading, failed, retired, roster, on_roster, time_s, certified_s, expires_s, queued;
 };
@@ -341,6 +343,12 @@ static const struct metric component_metrics[] = {
     {"component_admission_end_seconds", GAUGE, FACT(expires_s),
      "Unix time at which the next admission expires; 0 if none does."},
     {"component_driver_queue", GAUGE, FACT(queued), "Commands queued by the driver."},
+    {"component_files", GAUGE, FACT(files.files), "Committed files that the state names."},
+    {"component_files_bytes", GAUGE, FACT(files.bytes), "Bytes of those files."},
+    {"component_files_missing", GAUGE, FACT(files.missing), "Files that this member lacks."},
+    {"component_files_lost", GAUGE, FACT(files.lost), "Files that no member has any more."},
+    {"component_files_damaged_total", COUNTER, FACT(files.damaged),
+     "Files that were found damaged or gone."},
     {"reader_commits_sent_total", COUNTER, FACT(serve.commits_sent), "Commits sent to readers."},
     {"reader_snapshots_sent_total", COUNTER, FACT(serve.snapshots_sent),
      "Snapshots sent to readers."},
@@ -359,6 +367,8 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     *f = (struct component_facts){.host = h, .subject = subject, .queued = h->queued};
     mk_group_status(h->group, &f->st);
     mk_group_serve_stats(h->group, &f->serve);
+    if (mk_group_filestore(h->group) != NULL)
+        mk_filestore_status(mk_group_filestore(h->group), &f->files);
     f->leading = f->st.state == MK_GROUP_LEADING;
     f->failed = f->st.state == MK_GROUP_FAILED;
     f->conflicts = mk_group_conflicts(h->group);

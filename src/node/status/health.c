@@ -5,6 +5,7 @@
  * hear it too. A driver that keeps data beside the log says whether it has all of it. */
 #include <internal/code.h>
 #include <internal/skips.h>
+#include <internal/stored_files.h>
 #include <mosaik/health.h>
 
 #include "state/writes.h"
@@ -200,6 +201,19 @@ static void health_check_disk(struct mk_health *h, const struct health_member *m
         health_say(h, "%.255s", health_text(m->component, "lacks_room"));
 }
 
+/* All members report a lost file, so the first that has a problem speaks for them. */
+static void health_check_files(struct mk_health *h, const struct health_member *members)
+{
+    struct mk_files_problem problem;
+
+    for (unsigned i = 0; i < h->n; i++) {
+        if (mk_files_problem_of(&problem, members[i].component)) {
+            health_say(h, "%.16s %s", members[i].address.p, problem.text);
+            return;
+        }
+    }
+}
+
 /* A node of an earlier build does not name its first roster. */
 static bool health_edited(const json_t *component, const struct mk_reference *r)
 {
@@ -376,6 +390,7 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     health_check_writes(h, members, r);
     health_check_results(h, members);
     health_check_runs(h, members);
+    health_check_files(h, members);
     if (h->why[0] == '\0' && h->n > 2)
         health_judge_links(h, members);
     if (!health_leads(best) && h->n - h->lost <= h->n / 2)

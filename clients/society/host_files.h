@@ -1,0 +1,22 @@
+/* host_files.h - which hosts lack attachments or archived tasks (internal/filestore.h). */
+#ifndef SOCIETY_HOST_FILES_H
+#define SOCIETY_HOST_FILES_H
+
+#include "change.h"
+#include "web/json.h"
+
+/** Asks the hosts that are linked in net for their status. Given: an array with the `components` of
+ * each host, or null where it did not answer. */
+json_t *society_host_files_ask(struct mk_network *net, const struct membership_hosts *hosts);
+/** Adds `files_missing`, `files_lost` and `files_problem` to the row of a host that has a problem.
+ */
+void society_host_files_put(json_t *io_row, const json_t *components);
+/** Warns of the problems in such rows. */
+void society_host_files_warn(struct coa_tool *t, const json_t *rows);
+/** Refuses to remove a running host that may have the only copy of a file. Returns an exit status.
+ */
+int society_host_files_check_removal(struct coa_tool *t, const struct membership *m,
+                                     const struct membership_list *l,
+                                     const struct membership_record *x);
+
+#endif
