@@ -22,7 +22,7 @@ static void keep_tasks_changed_cb(void *arg)
     struct society_node *s = arg;
 
     mk_timer_start(s->o.loop, &s->keeper.segments.timer, 0);
-    s->due |= s->keeper.segments.adoption.paths != NULL;
+    s->due |= s->keeper.segments.adoption.paths != NULL && !s->keeper.segments.adoption.refused;
 }
 
 /* --- storing and reporting -------------------------------------------------------------------- */

@@ -18,6 +18,7 @@ struct society_adoption {
     size_t next, count, unreadable;
     struct mk_fault damage; /* of the first unreadable file */
     uint64_t ended_ns;      /* 0: not yet */
+    bool refused;           /* its last offer; the next waits for the host's usual turn */
     bool checked;           /* for tasks that no host has */
 };
 

@@ -152,7 +152,9 @@ static int old_tasks_offer_batch(struct society_node *s, const struct society_lo
             break;
         }
     }
+    x->refused = true; /* while the loop runs, since a refusal is an entry of the log too */
     rv = old_tasks_send(s, mk_buf_bytes(&segment), reterr);
+    x->refused = rv != 0;
     if (rv == 0) {
         x->next = next;
         x->unreadable += unreadable;
