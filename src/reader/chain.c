@@ -309,19 +309,31 @@ static int chain_certify_map(struct mk_chain *c, size_t n, const struct mk_head 
     return rv;
 }
 
+static bool chain_reaches(const struct mk_chain *c, const struct mk_head *head)
+{
+    return c->based && head->index >= c->base_index && head->index <= mk_chain_last(c);
+}
+
+bool mk_chain_contradicts(const struct mk_chain *c, const struct mk_head *head)
+{
+    const size_t n = (size_t)(head->index - c->base_index);
+
+    return chain_reaches(c, head) &&
+           !mk_id_eq(n == 0 ? &c->base_commit : &c->v[c->first + c->n_verified + n - 1].hash,
+                     &head->commit);
+}
+
 int mk_chain_certify(struct mk_chain *c, const struct mk_head *head, bool *ret_fresh,
                      struct mk_fault *reterr)
 {
     struct mk_trie map = {0};
-    const struct mk_id *there;
     size_t n;
     int rv;
 
-    if (!c->based || head->index < c->base_index || head->index > mk_chain_last(c))
+    if (!chain_reaches(c, head))
         return MK_ENOTFOUND;
     n = (size_t)(head->index - c->base_index);
-    there = n == 0 ? &c->base_commit : &c->v[c->first + c->n_verified + n - 1].hash;
-    if (!mk_id_eq(there, &head->commit))
+    if (mk_chain_contradicts(c, head))
         return mk_fault(reterr, MK_ESIGNATURE,
                         "what it served does not add up to the certified commit of index %llu",
                         (unsigned long long)head->index);

@@ -69,6 +69,8 @@ bool mk_chain_pass(struct mk_chain *c, const struct mk_chain *from);
 /** Index of the last commit that the member showed. */
 uint64_t mk_chain_last(const struct mk_chain *c);
 
+/** Has the member shown another commit at the index of that head? */
+bool mk_chain_contradicts(const struct mk_chain *c, const struct mk_head *head);
 /** Holds what was shown against a certified head (whose certificate was accepted).
  *   0             it adds up: the verified state is that of the head; *ret_fresh: it came by way of
  * a base of the member's own. The commits between are taken with mk_chain_take(). MK_ENOTFOUND what

@@ -230,8 +230,11 @@ bool mk_follow_verify(struct mk_follow *f)
         return false;
     if (!f->has_certificate && !mk_ack_allows(&f->first, f->env, &c->head))
         return false;
-    if (!f->has_certificate && f->catches_up && c->head.index < f->welcomed)
+    if (!f->has_certificate && f->catches_up && c->head.index < f->welcomed) {
+        if (mk_chain_contradicts(&f->chain, &c->head))
+            follow_reject(f, MK_ESIGNATURE, MK_FOLLOW_DIVERGES);
         return false;
+    }
     new = !follow_is_known(f, c);
     if (!new && !f->chain.fresh)
         return false;

@@ -73,6 +73,8 @@ struct mk_follow {
     uint64_t snap_left; /* items to come */
     size_t owed;        /* credit not given back while paused */
     struct follow_gap gap;
+    struct mk_from_after remembered; /* the head to check; index 0: none */
+    bool probing;                    /* the member in use was asked for that */
     struct mk_chooser chooser;
     struct mk_component component;
 
@@ -121,6 +123,10 @@ bool mk_follow_avoids_gap(struct mk_follow *f, const struct mk_welcome *w);
 /* follow_stored.c */
 /** True: the welcome shows a restored map to be useless, and the follower has asked again. */
 bool mk_follow_discards_restored(struct mk_follow *f, const struct mk_welcome *w);
+/** Changes *ret if the member is to be asked for the remembered head. */
+void mk_follow_probe(struct mk_follow *f, struct mk_from *ret, const struct mk_link *link);
+/** True: the welcome answers that, and the follower has asked again or dropped the member. */
+bool mk_follow_ends_probe(struct mk_follow *f, const struct mk_welcome *w);
 
 /* follow_partial.c */
 /** Where a follower that is loading asks to begin. */

@@ -53,6 +53,7 @@ void mk_follow_ask(struct mk_follow *f, struct mk_link *link)
         hello.from.tag = mk_from_After;
         hello.from.u.after = (struct mk_from_after){f->chain.index, f->chain.commit};
     }
+    mk_follow_probe(f, &hello.from, link);
     f->peer = *mk_link_peer(link);
     rv = mk_conv_open_datum(link, &f->conv, "surface", &mk_surface_hello_type, &hello,
                             &mk_follow_conv_cbs, f);

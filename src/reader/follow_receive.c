@@ -15,7 +15,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         return;
     if (f->o.thorough && mk_follow_avoids_gap(f, w))
         return;
-    if (mk_follow_discards_restored(f, w))
+    if (mk_follow_discards_restored(f, w) || mk_follow_ends_probe(f, w))
         return;
     if (f->catches_up)
         f->welcomed = w->index;
@@ -183,8 +183,9 @@ static void follow_on_roster_change(struct mk_follow *f, const struct mk_roster_
 static bool follow_may_come_first(const struct mk_follow *f, const struct mk_surface_message *m)
 {
     return m->tag == mk_surface_message_Welcome ||
-           ((f->chain.have || f->chain.based) && (m->tag == mk_surface_message_Certificate ||
-                                                  m->tag == mk_surface_message_RosterChange));
+           ((f->chain.have || f->chain.based || f->probing) &&
+            (m->tag == mk_surface_message_Certificate ||
+             m->tag == mk_surface_message_RosterChange));
 }
 
 static void follow_dispatch(struct mk_follow *f, const struct mk_surface_message *m)

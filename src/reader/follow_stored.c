@@ -4,6 +4,8 @@
 
 #include "base/assert.h"
 
+#include <string.h>
+
 #define STORED_ENTRIES_MAX (1u << 28)
 #define STORED_CHANGES_FREE 1024u /* so many are on their way before a welcome can be judged */
 #define STORED_STALLED_NS (15 * MK_S)
@@ -46,6 +48,76 @@ bool mk_follow_discards_restored(struct mk_follow *f, const struct mk_welcome *w
     mk_follow_ask(f, f->conv->link);
     return true;
 }
+
+/* --- the remembered head ---------------------------------------------------------------------- */
+
+static struct mk_id stored_probe_commit(void)
+{
+    struct mk_id commit;
+
+    memset(commit.b, MK_PROBE_BYTE, sizeof commit.b);
+    return commit;
+}
+
+bool mk_from_is_probe(const struct mk_from *from)
+{
+    const struct mk_id probe = stored_probe_commit();
+
+    return from->tag == mk_from_After && mk_id_eq(&from->u.after.commit, &probe);
+}
+
+bool mk_welcome_is_far(const struct mk_welcome *w)
+{
+    return mk_sub_sat(w->index, w->next - 1) > MK_PROBE_NEAR;
+}
+
+void mk_follow_check_remembered(struct mk_follow *f)
+{
+    const struct mk_certificate *c;
+
+    MK_ASSERT(f->o.from == mk_from_Newest && f->conv == NULL);
+    if (mk_reader_newest(f->memory, &f->o.surface, &c) == 0)
+        f->remembered = (struct mk_from_after){c->head.index, c->head.commit};
+    f->catches_up = true;
+}
+
+/* An older member that is behind the remembered head would stay silent, so it is asked only once a
+ * welcome has shown it to be ahead. */
+void mk_follow_probe(struct mk_follow *f, struct mk_from *ret, const struct mk_link *link)
+{
+    f->probing = f->remembered.index > 0 && !f->chain.have &&
+                 (mk_link_protocols(link).newest >= MK_PROTOCOL_LIVENESS ||
+                  f->welcomed > f->remembered.index);
+    if (f->probing)
+        *ret = (struct mk_from){mk_from_After,
+                                .u.after = {f->remembered.index, stored_probe_commit()}};
+}
+
+bool mk_follow_ends_probe(struct mk_follow *f, const struct mk_welcome *w)
+{
+    if (!f->probing &&
+        (f->remembered.index == 0 || f->chain.have || w->index <= f->remembered.index))
+        return false;
+    if (!f->probing) {
+        f->welcomed = w->index;
+        mk_follow_ask(f, f->conv->link);
+        return true;
+    }
+    f->probing = false;
+    if (w->next <= f->remembered.index ||
+        (w->next == f->remembered.index + 1 && !mk_id_eq(&w->before, &f->remembered.commit))) {
+        f->diverged++;
+        mk_follow_reject_liar(f, MK_FOLLOW_DIVERGES);
+        return true;
+    }
+    if (!mk_welcome_is_far(w))
+        return false;
+    f->remembered.index = 0;
+    mk_follow_ask(f, f->conv->link);
+    return true;
+}
+
+/* --- progress --------------------------------------------------------------------------------- */
 
 uint64_t mk_follow_unverified_bytes(const struct mk_follow *f)
 {

@@ -9,6 +9,7 @@
  * none: when the conversation has no credit the step is simply tried again later, since
  * cursors move only after a message was taken. */
 #include "group/readers/serve_int.h"
+#include "reader/stored.h"
 #include "state/retirement.h"
 
 #include "base/assert.h"
@@ -228,6 +229,10 @@ static size_t reader_step_start(struct mk_serve_reader *r, const struct mk_surfa
         return 0;
     r->next = m.u.welcome.next;
     r->state = MK_READER_FOLLOWS;
+    if (mk_from_is_probe(&r->from)) /* a reader of look-ups is sent no commits */
+        r->from =
+            (struct mk_from){mk_welcome_is_far(&m.u.welcome) ? mk_from_Lookups : mk_from_After,
+                             .u.after.index = r->next - 1};
     if (mk_surface_keyed(s->spec->kind) && !m.u.welcome.follows) {
         r->state = MK_READER_SNAPSHOT;
         mk_trie_fork(&r->snap, &v->map);

@@ -247,6 +247,8 @@ void mk_archive_restart(struct mk_archive *a)
                             &mk_archive_follow_cbs, a);
     if (rv != 0)
         mk_archive_fail(a, rv, NULL);
+    else if (a->wanted != 1 && a->follow != NULL)
+        mk_follow_check_remembered(a->follow);
 }
 
 static void archive_rebind(struct mk_bond_part *part)
