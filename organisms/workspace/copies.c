@@ -10,9 +10,12 @@
  * Before revision 4 every copy is in chunks, and there is only the total of their bytes. */
 #include "workspace/state.h"
 
+#include <internal/apply.h>
 #include <internal/libc.h>
 
 #include <string.h>
+
+#define COMPACT_BYTES (8U << 20)
 
 enum workspace_medium workspace_medium_of(struct mk_apply *a, const struct workspace_copy *copy,
                                           const struct workspace_artifact *artifact)
@@ -154,6 +157,16 @@ static void copies_enter(struct workspace_machine *w, struct mk_apply *a,
         workspace_add_pending(w, a, copy, now->bytes, source);
 }
 
+/* Removed chunks stay on disk, in the log or the last snapshot, until the next snapshot. */
+static void copies_free_disk(struct workspace_machine *w, struct mk_apply *a, uint32_t bytes)
+{
+    w->storage.freed_bytes += bytes;
+    if (w->storage.freed_bytes >= mk_max(COMPACT_BYTES, w->storage.chunk_bytes)) {
+        w->storage.freed_bytes = 0;
+        mk_apply_compact(a);
+    }
+}
+
 void workspace_set_copy(struct workspace_machine *w, struct mk_apply *a,
                         const struct workspace_copy *copy, const struct workspace_artifact *now,
                         enum workspace_medium medium)
@@ -172,6 +185,8 @@ void workspace_set_copy(struct workspace_machine *w, struct mk_apply *a,
         return;
     if (was != NULL)
         copies_count(w, &copy->owner, was, before, false);
+    if (leaves && before == WORKSPACE_IN_CHUNKS && was->whole)
+        copies_free_disk(w, a, was->bytes);
     if (now == NULL)
         coa_table_remove(&w->adopted, copy);
     if (leaves && before == WORKSPACE_IN_FILE)

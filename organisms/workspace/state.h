@@ -54,13 +54,14 @@ MK_STRUCT_DECLARE(workspace_adopted, WORKSPACE_ADOPTED_TABLE)
     F(S, mk_peer, author)           \
     F(S, mk_u64, sent_ms)
 MK_STRUCT_DECLARE(workspace_floor, WORKSPACE_FLOOR_TABLE)
-#define WORKSPACE_STORAGE_TABLE(F, S)                                  \
-    F(S, mk_u64, serial)                                               \
-    F(S, mk_u64, chunk_bytes)                                          \
-    F(S, mk_bool, archives_mail)                                       \
-    F(S, mk_u64, archived)  /* the last index of `mail` that may go */ \
-    F(S, mk_u64, closed)    /* the last that is in a segment */        \
-    F(S, mk_u64, counted)   /* the last that counts against the cap */ \
+#define WORKSPACE_STORAGE_TABLE(F, S)                                        \
+    F(S, mk_u64, serial)                                                     \
+    F(S, mk_u64, chunk_bytes)                                                \
+    F(S, mk_u64, freed_bytes) /* of chunks, since it asked for a snapshot */ \
+    F(S, mk_bool, archives_mail)                                             \
+    F(S, mk_u64, archived)  /* the last index of `mail` that may go */       \
+    F(S, mk_u64, closed)    /* the last that is in a segment */              \
+    F(S, mk_u64, counted)   /* the last that counts against the cap */       \
     F(S, mk_u64, open_cost) /* of those after `closed` */
 MK_STRUCT_DECLARE(workspace_storage, WORKSPACE_STORAGE_TABLE)
 

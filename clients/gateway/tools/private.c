@@ -6,6 +6,7 @@
 #include "gateway/directory/pins.h"
 #include "gateway/tools/table.h"
 
+#include <mosaik/crypto.h>
 #include <mosaik/files.h>
 #include <mosaik/values.h>
 
