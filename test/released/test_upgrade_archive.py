@@ -121,10 +121,29 @@ def recovered(s):
     s.says('carol', 'cannot read 1 of the old tasks')
 
 
+def for_agents(s):
+    """agents see which adopted tasks are only a host's statement, and can change only the others"""
+    def do(*words):
+        ran = subprocess.run([NEW, 'agent', 'do', 'ann', *words, '--json', *WAIT], capture_output=True)
+        return json.loads(ran.stdout)
+
+    must(s.old, 'agent', 'stop', 'ann')
+    stated, certified = next(iter(s.early)), next(iter(s.shared))
+    shown = do('tasks', '--task', s.early[stated]['detail']['source']['id'])
+    assert (shown['id'], shown['uncertified'], shown['stated_by']) == (stated, True, 'founder'), shown
+    assert 'uncertified record' in do('update_task', stated, '--note', 'Late')['error']['what']
+    rows = {row['coalition']['task']: row for row in map(json.loads, must(NEW, 'agent', 'export', 'ann', *WAIT).splitlines())}
+    assert len(rows) == s.imported and {task for task in rows if 'stated_by' in rows[task]['coalition']} == {*s.early, s.lost}
+    Path('issues.jsonl').write_text(json.dumps({'id': rows[stated]['id'], 'title': rows[stated]['title']}))
+    report = json.loads(must(NEW, 'agent', 'import', 'ann', 'issues.jsonl', '--yes', '--json', *WAIT))
+    assert report['tasks'] == 0 and any('uncertified' in what for what in report['unmapped']), report
+    assert do('update_task', certified, '--note', 'Late')['note_added']
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.chdir(folder):
     society = Society()
     try:
-        failed = play([founded, one_old_host, adopted, recovered], society)
+        failed = play([founded, one_old_host, adopted, recovered, for_agents], society)
     finally:
         if Path('ann').exists():
             subprocess.run([society.old, 'agent', 'stop', 'ann'], capture_output=True)
