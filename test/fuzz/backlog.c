@@ -9,7 +9,8 @@
 static void check_plan(struct backlog *b)
 {
     const struct import_snapshot empty = {0};
-    struct import_plan plan = {b, &empty, &(struct import_knowledge){0}};
+    const struct import_knowledge nothing = {0};
+    struct import_plan plan = {b, &empty, &nothing};
     const bool made = import_plan_make(&plan, NULL) == 0;
     const struct import_node *node = plan.first;
     json_t *posted = json_object();
@@ -84,7 +85,8 @@ bool fuzz_backlog_extra(const uint8_t *p, size_t n)
                                .text = {true, mk_str_bytes(MK_STR("Title\n\nText"))},
                                .records = &record,
                                .n_records = 1};
-    struct import_export board = {&(struct import_snapshot){0}};
+    const struct import_snapshot empty = {0};
+    struct import_export board = {&empty};
     struct backlog b = backlog_new();
     struct mk_buf out = {0};
 
