@@ -91,11 +91,10 @@ bool mkf_verify_secp256k1(const uint8_t *signer, size_t n_signer, const uint8_t 
                                 MK_BYTES(signature, n_signature));
 }
 
-int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proof,
-                     const uint8_t *anchor, size_t n_anchor, const char *map, const char *layout,
-                     const uint8_t *key, size_t n_key, struct mk_fault *reterr)
+static int crypto_verify_proof(struct mkf_proven *ret, struct mk_bytes proof,
+                               struct mk_bytes anchor, struct mk_surface_spec spec,
+                               const char *layout, struct mk_bytes key, struct mk_fault *reterr)
 {
-    struct mk_surface_spec spec = {MK_SURFACE_MAP, map};
     struct mk_arena arena = {0};
     struct mk_buf flat = {0};
     struct mk_proof p = {0};
@@ -106,8 +105,7 @@ int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proo
         spec.key == NULL)
         rv = mk_fault(reterr, MK_EINVALID, "%s is not the layout of a map", layout);
     else
-        rv = mk_anchor_check_proof(&p, MK_BYTES(proof, n_proof), MK_BYTES(anchor, n_anchor), &spec,
-                                   MK_BYTES(key, n_key), &arena, reterr);
+        rv = mk_anchor_check_proof(&p, proof, anchor, &spec, key, &arena, reterr);
     if (rv == 0 && p.stored.some) {
         void *value = mk_arena_take(&arena, spec.value->size);
 
@@ -120,4 +118,23 @@ int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proo
                                    head->epoch,      head->deployment, p.stored.some};
     mk_arena_done(&arena);
     return rv;
+}
+
+int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proof,
+                     const uint8_t *anchor, size_t n_anchor, const char *map, const char *layout,
+                     const uint8_t *key, size_t n_key, struct mk_fault *reterr)
+{
+    return crypto_verify_proof(ret, MK_BYTES(proof, n_proof), MK_BYTES(anchor, n_anchor),
+                               (struct mk_surface_spec){MK_SURFACE_MAP, map}, layout,
+                               MK_BYTES(key, n_key), reterr);
+}
+
+int mkf_verify_ordered_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proof,
+                             const uint8_t *anchor, size_t n_anchor, const char *map,
+                             const char *layout, const uint8_t *key, size_t n_key,
+                             struct mk_fault *reterr)
+{
+    return crypto_verify_proof(ret, MK_BYTES(proof, n_proof), MK_BYTES(anchor, n_anchor),
+                               (struct mk_surface_spec){MK_SURFACE_ORDERED, map}, layout,
+                               MK_BYTES(key, n_key), reterr);
 }

@@ -1,6 +1,7 @@
 /* organism.c - see organism.h. All of a definition's rules are one function, which calls back. */
 #include "organism.h"
 
+#include "ffi/private.h"
 #include "organism/driver.h"
 #include "organism/growth.h"
 #include "organism/guard.h"
@@ -268,6 +269,22 @@ void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16
     last->adopts = all;
 }
 
+void mkf_organism_ordered(struct mkf_organism *o, bool is_source)
+{
+    const struct mk_buf *list = is_source ? &o->sources : &o->specs;
+    void *end;
+
+    if (o->service != NULL || list->n == 0) {
+        mk_fault(&o->mistake, 0, "a map must be declared before it is made ordered");
+        return;
+    }
+    end = list->p + list->n;
+    if (is_source)
+        ((struct coa_observed *)end)[-1].surface.kind = MK_SURFACE_ORDERED;
+    else
+        ((struct mk_surface_spec *)end)[-1].kind = MK_SURFACE_ORDERED;
+}
+
 void mkf_organism_gaps(struct mkf_organism *o)
 {
     o->author.gap = organism_rule;
@@ -340,6 +357,31 @@ bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32])
 {
     return organism_run_surface(RUN_OF(r), map, MK_SURFACE_MAP) != NULL &&
            organism_run_next(RUN_OF(r), map, (struct mk_id *)cursor, &r->key, &r->value);
+}
+
+_Static_assert(sizeof(struct mk_range_cursor) <= 528, "Python and Rust reserve that much");
+
+bool mkf_rule_range_next(struct mkf_rule *r, unsigned map, const uint8_t *query, size_t n,
+                         struct mk_range_cursor *cursor)
+{
+    const struct mk_surface_spec *s = organism_run_surface(RUN_OF(r), map, MK_SURFACE_ORDERED);
+    struct mk_arena arena = {0};
+    struct mk_range range;
+    struct mk_fault why;
+    bool found = false;
+    int rv;
+
+    if (s == NULL)
+        return false;
+    rv = mkf_range_parse(&range, s, MK_BYTES(query, n), &arena, why.text);
+    if (rv == MK_ELIMIT)
+        organism_run_refuse_long_key(RUN_OF(r));
+    else if (rv != 0)
+        coa_fail(&RUN_OF(r)->context, "a range's bound does not have the type of the key");
+    else
+        found = organism_run_range_next(RUN_OF(r), map, &range, cursor, &r->key, &r->value);
+    mk_arena_done(&arena);
+    return found;
 }
 
 void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret)

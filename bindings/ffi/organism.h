@@ -30,7 +30,7 @@ enum mkf_rule_kind {
 struct mkf_rule {
     uint32_t kind, index; /* index: among the commands, the queries or the sources */
     struct mk_bytes input, content;
-    struct mk_bytes key, value; /* results of mkf_rule_get() and mkf_rule_next() */
+    struct mk_bytes key, value; /* what was read last from a map */
     uint64_t time_ms;
     uint8_t sender[32]; /* of a command; of a source, its member's stable id; else zero */
     uint16_t revision;
@@ -70,6 +70,8 @@ void mkf_organism_source_since(struct mkf_organism *o, const char *role, const c
                                const char *layout, uint16_t since);
 /** Adds a struct coa_adoption to the source that was declared last. */
 void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16_t since);
+/** The map that was declared last is ordered: the organism's own, or else that of a source. */
+void mkf_organism_ordered(struct mkf_organism *o, bool is_source);
 /** The rule also gets MKF_RULE_GAP, a kind that older bindings do not know. */
 void mkf_organism_gaps(struct mkf_organism *o);
 /** Returns the signal that the node's thread gets, repeatedly, while a rule is over a limit. Handle
@@ -86,6 +88,9 @@ int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
  * then dropped. A halt overrides both. */
 bool mkf_rule_get(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key);
 bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32]);
+/** coa_range_next(). query is that of mkf_range_read() in ffi.h, and the same at each step. */
+bool mkf_rule_range_next(struct mkf_rule *r, unsigned map, const uint8_t *query, size_t n,
+                         struct mk_range_cursor *cursor);
 void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret);
 uint64_t mkf_rule_count(struct mkf_rule *r, unsigned surface);
 void mkf_rule_caller(struct mkf_rule *r, uint8_t ret[32]);
@@ -131,6 +136,11 @@ struct mkf_proven {
 int mkf_verify_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proof,
                      const uint8_t *anchor, size_t n_anchor, const char *map, const char *layout,
                      const uint8_t *key, size_t n_key, struct mk_fault *reterr);
+/** The same for an ordered map. */
+int mkf_verify_ordered_proof(struct mkf_proven *ret, const uint8_t *proof, size_t n_proof,
+                             const uint8_t *anchor, size_t n_anchor, const char *map,
+                             const char *layout, const uint8_t *key, size_t n_key,
+                             struct mk_fault *reterr);
 
 /* --- inside of a driver ----------------------------------------------------------------------- */
 

@@ -27,8 +27,8 @@ static int ranges_narrow(struct mk_range *io, const struct mk_type *key, struct 
     return rv;
 }
 
-static int ranges_parse(struct mk_range *ret, const struct mk_surface_spec *spec,
-                        struct mk_bytes query, struct mk_arena *arena, char *err)
+int mkf_range_parse(struct mk_range *ret, const struct mk_surface_spec *spec, struct mk_bytes query,
+                    struct mk_arena *arena, char *err)
 {
     struct mk_reader r = {query.p, query.n};
     const uint64_t reverse = mk_read_varint(&r), limit = mk_read_varint(&r);
@@ -66,7 +66,7 @@ int mkf_range_read(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surf
     struct mk_arena arena = {0};
     struct mk_buf out = {0};
     struct mk_range_page page;
-    int rv = ranges_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena, err);
+    int rv = mkf_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena, err);
 
     if (rv == 0)
         rv = mk_range_read_wait(b, &page, mkf_spec(s), &request, &arena, mkf_fault(err));
@@ -106,7 +106,7 @@ int mkf_range_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_
     struct mk_range_request request = {.timeout_ms = timeout_ms, .with_proof = with_proof};
     struct ranges_request *r = mk_alloc(sizeof *r);
     struct mk_arena arena = {0};
-    int rv = ranges_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena, err);
+    int rv = mkf_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena, err);
 
     *r = (struct ranges_request){{ranges_read_cb}, done, arg};
     if (rv == 0 && (rv = mk_range_read(b, &r->reading, mkf_spec(s), &request)) != 0)
@@ -147,7 +147,7 @@ int mkf_file_check_range(const struct mkf_file *f, const uint8_t *proof, size_t 
                                   mkf_fault(err));
 
     if (rv == 0 && query != NULL)
-        rv = ranges_parse(&range, &p.surface, MK_BYTES(query, n_query), &arena, err);
+        rv = mkf_range_parse(&range, &p.surface, MK_BYTES(query, n_query), &arena, err);
     if (rv == 0 && query != NULL)
         rv = mk_page_answers(&p, &range, mkf_fault(err));
     if (rv == 0)

@@ -11,6 +11,7 @@
 #define COALITION_ORGANISM_H
 
 #include <coalition/service.h>
+#include <mosaik/range.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -63,7 +64,8 @@ bool coa_get(struct coa_context *c, unsigned map, const void *key, void *ret_val
 void coa_set(struct coa_context *c, unsigned map, const void *key, const void *value);
 void coa_delete(struct coa_context *c, unsigned map, const void *key);
 /** Iterates in the order of the keys' hashes. Start with *cursor zero; false at the end. Entries
- * may be changed or deleted meanwhile. Either result may be NULL. */
+ * may be changed or deleted meanwhile. Either result may be NULL. An ordered map is iterated
+ * with coa_range_next() instead. */
 bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *ret_key,
               void *ret_value);
 void coa_append(struct coa_context *c, unsigned stream, const void *item);
@@ -71,6 +73,29 @@ void coa_append(struct coa_context *c, unsigned stream, const void *item);
 uint64_t coa_count(struct coa_context *c, unsigned surface);
 /** Sets the answer of a command or query, a value of its `answer` type. Returns 0. */
 int coa_answer(struct coa_context *c, const void *value);
+
+/* Ranges of an ordered map (MK_SURFACE_ORDERED). mosaik/range.h has the order and the structs.
+ *
+ *     struct mk_range range = {.limit = 10};
+ *     struct mk_range_cursor cursor = {0};
+ *
+ *     coa_range_narrow(c, ALLOWANCES, &range, MK_RANGE_PREFIX, &(struct pair){.owner = owner}, 1);
+ *     while (coa_range_next(c, ALLOWANCES, &range, &cursor, &pair, &amount))
+ *         ...
+ *
+ * Setting a key whose sort key is too long has the effect of coa_refuse(), as has such a bound. */
+
+/** As mk_range_narrow(), with the first `fields` fields of a struct key; the others are not read.
+ * 0 fields are the whole key, of any type. */
+void coa_range_narrow(struct coa_context *c, unsigned map, struct mk_range *io,
+                      enum mk_range_cut cut, const void *key, unsigned fields);
+/** As MK_RANGE_PREFIX, but the last of those fields is only the start of a text or of bytes. */
+void coa_range_starts_with(struct coa_context *c, unsigned map, struct mk_range *io,
+                           const void *key, unsigned fields);
+/** The next entry of a range. Start with *cursor zero; false at the end, or at the range's limit.
+ * Entries may be added, changed or deleted meanwhile. Either result may be NULL. */
+bool coa_range_next(struct coa_context *c, unsigned map, const struct mk_range *range,
+                    struct mk_range_cursor *cursor, void *ret_key, void *ret_value);
 
 #define COA_NEVER UINT64_MAX
 /** Sets or moves a timer; COA_NEVER cancels it. `timer` runs once when machine time reaches it. */
@@ -198,7 +223,7 @@ int coa_test_advance(struct coa_test *t, uint64_t ms, struct mk_fault *reterr);
 /** Puts the next revision in force. */
 int coa_test_upgrade(struct coa_test *t, struct mk_fault *reterr);
 
-/** The state, for coa_get(), coa_next() and coa_count(); lent until the next call on t. */
+/** The state, for the functions by which a rule reads; lent until the next call on t. */
 struct coa_context *coa_test_state(struct coa_test *t);
 /** A stream's item, counting from 1; lent likewise. False: there is none. */
 bool coa_test_item(struct coa_test *t, unsigned stream, uint64_t index, void *ret_item);

@@ -2,7 +2,7 @@
 #ifndef ORGANISM_CHANGES_H
 #define ORGANISM_CHANGES_H
 
-#include <mosaik/machine.h>
+#include <mosaik/range.h>
 
 /* Few enough for a committee with a trust, which signs three more heads. */
 #define ORGANISM_SURFACES_MAX 32u
@@ -17,10 +17,11 @@ struct organism_change {
     struct organism_change *next;
 };
 
-/** Empty when the first two fields are set and the rest is zero. */
+/** Empty when the first three fields are set and the rest is zero. */
 struct organism_changes {
     const struct mk_surfaces *surfaces;
     struct mk_arena *arena;
+    const struct mk_surface_spec *specs;
     struct organism_change *first, *last;
     uint64_t written; /* a bit for each surface */
     struct organism_change *unindexed;
@@ -38,6 +39,10 @@ bool organism_changes_next(struct organism_changes *c, unsigned map, struct mk_i
 uint64_t organism_changes_count(struct organism_changes *c, unsigned surface, bool is_map);
 /** Would the maps take more memory afterwards? */
 bool organism_changes_add_data(struct organism_changes *c);
+/** As mk_map_range_next(). */
+bool organism_changes_range_next(struct organism_changes *c, unsigned map, const struct mk_range *r,
+                                 struct mk_range_cursor *cursor, struct mk_bytes *ret_key,
+                                 struct mk_bytes *ret_value);
 /** Is it the last change of its key? It sets or deletes one. */
 bool organism_changes_is_last(struct organism_changes *c, const struct organism_change *change);
 

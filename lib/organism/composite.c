@@ -130,7 +130,7 @@ static int composite_check_source(const struct coa_organism *o, unsigned i, stru
     const struct mk_surface_spec *spec = &s->surface;
 
     if (s->role == NULL || s->rule == NULL || spec->name == NULL || spec->value == NULL ||
-        spec->kind != (spec->key != NULL ? MK_SURFACE_MAP : MK_SURFACE_STREAM))
+        (spec->key != NULL ? !mk_surface_is_map(spec->kind) : spec->kind != MK_SURFACE_STREAM))
         return mk_fault(reterr, MK_EINVALID,
                         "source %u needs a role, a rule, and a map or a stream", i);
     if (s->since > o->revision)

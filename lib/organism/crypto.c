@@ -173,7 +173,7 @@ int coa_verify_proof(struct coa_context *c, struct coa_proven *ret, void *ret_va
     const struct mk_head *head = &p.certificate.head;
     int rv;
 
-    if (map->kind != MK_SURFACE_MAP || map->key == NULL || map->value == NULL) {
+    if (!mk_surface_is_map(map->kind) || map->key == NULL || map->value == NULL) {
         coa_fail(c, "coa_verify_proof() needs a map with a key and a value");
         return mk_fault(reterr, MK_EREFUSED, "proof: the rule names no map");
     }

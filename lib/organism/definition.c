@@ -17,13 +17,17 @@ static int definition_check_surfaces(const struct coa_organism *o, struct mk_fau
     for (unsigned i = 0; i < o->n_specs; i++) {
         const struct mk_surface_spec *s = &o->specs[i];
         const struct mk_str name = mk_str_of(s->name != NULL ? s->name : "");
+        struct mk_fault why;
 
         if (mk_validate(&mk_name_type, &name, NULL) != 0)
             return mk_fault(reterr, MK_EINVALID, "surface %u has no valid name", i);
-        if (s->value == NULL || s->kind != (s->key != NULL ? MK_SURFACE_MAP : MK_SURFACE_STREAM))
+        if (s->value == NULL ||
+            (s->key != NULL ? !mk_surface_is_map(s->kind) : s->kind != MK_SURFACE_STREAM))
             return mk_fault(reterr, MK_EINVALID,
                             "%s must be a map with a key and a value, or a stream with a value",
                             s->name);
+        if (s->kind == MK_SURFACE_ORDERED && mk_sort_key_type_check(s->key, &why) != 0)
+            return mk_fault(reterr, MK_EINVALID, "%s: %s", s->name, why.text);
         if (s->since > o->revision)
             return mk_fault(reterr, MK_EINVALID, "%s has since = %u; raise the revision to that",
                             s->name, s->since);

@@ -75,7 +75,8 @@ static void describe_sources(struct mk_buf *out, const struct organism *o, unsig
 
             if (s == NULL || o->span.since[role][i] != since)
                 continue;
-            describe_begin(out, "source", s->name, since);
+            describe_begin(out, s->kind == MK_SURFACE_ORDERED ? "ordered source" : "source",
+                           s->name, since);
             mk_buf_printf(out, "%u", role);
             describe_observed(out, mk_container_of(s, struct coa_observed, surface), revision);
         }
@@ -89,7 +90,7 @@ void organism_describe(const struct mk_machine *m, uint16_t revision, struct mk_
 
     mk_buf_printf(out, "revision\t%u\n", revision);
     for (unsigned i = 0; i < a->n_specs && a->specs[i].since <= revision; i++) {
-        describe_begin(out, a->specs[i].key != NULL ? "map" : "stream", a->specs[i].name,
+        describe_begin(out, mk_surface_kind_name(a->specs[i].kind), a->specs[i].name,
                        a->specs[i].since);
         describe_surface(out, &a->specs[i], revision);
     }

@@ -34,7 +34,7 @@ static uint64_t driver_poll_gap_ms(const struct organism_driver *d)
     uint64_t entries = 0;
 
     for (unsigned i = 0; i < ops->n_surfaces; i++)
-        if (ops->surfaces[i].kind == MK_SURFACE_MAP)
+        if (mk_surface_is_map(ops->surfaces[i].kind))
             entries += mk_map_count(mk_host_surfaces(d->host), i);
     return POLL_GAP_MS + entries / POLL_ENTRIES_PER_MS;
 }

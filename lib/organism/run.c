@@ -18,7 +18,7 @@ void organism_run_begin(struct organism_run *r, struct organism_machine *m,
         .context = {.content = m->content, .time_ms = m->time_ms, .revision = m->base.revision},
         .machine = m,
         .kind = kind,
-        .changes = {s, &r->arena}};
+        .changes = {s, &r->arena, m->organism->author->specs}};
     r->context.deployment = mk_surfaces_deployment(s);
 }
 
@@ -90,8 +90,12 @@ const struct mk_surface_spec *organism_run_surface(struct organism_run *r, unsig
     const struct coa_organism *o = r->machine->organism->author;
     struct mk_fault why;
 
-    if (surface >= o->n_specs || o->specs[surface].kind != kind)
-        mk_fault(&why, 0, "surface %u is not a %s", surface, mk_surface_kind_name(kind));
+    if (surface >= o->n_specs ||
+        (kind == MK_SURFACE_MAP ? !mk_surface_is_map(o->specs[surface].kind)
+                                : o->specs[surface].kind != kind))
+        mk_fault(&why, 0, "surface %u is not %s %s", surface,
+                 kind == MK_SURFACE_ORDERED ? "an ordered" : "a",
+                 kind == MK_SURFACE_STREAM ? "stream" : "map");
     else if (o->specs[surface].since > r->context.revision)
         mk_fault(&why, 0, "%s is used at revision %u, before it exists", o->specs[surface].name,
                  r->context.revision);
@@ -117,7 +121,7 @@ static uint64_t run_count_stored(const struct organism_run *r)
     uint64_t n = 0;
 
     for (unsigned i = 0; i < o->n_specs; i++)
-        if (o->specs[i].kind == MK_SURFACE_MAP && o->specs[i].since <= r->context.revision)
+        if (mk_surface_is_map(o->specs[i].kind) && o->specs[i].since <= r->context.revision)
             n += mk_map_count(r->changes.surfaces, i);
     return n;
 }
@@ -133,24 +137,56 @@ bool organism_run_get(struct organism_run *r, unsigned map, struct mk_bytes key,
 }
 
 /* The allowance is earned entry by entry, so a large state does not prolong other endless loops. */
-bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *cursor,
-                       struct mk_bytes *ret_key, struct mk_bytes *ret_value)
+static bool run_scanned(struct organism_run *r, unsigned map, bool found,
+                        const struct mk_bytes *key, const struct mk_bytes *value)
 {
-    bool found;
-
-    if (mk_guard_expired() != MK_GUARD_FINISHED)
-        return false;
-    found = organism_changes_next(&r->changes, map, cursor, ret_key, ret_value);
     if (r->kind == ORGANISM_UPGRADE)
-        organism_reads_iterated(r, map, found ? ret_key : NULL);
+        organism_reads_iterated(r, map, found ? key : NULL);
     if (!found)
         return false;
     if (r->scanned++ == 0 && r->kind != ORGANISM_QUERY)
         r->stored = run_count_stored(r);
     if (r->scanned <= r->stored)
         mk_guard_extend(ORGANISM_SCAN_NS,
-                        ORGANISM_SCAN_BYTES + ORGANISM_SCAN_COPIES * (ret_key->n + ret_value->n));
+                        ORGANISM_SCAN_BYTES + ORGANISM_SCAN_COPIES * (key->n + value->n));
     return true;
+}
+
+bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *cursor,
+                       struct mk_bytes *ret_key, struct mk_bytes *ret_value)
+{
+    if (r->changes.specs[map].kind == MK_SURFACE_ORDERED) {
+        coa_fail(&r->context, "an ordered map is iterated with coa_range_next()");
+        return false;
+    }
+    return mk_guard_expired() == MK_GUARD_FINISHED &&
+           run_scanned(r, map, organism_changes_next(&r->changes, map, cursor, ret_key, ret_value),
+                       ret_key, ret_value);
+}
+
+bool organism_run_range_next(struct organism_run *r, unsigned map, const struct mk_range *range,
+                             struct mk_range_cursor *cursor, struct mk_bytes *ret_key,
+                             struct mk_bytes *ret_value)
+{
+    return mk_guard_expired() == MK_GUARD_FINISHED &&
+           run_scanned(
+               r, map,
+               organism_changes_range_next(&r->changes, map, range, cursor, ret_key, ret_value),
+               ret_key, ret_value);
+}
+
+void organism_run_refuse_long_key(struct organism_run *r)
+{
+    coa_refuse(&r->context, "size: a key of an ordered map has over %u bytes", MK_SORT_KEY_MAX);
+}
+
+static bool run_can_store(const struct organism_run *r, const struct organism_change *change)
+{
+    const struct mk_surface_spec *s = &r->changes.specs[change->surface];
+    struct mk_sort_key sort;
+
+    return change->kind != ORGANISM_SET || s->kind != MK_SURFACE_ORDERED ||
+           mk_sort_key_of(&sort, s->key, change->key, NULL) == 0;
 }
 
 /* Changes are still recorded after a refusal, so that a loop that empties a map comes to an end. */
@@ -159,6 +195,8 @@ void organism_run_write(struct organism_run *r, struct organism_change change)
     r->written_bytes += CHANGE_BYTES + change.key.n + change.value.n;
     if (r->kind == ORGANISM_QUERY)
         coa_fail(&r->context, "a query cannot change the state");
+    else if (!run_can_store(r, &change))
+        organism_run_refuse_long_key(r);
     else if (change.key.n > MK_KEY_MAX)
         coa_refuse(&r->context, "size: a key has over %u bytes", MK_KEY_MAX);
     else if (change.value.n > MK_VALUE_MAX)
@@ -180,7 +218,7 @@ uint64_t coa_count(struct coa_context *c, unsigned surface)
     ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct coa_organism *o = r->machine->organism->author;
-    const bool is_map = surface >= o->n_specs || o->specs[surface].kind == MK_SURFACE_MAP;
+    const bool is_map = surface >= o->n_specs || mk_surface_is_map(o->specs[surface].kind);
 
     if (organism_run_surface(r, surface, is_map ? MK_SURFACE_MAP : MK_SURFACE_STREAM) == NULL)
         return 0;
@@ -262,6 +300,57 @@ bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *r
     struct mk_bytes key, value;
 
     return s != NULL && organism_run_next(r, map, cursor, &key, &value) &&
+           run_decode(r, ret_key, s->key, key) && run_decode(r, ret_value, s->value, value);
+}
+
+static void run_narrow(struct coa_context *c, unsigned map, struct mk_range *io,
+                       enum mk_range_cut cut, const void *key, unsigned fields, bool partial)
+{
+    ORGANISM_HOLD();
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_ORDERED);
+    struct mk_sort_key bound;
+    struct mk_bytes encoded;
+    struct mk_type leading;
+
+    if (s == NULL)
+        return;
+    leading = *s->key;
+    if (fields > 0 && (leading.kind != MK_KIND_STRUCT || fields > leading.n_fields)) {
+        coa_fail(c, "a range names more fields than the key has");
+        return;
+    }
+    if (fields > 0)
+        leading.n_fields = fields;
+    if (!run_encode(r, &encoded, &leading, key))
+        return;
+    if (mk_sort_key_prefix(&bound, s->key, encoded, partial, NULL) == 0)
+        mk_range_narrow(io, cut, &bound, &r->arena);
+    else
+        organism_run_refuse_long_key(r);
+}
+
+void coa_range_narrow(struct coa_context *c, unsigned map, struct mk_range *io,
+                      enum mk_range_cut cut, const void *key, unsigned fields)
+{
+    run_narrow(c, map, io, cut, key, fields, /* partial= */ false);
+}
+
+void coa_range_starts_with(struct coa_context *c, unsigned map, struct mk_range *io,
+                           const void *key, unsigned fields)
+{
+    run_narrow(c, map, io, MK_RANGE_PREFIX, key, fields, /* partial= */ true);
+}
+
+bool coa_range_next(struct coa_context *c, unsigned map, const struct mk_range *range,
+                    struct mk_range_cursor *cursor, void *ret_key, void *ret_value)
+{
+    ORGANISM_HOLD();
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_ORDERED);
+    struct mk_bytes key, value;
+
+    return s != NULL && organism_run_range_next(r, map, range, cursor, &key, &value) &&
            run_decode(r, ret_key, s->key, key) && run_decode(r, ret_value, s->value, value);
 }
 

@@ -73,6 +73,12 @@ bool organism_run_get(struct organism_run *r, unsigned map, struct mk_bytes key,
 /** organism_changes_next() that ends early once the run is over its limits. */
 bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *cursor,
                        struct mk_bytes *ret_key, struct mk_bytes *ret_value);
+/** The same for organism_changes_range_next(). */
+bool organism_run_range_next(struct organism_run *r, unsigned map, const struct mk_range *range,
+                             struct mk_range_cursor *cursor, struct mk_bytes *ret_key,
+                             struct mk_bytes *ret_value);
+/** Refuses the input for a key or a bound whose sort key is too long. */
+void organism_run_refuse_long_key(struct organism_run *r);
 /** These take valid encodings, which are borrowed. */
 void organism_run_write(struct organism_run *r, struct organism_change change);
 void organism_run_answer(struct organism_run *r, struct mk_bytes answer);

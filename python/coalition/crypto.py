@@ -17,7 +17,7 @@ from typing import Any, Generic, Optional, TypeVar, Union, get_args, get_origin
 
 from ._library import Bytes, Refused, bind_for_rules as _bind, check_for_rules as _call, take_given, text
 from .layout import _put_at
-from .organism import Map, Refusal
+from .organism import Map, OrderedMap, Refusal
 from .organism._hints import Shape, _is_record, shape_of
 
 __all__ = ['Proven', 'blake3', 'digest', 'keccak256', 'sha256', 'sign', 'verify', 'verify_ed25519', 'verify_proof',
@@ -40,7 +40,8 @@ _digest = _bind('digest', c_int, _S, _S, _S, _N, _S)
 _sign = _bind('sign', c_int, _S, _S, _S, _S, _S, _N, _S)
 _verify = _bind('verify', c_int, _A, _S, _S, _S, _S, _N, _S, _N, _S)
 _ed25519, _secp256k1 = (_bind(name, c_bool, _S, _N, _S, _N, _S, _N) for name in ('verify_ed25519', 'verify_secp256k1'))
-_verify_proof = _bind('verify_proof', c_int, _A, _S, _N, _S, _N, _S, _S, _S, _N, _S)
+_verify_proof = {kind: _bind(name, c_int, _A, _S, _N, _S, _N, _S, _S, _S, _N, _S)
+                 for kind, name in ((Map, 'verify_proof'), (OrderedMap, 'verify_ordered_proof'))}
 
 
 def _sized(name: str, data: bytes) -> tuple[bytes, int]:
@@ -152,12 +153,13 @@ def verify_proof(proof: bytes, anchor: BytesOrHex, name: str, types: type[Map[K,
 
     anchor: whom to trust, from `coalition anchor`. Take it from the content or the state, never from the sender.
     """
-    if get_origin(types) is not Map:
-        raise TypeError("verify_proof(): types: give the map's types as Map[K, V]")
+    kind: Any = get_origin(types)
+    if kind not in _verify_proof:
+        raise TypeError("verify_proof(): types: give the map's types as Map[K, V] or OrderedMap[K, V]")
     keys, values = map(_shape, get_args(types))
     raw, (data, n), out = _put_at(f'a key of {name}', keys.codec, key), _sized('proof', proof), _Proven()
     try:
-        _call(_verify_proof, byref(out), data, n, *_unhex('anchor', anchor), text(name),
+        _call(_verify_proof[kind], byref(out), data, n, *_unhex('anchor', anchor), text(name),
               text(f'{keys.layout}>{values.layout}'), raw, len(raw))
     except Refused as refused:
         raise Refusal(str(refused)) from None

@@ -100,7 +100,7 @@ def check_proof(proof: Union[bytes, str], trust: Path, *, component: Optional[st
         of = of._skipping_later_fields()
     if surface not in (None, of.name):
         raise fail(_REFUSED, f'it is for another surface, "{of.name}"')
-    key_type = {'map': of.key, 'queue': of.key, 'set': of.value}.get(of.kind)
+    key_type = {'map': of.key, 'ordered': of.key, 'queue': of.key, 'set': of.value}.get(of.kind)
     if key is not None and (key_type is None or of.encode_lookup(key).hex() != said['key']):
         raise fail(_REFUSED, 'it is for another key')
     said['key'] = _decode(key_type, said['key']) if key_type else said['key'] or None

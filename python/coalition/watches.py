@@ -43,7 +43,7 @@ class Watch(Part):
     def __init__(self, bond: Bond, surface: Union[Surface, str], key: Any = None, *,
                  prefix: Union[str, bytes] = '', timeout: float = 10) -> None:
         surface = bond.surface(surface) if isinstance(surface, str) else bond._for_reading(surface)
-        if surface.kind != 'map':
+        if surface.kind not in ('map', 'ordered'):
             raise ValueError(f'{surface.name} is a {surface.kind}, not a map')
         if key is not None and prefix:
             raise ValueError('Watch(): give a key or a prefix, not both')

@@ -80,20 +80,20 @@ static struct mk_str description_take_until(struct mk_str *text, const char *end
 static bool description_next_item(struct description_list *l, struct description_member *ret)
 {
     static const struct {
-        const char *noun;
+        const char *kind, *noun;
         enum description_group group;
-    } kinds[] = {{"map", IN_SURFACES},
-                 {"stream", IN_SURFACES},
-                 {"command", IN_COMMANDS},
-                 {"source", IN_SOURCES},
-                 {"query", IN_QUERIES}};
+    } kinds[] = {
+        {"map", "map", IN_SURFACES},       {"ordered", "ordered map", IN_SURFACES},
+        {"stream", "stream", IN_SURFACES}, {"command", "command", IN_COMMANDS},
+        {"source", "source", IN_SOURCES},  {"ordered source", "ordered source", IN_SOURCES},
+        {"query", "query", IN_QUERIES}};
 
     while (l->rest.n > 0 && l->rest.p != NULL) {
         struct mk_str line = description_cut(&l->rest, '\n');
         const struct mk_str kind = description_cut(&line, '\t');
 
         for (size_t i = 0; i < MK_COUNT(kinds); i++) {
-            if (kinds[i].group != l->group || !mk_str_is(kind, kinds[i].noun))
+            if (kinds[i].group != l->group || !mk_str_is(kind, kinds[i].kind))
                 continue;
             ret->noun = kinds[i].noun;
             ret->name = description_cut(&line, '\t');
@@ -212,7 +212,7 @@ static const char *description_mark(struct description_comparison *c,
         return mk_arena_printf(&c->arena, "AddedIn(%u) or @added (since = %u)", revision, revision);
     if (mk_str_is(noun, "field"))
         return mk_arena_printf(&c->arena, "AddedIn(%u) (since = %u)", revision, revision);
-    if (mk_str_is(noun, "map") || mk_str_is(noun, "stream"))
+    if (mk_str_is(noun, "map") || mk_str_is(noun, "ordered map") || mk_str_is(noun, "stream"))
         return mk_arena_printf(&c->arena, "Since(%u) (since = %u)", revision, revision);
     return mk_arena_printf(&c->arena, "with since = %u", revision);
 }
@@ -316,6 +316,11 @@ static void description_compare_items(struct description_comparison *c, struct d
         description_compare_layouts(c, at, was.answer, is.answer);
 }
 
+static bool description_is_ordered(const struct description_member *m)
+{
+    return mk_str_starts(mk_str_of(m->noun), "ordered");
+}
+
 static void description_compare_members(struct description_comparison *c,
                                         struct description_place at,
                                         const struct description_member *was,
@@ -345,6 +350,11 @@ static void description_compare_members(struct description_comparison *c,
                                            description_show(c, was->tag),
                                            description_show(c, is->tag)),
                            "change it back", false);
+    if (description_is_ordered(was) != description_is_ordered(is))
+        description_report(c, &at,
+                           mk_arena_printf(&c->arena, "%s is %s ordered", name,
+                                           description_is_ordered(is) ? "now" : "no longer"),
+                           description_replace(c, &at), false);
     if (is_item) {
         description_compare_items(c, at, *was, *is);
         return;

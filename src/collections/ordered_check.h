@@ -25,7 +25,7 @@ struct mk_ordered_fold {
     struct mk_id hash;       /* of the last leaf or subtree */
     struct mk_buf branches;  /* above that, from the root down: struct mk_range_sibling */
 };
-/** false: the key has no sort key, or is not above the last one. f is then of no further use. */
+/** false: the key has no sort key, or is not above the last one; nothing is done. */
 bool mk_ordered_fold_add(struct mk_ordered_fold *f, const struct mk_type *order,
                          struct mk_bytes key, const struct mk_id *value_hash);
 struct mk_id mk_ordered_fold_root(const struct mk_ordered_fold *f);

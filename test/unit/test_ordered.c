@@ -94,6 +94,7 @@ static void assert_listings(struct bed *b)
         if (i % 7 == 0)
             mk_trie_edge_hash(&edge);
         assert_true(mk_ordered_fold_add(&fold, &mk_blob_type, key, &value_hash));
+        assert_false(mk_ordered_fold_add(&fold, &mk_blob_type, key, &value_hash));
     }
     assert_false(mk_trie_next(&b->map, &cursor, &key, &value));
     assert_false(mk_trie_walk_next(&walk, &key, &value));

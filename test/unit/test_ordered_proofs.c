@@ -172,7 +172,10 @@ static void assert_page(struct mk_trie *t, size_t expected)
 {
     const struct mk_id root = mk_trie_root(t);
     const struct mk_range all = {0};
-    struct mk_range_proof p;
+    struct mk_range_proof p, next;
+    struct mk_range rest = {.limit = 1};
+    struct mk_range_entry *longer;
+    struct mk_sort_key higher;
     bool more = false;
 
     assert_int_equal(mk_trie_range_prove(t, &p, &all, &arena), 0);
@@ -180,6 +183,16 @@ static void assert_page(struct mk_trie *t, size_t expected)
     assert_true(more);
     assert_int_equal(p.entries.n, expected);
     assert_true(encoded(&p).n <= MK_RANGE_PROOF_MAX);
+
+    assert_int_equal(mk_sort_key_of(&higher, &mk_u32_type, p.higher.v.key, NULL), 0);
+    mk_range_narrow(&rest, MK_RANGE_FROM, &higher, &arena);
+    assert_int_equal(mk_trie_range_prove(t, &next, &rest, &arena), 0);
+    longer = mk_arena_take(&arena, (expected + 1) * sizeof *longer);
+    memcpy(longer, p.entries.v, expected * sizeof *longer);
+    longer[expected] = next.entries.v[0];
+    p = (struct mk_range_proof){{longer, expected + 1}, p.lower, next.higher};
+    assert_int_equal(mk_range_proof_check(&more, &root, &mk_u32_type, &all, &p, NULL),
+                     MK_ESIGNATURE);
 }
 
 static void test_size_of_a_page(void **state)
@@ -225,10 +238,17 @@ static void assert_key_proof(struct bed *b, struct mk_bytes key, struct mk_bytes
         other = p;
         other.other = (struct mk_opt_map_leaf){true, {mk_hash(key), mk_hash(value)}};
         assert_false(accepts_key(b, key, NULL, &other));
+        assert_false(accepts_key(b, key, &value, &other));
         mk_trie_prove(&b->map, &other, other_key, &arena);
         assert_false(accepts_key(b, key, NULL, &other));
     }
-    p.siblings.v = words = mk_arena_copy(&arena, p.siblings.v, p.siblings.n * sizeof *words);
+    words = mk_arena_take(&arena, (p.siblings.n + 1) * sizeof *words);
+    for (size_t i = 0; i < p.siblings.n; i++)
+        words[i] = p.siblings.v[i];
+    p.siblings.v = words;
+    other = p;
+    other.siblings.n++; /* a word of padding too many */
+    assert_false(accepts_key(b, key, present ? &value : NULL, &other));
     for (size_t i = 0; i < p.siblings.n * sizeof *words; i++) {
         ((uint8_t *)words)[i] ^= 1;
         assert_false(accepts_key(b, key, present ? &value : NULL, &p));
@@ -244,7 +264,7 @@ static void test_keys(void **state)
     for (unsigned seed = 0; seed < 20; seed++) {
         struct bed b;
 
-        bed_open(&b, seed, seed * seed);
+        bed_open(&b, seed, seed * seed * seed / 16);
         for (unsigned i = 0; i < 12; i++) {
             const struct bed_item one = bed_random_item(&b), other = bed_random_item(&b);
             uint8_t room[2][5];

@@ -68,3 +68,13 @@ test('live_organism_skips', python, args: [apart, files('live_skips.py'), runawa
 test('organism_grown', executable('test_grown', 'test_grown.c', include_directories: organisms_test_inc,
                                   dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+test('organism_ranges', executable('test_ranges', 'test_ranges.c', include_directories: organisms_test_inc,
+                                   dependencies: [organisms_dep, cmocka_dep]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+scores_exe = executable('scores', 'scores.c', dependencies: program_dep)
+if python_loads_library
+  test('live_organism_ordered', python, args: [apart, files('live_ordered.py'), scores_exe], depends: mosaik_ffi,
+       env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+endif
+test('rust_scores', python, args: [files('test_scores.py'), scores_exe], depends: mosaik_ffi,
+     env: rust_env + ['PYTHONPATH=' + ':'.join([harness, root / 'test/rust'])], protocol: 'tap', suite: 'rust', timeout: 900)

@@ -17,7 +17,7 @@ from ._driver import Driver
 from ._hints import AddedIn, Since
 from ._native import Refusal
 from ._replica import Replica
-from ._state import Map, Stream
+from ._state import Map, OrderedMap, Stream
 
 u8 = Annotated[int, 'u8']
 u16 = Annotated[int, 'u16']
@@ -32,5 +32,5 @@ i128 = Annotated[int, 'i128']
 Id = Annotated[str, 'id']
 Peer = Annotated[str, 'peer']
 
-__all__ = ['AddedIn', 'Driver', 'Id', 'Map', 'Organism', 'Peer', 'Refusal', 'Replica', 'Since', 'Stream', 'added', 'command',
-           'observe', 'observe_gap', 'query', 'i8', 'i16', 'i32', 'i64', 'i128', 'u8', 'u16', 'u32', 'u64', 'u128']
+__all__ = ['AddedIn', 'Driver', 'Id', 'Map', 'OrderedMap', 'Organism', 'Peer', 'Refusal', 'Replica', 'Since', 'Stream', 'added',
+           'command', 'observe', 'observe_gap', 'query', 'i8', 'i16', 'i32', 'i64', 'i128', 'u8', 'u16', 'u32', 'u64', 'u128']

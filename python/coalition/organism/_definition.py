@@ -16,7 +16,7 @@ from .._growth import has_added_fields
 from ..layout import _Codec, _outermost, _put_at, type_of
 from ._hints import Fields, Shape, additions, hints_of, outermost, shape_of, since_of
 from ._native import COMMAND, GAP, QUERY, SOURCE
-from ._state import Context, Map, Stream
+from ._state import Context, Map, OrderedMap, Stream
 
 F = TypeVar('F', bound=Callable[..., Any])
 E = TypeVar('E', bound=type[enum.Enum])
@@ -32,6 +32,7 @@ class _Mark(NamedTuple):
     role: str = ''
     surface: str = ''
     adopts: tuple[tuple[int, int], ...] = ()
+    ordered: bool = False
 
     def put_on(self, method: Any) -> Any:
         if not inspect.isfunction(method) or hasattr(method, '_rule'):
@@ -72,11 +73,13 @@ def query(method: Any = None, /, *, since: int = 0) -> Any:
     return mark if method is None else mark(method)
 
 
-def observe(role: str, surface: str, *, since: int = 0, adopts: Optional[dict[int, int]] = None) -> Callable[[F], F]:
+def observe(role: str, surface: str, *, since: int = 0, adopts: Optional[dict[int, int]] = None,
+            ordered: bool = False) -> Callable[[F], F]:
     """The method gets each certified item of a stream, or each key and value written to a map, of
     the members that are listed or enrolled in this role. since: the revision that added it.
-    adopts={1: 2}: it sees what the source's revision 1 added from this organism's revision 2 on."""
-    return _Mark(SOURCE, since, role, surface, tuple(sorted((adopts or {}).items()))).put_on
+    adopts={1: 2}: it sees what the source's revision 1 added from this organism's revision 2 on.
+    ordered: the source is an ordered map."""
+    return _Mark(SOURCE, since, role, surface, tuple(sorted((adopts or {}).items())), ordered).put_on
 
 
 def observe_gap(role: str, surface: str) -> Callable[[F], F]:
@@ -200,7 +203,7 @@ class Form:
 
 class Surface(NamedTuple):
     name: str
-    view: Any  # Map or Stream
+    view: Any  # Map, OrderedMap or Stream
     shapes: list[Shape]
     since: int
 
@@ -266,7 +269,7 @@ class Definition:
             return
         if name in ('content', 'settings') and not has_value:
             self.forms[name] = Form(hint, path)
-        elif origin in (Map, Stream) and get_args(hint) and not has_value:
+        elif origin in (Map, OrderedMap, Stream) and get_args(hint) and not has_value:
             self._check_since(since, path)
             shapes = [outermost(shape_of(arg, path, stored=True)) for arg in get_args(hint)]
             self.surfaces.append(Surface(name, origin, shapes, since))

@@ -6,7 +6,7 @@ import dataclasses
 import enum
 import re
 import types
-from typing import (Annotated, Any, Callable, Mapping, NamedTuple, Sequence, Union, get_args, get_origin,
+from typing import (Annotated, Any, Callable, Mapping, NamedTuple, Optional, Sequence, Union, get_args, get_origin,
                     get_type_hints)
 
 from .._datum import _Reader, varint
@@ -62,6 +62,7 @@ class Shape(NamedTuple):
     layout: str
     nested: str
     codec: _Codec
+    fields: Optional[dict[str, _Codec]] = None  # of a struct
 
     def decode(self, data: bytes) -> Any:
         reader = _Reader(data)
@@ -179,7 +180,8 @@ class _Place:
                 raise TypeError(f'expected {cls.__name__}, got {type(value).__name__}')
             return fields.put([getattr(value, name) for name in names])
         return Shape(cls.__name__ + fields.layout, fields.layout,
-                     _Codec(put, lambda r: cls(**dict(zip(names, fields.read(r))))))
+                     _Codec(put, lambda r: cls(**dict(zip(names, fields.read(r))))),
+                     {name: shape.codec for name, shape in shapes.items()})
 
     def field_names(self, cls: Any) -> Sequence[str]:
         if issubclass(cls, tuple):

@@ -13,6 +13,7 @@ COMMAND, QUERY, SOURCE, START, TIMER, UPGRADE, GAP = range(7)  # enum mkf_rule_k
 DONE = 0x600d          # MKF_RULE_DONE
 NEVER = 2**64 - 1      # COA_NEVER
 ANSWER_MAX = 64 << 10  # MK_ANSWER_MAX
+RANGE_CURSOR = c_uint64 * 66  # struct mk_range_cursor
 _REFUSED = -11         # MK_EREFUSED
 
 
@@ -48,11 +49,13 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'organism_query': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_source_since': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_adopt': (None, [_A, c_uint16, c_uint16]),
+    'organism_ordered': (None, [_A, c_bool]),
     'organism_gaps': (None, [_A]),
     'organism_interpreted': (c_int, [_A, _A]),
     'organism_service': (c_int, [_A, POINTER(_A), _S]),
     'rule_get': (c_bool, [_A, c_uint, _S, _N]),
     'rule_next': (c_bool, [_A, c_uint, _S]),
+    'rule_range_next': (c_bool, [_A, c_uint, _S, _N, _A]),
     'rule_deployment': (None, [_A, _S]),
     'rule_caller': (None, [_A, _A]),
     'rule_count': (c_uint64, [_A, c_uint]),

@@ -14,7 +14,7 @@ from ._definition import Definition
 from ._driver import run_driver
 from ._native import (COMMAND, DONE, DRIVER_CALLBACK, GAP, QUERY, RULE_CALLBACK, SOURCE, START, TIMER, UPGRADE, Call,
                       Refusal, native)
-from ._state import Context
+from ._state import Context, OrderedMap
 
 # These depend on the host. A refusal for one of them could differ from the other members' outcome.
 _HOST_ERRORS = (OSError, ImportError, SystemError)
@@ -56,6 +56,8 @@ class Service(Context):
         for surface in definition.surfaces:
             layout = '>'.join(shape.layout for shape in surface.shapes)
             native.organism_surface(self.organism, text(surface.name), text(layout), surface.since)
+            if surface.view is OrderedMap:
+                native.organism_ordered(self.organism, False)
         for kind, declare in (COMMAND, native.organism_command), (QUERY, native.organism_query):
             for rule in definition.rules[kind]:
                 declare(self.organism, text(rule.variant), text(rule.variant + rule.fields.layout) if rule.shapes else None,
@@ -64,6 +66,8 @@ class Service(Context):
             layout = '>'.join(shape.layout for shape in rule.shapes.values())
             native.organism_source_since(self.organism, text(rule.mark.role), text(rule.mark.surface), text(layout),
                                          rule.mark.since)
+            if rule.mark.ordered:
+                native.organism_ordered(self.organism, True)
             for source_revision, since in rule.mark.adopts:
                 native.organism_adopt(self.organism, source_revision, since)
         if definition.gaps:

@@ -4,9 +4,11 @@ from __future__ import annotations
 import ctypes
 from typing import Any, Generic, Iterator, MutableMapping, TypeVar
 
+from .._checked import whole
 from ..layout import _put_at
+from ..ranges import _AFTER, _BEFORE, _FROM, _PREFIX, _query
 from ._hints import Shape
-from ._native import Call, native
+from ._native import RANGE_CURSOR, Call, native
 
 K = TypeVar('K')
 V = TypeVar('V')
@@ -86,6 +88,47 @@ class Map(MutableMapping[K, V]):
     def clear(self) -> None:
         for key in self:  # the inherited method would start a new iteration for each key
             del self[key]
+
+
+class OrderedMap(Map[K, V]):
+    """A Map that iterates in the order of its keys, and reads a range without visiting the rest."""
+    __slots__ = ()
+
+    def range(self, *, prefix: Any = None, start: Any = None, stop: Any = None, after: Any = None,
+              reverse: bool = False, limit: int = 0) -> Iterator[tuple[K, V]]:
+        """The (key, value) pairs within all bounds that are given. The map may change meanwhile.
+
+        prefix: the start of a text or of bytes, or a dict with a struct's leading fields.
+        start, stop: the keys from `start` on, and below `stop`. after: the last key of the previous
+        page. Each of these three is a key, or such a dict. limit: 0 is no limit.
+        """
+        bounds = ((_PREFIX, prefix), (_FROM, start), (_BEFORE, stop), (_BEFORE if reverse else _AFTER, after))
+        cuts = [cut + self._bound(bound) for cut, bound in bounds if bound is not None]
+        return ((self._key.decode(call.key[:call.n_key]), self._value.decode(call.value[:call.n_value]))
+                for call in self._steps(_query(cuts, bool(reverse), whole('range', 'limit', limit, 32))))
+
+    def __iter__(self) -> Iterator[K]:
+        return self._keys(reverse=False)
+
+    def __reversed__(self) -> Iterator[K]:
+        return self._keys(reverse=True)
+
+    def _keys(self, reverse: bool) -> Iterator[K]:
+        return (self._key.decode(call.key[:call.n_key]) for call in self._steps(_query([], reverse, 0)))
+
+    def _bound(self, bound: Any) -> bytes:
+        fields = self._key.fields
+        if fields is None or not isinstance(bound, dict):
+            return _put_at(self._key_place, self._key.codec, bound)
+        leading = list(fields)[:len(bound)]
+        if set(leading) != set(bound):
+            raise ValueError(f'{self._key_place}: give its leading fields, of {", ".join(fields)}')
+        return b''.join(_put_at(f'{self._key_place}: {name}', fields[name], bound[name]) for name in leading)
+
+    def _steps(self, query: bytes) -> Iterator[Call]:
+        cursor = RANGE_CURSOR()
+        while native.rule_range_next(address := self._context.address(), self._index, query, len(query), cursor):
+            yield Call.from_address(address)
 
 
 class Stream(Generic[V]):

@@ -26,7 +26,7 @@ use serde::Serialize;
 
 use crate::datum::{decode, encode};
 use crate::organism::schema::Schema;
-use crate::organism::{Map, Refusal, Value, must};
+use crate::organism::{AnyMap, Refusal, Value, must};
 use crate::sys::{self, Bytes, Text, check};
 use crate::{ErrorKind, Key, PeerId, UniqueId};
 
@@ -52,6 +52,7 @@ unsafe extern "C" {
     fn mkf_verify_ed25519(key: *const u8, n_key: usize, message: *const u8, n_message: usize, signature: *const u8, n_signature: usize) -> bool;
     fn mkf_verify_secp256k1(signer: *const u8, n_signer: usize, digest: *const u8, n_digest: usize, signature: *const u8, n_signature: usize) -> bool;
     fn mkf_verify_proof(ret: *mut RawProven, proof: *const u8, n_proof: usize, anchor: *const u8, n_anchor: usize, map: Text, layout: Text, key: *const u8, n_key: usize, err: sys::Err) -> c_int;
+    fn mkf_verify_ordered_proof(ret: *mut RawProven, proof: *const u8, n_proof: usize, anchor: *const u8, n_anchor: usize, map: Text, layout: Text, key: *const u8, n_key: usize, err: sys::Err) -> c_int;
 }
 
 fn hash(function: unsafe extern "C" fn(*mut u8, *const u8, usize), data: &[u8]) -> [u8; 32] {
@@ -174,7 +175,7 @@ pub struct Proven<V> {
 pub fn verify_proof<K, V: Value, Q>(
     proof: &[u8],
     anchor: &[u8],
-    map: Map<K, V>,
+    map: impl AnyMap<K, V>,
     key: &Q,
 ) -> Result<Proven<V>, Refusal>
 where
@@ -182,24 +183,14 @@ where
     Q: Serialize + ?Sized,
 {
     let layout = must(sys::text(format!("{}>{}", layout::<K>(), layout::<V>())));
-    let (name, key) = (must(sys::text(map.0)), must(encode(key)));
+    let (name, key) = (must(sys::text(map.name())), must(encode(key)));
     let [p, a, k] = [proof, anchor, &key].map(Bytes::of);
     // SAFETY: all zero is a valid RawProven.
     let mut raw: RawProven = unsafe { std::mem::zeroed() };
+    let verify = if map.is_ordered() { mkf_verify_ordered_proof } else { mkf_verify_proof };
     // SAFETY: the arguments outlive the call.
     match check(|err| unsafe {
-        mkf_verify_proof(
-            &mut raw,
-            p.p,
-            p.n,
-            a.p,
-            a.n,
-            name.as_ptr(),
-            layout.as_ptr(),
-            k.p,
-            k.n,
-            err,
-        )
+        verify(&mut raw, p.p, p.n, a.p, a.n, name.as_ptr(), layout.as_ptr(), k.p, k.n, err)
     }) {
         Err(why) if why.kind() == ErrorKind::Refused => return Err(why.to_string().into()),
         result => must(result),

@@ -71,7 +71,7 @@ impl Range {
         Self { limit, ..self }
     }
 
-    fn query(&self) -> Result<Vec<u8>> {
+    pub(crate) fn query(&self) -> Result<Vec<u8>> {
         let onwards = if self.reverse { BEFORE } else { AFTER };
         let rest = self.last.iter().map(|key| Ok([&[onwards], &**key].concat()));
         let cuts: Vec<Vec<u8>> = self.cuts.iter().cloned().chain(rest).collect::<Result<_>>()?;

@@ -12,7 +12,7 @@ use super::definition::Declarations;
 use super::{Value, must, sys};
 use crate::datum::encode as encode_key;
 use crate::growth::{decode, encode};
-use crate::{PeerId, UniqueId};
+use crate::{PeerId, Range, UniqueId};
 
 macro_rules! surface {
     ($(#[$doc:meta])* $name:ident<$($T:ident),*>) => {
@@ -42,9 +42,44 @@ surface! {
     Map<K, V>
 }
 surface! {
+    /// A map that keeps its entries in the order of their keys, for [`Context::range`].
+    ///
+    /// Numbers, texts and bytes have their usual order, and a struct is compared field by field.
+    OrderedMap<K, V>
+}
+surface! {
     /// The name and item type of a stream, usually a `const`.
     Stream<T>
 }
+
+mod sealed {
+    pub trait Sealed: Copy + 'static {
+        fn is_ordered(self) -> bool;
+        fn name(self) -> &'static str;
+    }
+}
+
+/// A [`Map`] or an [`OrderedMap`].
+pub trait AnyMap<K, V>: sealed::Sealed {}
+
+macro_rules! any_map {
+    ($name:ident, $ordered:literal) => {
+        impl<K: 'static, V: 'static> sealed::Sealed for $name<K, V> {
+            fn is_ordered(self) -> bool {
+                $ordered
+            }
+
+            fn name(self) -> &'static str {
+                self.0
+            }
+        }
+
+        impl<K: 'static, V: 'static> AnyMap<K, V> for $name<K, V> {}
+    };
+}
+
+any_map!(Map, false);
+any_map!(OrderedMap, true);
 
 /// The replicated state during one run of a rule. `C` is the type of the file's `[content]`.
 ///
@@ -137,12 +172,12 @@ impl<C: Value> Context<C> {
     }
 
     /// A copy of the key's value. To change it, [`insert`](Self::insert) it again.
-    pub fn get<K, V: Value, Q>(&self, map: Map<K, V>, key: &Q) -> Option<V>
+    pub fn get<K, V: Value, Q>(&self, map: impl AnyMap<K, V>, key: &Q) -> Option<V>
     where
         K: Value + Borrow<Q>,
         Q: Serialize + ?Sized,
     {
-        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode_key(key)));
+        let (map, key) = (self.declared.map_number(map), must(encode_key(key)));
         // SAFETY: raw is valid, and the value is decoded before the next call.
         unsafe {
             let found = sys::mkf_rule_get(self.raw_or_unwind(), map, key.as_ptr(), key.len());
@@ -150,23 +185,46 @@ impl<C: Value> Context<C> {
         }
     }
 
-    /// A map's entries, in the order of their keys' hashes.
-    pub fn iter<K: Value, V: Value>(&self, map: Map<K, V>) -> impl Iterator<Item = (K, V)> {
-        let (map, mut cursor) = (self.declared.surface::<Map<K, V>>(map.0), [0; 32]);
-        // SAFETY: raw is valid, and the entry is decoded before the next call.
+    /// A map's entries, in the order of their keys' hashes. Those of an ordered map come in the
+    /// order of their keys.
+    pub fn iter<K: Value, V: Value>(&self, map: impl AnyMap<K, V>) -> impl Iterator<Item = (K, V)> {
+        let query = map.is_ordered().then(|| must(Range::all().query()));
+        self.entries(self.declared.map_number(map), query)
+    }
+
+    /// The entries of an ordered map in a range, without visiting the rest. Only the range's own
+    /// limit applies.
+    pub fn range<'a, K: Value, V: Value>(
+        &'a self,
+        map: OrderedMap<K, V>,
+        range: &Range,
+    ) -> impl Iterator<Item = (K, V)> + use<'a, C, K, V> {
+        self.entries(self.declared.map_number(map), Some(must(range.query())))
+    }
+
+    fn entries<K: Value, V: Value>(
+        &self,
+        map: u32,
+        query: Option<Vec<u8>>,
+    ) -> impl Iterator<Item = (K, V)> {
+        let mut cursor: sys::RangeCursor = [0; 66];
+        // SAFETY: raw is valid, the cursor has room for either kind, and the entry is decoded before
+        // the next call.
         std::iter::from_fn(move || unsafe {
-            let entry = sys::mkf_rule_next(self.raw_or_unwind(), map, cursor.as_mut_ptr())
-                .then(|| self.rule())?;
+            let raw = self.raw_or_unwind();
+            let found = match &query {
+                Some(q) => sys::mkf_rule_range_next(raw, map, q.as_ptr(), q.len(), &mut cursor),
+                None => sys::mkf_rule_next(raw, map, cursor.as_mut_ptr().cast()),
+            };
+            let entry = found.then(|| self.rule())?;
             Some((must(decode(entry.key.as_slice())), must(decode(entry.value.as_slice()))))
         })
     }
 
     /// The number of a map's entries.
-    pub fn len<K: Value, V: Value>(&self, map: Map<K, V>) -> u64 {
+    pub fn len<K: Value, V: Value>(&self, map: impl AnyMap<K, V>) -> u64 {
         // SAFETY: raw is valid.
-        unsafe {
-            sys::mkf_rule_count(self.raw_or_unwind(), self.declared.surface::<Map<K, V>>(map.0))
-        }
+        unsafe { sys::mkf_rule_count(self.raw_or_unwind(), self.declared.map_number(map)) }
     }
 
     /// The number of items that were ever appended to a stream.
@@ -178,12 +236,12 @@ impl<C: Value> Context<C> {
     }
 
     /// Sets a key.
-    pub fn insert<K, V: Value, Q>(&mut self, map: Map<K, V>, key: &Q, value: &V)
+    pub fn insert<K, V: Value, Q>(&mut self, map: impl AnyMap<K, V>, key: &Q, value: &V)
     where
         K: Value + Borrow<Q>,
         Q: Serialize + ?Sized,
     {
-        let map = self.declared.surface::<Map<K, V>>(map.0);
+        let map = self.declared.map_number(map);
         let (k, v) = (must(encode_key(key)), must(encode(value)));
         // SAFETY: raw is valid, and the bytes are copied.
         unsafe {
@@ -192,12 +250,12 @@ impl<C: Value> Context<C> {
     }
 
     /// Removes a key if it is there.
-    pub fn remove<K, V: Value, Q>(&mut self, map: Map<K, V>, key: &Q)
+    pub fn remove<K, V: Value, Q>(&mut self, map: impl AnyMap<K, V>, key: &Q)
     where
         K: Value + Borrow<Q>,
         Q: Serialize + ?Sized,
     {
-        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode_key(key)));
+        let (map, key) = (self.declared.map_number(map), must(encode_key(key)));
         // SAFETY: raw is valid, and the bytes are copied.
         unsafe { sys::mkf_rule_delete(self.raw_or_unwind(), map, key.as_ptr(), key.len()) };
     }

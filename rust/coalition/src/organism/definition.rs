@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use super::schema::Schema;
 use super::service::Service;
-use super::{Command, Context, Io, Map, Query, Refusal, Stream, Value, must, sys};
+use super::{AnyMap, Command, Context, Io, Query, Refusal, Stream, Value, must, sys};
 use crate::growth::{decode, encode};
 use crate::{Error, ErrorKind, UniqueId};
 
@@ -23,6 +23,7 @@ pub struct Surface {
     pub role: &'static str,
     pub name: &'static str,
     pub layout: String,
+    pub ordered: bool,
     pub since: u16,
     /// Of a source: its revision, and the one of this organism from which the rule sees it.
     pub adopts: Vec<(u16, u16)>,
@@ -71,6 +72,14 @@ impl Declarations {
         position::<S>(&self.sources, role, name)
     }
 
+    pub fn map_number<K, V, M: AnyMap<K, V>>(&self, map: M) -> u32 {
+        self.surface::<M>(map.name())
+    }
+
+    pub fn source_map_number<K, V, M: AnyMap<K, V>>(&self, role: &str, map: M) -> u32 {
+        self.source::<M>(role, map.name())
+    }
+
     pub fn call<I: Value, A: Value>(&self, kind: u32) -> crate::Result<u32> {
         let found = self.calls[kind as usize].iter().position(|c| c.id == TypeId::of::<(I, A)>());
         found.map(|index| index as u32).ok_or_else(|| {
@@ -97,10 +106,12 @@ impl Declarations {
         })
     }
 
-    fn map<K: Value, V: Value>(&mut self, role: &'static str, name: &'static str) -> Surface {
+    fn map<K: Value, V: Value, M: AnyMap<K, V>>(&mut self, role: &'static str, map: M) -> Surface {
+        let name = map.name();
         let layout = format!("{}>{}", self.stored_layout::<K>(name), self.stored_layout::<V>(name));
         Surface {
-            id: TypeId::of::<Map<K, V>>(),
+            id: TypeId::of::<M>(),
+            ordered: map.is_ordered(),
             role,
             name,
             layout,
@@ -113,6 +124,7 @@ impl Declarations {
         let layout = self.stored_layout::<T>(name);
         Surface {
             id: TypeId::of::<Stream<T>>(),
+            ordered: false,
             role,
             name,
             layout,
@@ -186,9 +198,9 @@ impl<C: Value> Organism<C> {
         self
     }
 
-    /// Declares a map.
-    pub fn map<K: Value, V: Value>(mut self, map: Map<K, V>) -> Self {
-        let surface = self.declared.map::<K, V>("", map.0);
+    /// Declares a map, ordered or not.
+    pub fn map<K: Value, V: Value>(mut self, map: impl AnyMap<K, V>) -> Self {
+        let surface = self.declared.map("", map);
         self.declared.surfaces.push(surface);
         self
     }
@@ -229,10 +241,10 @@ impl<C: Value> Organism<C> {
     pub fn observe_map<K: Value, V: Value>(
         mut self,
         role: &'static str,
-        map: Map<K, V>,
+        map: impl AnyMap<K, V>,
         rule: fn(&mut Context<C>, UniqueId, K, V) -> Done,
     ) -> Self {
-        let source = self.declared.map::<K, V>(role, map.0);
+        let source = self.declared.map(role, map);
         self.declared.sources.push(Surface { since: 0, ..source });
         self.rule(sys::SOURCE, move |cx, bytes| {
             let (key, value) = input(bytes)?;

@@ -46,7 +46,7 @@ use std::fmt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-pub use context::{Context, Map, Stream};
+pub use context::{AnyMap, Context, Map, OrderedMap, Stream};
 pub use definition::{Gap, Organism};
 pub use driver::Io;
 pub use test::Test;

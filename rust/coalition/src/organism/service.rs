@@ -89,11 +89,17 @@ unsafe fn declare(o: *mut sys::Organism, d: &Declarations) {
         for s in &d.surfaces {
             let [name, layout] = [s.name, &s.layout].map(lossy);
             sys::mkf_organism_surface(o, name.as_ptr(), layout.as_ptr(), s.since);
+            if s.ordered {
+                sys::mkf_organism_ordered(o, false);
+            }
         }
         for s in &d.sources {
             let [role, name, layout] = [s.role, s.name, &s.layout].map(lossy);
             let (role, name, layout) = (role.as_ptr(), name.as_ptr(), layout.as_ptr());
             sys::mkf_organism_source_since(o, role, name, layout, s.since);
+            if s.ordered {
+                sys::mkf_organism_ordered(o, true);
+            }
             for &(source_revision, since) in &s.adopts {
                 sys::mkf_organism_adopt(o, source_revision, since);
             }

@@ -18,6 +18,9 @@ pub const GAP: u32 = 6;
 pub const DONE: c_int = 0x600d;
 pub const ANSWER_MAX: usize = 64 << 10;
 
+/// `struct mk_range_cursor`
+pub type RangeCursor = [u64; 66];
+
 /// `struct mkf_rule`
 #[repr(C)]
 #[derive(Clone, Copy)]
@@ -58,11 +61,13 @@ unsafe extern "C" {
     pub fn mkf_organism_query(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
     pub fn mkf_organism_source_since(o: *mut Organism, role: Text, name: Text, layout: Text, since: u16);
     pub fn mkf_organism_adopt(o: *mut Organism, source_revision: u16, since: u16);
+    pub fn mkf_organism_ordered(o: *mut Organism, is_source: bool);
     pub fn mkf_organism_gaps(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;
 
     pub fn mkf_rule_get(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize) -> bool;
     pub fn mkf_rule_next(r: *mut Rule, map: c_uint, cursor: *mut u8) -> bool;
+    pub fn mkf_rule_range_next(r: *mut Rule, map: c_uint, query: *const u8, n: usize, cursor: *mut RangeCursor) -> bool;
     pub fn mkf_rule_deployment(r: *mut Rule, ret: *mut u8);
     pub fn mkf_rule_caller(r: *mut Rule, ret: *mut u8);
     pub safe fn mkf_rule_expired() -> bool;

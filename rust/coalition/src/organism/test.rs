@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::service::Service;
-use super::{Command, Context, Gap, Map, Organism, Query, Refusal, Stream, Value, must, sys};
+use super::{AnyMap, Command, Context, Gap, Organism, Query, Refusal, Stream, Value, must, sys};
 use crate::growth::{decode, encode};
 use crate::sys::{Bytes, check, lent, make};
 use crate::{ErrorKind, Key, PeerId, UniqueId};
@@ -103,12 +103,12 @@ impl<C: Value> Test<C> {
     pub fn observe_map<K: Value, V: Value>(
         &mut self,
         role: &str,
-        map: Map<K, V>,
+        map: impl AnyMap<K, V>,
         member: UniqueId,
         key: K,
         value: V,
     ) -> Result<(), Refusal> {
-        let index = self.service.declared().source::<Map<K, V>>(role, map.0);
+        let index = self.service.declared().source_map_number(role, map);
         self.call(sys::SOURCE, index, member.bytes(), (key, value))
     }
 
