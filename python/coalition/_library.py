@@ -30,9 +30,10 @@ class Bytes(ctypes.Structure):
         return ctypes.string_at(self.p, self.n) if self.n else b''
 
     def keep(self) -> None:
-        """Points at a copy of its own from now on."""
-        self.copy = self.take()
-        self.p = ctypes.cast(c_char_p(self.copy), c_void_p)
+        """Points at a copy of its own from now on. NULL stays NULL, since it can mean "absent"."""
+        if self.p:
+            self.copy = self.take()
+            self.p = ctypes.cast(c_char_p(self.copy), c_void_p)
 
 
 class Guarded(int):
