@@ -87,7 +87,8 @@ static void ordered_insert(struct mk_trie *t, struct mk_trie_node *fresh, unsign
 
     t->hashed = false;
     t->bytes += (size_t)l->n_key + l->n_value;
-    if (t->count++ == 0) {
+    t->count++;
+    if (t->root == NULL) {
         t->root = fresh;
         return;
     }
@@ -227,6 +228,8 @@ const struct leaf *mk_ordered_next(const struct mk_trie *t, struct mk_id *cursor
     if (n > t->count)
         return NULL;
     l = mk_ordered_at(t, n > 0 ? (size_t)n - 1 : 0);
+    if (l == NULL)
+        return NULL;
     if (n == 0)
         n = 1;
     else if (memcmp(l->path.b + sizeof n, cursor->b + sizeof n, sizeof cursor->b - sizeof n) == 0)

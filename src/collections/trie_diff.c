@@ -17,6 +17,13 @@ static void diff_push(struct diff_stack *s, const struct mk_trie_node *n)
     s->v[s->n++] = n;
 }
 
+/* NULL if it is empty. */
+static const struct mk_trie_node *diff_top(const struct diff_stack *s)
+{
+    MK_ASSERT(s->n <= s->cap && (s->n == 0 || s->v != NULL));
+    return s->n > 0 ? s->v[s->n - 1] : NULL;
+}
+
 /* Replaces the branch on top by its children. */
 static void diff_split(struct diff_stack *s)
 {
@@ -32,8 +39,7 @@ static bool diff_next(struct diff_stack *old, struct diff_stack *fresh, bool ord
                       const struct leaf **ret_was, const struct leaf **ret_is)
 {
     while (old->n > 0 || fresh->n > 0) {
-        const struct mk_trie_node *x = old->n > 0 ? old->v[old->n - 1] : NULL;
-        const struct mk_trie_node *y = fresh->n > 0 ? fresh->v[fresh->n - 1] : NULL;
+        const struct mk_trie_node *x = diff_top(old), *y = diff_top(fresh);
         const unsigned x_bit = x != NULL ? x->bit : LEAF_BIT, y_bit = y != NULL ? y->bit : LEAF_BIT;
         int order = 0;
 

@@ -60,10 +60,10 @@ static void test_vectors(void **state)
 
     (void)state;
     mk_trie_init(&t, &mk_text_type);
-    for (uint8_t i = 0; i < MK_COUNT(keys); i++) {
+    for (size_t i = 0; i < MK_COUNT(keys); i++) {
         struct mk_id root;
 
-        mk_trie_set(&t, MK_BYTES(keys[i], strlen(keys[i])), MK_BYTES(&i, 1));
+        mk_trie_set(&t, MK_BYTES(keys[i], strlen(keys[i])), MK_BYTES(&(uint8_t){(uint8_t)i}, 1));
         root = mk_trie_root(&t);
         assert_string_equal(MK_HEX(&root), roots[i]);
     }
@@ -301,6 +301,24 @@ static int extend(struct mk_surface *s, const struct mk_op_entry *v, size_t n)
     return mk_shape_apply(s, &op, &changed, &fault);
 }
 
+static void assert_view(struct mk_surface *s, struct mk_bytes highest)
+{
+    const struct mk_range last = {.reverse = true, .limit = 1};
+    const struct mk_id root = mk_trie_root(&s->map);
+    struct mk_range_cursor cursor = {0};
+    struct mk_range_proof proof;
+    struct mk_arena arena = {0};
+    struct mk_bytes key, value;
+    bool more = false;
+
+    assert_true(mk_view_range_next(&s->view, &last, &cursor, &key, &value));
+    assert_true(mk_bytes_eq(key, highest));
+    assert_int_equal(mk_range_prove(&s->view, &proof, &last, &arena), 0);
+    assert_int_equal(mk_range_proof_check(&more, &root, spec.key, &last, &proof, NULL), 0);
+    assert_true(more && mk_bytes_eq(proof.entries.v[0].key, highest));
+    mk_arena_done(&arena);
+}
+
 static void test_surface(void **state)
 {
     const struct mk_op_entry v[] = {{MK_BYTES("\001b", 2), MK_BYTES("1", 1)},
@@ -332,6 +350,7 @@ static void test_surface(void **state)
     assert_true(mk_id_eq(&hashes[0], &hashes[1]));
     assert_true(mk_map_range_next(&restored, 0, &(struct mk_range){0}, &cursor, &key, &value));
     assert_true(mk_bytes_eq(key, v[1].key));
+    assert_view(s.v, v[0].key);
     mk_buf_done(&snapshot);
     mk_surfaces_done(&restored);
     mk_surfaces_done(&s);
