@@ -60,6 +60,12 @@ def all_pages(door, **arguments):
     return names
 
 
+def segment_with(team, number):
+    """The host's file with that task of BACKLOG. A name with a dot is that of a file which is still being written."""
+    file, = (f for f in team.folder.glob('team/state/files/*/*') if not f.suffix and f'"id":"old-{number}"'.encode() in f.read_bytes())
+    return file
+
+
 def in_python(team, use):
     async def main():
         async with Agent(team.folder / 'bob/coalition.toml', home=str(team.folder / 'bob'), timeout=PATIENCE) as agent:
@@ -209,7 +215,7 @@ def import_waits(team, alice, bob):
     """an import waits while the board is full, and goes on when the host can store segments again"""
     first = alice.tool('post_task', text='Named by its ref')
     alice.tool('review_task', task=first['task'], verdict='cancel')
-    folder, = (f for f in (team.folder / 'team').glob('**/files/*') if any(b'word200x' in g.read_bytes() for g in f.iterdir()))
+    folder = segment_with(team, 200).parent
     path = team.folder / 'large.jsonl'
     path.write_text(''.join(json.dumps(issue(i, 'large', description='z' * 16000)) + '\n' for i in range(1100)))
     with subprocess.Popen([PROGRAM, 'agent', 'import', 'alice', path, '--yes'], cwd=team.folder, text=True,
@@ -232,8 +238,7 @@ def import_waits(team, alice, bob):
 def lost(team, alice, bob):
     """if no host has a segment, every reader says so"""
     total = bob.tool('tasks', state='all')['total']
-    file, = (f for f in (team.folder / 'team').glob('**/files/*/*') if b'word100x' in f.read_bytes() and b'old-100' in f.read_bytes())
-    file.unlink()
+    segment_with(team, 100).unlink()
     for name in 'alice', 'bob':
         shutil.rmtree(team.folder / name / 'state/segments', ignore_errors=True)
     assert 'cannot be fetched' in bob.fails('not_found', 'tasks', task='old-100')['what']
