@@ -244,7 +244,7 @@ static void reader_print_missing(struct segment_reader *r)
         coa_tool_note(t, "no task that this host has heard of is missing");
     else
         coa_tool_note(t,
-                      "no host has sent these %zu tasks; if a backup or a former host has "
+                      "no host has sent these tasks (%zu in all); if a backup or a former host has "
                       "archive/tasks, copy its files into that folder of a voting host, and "
                       "restart it",
                       ids.n);

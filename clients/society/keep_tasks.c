@@ -165,10 +165,11 @@ static int keep_tasks_check(struct society_node *s, struct mk_arena *a, struct m
     lost = society_missing_tasks(&l, /* reads_files= */ false, a).n;
     if (lost == 0)
         return 0;
-    society_tell(s,
-                 "warning: at least %zu tasks left the board under an earlier release, and no host "
-                 "has sent their records. `coalition society archive %s --missing` lists them.",
-                 lost, society_quote(a, s->o.folder));
+    society_tell(
+        s,
+        "warning: no host has sent the records of some tasks (at least %zu) that left the "
+        "board under an earlier release. `coalition society archive %s --missing` lists them.",
+        lost, society_quote(a, s->o.folder));
     return mk_files_write(s->o.loop, path, 0, MK_BYTES("", 0), reterr);
 }
 

@@ -61,7 +61,7 @@ static int old_tasks_end(struct society_node *s, const struct society_local *l,
                                    mk_files_join(&x->arena, l->folder, MK_STR(ADOPTED_MARKER)),
                                    &society_adopted_type, &now, reterr);
     if (x->count > x->unreadable)
-        society_tell(s, "The board has adopted the %zu tasks of this host's old archive.",
+        society_tell(s, "The board has adopted the tasks of this host's old archive (%zu in all).",
                      x->count - x->unreadable);
     mk_arena_done(&x->arena);
     x->paths = NULL;
