@@ -59,13 +59,13 @@ MK_SEQ_DECLARE(mk_page_entries, mk_page_entry)
 MK_STRUCT_DECLARE(mk_answer_entries, MK_ANSWER_ENTRIES_TABLE)
 
 /* A page of an ordered map. The answer shows `count` of its entries, from `first` on. */
-#define MK_ANSWER_RANGE_TABLE(F, S)   \
-    F(S, mk_opt_deployment, record)   \
-    F(S, mk_roster_changes, chain)    \
-    F(S, mk_certificate, certificate) \
-    F(S, mk_range, range)             \
-    F(S, mk_range_proof, page)        \
-    F(S, mk_u32, first)               \
+#define MK_ANSWER_RANGE_TABLE(F, S)                            \
+    F(S, mk_opt_deployment, record)                            \
+    F(S, mk_roster_changes, chain)                             \
+    F(S, mk_certificate, certificate)                          \
+    F(S, mk_range, range)                                      \
+    F(S, mk_range_proof, page)                                 \
+    F(S, mk_u32, first) /* an index into the page's entries */ \
     F(S, mk_u32, count)
 MK_STRUCT_DECLARE(mk_answer_range, MK_ANSWER_RANGE_TABLE)
 

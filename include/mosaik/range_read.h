@@ -68,14 +68,14 @@ void mk_range_reading_cancel(struct mk_range_reading *r);
 #define MK_PAGE_PROOF_MAGIC "mosaik.range.v1\n" /* the bytes are this text, then pc(PageProof) */
 
 /* The fields up to the certificate are as in struct mk_proof. */
-#define MK_PAGE_PROOF_TABLE(F, S)     \
-    F(S, mk_id, stable_id)            \
-    F(S, mk_name, surface)            \
-    F(S, mk_text, layout)             \
-    F(S, mk_opt_deployment, record)   \
-    F(S, mk_proof_chain, chain)       \
-    F(S, mk_certificate, certificate) \
-    F(S, mk_range, range)             \
+#define MK_PAGE_PROOF_TABLE(F, S)                  \
+    F(S, mk_id, stable_id)                         \
+    F(S, mk_name, surface)                         \
+    F(S, mk_text, layout)                          \
+    F(S, mk_opt_deployment, record)                \
+    F(S, mk_proof_chain, chain)                    \
+    F(S, mk_certificate, certificate)              \
+    F(S, mk_range, range) /* that was asked for */ \
     F(S, mk_range_proof, page)
 MK_STRUCT_DECLARE(mk_page_proof, MK_PAGE_PROOF_TABLE)
 

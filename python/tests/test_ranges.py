@@ -26,6 +26,7 @@ def keys(name, *options):
 
 
 class Ranges(served.OnCommittee):
+    """The cases run in the order of their names."""
     heading = served.HEADING + TABLES
 
     @classmethod
@@ -119,3 +120,7 @@ class Ranges(served.OnCommittee):
                                   env=served.ENVIRONMENT).out == 'job/1\tJOB/1\njob/10\tJOB/10\n', 'the replica to answer')
             finally:
                 replica.terminate()
+
+    def test_z_a_retired_map_answers_no_ranges(self):
+        served.run('retire', self.up.file, 'work', '--reason', 'retired', '--key', self.up.key, *served.WAIT)
+        until(lambda: 'no more reads' in run('get', 'work.toml', '-m', 'paths', '--prefix', 'job/', env=served.ENVIRONMENT).err, 'the refusal')

@@ -1,6 +1,8 @@
 /* test_ranges.c - reading ranges of an ordered map from members that lie, lag or are flooded. */
 #include "reader_bed.h"
 
+#include "collections/view.h"
+
 #define RANGES_KEYS 20u
 
 struct ranges_read {
@@ -53,7 +55,8 @@ static void ranges_liar_message_cb(struct mk_conv *c, struct mk_bytes bytes)
     if (lie == LIE_LATER_START)
         ask.range.from = MK_BYTES("k06", 3);
     m.u.found_range.id = ask.id;
-    assert_int_equal(mk_trie_range_prove(map, proof, &ask.range, &arena), 0);
+    assert_int_equal(
+        mk_range_prove(&(struct mk_view){MK_SURFACE_ORDERED, map}, proof, &ask.range, &arena), 0);
     proof->entries.n -= lie == LIE_DROP_LAST;
     if (lie == LIE_OTHER_VALUE)
         ((struct mk_range_entry *)proof->entries.v)[1].value = MK_BYTES("forged", 6);
@@ -83,12 +86,27 @@ static unsigned ranges_liar_accept(struct mk_service *s, struct mk_conv *c, stru
     return 0;
 }
 
+static void ranges_compare_with_the_map(const struct mk_get *g)
+{
+    const struct mk_view view = {MK_SURFACE_ORDERED, &bed->at_certificate};
+    struct mk_range_cursor cursor = {0};
+    struct mk_bytes key, value;
+
+    for (size_t i = 0; i < g->page->entries.n; i++) {
+        assert_true(mk_view_range_next(&view, g->range, &cursor, &key, &value));
+        assert_true(mk_bytes_eq(key, g->page->entries.v[i].key));
+        assert_true(mk_bytes_eq(value, g->page->entries.v[i].value));
+    }
+}
+
 static void ranges_read_cb(struct mk_get *g, int status, struct mk_bytes value,
                            const struct mk_certificate *c, const struct mk_fault *fault)
 {
     struct ranges_read *r = mk_container_of(g, struct ranges_read, get);
 
     (void)value, (void)fault;
+    if (status == 0)
+        ranges_compare_with_the_map(g);
     r->done = true;
     r->status = status;
     r->n = status == 0 ? g->page->entries.n : 0;

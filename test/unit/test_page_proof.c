@@ -4,6 +4,8 @@
 
 #include "proof_bed.h"
 
+#include <mosaik/archive.h>
+
 static struct proof_bed bed;
 
 static int page_check_bytes(struct mk_bytes bytes, const struct mk_page_rules *rules)
@@ -99,12 +101,39 @@ static void no_cut_is_accepted_and_no_changed_byte_proves_a_lie(void **state)
     mk_buf_done(&b);
 }
 
+static void a_saved_answer_shows_only_entries_of_its_page(void **state)
+{
+    const struct mk_range range = page_from_3_to_9(0);
+    const struct mk_page_proof p = proof_bed_prove_page(&bed, &range, 1);
+    struct mk_answer_proof answer = {
+        mk_answer_proof_Range,
+        .u.range = {.certificate = p.certificate, .range = range, .page = p.page, .count = 6}};
+    struct mk_surface_spec ordered = proof_squares;
+    unsigned members;
+
+    (void)state;
+    ordered.kind = MK_SURFACE_ORDERED;
+    assert_int_equal(mk_answer_check(&members, &answer, &bed.by_roster, &ordered, NULL), 0);
+    answer.u.range.first = UINT32_MAX;
+    assert_int_equal(mk_answer_check(&members, &answer, &bed.by_roster, &ordered, NULL),
+                     MK_ESIGNATURE);
+    answer.u.range.first = 0;
+    answer.u.range.count = 5;
+    answer.u.range.page.entries.n = 5;
+    assert_int_equal(mk_answer_check(&members, &answer, &bed.by_roster, &ordered, NULL),
+                     MK_ESIGNATURE);
+    answer.u.range.certificate = proof_bed_prove(&bed, 0, 1).certificate;
+    assert_int_equal(mk_answer_check(&members, &answer, &bed.by_roster, &proof_squares, NULL),
+                     MK_EREFUSED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_page_needs_its_committee_and_all_its_entries),
         cmocka_unit_test(the_proof_of_another_range_is_refused),
         cmocka_unit_test(no_cut_is_accepted_and_no_changed_byte_proves_a_lie),
+        cmocka_unit_test(a_saved_answer_shows_only_entries_of_its_page),
     };
     int failed;
 

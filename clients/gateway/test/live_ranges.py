@@ -60,12 +60,14 @@ def a_saved_page_is_verified_offline(s):
     assert status(saved) == 0 and status(saved.replace('first', 'forst')) == 1
 
 
-def an_entry_is_verified_after_the_map_has_changed(s):
+def an_entry_is_verified_and_cited_after_the_map_has_changed(s):
     ref = s.gateway.tool('read', surface=PATHS, prefix='job/', limit=3)['items'][1]['ref']
     put(s, 'paths', 'z', 'changed')
     assert s.gateway.tool('read', surface=PATHS, after=ref, wait_s=50)['items'][0]['ref'] != ref
     item, = s.gateway.tool('verify', ref=ref, key='job/01')['items']
     assert item['untrusted'] == {'key': 'job/01', 'value': LONG} and item['certified']['of'] == 3, item
+    said = s.gateway.tool('say', text='See job/01', cites=[ref])['ref']
+    assert s.gateway.tool('verify', ref=said)['items'][0]['cites'] == [ref]
     s.gateway.fails('not_found', 'verify', ref=s.gateway.newest(PATHS)['ref'], key='none')
     s.gateway.fails('stale', 'verify', ref=PATHS + '#1~00000000')
 
@@ -109,12 +111,12 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as name:
     s = types.SimpleNamespace(folder=Path(name))
     (s.folder / 'shop.toml').write_text(FILE)
     ask('agent', 'new', 'alice', '-o', str(s.folder / 'alice'))
-    (s.folder / 'alice/mandate.toml').write_text(f'[may.write]\n"{PATHS}" = "60/h"\n"shop:large" = "60/h"\n')
+    (s.folder / 'alice/mandate.toml').write_text(f'[may]\nsay = "60/h"\n[may.write]\n"{PATHS}" = "60/h"\n"shop:large" = "60/h"\n')
     with Up(name, str(s.folder / 'shop.toml')) as s.up:
         put(s, 'paths', 'a', 'first', 'z', 'last', *(word for n in range(30) for word in (f'job/{n:02}', LONG)))
         put(s, 'owned', '{"owner": "al", "n": 1}', '1', '{"owner": "alice", "n": 0}', '2')
         with Door(s.up.file, '--home', str(s.folder / 'alice')) as s.gateway:
             failed = play([bounds_select_the_entries, pages_that_are_cut_to_fit_leave_nothing_out, a_saved_page_is_verified_offline,
-                           an_entry_is_verified_after_the_map_has_changed, a_read_waits_for_an_entry,
+                           an_entry_is_verified_and_cited_after_the_map_has_changed, a_read_waits_for_an_entry,
                            a_write_is_guarded_by_its_version, a_large_map_is_not_downloaded], s, go_on=True)
 sys.exit(1 if failed else 0)
