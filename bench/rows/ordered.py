@@ -4,10 +4,11 @@ from contextlib import ExitStack
 
 from harness import Bench, Figures
 from peers import ETCD, Etcd, faster
-from servers import WARM_S, Committee
+from servers import MEMBERS, WARM_S, Committee
 
 PLAIN = {'KV_COLLECTIONS': 'write'}
 ORDERED = {**PLAIN, 'KV_ORDERED': '1'}
+ETCD_READS: dict[str, dict[str, str]] = {'': {}, ', serializable': {'KV_SERIALIZABLE': '1'}}
 VALUE_BYTES = 128
 BYTES_MAX = 20_000
 OUTSTANDING = 64
@@ -29,16 +30,17 @@ def rows_ranges(b: Bench) -> None:
     def read(store: Committee | Etcd, outstanding: int = OUTSTANDING, **env: str) -> Figures:
         return store.client('range', outstanding, WARM_S, b.seconds, KV_KEYS=str(keys), **env)
 
-    with Committee(b, 1, **ORDERED) as ours, ExitStack() as stack:
+    with Committee(b, 1, MEMBERS, **ORDERED) as ours, ExitStack() as stack:
         etcds = {program: stack.enter_context(Etcd(b, program=program)) for program in ETCD if program == ETCD[0] or shutil.which(program)}
-        for store in ours, *etcds.values():
-            fill(store, keys)
+        fill(ours, keys)
+        for each in etcds.values():
+            fill(each, keys)
         alone = read(ours, 1)
         b.limit(f'{name}, with a proof (bytes)', [alone['bytes_per_op']], BYTES_MAX)
         b.limit(f'{name}, a new client with its handshakes (bytes)', [alone['first_bytes']], BYTES_MAX)
         etcd = etcds[faster(b, f'etcd, {name}', ETCD, lambda program: read(etcds[program])['rate'])]
-        for kind, env in ('', {}), (', serializable', {'KV_SERIALIZABLE': '1'}):
-            rounds = b.alternate(lambda: read(ours), lambda: read(etcd, **env))
+        for kind, env in ETCD_READS.items():
+            rounds = b.alternate(lambda: read(ours), lambda: read(etcd, OUTSTANDING, **env))
             b.compare(f'{name}: rate against etcd{kind}', rounds, 'rate', '>= 2')
             b.compare(f'{name}: server CPU against etcd{kind} (us)', rounds, 'srv_cpu_us_per_op', '')
         b.compare(f'{name}: bytes against etcd', rounds, 'bytes_per_op', '')
@@ -47,7 +49,7 @@ def rows_ranges(b: Bench) -> None:
 def rows_ordered_writes(b: Bench) -> None:
     """Both committees use the same ports, so each round fills a new one."""
     def write(env: dict[str, str], keys: int) -> Figures:
-        with Committee(b, 1, **env) as committee:
+        with Committee(b, 1, MEMBERS, **env) as committee:
             fill(committee, keys)
             return committee.client('load', OUTSTANDING, WARM_S, b.seconds, KV_KEYS=str(keys), KV_SCATTERED='1')
 
