@@ -10,6 +10,7 @@
  * command's commits, so a surface's certificate is sent once, and without the hashes between. */
 #include "group/member/clocks.h"
 #include "group/requests/exec.h"
+#include "group/signed.h"
 #include "state/carry.h"
 #include "state/retirement.h"
 
@@ -321,6 +322,9 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
         mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, rv, why.text);
         return;
     }
+    /* A write follows, so its admission can be on its way meanwhile. */
+    if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st))
+        mk_admit_ready(g, x, &why);
     if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st) &&
         request->wall_ms < least_ms) {
         const struct mk_surface_heads *heads = &g->heads.surfaces[proving_receipts(g)];
