@@ -84,15 +84,14 @@ static int next_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_
 {
     const struct door_board *v = arg;
     const struct next_state *s = next_state(v->call);
+    const bool has_short_name = s->briefing->short_names && next_is_linked(s->briefing, key);
     const void *value = next_briefed(s->briefing, surface, key);
 
     if (value != NULL) {
         *ret = mk_encode_in(&v->call->arena, board_surfaces_v3[surface].value, value);
         return 0;
     }
-    return s->briefing->short_names && next_is_linked(s->briefing, key)
-               ? MK_ENOTFOUND
-               : s->get(arg, surface, key, ret);
+    return has_short_name ? MK_ENOTFOUND : s->get(arg, surface, key, ret);
 }
 
 /* NULL unless the call has the answer that the grant proves. */
