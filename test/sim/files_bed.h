@@ -10,7 +10,7 @@
 
 #define FILES_NODES 5u
 #define FILES_CLIENTS 3u /* the last one is not on the ACL's list */
-#define FILES_PATIENCE_MS 60000u
+#define FILES_PATIENCE_MS 60000ul
 
 enum files_lie {
     FILES_HONEST,

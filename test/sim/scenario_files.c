@@ -15,7 +15,7 @@
 #define KIB ((size_t)1024)
 #define MIB (1024 * KIB)
 #define ALL 7u
-#define DELETED_MS 15000u /* after which an unnamed file is gone */
+#define DELETED_MS 15000ul /* after which an unnamed file is gone */
 
 static struct files_bed *three(uint64_t seed)
 {
@@ -520,6 +520,37 @@ static void test_a_standby_is_ready_once_it_has_all_files(void **state)
     files_bed_free(b);
 }
 
+static bool third_is_ready(void *bed)
+{
+    return mk_node_ready(((struct files_bed *)bed)->members[2].node, NULL);
+}
+
+/* The lost files are asked for first, and must not hold up the others. */
+static void test_a_lost_disk_is_refilled_with_many_files(void **state)
+{
+    struct files_bed *b = three(56);
+    const unsigned n = 1000, lost = 100;
+
+    (void)state;
+    world_crash(b->w, 2);
+    for (unsigned i = 0; i < n; i++) {
+        const struct files_file f = files_make(b, 100);
+
+        if (i >= lost)
+            assert_int_equal(
+                mk_filestore_save(world_node(b->w, 0), &files_group(b, 0)->deployment, f.content),
+                0);
+        files_command(b, 0, FILES_COMMIT, &f);
+    }
+    world_lose_disk(b->w, 2);
+    world_restart(b->w, 2);
+    assert_true(world_run_until(b->w, third_is_ready, b, FILES_PATIENCE_MS));
+    assert_int_equal(files_status(b, 2).files, n);
+    assert_int_equal(files_status(b, 2).missing, lost);
+    assert_int_equal(files_status(b, 2).lost, lost);
+    files_bed_free(b);
+}
+
 /* The fetching member is needed for a majority, and all its links are slow. */
 static void test_commits_go_on_while_a_voter_fetches(void **state)
 {
@@ -708,6 +739,7 @@ int main(void)
         cmocka_unit_test(test_a_file_is_deleted_with_its_last_name),
         cmocka_unit_test(test_a_member_that_is_behind_deletes_nothing),
         cmocka_unit_test(test_a_standby_is_ready_once_it_has_all_files),
+        cmocka_unit_test(test_a_lost_disk_is_refilled_with_many_files),
         cmocka_unit_test(test_commits_go_on_while_a_voter_fetches),
         cmocka_unit_test(test_members_are_replaced_one_after_the_other),
         cmocka_unit_test(test_the_only_holder_leaves_only_if_it_is_gone),

@@ -300,7 +300,7 @@ static bool fetch_requeue(struct mk_filestore *s, enum mk_file_queue queue, uint
     struct mk_file_entry *f = mk_file_first(s, queue);
     const uint64_t due_ns = f != NULL ? mk_max(f->since_ns + wait_ns, not_before_ns) : UINT64_MAX;
 
-    if (due_ns > mk_now(s->env)) {
+    if (f == NULL || due_ns > mk_now(s->env)) {
         mk_filestore_due(s, due_ns);
         return false;
     }

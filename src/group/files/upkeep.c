@@ -8,7 +8,7 @@
 #define UPKEEP_ADDED_NS (600 * MK_S)
 #define UPKEEP_SWEEP_NS (2 * MK_S)
 #define UPKEEP_FIRST_PASS_NS (20 * MK_S)
-#define UPKEEP_PASS_NS (6 * 3600 * MK_S)
+#define UPKEEP_PASS_NS (6 * (3600 * MK_S))
 #define UPKEEP_SLICE_NS (25 * MK_MS) /* 10 MB/s */
 
 void mk_file_upkeep_open(struct mk_filestore *s)
