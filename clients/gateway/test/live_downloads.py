@@ -123,8 +123,8 @@ def single_calls():
     shown = t.cheaply('tasks', '--task', t.done['task'], most=2 * SMALL)
     assert (shown['state'], shown['untrusted']) == ('done', {'text': 'A done task', 'result': 'Its result'}), shown
     assert t.cheaply('update_task', t.old['task'], '--note', 'Seen')['note_added']
+    assert t.cheaply('take_task', most=3 * SMALL)['untrusted'].startswith('An old task')
     assert t.cheaply('post_task', '--text', 'A new task')['ref']
-    t.bob('take_task', '--task', t.old['task'])
     assert t.cheaply('finish_task', t.old['task'], '--result', 'Done')['state'] == 'done'
     assert t.bob('tasks', '--task', 't-00000000')['error']['code'] == 'not_found'
 

@@ -229,8 +229,8 @@ static json_t *tasks_first_text(const struct door_board *v, const struct board_c
                                 const json_t *answer, struct mk_bytes body)
 {
     json_t *piece = json_object_get(json_object_get(answer, "untrusted"), "text");
-    const bool by_ref =
-        web_has(answer, "ref") && board_copy_detail(&v->copy, &card->id).text_version <= 1;
+    const bool by_ref = door_tasks_posting(v, card) != NULL &&
+                        board_copy_detail(&v->copy, &card->id).text_version <= 1;
 
     if (body.n <= BOARD_BODY_MAX || v->call->raw)
         return tasks_text(v, body, json_object_get(answer, by_ref ? "ref" : "task"));
