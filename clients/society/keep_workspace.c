@@ -53,7 +53,7 @@ int society_keep_workspace(struct society_node *s, struct mk_fault *reterr)
     int rv = society_missing_files_find(s, reterr), adopted;
     bool retains;
 
-    if (society_keep_look(s, &l, NULL) != 0 || l.workspace.replaying)
+    if (society_keep_look(s, &l, NULL) != 0 || l.workspace.replaying || l.names.replaying)
         return rv;
     store = mk_hosted_filestore(s->o.node, &s->keeper.workspace);
     retains = society_workspace_retains(&l, &a);

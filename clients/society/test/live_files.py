@@ -110,7 +110,8 @@ def adoption(team):
     assert [json.loads(line)['artifact'] for line in (team.folder / 'team/archive/artifacts-missing.jsonl').open()] == [lost]
     with team.door('bob') as bob:
         assert [fetch(bob, artifact) for artifact in (agreed, disputed)] == contents[:2]
-        assert [owner in str(copy['key']) for copy in copies(bob, agreed) + copies(bob, disputed)] == [True, False]
+        found = copies(bob, agreed) + copies(bob, disputed)
+        assert [owner in str(copy['key']) for copy in found] == [True, False], (owner, found)
     until(lambda: len(list(team.folder.glob('*/archive/artifacts/*.adopted'))) == 3, 'the marks')
     team.does('artifact', 'rm', disputed, '--home', 'bob', '--yes')
     with team.door('bob') as bob:
