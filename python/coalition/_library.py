@@ -25,6 +25,7 @@ ID_ROOM = 65    # MK_ID_HEX
 class Bytes(ctypes.Structure):
     """struct mkf_bytes: lent by the agent until its next call."""
     _fields_ = [('p', c_void_p), ('n', c_size_t)]
+    p: Any
 
     def take(self) -> bytes:
         return ctypes.string_at(self.p, self.n) if self.n else b''
