@@ -321,7 +321,7 @@ static int commands_import(struct coa_tool *t)
 }
 
 #define HELP_REACH                                                               \
-    "--ignore-lost: Go on without the archived tasks that no host has any more", \
+    "--ignore-lost: Continue without the archived tasks that no host has any more", \
         "--file: The coalition's file (default: HOME/coalition.toml)",           \
         "--timeout: How long each request waits for the board (default: 30s)"
 

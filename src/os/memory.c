@@ -3,6 +3,7 @@
  * Four things can end it: the machine's memory, its control group's limit, and the limits on its
  * data and its address space. Only Linux is measured. */
 #include <internal/os.h>
+#include <mosaik/text.h>
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -40,11 +41,22 @@ static const char *memory_line(const char *text, const char *start)
     return NULL;
 }
 
+/* The digits after any blanks; 0 if there are none. */
+static uint64_t memory_digits(const char *text)
+{
+    const char *digits = text + strspn(text, " \t");
+    uint64_t n;
+
+    return mk_str_u64(&n, (struct mk_str){digits, strspn(digits, "0123456789")}, UINT64_MAX) == 0
+               ? n
+               : 0;
+}
+
 static uint64_t memory_field(const char *text, const char *name, uint64_t unit)
 {
     const char *value = memory_line(text, name);
 
-    return value != NULL ? strtoull(value, NULL, 10) * unit : 0;
+    return value != NULL ? memory_digits(value) * unit : 0;
 }
 
 static uint64_t memory_left_under(int resource, uint64_t used)
@@ -62,7 +74,7 @@ static uint64_t memory_left_in_group(const char *folder, const char *limit_file,
     char text[TEXT_MAX];
     uint64_t limit;
 
-    if (!memory_file(text, folder, limit_file) || (limit = strtoull(text, NULL, 10)) == 0)
+    if (!memory_file(text, folder, limit_file) || (limit = memory_digits(text)) == 0)
         return UINT64_MAX; /* it says "max" */
     return memory_file(text, folder, "memory.stat")
                ? mk_sub_sat(limit, memory_field(text, field, 1))

@@ -1,4 +1,4 @@
-/* headroom.h - members' votes to refuse writes that add data (spec/committees.md, "Room").
+/* headroom.h - members' votes to refuse writes that add data (spec/committees.md, "Headroom").
  *
  * A vote is a command of a member that the state takes for itself, from protocol 6 on. Growth stops
  * while the members without a vote are no quorum, so a minority alone cannot stop it. Votes do not

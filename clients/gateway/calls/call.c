@@ -359,8 +359,8 @@ static void call_blame_download(struct door_call *c)
 
     if (bytes == 0)
         return;
-    door_fail(c, "starting", "the gateway is still downloading what this needs: %.1f MB so far",
-              (double)bytes / 1e6);
+    door_fail(c, "starting", "the gateway is still downloading what this needs: %u.%u MB so far",
+              (unsigned)(bytes / 1000000), (unsigned)(bytes / 100000 % 10));
     door_advise(c, "The download continues. Call again in a few seconds.");
     web_set_number(json_object_get(c->result, "error"), "downloaded_bytes", bytes);
 }

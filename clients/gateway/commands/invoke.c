@@ -389,7 +389,8 @@ static void invoke_show_download(struct door_link *link, uint64_t bytes)
     struct invoke_link *l = mk_container_of(link, struct invoke_link, link);
 
     if (l->notices++ % INVOKE_PROGRESS_EVERY == 0)
-        coa_tool_note(l->tool, "downloading: %.1f MB so far", (double)bytes / 1e6);
+        coa_tool_note(l->tool, "downloading: %u.%u MB so far", (unsigned)(bytes / 1000000),
+                      (unsigned)(bytes / 100000 % 10));
 }
 
 static int invoke_call(const struct invocation *v)

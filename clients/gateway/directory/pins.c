@@ -4,6 +4,7 @@
 #include "gateway/directory/state.h"
 
 #include <mosaik/files.h>
+#include <mosaik/world.h>
 
 #include <ctype.h>
 
