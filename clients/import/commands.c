@@ -320,9 +320,9 @@ static int commands_import(struct coa_tool *t)
     return status;
 }
 
-#define HELP_REACH                                                               \
+#define HELP_REACH                                                                  \
     "--ignore-lost: Continue without the archived tasks that no host has any more", \
-        "--file: The coalition's file (default: HOME/coalition.toml)",           \
+        "--file: The coalition's file (default: HOME/coalition.toml)",              \
         "--timeout: How long each request waits for the board (default: 30s)"
 
 static const char *const import_help[] = {
