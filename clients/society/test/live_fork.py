@@ -10,7 +10,7 @@ from pathlib import Path
 from tap import PATIENCE, free_port, until
 from team_bed import Host, play_in_team
 
-CONTENT = os.urandom(700_000)  # several chunks of a snapshot
+CONTENT = os.urandom(700_000)  # several chunks
 
 
 def fork(team, source, name):
@@ -147,7 +147,7 @@ def founder_deleted(team):
     follow(team, 'bob', 'heir/fork.json', status=1)
     has_everything(team, 'alice')
     heir.stop()
-    snapshot = max((team.folder / 'heir/state/snap').rglob('*.snap'), key=lambda path: path.stat().st_size)
+    snapshot, = (path for path in (team.folder / 'heir/state/snap').rglob('*.snap') if b'parser.tar' in path.read_bytes())
     snapshot.write_bytes(snapshot.read_bytes()[:-100])
     assert 'cannot fork team.workspace' in team.does('society', 'fork', 'heir', '--at', '127.0.0.1', '-o', 'none', status=1)
     assert not (team.folder / 'none').exists()
