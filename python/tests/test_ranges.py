@@ -69,7 +69,9 @@ class Ranges(served.OnCommittee):
             self.assertEqual(keys(name, '--prefix', '{"owner": "al"}'), [OWNED[0][0]])
             self.assertEqual(keys(name, '--prefix', '{"n": 300, "owner": "alice"}'), [OWNED[2][0]])
             for wrong in 'alice', '{"n": 2}':
-                self.assertIn('leading fields', get(name, '--prefix', wrong, status=2).err)
+                ran = get(name, '--prefix', wrong, status=2 if name == 'owned' else 0)  # 0.4.0 accepts any text
+                self.assertIn('leading fields', ran.err)
+                self.assertEqual(ran.out, '')
         self.assertEqual(len(keys('plain', '--prefix', '{"owner":"al')), 3)
 
     def test_a_long_range_comes_in_pages_and_includes_own_writes(self):

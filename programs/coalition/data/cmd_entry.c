@@ -457,27 +457,26 @@ static int entry_show(struct entry_call *c, const struct mk_proof *p)
     return 0;
 }
 
-/** A struct key is printed as JSON, so the start of that text is a prefix too. */
-static int entry_parse_struct_prefix(struct entry_call *c)
+/** A struct key is printed as JSON, so the start of that text is a prefix too. Any other text is
+ * accepted as such a prefix, and its complaint is only a hint. */
+static void entry_parse_struct_prefix(struct entry_call *c)
 {
     const char *text = c->keys.prefix;
     json_t *whole;
 
     if (c->spec->key->kind != MK_KIND_STRUCT || text == NULL || text[0] == '\0')
-        return 0;
+        return;
     whole = json_loads(text, JSON_ALLOW_NUL, NULL);
-    c->fields.some = whole != NULL || text[0] != '{';
+    c->fields.some =
+        (whole != NULL || text[0] != '{') &&
+        key_range_parse_fields(&c->fields.v, c->spec->key, text, "--prefix", &c->agent.arena) == 0;
     json_decref(whole);
-    return c->fields.some ? key_range_parse_fields(&c->fields.v, c->spec->key, text, "--prefix",
-                                                   &c->agent.arena)
-                          : 0;
 }
 
 static int entry_get_many(struct entry_call *c)
 {
     const bool needs_page = c->proof != NULL || c->reach.max_age_ms > 0;
     const char *option = key_range_needs_order(&c->keys);
-    int status;
 
     /* A whole map comes as a copy, which is of one version whatever its size. */
     if (c->spec->kind == MK_SURFACE_ORDERED)
@@ -487,8 +486,8 @@ static int entry_get_many(struct entry_call *c)
                         option, c->spec->name);
     if (needs_page)
         return complain(STATUS_USAGE, "--proof and --max-age need a KEY, or an ordered map");
-    status = entry_parse_struct_prefix(c);
-    return status != 0 ? status : entry_list(c);
+    entry_parse_struct_prefix(c);
+    return entry_list(c);
 }
 
 static int entry_get(struct entry_call *c)
