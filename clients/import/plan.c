@@ -373,7 +373,7 @@ static int plan_check_room(struct import_plan *p, struct mk_fault *reterr)
     if (most == 0 || p->open <= room)
         return 0;
     return mk_fault(
-        reterr, MK_ELIMIT,
+        reterr, MK_EFULL,
         "the backlog adds %zu open tasks, but there is room for only %zu (an author may "
         "have %zu); import a part of it, or treat a status as done with --done",
         p->open, room, most);

@@ -52,8 +52,8 @@ struct import_plan {
 };
 
 /** Fills a plan whose first five members are set; they are borrowed. MK_ELIMIT: one record is
- * larger than a task with all its notes can be, or the open tasks are more than the board takes.
- * Call import_plan_done() in either case. */
+ * larger than a task with all its notes can be. MK_EFULL: the open tasks are more than the board
+ * takes. Call import_plan_done() in either case. */
 int import_plan_make(struct import_plan *p, struct mk_fault *reterr);
 void import_plan_done(struct import_plan *p);
 /** Are there no items from that one on? */

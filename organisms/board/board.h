@@ -672,7 +672,8 @@ MK_STRUCT_DECLARE(board_concerning, BOARD_CONCERNING_TABLE)
     F(S, HeadsV5, 10, mk_unit, heads_v5)   /* BoardHeadsV5 of archive.h */                       \
     F(S, Ready, 11, board_wanted, ready)   /* BoardReady, from revision 5 on */                  \
     F(S, Named, 12, board_named, named)                                                          \
-    F(S, Concerning, 13, board_concerning, concerning)
+    F(S, Concerning, 13, board_concerning, concerning)                                           \
+    F(S, Commit, 14, mk_u64, commit) /* a board_batch: that trace's commit, if retained */
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */

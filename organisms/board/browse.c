@@ -2,8 +2,7 @@
  * that it has come. At revision 0 the cards are made from `tasks`, and have no titles. */
 #include "board/browse.h"
 
-#include "board/archive.h"
-#include "board/listing.h"
+#include "board/fetch.h"
 #include "kit/field_options.h"
 #include "typed.h"
 
@@ -11,6 +10,7 @@
 #include <mosaik/display.h>
 #include <mosaik/map.h>
 #include <mosaik/text.h>
+#include <mosaik/watch.h>
 
 #define PAUSE_MS 5u
 #define ROWS_DEFAULT 100u
@@ -51,16 +51,44 @@ struct browser {
     struct mk_map *maps[BOARD_SURFACES_V5];
     struct board_copy copy;
     struct mk_fault fault;
+    bool has_archive_heads;
+    struct board_fetcher archive;
 };
 
-static int browse_fetch(struct browser *b, unsigned surface)
+/* They are asked after the board's maps were read, so a task that has left those is found. */
+static int browse_ask_archive_heads(struct browser *b)
 {
-    struct mk_map **map = &b->maps[surface];
-    int rv;
+    struct board_heads_v5 heads = {0};
+    const struct board_query q = {board_query_HeadsV5};
+    const struct typed_call call = {&board_query_type, &q, &board_heads_v5_type, &heads};
+    const int rv = coa_typed_query(b->bond, call, coa_tool_left_ms(b->tool), &b->fault);
 
-    if (*map != NULL)
+    b->heads[BOARD_SEGMENTS] = heads.segments;
+    b->heads[BOARD_INDEX] = heads.index;
+    b->heads[BOARD_ARCHIVE_TALLIES] = heads.archived;
+    b->heads[BOARD_TRANSFERS] = heads.transfers;
+    b->has_archive_heads = rv == 0;
+    return rv;
+}
+
+/* With a key, it replaces the copy by one that has only that entry. */
+static int browse_fetch(struct browser *b, unsigned surface, const struct mk_bytes *key)
+{
+    static const struct mk_map_cbs no_callbacks;
+    const struct mk_surface_spec *spec = &board_surfaces_v5[surface];
+    struct mk_map **map = &b->maps[surface];
+    int rv = 0;
+
+    if (*map != NULL && key == NULL)
         return 0;
-    rv = mk_map_open(b->bond, map, &board_surfaces_v5[surface], NULL, NULL);
+    if (*map != NULL)
+        mk_map_close(*map);
+    *map = NULL;
+    if (surface >= BOARD_SEGMENTS && !b->has_archive_heads)
+        rv = browse_ask_archive_heads(b);
+    if (rv == 0)
+        rv = key != NULL ? mk_map_watch_key(b->bond, map, spec, *key, &no_callbacks, NULL)
+                         : mk_map_open(b->bond, map, spec, NULL, NULL);
     if (rv == 0)
         rv = mk_map_wait(*map, b->tool->max_age_ms, coa_tool_left_ms(b->tool), &b->fault);
     while (rv == 0 && mk_map_version(*map) < b->heads[surface])
@@ -70,11 +98,14 @@ static int browse_fetch(struct browser *b, unsigned surface)
     return rv;
 }
 
-/* Fetching one map lets the others change, so what is read is copied. */
+/* Fetching one map lets the others change, so what is read is copied. The index grows with the
+ * archive, so only single entries of it are fetched. */
 static int browse_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_bytes *ret)
 {
     struct browser *b = arg;
-    int rv = browse_fetch(b, surface);
+    int rv = surface >= BOARD_SEGMENTS && b->revision < 5
+                 ? MK_ENOTFOUND
+                 : browse_fetch(b, surface, surface == BOARD_INDEX ? &key : NULL);
 
     if (rv == 0)
         rv = mk_map_read(b->maps[surface], key, ret);
@@ -103,6 +134,15 @@ static void browse_read_cards(struct browser *b, unsigned surface)
         cards, n, mk_bond_time(b->bond).ms, surface == BOARD_TASKS ? NULL : browse_get, b, a};
 }
 
+/* It fetches no map yet. */
+static void browse_begin(struct browser *b, struct coa_tool *t, struct mk_bond *bond,
+                         uint16_t revision)
+{
+    *b = (struct browser){
+        t, bond, revision, .copy = {.get = browse_get, .arg = b, .arena = &t->arena},
+        .archive = {t->loop, bond, &b->copy, mk_max(coa_tool_left_ms(t), 1), &b->fault}};
+}
+
 /* A member of the first release refuses the query. */
 static int browse_open(struct browser *b, struct coa_tool *t, struct mk_bond *bond)
 {
@@ -113,15 +153,13 @@ static int browse_open(struct browser *b, struct coa_tool *t, struct mk_bond *bo
     int rv;
 
     coa_typed_query(bond, call, coa_tool_left_ms(t), NULL);
-    *b = (struct browser){t,
-                          bond,
-                          heads.revision,
-                          {[BOARD_TASKS] = heads.tasks,
-                           [BOARD_BACKLOG] = heads.backlog,
-                           [BOARD_FINISHED] = heads.finished,
-                           [BOARD_TALLIES] = heads.tallies}};
+    browse_begin(b, t, bond, heads.revision);
+    b->heads[BOARD_TASKS] = heads.tasks;
+    b->heads[BOARD_BACKLOG] = heads.backlog;
+    b->heads[BOARD_FINISHED] = heads.finished;
+    b->heads[BOARD_TALLIES] = heads.tallies;
     surface = heads.revision > 0 ? BOARD_BACKLOG : BOARD_TASKS;
-    rv = browse_fetch(b, surface);
+    rv = browse_fetch(b, surface, NULL);
     if (rv == 0)
         browse_read_cards(b, surface);
     return rv;
@@ -134,33 +172,47 @@ static bool browse_again(struct browser *b, int rv)
            coa_tool_pause(b->tool, PAUSE_MS);
 }
 
-/* These commands read only the board's maps, so they say what that leaves out. */
-static void browse_note_archive(struct browser *b)
-{
-    struct board_archive_tally all;
-    struct mk_bytes value;
-
-    if (b->revision >= 5 && b->fault.text[0] == '\0' &&
-        browse_get(b, BOARD_ARCHIVE_TALLIES, MK_ID_BYTES(&MK_ZERO_ID), &value) == 0 &&
-        mk_decode(&all, &board_archive_tally_type, value, NULL, NULL) == 0)
-        coa_tool_note(b->tool,
-                      "this leaves out %u archived tasks; `coalition agent do HOME tasks` has them",
-                      all.done + all.cancelled);
-}
-
-static int browse_close(struct browser *b, int rv)
+static void browse_end(struct browser *b)
 {
     for (size_t i = 0; i < MK_COUNT(b->maps); i++)
         if (b->maps[i] != NULL)
             mk_map_close(b->maps[i]);
+}
+
+static int browse_close(struct browser *b, int rv)
+{
+    browse_end(b);
     return coa_tool_fail(b->tool, rv, b->fault.text[0] != '\0' ? &b->fault : NULL);
+}
+
+/* --- one task --------------------------------------------------------------------------------- */
+
+/* A name with more digits than the board's task needs may be an archived one's. */
+static int browse_find(struct browser *b, struct mk_id *ret, const struct mk_id *id, unsigned bytes)
+{
+    const struct board_card *card = NULL;
+    struct board_place place;
+    int rv = board_copy_find(&b->copy, &card, id, bytes);
+
+    if (rv != 0 && rv != MK_ENOTFOUND)
+        return rv;
+    if (card != NULL && (card->name_bytes == bytes || bytes == sizeof *id))
+        rv = MK_ENOTFOUND;
+    else
+        rv = board_fetch_place(&b->archive, &place, id, bytes);
+    if (rv == 0 && (card == NULL || card->name_bytes < place.name_bytes))
+        *ret = place.task;
+    else if (card != NULL && (rv == 0 || rv == MK_ENOTFOUND))
+        *ret = card->id;
+    else
+        return rv;
+    return 0;
 }
 
 int board_browse_task(struct coa_tool *t, struct mk_bond *bond, const char *option, unsigned i,
                       struct mk_id *io)
 {
     const char *word = coa_tool_word(t, option, i);
-    const struct board_card *card = NULL;
     struct browser b;
     struct mk_id id;
     unsigned bytes;
@@ -173,15 +225,35 @@ int board_browse_task(struct coa_tool *t, struct mk_bond *bond, const char *opti
     if (rv != 0)
         return browse_close(&b, rv);
     do
-        rv = board_copy_find(&b.copy, &card, &id, bytes);
+        rv = browse_find(&b, io, &id, bytes);
     while (browse_again(&b, rv));
     if (rv == MK_ENOTFOUND)
-        browse_note_archive(&b);
-    if (rv == 0)
-        *io = card->id;
-    else if (rv == MK_ENOTFOUND)
         mk_fault(&b.fault, rv, "%s: the board has no task %s", option, word);
     return browse_close(&b, rv);
+}
+
+int board_browse_archived(struct coa_tool *t, struct mk_bond *bond, struct board_archived *ret,
+                          struct mk_bytes *ret_bytes, const struct mk_id *task,
+                          struct mk_fault *reterr)
+{
+    struct board_place place;
+    struct browser b;
+    int rv;
+
+    *ret_bytes = MK_BYTES(NULL, 0);
+    browse_begin(&b, t, bond, 5);
+    rv = board_fetch_place(&b.archive, &place, task, sizeof *task);
+    if (rv == 0) {
+        do
+            rv = board_fetch_record(&b.archive, ret, ret_bytes, &place);
+        while (browse_again(&b, rv));
+    } else if (rv == MK_ENOTFOUND) {
+        rv = 0;
+    }
+    browse_end(&b);
+    if (rv != 0)
+        mk_fault(reterr, rv, "%s", b.fault.text[0] != '\0' ? b.fault.text : mk_strerror(rv));
+    return rv;
 }
 
 /* --- board list ------------------------------------------------------------------------------- */
@@ -299,10 +371,8 @@ int board_browse_list(struct coa_tool *t)
     if (rv != 0)
         return browse_close(&b, rv);
     do
-        rv = board_copy_list(&b.copy, &page, &f);
+        rv = board_fetch_list(&b.archive, &page, &f);
     while (browse_again(&b, rv));
-    if (rv == 0 && (f.stages & (BOARD_STAGE(Done) | BOARD_STAGE(Cancelled))) != 0)
-        browse_note_archive(&b);
     if (rv == 0)
         browse_say(&b, &page);
     else if (rv == MK_EINVALID)

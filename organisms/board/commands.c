@@ -5,6 +5,8 @@
 #include "kit/field_options.h"
 #include "typed.h"
 
+#define COMMAND_RETRIES 3u /* while a task moves between the board and its archive */
+
 #define RESULT_KEYS "task, state, fence, strength, body"
 #define RESULT_TABLE(F, S)   \
     F(S, mk_id, task)        \
@@ -42,17 +44,74 @@ static int command_deliver(struct coa_tool *t, const struct board_entry *e,
     return path != NULL ? coa_tool_write(t, path, /* secret= */ false, e->body) : 0;
 }
 
+/* The task that a refusal calls archived. False: it is another outcome. */
+static bool command_names_archived(struct mk_id *ret, int status, const struct mk_fault *fault)
+{
+    struct mk_str text = status == MK_EREFUSED ? mk_str_of(fault->text) : MK_STR("");
+
+    return mk_str_skip(&text, BOARD_ARCHIVED " (") && mk_id_unhex(ret, mk_str_cut(&text, ')')) == 0;
+}
+
+static int command_restore(struct coa_tool *t, struct mk_bond *bond, const struct mk_id *task,
+                           struct mk_fault *reterr)
+{
+    struct board_command c = {board_command_Restore};
+    const struct typed_call call = {&board_command_type, &c};
+    struct board_archived record;
+    struct mk_bytes bytes;
+    int rv = board_browse_archived(t, bond, &record, &bytes, task, reterr);
+
+    for (uint32_t i = 0; rv == 0 && i < board_part_count(bytes.n); i++) {
+        c.u.restore = board_part_of(task, bytes, i);
+        rv = coa_typed_execute(bond, call, coa_tool_left_ms(t), reterr);
+    }
+    return rv;
+}
+
 /* Returns an MK_E code, since a refusal need not be the command's end. */
 static int command_execute(struct coa_tool *t, struct mk_bond *bond, const struct board_command *c,
                            struct board_entry *ret, struct mk_fault *reterr)
 {
     const struct typed_call call = {&board_command_type, c, &board_entry_type, ret, &t->arena};
     int rv = coa_typed_execute(bond, call, coa_tool_left_ms(t), reterr);
+    struct mk_id task;
 
+    for (unsigned i = 0; i < COMMAND_RETRIES && command_names_archived(&task, rv, reterr); i++) {
+        rv = command_restore(t, bond, &task, reterr);
+        if (rv == 0)
+            rv = coa_typed_execute(bond, call, coa_tool_left_ms(t), reterr);
+    }
     if (rv == 0 && (c->tag == board_command_Claim || c->tag == board_command_Take) &&
         ret->task.state.tag != board_state_Held)
         return mk_fault(reterr, MK_EREFUSED, "parked: the task's last attempt has lapsed");
     return rv;
+}
+
+/* The query Show, or what it gave before the task was archived. *ret_last is set only then, and
+ * only for a cancelled task. */
+static int command_look_up(struct coa_tool *t, struct mk_bond *bond, struct board_entry *ret,
+                           struct board_opt_outcome *ret_last, const struct mk_id *task)
+{
+    const struct board_query q = {board_query_Show, .u.show = {*task}};
+    const struct typed_call call = {&board_query_type, &q, &board_entry_type, ret, &t->arena};
+    struct mk_fault fault = {{0}};
+    int rv = coa_typed_query(bond, call, coa_tool_left_ms(t), &fault);
+    struct board_archived r;
+    struct mk_bytes bytes;
+    struct mk_id id;
+
+    for (unsigned i = 0; i < COMMAND_RETRIES && command_names_archived(&id, rv, &fault); i++) {
+        rv = board_browse_archived(t, bond, &r, &bytes, task, &fault);
+        if (rv == 0 && bytes.n == 0) {
+            rv = coa_typed_query(bond, call, coa_tool_left_ms(t), &fault);
+        } else if (rv == 0) {
+            *ret = (struct board_entry){*task, r.task, r.card.posted,
+                                        board_excerpt(board_archived_result(&r), &t->arena)};
+            if (r.card.stage.tag == board_stage_Cancelled)
+                *ret_last = r.card.last;
+        }
+    }
+    return coa_tool_fail(t, rv, &fault);
 }
 
 /* Delivers a task with its last outcome. A member of the first release refuses that query. */
@@ -117,7 +176,6 @@ static int command_plan(struct coa_tool *t, struct mk_bond *bond, struct board_p
 /* The fields that society_read_options() cannot read. */
 static int command_complete(struct coa_tool *t, struct mk_bond *bond, struct board_command *io)
 {
-    struct board_query show = {board_query_Show};
     struct board_entry e = {0};
     int status;
 
@@ -128,8 +186,7 @@ static int command_complete(struct coa_tool *t, struct mk_bond *bond, struct boa
         status = command_attachments(t, &io->u.submit.attachments);
     if (status != 0 || io->tag < board_command_Accept || coa_tool_has(t, "--fence"))
         return status;
-    show.u.show.task = io->u.accept.task;
-    status = coa_tool_query(t, bond, &board_query_type, &show, &board_entry_type, &e);
+    status = command_look_up(t, bond, &e, &(struct board_opt_outcome){0}, &io->u.accept.task);
     io->u.accept.fence = e.task.fence;
     return status;
 }
@@ -247,40 +304,6 @@ static int command_suggest(struct coa_tool *t, struct mk_bond *bond, struct mk_i
     return coa_tool_query(t, bond, &board_query_type, &q, &mk_ids_type, ret);
 }
 
-/* False: the board is before revision 5. The query keeps a poll of an idle board out of the log. */
-static bool command_claim_next(struct coa_tool *t, struct mk_bond *bond, uint64_t ms,
-                               int *ret_status)
-{
-    struct board_query q = {board_query_Ready};
-    struct board_command c = {board_command_ClaimNext, .u.claim_next.ms = ms};
-    struct board_ready ready = {0};
-    struct board_claimed got = {0};
-    const struct typed_call ask = {&board_query_type, &q, &board_ready_type, &ready, &t->arena};
-    const struct typed_call claim = {&board_command_type, &c, &board_claimed_type, &got, &t->arena};
-    const struct mk_key *key = NULL;
-    struct mk_fault fault;
-    int rv, status = coa_tool_key(t, 0, &key);
-
-    *ret_status = status != 0 ? status : command_tags(t, &q.u.ready.match.tags);
-    if (*ret_status != 0)
-        return true;
-    q.u.ready.peer = key->peer;
-    rv = coa_typed_query(bond, ask, coa_tool_left_ms(t), &fault);
-    if (rv == MK_EMALFORMED || rv == MK_EREFUSED)
-        return false;
-    c.u.claim_next.from = ready.traces;
-    c.u.claim_next.match = q.u.ready.match;
-    for (bool more = ready.counts.ready && !ready.paused; rv == 0 && more;) {
-        mk_entropy(t->loop, &c.u.claim_next.nonce, sizeof c.u.claim_next.nonce);
-        rv = coa_typed_execute(bond, claim, coa_tool_left_ms(t), &fault);
-        more = got.receipt.tag == board_receipt_Missed && got.receipt.u.missed.ready;
-    }
-    if (rv == 0 && !got.entry.some)
-        rv = mk_fault(&fault, MK_EREFUSED, "no task is open");
-    *ret_status = rv != 0 ? coa_tool_fail(t, rv, &fault) : command_deliver(t, &got.entry.v, NULL);
-    return true;
-}
-
 static int command_claim(struct coa_tool *t)
 {
     struct board_command c = {coa_tool_has(t, "--for") ? board_command_Take : board_command_Claim};
@@ -294,11 +317,6 @@ static int command_claim(struct coa_tool *t)
 
     if (status == 0)
         status = society_bind(t, "board", &bond);
-    /* ClaimNext would take --for 0s for one lease, where Take refuses it. */
-    if (status == 0 && !coa_tool_has(t, "--task") &&
-        (c.tag == board_command_Claim || c.u.take.ms != 0) &&
-        command_claim_next(t, bond, c.u.take.ms, &status))
-        return status;
     if (status == 0)
         status = coa_tool_has(t, "--task") ? board_browse_task(t, bond, "--task", 0, &named)
                                            : command_suggest(t, bond, &tasks);
@@ -325,15 +343,16 @@ static void command_put_submitted(struct coa_tool *t, struct mk_bond *bond, stru
 
 static int command_show(struct coa_tool *t)
 {
-    struct board_query q = {board_query_Show};
+    struct board_opt_outcome last = {0};
     struct mk_bond *bond = NULL;
-    struct board_entry e;
+    struct board_entry e = {0};
+    struct mk_id task = {{0}};
     int status = society_bind(t, "board", &bond);
 
     if (status == 0)
-        status = board_browse_task(t, bond, "--task", 0, &q.u.show.task);
+        status = board_browse_task(t, bond, "--task", 0, &task);
     if (status == 0)
-        status = coa_tool_query(t, bond, &board_query_type, &q, &board_entry_type, &e);
+        status = command_look_up(t, bond, &e, &last, &task);
     if (status != 0)
         return status;
     if (board_result_is_gone(&e))
@@ -341,7 +360,7 @@ static int command_show(struct coa_tool *t)
                               "the task is done, but newer results have displaced its result; a "
                               "board keeps as many as its `results_mib` allows");
     command_put_submitted(t, bond, &e);
-    return command_explain(t, bond, &e);
+    return last.some ? command_deliver(t, &e, &last.v) : command_explain(t, bond, &e);
 }
 
 static const char *const options[] = {
@@ -382,9 +401,8 @@ const struct coa_command board_commands[] = {
     {"board claim",
      "COALITION [ROLE] [--task ID] [--tag TAG...] [--for DURATION] [-o FILE] --key FILE",
      "Claim a task for a limited time.\n"
-     "Without --task, the board chooses: the most urgent task, then the strongest, then the "
-     "oldest. "
-     "Tasks that were tried in vain come later.",
+     "Without --task, this claims the strongest task. Ties go to the task whose id is nearest to "
+     "your key.",
      RESULT_KEYS, command_claim, options},
     {"board renew", "COALITION [ROLE] --task ID --fence N --key FILE",
      "Renew your claim on a task.", RESULT_KEYS, command_renew, options},
@@ -412,7 +430,8 @@ const struct coa_command board_commands[] = {
      "Print a task's state, and its text or result.", RESULT_KEYS ", outcome", command_show,
      options},
     {"board list", "COALITION [ROLE] [--state STATE] [--tag TAG] [--limit N] [--after NEXT]",
-     "List tasks by state, from the certified maps.", "total, tasks, next", board_browse_list,
-     list_options},
+     "List tasks by state, from the certified maps.\n"
+     "Archived tasks come last, newest first.",
+     "total, tasks, next", board_browse_list, list_options},
     {0},
 };

@@ -258,8 +258,7 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
     struct board_edit edit;
 
     if (detail == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "%s",
-                        board_why_absent(b, mk_apply_surfaces(a), &u->task));
+        return board_explain_absence(b, mk_apply_surfaces(a), &u->task, reterr);
     if (u->set >= 2 * (board_has_roles(b) ? BOARD_HAND_OVER : BOARD_ADD_AFTER))
         return mk_fault(reterr, MK_EREFUSED, "set: this board does not know all of these fields");
     if (board_timeline_has_nonce(a, detail, u->nonce))

@@ -1,9 +1,11 @@
-/* hints.c - queries that tell a reader which tasks to look up (state.h).
+/* hints.c - queries that tell a reader which tasks or traces to look up (state.h).
  *
  * Their answers are not certified, so a reader uses them only to choose what it then verifies. */
 #include "board/state.h"
 
 #include "board/listing.h"
+
+#include <internal/stream_commit.h>
 
 static void hints_answer(struct mk_buf *taken, struct mk_buf *answer)
 {
@@ -52,6 +54,14 @@ void board_hint_named(const struct board_machine *b, const struct mk_surfaces *s
     }
     mk_arena_done(&arena);
     hints_answer(&ids, answer);
+}
+
+void board_hint_commit(const struct mk_surfaces *s, uint64_t seq, struct mk_buf *answer)
+{
+    struct mk_id commit;
+    const bool retained = mk_stream_commit(s, BOARD_TRACES, seq, &commit) == 0;
+
+    mk_encode(answer, &board_batch_type, &(struct board_batch){&commit, retained ? 1 : 0});
 }
 
 /* --- news ------------------------------------------------------------------------------------- */

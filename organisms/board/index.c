@@ -99,12 +99,14 @@ bool board_is_archived(const struct board_machine *b, const struct mk_surfaces *
     return found;
 }
 
-const char *board_why_absent(const struct board_machine *b, const struct mk_surfaces *s,
-                             const struct mk_id *task)
+int board_explain_absence(const struct board_machine *b, const struct mk_surfaces *s,
+                          const struct mk_id *task, struct mk_fault *reterr)
 {
-    return board_is_archived(b, s, NULL, task) ? BOARD_ARCHIVED
-               "; a current gateway can show it and bring it back"
-                                               : "task: this board has none of that id";
+    if (!board_is_archived(b, s, NULL, task))
+        return mk_fault(reterr, MK_EREFUSED, "task: this board has none of that id");
+    return mk_fault(reterr, MK_EREFUSED,
+                    BOARD_ARCHIVED " (%s); a newer release can show it and bring it back",
+                    MK_HEX(task));
 }
 
 unsigned board_archive_name_bytes(const struct board_machine *b, const struct mk_surfaces *s,

@@ -294,6 +294,9 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
     case board_query_Concerning:
         board_hint_concerning(b, s, &q.u.concerning, answer);
         break;
+    case board_query_Commit:
+        board_hint_commit(s, q.u.commit, answer);
+        break;
     case board_query_Surplus:
         board_surplus(b, s, answer);
         break;
@@ -302,7 +305,7 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
     case board_query_Texts:
         e = board_find(b, &q.u.show.task); /* the three have one type */
         if (e == NULL)
-            return mk_fault(reterr, MK_EREFUSED, "%s", board_why_absent(b, s, &q.u.show.task));
+            return board_explain_absence(b, s, &q.u.show.task, reterr);
         if (q.tag == board_query_Outcome)
             machine_outcome(s, &e->id, answer);
         else

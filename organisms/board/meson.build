@@ -11,6 +11,6 @@ organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/cl
 organisms_heavy += {'board': files('test/live_board.py')}
 organisms_src += files('checklist.c', 'operate.c', 'roles.c')
 organisms_src += files('adopt.c', 'index.c', 'restore.c', 'sealing.c', 'segments.c')
-organisms_src += files('claim.c', 'offers.c')
+organisms_src += files('claim.c', 'fetch.c', 'lookup.c', 'offers.c')
 organisms_tests += {'board_claim': files('test/test_claim.c')}
 organisms_tests += {'board_archive': files('test/test_archive.c'), 'board_archive_model': files('test/test_archive_model.c')}

@@ -119,8 +119,8 @@ int board_add_task(struct board_machine *b, struct mk_apply *a, struct mk_id *re
     if (e != NULL)
         return 0;
     if (board_is_archived(b, mk_apply_surfaces(a), NULL, ret_id))
-        return mk_refuse(a, BOARD_ARCHIVED ": this key has posted a task with nonce %llu before",
-                         (unsigned long long)c.nonce);
+        return mk_refuse(a, BOARD_ARCHIVED " (%s); this key has posted it with nonce %llu",
+                         MK_HEX(ret_id), (unsigned long long)c.nonce);
     if (posts_check(b, a, ret_id, &c, /* imported= */ false, &why) != 0)
         return mk_refuse(a, "%s", why.text);
     if (board_check_room(b, a, 1) != 0 || board_check_retained_room(b, a) != 0)

@@ -445,9 +445,12 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
                           const struct board_command *c)
 {
     const struct board_done *done = &c->u.done;
+    struct mk_fault why;
 
-    if (e == NULL)
-        return mk_refuse(a, "%s", board_why_absent(b, mk_apply_surfaces(a), &c->u.claim.task));
+    if (e == NULL) {
+        board_explain_absence(b, mk_apply_surfaces(a), &c->u.claim.task, &why);
+        return mk_refuse(a, "%s", why.text);
+    }
     switch ((enum board_command_tag)c->tag) {
     case board_command_Mark:
         return rules_mark(b, a, e, &c->u.mark);

@@ -70,14 +70,15 @@ class Archive:
             key['page'] += 1
 
     def find(self, task: str) -> Optional[dict[str, Any]]:
-        """The record of the task with this id or short id."""
+        """The record of the task with this id or short id. `stored` has its bytes."""
         digits = task.removeprefix('t-')
         if len(digits) < 4 or digits.strip('0123456789abcdef'):
             return None
         for place in self._places(digits):
             if place['standing'] == 'Certified' and digits in (place['task'], place['task'][:2 * place['name_bytes']]):
                 file = self._copy('segments')[place['segment']]['file']
-                record = self._decode(self._fetch(place['segment'], file, place), place['segment'], self._transfers())
+                stored = self._fetch(place['segment'], file, place)
+                record = self._decode(stored, place['segment'], self._transfers()) | {'stored': stored}
                 record['card']['name_bytes'] = place['name_bytes']
                 return record
         return None

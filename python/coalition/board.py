@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import functools
+import re
 import secrets
 import threading
 from contextlib import suppress
@@ -16,13 +17,13 @@ from ._checked import checked
 from ._library import MosaikError, Refused, fail, library
 from ._society import POINTER, REFUSED, ask, poll
 from .agent import Bond, hash_of
+from .codec import Type
 from .layout import type_of
 from .values import decode
 
 __all__ = ['Board', 'Task']
 
 _CITES = 'cites:*' + POINTER
-_MATCH = 'tags:*str,removed:*{peer:peer,removed_s:u64,is_back:bool},releasers:*peer'
 _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,amount:u32,%s},Claim=2{task:id},'
                    'Renew=3{task:id,fence:u32},Release=4{task:id,fence:u32},'
                    'Done=5{task:id,fence:u32,result:bytes,%s},Fail=6{task:id,fence:u32,reason:str},'
@@ -32,10 +33,10 @@ _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,
                    'GiveBack=12{task:id,fence:u32,reason:str},Accept=13{task:id,fence:u32,reason:str},'
                    'Redo=14{task:id,fence:u32,reason:str},Evict=15{worker:peer,reason:str},'
                    'Explain=16{task:id,fence:u32,cause:(GivenBack=0,Failed=1,Cancelled=4,Redo=5,Accepted=6),text:str,%s,'
-                   'attachments:*id},ClaimNext=31{nonce:u64,from:u64,worker:?str,ms:u64,%s})' % ((_CITES,) * 6 + (_MATCH,)))
+                   'attachments:*id},Restore=28{subject:id,size:u32,index:u32,bytes:bytes})' % ((_CITES,) * 6))
 _CAUSES = {'GiveBack': 'GivenBack', 'Fail': 'Failed', 'Cancel': 'Cancelled', 'Redo': 'Redo', 'Accept': 'Accepted'}
 _QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
-                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV3=9,HeadsV5=10,Ready=11{peer:peer,%s})' % _MATCH)
+                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV3=9,HeadsV5=10)')
 _TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')
 _HEADS = type_of('BoardHeads{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64}')
 _HEADS_V3 = type_of('BoardHeadsV3{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64,history:u64,'
@@ -48,18 +49,17 @@ _OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,E
 _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:peer,until_ms:u64},'
                  'Done=2{by:peer,result:id},Parked=3),fence:u32,lapsed:u8,strength:u64,at_ms:u64,'
                  'posted:u64,body:bytes}')
-_COUNTS = 'ready:bool,blocked:u32,held:u32,review:u32,restricted:u32,held_back:u32'
-_READY = type_of('BoardReady{traces:u64,lapse_ms:u64,paused:bool,%s}' % _COUNTS)
-_CLAIMED = type_of('BoardClaimed{receipt:(Granted=0{task:id,fence:u32,digest:id},Missed=1{%s}),entry:?%s,briefed:bool}'
-                   % (_COUNTS, _ENTRY.name.removeprefix('BoardEntry')))
 _TERMS = type_of('Board{half_life:u64,lease:u64,attempts:u8,claims:u16,open:u32,mark:u32,keep:u64}')
-_MALFORMED, _NOT_FOUND = -3, -5
+_NOT_FOUND = -5
 _RENEWALS_PER_LEASE = 3
 _REASON_BYTES, _BATCH = 1024, 256
 _STATES = {'Open': 'ready', 'Blocked': 'blocked', 'Held': 'held', 'Submitted': 'review', 'Done': 'done',
            'Failed': 'failed', 'Cancelled': 'cancelled'}
 _UNFINISHED = ('ready', 'blocked', 'held', 'review')
 _ARTIFACT = 'blake3:'
+_ARCHIVED = re.compile(r'task: it is archived \(([0-9a-f]{64})\)')
+_RETRIES = 3  # while a task moves between the board and its archive
+_BODY_BYTES, _PART_BYTES = 16 << 10, 240 << 10
 
 
 def _utf8(reason: str) -> str:
@@ -68,6 +68,26 @@ def _utf8(reason: str) -> str:
 
 def _hashes(attachments: Sequence[str]) -> list[str]:
     return [artifact.removeprefix(_ARTIFACT) for artifact in attachments]
+
+
+def _archived_task(refusal: Refused) -> Optional[str]:
+    found = _ARCHIVED.search(str(refusal))
+    return found[1] if found and refusal.rule == 'task' else None
+
+
+def _result_of(record: dict[str, Any]) -> bytes:
+    position = record['detail']['result']
+    return bytes(record['timeline'][position - 1]['text'] if position else record['result'])
+
+
+def _excerpt(text: bytes) -> bytes:
+    """As board_excerpt() of board.h."""
+    if len(text) <= _BODY_BYTES:
+        return text
+    end = _BODY_BYTES - len(_CUT)
+    for _ in range(3):
+        end -= text[end] & 0xc0 == 0x80
+    return text[:end] + _CUT
 
 
 class Board:
@@ -84,8 +104,36 @@ class Board:
         if len(fields.get('reason', '').encode()) > _REASON_BYTES:  # only the task's history can store it
             command, fields = 'Explain', {'task': fields['task'], 'fence': fields.get('fence', 0), 'cause': _CAUSES[command],
                                           'text': fields['reason'], 'cites': (), 'attachments': ()}
-        outcome = self.bond.execute(_COMMAND.encode({command: fields}), self.timeout)
-        return dict(decode(self.bond.agent, _ENTRY, outcome.answer))
+        return dict(decode(self.bond.agent, _ENTRY, self._execute(_COMMAND.encode({command: fields}))))
+
+    def _execute(self, command: bytes) -> bytes:
+        """If its task is archived, this brings the task back and repeats the command."""
+        for _ in range(_RETRIES):
+            try:
+                return self.bond.execute(command, self.timeout).answer
+            except Refused as e:
+                if (task := _archived_task(e)) is None:
+                    raise
+            stored = record['stored'] if (record := self._record(task)) else b''
+            for index, at in enumerate(range(0, len(stored), _PART_BYTES)):
+                part = {'subject': task, 'size': len(stored), 'index': index, 'bytes': stored[at:at + _PART_BYTES]}
+                self.bond.execute(_COMMAND.encode({'Restore': part}), self.timeout)
+        return self.bond.execute(command, self.timeout).answer
+
+    def _ask(self, query: str, task: str, answer: Type) -> tuple[Any, Optional[dict[str, Any]]]:
+        """The answer to a query about a task; or if that is archived, its record instead."""
+        encoded = _QUERY.encode({query: {'task': task}})
+        try:
+            return ask(self.bond, encoded, answer, self.timeout), None
+        except Refused as e:
+            if _archived_task(e) is None:
+                raise
+        record = self._record(task)
+        return (None, record) if record else (ask(self.bond, encoded, answer, self.timeout), None)
+
+    def _record(self, task: str) -> Optional[dict[str, Any]]:
+        archive = self._archive()
+        return archive.find(task) if archive else None
 
     @functools.cached_property
     def terms(self) -> dict[str, int]:
@@ -139,7 +187,7 @@ class Board:
                 card = copy.get(task)
             if card is not None:
                 return self._shown(card, self.bond.time_ms()), None
-        if (archive := self._archive()) and (record := archive.find(task)):
+        if record := self._record(task):
             return self._shown(record['card'], self.bond.time_ms()), record
         raise fail(_NOT_FOUND, f'the board has no task {task}')
 
@@ -166,10 +214,10 @@ class Board:
         """The task's body and its result, also one that waits for a review; both checked against its card.
         None: there is none, or it is kept no more."""
         card, record = self._find(task)
+        if record is None:
+            said, record = self._ask('Texts', card['id'], _TEXTS)
         if record is not None:
-            position = record['detail']['result']
-            return record['text'], card['result'] and (record['timeline'][position - 1]['text'] if position else record['result'])
-        said = ask(self.bond, _QUERY.encode({'Texts': {'task': card['id']}}), _TEXTS, self.timeout)
+            return record['text'], card['result'] and _result_of(record)
         body = said['body'] if hash_of(said['body']) == card['text'] else None
         result = said['result'] if card['result'] and hash_of(said['result']) == card['result']['hash'] else None
         return body and self._whole_body(card['id'], body), result and self._whole_result(card['id'], result)
@@ -190,7 +238,7 @@ class Board:
         records: list[dict[str, Any]] = []
         while (record := copy.get({'task': task, 'index': len(records)})) is not None:
             records.append(record)
-        if not records and (archive := self._archive()) and (archived := archive.find(task)):
+        if not records and (archived := self._record(task)):
             return list(archived['timeline'])
         return records
 
@@ -244,7 +292,9 @@ class Board:
     def outcome(self, task: str) -> Optional[dict[str, Any]]:
         """What last kept a task from being done, if anything: `cause` (GivenBack, Failed, Lapsed, Expired,
         Cancelled or Redo), `by` and `reason`. Refused: the board has no such task."""
-        found = ask(self.bond, _QUERY.encode({'Outcome': {'task': self._id(task)}}), _OUTCOME, self.timeout)
+        found, record = self._ask('Outcome', self._id(task), _OUTCOME)
+        if record and record['card']['stage'] == 'Cancelled':
+            found = record['card']['last']
         return dict(found) if found else None
 
     def _why_parked(self, entry: dict[str, Any]) -> str:
@@ -256,7 +306,14 @@ class Board:
     @checked
     def show(self, task: str) -> dict[str, Any]:
         """The task's fields in the map `tasks`, with id and body. Once it is done, body is its result."""
-        return dict(ask(self.bond, _QUERY.encode({'Show': {'task': self._id(task)}}), _ENTRY, self.timeout))
+        return self._show(self._id(task))[0]
+
+    def _show(self, task: str) -> tuple[dict[str, Any], Optional[dict[str, Any]]]:
+        entry, record = self._ask('Show', task, _ENTRY)
+        if record:
+            entry = {'id': record['card']['id'], **record['task'], 'posted': record['card']['posted'],
+                     'body': _excerpt(_result_of(record))}
+        return dict(entry), record
 
     @checked
     def result(self, task: str, timeout: float = 10) -> bytes:
@@ -264,14 +321,14 @@ class Board:
         task = self._id(task)
 
         def look() -> Optional[bytes]:
-            entry = self.show(task)
+            entry, record = self._show(task)
             if entry['state'] == 'Parked':
                 raise fail(REFUSED, f'parked: {self._why_parked(entry)}')
             if 'Done' not in entry['state']:
                 return None
             if entry['state']['Done']['result'] != hash_of(entry['body']):
                 raise fail(_NOT_FOUND, 'the task is done, but newer results have displaced its result')
-            return self._whole_result(entry['id'], entry['body'])
+            return _result_of(record) if record else self._whole_result(entry['id'], entry['body'])
         return poll(self.bond, look, timeout, 'the task is not done')
 
     @checked
@@ -284,27 +341,10 @@ class Board:
 
     @checked
     def take(self, timeout: float = 10, *, tags: Sequence[str] = (), seconds: Optional[float] = None) -> Task:
-        """Takes a task with any of the tags: the most urgent, then the strongest, then the oldest. TimedOut: none came."""
+        """Takes the strongest task with any of the tags, and of equal ones the nearest. TimedOut: none came."""
         return poll(self.bond, lambda: self._try_take(tags, seconds), timeout, 'no task is open')
 
     def _try_take(self, tags: Sequence[str], seconds: Optional[float]) -> Optional[Task]:
-        match = {'tags': tags, 'removed': (), 'releasers': ()}
-        try:  # asking first keeps a worker that waits out of the log
-            board = ask(self.bond, _QUERY.encode({'Ready': {'peer': self.bond.agent.peer, **match}}), _READY, self.timeout)
-        except MosaikError as e:
-            if e.code not in (_MALFORMED, REFUSED):
-                raise
-            return self._try_suggestions(tags, seconds)
-        if board['paused'] or not board['ready']:
-            return None
-        ms = 0 if seconds is None else round(1000 * seconds) or 1  # 0 would ask for one lease
-        command = {'nonce': secrets.randbits(64), 'from': board['traces'], 'worker': None, 'ms': ms, **match}
-        answer = self.bond.execute(_COMMAND.encode({'ClaimNext': command}), self.timeout).answer
-        entry = decode(self.bond.agent, _CLAIMED, answer)['entry']
-        return Task(self, entry) if entry else None
-
-    def _try_suggestions(self, tags: Sequence[str], seconds: Optional[float]) -> Optional[Task]:
-        """For a board before revision 5."""
         peer = self.bond.agent.peer
         query = _QUERY.encode({'Pick': {'peer': peer, 'tags': tags}} if tags else {'Next': {'peer': peer}})
         for task in ask(self.bond, query, type_of('*id'), self.timeout):

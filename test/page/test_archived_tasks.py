@@ -5,6 +5,7 @@
 """
 import asyncio
 import concurrent.futures
+import contextlib
 import json
 import pathlib
 import shutil
@@ -73,9 +74,38 @@ def in_python(team, use):
     return asyncio.run(main())
 
 
+@contextlib.contextmanager
+def board_of(team, name):
+    home = team.folder / name
+    with coalition.Agent(key=coalition.read_key(home / 'peer.key'), tickets=[(home / 'tickets/board.ticket').read_bytes()]) as agent:
+        yield Board(agent.bind_file(str(home / 'coalition.toml'), 'board').wait(PATIENCE), PATIENCE)
+
+
+def board_command(team, verb, *words, status=0):
+    ran = run('board', verb, 'alice', 'board', '--key', 'alice/peer.key', '--json', '--timeout', PATIENCE, *words, cwd=team.folder)
+    assert ran.status == status, ran
+    return json.loads(ran.out) if status == 0 else ran.err
+
+
+def board_list(team, *words):
+    pages = [board_command(team, 'list', *words)]
+    while pages[-1].get('next'):
+        pages.append(board_command(team, 'list', *words, '--after', pages[-1]['next']))
+    names = [row['task'] for page in pages for row in page['tasks']]
+    assert {page['total'] for page in pages} == {len(names)}, (words, len(names), [page['total'] for page in pages])
+    return names
+
+
+def refusal(act):
+    try:
+        act()
+    except coalition.Refused as e:
+        return str(e)
+    raise AssertionError('not refused')
+
+
 def differences(x, y):
-    """A gateway gives refs only of the traces that it holds."""
-    return {key: (x.get(key), y.get(key)) for key in {*x, *y} - {'ref', 'result', 'archived', 'news'} if x.get(key) != y.get(key)}
+    return {key: (x.get(key), y.get(key)) for key in {*x, *y} - {'archived', 'news'} if x.get(key) != y.get(key)}
 
 
 def shown(team, alice, bob):
@@ -157,15 +187,32 @@ def other_clients(team, alice, bob):
 
 
 def without_a_gateway(team, alice, bob):
-    """Python's Board reads the archive too, and `board list` says what it leaves out"""
-    home, old = team.folder / 'carol', bob.tool('tasks', task='old-4')
-    with coalition.Agent(key=coalition.read_key(home / 'peer.key'), tickets=[(home / 'tickets/board.ticket').read_bytes()]) as agent:
-        board = Board(agent.bind_file(str(home / 'coalition.toml'), 'board').wait(PATIENCE), PATIENCE)
+    """Python's Board and `coalition board` read archived tasks, and answer as they do for one on the board"""
+    old = bob.tool('tasks', task='old-4')
+    with board_of(team, 'carol') as board:
         assert board.card(old['task']) == board.card(old['id']) and board.card(old['id'])['state'] == 'done'
         assert board.texts(old['task']) == (old['untrusted']['text'].encode(), b'Ended 4')
         assert board.history(old['id'])[-1]['text'] == b'Ended 4'
         assert [len(board.tasks(state)) for state in ('all', 'cancelled')] == [IMPORTED + 1, IMPORTED // 10]
-    assert 'archived tasks;' in team.does('board', 'list', 'carol', 'board', '--key', 'carol/peer.key', '--state', 'done')
+    for state in 'all', 'done', 'cancelled':
+        assert board_list(team, '--state', state, '--limit', 150) == all_pages(bob, state=state)
+    assert board_list(team, '--state', 'posted', '--tag', 'tag3', '--limit', 40) == all_pages(alice, state='posted', tag='tag3')
+    assert board_command(team, 'list', '--state', 'done', '--after', old['id'])['tasks'][0]['task'] == old['task']
+    assert 'has no task' in board_command(team, 'show', '--task', 't-00000000', status=1)
+    assert board_command(team, 'show', '--task', old['task'])['body'] == 'Ended 4'
+    with board_of(team, 'alice') as board:
+        def views(task):
+            return (board.show(task['task']), board.outcome(task['id']), board_command(team, 'show', '--task', task['task']),
+                    board_command(team, 'show', '--task', task['id']))
+
+        assert board.result(old['task']) == b'Ended 4'
+        for name, act, rule in (('old-6', lambda task: refusal(lambda: board.mark(task, 1)), 'done: '),
+                                ('old-7', lambda task: board_command(team, 'redo', '--task', task, status=1), 'review: '),
+                                ('old-25', lambda task: board_command(team, 'claim', '--task', task, status=1), 'parked: ')):
+            task = bob.tool('tasks', task=name)
+            before = views(task)
+            assert task['archived'] and rule in (said := act(task['task'])), said
+            assert 'archived' not in bob.tool('tasks', task=name) and views(task) == before, (views(task), before)
 
 
 def changed(team, alice, bob):
@@ -192,7 +239,7 @@ def imported_again(team, alice, bob):
     assert [load(team, [issue(30, comments=[{'text': 'New'}])])['notes'] for _ in range(2)] == [1, 0]
     assert bob.tool('tasks', task='old-30')['history'][-1]['untrusted'] == 'New'
     too_many = [{'id': f'open-{i}', 'title': 'Open'} for i in range(16384)]
-    assert 'room for only 16382' in load(team, too_many, '--dry-run', status=2)
+    assert 'room for only 16382' in load(team, too_many, '--dry-run', status=1)
 
 
 def exported(team, alice, bob):
@@ -215,6 +262,18 @@ def import_waits(team, alice, bob):
     """an import waits while the board is full, and goes on when the host can store segments again"""
     first = alice.tool('post_task', text='Named by its ref')
     alice.tool('review_task', task=first['task'], verdict='cancel')
+    post = ('post', '--body', 'Posted twice', '--nonce', 1)
+    posted = board_command(team, *post)['task']
+    board_command(team, 'cancel', '--task', posted)
+    with board_of(team, 'carol') as board:
+        large = board.post(b'Large', nonce=1)
+        task = board.claim(large)
+        for _ in range(5):  # so that its record needs several commands to be restored
+            alice.tool('update_task', task=large, note='x' * 60000)
+        task.release()
+        alice.tool('take_task', task=large)
+        alice.tool('finish_task', task=large, result='x' + 'é' * 20000)
+        entry = board.show(large)
     folder = segment_with(team, 200).parent
     path = team.folder / 'large.jsonl'
     path.write_text(''.join(json.dumps(issue(i, 'large', description='z' * 16000)) + '\n' for i in range(1100)))
@@ -233,6 +292,13 @@ def import_waits(team, alice, bob):
     until(lambda: bob.tool('tasks', task=first['id']).get('archived'), 'archiving')
     with team.door('carol') as carol:
         assert carol.tool('tasks', task=first['ref'])['id'] == first['id']
+    # A repeated post still gives its task.
+    until(lambda: all(bob.tool('tasks', task=task).get('archived') for task in (posted, large)), 'archiving')
+    assert board_command(team, *post)['task'] == posted
+    assert board_command(team, 'show', '--task', large)['body'].encode() == entry['body']
+    with board_of(team, 'carol') as board:
+        assert board.show(large) == entry and board.result(large).decode() == 'x' + 'é' * 20000
+        assert board.post(b'Large', nonce=1) == large
 
 
 def lost(team, alice, bob):
@@ -242,6 +308,7 @@ def lost(team, alice, bob):
     for name in 'alice', 'bob':
         shutil.rmtree(team.folder / name / 'state/segments', ignore_errors=True)
     assert 'cannot be fetched' in bob.fails('not_found', 'tasks', task='old-100')['what']
+    assert 'cannot be fetched' in board_command(team, 'list', '--state', 'done', '--tag', 'tag1', status=1)
     missing = bob.tool('tasks', query='word100x')['unavailable']
     (team.folder / 'export.jsonl').write_text('Earlier')
     ran = run('agent', 'export', 'bob', '-o', 'export.jsonl', cwd=team.folder)

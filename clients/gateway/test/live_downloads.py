@@ -52,6 +52,7 @@ class Team:
         self.old, self.done = (self.ann.tool('post_task', text=text) for text in ('An old task', 'A done task'))
         self.ann.tool('take_task', task=self.done['task'])
         self.ann.tool('finish_task', task=self.done['task'], result='Its result')
+        self.result_ref = self.ann.tool('tasks', task=self.done['task'])['result']
         self.ann.tool('say', to='bob', text='About the old task', cites=[self.old['task']])
         self.fill()
         self.first_news = self.read_news()
@@ -122,8 +123,11 @@ def single_calls():
     assert t.cheaply('write', '--key', 'mine', '--value', 'x')['ref']
     shown = t.cheaply('tasks', '--task', t.done['task'], most=2 * SMALL)
     assert (shown['state'], shown['untrusted']) == ('done', {'text': 'A done task', 'result': 'Its result'}), shown
+    assert (shown['ref'], shown['result']) == (t.done['ref'], t.result_ref), shown
     assert t.cheaply('update_task', t.old['task'], '--note', 'Seen')['note_added']
-    assert t.cheaply('take_task', most=3 * SMALL)['untrusted'].startswith('An old task')
+    for words in (), ('--task', t.old['task']):
+        taken = t.cheaply('take_task', *words, most=3 * SMALL)
+        assert taken['untrusted'].startswith('An old task') and taken['ref'] == t.old['ref'], taken
     assert t.cheaply('post_task', '--text', 'A new task')['ref']
     assert t.cheaply('finish_task', t.old['task'], '--result', 'Done')['state'] == 'done'
     assert t.bob('tasks', '--task', 't-00000000')['error']['code'] == 'not_found'

@@ -110,10 +110,14 @@ DOOR_CALL_STATE(a2a_state, a2a_state_done)
 static bool a2a_put_result(const struct door_board *v, json_t *task, const struct board_card *card)
 {
     struct a2a_state *s = a2a_state(v->call);
-    json_t *parts = json_object_get(s->parts, MK_HEX(&card->id));
+    json_t *parts = json_object_get(s->parts, MK_HEX(&card->id)), *ref;
+    const unsigned pending = v->pending;
 
     if (card->stage.tag != board_stage_Done)
         return true;
+    ref = door_board_trace_ref(v, card->result.v.seq);
+    if (v->pending > pending)
+        return false;
     if (parts == NULL) {
         parts = a2a_parts(v, card);
         if (s->parts == NULL)
@@ -122,11 +126,11 @@ static bool a2a_put_result(const struct door_board *v, json_t *task, const struc
     }
     if (json_array_size(parts) > 0)
         json_object_set_new(task, "artifacts",
-                            json_pack("[{s:s,s:O,s:{s:o*}}]", "artifactId", "result", "parts",
-                                      parts, "metadata", "ref",
-                                      door_ref_at(v->traces, card->result.v.seq)));
+                            json_pack("[{s:s,s:O,s:{s:O*}}]", "artifactId", "result", "parts",
+                                      parts, "metadata", "ref", ref));
     else if (parts != NULL)
         a2a_put_message(task, card, MK_STR("Newer results have displaced this one."));
+    json_decref(ref);
     return parts != NULL;
 }
 
@@ -207,7 +211,7 @@ static bool a2a_read_listing(struct listing *ret, struct door_call *c, const jso
             NULL)
         return door_fail(c, "argument",
                          "statusTimestampAfter: a time such as 2027-01-31T12:00:00Z");
-    if (door_is_archive_cursor(token)) {
+    if (board_is_archive_cursor(token)) {
         ret->in_archive = token;
         ret->before.at_ms = 0;
     } else if (token.n > 0 &&

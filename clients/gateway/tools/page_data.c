@@ -110,7 +110,7 @@ json_t *door_page_row(const struct door_board *v, const struct board_card *card,
         detail.parent.some && door_task_find_mentioned(v, &parent, &detail.parent.v) == MK_ESTALE;
     json_t *firsts = data_after(v, card, after), *row, *details;
 
-    if (waits || firsts == NULL || (details = door_task_details(v, card)) == NULL) {
+    if (waits || firsts == NULL || (details = door_task_details(v, card, NULL)) == NULL) {
         json_decref(firsts);
         return NULL;
     }

@@ -102,6 +102,16 @@ def page(up, stack):
     task.done()
 
 
+def ties(up, stack):
+    """`board claim` and take() give equal tasks in the order of their distance from the key"""
+    board = Board(stack.enter_context(Agent(key=read_key(up.key))).bind_file(up.file, 'board'), PATIENCE)
+    tasks = [board.post(b'equal', tags=['equal']) for _ in range(12)]
+    for i, nearest in enumerate(sorted(tasks, key=lambda task: int(task, 16) ^ int(board.bond.agent.peer, 16))):
+        claimed = board.take(tags=['equal']).id if i % 2 else ask('board', 'claim', up.file, 'board', '--tag', 'equal', '--key', up.key, *WAIT)['task']
+        assert claimed == nearest
+        board.cancel(claimed)
+
+
 def outlast(up, stack):
     """tasks and results outlast their traces, also at a door; a result that is gone is an error"""
     board = board_of(up, stack)
@@ -139,4 +149,4 @@ def outlast(up, stack):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     file = organism(folder, 'board', 'board', 'open = 20\nlease = "5s"\nresults_mib = 17')
     with coalition_of(folder, [file], '--http') as running, ExitStack() as agents:
-        sys.exit(1 if play([careless, poison, page, outlast], running, agents) else 0)
+        sys.exit(1 if play([careless, poison, page, ties, outlast], running, agents) else 0)

@@ -10,66 +10,28 @@
 
 /* --- the maps --------------------------------------------------------------------------------- */
 
-static int archived_get(const struct door_board *v, void *ret, unsigned surface, const void *key)
-{
-    const struct mk_surface_spec *spec = &board_surfaces_v5[surface];
-    struct mk_arena *a = &v->call->arena;
-    struct mk_bytes value;
-    const int rv = v->has_archive
-                       ? v->copy.get(v->copy.arg, surface, mk_encode_in(a, spec->key, key), &value)
-                       : MK_ENOTFOUND;
-
-    if (rv != 0)
-        return rv;
-    return mk_decode(ret, spec->value, value, a, NULL) == 0 ? 0 : MK_ENOTFOUND;
-}
-
 int door_archived_tally(const struct door_board *v, struct board_archive_tally *ret,
                         const struct mk_peer *author)
 {
-    const int rv = archived_get(v, ret, BOARD_ARCHIVE_TALLIES,
-                                author != NULL ? author : &(struct mk_peer){{0}});
-
-    if (rv != 0)
-        *ret = (struct board_archive_tally){0};
-    return rv == MK_ENOTFOUND ? 0 : rv;
+    return board_copy_archive_tally(&v->copy, ret, author);
 }
 
 /* Another map has named the segment, so this one will have it. */
 int door_archived_segment(const struct door_board *v, struct board_segment *ret, uint32_t number)
 {
-    return archived_get(v, ret, BOARD_SEGMENTS, &number) == 0 ? 0 : MK_ESTALE;
+    return board_copy_read(&v->copy, ret, BOARD_SEGMENTS, &number) == 0 ? 0 : MK_ESTALE;
 }
 
 int door_archived_key_changes(const struct door_board *v, struct board_key_changes *ret)
 {
-    struct board_key_change change;
-    struct mk_buf all = {0};
-    uint32_t n = 0;
-    int rv;
-
-    if (door_board_need(v, BOARD_TRANSFERS) == NULL)
-        return MK_ESTALE;
-    for (; (rv = archived_get(v, &change, BOARD_TRANSFERS, &n)) == 0; n++)
-        mk_buf_put(&all, &change, sizeof change);
-    *ret = (struct board_key_changes){mk_arena_copy(&v->call->arena, all.p, all.n), n};
-    mk_buf_done(&all);
-    return rv == MK_ENOTFOUND ? 0 : rv;
+    return door_board_need(v, BOARD_TRANSFERS) != NULL ? board_copy_key_changes(&v->copy, ret)
+                                                       : MK_ESTALE;
 }
 
 int door_archived_locate(const struct door_board *v, struct board_place *ret,
                          const struct mk_id *id, unsigned bytes)
 {
-    struct board_page_key key = board_index_key(id);
-    struct board_index_page page = {.more = true};
-    int rv = 0;
-
-    *ret = (struct board_place){0};
-    for (; page.more && (rv = archived_get(v, &page, BOARD_INDEX, &key)) == 0; key.page++)
-        board_index_consider(ret, &page, id, bytes);
-    if (rv != 0 && rv != MK_ENOTFOUND)
-        return rv;
-    return ret->size > 0 ? 0 : MK_ENOTFOUND;
+    return board_copy_locate(&v->copy, ret, id, bytes);
 }
 
 /* An alias has only the start of an id, which may be shorter than the task's short id. */
@@ -80,7 +42,8 @@ static int archived_add_places(const struct door_board *v, struct mk_buf *io,
     struct board_index_page page = {.more = true};
     int rv = 0;
 
-    for (; page.more && (rv = archived_get(v, &page, BOARD_INDEX, &key)) == 0; key.page++) {
+    for (; page.more && (rv = board_copy_read(&v->copy, &page, BOARD_INDEX, &key)) == 0;
+         key.page++) {
         for (size_t i = 0; i < page.places.n; i++) {
             const struct board_place *p = &page.places.v[i];
 
@@ -101,7 +64,8 @@ int door_archived_locate_imported(const struct door_board *v, struct mk_buf *io_
     struct mk_id id;
     int rv = 0;
 
-    for (; page.more && (rv = archived_get(v, &page, BOARD_SOURCES, &key)) == 0; key.page++)
+    for (; page.more && (rv = board_copy_read(&v->copy, &page, BOARD_SOURCES, &key)) == 0;
+         key.page++)
         for (size_t at = 0; board_sources_next(&page, &at, &id, name);)
             waits |= archived_add_places(v, io_places, &id) != 0;
     return waits || rv == MK_ESTALE ? MK_ESTALE : 0;
@@ -125,7 +89,7 @@ static struct board_page_key archived_page_of(const struct door_board *v,
     struct board_page_key key = board_index_key(&place->task);
     struct board_index_page page;
 
-    for (; archived_get(v, &page, BOARD_INDEX, &key) == 0 && page.more; key.page++)
+    for (; board_copy_read(&v->copy, &page, BOARD_INDEX, &key) == 0 && page.more; key.page++)
         for (size_t i = 0; i < page.places.n; i++)
             if (mk_id_eq(&page.places.v[i].hash, &place->hash))
                 return key;
@@ -141,7 +105,7 @@ static int archived_try_load(const struct door_board *v, const struct door_archi
     struct board_children children;
     struct board_key_changes changes;
     struct board_segment segment;
-    const int has_children = archived_get(v, &children, BOARD_CHILDREN, &place->task);
+    const int has_children = board_copy_read(&v->copy, &children, BOARD_CHILDREN, &place->task);
     const int has_changes = door_archived_key_changes(v, &changes);
     const struct mk_peer *host;
     int rv = door_archived_segment(v, &segment, place->segment);
@@ -150,12 +114,9 @@ static int archived_try_load(const struct door_board *v, const struct door_archi
         rv = door_fetch_record(v, &x->bytes, &segment, place);
     if (rv != 0 || has_changes != 0 || has_children == MK_ESTALE)
         return rv != 0 ? rv : MK_ESTALE;
-    if (board_archived_decode(&x->record, x->bytes, &v->call->arena, NULL) != 0 ||
-        !mk_id_eq(&x->record.card.id, &place->task))
+    if (!board_archived_open(&x->record, x->bytes, place, changes,
+                             has_children == 0 ? &children : NULL, &v->call->arena))
         return MK_ENOTFOUND;
-    board_archived_update(&x->record, place->segment, changes,
-                          has_children == 0 ? &children : NULL);
-    x->record.card.name_bytes = place->name_bytes;
     x->place = *place;
     x->page = archived_page_of(v, place);
     host = board_segment_stated_by(&segment, place->position);

@@ -12,7 +12,7 @@
 #ifndef DOOR_TOOLS_TASKS_ARCHIVED_H
 #define DOOR_TOOLS_TASKS_ARCHIVED_H
 
-#include "board/archive.h"
+#include "board/lookup.h"
 #include "gateway/tools/tasks/tasks.h"
 
 /* --- one task --------------------------------------------------------------------------------- */
@@ -96,8 +96,6 @@ struct door_scanned {
 /** Lent from it and from a. False: it is malformed. */
 bool door_scanned_decode(struct board_archived *ret, const struct door_scanned *x,
                          struct mk_arena *a);
-/** Does the filter let it through, but for its stages? */
-bool door_archived_passes(const struct board_filter *f, const struct board_archived *r);
 
 struct door_scanner {
     bool (*visit)(void *arg, const struct door_scanned *x); /* false ends the pass */
@@ -127,8 +125,6 @@ int door_scan_archive(const struct door_board *v, struct door_scan *io,
 /** board_copy_list() that goes on into the archive, and counts it. Also MK_EINVALID. */
 int door_list_with_archive(struct door_board *v, struct board_page *ret,
                            const struct board_filter *f);
-/** Is this the `next` of a page that has ended in the archive? */
-bool door_is_archive_cursor(struct mk_str after);
 
 /** A further condition on the tasks of a list. */
 struct door_task_test {

@@ -56,7 +56,7 @@ static void hints_answered(struct mk_exec *x, int status, const struct mk_outcom
     door_wake(h->door);
 }
 
-/* Forgets the queries of other rounds. */
+/* Forgets the queries of other rounds. Round 0 lasts as long as the call. */
 static struct hint *hints_find(struct hints_state *s, const struct mk_id *query, uint64_t round)
 {
     for (struct hint **at = &s->all; *at != NULL;) {
@@ -64,7 +64,7 @@ static struct hint *hints_find(struct hints_state *s, const struct mk_id *query,
 
         if (h->round == round && mk_id_eq(&h->query, query))
             return h;
-        if (h->round == round) {
+        if (h->round == round || h->round == 0 || round == 0) {
             at = &h->next;
         } else {
             *at = h->next;

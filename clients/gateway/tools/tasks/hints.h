@@ -6,8 +6,8 @@
 
 #include "gateway/tools/tasks/tasks.h"
 
-/** The tasks that a query Named or Concerning gives; lent for the step. A call sends each query
- * once for each `round`. MK_ESTALE: wait. MK_ENOTSUP: no host has answered it. */
+/** The ids that a query Named, Concerning or Commit gives; lent for the step. A call sends each
+ * query once for each `round`. MK_ESTALE: wait. MK_ENOTSUP: no host has answered it. */
 int door_board_hint(const struct door_board *v, struct board_batch *ret,
                     const struct board_query *q, uint64_t round);
 

@@ -2,19 +2,16 @@
  *
  * The board counts its archived tasks by author and state, so such a list reads only the segments
  * of its page. Any other filter takes a pass to count, which covers the recent tasks unless the
- * caller asks for all. A cursor "aS.P" names the first task of a page by segment and position. */
+ * caller asks for all. */
 #include "board/words.h"
 #include "gateway/tools/tasks/archived.h"
-
-#define ENDED (BOARD_STAGE(Done) | BOARD_STAGE(Cancelled))
-#define ARCHIVE_CURSOR "a"
 
 /* The archive's part of one list. */
 struct older_list {
     struct older_list *next;
     struct mk_id key; /* of the filter */
     struct door_scan scan;
-    uint64_t from;       /* the first task of the page, by older_order() */
+    uint64_t from;       /* the first task of the page, by board_archive_order() */
     uint64_t following;  /* that of the next page, plus one; 0: there is none */
     size_t room;         /* for tasks on the page */
     struct mk_buf tasks; /* their ids */
@@ -47,47 +44,17 @@ static void older_state_done(void *arg)
 
 DOOR_CALL_STATE(older_state, older_state_done)
 
-/* --- cursors ---------------------------------------------------------------------------------- */
-
-static uint64_t older_order(uint64_t segment, uint64_t position)
-{
-    return segment * BOARD_SEGMENT_TASKS + position;
-}
-
-bool door_is_archive_cursor(struct mk_str after)
-{
-    return mk_str_skip(&after, ARCHIVE_CURSOR) && mk_str_cut(&after, '.').n > 0 && after.n > 0;
-}
-
-static bool older_parse_cursor(uint64_t *ret, struct mk_str after)
-{
-    uint64_t segment, position;
-
-    if (!mk_str_skip(&after, ARCHIVE_CURSOR) ||
-        mk_str_u64(&segment, mk_str_cut(&after, '.'), UINT32_MAX) != 0 ||
-        mk_str_u64(&position, after, BOARD_SEGMENT_TASKS - 1) != 0)
-        return false;
-    *ret = older_order(segment, position);
-    return true;
-}
-
-static const char *older_cursor(uint64_t order, struct mk_arena *a)
-{
-    return mk_arena_printf(a, ARCHIVE_CURSOR "%u.%u", (unsigned)(order / BOARD_SEGMENT_TASKS),
-                           (unsigned)(order % BOARD_SEGMENT_TASKS));
-}
-
 /* --- the pass --------------------------------------------------------------------------------- */
 
 static bool older_visit(void *arg, const struct door_scanned *x)
 {
     struct older_list *l = arg;
-    const uint64_t order = older_order(x->segment, x->position);
+    const uint64_t order = board_archive_order(x->segment, x->position);
     struct mk_arena arena = {0};
     struct board_archived r;
 
     if ((l->tag.n == 0 || board_word_occurs(&l->tag, x->bytes)) &&
-        door_scanned_decode(&r, x, &arena) && door_archived_passes(l->filter, &r) &&
+        door_scanned_decode(&r, x, &arena) && board_archived_passes(l->filter, &r) &&
         (l->test == NULL || l->test->passes(l->test->arg, &r.card))) {
         const bool listed = (l->filter->stages & 1u << r.card.stage.tag) != 0 && order <= l->from;
 
@@ -142,14 +109,14 @@ static int older_scan(const struct door_board *v, struct older_list *l, uint32_t
     const struct board_filter *f = l->filter;
     const struct door_scanner how = {older_visit,
                                      l,
-                                     l->counts_itself ? ENDED : f->stages,
+                                     l->counts_itself ? BOARD_ENDED : f->stages,
                                      f->author,
                                      !l->counts_itself || f->whole_archive,
                                      l->counts_itself};
 
     if (!board_word_init(&l->tag, f->tag))
         l->tag.n = 0;
-    if (!l->scan.begun && !l->counts_itself && l->from < older_order(segments, 0)) {
+    if (!l->scan.begun && !l->counts_itself && l->from < board_archive_order(segments, 0)) {
         const uint32_t end = (uint32_t)(l->from / BOARD_SEGMENT_TASKS) + 1;
 
         l->scan = (struct door_scan){true, .top = end, .end = end,
@@ -198,7 +165,7 @@ static int older_fill(struct door_board *v, struct board_page *io, struct older_
     io->left_out = l->scan.left_out;
     io->unavailable = l->unseen > 0 ? l->scan.unavailable : 0;
     if (io->next == NULL && l->following > 0)
-        io->next = older_cursor(l->following - 1, &v->call->arena);
+        io->next = board_archive_cursor(l->following - 1, &v->call->arena);
     return door_page_add_tasks(
         v, io, (struct mk_ids){(const void *)l->tasks.p, l->tasks.n / sizeof(struct mk_id)});
 }
@@ -214,7 +181,7 @@ int door_page_add_archive(struct door_board *v, struct board_page *io, const str
     uint64_t from = UINT64_MAX;
     struct older_list *l;
 
-    if (door_is_archive_cursor(f->after) && !older_parse_cursor(&from, f->after))
+    if (board_is_archive_cursor(f->after) && !board_parse_archive_cursor(&from, f->after))
         return MK_EINVALID;
     if (waits != 0)
         return MK_ESTALE;
@@ -229,7 +196,7 @@ int door_page_add_archive(struct door_board *v, struct board_page *io, const str
     if (listed == 0 || (tallied && io->next != NULL))
         return 0;
     if (tallied && io->n == f->limit) {
-        io->next = older_cursor(older_order(all.segments, 0) - 1, &v->call->arena);
+        io->next = board_archive_cursor(board_archive_order(all.segments, 0) - 1, &v->call->arena);
         return 0;
     }
     l = older_list_for(v, io, f, from);
@@ -249,15 +216,15 @@ int door_list_with_archive(struct door_board *v, struct board_page *ret,
 
     /* So that this look-up travels with those of the board. */
     door_archived_tally(v, &(struct board_archive_tally){0}, NULL);
-    if (v->has_archive && door_is_archive_cursor(f->after))
+    if (v->has_archive && board_is_archive_cursor(f->after))
         on_board.after = mk_str_of(mk_arena_hex(&v->call->arena, MK_ZERO_ID.b, sizeof next_done.b));
     rv = board_copy_list(&v->copy, ret, &on_board);
     /* The task that the last page has named as the next may have been archived since. */
     if (rv == 0 && ret->n == 0 && mk_id_unhex(&next_done, f->after) == 0) {
         rv = door_archived_locate(v, &place, &next_done, sizeof next_done);
         if (rv == 0)
-            in_archive.after = mk_str_of(
-                older_cursor(older_order(place.segment, place.position), &v->call->arena));
+            in_archive.after = mk_str_of(board_archive_cursor(
+                board_archive_order(place.segment, place.position), &v->call->arena));
         rv = rv == MK_ENOTFOUND ? 0 : rv;
     }
     return rv == 0 ? door_page_add_archive(v, ret, &in_archive, NULL) : rv;

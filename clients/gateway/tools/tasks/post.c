@@ -68,8 +68,12 @@ static void tasks_posted(struct door_call *c)
     if (!door_tasks_light_view(&v, c))
         return;
     if (door_tasks_recorded(&v, &card, 0)) {
-        c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref",
-                              door_ref_at(v.traces, card->posted), "id", MK_HEX(&card->id));
+        const unsigned pending = v.pending;
+        json_t *ref = door_board_trace_ref(&v, card->posted);
+
+        if (v.pending == pending)
+            c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref", ref, "id",
+                                  MK_HEX(&card->id));
     } else if (web_is(json_object_get(c->result, "error"), "code", "not_found")) {
         const struct mk_id id = web_get_id(c->record, "task"); /* posted, and archived since */
 

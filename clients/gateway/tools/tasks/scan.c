@@ -23,30 +23,10 @@ bool door_scanned_decode(struct board_archived *ret, const struct door_scanned *
     return true;
 }
 
-bool door_archived_passes(const struct board_filter *f, const struct board_archived *r)
-{
-    const struct board_detail *d = &r->detail;
-
-    return f->worker == NULL && (f->author == NULL || mk_peer_eq(f->author, &r->card.author)) &&
-           board_has_any_tag(&r->card, (struct board_tags){&f->tag, f->tag.n > 0}) &&
-           (f->parent == NULL || (d->parent.some && mk_id_eq(&d->parent.v, f->parent))) &&
-           (f->assignee == NULL || (d->assignee.some && mk_peer_eq(&d->assignee.v, f->assignee)));
-}
-
 /* How many of a segment's tasks may matter. */
 static size_t scan_wanted(const struct scanning *x, const struct board_segment *s, uint32_t number)
 {
-    bool has_author = x->how->author == NULL;
-
-    for (size_t i = 0; !has_author && i < s->authors.n; i++) {
-        const struct mk_peer key = board_present_key(x->key_changes, number, &s->authors.v[i]);
-
-        has_author = mk_peer_eq(&key, x->how->author);
-    }
-    if (!has_author)
-        return 0;
-    return (size_t)((x->how->stages & BOARD_STAGE(Done)) != 0 ? s->done : 0) +
-           ((x->how->stages & BOARD_STAGE(Cancelled)) != 0 ? s->cancelled : 0);
+    return board_segment_wanted(s, number, x->key_changes, x->how->stages, x->how->author);
 }
 
 /* A program may ask for fewer, or more. */
@@ -81,13 +61,10 @@ static void scan_fetch_ahead(const struct scanning *x, size_t tasks)
 static bool scan_visit(const struct scanning *x, const struct board_segment *s,
                        struct mk_bytes content)
 {
-    struct mk_reader rest = {content.p, content.n};
     struct mk_bytes records[BOARD_SEGMENT_TASKS];
-    const unsigned end = x->scan->skipped > 0 ? x->scan->skipped : BOARD_SEGMENT_TASKS;
-    unsigned n = 0;
+    const unsigned all = board_segment_split(records, content);
+    unsigned n = x->scan->skipped > 0 ? mk_min(all, x->scan->skipped) : all;
 
-    while (n < mk_min(end, BOARD_SEGMENT_TASKS) && board_segment_next(&rest, &records[n]))
-        n++;
     while (n-- > 0) {
         if (!board_segment_is_superseded(s, n) &&
             !x->how->visit(x->how->arg,

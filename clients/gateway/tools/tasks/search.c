@@ -206,7 +206,7 @@ static bool search_visit_archived(void *arg, const struct door_scanned *scanned)
     for (unsigned i = 0; i < s->n; i++)
         if (!board_word_occurs(&s->words[i], scanned->bytes))
             return true;
-    if (door_scanned_decode(&r, scanned, &arena) && door_archived_passes(x->filter, &r) &&
+    if (door_scanned_decode(&r, scanned, &arena) && board_archived_passes(x->filter, &r) &&
         search_has_all(s, &r)) {
         struct hit hit = {r.card.id};
 

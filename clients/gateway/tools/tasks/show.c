@@ -269,9 +269,10 @@ static json_t *show_attachments(struct board_attachments attachments)
 
 static json_t *show_ref(const struct door_board *v, const struct board_card *card)
 {
-    json_t *ref = door_ref_at(v->traces, card->posted);
+    const unsigned pending = v->pending;
+    json_t *ref = door_board_trace_ref(v, card->posted);
 
-    return ref != NULL ? ref : door_ref_at(v->traces, card->claimed);
+    return ref != NULL || v->pending > pending ? ref : door_board_trace_ref(v, card->claimed);
 }
 
 static void show_put_versions(const struct door_board *v, json_t *io, const struct board_card *card)
@@ -292,14 +293,15 @@ static void show_put_versions(const struct door_board *v, json_t *io, const stru
         json_object_set_new(io, "result_outdated", json_true());
 }
 
-json_t *door_task_details(const struct door_board *v, const struct board_card *card)
+json_t *door_task_details(const struct door_board *v, const struct board_card *card, json_t *ref)
 {
     json_t *after = card->after.n > 0 ? json_array() : NULL, *details;
 
     for (size_t i = 0; i < card->after.n; i++)
         json_array_append_new(after, json_string(door_task_exact_name(v, &card->after.v[i]).text));
     details = json_pack(
-        "{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref", show_ref(v, card), "after", after, "attachments",
+        "{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref",
+        ref != NULL ? json_incref(ref) : show_ref(v, card), "after", after, "attachments",
         show_attachments(card->attachments), "review", card->review ? json_true() : NULL, "redo",
         card->redo.n > 0 ? json_pack("{s:o}", "untrusted",
                                      door_task_excerpt(v, card, mk_str_bytes(card->redo), SIZE_MAX))
@@ -317,19 +319,22 @@ json_t *door_task_details(const struct door_board *v, const struct board_card *c
 static json_t *show_header(struct door_board *v, const struct board_card *card,
                            struct door_task_texts texts)
 {
-    json_t *task, *words, *details = door_task_details(v, card);
+    json_t *result = card->result.some ? door_board_trace_ref(v, card->result.v.seq) : NULL;
+    json_t *task, *words, *details = door_task_details(v, card, NULL);
 
-    if (details == NULL)
+    if (details == NULL) {
+        json_decref(result);
         return NULL;
+    }
     task = door_task_row(v, card);
     words = json_incref(json_object_get(task, "untrusted"));
     json_object_del(task, "untrusted");
     json_object_update_new(task, details);
     json_object_set_new(task, "id", web_json_hex(MK_ID_BYTES(&card->id)));
     if (card->result.some)
-        json_object_update_new(
-            task, json_pack("{s:o*,s:o*}", "result", door_ref_at(v->traces, card->result.v.seq),
-                            "result_attachments", show_attachments(card->result.v.attachments)));
+        json_object_update_new(task,
+                               json_pack("{s:o*,s:o*}", "result", result, "result_attachments",
+                                         show_attachments(card->result.v.attachments)));
     if (texts.uncertified)
         json_object_set_new(task, "uncertified", json_true());
     if (texts.body.some)

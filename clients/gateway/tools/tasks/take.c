@@ -242,7 +242,7 @@ void door_take_succeed(struct door_board *v, const struct board_card *card,
 {
     struct door_call *c = v->call;
     json_t *page = door_task_page(v, card, texts, MK_STR(""));
-    json_t *details = page != NULL ? door_task_details(v, card) : NULL;
+    json_t *details = page != NULL ? door_task_details(v, card, ref) : NULL;
 
     if (details == NULL) {
         json_decref(page);
@@ -254,8 +254,6 @@ void door_take_succeed(struct door_board *v, const struct board_card *card,
                           texts->uncertified ? json_true() : NULL);
     door_mark(c->door, c->result, "by", &card->author);
     json_object_del(details, "updated"); /* by this claim */
-    if (ref != NULL)
-        json_object_set(details, "ref", ref);
     json_object_update_new(c->result, details);
     json_object_update_new(c->result, page);
     json_object_set_new(c->result, "untrusted",

@@ -145,6 +145,8 @@ static void next_granted(struct door_call *c, const struct board_grant *grant)
         return;
     if (answer != NULL && answer->briefing.v.posting.some)
         ref = door_ref(v.traces->name, card->posted, &answer->briefing.v.posting.v);
+    else if (answer != NULL)
+        ref = door_ref_at(v.traces, card->claimed);
     json_object_set_new(c->record, "name", door_task_name(card));
     door_take_succeed(&v, card, &texts, ref);
     json_decref(ref);

@@ -70,6 +70,9 @@ bool door_board_widen(struct door_board *v);
 bool door_board_recall(const struct door_board *v, uint64_t seq);
 /** Fetches them whatever it costs, as far as they are retained. */
 bool door_board_need_traces(const struct door_board *v, uint64_t from);
+/** The ref of a trace, also of one that is not held; given. NULL: the board no longer retains it,
+ * or `pending` was raised. */
+json_t *door_board_trace_ref(const struct door_board *v, uint64_t seq);
 
 /** Does the loaded copy of a surface have all that this door knew of the board when the call began,
  * such as its own acts? It asks nobody, and is true of other components' surfaces. */
@@ -192,8 +195,9 @@ bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card);
 /** Is this board_excerpt() certain to be the whole text? */
 bool door_task_text_is_whole(const struct mk_opt_blob *text);
-/** What a worker needs beside the text; given. NULL: the call has failed or waits. */
-json_t *door_task_details(const struct door_board *v, const struct board_card *card);
+/** What a worker needs beside the text; given. NULL: the call has failed or waits. ref is the
+ * task's if the caller has it, else NULL; borrowed. */
+json_t *door_task_details(const struct door_board *v, const struct board_card *card, json_t *ref);
 /** Others' bytes: escaped for a model, exact for a program; given. */
 json_t *door_task_words(const struct door_board *v, struct mk_bytes words);
 /** The same, but for a model cut after `most` characters. NULL if there are none. */

@@ -7,6 +7,7 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/cards.h"
+#include "gateway/tools/tasks/hints.h"
 #include "gateway/tools/tasks/tasks.h"
 
 #include <mosaik/consistency.h>
@@ -326,6 +327,25 @@ bool door_board_recall(const struct door_board *v, uint64_t seq)
     return view_has(v, v->traces, seq);
 }
 
+/* The index is certified, and whoever uses the ref verifies its hash. So a host that lies can only
+ * make it invalid. Hosts of 0.4.0 and earlier refuse the query, and then the traces are fetched. */
+json_t *door_board_trace_ref(const struct door_board *v, uint64_t seq)
+{
+    struct door_board *view = v->copy.arg;
+    struct board_batch commit = {0};
+    int rv;
+
+    if (seq == 0)
+        return NULL;
+    if (door_has_part(v->traces, seq))
+        return door_ref_at(v->traces, seq);
+    rv = door_board_hint(v, &commit, &(struct board_query){board_query_Commit, .u.commit = seq}, 0);
+    if (rv == MK_ENOTSUP && view_has(v, v->traces, seq))
+        return door_ref_at(v->traces, seq);
+    view->pending += rv != 0;
+    return rv == 0 && commit.n > 0 ? door_ref(v->traces->name, seq, &commit.v[0]) : NULL;
+}
+
 bool door_board_is_current(const struct door_board *v)
 {
     static const unsigned surfaces[] = {BOARD_TRACES, BOARD_BACKLOG, BOARD_DETAILS};
@@ -408,7 +428,8 @@ static int view_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_
     struct door_surface *s;
     int rv = MK_ESTALE;
 
-    if (!v->revised || (surface >= BOARD_DETAILS && !v->has_details))
+    if (!v->revised || (surface >= BOARD_DETAILS && !v->has_details) ||
+        (surface >= BOARD_SEGMENTS && !v->has_archive))
         return MK_ENOTFOUND;
     if (door_archived_serve(v, surface, key, ret, &rv))
         return rv;
