@@ -186,8 +186,8 @@ static int reader_show_segment(struct segment_reader *r, struct society_segment_
     if (rv == 0)
         return 0;
     return coa_tool_error(r->t, rv,
-                          "segment %u of the archive is %s; run this host, which fetches it from "
-                          "the others, or restore a backup",
+                          "segment %u of the archive is %s; a running host fetches it from the "
+                          "others within a minute of its start or of the file's removal. If none has it, restore a backup",
                           number, rv == MK_ENOTFOUND ? "not on this host" : "unreadable");
 }
 
@@ -241,7 +241,7 @@ static void reader_print_missing(struct segment_reader *r)
     if (t->json)
         return;
     if (ids.n == 0)
-        coa_tool_note(t, "no task that this host has heard of is missing");
+        coa_tool_note(t, "no task that left the board under an earlier release is missing, as far as this host knows; `coalition doctor` reports lost files of the archive");
     else
         coa_tool_note(t,
                       "no host has sent these tasks (%zu in all); if a backup or a former host has "

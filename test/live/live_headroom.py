@@ -89,8 +89,9 @@ def fill(file, lacking, refusals, stored=0):
 def serves_and_recovers(file, stored):
     assert 'x' * 60_000 in done('get', file, f'k{stored - 1}')
     done('put', file, 'k0', 'y' * 60_000)  # it is no larger than before
-    for first in range(0, stored, 100):
-        done('del', file, *(f'k{n}' for n in range(first, first + 100)))
+    assert 'give fewer keys' in run('put', file, *(word for n in range(5) for word in (f'k{n}', 'y' * 60_000))).err
+    for first in range(0, stored, 200):
+        done('del', file, *(f'k{n}' for n in range(first, first + 200)))
     until(lambda: run('put', file, 'more', 'z').status == 0, 'room')
 
 
@@ -123,6 +124,8 @@ def disk(folder):
         with running(small, '--found'):
             stored = fill(file, 'disk space', refusals=1000)
             assert stored > 200 and 'is short of disk space' in run('status', file).out
+            doctor = run('doctor', small / 'node.toml')
+            assert doctor.status == 1 and 'writes that add data are refused' in doctor.out, doctor.out
             serves_and_recovers(file, stored)
 
 

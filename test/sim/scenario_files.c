@@ -337,6 +337,26 @@ static void test_damage_is_found_and_repaired(void **state)
     files_bed_free(b);
 }
 
+static void test_deleted_files_are_noticed_without_a_reader(void **state)
+{
+    struct files_bed *b = three(31);
+    struct files_file files[40];
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(files); i++) {
+        files[i] = files_attach(b, 100 + i);
+        files_await_holders(b, ALL, &files[i]);
+    }
+    world_run(b->w, 30000); /* the first scrub is over */
+    for (size_t i = 0; i < MK_COUNT(files); i++)
+        world_disk_remove(b->w, 0, files_path(b, &files[i]).text);
+    world_run(b->w, 65000);
+    assert_int_equal(files_status(b, 0).damaged, MK_COUNT(files));
+    for (size_t i = 0; i < MK_COUNT(files); i++)
+        files_await_holders(b, ALL, &files[i]);
+    files_bed_free(b);
+}
+
 static void test_a_lost_file_is_reported_and_can_be_put_back(void **state)
 {
     struct files_bed *b = three(31);
@@ -732,6 +752,7 @@ int main(void)
         cmocka_unit_test(test_an_upload_outlasts_a_member_that_only_claims_the_file),
         cmocka_unit_test(test_requests_that_break_the_protocol_are_refused),
         cmocka_unit_test(test_damage_is_found_and_repaired),
+        cmocka_unit_test(test_deleted_files_are_noticed_without_a_reader),
         cmocka_unit_test(test_a_lost_file_is_reported_and_can_be_put_back),
         cmocka_unit_test(test_a_full_disk_fails_one_file_and_recovers),
         cmocka_unit_test(test_files_leave_room_for_the_log),

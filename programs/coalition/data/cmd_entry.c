@@ -122,6 +122,9 @@ static int entry_write(struct entry_call *c, const char *verb)
     if (status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; `coalition get` shows what the map has",
                         fault.text[0] != '\0' ? fault.text : mk_strerror(rv));
+    if (rv == MK_ELIMIT && strstr(fault.text, mk_strerror(rv)) != NULL) /* it gives no reason */
+        return complain(status_of(rv), "one write may have %u KiB; give fewer keys at a time",
+                        MK_COMMAND_MAX >> 10);
     if (rv != 0)
         return entry_complain(c, rv, &fault);
     if (words.json)
@@ -554,7 +557,7 @@ int cmd_put(int argc, char **argv)
         .options = options,
         .json = JSON_ONE,
         .least = 3,
-        .most = WORDS_MAX,
+        .most = WORDS_ANY,
     };
 
     parse_command(&c.words, &syntax, argc, argv);
@@ -573,7 +576,7 @@ int cmd_del(int argc, char **argv)
         .options = options,
         .json = JSON_ONE,
         .least = 2,
-        .most = WORDS_MAX,
+        .most = WORDS_ANY,
     };
 
     parse_command(&c.words, &syntax, argc, argv);

@@ -281,6 +281,9 @@ static void network_check_component(struct doctor *d, const json_t *component)
     if (flag_at(component, "ended"))
         return;
     doctor_check_gaps(d, component);
+    if (text_at(component, "refuses_growth")[0] != '\0')
+        doctor_note(d, DOCTOR_CAPS, DOCTOR_PROBLEM, "see docs/how-to/sizing.md", "%s is %s", name,
+                    text_at(component, "refuses_growth"));
     json_array_foreach(json_object_get(component, "caps"), i, x)
     {
         const long long used = number_of(x, "used"), allowed = number_of(x, "allowed");

@@ -219,6 +219,8 @@ static void status_print_component(const json_t *c, const json_t *all)
     status_print_driver(json_object_get(c, "driver"));
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
+    if (json_is_string(json_object_get(c, "refuses_growth")))
+        print_named("    %s\n", shown_at(c, "refuses_growth"));
     if (json_is_string(json_object_get(c, "writes_blocked")))
         print_named("    writes are blocked: %s\n", shown_at(c, "writes_blocked"));
     if (json_is_string(json_object_get(c, "warning")))

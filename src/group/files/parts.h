@@ -118,6 +118,9 @@ struct mk_filestore {
     uint64_t sweep_ns, scrub_ns;
     struct mk_file_id scrubbed; /* the file that is being verified */
     uint64_t scrub_offset, pass_ns;
+    uint64_t presence_ns; /* when the next files are opened, to see that they exist */
+    bool in_round;
+    struct mk_file_id next_in_round;
 };
 
 /* --- store.c ---------------------------------------------------------------------------------- */

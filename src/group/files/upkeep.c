@@ -9,11 +9,14 @@
 #define UPKEEP_SWEEP_NS (2 * MK_S)
 #define UPKEEP_FIRST_PASS_NS (20 * MK_S)
 #define UPKEEP_PASS_NS (6 * (3600 * MK_S))
+#define UPKEEP_ROUND_NS (60 * MK_S)
+#define UPKEEP_OPENS 32u /* in one slice */
 #define UPKEEP_SLICE_NS (25 * MK_MS) /* 10 MB/s */
 
 void mk_file_upkeep_open(struct mk_filestore *s)
 {
     s->scrub_ns = s->pass_ns = mk_now(s->env) + UPKEEP_FIRST_PASS_NS;
+    s->presence_ns = mk_now(s->env) + UPKEEP_ROUND_NS;
 }
 
 static void upkeep_delete(struct mk_filestore *s, enum mk_file_queue queue, uint64_t wait_ns)
@@ -71,6 +74,30 @@ static void upkeep_scrub(struct mk_filestore *s)
     mk_buf_done(&slice);
 }
 
+/* Finding a deleted file needs no reading, so this runs far more often than the scrub. If the scrub
+ * moves the file at which a round would continue, the round ends early. */
+static void upkeep_check_presence(struct mk_filestore *s)
+{
+    const struct mk_list *kept = &s->queues[MK_FILES_KEPT];
+    struct mk_file_entry *f;
+    struct mk_buf nothing = {0};
+
+    if (mk_now(s->env) < s->presence_ns)
+        return;
+    f = s->in_round ? mk_file_find(s, &s->next_in_round) : mk_file_first(s, MK_FILES_KEPT);
+    for (unsigned n = 0; n < UPKEEP_OPENS && f != NULL && f->queue == MK_FILES_KEPT; n++) {
+        const struct mk_file_id id = f->id;
+
+        f = mk_list_after(kept, &f->node, offsetof(struct mk_file_entry, node));
+        (void)mk_filestore_read(s, &nothing, &id, 0, 0);
+    }
+    mk_buf_done(&nothing);
+    s->in_round = f != NULL && f->queue == MK_FILES_KEPT;
+    if (s->in_round)
+        s->next_in_round = f->id;
+    s->presence_ns = mk_now(s->env) + (s->in_round ? UPKEEP_SLICE_NS : UPKEEP_ROUND_NS);
+}
+
 void mk_file_upkeep_turn(struct mk_filestore *s)
 {
     upkeep_delete(s, MK_FILES_UNNAMED, UPKEEP_UNNAMED_NS);
@@ -82,6 +109,7 @@ void mk_file_upkeep_turn(struct mk_filestore *s)
     if (!mk_list_empty(&s->partials))
         mk_filestore_due(s, s->sweep_ns);
     upkeep_scrub(s);
+    upkeep_check_presence(s);
     if (mk_file_first(s, MK_FILES_KEPT) != NULL)
-        mk_filestore_due(s, s->scrub_ns);
+        mk_filestore_due(s, mk_min(s->scrub_ns, s->presence_ns));
 }

@@ -14,6 +14,7 @@
 #include "node/node.h"
 #include "node/skips.h"
 #include "node/status.h"
+#include "state/headroom.h"
 #include "state/retirement.h"
 
 #include <mosaik/version.h>
@@ -300,7 +301,7 @@ static json_t *status_component_of(const struct mk_host *h)
     const enum mk_disk_room room = mk_full_disk_room(h->group);
     const char *unpinned = mk_acl_unpinned(mk_group_acl(h->group));
     const struct mk_opt_peer obeyed = mk_group_operator(h->group);
-    char warning[MK_REASON_MAX];
+    char warning[MK_REASON_MAX], refusal[MK_RULE_MAX];
     struct mk_group_status st;
     json_t *o = json_object();
     struct mk_id roster;
@@ -349,6 +350,8 @@ static json_t *status_component_of(const struct mk_host *h)
         json_object_set_new(o, "disk", json_string(room == MK_DISK_FULL ? "full" : "blocked"));
     if (mk_headroom_explain(h->group, warning))
         json_object_set_new(o, "lacks_room", json_string(warning));
+    if (mk_headroom_refusal(h->group->st, refusal))
+        json_object_set_new(o, "refuses_growth", json_string(refusal));
     if (mk_group_writes_blocked(h->group, warning))
         json_object_set_new(o, "writes_blocked", json_string(warning));
     mk_json_u64(o, "clock_ms", mk_time_own_ms(h->group));
