@@ -2,10 +2,8 @@
 #ifndef INTERNAL_ASSERT_H
 #define INTERNAL_ASSERT_H
 
-#ifndef MK_ASSERT /* the runtime has it from base/assert.h */
 void mk_assert_failed(const char *what, const char *file, int line) __attribute__((noreturn));
 
 #define MK_ASSERT(cond) ((cond) ? (void)0 : mk_assert_failed(#cond, __FILE__, __LINE__))
-#endif
 
 #endif

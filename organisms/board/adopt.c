@@ -97,7 +97,7 @@ bool board_adopt_commit(struct board_machine *b, struct mk_apply *a,
     struct adopt_records all;
     bool added = adopt_parse(&all, sealed->bytes, mk_apply_arena(a));
 
-    BOARD_INVARIANT(added);
+    MK_ASSERT(added);
     board_filing_begin(&filing, a, sealed);
     for (size_t i = 0; i < all.n; i++) {
         if (adopt_place_of(a, &all, i) == NULL)

@@ -11,10 +11,9 @@
 #include "board/archive.h"
 #include "kit/table.h"
 
-struct board_machine;
+#include <internal/assert.h>
 
-/** Stops the member before a mistake in these rules can lose a task. On in releases too. */
-#define BOARD_INVARIANT(holds) ((holds) ? (void)0 : __builtin_trap())
+struct board_machine;
 
 /** An ended task that is in no sealed segment. */
 #define BOARD_QUEUED_TABLE(F, S)                            \

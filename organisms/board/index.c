@@ -198,7 +198,7 @@ static void index_change(struct index_page *p, struct mk_apply *a, const void *e
             return;
         }
     }
-    BOARD_INVARIANT(!"each record has its entries");
+    MK_ASSERT(!"each record has its entries");
 }
 
 #define PAGE_OF_PLACE(place) \
@@ -296,7 +296,7 @@ void board_filing_add(struct board_filing *f, struct mk_apply *a, const struct b
     const struct board_archive_tally weight = index_weight(&place);
     struct board_archive_tally *own = &f->tallies[place.author];
 
-    BOARD_INVARIANT(f->segment.records < BOARD_SEGMENT_TASKS);
+    MK_ASSERT(f->segment.records < BOARD_SEGMENT_TASKS);
     f->stated[f->segment.records++] = standing != board_standing_Certified;
     own->done += weight.done;
     own->cancelled += weight.cancelled;
@@ -313,7 +313,7 @@ void board_filing_add(struct board_filing *f, struct mk_apply *a, const struct b
 
 void board_filing_skip(struct board_filing *f)
 {
-    BOARD_INVARIANT(f->segment.records < BOARD_SEGMENT_TASKS);
+    MK_ASSERT(f->segment.records < BOARD_SEGMENT_TASKS);
     index_mark_superseded(&f->segment, f->segment.records++);
 }
 
@@ -344,7 +344,7 @@ static void index_supersede(struct mk_apply *a, const struct board_place *place)
 {
     struct board_segment *segment = mk_apply_get(a, BOARD_SEGMENTS, &place->segment);
 
-    BOARD_INVARIANT(!board_segment_is_superseded(segment, place->position));
+    MK_ASSERT(!board_segment_is_superseded(segment, place->position));
     index_mark_superseded(segment, place->position);
     segment->done -= !place->cancelled;
     segment->cancelled -= place->cancelled;
@@ -377,8 +377,7 @@ void board_index_certify(struct mk_apply *a, const struct board_place *place)
     struct board_segment *segment = mk_apply_get(a, BOARD_SEGMENTS, &place->segment);
     uint32_t stated[BOARD_SEGMENT_TASKS];
 
-    BOARD_INVARIANT(place->standing.tag == board_standing_Stated &&
-                    place->position < segment->stated.n);
+    MK_ASSERT(place->standing.tag == board_standing_Stated && place->position < segment->stated.n);
     memcpy(stated, segment->stated.v, segment->stated.n * sizeof *stated);
     stated[place->position] = 0;
     segment->stated.v = stated;

@@ -249,7 +249,7 @@ static struct board_queued sealing_oldest(const struct board_archive *x, bool on
 
     if (cancelled != NULL && (only_cancelled || done == NULL || cancelled->turn < done->turn))
         return *cancelled;
-    BOARD_INVARIANT(done != NULL);
+    MK_ASSERT(done != NULL);
     return *done;
 }
 
