@@ -325,13 +325,25 @@ bool mk_consensus_installing(const struct mk_consensus *c)
     return c->installing;
 }
 
-bool mk_consensus_ready(const struct mk_consensus *c)
+static bool consensus_has_committed_in_term(const struct mk_consensus *c)
 {
-    if (c->role != MK_ROLE_LEADER)
-        return false;
     if (c->commit == c->snap.index)
         return c->snap.term == c->term;
     return mk_log_term(&c->log, c->commit) == c->term;
+}
+
+bool mk_consensus_ready(const struct mk_consensus *c)
+{
+    return c->role == MK_ROLE_LEADER && consensus_has_committed_in_term(c);
+}
+
+uint64_t mk_consensus_leader_commit(const struct mk_consensus *c)
+{
+    if (!consensus_has_committed_in_term(c))
+        return 0;
+    if (c->role == MK_ROLE_LEADER)
+        return c->commit;
+    return c->leader != 0 && c->told_term == c->term ? c->told_commit : 0;
 }
 
 uint64_t mk_consensus_match(const struct mk_consensus *c, uint64_t id)

@@ -348,6 +348,9 @@ uint64_t mk_consensus_snapshot(const struct mk_consensus *c); /* index of the la
 bool mk_consensus_installing(const struct mk_consensus *c);
 /** True when the leader has committed an entry of its own term. */
 bool mk_consensus_ready(const struct mk_consensus *c);
+/** The leader's commit index, as it last said on its present link. 0: not known. A new leader's
+ * index may be too low, so it counts only once an entry of its term is committed here. */
+uint64_t mk_consensus_leader_commit(const struct mk_consensus *c);
 /** Leader only: how far a server's durable log agrees; 0 when not known. */
 uint64_t mk_consensus_match(const struct mk_consensus *c, uint64_t id);
 /** A member's log that ends before what it acknowledged in this term: its disk lost what it said

@@ -84,6 +84,7 @@ struct mk_consensus {
     /* receive.c */
     uint64_t committed_before; /* in an earlier life */
     uint64_t diverged;
+    uint64_t told_commit, told_term; /* by the leader, on its present link; 0: nothing yet */
 
     /* change.c: what the log had a moment ago; leader only */
     uint64_t lately, lately_next, lately_ms;

@@ -175,6 +175,8 @@ void mk_consensus_link(struct mk_consensus *c, uint64_t id, bool up, uint64_t no
     p->up = up;
     mk_core_retime(c);
     mk_core_flow_link(c, id);
+    if (!up && (id == c->leader || c->leader == 0))
+        c->told_commit = 0;
     if (!up && c->role == MK_ROLE_FOLLOWER && id == c->leader)
         election_lose_leader(c);
     if (up && c->role != MK_ROLE_LEADER && c->leader == 0 && election_majority_linked(c))

@@ -214,6 +214,8 @@ void mk_core_quiet_asked(struct mk_consensus *c, const struct mk_message *m)
 {
     if (!quiet_agrees(c, m))
         return;
+    c->told_commit = m->index; /* after a new link, no AppendEntries may have come */
+    c->told_term = m->term;
     mk_core_heard_leader(c);
     mk_core_message(c, MK_MSG_QUIET_ACK, m->peer)->round = m->round;
     quiet_enter(c);

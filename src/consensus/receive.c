@@ -185,6 +185,8 @@ static int receive_append(struct mk_consensus *c, const struct mk_message *m)
     c->diverged = receive_contradiction(c, &p);
     if (c->diverged != 0)
         return MK_EPROTOCOL;
+    c->told_commit = m->commit;
+    c->told_term = m->term;
     if (c->installing && p.n > 0)
         return 0; /* sent again once the snapshot is installed */
     if (p.prev < c->snap.index && mk_core_cured(c, MK_CURE_TRIM))

@@ -132,6 +132,7 @@ int mk_core_offered(struct mk_consensus *c, const struct mk_message *m)
     }
     if (snapshot_covered(c, s))
         return snapshot_feed_install(c, m->peer, m->term, s); /* answered, not installed */
+    c->told_commit = 0; /* the leader is further than it last said */
     if (c->installing)
         return snapshot_feed_install(c, m->peer, m->term, s); /* uncured */
     if (s->index <= c->commit)

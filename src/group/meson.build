@@ -13,7 +13,7 @@ mosaik_src += files('recovery/diverged.c', 'recovery/restored.c', 'roster/ended.
 mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_agree.c',
   'removal/removal_ask.c', 'removal/removal_doubt.c',
   'removal/removal_log.c', 'removal/removal_restart.c', 'removal/removal_talk.c')
-mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/candidacy.c',
+mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/candidacy.c', 'replication/catch_up.c',
   'replication/drive.c', 'replication/gather.c', 'replication/placement.c', 'replication/quiet.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pending.c',
   'requests/pacing.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c')

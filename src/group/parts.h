@@ -133,6 +133,13 @@ struct mk_standby_part {
     size_t n;
 };
 
+/** Whether this member has what the leader has committed. */
+struct mk_catch_up_part {
+    uint64_t goal, goal_ns; /* the leader's commit index at that time; 0: not known */
+    bool reached;           /* under the present leader, and on its present link */
+    bool ever_reached;
+};
+
 /** Signing a change of the roster. */
 struct mk_epoch_part {
     uint64_t vouched; /* epoch of the change that we signed */
@@ -704,6 +711,7 @@ struct mk_group {
     struct mk_restored_part restored;
     struct mk_prepare_part prepare;
     struct mk_standby_part standby;
+    struct mk_catch_up_part catch_up;
     struct mk_epoch_part epoch;
     struct mk_drive_part drive;
     struct mk_candidacy_part candidacy;

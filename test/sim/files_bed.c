@@ -60,7 +60,7 @@ static void machine_free(struct mk_machine *m)
     mk_free(m);
 }
 
-static struct mk_machine *machine_new(void)
+static struct mk_machine *machine_new(bool no_files)
 {
     static const struct mk_file_hooks hooks = {1, machine_name, NULL};
     static const struct mk_machine_ops ops = {.name = "files",
@@ -70,9 +70,12 @@ static struct mk_machine *machine_new(void)
                                               .apply = machine_apply,
                                               .free = machine_free,
                                               .file_hooks = &hooks};
+    static struct mk_machine_ops plain;
     struct mk_machine *m = mk_alloc(sizeof *m);
 
-    m->ops = &ops;
+    plain = ops;
+    plain.file_hooks = NULL;
+    m->ops = no_files ? &plain : &ops;
     return m;
 }
 
@@ -109,7 +112,7 @@ static void member_add(struct files_member *m, unsigned deployment)
         .n_addresses = r.n_addresses,
         .founding = &founding,
         .acl = &b->acl,
-        .machine = machine_new(),
+        .machine = machine_new(b->options.no_files),
         .inner =
             b->options.private_network ? mk_derive(&r.deployment, MK_STR("private")) : MK_ZERO_ID,
         .found = m->i < b->options.members,

@@ -47,6 +47,7 @@ struct files_options {
     unsigned members; /* the first nodes; the others are started by files_join() */
     bool closed;      /* only listed clients may write or read */
     bool encrypted, private_network;
+    bool no_files; /* the machine has no file store */
 };
 
 struct files_bed {

@@ -540,6 +540,50 @@ static void test_a_standby_is_ready_once_it_has_all_files(void **state)
     files_bed_free(b);
 }
 
+static void grow_log(struct files_bed *b)
+{
+    const struct files_file f = files_make(b, 1);
+
+    for (unsigned i = 0; i < 400; i++)
+        files_command(b, 0, i % 2 == 0 ? FILES_EXPECT : FILES_REMOVE, &f);
+}
+
+static void assert_ready_only_when_caught_up(struct files_bed *b, unsigned member)
+{
+    const uint64_t written = mk_state_index(files_group(b, files_leader(b))->st);
+    const uint64_t end_ns = mk_now(world_node(b->w, 0)) + FILES_PATIENCE_MS * MK_MS;
+
+    while (b->members[member].node == NULL || !mk_node_ready(b->members[member].node, NULL))
+        assert_true(world_step(b->w) && mk_now(world_node(b->w, 0)) < end_ns);
+    assert_true(mk_state_index(files_group(b, member)->st) >= written);
+}
+
+/* A new standby, one that was away, and a voter that was away. */
+static void test_no_member_is_ready_before_it_has_the_log(void **state)
+{
+    (void)state;
+    for (unsigned how = 0; how < 8; how++) {
+        struct files_bed *b = files_bed_new(how, (struct files_options){3, .no_files = how % 2});
+        const struct mk_id deployment = files_group(b, 0)->deployment;
+
+        grow_log(b);
+        files_join(b, 3);
+        for (unsigned i = 0; i < 4; i++)
+            mk_hosted_set_standby(b->members[i].node, &deployment, &b->peers[3], 1);
+        assert_ready_only_when_caught_up(b, 3);
+        world_kill(b->w, 3);
+        grow_log(b);
+        world_restart(b->w, 3);
+        mk_hosted_set_standby(b->members[3].node, &deployment, &b->peers[3], 1);
+        assert_ready_only_when_caught_up(b, 3);
+        world_kill(b->w, 2);
+        grow_log(b);
+        world_restart(b->w, 2);
+        assert_ready_only_when_caught_up(b, 2);
+        files_bed_free(b);
+    }
+}
+
 static bool third_is_ready(void *bed)
 {
     return mk_node_ready(((struct files_bed *)bed)->members[2].node, NULL);
@@ -760,6 +804,7 @@ int main(void)
         cmocka_unit_test(test_a_file_is_deleted_with_its_last_name),
         cmocka_unit_test(test_a_member_that_is_behind_deletes_nothing),
         cmocka_unit_test(test_a_standby_is_ready_once_it_has_all_files),
+        cmocka_unit_test(test_no_member_is_ready_before_it_has_the_log),
         cmocka_unit_test(test_a_lost_disk_is_refilled_with_many_files),
         cmocka_unit_test(test_commits_go_on_while_a_voter_fetches),
         cmocka_unit_test(test_members_are_replaced_one_after_the_other),

@@ -22,15 +22,8 @@ bool mk_filestore_is_complete(struct mk_filestore *s)
 
 bool mk_filestore_is_catching_up(struct mk_filestore *s)
 {
-    const struct mk_member *leader;
-
     if (s == NULL || s->has_caught_up)
         return false;
-    /* The state may not name all files yet. A leader of an older release never says when it does.
-     */
-    leader = mk_member_leader(s->g);
-    if (leader != NULL && leader->newest >= MK_PROTOCOL_FILES)
-        return true;
     mk_file_index_refresh(s);
     return !mk_filestore_is_complete(s);
 }

@@ -1,5 +1,6 @@
 /* store.c - opens and closes a member's file store, and orders its work. */
 #include "group/files/parts.h"
+#include "group/replication/catch_up.h"
 #include "group/skips/doubts.h"
 
 #include <mosaik/wallet.h>
@@ -66,7 +67,7 @@ static void store_turn(struct mk_task *t)
         s->was_complete = !s->was_complete;
         mk_group_changed(s->g);
     }
-    if (!s->has_caught_up && s->was_complete && mk_filestore_is_current(s)) {
+    if (!s->has_caught_up && s->was_complete && mk_catch_up_is_done(s->g)) {
         s->has_caught_up = true;
         mk_group_changed(s->g);
     }

@@ -17,6 +17,7 @@
 #include "group/member/headroom.h"
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
+#include "group/replication/catch_up.h"
 #include "group/byzantine/seals.h"
 #include "group/skips/doubts.h"
 
@@ -123,6 +124,7 @@ static void turn_run_founded(struct mk_group *g)
     mk_apply_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
+    mk_catch_up_turn(g);
     mk_headroom_turn(g);
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);

@@ -1,5 +1,6 @@
 /* standby.c - see standby.h. reseat.c adds and removes the learners. */
 #include "group/roster/standby.h"
+#include "group/replication/catch_up.h"
 #include "group/roster/prepare.h"
 
 bool mk_standby_names(const struct mk_group *g, const struct mk_peer *peer)
@@ -47,5 +48,5 @@ bool mk_standby_is_current(const struct mk_group *g)
            mk_state_founding(g->st) != NULL &&
            mk_configuration_find(mk_consensus_configuration(g->drive.raft), g->found.raft_id) !=
                NULL &&
-           mk_state_index(g->st) >= mk_consensus_changed_at(g->drive.raft);
+           mk_catch_up_is_done(g);
 }
