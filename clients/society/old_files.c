@@ -71,9 +71,27 @@ static struct mk_peer old_files_owner(const struct society_node *s, const struct
     return mk_peer_unhex(&key, by) == 0 ? key : s->o.key->peer;
 }
 
+/* The owner may have left, or changed its key, since it removed the file. So every key that has had
+ * the name counts. */
+static enum workspace_adoption old_files_adoption(const struct society_node *s,
+                                                  const struct society_local *l,
+                                                  const struct workspace_adopt *c, struct mk_str by)
+{
+    const struct membership_list *list = &s->view.list;
+    struct workspace_copy copy = {c->file.artifact, c->owner};
+    enum workspace_adoption adoption = workspace_adoption_of(l->workspace.machine, &copy);
+
+    for (size_t i = 0; i < list->n && adoption == WORKSPACE_ADOPTABLE; i++) {
+        copy.owner = list->v[i].peer.v;
+        if (list->v[i].peer.some && mk_str_eq(list->v[i].name, by))
+            adoption = workspace_adoption_of(l->workspace.machine, &copy);
+    }
+    return adoption;
+}
+
 static int old_files_read(const struct society_node *s, const struct society_local *l,
-                          struct workspace_adopt *ret, const char *path, struct mk_arena *a,
-                          struct mk_fault *reterr)
+                          struct workspace_adopt *ret, enum workspace_adoption *ret_adoption,
+                          const char *path, struct mk_arena *a, struct mk_fault *reterr)
 {
     const char *about = mk_arena_printf(a, "%s.json", path);
     struct mk_buf text = {0};
@@ -91,6 +109,7 @@ static int old_files_read(const struct society_node *s, const struct society_loc
         ret->file.bytes = (uint32_t)web_get_number(row, "bytes");
         ret->file.name = mk_arena_str(a, name);
         ret->owner = old_files_owner(s, l, web_get_str(row, "by"), a);
+        *ret_adoption = old_files_adoption(s, l, ret, web_get_str(row, "by"));
     }
     json_decref(row);
     mk_buf_done(&text);
@@ -104,12 +123,13 @@ static int old_files_adopt(struct society_node *s, bool *ret_is_done, const char
     struct workspace_command c = {workspace_command_Adopt};
     const struct workspace_begin *file = &c.u.adopt.file;
     const struct workspace_artifact *copy;
+    enum workspace_adoption adoption = WORKSPACE_ADOPTABLE;
     struct society_local l;
     bool is_declared;
     int rv = society_keep_look(s, &l, reterr);
 
     if (rv == 0)
-        rv = old_files_read(s, &l, &c.u.adopt, path, a, reterr);
+        rv = old_files_read(s, &l, &c.u.adopt, &adoption, path, a, reterr);
     if (rv != 0)
         return rv;
     copy = society_local_get(&l.workspace, WORKSPACE_ARTIFACTS,
@@ -118,10 +138,15 @@ static int old_files_adopt(struct society_node *s, bool *ret_is_done, const char
         copy = society_local_get(&l.workspace, WORKSPACE_ARTIFACTS,
                                  &(struct workspace_copy){file->artifact, s->o.key->peer}, a);
     is_declared = copy != NULL;
-    *ret_is_done = is_declared && copy->whole;
+    *ret_is_done = is_declared ? copy->whole : adoption == WORKSPACE_REMOVED;
     if (*ret_is_done)
         return mk_files_write(s->o.loop, mk_arena_printf(a, "%s.adopted", path), 0, MK_BYTES("", 0),
                               reterr);
+    if (!is_declared && adoption == WORKSPACE_MAYBE_REMOVED)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "its owner may have removed %s; have an agent attach it if it is needed, "
+                        "and then delete its .json file",
+                        path);
     rv = old_files_store(s, path, &(struct mk_file_id){file->artifact, file->bytes}, reterr);
     if (rv != 0 || is_declared)
         return rv;

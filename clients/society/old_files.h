@@ -1,7 +1,7 @@
 /* old_files.h - the attachments that releases up to 0.4.0 moved to a host's `archive/artifacts`.
  *
- * The host gives each back to the workspace, and then writes HASH.adopted beside it, so that one
- * which is removed later stays removed. It also lists the attachments that tasks name and that no
+ * The host gives each back to the workspace, unless its owner has removed it there, and then writes
+ * HASH.adopted beside it. It also lists the attachments that tasks name and that no
  * host has brought back. The functions block, and may be repeated after any crash. */
 #ifndef SOCIETY_OLD_FILES_H
 #define SOCIETY_OLD_FILES_H

@@ -194,13 +194,16 @@ int workspace_adopt(struct workspace_machine *w, struct mk_apply *a,
     const struct workspace_copy copy = {c->file.artifact, c->owner};
     const struct mk_roster *roster = mk_apply_roster(a);
     const struct workspace_artifact *was = mk_apply_get(a, WORKSPACE_ARTIFACTS, &copy);
+    const enum workspace_adoption adoption = workspace_adoption_of(&w->base.machine, &copy);
 
     if (!society_sent_by_member(a) || !w->retention.retains)
         return mk_refuse(a, "sender: only a host of a society adopts an artifact");
     if (mk_peer_eq(&c->owner, &(struct mk_peer){{0}}))
         return mk_refuse(a, "owner: it must be a key");
-    if (was != NULL)
+    if (was != NULL || adoption == WORKSPACE_REMOVED)
         return 0;
+    if (adoption == WORKSPACE_MAYBE_REMOVED)
+        return mk_refuse(a, "removed: its owner may have removed it");
     if (!society_endorse(&w->endorsements, a, command)) {
         if (artifacts_open(w, a, &c->file, mk_apply_sender(a), WORKSPACE_IN_UPLOAD, LIFTED_MIB) !=
             0)
@@ -268,18 +271,35 @@ int workspace_finish(struct workspace_machine *w, struct mk_apply *a, const stru
 
 /* --- keeping and removing --------------------------------------------------------------------- */
 
-int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct mk_id *artifact)
+/* Removes those among these adopted copies that hosts hold in the key's name. */
+static void artifacts_remove_adopted(struct workspace_machine *w, struct mk_apply *a,
+                                     struct coa_range rows, const struct mk_peer *key)
 {
-    const struct coa_range hosts = coa_table_range(&w->adopted, artifact, sizeof *artifact);
-
-    for (size_t i = hosts.end; i > hosts.first; i--) {
+    for (size_t i = rows.end; i > rows.first; i--) {
         const struct workspace_adopted row =
             *(struct workspace_adopted *)coa_table_at(&w->adopted, i - 1);
 
-        if (mk_peer_eq(&row.named, mk_apply_sender(a)))
+        if (mk_peer_eq(&row.named, key))
             artifacts_remove(w, a, &row.copy);
     }
-    return artifacts_remove(w, a, &(struct workspace_copy){*artifact, *mk_apply_sender(a)});
+}
+
+/* It is recorded even without a copy, which a host may be about to adopt. */
+int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct mk_id *artifact)
+{
+    const struct mk_peer *owner = mk_apply_sender(a);
+
+    workspace_note_removal(w, owner, artifact);
+    artifacts_remove_adopted(w, a, coa_table_range(&w->adopted, artifact, sizeof *artifact), owner);
+    return artifacts_remove(w, a, &(struct workspace_copy){*artifact, *owner});
+}
+
+void workspace_evict_artifacts(struct workspace_machine *w, struct mk_apply *a,
+                               const struct mk_peer *key)
+{
+    workspace_note_removal(w, key, NULL);
+    artifacts_remove_adopted(w, a, (struct coa_range){0, w->adopted.n}, key);
+    workspace_expire_artifacts(w, a, key);
 }
 
 /* Each `until_ms` moves by a century, so it still tells when `keep` has passed. */

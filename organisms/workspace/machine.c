@@ -10,13 +10,15 @@ MK_STRUCT_DEFINE(workspace_totals, "WorkspaceTotals", WORKSPACE_TOTALS_TABLE)
 MK_STRUCT_DEFINE(workspace_usage, "WorkspaceUsage", WORKSPACE_USAGE_TABLE)
 MK_STRUCT_DEFINE(workspace_deadline, "WorkspaceDeadline", WORKSPACE_DEADLINE_TABLE)
 MK_STRUCT_DEFINE(workspace_adopted, "WorkspaceAdopted", WORKSPACE_ADOPTED_TABLE)
+MK_STRUCT_DEFINE(workspace_removal, "WorkspaceRemoval", WORKSPACE_REMOVAL_TABLE)
 MK_STRUCT_DEFINE(workspace_floor, "WorkspaceFloor", WORKSPACE_FLOOR_TABLE)
 MK_STRUCT_DEFINE(workspace_storage, "WorkspaceStorage", WORKSPACE_STORAGE_TABLE)
 
 /* The tables of revision 4, in the order of a snapshot. */
-#define STORAGE_TABLES(w)                                                                        \
-    {                                                                                            \
-        &(w)->usage, &(w)->floors, &(w)->unfinished, &(w)->expiring, &(w)->spares, &(w)->adopted \
+#define STORAGE_TABLES(w)                                                                         \
+    {                                                                                             \
+        &(w)->usage, &(w)->floors, &(w)->unfinished, &(w)->expiring, &(w)->spares, &(w)->adopted, \
+            &(w)->removals                                                                        \
     }
 
 const void *workspace_get(const struct mk_surfaces *s, unsigned surface, const void *key,
@@ -96,7 +98,7 @@ static int machine_operate(struct workspace_machine *w, struct mk_apply *a,
         return workspace_forget(w, a, &c->u.forget);
     workspace_expire_holds(w, a, &c->u.evict.key); /* EndHolds has the same type */
     if (c->tag == workspace_command_Evict)
-        workspace_expire_artifacts(w, a, &c->u.evict.key);
+        workspace_evict_artifacts(w, a, &c->u.evict.key);
     return 0;
 }
 
@@ -336,6 +338,8 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
     w->unfinished = (struct coa_table){&workspace_deadline_type, sizeof(struct workspace_copy)};
     w->expiring = w->unfinished;
     w->adopted = (struct coa_table){&workspace_adopted_type, sizeof(struct workspace_copy)};
+    w->removals =
+        (struct coa_table){&workspace_removal_type, COA_KEY_SIZE(workspace_removal, artifact)};
     w->spares = (struct coa_table){&workspace_copy_type, sizeof(struct workspace_copy)};
     *ret = &w->base.machine;
     return 0;

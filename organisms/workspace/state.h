@@ -49,6 +49,13 @@ MK_STRUCT_DECLARE(workspace_deadline, WORKSPACE_DEADLINE_TABLE)
     F(S, workspace_copy, copy)        \
     F(S, mk_peer, named)
 MK_STRUCT_DECLARE(workspace_adopted, WORKSPACE_ADOPTED_TABLE)
+/** An artifact that a key has removed. A zero id stands for all artifacts, or for all keys. */
+#define WORKSPACE_REMOVAL_TABLE(F, S) \
+    F(S, mk_peer, owner)              \
+    F(S, mk_id, artifact)             \
+    F(S, mk_bool, merged) /* it replaces the rows of single removals */
+MK_STRUCT_DECLARE(workspace_removal, WORKSPACE_REMOVAL_TABLE)
+#define WORKSPACE_REMOVALS_MAX 16384u
 /** The latest date among an author's messages whose digests were dropped early. */
 #define WORKSPACE_FLOOR_TABLE(F, S) \
     F(S, mk_peer, author)           \
@@ -76,7 +83,7 @@ struct workspace_machine {
 
     /* Revision 4. */
     struct workspace_storage storage;
-    struct coa_table usage, floors, adopted;
+    struct coa_table usage, floors, adopted, removals;
     struct coa_table unfinished, expiring; /* deadlines of copies, the earliest first */
     struct coa_table spares;               /* the copies of a file that `files` does not name */
 
@@ -146,6 +153,10 @@ void workspace_renew(struct workspace_machine *w, struct mk_apply *a,
 void workspace_revise_copies(struct workspace_machine *w, struct mk_apply *a);
 void workspace_expire_copies(struct workspace_machine *w, struct mk_apply *a);
 
+/** Records that a copy must not be adopted. artifact is NULL for all of that owner's. */
+void workspace_note_removal(struct workspace_machine *w, const struct mk_peer *owner,
+                            const struct mk_id *artifact);
+
 void workspace_add_pending(struct workspace_machine *w, struct mk_apply *a,
                            const struct workspace_copy *copy, uint32_t bytes,
                            struct workspace_source source);
@@ -169,6 +180,8 @@ int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct
 int workspace_retain(struct workspace_machine *w, struct mk_apply *a);
 int workspace_forget(struct workspace_machine *w, struct mk_apply *a,
                      const struct workspace_forget *c);
+void workspace_evict_artifacts(struct workspace_machine *w, struct mk_apply *a,
+                               const struct mk_peer *key);
 void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
                                 const struct mk_peer *evicted);
 /** Lent until the next mutation. */

@@ -216,6 +216,16 @@ MK_ENUM_DECLARE(workspace_query, WORKSPACE_QUERY_TABLE)
 uint32_t workspace_chunks(uint32_t bytes);
 uint32_t workspace_chunk_bytes(uint32_t bytes, uint32_t index);
 
+/** Whether an attachment in a host's old archive may come back (removals.c). */
+enum workspace_adoption {
+    WORKSPACE_ADOPTABLE,
+    WORKSPACE_REMOVED,      /* its owner has dropped it, or was evicted */
+    WORKSPACE_MAYBE_REMOVED /* there were more removals than the workspace remembers */
+};
+/** m is a workspace, and may be wrapped. */
+enum workspace_adoption workspace_adoption_of(const struct mk_machine *m,
+                                              const struct workspace_copy *copy);
+
 /* --- names (names.c) -------------------------------------------------------------------------- */
 
 /** The one spelling of a path or glob; lent from a. Returns NULL, or the rule that it breaks. */

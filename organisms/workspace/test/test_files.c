@@ -286,6 +286,55 @@ static void test_a_chosen_quota_stays_but_does_not_hinder_adoption(void **state)
     assert_true(is_whole(ALICE));
 }
 
+static int adopt_for(const struct mk_key *owner)
+{
+    return send_as(HOST(1), (struct workspace_command){workspace_command_Adopt,
+                                                       .u.adopt = {{id, 1}, owner->peer}});
+}
+
+static void test_a_late_host_brings_back_nothing_that_was_removed(void **state)
+{
+    struct workspace_command evict = {workspace_command_Evict};
+
+    (void)state;
+    open_society(ORGANISM);
+    evict.u.evict.key = bob.peer;
+    assert_int_equal(adopt_for(ALICE) | drop(ALICE), 0);
+    assert_int_equal(adopt_for(ALICE), 0);
+    assert_int_equal(count(WORKSPACE_ARTIFACTS), 0);
+    assert_int_equal(adopt_for(BOB), 0);
+    assert_int_equal(count(WORKSPACE_ARTIFACTS), 1);
+    assert_int_equal(send_as(&t->operator_, evict), 0);
+    assert_int_equal(adopt_for(BOB), 0);
+    assert_int_equal(count(WORKSPACE_ARTIFACTS), 0);
+    assert_int_equal(declare(ALICE, id, 1, ""), 0);
+    assert_int_equal(count(WORKSPACE_ARTIFACTS), 1);
+}
+
+static void test_a_full_table_of_removals_forgets_none(void **state)
+{
+    struct workspace_machine w = {.base.machine.revision = WORKSPACE_FILES_SINCE};
+    const struct workspace_copy first = {{{1}}, {{1}}}, other = {{{2}}, {{2}}};
+    struct workspace_copy copy = first;
+
+    (void)state;
+    open_society(ORGANISM);
+    w.removals = machine()->removals;
+    for (uint32_t i = 0; i <= WORKSPACE_REMOVALS_MAX; i++) {
+        memcpy(copy.artifact.b + 1, &i, sizeof i);
+        workspace_note_removal(&w, &copy.owner, &copy.artifact);
+    }
+    assert_int_equal(workspace_adoption_of(&w.base.machine, &first), WORKSPACE_MAYBE_REMOVED);
+    assert_int_equal(workspace_adoption_of(&w.base.machine, &other), WORKSPACE_ADOPTABLE);
+    for (uint32_t i = 1; i <= WORKSPACE_REMOVALS_MAX; i++) {
+        memcpy(copy.owner.b + 1, &i, sizeof i);
+        workspace_note_removal(&w, &copy.owner, &copy.artifact);
+    }
+    assert_int_equal(workspace_adoption_of(&w.base.machine, &copy), WORKSPACE_MAYBE_REMOVED);
+    assert_int_equal(w.removals.n, 1);
+    coa_table_clear(&w.removals);
+}
+
 /* --- mail ------------------------------------------------------------------------------------- */
 
 static struct workspace_command letter(const struct mk_key *author, uint64_t seq)
@@ -380,6 +429,8 @@ int main(void)
         CASE(test_without_retain_a_file_still_expires),
         CASE(test_default_limits_rise_for_files_but_not_for_chunks),
         CASE(test_a_chosen_quota_stays_but_does_not_hinder_adoption),
+        CASE(test_a_late_host_brings_back_nothing_that_was_removed),
+        CASE(test_a_full_table_of_removals_forgets_none),
         CASE(test_mail_makes_room_only_in_order_and_once_a_quorum_has_it),
         CASE(test_repeats_are_refused_with_few_digests),
     };
