@@ -4,6 +4,7 @@
  *   artifacts/HASH, HASH.json         an artifact of an earlier release; its name and owner
  *   notes/END-HASH.jsonl              replaced or deleted versions of notes, one a line
  *   mail/LAST.jsonl, traces/LAST.jsonl  a stream's items up to that index, one a line
+ *   earlier-mail/N.jsonl              the mail of the societies that this one was forked from
  *
  * The functions copy from the node's own members. They block, and return once the file is durable.
  * docs/reference/timers.md is the manual. */
@@ -19,6 +20,7 @@
 #include <internal/hosted.h>
 
 #define SOCIETY_ARCHIVE "archive"
+#define SOCIETY_EARLIER_MAIL "earlier-mail"
 #define SOCIETY_ARCHIVE_FILE_MAX (64u << 20)
 
 /** A host's state; lent until the loop is entered again. */
@@ -72,6 +74,16 @@ struct mk_filestore;
  */
 int society_archive_mail_segments(const struct society_local *l, struct mk_filestore *store,
                                   struct society_stream_cursor *io, struct mk_fault *reterr);
+
+/** A message as a line of the archive. An item that is no message appends nothing. */
+void society_archive_put_message(const struct society_local *l, struct mk_buf *out,
+                                 struct mk_bytes item, uint64_t index);
+/** Finds the segment of mail that is the first to end after that index. Returns its first index; 0:
+ * there is none. */
+uint64_t society_archive_find_mail(const struct society_local *l, struct workspace_segment *ret,
+                                   uint64_t after, struct mk_arena *a);
+/** The last index of a file of `mail` or `traces`, by its name; 0: it has another name. */
+uint64_t society_archive_last_index(const char *path);
 
 /** The paths of the files in one of the archive's folders, sorted; the list ends with NULL and is
  * lent from a. NULL: the folder cannot be read, see errno. A missing one is empty. */

@@ -5,13 +5,11 @@
 #include "archive_segments.h"
 
 #include "board/archiving.h"
-#include "credentials/credentials.h"
 #include "internal.h"
 #include "kit/forking.h"
 #include "old_tasks.h"
 
 #include <internal/fork.h>
-#include <mosaik/encryption.h>
 #include <mosaik/loop.h>
 
 #include <string.h>
@@ -51,29 +49,6 @@ static int reader_replay(struct segment_reader *r, struct coa_copy *ret,
     return 0;
 }
 
-static int reader_open_store(struct segment_reader *r, const char *dir, struct mk_fault *reterr)
-{
-    struct mk_arena *a = &r->t->arena;
-    const char *path = mk_files_join(a, dir, MK_STR("node.toml"));
-    struct coa_node_file node = {0};
-    struct mk_key key = {0};
-    struct mk_bytes text;
-    int rv = coa_disk_read(r->t->loop, &text, path, COA_FILE_MAX, a, reterr);
-
-    if (rv == 0)
-        rv = coa_node_file_parse(&node, path, text, reterr);
-    if (rv == 0 && node.store_key.p != NULL)
-        rv = credentials_key_read(r->t->loop, &key, mk_files_beside(a, path, node.store_key),
-                                  reterr);
-    if (rv == 0)
-        rv = mk_loop_open(&r->store, mk_files_join(a, dir, MK_STR("state")), reterr);
-    if (rv == 0 && node.store_key.p != NULL)
-        mk_encrypt_files(r->store, key.secret);
-    mk_key_done(&key);
-    coa_node_file_done(&node);
-    return rv;
-}
-
 static int reader_open(struct segment_reader *r, const char *dir)
 {
     struct coa_tool *t = r->t;
@@ -87,7 +62,7 @@ static int reader_open(struct segment_reader *r, const char *dir)
     if (rv != 0)
         return rv;
     society_copy_read(&r->membership, &r->members, &(uint64_t){0}, NULL);
-    rv = reader_open_store(r, dir, &why);
+    rv = society_open_store(t, &r->store, NULL, dir, &why);
     if (rv != 0)
         return coa_tool_fail(t, rv, &why);
     rv = reader_replay(r, &r->board, &r->local.board, "board" MEMBERSHIP_ORGANISM, &why);

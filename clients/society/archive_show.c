@@ -91,7 +91,8 @@ static void show_note(struct coa_tool *t, json_t *note, const char *path)
 struct listing {
     const char *part, *suffix;
     void (*show)(struct coa_tool *t, json_t *row, const char *path);
-    const char *prefix; /* of the files' names */
+    const char *prefix;  /* of the files' names */
+    const char *earlier; /* a part that is shown first, or NULL */
 };
 
 static int show_file(struct coa_tool *t, const struct listing *l, const char *path)
@@ -123,24 +124,37 @@ static void show_record(struct coa_tool *t, json_t *row)
         (coa_tool_has(t, "--task") ? show_task : show_task_line)(t, row, NULL);
 }
 
-/* A damaged file does not hide the others. segments is NULL unless tasks are listed. */
-static int show_all(struct coa_tool *t, const char *dir, const struct listing *l,
-                    struct society_segment_walk *segments)
+/* A damaged file does not hide the others. */
+static int show_folder(struct coa_tool *t, bool *io_found, const char *dir, const char *part,
+                       const struct listing *l)
 {
-    const char **paths = society_archive_list(dir, l->part, l->suffix, &t->arena);
-    bool found = false;
+    const char **paths = society_archive_list(dir, part, l->suffix, &t->arena);
     int status = 0;
 
-    if (paths == NULL)
+    if (paths == NULL) {
+        *io_found = true; /* it is not known to be empty */
         return coa_tool_error(t, MK_EIO, "%s/" SOCIETY_ARCHIVE ": %s", dir, strerror(errno));
+    }
     for (; *paths != NULL; paths++) {
         if (strncmp(strrchr(*paths, '/') + 1, l->prefix, strlen(l->prefix)) == 0) {
             const int shown = show_file(t, l, *paths);
 
             status = status != 0 ? status : shown;
-            found = true;
+            *io_found = true;
         }
     }
+    return status;
+}
+
+/* segments is NULL unless tasks are listed. */
+static int show_all(struct coa_tool *t, const char *dir, const struct listing *l,
+                    struct society_segment_walk *segments)
+{
+    bool found = false;
+    const int earlier = l->earlier != NULL ? show_folder(t, &found, dir, l->earlier, l) : 0;
+    int status = show_folder(t, &found, dir, l->part, l);
+
+    status = status != 0 ? status : earlier;
     if (segments != NULL) {
         const int walked = society_segments_walk(t, segments);
 
@@ -182,7 +196,7 @@ int society_archive_show(struct coa_tool *t)
     if (coa_tool_has(t, "--missing"))
         return society_segments_print_missing(t, dir);
     if (coa_tool_has(t, "--mail")) {
-        l = (struct listing){"mail", ".jsonl", show_message, ""};
+        l = (struct listing){"mail", ".jsonl", show_message, "", SOCIETY_EARLIER_MAIL};
     } else if (coa_tool_has(t, "--notes")) {
         l = (struct listing){"notes", ".jsonl", show_note, ""};
     } else if (coa_tool_has(t, "--artifacts")) {

@@ -75,19 +75,22 @@ static int archive_segment(const struct society_local *l, const struct stream *s
     return rv;
 }
 
+uint64_t society_archive_last_index(const char *path)
+{
+    struct mk_str name = mk_str_of(strrchr(path, '/') + 1);
+    uint64_t last;
+
+    return mk_str_u64(&last, mk_str_cut(&name, '.'), UINT64_MAX) == 0 ? last : 0;
+}
+
 static void archive_load_cursor(const struct society_local *l, const char *part,
                                 struct society_stream_cursor *ret)
 {
     struct mk_arena a = {0};
 
     for (const char **p = society_archive_list(l->folder, part, ".jsonl", &a);
-         p != NULL && *p != NULL; p++) {
-        struct mk_str name = mk_str_of(strrchr(*p, '/') + 1);
-        uint64_t last;
-
-        if (mk_str_u64(&last, mk_str_cut(&name, '.'), UINT64_MAX) == 0)
-            ret->written = mk_max(ret->written, last);
-    }
+         p != NULL && *p != NULL; p++)
+        ret->written = mk_max(ret->written, society_archive_last_index(*p));
     ret->measured = ret->written;
     ret->loaded = true;
     mk_arena_done(&a);
@@ -131,9 +134,19 @@ int society_archive_traces(const struct society_local *l, struct society_stream_
 
 /* --- mail that the workspace has archived ----------------------------------------------------- */
 
-/* Finds the first segment that ends after that index; 0: there is none. */
-static uint64_t archive_find_mail(const struct society_local *l, uint64_t after,
-                                  struct workspace_segment *ret, struct mk_arena *a)
+void society_archive_put_message(const struct society_local *l, struct mk_buf *out,
+                                 struct mk_bytes item, uint64_t index)
+{
+    struct mk_arena a = {0};
+    const void *letter = mk_decode_in(&a, &workspace_letter_type, item);
+
+    if (letter != NULL)
+        archive_put_row(out, archive_mail_row(l, letter), index);
+    mk_arena_done(&a);
+}
+
+uint64_t society_archive_find_mail(const struct society_local *l, struct workspace_segment *ret,
+                                   uint64_t after, struct mk_arena *a)
 {
     const struct workspace_segment *next =
         society_local_get(&l->workspace, WORKSPACE_MAIL_ARCHIVE, &(uint64_t){after + 1}, a);
@@ -175,12 +188,8 @@ static int archive_write_mail(const struct society_local *l, struct mk_filestore
     items = mk_decode_in(a, &workspace_mail_items_type, mk_str_bytes(mk_arena_keep(a, &file)));
     if (items == NULL || !mk_id_eq(&hash, &id.hash))
         return MK_ENOTFOUND;
-    for (uint64_t i = mk_max(first, after + 1); i - first < items->n; i++) {
-        const void *letter = mk_decode_in(a, &workspace_letter_type, items->v[i - first]);
-
-        if (letter != NULL)
-            archive_put_row(&lines, archive_mail_row(l, letter), i);
-    }
+    for (uint64_t i = mk_max(first, after + 1); i - first < items->n; i++)
+        society_archive_put_message(l, &lines, items->v[i - first], i);
     return society_archive_write(l, mk_arena_printf(a, "mail/%012" PRIu64 ".jsonl", segment->last),
                                  &lines, reterr);
 }
@@ -198,7 +207,7 @@ int society_archive_mail_segments(const struct society_local *l, struct mk_files
     for (unsigned n = 0; rv == 0 && n < SEGMENTS_AT_ONCE && io->version != version; n++) {
         struct workspace_segment segment = {0};
         struct mk_arena a = {0};
-        const uint64_t first = archive_find_mail(l, io->written, &segment, &a);
+        const uint64_t first = society_archive_find_mail(l, &segment, io->written, &a);
 
         if (!segment.stored)
             io->version = version;

@@ -2,13 +2,16 @@
  *
  * The source is only read. node.toml is written last, so an interrupted fork cannot be started. */
 #include "fork.h"
+#include "credentials/credentials.h"
 #include "kit/forking.h"
 
 #include <internal/fork.h>
+#include <mosaik/encryption.h>
 #include <mosaik/loop.h>
 
 #include <errno.h>
 #include <ftw.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -44,6 +47,38 @@ static bool fork_discard(const char *dir)
 
 /* --- the committees --------------------------------------------------------------------------- */
 
+static int fork_keep_mail(struct forking *f, const struct coa_copy *workspace,
+                          struct mk_fault *reterr)
+{
+    const struct membership_charter *c = f->old.charter;
+    struct society_local l = {
+        f->t->loop, f->old.folder,
+        .workspace = {workspace->machine, mk_replay_content(workspace->replay)}};
+    struct coa_copy names = {0};
+    uint64_t missing = 0;
+    size_t i = 0;
+    int rv;
+
+    while (i < c->n_organisms &&
+           !mk_str_is(c->files.v[1 + i].name, SOCIETY_NAMES MEMBERSHIP_ORGANISM))
+        i++;
+    if (i == c->n_organisms)
+        return mk_fault(reterr, MK_ENOTFOUND,
+                        "the society has no " SOCIETY_NAMES MEMBERSHIP_ORGANISM);
+    rv = coa_copy_open_organism(f->from, &names, &c->organisms[i], reterr);
+    if (rv == 0) {
+        l.names = (struct mk_hosted){names.machine, mk_replay_content(names.replay)};
+        rv = society_fork_mail(&l, &missing, f->from, &c->workspace, f->next.folder, reterr);
+    }
+    if (missing > 0)
+        coa_tool_note(f->t,
+                      "warning: this host lacks %" PRIu64 " archived messages. The fork lacks them "
+                      "too; another host may have them",
+                      missing);
+    coa_copy_close(&names);
+    return rv;
+}
+
 /* Authors sign a message for one society, and the first run imports the members. */
 static int fork_organism(struct forking *f, size_t i, struct mk_fault *reterr)
 {
@@ -58,6 +93,8 @@ static int fork_organism(struct forking *f, size_t i, struct mk_fault *reterr)
 
     if (rv == 0 && is_workspace)
         rv = society_fork_read_members(&f->old, &f->members, mk_replay_content(copy.replay), &why);
+    if (rv == 0 && is_workspace)
+        rv = fork_keep_mail(f, &copy, &why);
     if (rv == 0)
         rv = coa_copy_continue(&copy, f->to, &f->next.charter->organisms[i], emptied, &why);
     if (rv == 0 && copy.files.missing > 0)
@@ -142,12 +179,27 @@ static int fork_copy_archive(struct forking *f, const char *part, struct mk_faul
     return rv;
 }
 
+/* An encrypted store stays encrypted, under a key of its own. */
+static int fork_encrypt(struct forking *f, struct mk_fault *reterr)
+{
+    struct coa_disk_writer w = {f->t->loop, f->next.folder, reterr};
+    struct mk_key key;
+
+    f->place.store_key = "store.key";
+    credentials_key_draw(f->t->loop, &key);
+    coa_disk_save_key(&w, &key, f->place.store_key);
+    mk_encrypt_files(f->to, key.secret);
+    mk_key_done(&key);
+    return w.error;
+}
+
 /* The order matters while the host runs: a task names only attachments that exist already, and
  * nothing leaves a committee before it is archived. */
 static int fork_fill(struct forking *f, struct mk_fault *reterr)
 {
-    static const char *const archived[] = {"tasks", "artifacts", "traces"};
-    int rv = mk_loop_open(&f->from, fork_path(f, &f->old, "state"), reterr);
+    static const char *const archived[] = {"tasks", "artifacts", "traces", "notes"};
+    bool is_encrypted = false;
+    int rv = society_open_store(f->t, &f->from, &is_encrypted, f->old.folder, reterr);
 
     mk_files_remove(f->t->loop, fork_path(f, &f->next, "state/found-once"), 0);
     if (rv == 0 && !fork_has_same_machines(f->old.charter, f->next.charter))
@@ -155,6 +207,8 @@ static int fork_fill(struct forking *f, struct mk_fault *reterr)
                       f->old.folder);
     if (rv == 0)
         rv = mk_loop_open(&f->to, fork_path(f, &f->next, "state"), reterr);
+    if (rv == 0 && is_encrypted)
+        rv = fork_encrypt(f, reterr);
     for (size_t i = 0; rv == 0 && i < f->old.charter->n_organisms; i++)
         rv = fork_organism(f, i, reterr);
     for (size_t i = 0; rv == 0 && i < MK_COUNT(archived); i++)
@@ -196,8 +250,8 @@ static void fork_print(struct forking *f)
                                "members", names));
     else
         coa_tool_print(t,
-                       "Made a new society in %s, with the tasks, notes and attachments of %s, but "
-                       "not its messages. The original is unchanged.\n"
+                       "Made a new society in %s, with the tasks, notes and attachments of %s. Its "
+                       "messages are only in `society archive --mail`. The original is unchanged.\n"
                        "  fingerprint  %s\n%s  may follow   %s\n\n"
                        "Next:\n  coalition society start %s\n"
                        "  coalition agent follow YOUR_AGENT %s\n"
@@ -206,6 +260,10 @@ static void fork_print(struct forking *f)
                        dir, f->old.folder, MK_HEX(fingerprint),
                        society_place_text(&f->place, &f->next.charter->founder.peer, &t->arena),
                        line.n > 0 ? mk_buf_text(&line) : "nobody", dir, dir, notice);
+    if (f->place.store_key != NULL)
+        coa_tool_note(
+            t, "the fork's store is encrypted with the new key %s; keep a copy away from this disk",
+            fork_path(f, &f->next, f->place.store_key));
     json_decref(names);
     mk_buf_done(&line);
 }
@@ -235,7 +293,7 @@ static int fork_create(struct forking *f)
     int status;
 
     f->next.state.name = f->old.state.name;
-    status = society_found(t, &f->next, mk_arena_str(&t->arena, name), &f->place);
+    status = society_found(t, &f->next, mk_arena_str(&t->arena, name), &f->place, f->old.charter);
     if (status != 0)
         return status;
     status = coa_tool_fail(t, fork_fill(f, &fault), &fault);

@@ -11,14 +11,21 @@
 int society_fork(struct coa_tool *t);
 int society_follow(struct coa_tool *t);
 
-/** found.c: writes all of a new society but node.toml. io has its loop, folder and name. */
+/** found.c: writes all of a new society but node.toml. io has its loop, folder and name.
+ * Its organisms get the settings of `original`, unless that is NULL. */
 int society_found(struct coa_tool *t, struct membership *io, struct mk_str name,
-                  const struct society_place *place);
+                  const struct society_place *place, const struct membership_charter *original);
 /** join.c: applies --expect to the society that `source` describes. */
 int society_check_expected(struct coa_tool *t, const struct membership_charter *c,
                            const char *source);
 /** join.c: applies --yes, or asks at the terminal. `declined` is the message for a no. */
 int society_ask_user(struct coa_tool *t, const char *source, const char *declined);
+
+/** fork_mail.c: writes all mail of `from`, of which it needs the workspace and the names, to the
+ * archive in the fork's folder. store and deployment have the workspace's files. *ret_missing
+ * counts the messages of segments that are not there. */
+int society_fork_mail(const struct society_local *from, uint64_t *ret_missing, struct mk_env *store,
+                      const struct mk_id *deployment, const char *folder, struct mk_fault *reterr);
 
 /* --- fork_members.c --------------------------------------------------------------------------- */
 

@@ -8,7 +8,9 @@
 #include "toml_out.h"
 
 #include <internal/reach.h>
+#include <mosaik/encryption.h>
 #include <mosaik/gitignore.h>
+#include <mosaik/loop.h>
 
 #include <coalition/bind.h>
 
@@ -149,10 +151,37 @@ int society_write_node_file(struct coa_tool *t, const struct membership *m,
     for (size_t i = 1; i < m->charter->files.n; i++)
         coa_toml_put(&w.text, "    { file = \"%s\" },\n", m->charter->files.v[i].name.p);
     coa_toml_put(&w.text, "]\n");
+    if (p->store_key != NULL)
+        coa_toml_put(&w.text, "store_key = \"%s\"\n", p->store_key);
     if (p->via.n > 0)
         society_peers_put(&w.text, &p->via);
     coa_disk_save(&w, 0, "node.toml");
     return coa_tool_fail(t, w.error, &fault);
+}
+
+int society_open_store(struct coa_tool *t, struct mk_env **ret, bool *ret_is_encrypted,
+                       const char *dir, struct mk_fault *reterr)
+{
+    struct mk_arena *a = &t->arena;
+    const char *path = mk_files_join(a, dir, MK_STR("node.toml"));
+    struct coa_node_file node = {0};
+    struct mk_key key = {0};
+    struct mk_bytes text;
+    int rv = coa_disk_read(t->loop, &text, path, COA_FILE_MAX, a, reterr);
+
+    if (rv == 0)
+        rv = coa_node_file_parse(&node, path, text, reterr);
+    if (rv == 0 && node.store_key.p != NULL)
+        rv = credentials_key_read(t->loop, &key, mk_files_beside(a, path, node.store_key), reterr);
+    if (rv == 0)
+        rv = mk_loop_open(ret, mk_files_join(a, dir, MK_STR("state")), reterr);
+    if (rv == 0 && node.store_key.p != NULL)
+        mk_encrypt_files(*ret, key.secret);
+    if (rv == 0 && ret_is_encrypted != NULL)
+        *ret_is_encrypted = node.store_key.p != NULL;
+    mk_key_done(&key);
+    coa_node_file_done(&node);
+    return rv;
 }
 
 struct founding {
@@ -161,6 +190,7 @@ struct founding {
     struct mk_key node, operator_;
     const char *contact;
     struct mk_arena *arena;
+    const struct membership_charter *original; /* of a fork; else NULL */
 };
 
 static struct mk_str found_organism_name(const struct founding *f, const struct role *r)
@@ -193,21 +223,45 @@ static struct mk_str found_coalition(const struct founding *f)
     return mk_arena_keep(f->arena, &out);
 }
 
+/* Copies the keys and tables `content` and `surface`, which define the state machine. */
+static void found_put_machine(struct mk_buf *out, struct mk_str text)
+{
+    bool in_table = false, copies = false;
+
+    while (text.n > 0) {
+        const struct mk_str line = mk_str_cut(&text, '\n');
+        struct mk_str name = line;
+        bool is_heading = false;
+
+        for (; name.n > 0 && strchr("[ \t", name.p[0]) != NULL; name.p++, name.n--)
+            is_heading |= name.p[0] == '[';
+        in_table |= is_heading;
+        if (is_heading || !in_table)
+            copies = mk_str_starts(name, "content") || mk_str_starts(name, "surface");
+        if (copies)
+            mk_buf_printf(out, "%.*s\n", SOCIETY_STR(line));
+    }
+}
+
 static struct membership_file found_organism(const struct founding *f, const struct role *r,
                                              const struct mk_id *root)
 {
+    const char *name = mk_arena_printf(f->arena, "%s" MEMBERSHIP_ORGANISM, r->name);
+    struct mk_str machine = mk_str_of(r->body);
     struct mk_buf out = {0};
 
+    for (size_t i = 0; f->original != NULL && i < f->original->files.n; i++) {
+        if (mk_str_is(f->original->files.v[i].name, name))
+            machine = f->original->files.v[i].text;
+    }
     coa_toml_put(&out, "# %s\n", r->about);
     coa_toml_head(&out, "organism", found_organism_name(f, r), &f->operator_.peer);
     coa_toml_put(&out,
                  "committee = [\"%s\"]\n"
                  "acl = [{ require = \"issuer\", root = \"%s\" }, { require = \"readers\" }]\n\n",
                  f->contact, MK_HEX(root));
-    mk_buf_put_str(&out, r->body);
-    return (struct membership_file){
-        mk_str_of(mk_arena_printf(f->arena, "%s" MEMBERSHIP_ORGANISM, r->name)),
-        mk_arena_keep(f->arena, &out)};
+    found_put_machine(&out, machine);
+    return (struct membership_file){mk_str_of(name), mk_arena_keep(f->arena, &out)};
 }
 
 static int found_charter(struct membership_charter **ret, const struct founding *f,
@@ -281,9 +335,9 @@ static void found_print(struct coa_tool *t, const struct membership *m, const st
 }
 
 int society_found(struct coa_tool *t, struct membership *io, struct mk_str name,
-                  const struct society_place *place)
+                  const struct society_place *place, const struct membership_charter *original)
 {
-    struct founding f = {name, *place, .arena = &t->arena};
+    struct founding f = {name, *place, .arena = &t->arena, .original = original};
     struct mk_fault fault;
     int rv;
 
@@ -310,7 +364,7 @@ int society_new(struct coa_tool *t)
     if (status != 0)
         return status;
     m.folder = coa_tool_word_or(t, "-o", f.name.p);
-    status = society_found(t, &m, f.name, &f.place);
+    status = society_found(t, &m, f.name, &f.place, NULL);
     if (status == 0)
         status = society_write_node_file(t, &m, &f.place, true);
     if (status == 0)

@@ -67,11 +67,16 @@ extern const char society_mandate[];
 struct society_place {
     const char *at, *listen; /* see place.h */
     struct society_peers via;
+    const char *store_key; /* a file in the host's directory; NULL: the store is not encrypted */
 };
 /** Of "host:port". */
 bool society_is_loopback(const char *address);
 /** Does a node hold the lock of that directory now? */
 bool society_is_running(struct coa_tool *t, const char *dir);
+/** Gives a loop on a host's `state`, with the store key of its node.toml. ret_is_encrypted may be
+ * NULL. */
+int society_open_store(struct coa_tool *t, struct mk_env **ret, bool *ret_is_encrypted,
+                       const char *dir, struct mk_fault *reterr);
 /** Adds the relays of --via. */
 int society_relays(struct coa_tool *t, struct society_peers *ret);
 /** Lines that say how the host is reached, and what its owner must do for that; lent from a. */

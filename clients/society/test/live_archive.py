@@ -10,7 +10,7 @@ import sys
 import tempfile
 
 from tap import PATIENCE, free_port, play, until
-from team_bed import Host, Team, running_team
+from team_bed import Host, Team
 
 KEPT = 33  # the most ended tasks that a board with results_mib = 1 keeps
 HOSTS = {}
@@ -94,22 +94,17 @@ def founder_replaced(team):
     assert archived(team, 'erin-host') == team.ids
 
 
-def forked(_):
-    """with the default limits, a fork of the second host has every task after the founder is lost"""
-    with running_team() as team:
-        team.join('ann', '--days', 0)
-        imported(team, 0, 3700, status='tombstone')
-        until(lambda: len(segments(team, 'team')) == 6, 'more segments than the state keeps')
-        team.host('carol').says('ready:')
-        until(lambda: len(archived(team, 'carol-host')) == 6 * 256, "carol's archive")
-        ids = archived(team, 'team')
-        team.does('agent', 'stop', 'ann')
-        team.founder.kill()
-        shutil.rmtree(team.folder / 'team')
-        team.does('society', 'fork', 'carol-host', '--at', f'127.0.0.1:{free_port()}', '-o', 'fork')
-        with Host(team.folder / 'fork') as fork:
-            fork.says('ready:')
-            assert archived(team, 'fork') == ids
+def forked(team):
+    """a fork of that host keeps the board's settings and every task, and stays encrypted"""
+    team.does('society', 'fork', 'erin-host', '--at', f'127.0.0.1:{free_port()}', '-o', 'fork')
+    with Host(team.folder / 'fork') as fork:
+        fork.says('ready:')
+        assert archived(team, 'fork') == team.ids
+        team.does('agent', 'follow', 'ann', 'fork', '--yes', '--timeout', PATIENCE)
+        imported(team, 0, 120)
+        ids = archive_of(team, 'fork', 120)
+        assert len(set(ids)) == len(ids) and set(team.ids) < set(ids)
+    assert not any(b'Result 1' in path.read_bytes() for path in (team.folder / 'fork/state').rglob('*') if path.is_file())
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:

@@ -11,8 +11,8 @@ import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
-from tap import play, until
-from team_bed import Team
+from tap import PATIENCE, free_port, play, until
+from team_bed import Host, Team
 
 HOSTS = 'team', 'bea-host', 'cem-host'
 
@@ -88,23 +88,30 @@ def private_resumes(team):
     remove(team, artifact)
 
 
+def archive(team, host, files):
+    folder = team.folder / host / 'archive/artifacts'
+    folder.mkdir(exist_ok=True)
+    for artifact, content in files:
+        (folder / artifact[7:]).write_bytes(content)
+        about = {'artifact': artifact, 'name': 'old.bin', 'by': 'old', 'bytes': len(content)}
+        (folder / f'{artifact[7:]}.json').write_text(json.dumps(about))
+
+
 def adoption(team):
-    """archived files can be fetched again; only a quorum names their owner; lost ones are reported"""
+    """archived files can be fetched again; only a quorum names their owner; lost ones are reported; removed ones stay so"""
     contents = [os.urandom(100_000) for _ in range(3)]
     with team.door('ann') as ann:
         agreed, disputed, lost = ids = [attach(team, ann, content) for content in contents]
         act(ann, 'post_task', text='Needs three files', attachments=ids)
-        owner = ann.tool('overview')['you']['peer']
     for artifact in ids:
         remove(team, artifact)
-    for host, indexes in ('team', [0]), ('bea-host', [0, 1]):
-        folder = team.folder / host / 'archive/artifacts'
-        folder.mkdir(exist_ok=True)
-        for i in indexes:
-            (folder / ids[i][7:]).write_bytes(contents[i])
-            about = {'artifact': ids[i], 'name': 'old.bin', 'by': 'ann', 'bytes': len(contents[i])}
-            (folder / f'{ids[i][7:]}.json').write_text(json.dumps(about))
-        (folder.parent / 'artifacts-missing.jsonl').unlink()
+    team.join('old')  # the files' owner in the archives, which has not removed them
+    with team.door('old') as old:
+        owner = old.tool('overview')['you']['peer']
+    files = list(zip(ids, contents))
+    for host, count in ('team', 1), ('bea-host', 2):
+        archive(team, host, files[:count])
+        (team.folder / host / 'archive/artifacts-missing.jsonl').unlink()
         restart(team, host)
     team.founder.says('no host has 1 of the attachments')
     assert [json.loads(line)['artifact'] for line in (team.folder / 'team/archive/artifacts-missing.jsonl').open()] == [lost]
@@ -116,8 +123,15 @@ def adoption(team):
     team.does('artifact', 'rm', disputed, '--home', 'bob', '--yes')
     with team.door('bob') as bob:
         assert copies(bob, disputed)
-        remove(team, disputed)
+        for artifact in agreed, disputed:
+            team.does('artifact', 'rm', artifact, '--home', 'old', '--yes')
         until(lambda: not copies(bob, disputed), 'the removal by its author')
+        team.does('agent', 'leave', 'old', '--yes')
+        until(lambda: 'old' not in [item['key'] for item in bob.tool('read', surface='names:names')['items']], 'the name to go')
+        archive(team, 'cem-host', files[:2])
+        restart(team, 'cem-host')
+        until(lambda: len(list(team.folder.glob('*/archive/artifacts/*.adopted'))) == 5, "the late host's marks")
+        assert not copies(bob, agreed) + copies(bob, disputed)
 
 
 def old_mail(team):
@@ -143,6 +157,33 @@ def old_mail(team):
     assert [m['index'] for m in mail] == list(range(1, len(mail) + 1)) and mail[0]['text'] == 'first'
 
 
+def forked(team):
+    """a fork's host has every old message in its archive, also those that no host had copied there, and new mail works"""
+    def mail(host):
+        return [json.loads(line) for line in team.does('society', 'archive', host, '--mail', '--json').splitlines()]
+
+    with team.door('ann') as ann:
+        artifact = attach(team, ann, b'kept')
+    until(lambda: stored(team, 'cem-host', artifact), 'the third copy')
+    for host in team.hosts.values():
+        host.stop()
+    for path in sorted((team.folder / 'cem-host/archive/mail').iterdir())[3:]:
+        path.unlink()
+    for source, name in ('cem-host', 'fork'), ('fork', 'again'):
+        team.does('society', 'fork', source, '--at', f'127.0.0.1:{free_port()}', '-o', name)
+    old = mail('again')
+    assert [m['index'] for m in old] == list(range(1, 1153)) and (old[0]['text'], old[-1]['by']) == ('first', 'ann')
+    with Host(team.folder / 'again') as host:
+        host.says('ready:')
+        team.does('agent', 'follow', 'ann', 'again', '--yes', '--timeout', PATIENCE)
+        with team.door('ann') as ann:
+            assert fetch(ann, artifact) == b'kept'
+            for _ in range(70):
+                act(ann, 'say', text='🙂' * 4000, to='ann')
+        until(lambda: list(team.folder.glob('again/archive/mail/*.jsonl')), "the fork's own archive")
+    assert mail('again')[len(old)]['text'][0] == '🙂'
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
     bed = Team(pathlib.Path(scratch))
     with bed.stack:
@@ -153,5 +194,5 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
         bed.founder.says('has taken trust')
         for member in 'ann', 'bob':
             bed.join(member)
-        failed = play([majority, private_resumes, adoption, old_mail], bed, go_on=True)
+        failed = play([majority, private_resumes, adoption, old_mail, forked], bed, go_on=True)
 sys.exit(1 if failed else 0)

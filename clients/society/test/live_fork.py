@@ -71,7 +71,10 @@ def running(team):
     archived = team.folder / 'team/archive/artifacts' / ('0' * 64)
     archived.parent.mkdir(parents=True, exist_ok=True)
     archived.write_bytes(b'archived')
+    (team.folder / 'team/archive/notes').mkdir(exist_ok=True)
+    (team.folder / 'team/archive/notes/1-0.jsonl').write_text('{"key": "style", "by": "eve", "text": "use spaces"}\n')
     made = fork(team, 'team', 'split')
+    assert 'use spaces' in team.does('society', 'archive', 'split', '--notes')
     assert made['fingerprint'] != team.fingerprint and made['members'] == ['alice', 'bob', 'carol'], made
     assert list(files(team, 'split/archive/artifacts').values()) == [b'archived']
     assert 'nothing was changed' in follow(team, 'bob', made['file'], '--timeout', 1, status=3)
