@@ -4,13 +4,14 @@ import pathlib
 import subprocess
 
 import test_served as served
-from coalition import BadSignature, Refused, check_range, read_range, scan
+from coalition import BadSignature, Refused, Transaction, check_range, read_range, scan
 from committee import PATIENCE, free_port, until
 from program import PROGRAM, run
 
 TABLES = ''.join(f'[[surface]]\nkind = "{kind}"\nname = "{name}"\nlayout = "{layout}"\n' for kind, name, layout in (
     ('ordered', 'paths', 'str>str'), ('ordered', 'scores', 'i32>str'), ('ordered', 'large', 'u16>str'),
-    ('ordered', 'owned', 'Key{owner:str,n:u32}>str'), ('map', 'plain', 'Key{owner:str,n:u32}>str'), ('ordered', 'ids', 'id>u8')))
+    ('ordered', 'owned', 'Key{owner:str,n:u32}>str'), ('map', 'plain', 'Key{owner:str,n:u32}>str'), ('ordered', 'ids', 'id>u8'),
+    ('ordered', 'queue', 'str>str')))
 PATHS = {key: key.upper() for key in ('a', 'job', 'job/1', 'job/10', 'job/2', 'job0', 'z')}
 OWNED = [({'owner': owner, 'n': n}, f'{owner} {n}') for owner, n in (('al', 5), ('alice', 2), ('alice', 300), ('bob', 1))]
 
@@ -111,6 +112,21 @@ class Ranges(served.OnCommittee):
         self.assertRaises(BadSignature, check_range, proof.replace(b'alice 300', b'alice 301'), self.up.file)
         pathlib.Path('range.proof').write_bytes(proof)
         self.assertRegex(served.run('check', 'proof', 'range.proof', '--trust', self.up.file), r'(?s)verdict +complete.*value +"alice 300"')
+
+    def test_a_transaction_changes_the_order_whole_or_not_at_all(self):
+        queue = self.open('queue')
+        queue.extend({'b': '1', 'd': '2'})
+        result = (Transaction(self.bond).if_value(queue, 'b', '==', '1').if_absent(queue, 'c')
+                  .then(queue).insert('c', '3').then(queue).remove('b').then(queue).insert('aa', '4')
+                  .then(queue).get('c').then(queue).get('b')).commit(PATIENCE)
+        self.assertEqual([step.value for step in result.steps[3:]], ['3', None])
+        before = [('aa', '4'), ('c', '3'), ('d', '2')]
+        self.assertEqual(read_range(self.bond, 'queue', timeout=PATIENCE).entries, before)
+        for refused in (lambda steps: steps.compare_exchange('d', None, '5')), (lambda steps: steps.insert('x' * 600, '5')):
+            begun = Transaction(self.bond).then(queue).remove('aa').then(queue).insert('b', '6').then(queue).insert('c', '7')
+            self.assertRaises(Refused, refused(begun.then(queue)).commit, PATIENCE)
+        queue.insert('e', '8')
+        self.assertEqual(read_range(self.bond, 'queue', timeout=PATIENCE).entries, [*before, ('e', '8')])
 
     def test_a_replica_serves_ranges(self):
         listen, peer = f'127.0.0.1:{free_port()}', served.run('key', 'new', 'replica.key').split()[0]

@@ -272,17 +272,17 @@ def forks_a_backup(w):
 
 
 def forks_a_retired_log(w):
-    """an encrypted node's retired log is forked, after a rotation that started empty"""
+    """an encrypted node's retired log is forked, after a rotation that started empty; its ordered map keeps its order"""
     contact, north = w.init('e'), must('key', 'show', 'north.key')
     for file, peers in ('old.toml', []), ('new.toml', [must('key', 'show', 'writer.key')]):
         Path(file).write_text(toml_lines(schema_version=1, kind='organism', name='ships', operator=north, committee=[contact],
                                          acl=[{'require': 'peers', 'peers': [contact[:64], north, *peers]}],
-                                         surface=[{'kind': 'map', 'name': 'm', 'layout': 'str>str'}]))
+                                         surface=[{'kind': 'ordered', 'name': 'm', 'layout': 'str>str'}]))
     w.configure('e', 'old.toml', '--found')
     must('key', 'new', 'e/disk.key')
     Path('e/node.toml').write_text('store_key = "disk.key"\n' + Path('e/node.toml').read_text())
     w.start('e')
-    must('put', 'old.toml', '7', 'Albatross', '--key', 'north.key', '--timeout', PATIENCE)
+    must('put', 'old.toml', '7', 'Albatross', '80', 'Skua', '10', 'Gull', '--key', 'north.key', '--timeout', PATIENCE)
     fails('it is not retired', 'fork', 'e', '-o', 'e2', '--retired')
     must('rotate', 'old.toml', 'new.toml', '--key', 'north.key', '-o', 'june', '--window', 0, '--empty', '--deliver', 'cp -r "$1" e/releases/')
     assert run('get', 'new.toml', '7').status == 1
@@ -296,6 +296,7 @@ def forks_a_retired_log(w):
     w.kill('e2')
     again = w.run_fork('tuesday', 'e3', '--store-key', 'e2/store.key')
     assert again['components'][0]['name'].count('.fork-') == 1 and must('get', 'e3.site', '8') == 'Tern'
+    assert [e['key'] for e in facts('get', 'e3.site', '--from', '10', '--reverse')['entries']] == ['80', '8', '7', '10']
 
 
 def main():

@@ -62,7 +62,7 @@ static void member_add(struct bed_member *m, unsigned deployment)
                                            .founding = &founding,
                                            .acl =
                                                deployment == 0 ? &m->bed->first_acl : &open_to_all,
-                                           .machine = toy_new(),
+                                           .machine = m->bed->toy_new(),
                                            .trust = r.trust,
                                            .found = true};
 
@@ -313,12 +313,13 @@ static int by_peer(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
-struct bed *bed_new(uint64_t seed, unsigned n, bool majority)
+struct bed *bed_new_of(uint64_t seed, unsigned n, bool majority, struct mk_machine *(*toy)(void))
 {
     static const struct world_program program = {member_boot, member_destroy};
     struct bed *b = mk_alloc(sizeof *b);
 
     *b = (struct bed){world_new(seed), n, {majority ? MK_TRUST_MAJORITY : MK_TRUST_ALL, majority}};
+    b->toy_new = toy;
     mk_key_from_seed(&b->operator_, (uint8_t[32]){'o'});
     for (unsigned i = 0; i < n; i++)
         mk_key_from_seed(&b->keys[i], (uint8_t[32]){'m', (uint8_t)i});
@@ -336,6 +337,11 @@ struct bed *bed_new(uint64_t seed, unsigned n, bool majority)
     bed_client_open(b, &b->client, BED_CLIENT, bed_reference(b, 0), NULL);
     bed_await_client(b, 0);
     return b;
+}
+
+struct bed *bed_new(uint64_t seed, unsigned n, bool majority)
+{
+    return bed_new_of(seed, n, majority, toy_new);
 }
 
 void bed_free(struct bed *b)

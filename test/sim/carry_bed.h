@@ -45,10 +45,13 @@ struct bed {
     struct bed_member members[BED_MEMBERS_MAX];
     struct bed_client client;
     struct mk_acl_composition first_acl; /* of deployment 0, from a member's next start on */
+    struct mk_machine *(*toy_new)(void);
 };
 
 /** Deployment 0 runs, and the client has written and goes on. */
 struct bed *bed_new(uint64_t seed, unsigned n, bool majority);
+/** The same with a variant of the toy machine. */
+struct bed *bed_new_of(uint64_t seed, unsigned n, bool majority, struct mk_machine *(*toy)(void));
 void bed_free(struct bed *b);
 struct mk_reference bed_reference(const struct bed *b, unsigned deployment);
 /** NULL: that member is down, or does not run it. */

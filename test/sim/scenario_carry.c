@@ -267,6 +267,49 @@ static void test_an_absent_member_takes_its_seat_later(void **state)
     }
 }
 
+static void assert_is_in_order(const struct mk_surfaces *s, size_t count)
+{
+    struct mk_range_cursor cursor = {0};
+    struct mk_bytes key, value;
+    char last[32] = "", text[32];
+
+    for (; mk_map_range_next(s, 0, &(struct mk_range){0}, &cursor, &key, &value); count--) {
+        snprintf(text, sizeof text, "%.*s", (int)key.n - 1, (const char *)key.p + 1);
+        assert_true(strcmp(last, text) < 0);
+        memcpy(last, text, sizeof last);
+    }
+    assert_int_equal(count, 0);
+}
+
+/* The successor's log begins after the carried state, so an empty disk must fetch a snapshot. */
+static void test_an_ordered_map_is_carried_and_fetched_by_an_empty_member(void **state)
+{
+    (void)state;
+    for (unsigned majority = 0; majority < 2; majority++) {
+        struct bed *b = bed_new_of(1, 3, majority, toy_new_ordered);
+        struct mk_id hashes[3];
+
+        execute(b, "bulk 2");
+        execute(b, "bulk 10");
+        carry_all(b, 0, THREE);
+        world_crash(b->w, 2);
+        world_lose_disk(b->w, 2);
+        b->members[2].oldest = 1;
+        world_restart(b->w, 2);
+        execute(b, "set bulk-10-5x new");
+        bed_await_client(b, 1);
+        bed_check(b, 1);
+        world_run(b->w, 1000);
+        assert_true(mk_consensus_snapshot(bed_group(b, 2, 1)->drive.raft) > 0);
+        for (unsigned i = 0; i < 3; i++) {
+            assert_is_in_order(mk_group_surfaces(bed_group(b, i, 1)), 129);
+            hashes[i] = mk_trie_root(&bed_group(b, i, 1)->st->surfaces.v[0].map);
+            assert_true(mk_id_eq(&hashes[i], &hashes[0]));
+        }
+        bed_free(b);
+    }
+}
+
 static void test_no_raft_id_begins_twice(void **state)
 {
     (void)state;
@@ -740,6 +783,7 @@ int main(void)
         cmocka_unit_test(test_three_carries_keep_everything_and_clients_follow),
         cmocka_unit_test(test_a_command_whose_answer_was_lost_is_applied_once),
         cmocka_unit_test(test_an_absent_member_takes_its_seat_later),
+        cmocka_unit_test(test_an_ordered_map_is_carried_and_fetched_by_an_empty_member),
         cmocka_unit_test(test_no_raft_id_begins_twice),
         cmocka_unit_test(test_a_log_from_a_backup_does_not_vote_with_its_id_again),
         cmocka_unit_test(test_a_member_without_room_is_not_ready),

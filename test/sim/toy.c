@@ -206,3 +206,17 @@ struct mk_machine *toy_new(void)
 {
     return toy_new_version(1);
 }
+
+struct mk_machine *toy_new_ordered(void)
+{
+    static struct mk_surface_spec surfaces[2];
+    static struct mk_machine_ops ops;
+    struct mk_machine *m = toy_new();
+
+    memcpy(surfaces, cluster_surfaces, sizeof surfaces);
+    surfaces[0].kind = MK_SURFACE_ORDERED;
+    ops = *m->ops;
+    ops.surfaces = surfaces;
+    m->ops = &ops;
+    return m;
+}
