@@ -1,7 +1,7 @@
 /* ordered.c - sort keys, and the verifier of range proofs: whatever it accepts is the true page. */
 #include "targets.h"
 
-#include "../unit/ordered_bed.h"
+#include "../unit/test_ordered.h"
 
 #include <mosaik/values.h>
 

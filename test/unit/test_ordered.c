@@ -3,7 +3,7 @@
 
 #include "collections/ordered_check.h"
 #include "collections/shape.h"
-#include "ordered_bed.h"
+#include "test_ordered.h"
 
 #include <pthread.h>
 

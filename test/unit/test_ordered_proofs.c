@@ -3,7 +3,7 @@
 #include "unit.h"
 
 #include "collections/ordered.h"
-#include "ordered_bed.h"
+#include "test_ordered.h"
 
 static struct mk_arena arena;
 

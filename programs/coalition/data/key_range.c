@@ -3,6 +3,7 @@
 #include "collection.h"
 
 #include <coalition/service.h>
+#include <mosaik/text.h>
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,6 +5,8 @@
  * checkpoints. The states of a collection are forks of the follower's trie and share its nodes. */
 #include "node/proof/archive_int.h"
 
+#include "collections/surface.h"
+
 #include <mosaik/rollback.h>
 
 #include <string.h>

@@ -1,6 +1,6 @@
-/* ordered_bed.h - an ordered map of bytes beside a simple model of it: a sorted array. */
-#ifndef TEST_ORDERED_BED_H
-#define TEST_ORDERED_BED_H
+/* test_ordered.h - an ordered map of bytes beside a simple model of it: a sorted array. */
+#ifndef TEST_ORDERED_H
+#define TEST_ORDERED_H
 
 #include "collections/trie.h"
 
