@@ -2,6 +2,7 @@
 #ifndef INTERNAL_ASSERT_H
 #define INTERNAL_ASSERT_H
 
+/** Reports the failed condition with its place, and aborts. */
 void mk_assert_failed(const char *what, const char *file, int line) __attribute__((noreturn));
 
 #define MK_ASSERT(cond) ((cond) ? (void)0 : mk_assert_failed(#cond, __FILE__, __LINE__))
