@@ -162,7 +162,8 @@ static int reader_show_segment(struct segment_reader *r, struct society_segment_
         return 0;
     return coa_tool_error(r->t, rv,
                           "segment %u of the archive is %s; a running host fetches it from the "
-                          "others within a minute of its start or of the file's removal. If none has it, restore a backup",
+                          "others within a minute of its start or of the file's removal. If none "
+                          "has it, restore a backup",
                           number, rv == MK_ENOTFOUND ? "not on this host" : "unreadable");
 }
 
@@ -216,7 +217,9 @@ static void reader_print_missing(struct segment_reader *r)
     if (t->json)
         return;
     if (ids.n == 0)
-        coa_tool_note(t, "no task that left the board under an earlier release is missing, as far as this host knows; `coalition doctor` reports lost files of the archive");
+        coa_tool_note(t,
+                      "no task that left the board under an earlier release is missing, as far as "
+                      "this host knows; `coalition doctor` reports lost files of the archive");
     else
         coa_tool_note(t,
                       "no host has sent these tasks (%zu in all); if a backup or a former host has "

@@ -10,7 +10,7 @@
 #define UPKEEP_FIRST_PASS_NS (20 * MK_S)
 #define UPKEEP_PASS_NS (6 * (3600 * MK_S))
 #define UPKEEP_ROUND_NS (60 * MK_S)
-#define UPKEEP_OPENS 32u /* in one slice */
+#define UPKEEP_OPENS 32u             /* in one slice */
 #define UPKEEP_SLICE_NS (25 * MK_MS) /* 10 MB/s */
 
 void mk_file_upkeep_open(struct mk_filestore *s)
