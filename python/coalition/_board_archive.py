@@ -78,7 +78,8 @@ class Archive:
             if place['standing'] == 'Certified' and digits in (place['task'], place['task'][:2 * place['name_bytes']]):
                 file = self._copy('segments')[place['segment']]['file']
                 stored = self._fetch(place['segment'], file, place)
-                record = self._decode(stored, place['segment'], self._transfers()) | {'stored': stored}
+                record = self._decode(stored, place['segment'], self._transfers())
+                record['stored'] = stored
                 record['card']['name_bytes'] = place['name_bytes']
                 return record
         return None
