@@ -126,6 +126,7 @@ def host_lacks_file(team):
         team.fetch_all(agent)
         team.hosts[index].stop()
         team.hosts[index].start()
+        team.hosts[index].says('ready:')
         until(team.are_all_stored, 'the files')
 
 
