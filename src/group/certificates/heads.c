@@ -422,6 +422,8 @@ void mk_heads_turn(struct mk_group *g)
         mk_heads_assemble(g, i);
         if (g->heads.surfaces[i].has_certificate) /* for a reader who came after it */
             mk_serve_certified(g->serve, i, &g->heads.surfaces[i].certificate);
+        else if (g->heads.caught_up > 0) /* after restarts, only the next Advance may sign it */
+            mk_time_want(g);
     }
 }
 
