@@ -98,7 +98,7 @@ def restart(society: Society, agent: Agent) -> tuple[float, float]:
 
 
 def cold_start(agent: Agent) -> float:
-    """Seconds from starting a gateway, which keeps no copy on disk, until its first claim."""
+    """Seconds from starting a gateway until its first claim."""
     start_ms = elapsed_ms(agent.start)
     try:
         return (start_ms + claim_and_finish(agent, think_s=0)[0] * RTT_MS) / 1e3
