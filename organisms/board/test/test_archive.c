@@ -327,8 +327,13 @@ static void test_a_statement_displaces_no_task_and_takes_no_name(void **state)
 static void test_malformed_offers_are_refused(void **state)
 {
     struct board_archived v[] = {old_record(id_of(1), TEXT("a")), old_record(id_of(1), TEXT("b"))};
+    const struct mk_id other_hash = id_of(2);
+    struct mk_buf segment = {0};
 
     (void)state;
+    board_segment_put(&segment, &v[0]);
+    refused("record", bed_send_parts(&bed, &hosts[0], board_command_Adopt, &other_hash,
+                                     mk_arena_keep_bytes(&bed.t->arena, &segment)));
     refused("record", offer(&hosts[0], v, 2));
     v[0].card.stage.tag = board_stage_Open;
     refused("record", offer(&hosts[0], v, 1));
