@@ -88,22 +88,38 @@ static const json_t *host_files_component(const json_t *components, const struct
     return NULL;
 }
 
-/* Do other hosts answer, and has none of them finished fetching? */
-static bool host_files_others_fetch(const json_t *all, size_t leaves,
-                                    const struct mk_id *deployment)
+/* A host that has just started may have files that its state does not name yet. One that is not
+ * linked to the leaving host calls itself complete, whatever it lacks. */
+static bool host_files_may_need(const json_t *staying, const json_t *leaving)
 {
-    bool fetching = false;
+    const uint64_t named = host_files_count(staying, "count");
+    const uint64_t missing = host_files_count(staying, "missing");
+    const uint64_t named_there = host_files_count(leaving, "count");
+    const uint64_t missing_there = host_files_count(leaving, "missing");
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
+    if (named_there < named)
+        return missing > 0;
+    return named_there > missing_there &&
+           (named < named_there || missing > missing_there ||
+            json_is_false(json_object_get(json_object_get(staying, "files"), "complete")));
+}
+
+/* Do the leaving host and others answer, and may each of those need its files? */
+static bool host_files_are_needed(const json_t *all, size_t leaves, const struct mk_id *deployment)
+{
+    const json_t *leaving = host_files_component(json_array_get(all, leaves), deployment);
+    bool needed = false;
+
+    for (size_t i = 0; leaving != NULL && i < json_array_size(all); i++) {
         const json_t *c = host_files_component(json_array_get(all, i), deployment);
 
         if (i == leaves || c == NULL)
             continue;
-        if (!json_is_false(json_object_get(json_object_get(c, "files"), "complete")))
+        if (!host_files_may_need(c, leaving))
             return false;
-        fetching = true;
+        needed = true;
     }
-    return fetching;
+    return needed;
 }
 
 int society_host_files_check_removal(struct coa_tool *t, const struct membership *m,
@@ -120,13 +136,8 @@ int society_host_files_check_removal(struct coa_tool *t, const struct membership
     if (leaves == hosts.n)
         return 0;
     all = society_hosts_components(t, m, &hosts);
-    for (size_t i = 0; i < m->charter->n_organisms; i++) {
-        const struct mk_id *deployment = &m->charter->deployments[i];
-        const json_t *own = host_files_component(json_array_get(all, leaves), deployment);
-
-        needed |= host_files_count(own, "count") > host_files_count(own, "missing") &&
-                  host_files_others_fetch(all, leaves, deployment);
-    }
+    for (size_t i = 0; i < m->charter->n_organisms; i++)
+        needed |= host_files_are_needed(all, leaves, &m->charter->deployments[i]);
     json_decref(all);
     if (!needed)
         return 0;
