@@ -5,6 +5,7 @@
 #include "checks.h"
 
 #include "base/assert.h"
+#include "group/group_int.h"
 #include "state/writes.h"
 #include <mosaik/linear.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #define ASK_AGAIN_MS 700u
 #define HURRY_MS 40u
 #define GIVE_UP_MS 20000u
+#define FAR_AHEAD_MS 60000u
 
 struct client {
     struct cluster *c;
@@ -179,6 +181,21 @@ static void ask(struct client *x)
                    mk_now(x->env) + (x->c->snatched != 0 ? HURRY_MS : ASK_AGAIN_MS) * MK_MS);
 }
 
+/* Like a real writer, it counts from the committee's time if several fast clocks have moved that
+ * far ahead (spec/trust.md). */
+static uint64_t write_end_ms(const struct client *x)
+{
+    uint64_t ms = mk_wall_ms(x->env);
+
+    for (unsigned i = 0; i < x->c->n; i++) {
+        const struct mk_group *g = cluster_group(x->c, i);
+
+        if (g != NULL && g->st != NULL && mk_state_time_ms(g->st) > ms + FAR_AHEAD_MS)
+            ms = mk_state_time_ms(g->st);
+    }
+    return ms + MK_WRITE_LIFE_MS;
+}
+
 static void begin(struct client *x)
 {
     struct operation op = {.returned = UINT64_MAX, .invoked = world_time_ns(x->c->w)};
@@ -196,8 +213,7 @@ static void begin(struct client *x)
     x->busy = true;
     x->number++;
     x->written += op.kind != OP_GET;
-    x->command =
-        (struct mk_write_command){x->session, x->written, mk_wall_ms(x->env) + MK_WRITE_LIFE_MS};
+    x->command = (struct mk_write_command){x->session, x->written, write_end_ms(x)};
     x->started_ns = mk_now(x->env);
     if (x->c->o.loyal_clients)
         x->asked += x->c->n - 1;
