@@ -154,8 +154,9 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return s->rules.command(s->inner, s, a, command);
     else
         rv = machine_apply_wrapped(m, a, command);
+    /* A frame that a revision added knows no time until the next Advance, which this must cause. */
     if (rv == 0)
-        s->progress.wake_ms = s->progress.time_ms + AWAKE_MS;
+        s->progress.wake_ms = (s->late ? mk_apply_time_ms(a) : s->progress.time_ms) + AWAKE_MS;
     return rv;
 }
 
