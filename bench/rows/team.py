@@ -124,6 +124,8 @@ def measure_calls(b: Bench, active: Sequence[Agent]) -> None:
     report(b, 'round trips of finishing a task', finishes, 5)
     report(b, 'round trips until another agent has a message', [news(ann, bob, 'say', to=bob.name) for _ in claims], 5)
     report(b, 'round trips until another agent has a new task', [news(ann, bob, 'post_task') for _ in claims], 7)
+    for agent in ann, *active[4:]:  # a first claim has its own row
+        claim_and_finish(agent, think_s=0)
     at_once = [side_by_side([functools.partial(claim_and_finish, agent) for agent in active]) for _ in range(b.rounds)]
     report(b, f'round trips of {len(active)} claims at once', [median(claim for claim, _ in times) for times in at_once], 5)
 
