@@ -133,6 +133,9 @@ struct mk_file_fetch {
  * stalls. timeout_ms is how long it waits without progress, so a slow fetch is not abandoned.
  * MK_EINVALID: the piece is not within the file; MK_EUNREACHABLE: the bond is not bound. */
 int mk_file_fetch(struct mk_bond *b, struct mk_file_fetch *x, uint32_t timeout_ms);
+/** The same, but it runs the loop until the end, and appends the piece. x->cb is not used. */
+int mk_file_fetch_wait(struct mk_bond *b, struct mk_buf *out, const struct mk_file_fetch *x,
+                       uint32_t timeout_ms, struct mk_fault *reterr);
 /** No cb follows. Safe on a zeroed or finished request. */
 void mk_file_fetch_cancel(struct mk_file_fetch *x);
 

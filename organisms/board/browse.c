@@ -138,9 +138,9 @@ static void browse_read_cards(struct browser *b, unsigned surface)
 static void browse_begin(struct browser *b, struct coa_tool *t, struct mk_bond *bond,
                          uint16_t revision)
 {
-    *b = (struct browser){
-        t, bond, revision, .copy = {.get = browse_get, .arg = b, .arena = &t->arena},
-        .archive = {t->loop, bond, &b->copy, mk_max(coa_tool_left_ms(t), 1), &b->fault}};
+    *b = (struct browser){t, bond, revision,
+                          .copy = {.get = browse_get, .arg = b, .arena = &t->arena},
+                          .archive = {bond, &b->copy, mk_max(coa_tool_left_ms(t), 1), &b->fault}};
 }
 
 /* A member of the first release refuses the query. */

@@ -7,48 +7,18 @@
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-struct fetch_wait {
-    struct mk_file_fetch fetch;
-    struct mk_buf *out;
-    struct mk_fault *fault;
-    bool ended;
-    int status;
-};
-
-static void fetch_arrived(struct mk_file_fetch *x, int status, struct mk_bytes piece,
-                          const struct mk_fault *fault)
-{
-    struct fetch_wait *w = mk_container_of(x, struct fetch_wait, fetch);
-
-    w->ended = true;
-    w->status = status;
-    if (status == 0)
-        mk_buf_put(w->out, piece.p, piece.n);
-    else
-        mk_fault(w->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
-}
-
-static bool fetch_has_ended(void *arg)
-{
-    return ((const struct fetch_wait *)arg)->ended;
-}
-
 /* Appends the verified bytes at a place of that file. */
 static int fetch_piece(const struct board_fetcher *x, struct mk_buf *out,
                        const struct board_file *file, const struct board_place *place)
 {
-    struct fetch_wait w = {{fetch_arrived, .id = {file->hash, file->size}, .offset = place->offset,
-                            .length = place->size, .piece_hash = place->hash},
-                           out,
-                           x->fault};
-    const int rv = mk_file_fetch(x->bond, &w.fetch, x->timeout_ms);
+    const struct mk_file_fetch piece = {.id = {file->hash, file->size},
+                                        .offset = place->offset,
+                                        .length = place->size,
+                                        .piece_hash = place->hash};
+    const int rv = mk_file_fetch_wait(x->bond, out, &piece, x->timeout_ms, x->fault);
 
-    if (rv != 0)
+    if (rv != MK_ENOTFOUND)
         return rv;
-    while (!mk_loop_run_until(x->loop, fetch_has_ended, &w, x->timeout_ms))
-        continue; /* the fetch ends by itself when it makes no progress */
-    if (w.status != MK_ENOTFOUND)
-        return w.status;
     return mk_fault(x->fault, MK_ENOTFOUND,
                     "segment %u of the board's archive cannot be fetched: no host that answers has "
                     "it; `coalition society members` shows what hosts lack",

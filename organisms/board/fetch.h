@@ -8,7 +8,6 @@
 
 /** All of it is borrowed. Results are lent from the copy's arena. */
 struct board_fetcher {
-    struct mk_env *loop;
     struct mk_bond *bond;
     const struct board_copy *copy;
     uint32_t timeout_ms; /* without progress, for each file */

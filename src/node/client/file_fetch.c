@@ -6,6 +6,8 @@
 
 #include "net/bulk.h"
 
+#include <mosaik/loop.h>
+
 struct file_fetch {
     struct mk_file_transfer transfer;
     struct mk_file_fetch *x;
@@ -145,4 +147,45 @@ int mk_file_fetch(struct mk_bond *b, struct mk_file_fetch *x, uint32_t timeout_m
     if (x->length == 0)
         f->transfer.timer.cb = file_fetch_empty;
     return 0;
+}
+
+struct file_fetch_wait {
+    struct mk_file_fetch fetch;
+    struct mk_buf *out;
+    struct mk_fault *fault;
+    bool ended;
+    int status;
+};
+
+static void file_fetch_arrived(struct mk_file_fetch *x, int status, struct mk_bytes piece,
+                               const struct mk_fault *fault)
+{
+    struct file_fetch_wait *w = mk_container_of(x, struct file_fetch_wait, fetch);
+
+    w->ended = true;
+    w->status = status;
+    if (status == 0)
+        mk_buf_put(w->out, piece.p, piece.n);
+    else
+        mk_fault(w->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+}
+
+static bool file_fetch_has_ended(void *arg)
+{
+    return ((const struct file_fetch_wait *)arg)->ended;
+}
+
+int mk_file_fetch_wait(struct mk_bond *b, struct mk_buf *out, const struct mk_file_fetch *x,
+                       uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct file_fetch_wait w = {*x, out, reterr};
+    int rv;
+
+    w.fetch.cb = file_fetch_arrived;
+    rv = mk_file_fetch(b, &w.fetch, timeout_ms);
+    if (rv != 0)
+        return mk_fault(reterr, rv, "%s", mk_strerror(rv));
+    while (!mk_loop_run_until(b->network->env, file_fetch_has_ended, &w, mk_max(timeout_ms, 1)))
+        continue; /* the fetch ends by itself when it makes no progress */
+    return w.status;
 }
