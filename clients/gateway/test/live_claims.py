@@ -8,34 +8,17 @@ Speaks TAP.
 import contextlib
 import functools
 import json
-import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from door_bed import Door
-from program import PROGRAM
-from tap import PATIENCE, play, until
-from wan import Wan
+from tap import play, until
+from two_hosts import TwoHosts
 
 
-class Team:
-    """Ann is on the host, and Bob is on another."""
-
+class Team(TwoHosts):
     def __init__(self):
-        self.wan = wan = stack.enter_context(Wan(os.environ['MK_WIRE'], 'ann bob', rtt_ms=0))
-        self.does('ann', 'society', 'new', 'team', '--at', wan.ip['ann'])
-        wan.start('ann', PROGRAM, 'society', 'run', 'team')
-        self.does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
-        self.does('ann', 'society', 'invite', 'team', '--name', 'bob')
-        self.does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)
+        super().__init__(stack)
         self.ann = stack.enter_context(self.door('ann'))
-
-    def does(self, host, *words):
-        ran = self.wan.run(host, PROGRAM, *words)
-        assert ran.status == 0, ran
-
-    def door(self, name):
-        return Door(None, '--home', str(self.wan.dir / name), under=self.wan.command(name))
 
     def post(self, text, **more):
         return self.ann.tool('post_task', text=text, **more)

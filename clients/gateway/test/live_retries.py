@@ -8,36 +8,26 @@ Speaks TAP.
 import contextlib
 import functools
 import json
-import os
 import sys
 
-from door_bed import Door, door_pid
-from program import PROGRAM
-from tap import PATIENCE, play, until
-from wan import Wan
+from door_bed import door_pid
+from tap import play, until
+from two_hosts import TwoHosts
 
 
-class Team:
+class Team(TwoHosts):
     """Ann is on the host. Bob is so far from it that he claims and finishes without asking first."""
 
     def __init__(self):
-        self.wan = wan = stack.enter_context(Wan(os.environ['MK_WIRE'], 'ann bob', rtt_ms=0))
-        self.does('ann', 'society', 'new', 'team', '--at', wan.ip['ann'])
-        wan.start('ann', PROGRAM, 'society', 'run', 'team')
-        self.does('ann', 'agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
-        self.does('ann', 'society', 'invite', 'team', '--name', 'bob')
-        self.does('bob', 'agent', 'join', 'bob.invite', '--yes', '--timeout', PATIENCE)
+        super().__init__(stack)
+        wan = self.wan
         wan.path('ann', 'bob', rtt_ms=60)
         wan.sh('bob', 'echo 1 >/proc/sys/net/ipv4/tcp_orphan_retries')  # it goes on sending what a dead process wrote
         self.journal = wan.dir / 'bob/acts.jsonl'
         self.ann, self.bob = self.door('ann'), self.door('bob')
 
-    def does(self, host, *words):
-        ran = self.wan.run(host, PROGRAM, *words)
-        assert ran.status == 0, ran
-
     def door(self, name):
-        return stack.enter_context(Door(None, '--home', str(self.wan.dir / name), under=self.wan.command(name)))
+        return stack.enter_context(super().door(name))
 
     def post(self, text, **more):
         return self.ann.tool('post_task', text=text, **more)['task']
