@@ -1,0 +1,43 @@
+/* code_key.h - an organism whose [content] names a WebAssembly module with the key `code`
+ * (docs/spec/identity.md, "Content that names a module"). It is not installed.
+ *
+ * The parser presents such a file as it does that of an unknown program: `published` has its
+ * layouts, and `service`, `content` and `content_type` are NULL. So readers need no module, and
+ * nothing runs one by accident. A command that needs the rules calls coa_code_attach(). */
+#ifndef INTERNAL_CODE_KEY_H
+#define INTERNAL_CODE_KEY_H
+
+#include <coalition/service.h>
+#include <internal/filestore.h>
+
+/** The type of such a service is this prefix and the author's name for it, as in "wasm:poll". No
+ * native organism's type has a colon, so code that compares types cannot confuse the two. */
+#define COA_CODE_TYPE_PREFIX "wasm:"
+
+/** What the bytes of such a content hold. The content hash covers all of it. */
+struct coa_code {
+    struct mk_file_id module; /* the first one; upgrades do not change it */
+    struct mk_str type;       /* without the prefix; not terminated */
+    struct mk_bytes fields;   /* the author's keys, as coa_form_encode() gives them */
+};
+/** content is `config.content` of an organism, from which ret borrows. False: it names no module.
+ * ret may be NULL. */
+bool coa_code_of(struct coa_code *ret, struct mk_bytes content);
+/** Appends the bytes of a content. */
+void coa_code_encode(struct mk_buf *out, const struct coa_code *c);
+
+/** Gives such a file its `service`, `content` and `surfaces`, and clears `published`. `first` is
+ * the service of the module that the content names, and `newest` that of the whole chain; both are
+ * borrowed. MK_EMALFORMED: [content] does not give the file's bytes with either of them. */
+int coa_code_attach(struct coa_organism_file *io, const char *name, const struct coa_service *first,
+                    const struct coa_service *newest, struct mk_fault *reterr);
+
+/** Finds a module for the file `name`, and gives its size and its service, which is lent until the
+ * process ends. MK_ENOTFOUND: there is none; any other error: it is unusable. */
+typedef int coa_code_finder(const struct coa_service **ret, uint64_t *ret_size, const char *name,
+                            const struct mk_id *hash, struct mk_fault *reterr);
+/** The parser asks it only about a file that has no valid neutral form, such as a hand-written one.
+ * Call this once, before any thread starts. Without it such a file is refused. */
+void coa_code_set_finder(coa_code_finder *find);
+
+#endif
