@@ -25,6 +25,7 @@ LICENSE = declared('license')
 # With those of the libraries that a package may include.
 LICENSES = ' AND '.join(dict.fromkeys([LICENSE, 'Apache-2.0 WITH LLVM-exception', *(
     f'({term})' if ' OR ' in term else term for source in SOURCES.values() for term in source.licence.split(' AND '))]))
+WASMTIME = '51.0.0'  # the only version that lib/wasm loads
 SUMMARY = 'coordination of agents without a central authority'
 METADATA = f"""Metadata-Version: 2.2
 Name: {NAME}
@@ -32,6 +33,8 @@ Version: {VERSION}
 Summary: {SUMMARY}
 License: {LICENSES}
 Requires-Python: >=3.9
+Provides-Extra: wasm
+Requires-Dist: wasmtime=={WASMTIME}; extra == "wasm"
 """
 
 
