@@ -10,6 +10,8 @@
 #define MK_PHRASE_SIGNED_OTHER "than this member has signed"
 /** In the message of a member whose code is older than the revision of its data. */
 #define MK_PHRASE_KNOWS_REVISIONS "this build knows revisions up to"
+/** Part of the refusal of a write while members are short of memory or disk space. */
+#define MK_PHRASE_LACKS_ROOM "so writes that add data are refused"
 /** In the status of a restored member that does not serve yet. */
 #define MK_PHRASE_LISTENS "restored from a backup: it listens"
 /** In a node's log, in the line with which a component fails; the reason follows it. */

@@ -8,6 +8,7 @@
 #include "state/state_int.h"
 
 #include <internal/apply.h>
+#include <internal/code.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -89,8 +90,8 @@ bool mk_headroom_refusal(const struct mk_state *s, char out[MK_RULE_MAX])
     if (cause == NULL)
         return false;
     snprintf(out, MK_RULE_MAX,
-             "full: member %.16s is short of %s, so writes that add data are refused; delete "
-             "data, or ask its owner for more",
+             "full: member %.16s is short of %s, " MK_PHRASE_LACKS_ROOM
+             "; delete data, or ask its owner for more",
              MK_HEX(cause),
              mk_headroom_vote_of(s, cause) == MK_HEADROOM_SHORT_OF_DISK ? "disk space" : "memory");
     return true;

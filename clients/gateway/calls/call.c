@@ -6,6 +6,7 @@
 #include "gateway/calls/surfaces.h"
 #include "gateway/directory/home.h"
 
+#include <internal/code.h>
 #include <mosaik/consistency.h>
 
 #include <string.h>
@@ -128,6 +129,9 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
     } else {
         door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
     }
+    if (err == MK_EREFUSED && strstr(fault->text, MK_PHRASE_LACKS_ROOM) != NULL)
+        door_advise(c, "A host is short of memory or disk space. Tell your owner. The same call "
+                       "works once the host has room again.");
     said = json_string(fault->text);
     json_object_set_new(json_object_get(c->result, "error"), "untrusted",
                         door_shown(said, MK_FAULT_MAX, ""));

@@ -8,6 +8,7 @@ this machine's systemd, and leaves no process behind.
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -128,6 +129,9 @@ def full_disk(_):
     shutil.move('team', 'disk/team')
     supervisor = start('disk/team')['pid']
     first = processes('node')
+    Path('disk/filler').write_bytes(bytes(shutil.disk_usage('disk').free - (6 << 20)))
+    until(lambda: 'works once the host has room' in run('agent', 'do', 'alice', 'post_task', os.urandom(8).hex()).out,
+          'a refusal that says what to do')
     with contextlib.suppress(OSError):
         Path('disk/filler').write_bytes(bytes(96 << 20))
     until(lambda: run('agent', 'do', 'alice', 'post_task', os.urandom(30000).hex(), '--timeout', 2)
@@ -140,9 +144,10 @@ def full_disk(_):
     run('agent', 'stop', 'alice')
     os.unlink('disk/filler')
     assert start('disk/team')['pid'] == supervisor
+    until(lambda: (ran := run('status', 'disk/team')).status == 0 and not re.search('is full|is short of', ran.out),
+          'the warnings to end')
     act('alice', 'post_task', 'afterwards')
     assert 'the first task' in act('alice', 'tasks') and processes('node') == first
-    until(lambda: 'is full' not in does('status', 'disk/team'), 'the warning to end')
 
 
 def deleted(_):

@@ -86,8 +86,10 @@ void mk_full_disk_turn(struct mk_group *g)
 {
     const enum mk_disk_room room = mk_full_disk_room(g);
 
-    if (room != g->full_disk.seen)
+    if (room != g->full_disk.seen) {
+        mk_headroom_measure_soon(g);
         mk_group_changed(g);
+    }
     g->full_disk.seen = room;
     full_disk_withdraw(g);
 }

@@ -77,6 +77,11 @@ static void headroom_measure(struct mk_group *g)
         mk_group_changed(g);
 }
 
+void mk_headroom_measure_soon(struct mk_group *g)
+{
+    g->headroom.due_ns = mk_min(g->headroom.due_ns, mk_now(g->env));
+}
+
 void mk_headroom_applied(struct mk_group *g, size_t bytes)
 {
     g->headroom.applied_bytes += bytes;

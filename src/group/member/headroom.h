@@ -11,6 +11,8 @@
 
 void mk_headroom_turn(struct mk_group *g);
 uint64_t mk_headroom_deadline(const struct mk_group *g);
+/** Measures in this turn, so that the next vote does not rest on an outdated figure. */
+void mk_headroom_measure_soon(struct mk_group *g);
 /** An entry of so many bytes was applied. */
 void mk_headroom_applied(struct mk_group *g, size_t bytes);
 
