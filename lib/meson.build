@@ -10,6 +10,6 @@ organisms_interop = {} # live tests against the programs of tools/outside: `make
 organisms_bench = {}    # {NAME: files of the program bench/NAME_bench}
 organisms_vectors = []  # files with sections for the judge of vectors
 foreach folder : ['kit', 'web', 'tlog', 'evm', 'threshold', 'credentials', 'membership', 'voice', 'span', 'society',
-                  'sources', 'chains', 'lattice', 'image', 'guest', 'backlog', 'organism', 'supervisor']
+                  'sources', 'chains', 'lattice', 'image', 'guest', 'backlog', 'organism', 'wasm', 'supervisor']
   subdir(folder)
 endforeach

@@ -1,6 +1,7 @@
 /* definition.c - checks an author's definition and builds its service. */
 #include "organism/driver.h"
 #include "organism/growth.h"
+#include "organism/guest.h"
 
 #include <string.h>
 
@@ -150,9 +151,12 @@ static int definition_open_machine(struct mk_machine **ret, const struct coa_sta
 {
     const struct organism *o = organism_of(s->service);
     struct mk_machine *m;
+    int rv;
 
     if (o == NULL)
         return mk_fault(reterr, MK_EINVALID, "coa_start.service is not set");
+    if (o->guest != NULL && (rv = o->guest->prepare(o->guest, reterr)) != 0)
+        return rv;
     m = &organism_machine_new(o, s->content)->base;
     if (o->author->n_sources > 0)
         return organism_observe(o, ret, m, s->content, reterr);

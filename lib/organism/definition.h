@@ -23,6 +23,8 @@ enum organism_kind {
 #define ORGANISM_TAG_REPORT 999999u
 #define ORGANISM_TAG_COMPOSITE 1000000u /* a composite's first command */
 
+struct organism_guest;
+
 struct organism {
     struct coa_service service;
     const struct coa_organism *author;
@@ -33,6 +35,7 @@ struct organism {
     struct mk_id type_hash;
     bool has_binding;  /* its rules are not in C, so the guard must not jump out of one */
     int (*fork)(void); /* an interpreter's own, or NULL */
+    const struct organism_guest *guest; /* guest.h; NULL: its rules are native */
     struct mk_arena arena;
 };
 

@@ -3,3 +3,4 @@ organisms_src += files('changes.c', 'composite.c', 'crypto.c', 'definition.c', '
   'run.c', 'script.c', 'testing.c', 'timers.c')
 organisms_src += files('growth.c', 'guard.c', 'note.c', 'offline.c')
 organisms_src += files('penalties.c', 'queries.c', 'reads.c')
+organisms_src += files('guest.c')

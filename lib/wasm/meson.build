@@ -1,0 +1,1 @@
+organisms_src += files('manifest.c')
