@@ -28,6 +28,7 @@ struct mk_file_id {
 };
 
 struct mk_filestore; /* of one member */
+struct mk_code_hooks;
 
 /* --- state machines --------------------------------------------------------------------------- */
 
@@ -49,6 +50,7 @@ struct mk_file_hooks {
     /** Gives the machine its member's store, for `query`, and NULL before that closes. The machine
      * keeps the pointer across `restore`. A replay has no store. May be NULL. */
     void (*set_store)(struct mk_machine *m, struct mk_filestore *s);
+    const struct mk_code_hooks *code; /* if the files are its own code (code_hooks.h); else NULL */
 };
 
 /* --- code beside a member --------------------------------------------------------------------- */

@@ -43,6 +43,12 @@ void organism_changes_add(struct organism_changes *c, struct organism_change cha
         c->written |= 1ull << change.surface;
 }
 
+bool organism_changes_stored(const struct organism_changes *c, unsigned map, struct mk_bytes key,
+                             struct mk_bytes *ret_value)
+{
+    return mk_map_get(c->surfaces, c->first_surface + map, key, ret_value) == 0;
+}
+
 static struct mk_bytes changes_place_of(const struct overlay_node *n)
 {
     return MK_BYTES(n->place, n->n_place);
@@ -161,7 +167,7 @@ static void changes_index_key(struct organism_changes *c, const struct organism_
     if (n != NULL) {
         o->growth -= n->newest->kind == ORGANISM_SET;
     } else {
-        o->growth -= mk_map_get(c->surfaces, change->surface, change->key, &stored) == 0;
+        o->growth -= organism_changes_stored(c, change->surface, change->key, &stored);
         n = changes_new_node(c, change, &place);
         changes_insert(&o->root, n);
     }
@@ -200,7 +206,7 @@ bool organism_changes_get(struct organism_changes *c, unsigned map, struct mk_by
     if (n != NULL)
         n = changes_place(c, map, key, &place) ? changes_find(n, &place) : NULL;
     if (n == NULL)
-        return mk_map_get(c->surfaces, map, key, ret_value) == 0;
+        return organism_changes_stored(c, map, key, ret_value);
     *ret_value = n->newest->value;
     return n->newest->kind == ORGANISM_SET;
 }
@@ -212,7 +218,8 @@ bool organism_changes_next(struct organism_changes *c, unsigned map, struct mk_i
 
     do {
         struct mk_id stored = *cursor;
-        const bool has_stored = mk_map_next(c->surfaces, map, &stored, ret_key, ret_value);
+        const bool has_stored =
+            mk_map_next(c->surfaces, c->first_surface + map, &stored, ret_key, ret_value);
 
         changed = changes_above(root, MK_ID_BYTES(cursor), /* or_equal= */ false);
         if (changed == NULL ||
@@ -285,7 +292,8 @@ bool organism_changes_range_next(struct organism_changes *c, unsigned map, const
     struct mk_range_cursor at;
 
     if (root == NULL)
-        return mk_map_range_next(c->surfaces, map, r, cursor, ret_key, ret_value);
+        return mk_map_range_next(c->surfaces, c->first_surface + map, r, cursor, ret_key,
+                                 ret_value);
     if (r->limit > 0 && cursor->count >= r->limit)
         return false;
     at = *cursor;
@@ -294,8 +302,8 @@ bool organism_changes_range_next(struct organism_changes *c, unsigned map, const
         changes_move_to(&at, emptied->last);
     for (;;) {
         const struct overlay_node *changed = changes_in_range(root, r, &at);
-        const bool stored =
-            mk_map_range_next(c->surfaces, map, &unlimited, &at, ret_key, ret_value);
+        const bool stored = mk_map_range_next(c->surfaces, c->first_surface + map, &unlimited, &at,
+                                              ret_key, ret_value);
         int order;
 
         if (changed == NULL && !stored)
@@ -322,8 +330,9 @@ bool organism_changes_range_next(struct organism_changes *c, unsigned map, const
 
 uint64_t organism_changes_count(struct organism_changes *c, unsigned surface, bool is_map)
 {
+    const unsigned own = c->first_surface + surface;
     const uint64_t stored =
-        is_map ? mk_map_count(c->surfaces, surface) : mk_surface_index(c->surfaces, surface);
+        is_map ? mk_map_count(c->surfaces, own) : mk_surface_index(c->surfaces, own);
 
     return stored + (uint64_t)changes_overlay(c, surface).growth;
 }
@@ -347,7 +356,7 @@ bool organism_changes_add_data(struct organism_changes *c)
         if ((x->kind != ORGANISM_SET && x->kind != ORGANISM_DELETE) ||
             !organism_changes_is_last(c, x))
             continue;
-        if (mk_map_get(c->surfaces, x->surface, x->key, &stored) == 0)
+        if (organism_changes_stored(c, x->surface, x->key, &stored))
             before += MK_ENTRY_OVERHEAD + x->key.n + stored.n;
         if (x->kind == ORGANISM_SET)
             after += MK_ENTRY_OVERHEAD + x->key.n + x->value.n;

@@ -17,11 +17,12 @@ struct organism_change {
     struct organism_change *next;
 };
 
-/** Empty when the first three fields are set and the rest is zero. */
+/** Empty when the first four fields are set and the rest is zero. */
 struct organism_changes {
     const struct mk_surfaces *surfaces;
     struct mk_arena *arena;
     const struct mk_surface_spec *specs;
+    unsigned first_surface; /* the number in `surfaces` of specs[0] */
     struct organism_change *first, *last;
     uint64_t written; /* a bit for each surface */
     struct organism_change *unindexed;
@@ -31,6 +32,9 @@ struct organism_changes {
 /** Its key and value are borrowed. */
 void organism_changes_add(struct organism_changes *c, struct organism_change change);
 
+/** The value of a key before these changes. */
+bool organism_changes_stored(const struct organism_changes *c, unsigned map, struct mk_bytes key,
+                             struct mk_bytes *ret_value);
 /** As mk_map_get(), mk_map_next() and mk_map_count(); a stream counts its items. */
 bool organism_changes_get(struct organism_changes *c, unsigned map, struct mk_bytes key,
                           struct mk_bytes *ret_value);

@@ -17,6 +17,7 @@
 
 #include <coalition/organism.h>
 #include <internal/filestore.h>
+#include <mosaik/collection.h>
 
 #define CODE_MAP_NAME "coalition.code"
 #define CODE_MODULES_MAX 1000u /* that have been in force in one organism */
@@ -38,8 +39,7 @@ MK_OPTION_DECLARE(code_opt_file, code_file)
 MK_STRUCT_DECLARE(code_module, CODE_MODULE_TABLE)
 MK_OPTION_DECLARE(code_opt_module, code_module)
 
-/** How many commits a surface had. Surfaces without any are left out. The stream of receipts, which
- * a committee with a trust has, is named "". */
+/** How many commits a surface had. Surfaces without any are left out. */
 #define CODE_POSITION_TABLE(F, S) \
     F(S, mk_text, surface)        \
     F(S, mk_u64, commits)
@@ -130,6 +130,15 @@ bool organism_code_read(struct code_map *ret, const struct mk_machine *m,
  * returns the errors of a look-up. */
 int organism_code_fetch(struct mk_bond *b, struct code_map *ret, uint64_t max_age_ms,
                         uint32_t timeout_ms, struct mk_arena *a, struct mk_fault *reterr);
+
+/** The same from any copy of the map. False: it is invalid. */
+bool code_map_of(struct code_map *ret, const struct mk_view *v, struct mk_arena *a);
+
+/** Encoded keys, and the entry at one if it has that variant, or NULL. All are lent from a. */
+struct mk_bytes code_key(const char *text, struct mk_arena *a);
+struct mk_bytes code_period_key(uint32_t number, struct mk_arena *a);
+const struct code_entry *code_entry_at(const struct mk_view *v, struct mk_bytes key,
+                                       enum code_entry_tag tag, struct mk_arena *a);
 
 /** What that member approves now; NULL: nothing. */
 const struct code_module *code_map_approval(const struct code_map *map,

@@ -17,6 +17,7 @@ enum organism_kind {
 };
 
 /* Reserved numbers of commands. They are above MK_COMMAND_MAX to pass the observer framework. */
+#define ORGANISM_TAG_APPROVE 999995u
 #define ORGANISM_TAG_TEST_GAP 999996u
 #define ORGANISM_TAG_TEST_SOURCE 999997u
 #define ORGANISM_TAG_POLL 999998u
@@ -24,6 +25,7 @@ enum organism_kind {
 #define ORGANISM_TAG_COMPOSITE 1000000u /* a composite's first command */
 
 struct organism_guest;
+struct code_module;
 
 struct organism {
     struct coa_service service;
@@ -36,6 +38,9 @@ struct organism {
     bool has_binding;  /* its rules are not in C, so the guard must not jump out of one */
     int (*fork)(void); /* an interpreter's own, or NULL */
     const struct organism_guest *guest; /* guest.h; NULL: its rules are native */
+    const struct code_module *modules;  /* its chain (code.h); none if it is native */
+    size_t n_modules;
+    unsigned first_surface; /* the machine's number for the author's surface 0 */
     struct mk_arena arena;
 };
 

@@ -76,8 +76,10 @@ static void driver_log_upgrade(struct organism_driver *d)
                     m->upgrade_error.text);
         mk_host_log(d->host,
                     "revision %u stays in force; correct the program or the data, try it with "
-                    "`coalition check upgrade`, and restart the members one at a time",
-                    m->base.revision);
+                    "`coalition check upgrade`, and %s",
+                    m->base.revision,
+                    m->organism->n_modules > 0 ? "propose the upgrade again"
+                                               : "restart the members one at a time");
     }
     m->failed_revision = 0;
 }

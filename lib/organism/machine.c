@@ -5,6 +5,8 @@
 #include "organism/growth.h"
 #include "organism/guard.h"
 #include "organism/queries.h"
+#include "organism/state_limit.h"
+#include "organism/succession.h"
 
 #include <internal/apply.h>
 #include <mosaik/roster.h>
@@ -72,6 +74,10 @@ static bool machine_guard(const struct organism_call *c, struct mk_apply *a,
     expensive = organism_guard_entry(c, &mk_apply_roster(a)->deployment, attempt);
     if (c->run->kind == ORGANISM_UPGRADE && c->run->result != ORGANISM_OK)
         organism_reads_explain(c->run);
+    if (c->run->kind == ORGANISM_UPGRADE && c->run->machine->organism->n_modules > 0) {
+        organism_state_enforce(c->run);
+        expensive = true; /* members without the module vote to skip it, so answers must wait */
+    }
     if (w != NULL)
         w->ended(w, c->run);
     return expensive;
@@ -194,6 +200,18 @@ static void machine_check_room(struct organism_run *r, const struct mk_apply *a)
         coa_refuse(&r->context, "%s", rule);
 }
 
+/* A timer or a source has no sender who would see the refusal, so it is logged. */
+static void machine_check_limit(struct organism_run *r, const char *name)
+{
+    struct organism_machine *m = r->machine;
+
+    r->over_limit = organism_state_enforce(r);
+    if (r->over_limit && r->kind != ORGANISM_COMMAND && !m->in_test) {
+        m->n_errors++;
+        mk_fault(&m->error, 0, "the rule %s changed nothing: %s", name, r->why);
+    }
+}
+
 /* a is NULL for a query. */
 static void machine_run(struct organism_run *r, struct mk_apply *a, const char *name,
                         coa_rule *rule, const void *input)
@@ -213,6 +231,7 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         return;
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");
+    machine_check_limit(r, name);
     if (r->result == ORGANISM_REFUSED && machine_must_succeed(r))
         r->result = ORGANISM_FAILED;
     machine_check_room(r, a);
@@ -273,6 +292,37 @@ static void machine_enter_revision(struct organism_machine *m, struct mk_apply *
     mk_arena_done(&r.arena);
 }
 
+static int machine_upgrade_steps(struct coa_context *c, const void *from)
+{
+    const struct organism_run *r = organism_run_of(c);
+    coa_rule *upgrade = r->machine->organism->author->upgrade;
+    int rv = 0;
+
+    for (unsigned revision = *(const uint16_t *)from + 1u;
+         upgrade != NULL && rv == 0 && r->result == ORGANISM_OK &&
+         revision <= r->machine->base.revision && mk_guard_expired() == MK_GUARD_FINISHED;
+         revision++) {
+        c->revision = (uint16_t)revision;
+        rv = upgrade(c, NULL);
+    }
+    return rv;
+}
+
+bool organism_machine_upgrade(struct organism_machine *m, struct mk_apply *a, uint16_t from)
+{
+    struct organism_run r;
+
+    organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_UPGRADE);
+    machine_run(&r, a, "upgrade", machine_upgrade_steps, &from);
+    mk_arena_done(&r.arena);
+    return r.result == ORGANISM_OK;
+}
+
+const struct code_module *organism_module_in_force(const struct organism_machine *m)
+{
+    return &m->organism->modules[m->in_force];
+}
+
 /* A new committee may reach a revision before it knows the time. The rules always see `start`
  * first, and then each upgrade. */
 static void machine_start(struct organism_machine *m, struct mk_apply *a)
@@ -280,6 +330,8 @@ static void machine_start(struct organism_machine *m, struct mk_apply *a)
     if (m->started)
         return;
     m->started = m->starting = true;
+    if (m->organism->n_modules > 0)
+        organism_succession_start(m, a);
     for (unsigned revision = 0; revision <= m->base.revision; revision++)
         machine_enter_revision(m, a, revision);
     m->starting = false;
@@ -376,6 +428,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
         return machine_apply_test_source(m, a, tag, in);
     if (m->time_ms == 0)
         return mk_refuse(a, "starting: the members have not agreed on the time yet; try again");
+    if (tag == ORGANISM_TAG_APPROVE && m->organism->n_modules > 0)
+        return organism_succession_approve(m, a, in);
     organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_COMMAND);
     r.context.sender = mk_apply_sender(a);
     r.context.from_member = mk_roster_has(mk_apply_roster(a), r.context.sender);
@@ -419,7 +473,7 @@ static void machine_fire(struct organism_machine *m, struct mk_apply *a, struct 
     /* A periodic timer sets itself again, so one bad input would otherwise end it permanently. */
     if (r.skipped)
         organism_timers_back_off(&m->timers, r.input, m->time_ms, skips);
-    else if (r.result == ORGANISM_FAILED)
+    else if (r.result == ORGANISM_FAILED || r.over_limit)
         organism_timers_set(&m->timers, r.input, mk_add_sat(m->time_ms, TIMER_RETRY_MS));
     m->timers.last_skipped = r.skipped;
     mk_arena_done(&r.arena);
@@ -434,6 +488,8 @@ static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
     m->time_ms = mk_apply_time_ms(a);
     organism_penalties_expire(&m->penalties, m->time_ms);
     machine_start(m, a);
+    if (m->organism->n_modules > 0)
+        organism_succession_step(m, a);
     for (unsigned i = 0;
          i < TIMERS_PER_TICK && !organism_penalties_hold_timers(&m->penalties, m->time_ms) &&
          organism_timers_take(&m->timers, m->time_ms, &name, &skips);
@@ -480,6 +536,8 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
     organism_failures_load(&m->failures, &in);
     organism_timers_load(&m->timers, &in);
     organism_penalties_load(&m->penalties, &in);
+    in.failed |=
+        m->organism->n_modules > 0 && organism_module_in_force(m)->revision != base->revision;
     if (in.failed || in.n != 0 || started > 1)
         return mk_fault(reterr, MK_EMALFORMED, "the snapshot of %s is malformed", base->ops->name);
     return 0;
@@ -488,9 +546,15 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
 static void machine_caps(const struct mk_machine *base, const struct mk_surfaces *s,
                          struct mk_caps *io)
 {
-    (void)s;
-    mk_caps_put(io, (struct mk_cap){"timers", organism_machine_of(base)->timers.by_name.n,
-                                    ORGANISM_TIMERS_MAX, .remedy = "wait until some have fired"});
+    const struct organism_machine *m = organism_machine_of(base);
+
+    mk_caps_put(io, (struct mk_cap){"timers", m->timers.by_name.n, ORGANISM_TIMERS_MAX,
+                                    .remedy = "wait until some have fired"});
+    if (m->organism->n_modules > 0)
+        mk_caps_put(io, (struct mk_cap){
+                            "state_bytes", organism_state_size(m, s),
+                            organism_module_in_force(m)->state_limit,
+                            .remedy = "delete data, or upgrade to a module with a higher limit"});
 }
 
 static void machine_free(struct mk_machine *base)
@@ -551,6 +615,8 @@ struct organism_machine *organism_machine_new(const struct organism *o, const vo
 
     m->base.ops = &o->ops;
     m->organism = o;
+    if (o->n_modules > 0)
+        m->base.revision = o->modules[0].revision;
     if (t != NULL) {
         m->encoded = mk_encode_in(&m->arena, t, content);
         m->content = mk_decode_in(&m->arena, t, m->encoded);

@@ -28,6 +28,7 @@ struct organism_machine {
     /* Replicated. */
     uint64_t time_ms;
     bool started;
+    size_t in_force; /* which of organism->modules; another member may number them differently */
     struct organism_timers timers;
     struct organism_failures failures;
     struct organism_penalties penalties;
@@ -51,6 +52,12 @@ static inline struct organism_machine *organism_machine_of(const struct mk_machi
 {
     return mk_container_of(m, struct organism_machine, base);
 }
+
+/** Only if it has modules. */
+const struct code_module *organism_module_in_force(const struct organism_machine *m);
+/** Runs `upgrade` for each revision after `from` up to the present one, as a single run. False: it
+ * has failed or is skipped, and has changed nothing. */
+bool organism_machine_upgrade(struct organism_machine *m, struct mk_apply *a, uint16_t from);
 
 struct mk_machine_ops organism_machine_ops(const struct coa_organism *author);
 /** o is borrowed, and content is copied. */

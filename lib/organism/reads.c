@@ -49,7 +49,7 @@ void organism_reads_explain(struct organism_run *r)
 
     if (!reads->is_known)
         return;
-    spec = &r->machine->base.ops->surfaces[reads->map];
+    spec = &r->changes.specs[reads->map];
     key = mk_decode_in(&r->arena, spec->key, mk_buf_bytes(&reads->key));
     if (key == NULL)
         return;

@@ -18,7 +18,7 @@ void organism_run_begin(struct organism_run *r, struct organism_machine *m,
         .context = {.content = m->content, .time_ms = m->time_ms, .revision = m->base.revision},
         .machine = m,
         .kind = kind,
-        .changes = {s, &r->arena, m->organism->author->specs}};
+        .changes = {s, &r->arena, m->organism->author->specs, m->organism->first_surface}};
     r->context.deployment = mk_surfaces_deployment(s);
 }
 
@@ -26,15 +26,17 @@ void organism_run_begin(struct organism_run *r, struct organism_machine *m,
 void organism_run_commit(const struct organism_run *r, struct mk_apply *a)
 {
     for (const struct organism_change *c = r->changes.first; c != NULL; c = c->next) {
+        const unsigned surface = r->changes.first_surface + c->surface;
+
         switch (c->kind) {
         case ORGANISM_SET:
-            (void)mk_map_insert(a, c->surface, c->key, c->value, NULL);
+            (void)mk_map_insert(a, surface, c->key, c->value, NULL);
             break;
         case ORGANISM_DELETE:
-            (void)mk_map_remove(a, c->surface, c->key, NULL);
+            (void)mk_map_remove(a, surface, c->key, NULL);
             break;
         case ORGANISM_APPEND:
-            mk_stream_append(a, c->surface, c->value);
+            mk_stream_append(a, surface, c->value);
             break;
         case ORGANISM_SET_TIMER:
             organism_timers_set(&r->machine->timers, c->key, c->at_ms);
@@ -122,7 +124,7 @@ static uint64_t run_count_stored(const struct organism_run *r)
 
     for (unsigned i = 0; i < o->n_specs; i++)
         if (mk_surface_is_map(o->specs[i].kind) && o->specs[i].since <= r->context.revision)
-            n += mk_map_count(r->changes.surfaces, i);
+            n += mk_map_count(r->changes.surfaces, r->changes.first_surface + i);
     return n;
 }
 

@@ -30,6 +30,7 @@ struct organism_run {
     enum mk_run_cause halt_cause;
     const char *cause; /* of ORGANISM_HALTED, in words that anybody may read; or NULL */
     bool skipped;      /* of ORGANISM_FAILED: the run did not finish, here or on most members */
+    bool over_limit;   /* of ORGANISM_REFUSED: by the state limit */
     uint64_t scanned, stored; /* entries that it has iterated over; those of all maps */
     struct mk_arena arena;
 };

@@ -223,7 +223,7 @@ bool organism_test_item(struct coa_test *t, struct mk_bytes *ret, unsigned strea
     struct organism_run *r = organism_run_of(coa_test_state(t));
 
     return organism_run_surface(r, stream, MK_SURFACE_STREAM) != NULL &&
-           mk_stream_get(r->changes.surfaces, stream, index, ret) == 0;
+           mk_stream_get(r->changes.surfaces, r->changes.first_surface + stream, index, ret) == 0;
 }
 
 bool coa_test_item(struct coa_test *t, unsigned stream, uint64_t index, void *ret_item)

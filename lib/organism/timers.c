@@ -30,7 +30,7 @@ void organism_timers_clear(struct organism_timers *t)
 {
     coa_table_clear(&t->by_name);
     coa_table_clear(&t->by_time);
-    t->resume_ms = 0;
+    t->name_bytes = t->resume_ms = 0;
     t->last_skipped = false;
 }
 
@@ -70,6 +70,7 @@ static void timers_put(struct organism_timers *t, struct mk_bytes name, uint64_t
             return;
         due = timers_due(before, name);
         coa_table_remove(&t->by_time, &due);
+        t->name_bytes -= name.n;
     }
     if (at_ms == COA_NEVER) {
         coa_table_remove(&t->by_name, &named);
@@ -77,6 +78,7 @@ static void timers_put(struct organism_timers *t, struct mk_bytes name, uint64_t
     }
     due = timers_due(&named, name);
     due.skips = skips;
+    t->name_bytes += name.n;
     coa_table_put(&t->by_name, &named);
     coa_table_put(&t->by_time, &due);
 }
@@ -107,6 +109,7 @@ bool organism_timers_take(struct organism_timers *t, uint64_t now_ms, struct mk_
         return false;
     *ret_skips = due->skips;
     mk_buf_put(ret_name, due->name.p, due->name.n);
+    t->name_bytes -= due->name.n;
     coa_table_remove(&t->by_name, &due->hash);
     coa_table_remove(&t->by_time, due);
     return true;

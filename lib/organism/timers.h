@@ -8,6 +8,7 @@
 
 struct organism_timers {
     struct coa_table by_name, by_time;
+    uint64_t name_bytes;
     uint64_t resume_ms; /* no timer is due before; 0 once that has passed */
     bool last_skipped;  /* the timer that ran last was skipped */
 };

@@ -268,6 +268,16 @@ int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
     return rv;
 }
 
+struct mk_surface_usage mk_surface_usage(const struct mk_surfaces *s, unsigned surface)
+{
+    const struct mk_surface *x = surface_at(s, surface);
+    const struct mk_history *h = x->history;
+
+    if (mk_surface_keyed(x->spec->kind))
+        return (struct mk_surface_usage){x->map.count, x->map.bytes};
+    return (struct mk_surface_usage){h->n_window, h->window_bytes, h->commits_max, h->bytes_max};
+}
+
 int mk_stream_commit(const struct mk_surfaces *s, unsigned surface, uint64_t index,
                      struct mk_id *ret)
 {

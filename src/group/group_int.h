@@ -61,6 +61,7 @@ struct mk_member {
     bool founded;       /* it says */
     uint16_t newest;    /* protocol that it knows, as its link says */
     uint16_t revisions[MK_MACHINE_LAYERS_MAX]; /* that it knows, of the outermost machine first */
+    struct mk_id lacked_code; /* hash of the code that it says is in force, if we lack that */
     unsigned estranged; /* the close code, when it was refused, or refused us, for its version or
                          * for a log that it has lost; else 0 */
     bool given;         /* it was given the Founding on this conversation */

@@ -30,3 +30,4 @@ mosaik_src += files('transport/admission.c', 'transport/beat.c', 'transport/disp
 mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fetch.c', 'files/index.c',
   'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c', 'files/upkeep.c',
   'files/offline.c', 'files/wire.c', 'files/writer.c')
+mosaik_src += files('member/code_in_force.c')

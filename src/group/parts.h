@@ -536,6 +536,7 @@ struct mk_overdue_part {
 struct mk_revise_part {
     uint16_t failed; /* the revision whose upgrade this process has abandoned; 0: none */
     bool holds_time;
+    struct mk_fault lacked; /* code_in_force.h */
     uint16_t awaited;       /* the revision for which it does */
     uint64_t held_since_ns; /* when it could first have proposed a reading */
 };

@@ -5,6 +5,7 @@
 #include "state/state_int.h"
 
 #include <internal/code.h>
+#include <internal/code_hooks.h>
 
 /* The innermost machine of that name among m and those that it wraps; NULL: there is none. */
 static struct mk_machine *revision_machine(struct mk_machine *m, struct mk_str name)
@@ -22,6 +23,18 @@ const struct mk_machine *mk_machine_innermost(const struct mk_machine *m)
     while (m->inner != NULL)
         m = m->inner;
     return m;
+}
+
+const struct mk_code_hooks *mk_machine_code_hooks(const struct mk_machine *m)
+{
+    const struct mk_file_hooks *files = mk_machine_innermost(m)->ops->file_hooks;
+
+    return files != NULL ? files->code : NULL;
+}
+
+static struct mk_machine *revision_innermost(struct mk_machine *m)
+{
+    return (struct mk_machine *)(uintptr_t)mk_machine_innermost(m);
 }
 
 static int revision_unknown(struct mk_fault *reterr, const struct mk_machine *m,
@@ -49,22 +62,60 @@ static void revision_set(struct mk_state *s, struct mk_machine *m, uint16_t revi
     s->surfaces.dormant = s->surfaces.n - mk_revision_surfaces(s->machine);
 }
 
+void mk_apply_set_revision(struct mk_apply *a, uint16_t revision)
+{
+    struct mk_state *s = a->s;
+
+    MK_ASSERT(mk_machine_code_hooks(s->machine) != NULL);
+    revision_set(s, revision_innermost(s->machine), revision);
+    for (unsigned i = mk_surfaces_live(&s->surfaces); i < s->surfaces.n; i++)
+        MK_ASSERT(s->surfaces.v[i].index == 0);
+}
+
 /* A build that lacks the revision can pass its entry if the upgrade is skipped. It may not have the
  * votes yet, so it abandons the run once. If the run comes back, or this member has completed it
  * before, the revision has begun. */
-static bool revision_passes_unknown(struct mk_state *s, const struct mk_machine *m, const char *why)
+bool mk_run_pass_upgrade(struct mk_apply *a, const char *why)
 {
     struct mk_attempt attempt;
 
+    if (!mk_run_enter(a, "upgrade", &attempt))
+        return true;
+    if (attempt.factor == 1 && !a->s->only_replays)
+        return mk_run_abandon(a, MK_RUN_HALT, 0, why);
+    mk_run_leave(a, /* expensive= */ false);
+    return false;
+}
+
+static bool revision_passes_unknown(struct mk_state *s, const struct mk_machine *m, const char *why)
+{
     if (m == NULL || m->inner != NULL || !mk_state_skips_inputs(s) || s->level < MK_PROTOCOL_SKIPS)
         return false;
     mk_apply_begin(&s->apply, s, s->index, NULL);
-    if (!mk_run_enter(&s->apply, "upgrade", &attempt))
-        return true;
-    if (attempt.factor == 1 && !s->only_replays)
-        return mk_run_abandon(&s->apply, MK_RUN_HALT, 0, why);
-    mk_run_leave(&s->apply, /* expensive= */ false);
-    return false;
+    return mk_run_pass_upgrade(&s->apply, why);
+}
+
+void mk_state_begin_trial(struct mk_state *s)
+{
+    s->is_trial = true;
+}
+
+/* Only approvals begin such a machine's revisions. A wrapper's own still rise by these entries. */
+static bool revision_applies_to_code(struct mk_state *s, struct mk_machine *m,
+                                     const struct mk_revise *r, struct mk_applied *ret)
+{
+    const struct mk_code_hooks *hooks = mk_machine_code_hooks(s->machine);
+
+    if (hooks == NULL || (m != NULL && m->inner != NULL))
+        return false;
+    if (m != NULL && s->is_trial) {
+        mk_apply_begin(&s->apply, s, s->index, NULL);
+        hooks->try_next(m, &s->apply);
+        mk_arena_done(&s->apply.arena);
+        ret->changed = s->apply.changed;
+    }
+    ret->refused = m == NULL || m->revision < r->revision;
+    return true;
 }
 
 const struct mk_run_note *mk_state_abandoned_last(const struct mk_state *s)
@@ -87,7 +138,7 @@ void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_ap
 
     ret->refused = s->level < MK_PROTOCOL_REVISIONS || mk_state_retired(s) ||
                    r->revision != (m != NULL ? m->revision : 0) + 1;
-    if (ret->refused)
+    if (ret->refused || revision_applies_to_code(s, m, r, ret))
         return;
     if (m == NULL || r->revision > m->ops->revision) {
         revision_unknown(&unknown, m, r);
@@ -116,6 +167,8 @@ void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)
 {
     struct mk_revise v[MK_MACHINE_LAYERS_MAX];
     struct mk_revises all = {v, 0};
+    const struct mk_code_hooks *hooks = mk_machine_code_hooks(s->machine);
+    struct mk_buf code = {0}, part = {0};
 
     if (s->level < MK_PROTOCOL_REVISIONS)
         return;
@@ -126,8 +179,16 @@ void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)
         MK_ASSERT(all.n < MK_MACHINE_LAYERS_MAX);
         v[all.n++] = (struct mk_revise){mk_str_of(m->ops->name), m->revision};
     }
-    mk_put_varint(out, mk_encoded_len(&mk_revises_type, &all));
-    mk_encode(out, &mk_revises_type, &all);
+    if (hooks != NULL) {
+        hooks->save(mk_machine_innermost(s->machine), &code);
+        mk_put_varint(&part, code.n);
+        mk_buf_put(&part, code.p, code.n);
+    }
+    mk_encode(&part, &mk_revises_type, &all);
+    mk_put_varint(out, part.n);
+    mk_buf_put(out, part.p, part.n);
+    mk_buf_done(&code);
+    mk_buf_done(&part);
 }
 
 /* Reads the revisions, and puts them in force if `take` is set. */
@@ -136,9 +197,15 @@ static int revision_read(struct mk_machine *top, struct mk_reader *in, bool take
 {
     struct mk_arena arena = {0};
     struct mk_revises all = {0};
-    int rv = mk_decode(&all, &mk_revises_type, mk_read_bytes(in, mk_read_varint(in)), &arena, NULL);
+    const struct mk_code_hooks *hooks = mk_machine_code_hooks(top);
+    const struct mk_bytes bytes = mk_read_bytes(in, mk_read_varint(in));
+    struct mk_reader part = {bytes.p, bytes.n};
+    int rv = 0;
 
-    if (rv != 0)
+    if (hooks != NULL)
+        rv = hooks->load(revision_innermost(top), mk_read_bytes(&part, mk_read_varint(&part)), take,
+                         reterr);
+    if (rv == 0 && mk_decode(&all, &mk_revises_type, MK_BYTES(part.p, part.n), &arena, NULL) != 0)
         rv = mk_fault(reterr, MK_EMALFORMED, "snapshot: bad revisions");
     for (size_t i = 0; rv == 0 && i < all.n; i++) {
         struct mk_machine *m = revision_machine(top, all.v[i].machine);
@@ -161,6 +228,8 @@ int mk_revisions_restore(struct mk_state *s, struct mk_reader *in, struct mk_fau
 {
     for (struct mk_machine *m = s->machine; m != NULL; m = m->inner)
         m->revision = 0;
+    if (s->level < MK_PROTOCOL_SKIPS && mk_machine_code_hooks(s->machine) != NULL)
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: its protocol has no modules");
     if (s->level < MK_PROTOCOL_REVISIONS)
         return 0;
     return revision_read(s->machine, in, /* take= */ true, reterr);

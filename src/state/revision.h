@@ -12,6 +12,8 @@ struct mk_run_note;
 
 /** The entry is refused, and the revision stays, if the run of its `upgrade` is skipped. */
 void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret);
+/** From now on the entries come from a test or a trial, and not from a committee. */
+void mk_state_begin_trial(struct mk_state *s);
 /** How this member abandoned the last run of the last entry, while that is undecided; else NULL. */
 const struct mk_run_note *mk_state_abandoned_last(const struct mk_state *s);
 /** How many of the machine's surfaces exist at its present revision. */

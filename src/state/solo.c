@@ -1,6 +1,7 @@
 /* solo.c - see internal/solo.h. It writes the entries that a leader would. */
 #include "base/protocol.h"
 #include "state/readings.h"
+#include "state/revision.h"
 #include "state/state_int.h"
 
 #include <internal/solo.h>
@@ -35,13 +36,14 @@ struct mk_solo *mk_solo_new(struct mk_machine *m, const struct mk_key *member,
     s->state = mk_state_new(&(struct mk_state_options){
         .deployment = id, .stable_id = id, .roster = &roster, .machine = m});
     mk_state_stand_alone(s->state);
+    mk_state_begin_trial(s->state);
     solo_apply(s, (struct mk_logged){mk_logged_Genesis,
                                      .u.genesis = {.deployment = id,
                                                    .roster = roster,
                                                    .raft_ids = {&raft_id, 1},
                                                    .default_operator = {true, *operator_}}});
     /* Not the newest protocol, so that the hashes in authors' tests outlast our releases. */
-    for (unsigned level = 2; level <= MK_PROTOCOL_REVISIONS; level++)
+    for (unsigned level = s->state->level + 1u; level <= MK_PROTOCOL_REVISIONS; level++)
         solo_apply(s, (struct mk_logged){mk_logged_Level, .u.level = {(uint16_t)level}});
     return s;
 }

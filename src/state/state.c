@@ -20,6 +20,8 @@
 #include "state/state_int.h"
 #include "state/writes.h"
 
+#include <internal/code_hooks.h>
+
 #include <string.h>
 
 /* A reading this far above the median shows that more will follow. */
@@ -38,6 +40,8 @@ struct mk_state *mk_state_new(const struct mk_state_options *o)
     if (mk_trust_tolerates_liars(&o->trust, o->roster->epoch))
         s->trust = o->trust;
     s->level = s->trust.rule != MK_TRUST_ALL ? MK_PROTOCOL_TRUST : 1;
+    if (mk_machine_code_hooks(o->machine) != NULL)
+        s->level = MK_PROTOCOL_SKIPS;
     s->newest = o->newest != 0 ? o->newest : mk_protocols.newest;
     mk_rosters_init(s, o->roster);
     mk_sessions_init(&s->sessions, o->seed);

@@ -59,6 +59,7 @@ struct mk_state {
     bool halted, wants_compaction; /* requests.c */
     char rule[MK_RULE_NAME_MAX];   /* likewise */
     bool only_replays;
+    bool is_trial; /* a Revise entry needs no approvals (mk_state_begin_trial()) */
     uint64_t time_ms;
     struct mk_retention retain;
     uint64_t last_ms[MK_ROSTER_MAX]; /* in roster order */

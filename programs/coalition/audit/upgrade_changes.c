@@ -43,7 +43,7 @@ static void changes_note(struct changes_tally *tally, enum changes_effect effect
 static void changes_count_surface(struct changes_tally *tally, struct organism_run *r,
                                   const struct organism_change *c, uint64_t examples)
 {
-    const struct mk_surface_spec *spec = &r->machine->base.ops->surfaces[c->surface];
+    const struct mk_surface_spec *spec = &r->changes.specs[c->surface];
     const bool is_entry = c->kind != ORGANISM_APPEND, has = c->kind != ORGANISM_DELETE;
     struct mk_bytes before = {0};
     enum changes_effect effect;
@@ -51,7 +51,7 @@ static void changes_count_surface(struct changes_tally *tally, struct organism_r
 
     if (is_entry && !organism_changes_is_last(&r->changes, c))
         return;
-    had = is_entry && mk_map_get(r->changes.surfaces, c->surface, c->key, &before) == 0;
+    had = is_entry && organism_changes_stored(&r->changes, c->surface, c->key, &before);
     if (had == has && (!has || mk_bytes_cmp(before, c->value) == 0))
         return;
     effect = !had ? EFFECT_ADDED : has ? EFFECT_CHANGED : EFFECT_REMOVED;
@@ -144,13 +144,13 @@ static json_t *changes_grown(const struct coa_organism *o, uint16_t revision)
 
 void upgrade_changes_put(json_t *result, struct organism_run *r, uint64_t examples)
 {
-    const struct mk_machine_ops *ops = r->machine->base.ops;
+    const struct coa_organism *o = r->machine->organism->author;
     struct changes_tally tallies[ORGANISM_SURFACES_MAX] = {{{0}}};
     struct changes_tally timers = {.examples = json_array()};
     json_t *surfaces = json_array();
     unsigned n = 0;
 
-    for (; n < ops->n_surfaces && ops->surfaces[n].since <= r->context.revision; n++)
+    for (; n < o->n_specs && o->specs[n].since <= r->context.revision; n++)
         tallies[n].examples = json_array();
     for (const struct organism_change *c = r->changes.first; c != NULL; c = c->next) {
         if (c->kind != ORGANISM_SET_TIMER)
@@ -158,8 +158,8 @@ void upgrade_changes_put(json_t *result, struct organism_run *r, uint64_t exampl
     }
     changes_count_timers(&timers, r, examples);
     for (unsigned i = 0; i < n; i++) {
-        json_t *named = json_pack("{s:s, s:s}", "kind", mk_surface_kind_name(ops->surfaces[i].kind),
-                                  "name", ops->surfaces[i].name);
+        json_t *named = json_pack("{s:s, s:s}", "kind", mk_surface_kind_name(o->specs[i].kind),
+                                  "name", o->specs[i].name);
 
         json_array_append_new(surfaces, changes_json(named, &tallies[i]));
     }

@@ -2,6 +2,7 @@
 #include "group/member/described.h"
 #include "group/certificates/results.h"
 #include "group/member/written.h"
+#include "group/member/code_in_force.h"
 
 #include <internal/description.h>
 
@@ -82,6 +83,7 @@ void mk_described_turn(struct mk_group *g)
         return;
     described_store(g, m);
     d->settled = true;
+    mk_code_in_force_tell(g, NULL);
 }
 
 const char *mk_group_layout_warnings(struct mk_group *g)

@@ -15,6 +15,8 @@
 #include "state/revision.h"
 #include "state/runs.h"
 
+#include <internal/code_hooks.h>
+
 #include <string.h>
 
 /* u16le revision, u8 cause, the code's hash */
@@ -108,6 +110,8 @@ bool mk_group_failed_upgrade(const struct mk_group *g, uint16_t *ret_revision,
 /* The newest revision of that layer to which this member is ready to go. */
 static uint16_t revise_offered(const struct mk_group *g, const struct mk_machine *x)
 {
+    if (x->inner == NULL && mk_machine_code_hooks(x) != NULL)
+        return 0; /* its revisions begin by approvals in the log */
     return x->inner == NULL && g->revise.failed > x->revision ? (uint16_t)(g->revise.failed - 1)
                                                               : x->ops->revision;
 }

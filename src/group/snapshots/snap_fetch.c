@@ -28,6 +28,9 @@
 #include "group/readers/serve.h"
 #include "group/skips/doubts.h"
 #include "net/bulk.h"
+#include "group/member/code_in_force.h"
+
+#include <internal/code_hooks.h>
 
 #include <string.h>
 
@@ -321,11 +324,18 @@ static const struct mk_id *fetch_chunk_hash(const struct mk_fetching *f, uint64_
 static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
 {
     struct mk_fault why = {{0}};
+    const int rv = mk_filling_put(g->snap_fetch.running->filling, chunk, &why);
+    const bool lacks_code =
+        rv == MK_ENOTSUP && mk_machine_code_hooks(mk_state_machine(g->st)) != NULL;
 
-    if (mk_filling_put(g->snap_fetch.running->filling, chunk, &why) == 0)
+    if (rv == 0)
         return true;
-    if (mk_trusted_doubts(g))
-        fetch_reject(g, MK_EMALFORMED, why.text);
+    if (lacks_code && !mk_trusted_doubts(g))
+        mk_life_stop(g, why.text);
+    else if (lacks_code && mk_code_in_force_lacked(g) != NULL)
+        mk_life_stop(g, mk_code_in_force_lacked(g));
+    else if (mk_trusted_doubts(g))
+        fetch_reject(g, lacks_code ? MK_ESTALE : MK_EMALFORMED, why.text);
     else
         mk_group_fail(g, MK_EMALFORMED, why.text);
     return false;

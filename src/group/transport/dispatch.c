@@ -14,6 +14,7 @@
 #include "group/skips/doubts.h"
 #include "group/transport/admission.h"
 #include "state/retirement.h"
+#include "group/member/code_in_force.h"
 
 static void dispatch_forwarded_in(struct mk_member *m, const struct mk_forward *f)
 {
@@ -162,6 +163,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Revisions:
         mk_revise_received(g, m, &msg->u.revisions);
+        break;
+    case mk_member_message_InForce:
+        mk_code_in_force_received(m, msg->u.in_force);
         break;
     case mk_member_message_Placement:
         mk_placement_received(g, m, &msg->u.placement);

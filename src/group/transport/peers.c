@@ -24,6 +24,7 @@
 #include "group/roster/reserved.h"
 #include "net/bulk.h"
 #include "tickets/copy.h"
+#include "group/member/code_in_force.h"
 
 #include <mosaik/wallet.h>
 
@@ -131,6 +132,7 @@ static void peers_member_up(struct mk_member *m)
     struct mk_group *g = m->g;
 
     m->up = true;
+    m->lacked_code = MK_ZERO_ID;
     m->turned_away = false;
     m->given = false;
     m->retry_ms = 0;
@@ -144,6 +146,7 @@ static void peers_member_up(struct mk_member *m)
     mk_conflicts_greet(m);
     mk_results_greet(m);
     mk_revise_greet(g, m); /* after the code that knows these revisions */
+    mk_code_in_force_tell(g, m);
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);

@@ -183,7 +183,8 @@ MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
 
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
- * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat. */
+ * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat.
+ * InForce: which WebAssembly module is (member/code_in_force.h). */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
     F(S, Hello, 0, mk_member_hello, hello)                \
     F(S, Founding, 1, mk_founding, founding)              \
@@ -227,7 +228,8 @@ MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
     F(S, Carried, 39, mk_carried, carried)                \
     F(S, Querying, 40, mk_bool, querying)                 \
     F(S, Ballot, 41, mk_skip_ballot, ballot)              \
-    F(S, Stance, 42, mk_run_stance, stance)
+    F(S, Stance, 42, mk_run_stance, stance)               \
+    F(S, InForce, 43, mk_blob, in_force)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -16,6 +16,7 @@
 #include "consensus/consensus.h"
 #include "env/env.h"
 #include "state/retirement.h"
+#include "state/revision.h"
 #include "store/store.h"
 #include <internal/trial.h>
 #include <mosaik/replay.h>
@@ -416,6 +417,7 @@ int mk_replay_revise(struct mk_replay *r, struct mk_fault *reterr)
     int rv = 0;
 
     MK_ASSERT(m->revision < m->ops->revision);
+    mk_state_begin_trial(r->state);
     for (unsigned level = mk_state_level(r->state) + 1u; rv == 0 && level <= MK_PROTOCOL_REVISIONS;
          level++)
         rv = replay_append(r, (struct mk_logged){mk_logged_Level, .u.level = {(uint16_t)level}},

@@ -1,0 +1,18 @@
+/* state_limit.h - the limit that a module's manifest sets on the size of the state
+ * (docs/spec/code.md). How the size is counted is replicated, and must never change. */
+#ifndef ORGANISM_STATE_LIMIT_H
+#define ORGANISM_STATE_LIMIT_H
+
+#include "organism/run.h"
+
+/** The size of the author's maps, retained stream items and timers. */
+uint64_t organism_state_size(const struct organism_machine *m, const struct mk_surfaces *s);
+/** Refuses a run that would leave the state both larger than it was and over the limit. It does
+ * nothing for a native organism. True: it has refused. */
+bool organism_state_enforce(struct organism_run *r);
+/** A map's history is not counted, so one that retains more than by default must fit into the limit
+ * as well. MK_EINVALID. */
+int organism_state_check_retention(const struct coa_organism *o, uint64_t limit,
+                                   struct mk_fault *reterr);
+
+#endif
