@@ -1,0 +1,20 @@
+/* code_summary.h - how every command shows a WebAssembly module. It needs no engine. */
+#ifndef PROGRAMS_CODE_SUMMARY_H
+#define PROGRAMS_CODE_SUMMARY_H
+
+#include "wasm/module.h"
+
+#include <internal/json.h>
+
+/** Appends a line each for the hash, type, size, limits, compiler and interpreter. Each begins with
+ * `indent`. */
+void code_summary_put(struct mk_buf *out, const struct wasm_module *m, const char *indent);
+/** Appends a line for the content and for each map, stream, command, query and source. */
+void code_summary_put_layouts(struct mk_buf *out, const struct wasm_module *m, const char *indent);
+/** Appends "100000000 fuel for each rule, 64 MiB of memory, 256 MiB of state". */
+void code_summary_put_limits(struct mk_buf *out, const struct wasm_limits *limits);
+/** The keys hash, size, type, about, revision, limits, language, compiler and interpreter (a hash
+ * or null). The result is given. */
+json_t *code_summary_json(const struct wasm_module *m);
+
+#endif
