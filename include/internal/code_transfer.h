@@ -27,6 +27,9 @@ struct mk_code_server_options {
     bool (*read)(void *arg, struct mk_buf *out, const struct mk_id *deployment,
                  const struct mk_id *hash);
     void *arg;
+    /** The same for code that is only proposed, which mere readers do not get. May be NULL. */
+    bool (*read_proposed)(void *arg, struct mk_buf *out, const struct mk_id *deployment,
+                          const struct mk_id *hash);
 };
 /** A network has at most one. Close it before the network. */
 struct mk_code_server *mk_code_server_open(struct mk_network *n,
@@ -46,6 +49,9 @@ struct mk_code_sources {
     size_t n_peers;
 };
 
+/** The loop on which a fetch from them runs. */
+struct mk_env *mk_code_sources_loop(const struct mk_code_sources *from);
+
 struct mk_code_fetch {
     /** 0: the file has that hash; it is lent. MK_ETIMEDOUT: the fault says what each peer did. */
     void (*cb)(struct mk_code_fetch *x, int status, struct mk_bytes file,
@@ -55,9 +61,9 @@ struct mk_code_fetch {
     uint64_t done, size; /* progress with the present peer; both 0 while none sends */
     void *impl;
 };
-/** Asks the peers in turn, again and again, and passes over one that lacks the file, refuses, stalls
- * or sends wrong bytes. It ends after timeout_ms without progress; with 0 it never gives up. x is
- * borrowed until cb. MK_EINVALID: there is nobody to ask. */
+/** Asks the peers in turn, again and again, and passes over one that lacks the file, refuses,
+ * stalls or sends wrong bytes. It ends after timeout_ms without progress; with 0 it never gives up.
+ * x is borrowed until cb. MK_EINVALID: there is nobody to ask. */
 int mk_code_fetch(struct mk_code_fetch *x, const struct mk_code_sources *from, uint32_t timeout_ms);
 /** No cb follows. Safe on a zeroed or finished request. */
 void mk_code_fetch_cancel(struct mk_code_fetch *x);

@@ -7,6 +7,7 @@
 #include "group/files/files.h"
 #include "group/replication/catch_up.h"
 #include "group/roster/standby.h"
+#include "node/code/report.h"
 #include "node/host/carry.h"
 #include "node/caps.h"
 #include "node/page.h"
@@ -187,6 +188,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
         }
         ready &= runs && st.why[0] == '\0';
     }
+    ready &= mk_code_is_ready(n, out);
     mk_buf_done(&unread);
     return ready;
 }

@@ -1,6 +1,7 @@
 /* page_overview.c - the present state of a node for the operators' page (page.h). */
 #include "codec/scalar.h"
 #include "node/caps.h"
+#include "node/code/report.h"
 #include "node/page.h"
 #include "node/status.h"
 
@@ -261,6 +262,7 @@ json_t *mk_page_overview(struct mk_node *n)
     json_object_set_new(o, "components", overview_components(n, &not_shown));
     json_object_set_new(o, "bonds", overview_bonds(n->network, &not_shown));
     json_object_set_new(o, "tickets", overview_tickets(n->network));
+    mk_code_put_page(o, n);
     mk_json_u64(o, "not_shown", not_shown);
     return o;
 }

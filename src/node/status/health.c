@@ -4,6 +4,7 @@
  * lists a stopped member as a voter. So each member must answer for itself, and the leader must
  * hear it too. A driver that keeps data beside the log says whether it has all of it. */
 #include <internal/code.h>
+#include <internal/code_status.h>
 #include <internal/skips.h>
 #include <internal/stored_files.h>
 #include <mosaik/health.h>
@@ -172,9 +173,13 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
     const char *peer = m->address.p;
     const json_t *seen = health_link(best, m);
     const char *lacks = health_text(json_object_get(m->component, "driver"), "not_caught_up");
+    const struct mk_code_problem *code =
+        mk_code_problem_of(mk_code_entry_of(m->node, health_text(best->component, "deployment")));
 
     if (m->node == NULL)
         health_say(h, "%.16s does not answer", peer);
+    else if (m->component == NULL && code != NULL)
+        health_say(h, "%.16s %s", peer, code->text);
     else if (m->component == NULL)
         health_say(h, "%.16s does not run it", peer);
     else if (health_is_blocked(m) || health_failed_for_space(m))

@@ -11,6 +11,7 @@
 #include "node/proposals/parts.h"
 #include "node/caps.h"
 #include "node/code.h"
+#include "node/code/report.h"
 #include "node/node.h"
 #include "node/skips.h"
 #include "node/status.h"
@@ -409,13 +410,14 @@ static json_t *status_replica_of(const struct mk_mirror *m)
     return o;
 }
 
-/* Only an author's organism describes its layouts. */
+/* Only an author's organism describes its layouts. The stock program runs one that is a module. */
 static bool status_runs_own_program(struct mk_node *n)
 {
     bool found = mk_process_code().runtime[0] != '\0';
 
     mk_list_each_of (struct mk_host, h, &n->hosts, node)
-        found |= h->machine != NULL && mk_machine_innermost(h->machine)->ops->describe != NULL;
+        found |= h->machine != NULL && mk_machine_innermost(h->machine)->ops->describe != NULL &&
+                 !mk_code_is_reported(n, &h->deployment);
     return found;
 }
 
@@ -440,6 +442,7 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     mk_list_each_of (struct mk_mirror, m, &n->mirrors, node)
         json_array_append_new(replicas, status_replica_of(m));
     json_object_set_new(o, "replicas", replicas);
+    mk_code_put_status(o, n);
     json_object_set_new(o, "proposals", mk_proposals_json(n->proposals));
     mk_json_write(json, o);
 }

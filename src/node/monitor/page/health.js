@@ -47,6 +47,11 @@ export function componentProblems(c) {
   ].filter(Boolean);
 }
 
+export function codeProblems(code) {
+  const problem = code.lasts ? critical : warning;
+  return code.problem ? [problem(code.problem, `${code.advice[0].toUpperCase()}${code.advice.slice(1)}.`)] : [];
+}
+
 // One row for each member that a component observes, and one for each other bond.
 export function spannedMembers(node) {
   const bonds = new Map(node.bonds.map((bond) => [bond.id, bond]));
@@ -86,6 +91,7 @@ export function nodeProblems(node) {
     !node.store_healthy && critical('The disk is full, or a write to the log has failed', 'Free space or replace the disk.'),
     node.stale_lists > 0 && warning('A revocation list is over a day old', 'It stays in force; a newer one may be missing.'),
     ...node.components.flatMap((c) => about(nameOf(node, c.id), componentProblems(c))),
+    ...(node.wasm ?? []).flatMap((code) => about(`For ${code.component}, this node`, codeProblems(code))),
     ...spannedMembers(node).flatMap((m) => about(nameOf(node, m.id), spannedProblems(m))),
     ...node.tickets.flatMap((t) => about(`The ticket for ${nameOf(node, t.audience)}`, ticketProblems(t, node.unix_ms))),
   ].filter(Boolean);

@@ -2,7 +2,7 @@
 import {badge, h, hint, table} from './dom.js';
 import {NONE, bytes, duration, nameOf, number, plural, short, utcDate} from './format.js';
 import {
-  capProblems, componentProblems, hasLeft, levelOf, nodeProblems, spannedMembers, spannedProblems, ticketProblems,
+  capProblems, codeProblems, componentProblems, hasLeft, levelOf, nodeProblems, spannedMembers, spannedProblems, ticketProblems,
 } from './health.js';
 
 const RATE_POINTS = 5; // ten seconds
@@ -56,6 +56,12 @@ export function components({node, recent}) {
       'Clients': (c) => number(c.clients),
       'Readers': (c) => number(c.readers),
     }, 'This node runs no component.'),
+    node.wasm && table('WebAssembly modules', node.wasm, {
+      'Component': (code) => code.component,
+      'Code': (code) => h('code', {}, short(code.module)),
+      'Revision': (code) => number(code.revision),
+      'State': (code) => badge(levelOf(codeProblems(code)), code.state),
+    }),
     node.not_shown > 0 && hint(`${number(node.not_shown)} more components and connections are only in /metrics.`),
   ];
 }
