@@ -537,6 +537,7 @@ struct mk_revise_part {
     uint16_t failed; /* the revision whose upgrade this process has abandoned; 0: none */
     bool holds_time;
     struct mk_fault lacked; /* code_in_force.h */
+    uint64_t lead_until_ns; /* while it hands over the lead before it stops for that; or 0 */
     uint16_t awaited;       /* the revision for which it does */
     uint64_t held_since_ns; /* when it could first have proposed a reading */
 };

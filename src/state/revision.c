@@ -78,10 +78,15 @@ void mk_apply_set_revision(struct mk_apply *a, uint16_t revision)
 bool mk_run_pass_upgrade(struct mk_apply *a, const char *why)
 {
     struct mk_attempt attempt;
+    bool retries;
 
     if (!mk_run_enter(a, "upgrade", &attempt))
         return true;
-    if (attempt.factor == 1 && !a->s->only_replays)
+    /* A later attempt may yet be skipped. Members say when their code has begun (code_in_force.h).
+     */
+    retries = mk_machine_code_hooks(a->s->machine) != NULL && attempt.id.attempt > 0 &&
+              attempt.factor != 0;
+    if ((attempt.factor == 1 || retries) && !a->s->only_replays)
         return mk_run_abandon(a, MK_RUN_HALT, 0, why);
     mk_run_leave(a, /* expensive= */ false);
     return false;

@@ -1,8 +1,9 @@
 /* code_in_force.h - members tell each other which code is in force (internal/code_hooks.h).
  *
- * Where a minority may lie, a member cannot verify a snapshot whose code it lacks: it does not know
- * the surfaces. The sender may be honest, so the member accuses nobody. It may also lie, so the
- * member stops only when enough others say that such code is in force. */
+ * A member that lacks the new code cannot tell from its log that an upgrade has succeeded, only
+ * that it is not skipped yet. Nor can it verify a snapshot of that code, whose surfaces it does not
+ * know. So it accuses nobody, and stops when so many others name that code that one of them is
+ * honest. */
 #ifndef GROUP_CODE_IN_FORCE_H
 #define GROUP_CODE_IN_FORCE_H
 
@@ -14,5 +15,8 @@ void mk_code_in_force_tell(struct mk_group *g, struct mk_member *m);
 void mk_code_in_force_received(struct mk_member *m, struct mk_bytes code);
 /** Why this member cannot go on, if an honest member runs code that it lacks; else NULL. */
 const char *mk_code_in_force_lacked(const struct mk_group *g);
+/** For a member in doubt: stops it for that reason, once it has handed over the lead. True: it has
+ * stopped, or soon will. */
+bool mk_code_in_force_stops(struct mk_group *g);
 
 #endif

@@ -61,6 +61,8 @@ static uint64_t rollback_lost_tip(struct mk_reader tips, const struct mk_filling
 
         if (tips.failed)
             break;
+        if (index == 0)
+            continue; /* it may have been another surface, of a revision that never began */
         if (index > s->v[i].index || (mk_surface_hash_at(&s->v[i], index, &theirs) == 0 &&
                                       !mk_bytes_eq(ours, MK_BYTES(theirs.b, sizeof theirs.b))))
             return applied;

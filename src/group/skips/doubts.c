@@ -16,6 +16,7 @@
 #include "group/certificates/results.h"
 #include "group/leader/leader_checks.h"
 #include "group/skips/record.h"
+#include "group/member/code_in_force.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -520,6 +521,8 @@ void mk_doubts_turn(struct mk_group *g)
         return;
     doubts_note_final(g);
     x = mk_state_doubt(g->st, 0);
+    if (x != NULL && mk_code_in_force_stops(g))
+        return;
     if (x == NULL)
         g->doubts.since_ns = 0;
     if (!mk_state_in_doubt(g->st))
