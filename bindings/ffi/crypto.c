@@ -1,15 +1,9 @@
 /* crypto.c - coalition/crypto.h on layouts and encoded values (organism.h). */
 #include "organism.h"
 
-#include <coalition/crypto.h>
-#include <internal/anchor.h>
-#include <internal/growth.h>
+#include "organism/encoded.h"
 
-struct typed_value {
-    const struct mk_type *type;
-    void *value;
-    struct mk_arena arena;
-};
+#include <coalition/crypto.h>
 
 void mkf_blake3(struct mk_id *ret, const uint8_t *data, size_t n)
 {
@@ -26,21 +20,11 @@ void mkf_keccak256(struct mk_id *ret, const uint8_t *data, size_t n)
     *ret = coa_keccak256(MK_BYTES(data, n));
 }
 
-/* The caller frees io->arena, also after an error. */
-static int crypto_decode(struct typed_value *io, const char *layout, struct mk_bytes encoded,
-                         struct mk_fault *reterr)
-{
-    if (mk_type_of_grown_layout(NULL, &io->type, mk_str_of(layout), &io->arena, reterr) != 0)
-        return MK_EINVALID;
-    io->value = mk_arena_take(&io->arena, io->type->size);
-    return mk_decode_flat(io->value, io->type, encoded, &io->arena, reterr) == 0 ? 0 : MK_EINVALID;
-}
-
 int mkf_digest(struct mk_id *ret, const char *layout, const uint8_t *value, size_t n,
                struct mk_fault *reterr)
 {
-    struct typed_value v = {0};
-    const int rv = crypto_decode(&v, layout, MK_BYTES(value, n), reterr);
+    struct organism_value v = {0};
+    const int rv = organism_value_decode(&v, mk_str_of(layout), MK_BYTES(value, n), reterr);
 
     if (rv == 0)
         *ret = coa_digest(v.type, v.value);
@@ -51,8 +35,8 @@ int mkf_digest(struct mk_id *ret, const char *layout, const uint8_t *value, size
 int mkf_sign(struct mk_signature *ret, const uint8_t seed[32], const struct mk_id *domain,
              const char *layout, const uint8_t *value, size_t n, struct mk_fault *reterr)
 {
-    struct typed_value v = {0};
-    const int rv = crypto_decode(&v, layout, MK_BYTES(value, n), reterr);
+    struct organism_value v = {0};
+    const int rv = organism_value_decode(&v, mk_str_of(layout), MK_BYTES(value, n), reterr);
     struct mk_key key;
 
     if (rv == 0) {
@@ -68,8 +52,8 @@ int mkf_verify(bool *ret, const struct mk_peer *signer, const struct mk_id *doma
                const char *layout, const uint8_t *value, size_t n, const uint8_t *signature,
                size_t n_signature, struct mk_fault *reterr)
 {
-    struct typed_value v = {0};
-    const int rv = crypto_decode(&v, layout, MK_BYTES(value, n), reterr);
+    struct organism_value v = {0};
+    const int rv = organism_value_decode(&v, mk_str_of(layout), MK_BYTES(value, n), reterr);
 
     if (rv == 0)
         *ret = coa_verify(signer, domain, v.type, v.value, MK_BYTES(signature, n_signature));
@@ -97,25 +81,14 @@ static int crypto_verify_proof(struct mkf_proven *ret, struct mk_bytes proof,
 {
     struct mk_arena arena = {0};
     struct mk_buf flat = {0};
-    struct mk_proof p = {0};
-    const struct mk_head *head = &p.certificate.head;
-    int rv;
+    struct coa_proven p;
+    int rv = organism_map_of_layout(&spec, mk_str_of(layout), &arena, reterr);
 
-    if (mk_type_of_grown_layout(&spec.key, &spec.value, mk_str_of(layout), &arena, NULL) != 0 ||
-        spec.key == NULL)
-        rv = mk_fault(reterr, MK_EINVALID, "%s is not the layout of a map", layout);
-    else
-        rv = mk_anchor_check_proof(&p, proof, anchor, &spec, key, &arena, reterr);
-    if (rv == 0 && p.stored.some) {
-        void *value = mk_arena_take(&arena, spec.value->size);
-
-        rv = mk_decode_known(value, spec.value, p.stored.v, &arena, reterr);
-        if (rv == 0)
-            mk_encode_flat(&flat, spec.value, value);
-    }
     if (rv == 0)
-        *ret = (struct mkf_proven){{flat.p, flat.n}, head->index,      head->time_ms,
-                                   head->epoch,      head->deployment, p.stored.some};
+        rv = organism_encoded_verify_proof(&p, &flat, proof, anchor, &spec, key, reterr);
+    if (rv == 0)
+        *ret = (struct mkf_proven){{flat.p, flat.n}, p.version,    p.time_ms,
+                                   p.epoch,          p.deployment, p.present};
     mk_arena_done(&arena);
     return rv;
 }

@@ -2,28 +2,25 @@
 #include "organism.h"
 
 #include "ffi/private.h"
+#include "organism/declared.h"
 #include "organism/driver.h"
-#include "organism/growth.h"
+#include "organism/encoded.h"
 #include "organism/guard.h"
 #include "organism/testing.h"
 
 #include <internal/guard.h>
-#include <jansson.h>
 #include <string.h>
 
 _Static_assert((int)MKF_RULE_QUERY == (int)ORGANISM_QUERY && (int)MKF_RULE_GAP == (int)ORGANISM_GAP,
                "the two lists of kinds have one order");
 
 struct mkf_organism {
-    struct coa_organism author;
+    struct organism_declared declared;
     mkf_rule_cb *rule;
     mkf_driver_cb *driver;
     void *arg;
     int (*fork)(void);
-    struct mk_buf specs, commands, queries, sources; /* arrays, while they grow */
     const struct coa_service *service;
-    struct mk_fault mistake;
-    struct mk_arena arena;
 };
 
 struct rule_handle {
@@ -57,7 +54,7 @@ static int organism_rule(struct coa_context *c, const void *input)
 {
     struct rule_handle h = organism_handle(c);
     const struct mkf_organism *o =
-        mk_container_of(h.run->machine->organism->author, struct mkf_organism, author);
+        mk_container_of(h.run->machine->organism->author, struct mkf_organism, declared.author);
 
     (void)input;
     if (o->rule(o->arg, &h.shown) != MKF_RULE_DONE && h.run->result != ORGANISM_HALTED)
@@ -69,14 +66,14 @@ static int organism_driver(struct coa_io *io, const void *content, const void *s
                            struct mk_fault *reterr)
 {
     const struct mkf_organism *o =
-        mk_container_of(organism_io_organism(io)->author, struct mkf_organism, author);
+        mk_container_of(organism_io_organism(io)->author, struct mkf_organism, declared.author);
     struct mk_buf c = {0}, s = {0};
     int rv;
 
     if (content != NULL)
-        mk_encode(&c, o->author.content.type, content);
+        mk_encode(&c, o->declared.author.content.type, content);
     if (settings != NULL)
-        mk_encode(&s, o->author.settings.type, settings);
+        mk_encode(&s, o->declared.author.settings.type, settings);
     rv = o->driver(o->arg, io, c.p, c.n, s.p, s.n, reterr);
     mk_buf_done(&c);
     mk_buf_done(&s);
@@ -85,24 +82,16 @@ static int organism_driver(struct coa_io *io, const void *content, const void *s
 
 /* --- the definition --------------------------------------------------------------------------- */
 
-static const char *organism_text(struct mkf_organism *o, const char *text)
-{
-    return mk_arena_str(&o->arena, mk_str_of(text != NULL ? text : "")).p;
-}
-
 struct mkf_organism *mkf_organism_new(const char *type, const char *about, uint16_t revision,
                                       mkf_rule_cb *rule, mkf_driver_cb *driver, void *arg)
 {
     struct mkf_organism *o = mk_alloc(sizeof *o);
 
+    organism_declared_init(&o->declared, type, about, revision, organism_rule);
+    o->declared.author.driver = driver != NULL ? organism_driver : NULL;
     o->rule = rule;
     o->driver = driver;
     o->arg = arg;
-    o->author.type = organism_text(o, type);
-    o->author.about = organism_text(o, about);
-    o->author.revision = revision;
-    o->author.start = o->author.timer = o->author.upgrade = organism_rule;
-    o->author.driver = driver != NULL ? organism_driver : NULL;
     return o;
 }
 
@@ -111,139 +100,46 @@ void mkf_organism_free(struct mkf_organism *o)
     if (o == NULL)
         return;
     coa_organism_undefine(o->service);
-    mk_buf_done(&o->specs);
-    mk_buf_done(&o->commands);
-    mk_buf_done(&o->queries);
-    mk_buf_done(&o->sources);
-    mk_arena_done(&o->arena);
+    organism_declared_done(&o->declared);
     mk_free(o);
-}
-
-/* NULL for no layout, or after a mistake. With ret_key it may be a map's. */
-static const struct mk_type *organism_layout(struct mkf_organism *o, const struct mk_type **ret_key,
-                                             const char *name, const char *layout)
-{
-    const struct mk_type *key = NULL, *t = NULL;
-    struct mk_fault why;
-
-    if (layout != NULL &&
-        mk_type_of_grown_layout(&key, &t, mk_str_of(layout), &o->arena, &why) != 0)
-        mk_fault(&o->mistake, 0, "the layout of %s, %s: %s", name, why.text, layout);
-    if (ret_key != NULL)
-        *ret_key = key;
-    else if (key != NULL)
-        mk_fault(&o->mistake, 0, "the layout of %s must be one type", name);
-    return t;
-}
-
-static void organism_default(struct mkf_organism *o, void *ret, const struct mk_field *f,
-                             const json_t *value)
-{
-    const size_t n = json_dumpb(value, NULL, 0, JSON_ENCODE_ANY);
-    char *text = mk_arena_take(&o->arena, n);
-    struct mk_fault why;
-
-    json_dumpb(value, text, n, JSON_ENCODE_ANY);
-    if (coa_read_json(ret, f->type, f->name, (struct mk_str){text, n}, &o->arena, &why) != 0)
-        mk_fault(&o->mistake, 0, "the default of %s", why.text);
-}
-
-static struct coa_form organism_form(struct mkf_organism *o, const char *name, const char *layout,
-                                     const char *defaults)
-{
-    struct coa_form form = {organism_layout(o, NULL, name, layout)};
-    struct mk_buf needs = {0};
-    json_error_t error;
-    json_t *given;
-    char *value;
-
-    if (form.type == NULL || form.type->kind != MK_KIND_STRUCT)
-        return form;
-    given = json_loads(defaults != NULL ? defaults : "{}", 0, &error);
-    if (given == NULL)
-        mk_fault(&o->mistake, 0, "the defaults of %s: %s", name, error.text);
-    form.defaults = value = mk_arena_take(&o->arena, form.type->size);
-    for (size_t i = 0; i < form.type->n_fields; i++) {
-        const struct mk_field *f = &form.type->fields[i];
-
-        if (json_object_get(given, f->name) != NULL)
-            organism_default(o, value + f->offset, f, json_object_get(given, f->name));
-        else if (f->type->kind != MK_KIND_OPTION)
-            mk_buf_printf(&needs, "%s ", f->name);
-    }
-    form.needs = organism_text(o, mk_buf_text(&needs));
-    mk_buf_done(&needs);
-    json_decref(given);
-    return form;
 }
 
 void mkf_organism_content(struct mkf_organism *o, const char *layout, const char *defaults,
                           unsigned n_added)
 {
-    o->author.content = organism_form(o, "the content", layout, defaults);
-    o->author.content.n_added = n_added;
+    o->declared.author.content =
+        organism_declare_form(&o->declared, "the content", layout, defaults);
+    o->declared.author.content.n_added = n_added;
 }
 
 void mkf_organism_settings(struct mkf_organism *o, const char *layout, const char *defaults)
 {
-    o->author.settings = organism_form(o, "the settings", layout, defaults);
-}
-
-static struct mk_surface_spec organism_spec(struct mkf_organism *o, const char *name,
-                                            const char *layout)
-{
-    struct mk_surface_spec s = {.name = organism_text(o, name)};
-
-    s.value = organism_layout(o, &s.key, name, layout);
-    s.kind = s.key != NULL ? MK_SURFACE_MAP : MK_SURFACE_STREAM;
-    return s;
-}
-
-static void organism_add(struct mkf_organism *o, struct mk_buf *list, const void *item, size_t size)
-{
-    if (o->service != NULL)
-        mk_fault(&o->mistake, 0, "the organism was changed after its first use");
-    else
-        mk_buf_put(list, item, size);
+    o->declared.author.settings =
+        organism_declare_form(&o->declared, "the settings", layout, defaults);
 }
 
 void mkf_organism_surface(struct mkf_organism *o, const char *name, const char *layout,
                           uint16_t since)
 {
-    struct mk_surface_spec s = organism_spec(o, name, layout);
-
-    s.since = since;
-    organism_add(o, &o->specs, &s, sizeof s);
-}
-
-static void organism_add_handler(struct mkf_organism *o, struct mk_buf *list, const char *name,
-                                 const char *input, const char *answer, uint16_t since)
-{
-    const struct coa_handler h = {organism_text(o, name), organism_layout(o, NULL, name, input),
-                                  organism_layout(o, NULL, name, answer), organism_rule, since};
-
-    organism_add(o, list, &h, sizeof h);
+    organism_declare_surface(&o->declared, name, layout, since);
 }
 
 void mkf_organism_command(struct mkf_organism *o, const char *name, const char *input,
                           const char *answer, uint16_t since)
 {
-    organism_add_handler(o, &o->commands, name, input, answer, since);
+    organism_declare_handler(&o->declared, ORGANISM_COMMAND, name, input, answer, since);
 }
 
 void mkf_organism_query(struct mkf_organism *o, const char *name, const char *input,
                         const char *answer, uint16_t since)
 {
-    organism_add_handler(o, &o->queries, name, input, answer, since);
+    organism_declare_handler(&o->declared, ORGANISM_QUERY, name, input, answer, since);
 }
 
 void mkf_organism_source_since(struct mkf_organism *o, const char *role, const char *name,
                                const char *layout, uint16_t since)
 {
-    const struct coa_observed s = {organism_text(o, role), organism_spec(o, name, layout),
-                                   organism_rule, since};
-
-    organism_add(o, &o->sources, &s, sizeof s);
+    organism_declare_source(&o->declared, role, name, layout, since);
 }
 
 void mkf_organism_source(struct mkf_organism *o, const char *role, const char *name,
@@ -254,40 +150,17 @@ void mkf_organism_source(struct mkf_organism *o, const char *role, const char *n
 
 void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16_t since)
 {
-    struct coa_observed *last;
-    struct coa_adoption *all;
-
-    if (o->service != NULL || o->sources.n == 0) {
-        mk_fault(&o->mistake, 0, "an adoption must follow its source");
-        return;
-    }
-    last = (struct coa_observed *)(void *)(o->sources.p + o->sources.n) - 1;
-    all = mk_arena_take(&o->arena, (last->n_adopts + 1) * sizeof *all);
-    for (unsigned i = 0; i < last->n_adopts; i++)
-        all[i] = last->adopts[i];
-    all[last->n_adopts++] = (struct coa_adoption){source_revision, since};
-    last->adopts = all;
+    organism_declare_adoption(&o->declared, source_revision, since);
 }
 
 void mkf_organism_ordered(struct mkf_organism *o, bool is_source)
 {
-    const struct mk_buf *list = is_source ? &o->sources : &o->specs;
-    void *end;
-
-    if (o->service != NULL || list->n == 0) {
-        mk_fault(&o->mistake, 0, "a map must be declared before it is made ordered");
-        return;
-    }
-    end = list->p + list->n;
-    if (is_source)
-        ((struct coa_observed *)end)[-1].surface.kind = MK_SURFACE_ORDERED;
-    else
-        ((struct mk_surface_spec *)end)[-1].kind = MK_SURFACE_ORDERED;
+    organism_declare_ordered(&o->declared, is_source);
 }
 
 void mkf_organism_gaps(struct mkf_organism *o)
 {
-    o->author.gap = organism_rule;
+    o->declared.author.gap = organism_rule;
 }
 
 int mkf_organism_interpreted(struct mkf_organism *o, int (*fork)(void))
@@ -298,21 +171,12 @@ int mkf_organism_interpreted(struct mkf_organism *o, int (*fork)(void))
 
 static int organism_finish(struct mkf_organism *o, struct mk_fault *reterr)
 {
-    struct coa_organism *a = &o->author;
+    int rv = organism_declared_finish(&o->declared, reterr);
 
-    if (o->mistake.text[0] != '\0')
-        return mk_fault(reterr, MK_EINVALID, "%s", o->mistake.text);
-    if (o->service != NULL)
-        return 0;
-    a->specs = (const void *)o->specs.p;
-    a->n_specs = (unsigned)(o->specs.n / sizeof *a->specs);
-    a->commands = (const void *)o->commands.p;
-    a->n_commands = (unsigned)(o->commands.n / sizeof *a->commands);
-    a->queries = (const void *)o->queries.p;
-    a->n_queries = (unsigned)(o->queries.n / sizeof *a->queries);
-    a->sources = (const void *)o->sources.p;
-    a->n_sources = (unsigned)(o->sources.n / sizeof *a->sources);
-    return coa_organism_define(&o->service, a, reterr);
+    if (rv == 0 && o->service == NULL)
+        rv = coa_organism_define(&o->service, &o->declared.author, reterr);
+    o->declared.is_used = o->service != NULL;
+    return rv;
 }
 
 int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
@@ -332,31 +196,14 @@ int mkf_organism_service(struct mkf_organism *o, const struct coa_service **ret,
 
 /* --- inside of a rule ------------------------------------------------------------------------- */
 
-/* Copies an encoded value, or makes the rule fail if it does not have the type. */
-static bool organism_take(struct organism_run *run, struct mk_bytes *ret, const struct mk_type *t,
-                          const uint8_t *p, size_t n)
-{
-    void *value = mk_arena_take(&run->arena, t->size);
-    struct mk_fault why;
-
-    if (mk_decode(value, t, MK_BYTES(p, n), &run->arena, &why) != 0) {
-        coa_fail(&run->context, why.text);
-        return false;
-    }
-    *ret = mk_arena_bytes(&run->arena, MK_BYTES(p, n));
-    return organism_run_may_use(run, t, value);
-}
-
 bool mkf_rule_get(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key)
 {
-    return organism_run_surface(RUN_OF(r), map, MK_SURFACE_MAP) != NULL &&
-           organism_run_get(RUN_OF(r), map, MK_BYTES(key, n_key), &r->value);
+    return organism_encoded_get(RUN_OF(r), map, MK_BYTES(key, n_key), &r->value);
 }
 
 bool mkf_rule_next(struct mkf_rule *r, unsigned map, uint8_t cursor[32])
 {
-    return organism_run_surface(RUN_OF(r), map, MK_SURFACE_MAP) != NULL &&
-           organism_run_next(RUN_OF(r), map, (struct mk_id *)cursor, &r->key, &r->value);
+    return organism_encoded_next(RUN_OF(r), map, (struct mk_id *)cursor, &r->key, &r->value);
 }
 
 _Static_assert(sizeof(struct mk_range_cursor) <= 528, "Python and Rust reserve that much");
@@ -364,24 +211,8 @@ _Static_assert(sizeof(struct mk_range_cursor) <= 528, "Python and Rust reserve t
 bool mkf_rule_range_next(struct mkf_rule *r, unsigned map, const uint8_t *query, size_t n,
                          struct mk_range_cursor *cursor)
 {
-    const struct mk_surface_spec *s = organism_run_surface(RUN_OF(r), map, MK_SURFACE_ORDERED);
-    struct mk_arena arena = {0};
-    struct mk_range range;
-    struct mk_fault why;
-    bool found = false;
-    int rv;
-
-    if (s == NULL)
-        return false;
-    rv = mkf_range_parse(&range, s, MK_BYTES(query, n), &arena, why.text);
-    if (rv == MK_ELIMIT)
-        organism_run_refuse_long_key(RUN_OF(r));
-    else if (rv != 0)
-        coa_fail(&RUN_OF(r)->context, "a range's bound does not have the type of the key");
-    else
-        found = organism_run_range_next(RUN_OF(r), map, &range, cursor, &r->key, &r->value);
-    mk_arena_done(&arena);
-    return found;
+    return organism_encoded_range_next(RUN_OF(r), map, MK_BYTES(query, n), cursor, &r->key,
+                                       &r->value);
 }
 
 void mkf_rule_deployment(struct mkf_rule *r, struct mk_id *ret)
@@ -402,39 +233,25 @@ uint64_t mkf_rule_count(struct mkf_rule *r, unsigned surface)
 void mkf_rule_set(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key,
                   const uint8_t *value, size_t n_value)
 {
-    const struct mk_surface_spec *s = organism_run_surface(RUN_OF(r), map, MK_SURFACE_MAP);
-    struct organism_change change = {ORGANISM_SET, map};
-
-    if (s != NULL && organism_take(RUN_OF(r), &change.key, s->key, key, n_key) &&
-        organism_take(RUN_OF(r), &change.value, s->value, value, n_value))
-        organism_run_write(RUN_OF(r), change);
+    organism_encoded_set(RUN_OF(r), map, MK_BYTES(key, n_key), MK_BYTES(value, n_value));
 }
 
 void mkf_rule_delete(struct mkf_rule *r, unsigned map, const uint8_t *key, size_t n_key)
 {
-    const struct mk_surface_spec *s = organism_run_surface(RUN_OF(r), map, MK_SURFACE_MAP);
-    struct organism_change change = {ORGANISM_DELETE, map};
-
-    if (s != NULL && organism_take(RUN_OF(r), &change.key, s->key, key, n_key))
-        organism_run_write(RUN_OF(r), change);
+    organism_encoded_delete(RUN_OF(r), map, MK_BYTES(key, n_key));
 }
 
 void mkf_rule_append(struct mkf_rule *r, unsigned stream, const uint8_t *item, size_t n)
 {
-    const struct mk_surface_spec *s = organism_run_surface(RUN_OF(r), stream, MK_SURFACE_STREAM);
-    struct organism_change change = {ORGANISM_APPEND, stream};
-
-    if (s != NULL && organism_take(RUN_OF(r), &change.value, s->value, item, n))
-        organism_run_write(RUN_OF(r), change);
+    organism_encoded_append(RUN_OF(r), stream, MK_BYTES(item, n));
 }
 
 void mkf_rule_answer(struct mkf_rule *r, const uint8_t *answer, size_t n)
 {
-    const struct mk_type *t = organism_run_answer_type(RUN_OF(r));
-    struct mk_bytes copy;
+    struct organism_run *run = RUN_OF(r);
 
-    if (t != NULL && organism_take(RUN_OF(r), &copy, t, answer, n))
-        organism_run_answer(RUN_OF(r), copy);
+    if (organism_encoded_is_answer(run, MK_BYTES(answer, n)))
+        organism_run_answer(run, mk_arena_bytes(&run->arena, MK_BYTES(answer, n)));
 }
 
 void mkf_rule_set_timer(struct mkf_rule *r, const char *name, size_t n, uint64_t at_ms)
@@ -502,7 +319,7 @@ int mkf_test_open(struct mkf_organism *o, struct coa_test **ret, const char *con
 {
     const int rv = organism_finish(o, reterr);
 
-    return rv != 0 ? rv : coa_test_open(ret, &o->author, content, revision, reterr);
+    return rv != 0 ? rv : coa_test_open(ret, &o->declared.author, content, revision, reterr);
 }
 
 void mkf_test_close(struct coa_test *t)

@@ -35,11 +35,6 @@ int mkf_feed_follow(struct mk_bond *b, struct mk_feed **ret, const struct mkf_su
                     const char *after, const struct mk_feed_cbs *cbs, void *owner, char *err);
 /** Appends the text of the feed's cursor, if it has one. */
 void mkf_feed_cursor_put(struct mk_buf *out, const struct mk_feed *f);
-/** The range of a query, as ffi.h has it. Its bounds are lent from the arena. Rules use it too, so
- * the meaning of a query must never change. */
-struct mk_range;
-int mkf_range_parse(struct mk_range *ret, const struct mk_surface_spec *spec, struct mk_bytes query,
-                    struct mk_arena *arena, char *err);
 /** Appends one answer of mkf_signer_request(). */
 struct signer_call;
 void mkf_signer_answer_put(struct mk_buf *out, const struct signer_call *c);

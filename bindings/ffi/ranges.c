@@ -1,51 +1,9 @@
 /* ranges.c - pages of ordered maps, and their proofs (ffi.h). */
 #include "ffi/private.h"
+#include "organism/encoded.h"
 
 #include <coalition/bind.h>
 #include <mosaik/range_read.h>
-
-#include <string.h>
-
-static int ranges_narrow(struct mk_range *io, const struct mk_type *key, struct mk_bytes cut,
-                         struct mk_arena *arena, char *err)
-{
-    const bool is_id =
-        key->kind == MK_KIND_ID || key->kind == MK_KIND_PEER || key->kind == MK_KIND_ARRAY;
-    struct mk_sort_key bound = {.n = cut.n - 1};
-    int rv = 0;
-
-    if (cut.n == 0 || cut.p[0] > MK_RANGE_BEFORE)
-        return mk_fault(mkf_fault(err), MK_EMALFORMED, "a bound of an unknown kind");
-    if (is_id && bound.n <= sizeof bound.b) /* an id is its own sort key */
-        memcpy(bound.b, cut.p + 1, bound.n);
-    else
-        rv = mk_sort_key_prefix(&bound, key, MK_BYTES(cut.p + 1, cut.n - 1),
-                                cut.p[0] == MK_RANGE_PREFIX && key->kind != MK_KIND_STRUCT,
-                                mkf_fault(err));
-    if (rv == 0)
-        mk_range_narrow(io, cut.p[0], &bound, arena);
-    return rv;
-}
-
-int mkf_range_parse(struct mk_range *ret, const struct mk_surface_spec *spec, struct mk_bytes query,
-                    struct mk_arena *arena, char *err)
-{
-    struct mk_reader r = {query.p, query.n};
-    const uint64_t reverse = mk_read_varint(&r), limit = mk_read_varint(&r);
-    struct mk_op_values cuts = {0};
-    int rv;
-
-    if (spec->kind != MK_SURFACE_ORDERED)
-        return mk_fault(mkf_fault(err), MK_EINVALID, "%s is a %s; only an ordered map has ranges",
-                        spec->name, mk_surface_kind_name(spec->kind));
-    if (r.failed || reverse > 1 || limit > UINT32_MAX)
-        return mk_fault(mkf_fault(err), MK_EMALFORMED, "a range's direction or limit is not valid");
-    *ret = (struct mk_range){.reverse = reverse == 1, .limit = (uint32_t)limit};
-    rv = mk_decode(&cuts, &mk_op_values_type, MK_BYTES(r.p, r.n), arena, mkf_fault(err));
-    for (size_t i = 0; rv == 0 && i < cuts.n; i++)
-        rv = ranges_narrow(ret, spec->key, cuts.v[i], arena, err);
-    return rv;
-}
 
 static void ranges_put_page(struct mk_buf *out, const struct mk_range_page *page)
 {
@@ -66,7 +24,8 @@ int mkf_range_read(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surf
     struct mk_arena arena = {0};
     struct mk_buf out = {0};
     struct mk_range_page page;
-    int rv = mkf_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena, err);
+    int rv = organism_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena,
+                                  mkf_fault(err));
 
     if (rv == 0)
         rv = mk_range_read_wait(b, &page, mkf_spec(s), &request, &arena, mkf_fault(err));
@@ -106,7 +65,8 @@ int mkf_range_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_
     struct mk_range_request request = {.timeout_ms = timeout_ms, .with_proof = with_proof};
     struct ranges_request *r = mk_alloc(sizeof *r);
     struct mk_arena arena = {0};
-    int rv = mkf_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena, err);
+    int rv = organism_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena,
+                                  mkf_fault(err));
 
     *r = (struct ranges_request){{ranges_read_cb}, done, arg};
     if (rv == 0 && (rv = mk_range_read(b, &r->reading, mkf_spec(s), &request)) != 0)
@@ -147,7 +107,8 @@ int mkf_file_check_range(const struct mkf_file *f, const uint8_t *proof, size_t 
                                   mkf_fault(err));
 
     if (rv == 0 && query != NULL)
-        rv = mkf_range_parse(&range, &p.surface, MK_BYTES(query, n_query), &arena, err);
+        rv = organism_range_parse(&range, &p.surface, MK_BYTES(query, n_query), &arena,
+                                  mkf_fault(err));
     if (rv == 0 && query != NULL)
         rv = mk_page_answers(&p, &range, mkf_fault(err));
     if (rv == 0)

@@ -32,6 +32,9 @@ struct organism_run {
     bool skipped;      /* of ORGANISM_FAILED: the run did not finish, here or on most members */
     bool over_limit;   /* of ORGANISM_REFUSED: by the state limit */
     uint64_t scanned, stored; /* entries that it has iterated over; those of all maps */
+    uint64_t decoded_bytes;   /* of memory that checking its encoded values has taken */
+    uint32_t factor;          /* for a WebAssembly module's limits; 0 counts as 1 */
+    bool expensive;           /* the module used over a hundredth of its fuel */
     struct mk_arena arena;
 };
 
