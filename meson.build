@@ -70,7 +70,8 @@ if get_option('units')
   endforeach
   mosaik_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
 endif
-mosaik_needs = [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep]
+mosaik_needs = [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep,
+                cc.find_library('dl', required: false)]
 mosaik_lib = static_library('mosaik', mosaik_src, mosaik_generated, include_directories: inc, c_args: visible, install: true,
   dependencies: [mosaik_needs, http_parser_dep, bls_dep, toml_dep])
 mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc, dependencies: mosaik_needs)
@@ -94,6 +95,7 @@ subdir('test')
 subdir('python')
 subdir('test/organisms') # uses the beds of both
 subdir('lib/organism/test')
+subdir('lib/wasm/test')
 subdir('test/guards')
 subdir('test/year')
 

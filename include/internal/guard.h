@@ -57,6 +57,14 @@ int mk_guard_continue_in_child(void (*restarting)(struct mk_guard_outcome why),
 /** `overdue` is called on the watchdog's thread, once for each call that goes on only because of
  * its factor. NULL: nothing is called. */
 void mk_guard_on_overdue(void (*overdue)(void));
+/** `expired` is called on the watchdog's thread about every millisecond while a call is over a
+ * limit, to make it return. */
+void mk_guard_on_expiry(void (*expired)(void));
+/** Handles the signals of a crash now, instead of in mk_guard_start(). Call it before a library
+ * that must see these signals first, and that passes the others on, installs its handlers. */
+void mk_guard_handle_crashes(void);
+/** In a child of fork(): closes each descriptor above 2 except `kept`. */
+void mk_guard_close_descriptors(int kept);
 /** Call it once SIGTERM and SIGINT have handlers. After either, the process exits where it would
  * have restarted. */
 void mk_guard_respect_stop_signals(void);

@@ -15,6 +15,8 @@
 #define GUARD_QUERY_MS 4000u
 #define GUARD_MEMORY_MIB 1024u
 #define GUARD_HOST_SHARE 4u /* by default a rule gets at most a quarter of the host's memory */
+#define GUARD_LAST_FACTOR 100u
+#define GUARD_COMPLETED_FUEL 1000u /* times a WebAssembly module's fuel */
 
 static struct coa_rule_limits guard_limits = {GUARD_TIME_MS, GUARD_QUERY_MS, GUARD_MEMORY_MIB};
 
@@ -157,11 +159,24 @@ struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32
     return outcome;
 }
 
+/* A run that a member has completed must not lack fuel here, though the engine may be another. */
+static void guard_set_fuel(struct organism_run *r, const struct mk_attempt *attempt)
+{
+    const bool completed =
+        attempt->factor == 0 || (attempt->factor == GUARD_LAST_FACTOR && organism_offline_is_on());
+
+    r->factor = completed ? GUARD_COMPLETED_FUEL : attempt->factor;
+    if (r->machine->spent.index != attempt->id.index)
+        r->machine->spent = (struct organism_spent){attempt->id.index};
+}
+
 void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,
                           uint64_t entry)
 {
-    if (organism_offline_is_on())
-        organism_offline_run(c, deployment, &(struct mk_attempt){.id.index = entry});
+    const struct mk_attempt attempt = {.id.index = entry, .factor = !organism_offline_is_on()};
+
+    if (organism_offline_is_on() || c->run->machine->organism->guest != NULL)
+        (void)organism_guard_entry(c, deployment, &attempt);
     else
         organism_guard_plain(c);
 }
@@ -183,18 +198,19 @@ bool organism_guard_entry(const struct organism_call *c, const struct mk_id *dep
     const struct organism_place place = {*deployment, attempt->id};
     const struct organism_death *death;
 
+    guard_set_fuel(c->run, attempt);
     if (organism_offline_is_on()) {
         organism_offline_run(c, deployment, attempt);
         return false;
     }
     if (!mk_guard_is_ready()) {
         organism_guard_plain(c);
-        return false;
+        return c->run->expensive;
     }
     death = organism_note_death(&place);
     /* Without limits the run may be a long one that its owner has interrupted. */
     if (death == NULL || (death->cause == MK_GUARD_FINISHED && attempt->factor == 0))
-        return guard_watch(*c, &place, attempt->factor).expensive;
+        return guard_watch(*c, &place, attempt->factor).expensive || c->run->expensive;
     guard_halt(c->run, death->cause, (int)death->signo);
     return true;
 }

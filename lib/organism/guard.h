@@ -47,7 +47,8 @@ void organism_guard_plain(const struct organism_call *c);
 struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32_t factor);
 /** Ends a run without starting it, with the outcome that it had in another process. */
 void organism_guard_halt(struct organism_run *r, struct mk_guard_outcome outcome);
-/** For `start` and a new committee's upgrades, which have no limits in a node. */
+/** For `start` and a new committee's upgrades, which have no limits in a node unless they are a
+ * WebAssembly module's. */
 void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,
                           uint64_t entry);
 /** For a rule of an entry. It does not run the rule if an earlier process died in that attempt.

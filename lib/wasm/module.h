@@ -70,6 +70,8 @@ int wasm_service_prepare(const struct coa_service *s, struct mk_fault *reterr);
 
 /** The library that the node file names. COALITION_WASMTIME overrides it. path is copied. */
 void wasm_engine_set_library(const char *path);
+/** Where compiled code is kept if this user's cache cannot be written: a node's directory. */
+void wasm_engine_set_fallback_cache(const char *dir);
 /** Loads Wasmtime, unless it is loaded. *ret_path, if asked for, is static. MK_ENOTSUP with what to
  * install. */
 int wasm_engine_load(const char **ret_path, struct mk_fault *reterr);

@@ -37,7 +37,7 @@ static const int guard_crashes[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SI
 
 static struct {
     /* Constant once it has started. */
-    bool started;
+    bool started, handles_crashes;
     pthread_t caller;
     void (*restarting)(struct mk_guard_outcome why);
     void (*died)(struct mk_guard_outcome why);
@@ -52,7 +52,7 @@ static struct {
     _Atomic uint32_t factor;
     _Atomic enum mk_guard_cause cause;
     atomic_bool may_jump, forgives_load, asleep, stopping;
-    void (*_Atomic overdue)(void);
+    void (*_Atomic overdue)(void), (*_Atomic expired)(void);
     pthread_mutex_t lock;
     pthread_cond_t wake;
 } guard = {.lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
@@ -125,6 +125,8 @@ static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t
         const bool hopeless = ns > GUARD_GRACE_MS * GUARD_NS_PER_MS || guard_growth(w) > most;
 
         pthread_mutex_lock(&guard.lock);
+        if (guard.state == state && guard.expired != NULL)
+            guard.expired();
         if (guard.state == state && hopeless)
             guard_restart((struct mk_guard_outcome){guard.cause});
         if (guard.state == state && ns >= signal_ns) {
@@ -318,18 +320,27 @@ static void guard_unblock(void)
     pthread_sigmask(SIG_UNBLOCK, &set, NULL);
 }
 
-static void guard_handle_signals(void)
+void mk_guard_handle_crashes(void)
 {
-    static char stack[GUARD_STACK_BYTES];
-    const struct sigaction interrupt = {.sa_sigaction = guard_interrupted, .sa_flags = SA_SIGINFO};
     struct sigaction crash = {.sa_sigaction = guard_crashed, .sa_flags = SA_SIGINFO | SA_ONSTACK};
-    struct sigaction before;
 
-    sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL);
+    if (guard.handles_crashes)
+        return;
+    guard.handles_crashes = true;
     sigemptyset(&crash.sa_mask);
     sigaddset(&crash.sa_mask, MK_GUARD_SIGNAL);
     for (size_t i = 0; i < MK_COUNT(guard_crashes); i++)
         sigaction(guard_crashes[i], &crash, &guard.crash_actions[i]);
+}
+
+static void guard_handle_signals(void)
+{
+    static char stack[GUARD_STACK_BYTES];
+    const struct sigaction interrupt = {.sa_sigaction = guard_interrupted, .sa_flags = SA_SIGINFO};
+    struct sigaction before;
+
+    sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL);
+    mk_guard_handle_crashes();
     sigaction(MK_GUARD_SIGNAL, NULL, &before);
     if (before.sa_handler == SIG_DFL || before.sa_handler == SIG_IGN) /* else an interpreter's */
         sigaction(MK_GUARD_SIGNAL, &interrupt, NULL);
@@ -395,6 +406,11 @@ int mk_guard_continue_in_child(void (*restarting)(struct mk_guard_outcome why),
 void mk_guard_on_overdue(void (*overdue)(void))
 {
     guard.overdue = overdue;
+}
+
+void mk_guard_on_expiry(void (*expired)(void))
+{
+    guard.expired = expired;
 }
 
 bool mk_guard_is_ready(void)

@@ -48,6 +48,11 @@ static void child_close(int fd, int kept)
         close(fd);
 }
 
+void mk_guard_close_descriptors(int kept)
+{
+    mk_guard_each_descriptor(child_close, kept);
+}
+
 static void child_call(void *arg)
 {
     struct child_work *w = arg;
@@ -66,7 +71,7 @@ static void child_run(const struct mk_guard_child *child, int fd, uint64_t ms)
     (void)signal(SIGALRM, SIG_DFL);
     alarm((unsigned)(ms / 1000) + CHILD_ORPHAN_S);
     mk_os_forbid_core_files();
-    mk_guard_each_descriptor(child_close, fd);
+    mk_guard_close_descriptors(fd);
     mk_guard_call_unwatched(child_call, &w, child_died);
     child_write(&(struct child_report){.n = w.result.n}, sizeof(struct child_report));
     child_write(w.result.p, w.result.n);

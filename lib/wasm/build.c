@@ -1,0 +1,129 @@
+/* build.c - the last step of `coalition build`: asks a guest for its definition, and seals it
+ * (module.h). */
+#include "wasm/loaded.h"
+
+#define BUILD_FUEL UINT64_C(50000000000) /* about half a minute */
+
+int wasm_seal(struct mk_buf *out, struct mk_bytes code, const struct wasm_manifest *manifest,
+              struct mk_fault *reterr)
+{
+    struct mk_buf encoded = {0}, sealed = {0};
+    struct wasm_module *checked = NULL;
+    struct wasm_outline outline;
+    struct mk_fault why;
+    int rv = wasm_outline_read(&outline, code, &why);
+
+    if (rv == 0)
+        rv = mk_validate(&wasm_manifest_type, manifest, &why);
+    if (rv != 0)
+        return wasm_fault(reterr, rv, mk_str_of(why.text));
+    mk_encode(&encoded, &wasm_manifest_type, manifest);
+    wasm_put_sealed(&sealed, &outline, mk_buf_bytes(&encoded));
+    rv = wasm_module_read(&checked, mk_buf_bytes(&sealed), reterr);
+    if (rv == 0)
+        mk_buf_put(out, sealed.p, sealed.n);
+    wasm_module_release(checked);
+    mk_buf_done(&encoded);
+    mk_buf_done(&sealed);
+    return rv;
+}
+
+static struct wasm_limits build_limits(struct wasm_limits l)
+{
+    return (struct wasm_limits){l.fuel != 0 ? l.fuel : WASM_FUEL_DEFAULT,
+                                l.memory_mib != 0 ? l.memory_mib : WASM_MEMORY_MIB_DEFAULT,
+                                l.state_mib != 0 ? l.state_mib : WASM_STATE_MIB_DEFAULT};
+}
+
+static int build_judge(const struct wasm_call *c, enum wasm_end end, struct mk_fault *reterr)
+{
+    const struct wasm_recording *r = c->host.recording;
+
+    if (r->mistake.text[0] != '\0')
+        return mk_fault(reterr, MK_EINVALID, "%s", r->mistake.text);
+    switch (end) {
+    case WASM_RETURNED:
+        break;
+    case WASM_TRAPPED:
+        return mk_fault(reterr, MK_EINVALID, "loading the organism failed: %.340s", c->why.text);
+    case WASM_STOPPED:
+        return mk_fault(reterr, MK_EINVALID, "loading the organism did not end; look for a loop");
+    case WASM_OUT_OF_STACK:
+        return mk_fault(reterr, MK_EINVALID, "loading the organism overflowed the stack");
+    case WASM_HOST_FAILED:
+        return mk_fault(reterr, MK_EIO, "%s", c->why.text);
+    }
+    return r->definition.type.p != NULL ? 0
+                                        : mk_fault(reterr, MK_EINVALID, "it defines no organism");
+}
+
+/* Leaves the memory as the guest has left it. */
+static int build_describe(struct wasm_recording *io, struct wasm_memory *memory,
+                          struct wasm_module *m, struct mk_fault *reterr)
+{
+    static const enum wasm_export exports[] = {WASM_EXPORT_INITIALIZE, WASM_EXPORT_DESCRIBE};
+    const uint32_t mib =
+        (uint32_t)mk_min(build_limits(io->build->limits).memory_mib, WASM_MEMORY_MIB_MAX);
+    const struct wasm_loaded *loaded = wasm_loaded_of(m);
+    const size_t first = m->is_interpreter ? 0 : 1;
+    struct wasm_call c = {{.recording = io, .fuel = BUILD_FUEL}, .memory = memory, .deep = true};
+    int rv;
+
+    if (loaded->outline.memory_min > (uint64_t)mib << 20)
+        return mk_fault(reterr, MK_ELIMIT, "it needs more memory than its limit of %u MiB", mib);
+    rv = wasm_prepare(m, reterr);
+    if (rv != 0)
+        return rv;
+    if (!wasm_memory_open(memory, &loaded->outline, (size_t)mib << 20))
+        return mk_fault(reterr, MK_EIO, "there is no room for its memory; see `ulimit -v`");
+    c.code = loaded->code;
+    rv = build_judge(&c, wasm_call(&c, exports + first, MK_COUNT(exports) - first, 0, 0), reterr);
+    wasm_host_done(&c.host);
+    wasm_recording_finish(io);
+    return rv;
+}
+
+static int build_from(struct mk_buf *out, struct wasm_module *m, const struct wasm_build *b,
+                      struct mk_fault *reterr)
+{
+    struct wasm_recording recording = {b};
+    struct wasm_memory memory = {0};
+    struct mk_buf image = {0};
+    int rv = build_describe(&recording, &memory, m, reterr);
+
+    if (rv == 0) {
+        const struct wasm_manifest manifest = {
+            WASM_ABI_VERSION,        recording.definition,
+            build_limits(b->limits), mk_str_of(b->language),
+            mk_str_of(b->compiler),  {m->is_interpreter, {m->id.hash, m->id.size}}};
+
+        if (m->is_interpreter)
+            wasm_put_image(&image, MK_BYTES(memory.base, memory.size));
+        rv = wasm_seal(out, m->is_interpreter ? mk_buf_bytes(&image) : m->bytes, &manifest, reterr);
+        rv = rv == MK_EMALFORMED ? MK_EINVALID : rv;
+    }
+    mk_buf_done(&image);
+    wasm_memory_close(&memory);
+    wasm_recording_done(&recording);
+    return rv;
+}
+
+int wasm_build_module(struct mk_buf *out, struct mk_bytes code, const struct wasm_build *b,
+                      struct mk_fault *reterr)
+{
+    struct wasm_module *m = NULL;
+    int rv = wasm_unsealed_read(&m, code, reterr);
+
+    if (rv == 0)
+        rv = build_from(out, m, b, reterr);
+    wasm_module_release(m);
+    return rv;
+}
+
+int wasm_build_image(struct mk_buf *out, struct wasm_module *interpreter,
+                     const struct wasm_build *b, struct mk_fault *reterr)
+{
+    if (!interpreter->is_interpreter)
+        return mk_fault(reterr, MK_EINVALID, "an image needs an interpreter");
+    return build_from(out, interpreter, b, reterr);
+}

@@ -1,0 +1,382 @@
+/* instance.c - see instance.h. */
+#include "wasm/instance.h"
+
+#include "wasm/wasmtime.h"
+
+#include <internal/assert.h>
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+/* A guest runs on its caller's stack. The limit belongs to an engine, so there is one for each. */
+#define INSTANCE_STACK_BYTES (1u << 20)
+#define INSTANCE_DEEP_STACK_BYTES (6u << 20)
+#define INSTANCE_FRAMES_SHOWN 4u
+
+struct wasm_code {
+    struct mk_id key;
+    unsigned references;
+    void *module;
+    void *linked[2]; /* by `deep` */
+    struct wasm_code *next;
+};
+
+static struct {
+    pthread_mutex_t lock;
+    void *_Atomic engines[2];
+    void *linkers[2];
+    struct wasm_code *codes;
+} instance = {PTHREAD_MUTEX_INITIALIZER};
+
+static _Thread_local struct wasm_call *instance_current;
+
+/* --- callbacks of the engine ------------------------------------------------------------------ */
+
+static uint8_t *instance_memory_get(void *env, size_t *ret_size, size_t *ret_capacity)
+{
+    const struct wasm_memory *m = env;
+
+    *ret_size = m->size;
+    *ret_capacity = WASM_RESERVED_BYTES;
+    return m->base;
+}
+
+/* memory.grow then gives -1. If that is this host's fault, the guest must not act on it. */
+static struct wt_error *instance_memory_grow(void *env, size_t size)
+{
+    struct wasm_memory *m = env;
+
+    return wasm_memory_grow(m, size) ? NULL : wasm_api.wasmtime_error_new("no more memory");
+}
+
+/* An interpreter's memory is larger than the least that its type asks for. */
+static struct wt_error *instance_memory_create(void *env, const struct wt_memory_request *r,
+                                               struct wt_memory *ret)
+{
+    struct wasm_call *c = instance_current;
+
+    (void)env;
+    if (c == NULL || c->host.memory != NULL || r->minimum > c->memory->size ||
+        r->reserved > WASM_RESERVED_BYTES || r->guard > WASM_GUARD_BYTES)
+        return wasm_api.wasmtime_error_new("the engine asked for an unexpected memory");
+    c->host.memory = c->memory->base;
+    *ret = (struct wt_memory){c->memory, instance_memory_get, instance_memory_grow};
+    return NULL;
+}
+
+static void instance_expect(struct wt_error *error)
+{
+    const int rv = wasm_error(error, MK_EINVALID, NULL);
+
+    MK_ASSERT(rv == 0);
+}
+
+static struct wt_trap *instance_import(void *env, void *caller, union wt_value *io, size_t n)
+{
+    const struct wasm_import *import = env;
+    struct wasm_call *c = instance_current;
+    void *context = wasm_api.wasmtime_caller_context(caller);
+    uint64_t parameters[WASM_PARAMETERS_MAX], result;
+
+    MK_ASSERT(n <= WASM_PARAMETERS_MAX);
+    for (size_t i = 0; i < n; i++)
+        parameters[i] = io[i].number;
+    c->host.n_memory = c->memory->size;
+    instance_expect(wasm_api.wasmtime_context_get_fuel(context, &c->host.fuel));
+    result = wasm_host_call(&c->host, import, parameters);
+    instance_expect(wasm_api.wasmtime_context_set_fuel(context, c->host.fuel));
+    if (c->host.stop != WASM_GOES_ON || c->memory->is_short)
+        return wasm_api.wasmtime_trap_new("stop", 4);
+    if (import->result != 0)
+        io[0].number = result;
+    return NULL;
+}
+
+/* On the watchdog's thread. Each call has the next epoch as its deadline. */
+static void instance_interrupt(void)
+{
+    for (size_t i = 0; i < MK_COUNT(instance.engines); i++)
+        if (instance.engines[i] != NULL)
+            wasm_api.wasmtime_engine_increment_epoch(instance.engines[i]);
+}
+
+/* --- engines and code; these hold the lock ---------------------------------------------------- */
+
+static struct wt_vec instance_types(const uint8_t *types, size_t n)
+{
+    void *all[WASM_PARAMETERS_MAX];
+    struct wt_vec v;
+
+    for (size_t i = 0; i < n; i++)
+        all[i] = wasm_api.wasm_valtype_new(types[i] == WASM_I64 ? WT_I64 : WT_I32);
+    wasm_api.wasm_valtype_vec_new(&v, n, all);
+    return v;
+}
+
+static void instance_offer(void *linker, const struct wasm_import *import)
+{
+    const struct wasm_signature s = wasm_import_signature(import);
+    struct wt_vec parameters = instance_types(s.parameters, s.n);
+    struct wt_vec results = instance_types(&s.result, s.result != 0);
+    void *type = wasm_api.wasm_functype_new(&parameters, &results);
+
+    instance_expect(wasm_api.wasmtime_linker_define_func_unchecked(
+        linker, WASM_IMPORT_MODULE, strlen(WASM_IMPORT_MODULE), import->name, strlen(import->name),
+        type, instance_import, (void *)import, NULL));
+    wasm_api.wasm_functype_delete(type);
+}
+
+static void *instance_engine(bool deep)
+{
+    struct wt_memory_creator creator = {NULL, instance_memory_create};
+    struct rlimit stack = {0};
+    void *config;
+
+    if (instance.engines[deep] != NULL)
+        return instance.engines[deep];
+    getrlimit(RLIMIT_STACK, &stack);
+    config = wasm_config(/* parallel= */ false);
+    wasm_api.wasmtime_config_host_memory_creator_set(config, &creator);
+    wasm_api.wasmtime_config_async_stack_size_set(config, (uint64_t)2 * INSTANCE_DEEP_STACK_BYTES);
+    wasm_api.wasmtime_config_max_wasm_stack_set(
+        config,
+        mk_min(deep ? INSTANCE_DEEP_STACK_BYTES : INSTANCE_STACK_BYTES, stack.rlim_cur / 4 * 3));
+    instance.engines[deep] = wasm_api.wasm_engine_new_with_config(config);
+    instance.linkers[deep] = wasm_api.wasmtime_linker_new(instance.engines[deep]);
+    for (size_t i = 0; wasm_import_at(i) != NULL; i++)
+        instance_offer(instance.linkers[deep], wasm_import_at(i));
+    mk_guard_on_expiry(instance_interrupt);
+    return instance.engines[deep];
+}
+
+/* *ret_module is given, also after an error, unless it stays NULL. */
+static int instance_link(void **ret, void **ret_module, bool deep, struct mk_bytes compiled,
+                         struct mk_fault *reterr)
+{
+    struct wt_error *error = wasm_api.wasmtime_module_deserialize(instance_engine(deep), compiled.p,
+                                                                  compiled.n, ret_module);
+
+    if (error == NULL)
+        error = wasm_api.wasmtime_linker_instantiate_pre(instance.linkers[deep], *ret_module, ret);
+    return wasm_error(error, MK_EMALFORMED, reterr);
+}
+
+static void instance_free_code(struct wasm_code *code)
+{
+    for (size_t i = 0; i < MK_COUNT(code->linked); i++)
+        if (code->linked[i] != NULL)
+            wasm_api.wasmtime_instance_pre_delete(code->linked[i]);
+    if (code->module != NULL)
+        wasm_api.wasmtime_module_delete(code->module);
+    mk_free(code);
+}
+
+struct wasm_code *wasm_code_find(const struct mk_id *key)
+{
+    struct wasm_code *code;
+
+    pthread_mutex_lock(&instance.lock);
+    for (code = instance.codes; code != NULL && !mk_id_eq(&code->key, key);)
+        code = code->next;
+    if (code != NULL)
+        code->references++;
+    pthread_mutex_unlock(&instance.lock);
+    return code;
+}
+
+int wasm_code_load(struct wasm_code **ret, const struct mk_id *key, struct mk_bytes compiled,
+                   struct mk_fault *reterr)
+{
+    struct wasm_code *code = mk_alloc(sizeof *code);
+    int rv;
+
+    pthread_mutex_lock(&instance.lock);
+    *code = (struct wasm_code){*key, 1, .next = instance.codes};
+    rv = instance_link(&code->linked[false], &code->module, /* deep= */ false, compiled, reterr);
+    if (rv == 0)
+        *ret = instance.codes = code;
+    else
+        instance_free_code(code);
+    pthread_mutex_unlock(&instance.lock);
+    return rv;
+}
+
+void wasm_code_release(struct wasm_code *code)
+{
+    if (code == NULL)
+        return;
+    pthread_mutex_lock(&instance.lock);
+    if (--code->references == 0) {
+        struct wasm_code **at = &instance.codes;
+
+        while (*at != code)
+            at = &(*at)->next;
+        *at = code->next;
+        instance_free_code(code);
+    }
+    pthread_mutex_unlock(&instance.lock);
+}
+
+pid_t wasm_code_fork(void)
+{
+    pid_t child;
+
+    pthread_mutex_lock(&instance.lock);
+    child = fork();
+    pthread_mutex_unlock(&instance.lock);
+    return child;
+}
+
+static int instance_deepen(struct wasm_code *code, struct mk_fault *reterr)
+{
+    struct wt_vec compiled = {0};
+    void *module = NULL;
+    int rv = 0;
+
+    pthread_mutex_lock(&instance.lock);
+    if (code->linked[true] == NULL)
+        rv =
+            wasm_error(wasm_api.wasmtime_module_serialize(code->module, &compiled), MK_EIO, reterr);
+    if (compiled.p != NULL) {
+        rv = instance_link(&code->linked[true], &module, /* deep= */ true,
+                           MK_BYTES(compiled.p, compiled.n), reterr);
+        wasm_api.wasm_byte_vec_delete(&compiled);
+    }
+    if (module != NULL)
+        wasm_api.wasmtime_module_delete(module);
+    pthread_mutex_unlock(&instance.lock);
+    return rv;
+}
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+/* By the engine's numbers. NULL: the specification does not define that trap. */
+static const char *instance_trap_text(uint8_t code)
+{
+    static const char *const texts[] = {
+        [1] = "it accessed memory out of bounds",
+        [3] = "it accessed a table out of bounds",
+        [4] = "it called a null function",
+        [5] = "it called a function with another signature",
+        [6] = "an integer overflowed",
+        [7] = "it divided by zero",
+        [8] = "it converted NaN to an integer",
+        [9] = "it aborted",
+    };
+
+    return code < MK_COUNT(texts) ? texts[code] : NULL;
+}
+
+static void instance_explain(struct wasm_call *c, const struct wt_trap *trap, const char *text)
+{
+    const struct mk_str logged = mk_str_trim((struct mk_str){c->host.log, c->host.n_log});
+    struct mk_buf line = {0};
+    struct wt_vec frames;
+
+    mk_buf_put_str(&line, text);
+    wasm_api.wasm_trap_trace(trap, &frames);
+    for (size_t i = 0; i < mk_min(frames.n, INSTANCE_FRAMES_SHOWN); i++) {
+        const void *frame = ((void *const *)frames.p)[i];
+        const struct wt_vec *name = wasm_api.wasmtime_frame_func_name(frame);
+
+        mk_buf_put_str(&line, i == 0 ? " in " : " < ");
+        if (name != NULL)
+            mk_buf_put(&line, name->p, mk_min(name->n, 40));
+        else
+            mk_buf_printf(&line, "function %u", wasm_api.wasm_frame_func_index(frame));
+    }
+    if (logged.n > 0) {
+        mk_buf_put_str(&line, ", after: ");
+        mk_buf_put(&line, logged.p, logged.n);
+    }
+    wasm_fault(&c->why, 0, mk_buf_str(&line));
+    wasm_api.wasm_frame_vec_delete(&frames);
+    mk_buf_done(&line);
+}
+
+static enum wasm_end instance_trapped(struct wasm_call *c, const struct wt_trap *trap)
+{
+    uint8_t code = UINT8_MAX;
+
+    (void)wasm_api.wasmtime_trap_code(trap, &code);
+    if (code == WT_TRAP_STACK)
+        return WASM_OUT_OF_STACK;
+    if (code == WT_TRAP_FUEL || code == WT_TRAP_INTERRUPT) {
+        c->host.stop = code == WT_TRAP_FUEL ? WASM_STOP_FUEL : WASM_STOP_GUARD;
+        return WASM_STOPPED;
+    }
+    if (instance_trap_text(code) == NULL) {
+        mk_fault(&c->why, 0, "the engine ended it with trap %u", code);
+        return WASM_HOST_FAILED;
+    }
+    instance_explain(c, trap, instance_trap_text(code));
+    return WASM_TRAPPED;
+}
+
+/* It takes the error and the trap. */
+static enum wasm_end instance_outcome(struct wasm_call *c, struct wt_error *error,
+                                      struct wt_trap *trap)
+{
+    enum wasm_end end = wasm_error(error, MK_EIO, &c->why) == 0 ? WASM_RETURNED : WASM_HOST_FAILED;
+
+    if (c->memory->is_short) {
+        mk_fault(&c->why, 0, "this host could not supply the memory that the module may use");
+        end = WASM_HOST_FAILED;
+    } else if (c->host.stop != WASM_GOES_ON) {
+        end = WASM_STOPPED;
+    } else if (trap != NULL) {
+        end = instance_trapped(c, trap);
+    }
+    if (trap != NULL)
+        wasm_api.wasm_trap_delete(trap);
+    return end;
+}
+
+static enum wasm_end instance_call_export(struct wasm_call *c, void *context,
+                                          const struct wt_handle *made, enum wasm_export export,
+                                          union wt_value *parameters)
+{
+    const char *name = wasm_export_names[export];
+    struct wt_trap *trap = NULL;
+    struct wt_error *error;
+    struct wt_extern found;
+    const bool exists =
+        wasm_api.wasmtime_instance_export_get(context, made, name, strlen(name), &found);
+
+    MK_ASSERT(exists && found.kind == 0);
+    error = wasm_api.wasmtime_func_call_unchecked(context, &found.func, parameters, 2, &trap);
+    return instance_outcome(c, error, trap);
+}
+
+enum wasm_end wasm_call(struct wasm_call *c, const enum wasm_export *exports, size_t n,
+                        uint32_t kind, uint32_t index)
+{
+    union wt_value parameters[2] = {{kind}, {index}};
+    struct wt_trap *trap = NULL;
+    struct wt_error *error;
+    struct wt_handle made;
+    void *store, *context;
+    enum wasm_end end;
+
+    if (c->deep && instance_deepen(c->code, &c->why) != 0)
+        return WASM_HOST_FAILED;
+    wasm_claim_signals();
+    instance_current = c;
+    store = wasm_api.wasmtime_store_new(instance.engines[c->deep], NULL, NULL);
+    context = wasm_api.wasmtime_store_context(store);
+    wasm_api.wasmtime_store_limiter(store, -1, WASM_TABLE_MAX, 1, WASM_TABLES_MAX, 1);
+    wasm_api.wasmtime_context_set_epoch_deadline(context, 1);
+    instance_expect(wasm_api.wasmtime_context_set_fuel(context, c->host.fuel));
+    error =
+        wasm_api.wasmtime_instance_pre_instantiate(c->code->linked[c->deep], context, &made, &trap);
+    end = instance_outcome(c, error, trap);
+    for (size_t i = 0; i < n && end == WASM_RETURNED; i++)
+        end = instance_call_export(c, context, &made, exports[i], parameters);
+    instance_expect(wasm_api.wasmtime_context_get_fuel(context, &c->host.fuel));
+    wasm_api.wasmtime_store_delete(store);
+    instance_current = NULL;
+    return end;
+}

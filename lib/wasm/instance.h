@@ -1,0 +1,44 @@
+/* instance.h - machine code in this process, and calls of a fresh instance of it. */
+#ifndef WASM_INSTANCE_H
+#define WASM_INSTANCE_H
+
+#include "wasm/host.h"
+#include "wasm/memory.h"
+
+/* --- code, which modules with the same instructions share. The engine must be loaded. ----------
+ */
+
+struct wasm_code;
+
+/** The loaded code with this key, of which it takes a reference; or NULL. */
+struct wasm_code *wasm_code_find(const struct mk_id *key);
+/** Loads the engine's own output, which must be authentic. MK_EMALFORMED. */
+int wasm_code_load(struct wasm_code **ret, const struct mk_id *key, struct mk_bytes compiled,
+                   struct mk_fault *reterr);
+void wasm_code_release(struct wasm_code *code); /* NULL is fine */
+/** fork(), at a moment when no other thread is changing the engine's tables. */
+pid_t wasm_code_fork(void);
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+enum wasm_end {
+    WASM_RETURNED,
+    WASM_TRAPPED, /* as the specification says, and so on every host */
+    WASM_STOPPED, /* host->stop says why */
+    WASM_OUT_OF_STACK,
+    WASM_HOST_FAILED, /* such as for lack of memory */
+};
+
+struct wasm_call {
+    struct wasm_host host; /* with its fuel */
+    struct wasm_code *code;
+    struct wasm_memory *memory; /* open; the caller resets it */
+    bool deep;                  /* it gets the larger stack */
+    struct mk_fault why;        /* of WASM_TRAPPED and WASM_HOST_FAILED */
+};
+
+/** Makes an instance, and calls these exports, which it must have, until one does not return. */
+enum wasm_end wasm_call(struct wasm_call *c, const enum wasm_export *exports, size_t n,
+                        uint32_t kind, uint32_t index);
+
+#endif

@@ -1,0 +1,109 @@
+/* locate.c - see locate.h. */
+#include "wasm/locate.h"
+
+#include "wasm/module.h"
+
+#include <internal/os.h>
+#include <mosaik/text.h>
+
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#ifdef __APPLE__
+#define LOCATE_LIBRARY "wasmtime/darwin-*/_libwasmtime.dylib"
+#else
+#define LOCATE_LIBRARY "wasmtime/linux-*/_libwasmtime.so"
+#endif
+#define LOCATE_RECORD "wasmtime-" WASM_ENGINE_VERSION ".dist-info"
+
+/* Another user must not be able to replace it. Whoever owns the program is trusted already. */
+static bool locate_is_protected(const char *path, uid_t installer)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && (st.st_mode & S_IWOTH) == 0 &&
+           (st.st_uid == 0 || st.st_uid == geteuid() || st.st_uid == installer);
+}
+
+static const char *locate_literal(struct mk_arena *a, struct mk_str path)
+{
+    struct mk_buf out = {0};
+
+    for (size_t i = 0; i < path.n; i++)
+        mk_buf_printf(&out, "%s%c", strchr("*?[\\", path.p[i]) != NULL ? "\\" : "", path.p[i]);
+    return mk_arena_keep(a, &out).p;
+}
+
+/* It takes the library only from beside pip's record of the pinned version. */
+static bool locate_under(char out[PATH_MAX], struct mk_str prefix, const char *packages,
+                         uid_t installer)
+{
+    struct mk_arena a = {0};
+    glob_t records = {0};
+    bool found = false;
+
+    if (glob(mk_arena_printf(&a, "%s/%s/" LOCATE_RECORD, locate_literal(&a, prefix), packages), 0,
+             NULL, &records) != 0)
+        records.gl_pathc = 0;
+    for (size_t i = 0; i < records.gl_pathc && !found; i++) {
+        const char *record = records.gl_pathv[i];
+        const struct mk_str folder = {record, strlen(record) - sizeof LOCATE_RECORD};
+        glob_t files = {0};
+
+        found = glob(mk_arena_printf(&a, "%s/" LOCATE_LIBRARY, locate_literal(&a, folder)), 0, NULL,
+                     &files) == 0 &&
+                locate_is_protected(mk_arena_str(&a, folder).p, installer) &&
+                locate_is_protected(files.gl_pathv[0], installer) &&
+                snprintf(out, PATH_MAX, "%s", files.gl_pathv[0]) < PATH_MAX;
+        globfree(&files);
+    }
+    globfree(&records);
+    mk_arena_done(&a);
+    return found;
+}
+
+/* A wheel installs the program as ENVIRONMENT/bin/coalition. */
+static bool locate_beside_program(char out[PATH_MAX])
+{
+    char program[PATH_MAX];
+    struct stat st;
+    const char *name;
+
+    if (mk_os_program(program) == NULL || stat(program, &st) != 0)
+        return false;
+    name = strrchr(program, '/');
+    return name != NULL && name - program >= 4 && memcmp(name - 4, "/bin", 4) == 0 &&
+           locate_under(out, (struct mk_str){program, (size_t)(name - 4 - program)},
+                        "lib*/python3*/*-packages", st.st_uid);
+}
+
+static bool locate_installed(char out[PATH_MAX])
+{
+    const char *home = getenv("HOME"); /* tidy: ok, pip installs there */
+
+    return locate_beside_program(out) ||
+           (home != NULL && home[0] == '/' &&
+            locate_under(out, mk_str_of(home), ".local/lib/python3*/site-packages", 0)) ||
+           locate_under(out, MK_STR("/usr/local"), "lib*/python3*/*-packages", 0) ||
+           locate_under(out, MK_STR("/usr"), "lib*/python3*/*-packages", 0);
+}
+
+int wasm_locate(char out[PATH_MAX], const char *configured, struct mk_fault *reterr)
+{
+    const char *variable = getenv("COALITION_WASMTIME"); /* tidy: ok, the manual names it */
+    const bool is_set = variable != NULL && variable[0] != '\0';
+    const char *stated = is_set ? variable : configured;
+
+    if (stated[0] == '\0' && locate_installed(out))
+        return 0;
+    if (stated[0] == '\0')
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "running a WebAssembly module needs Wasmtime; " WASM_INSTALL_ADVICE);
+    if (stated[0] != '/' || snprintf(out, PATH_MAX, "%s", stated) >= PATH_MAX)
+        return mk_fault(reterr, MK_ENOTSUP, "%s must be the absolute path of Wasmtime's library",
+                        is_set ? "COALITION_WASMTIME" : "`wasmtime` in the node file");
+    return 0;
+}

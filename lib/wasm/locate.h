@@ -1,0 +1,19 @@
+/* locate.h - where Wasmtime's library is. The search never includes the working directory, a node's
+ * directory or the loader's path, since loading a library runs its code. */
+#ifndef WASM_LOCATE_H
+#define WASM_LOCATE_H
+
+#include <mosaik/bytes.h>
+#include <mosaik/error.h>
+
+#include <limits.h>
+
+#define WASM_INSTALL_ADVICE                                                                       \
+    "install it with `pip install wasmtime==" WASM_ENGINE_VERSION "`, or the program with `pipx " \
+    "install '.[wasm]'`; or set COALITION_WASMTIME to the path of its library"
+
+/** In this order: COALITION_WASMTIME; `configured`, unless it is empty; the Python environment that
+ * holds the program; the packages of this user and of the system. MK_ENOTSUP with what to do. */
+int wasm_locate(char out[PATH_MAX], const char *configured, struct mk_fault *reterr);
+
+#endif

@@ -1,0 +1,133 @@
+/* memory.c - see memory.h. */
+#include "wasm/memory.h"
+
+#include "wasm/wasmtime.h"
+
+#include <internal/os.h>
+#include <internal/pages.h>
+
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/* There is a guard on both sides, as in the engine's own memories. */
+#define MEMORY_SPAN (WASM_RESERVED_BYTES + 2 * WASM_GUARD_BYTES)
+#define MEMORY_SMALL_BYTES (128u << 10)
+/* A page that was written once is copied at every later reset. So they are discarded if they are
+ * many, and from time to time. */
+#define MEMORY_KEPT_BYTES (4u << 20)
+#define MEMORY_KEPT_RANGES 256u
+#define MEMORY_KEPT_RESETS 256u
+
+static void *memory_reserve(void *at, size_t n)
+{
+    return mmap(at, n, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | (at != NULL ? MAP_FIXED : 0), -1,
+                0);
+}
+
+/* False: the system has no such files, or no room. Nothing is then accessible. */
+static bool memory_map_image(struct wasm_memory *m, const struct wasm_outline *o)
+{
+    const int fd = mk_os_is_linux() ? mk_os_memory_file("guest") : -1;
+    void *image = MAP_FAILED;
+
+    if (fd >= 0 && ftruncate(fd, (off_t)m->initial) == 0)
+        image = mmap(NULL, m->initial, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (image != MAP_FAILED) {
+        wasm_outline_load_data(o, image);
+        m->is_mapped = mprotect(image, m->initial, PROT_READ) == 0 &&
+                       mmap(m->base, m->initial, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_FIXED,
+                            fd, 0) != MAP_FAILED;
+    }
+    if (m->is_mapped)
+        m->image = image;
+    else if (image != MAP_FAILED)
+        munmap(image, m->initial);
+    if (fd >= 0)
+        close(fd);
+    return m->is_mapped;
+}
+
+bool wasm_memory_open(struct wasm_memory *m, const struct wasm_outline *o, size_t limit)
+{
+    uint8_t *span;
+
+    if (m->base != NULL)
+        return true;
+    span = memory_reserve(NULL, MEMORY_SPAN);
+    if (span == MAP_FAILED)
+        return false;
+    *m = (struct wasm_memory){span + WASM_GUARD_BYTES, o->memory_min, o->memory_min, limit};
+    if (m->initial == 0 || (m->initial > MEMORY_SMALL_BYTES && memory_map_image(m, o)))
+        return true;
+    if (mprotect(m->base, m->initial, PROT_READ | PROT_WRITE) != 0) {
+        wasm_memory_close(m);
+        return false;
+    }
+    wasm_outline_load_data(o, m->base);
+    if (m->initial <= MEMORY_SMALL_BYTES)
+        m->image = mk_memdup(m->base, m->initial);
+    return true;
+}
+
+bool wasm_memory_grow(struct wasm_memory *m, size_t size)
+{
+    if (size > m->limit || size < m->size)
+        return false;
+    if (size > m->size &&
+        mprotect(m->base + m->size, size - m->size, PROT_READ | PROT_WRITE) != 0) {
+        m->is_short = true;
+        return false;
+    }
+    m->size = size;
+    return true;
+}
+
+static bool memory_restore_written(struct wasm_memory *m)
+{
+    struct mk_os_pages written[MEMORY_KEPT_RANGES];
+    const int n = mk_os_written_pages(written, MK_COUNT(written), m->base, m->initial);
+    uint64_t bytes = 0;
+
+    for (int i = 0; i < n; i++)
+        bytes += written[i].end - written[i].start;
+    if (n < 0 || bytes > MEMORY_KEPT_BYTES)
+        return false;
+    for (int i = 0; i < n; i++) {
+        const size_t offset = written[i].start - (uintptr_t)m->base;
+
+        memcpy(m->base + offset, m->image + offset, written[i].end - written[i].start);
+    }
+    return true;
+}
+
+/* Only Linux maps an image, and there discarded pages have the file's content again. */
+static bool memory_restore(struct wasm_memory *m)
+{
+    if (!m->is_mapped) {
+        memcpy(m->base, m->image, m->initial);
+        return true;
+    }
+    return (++m->resets % MEMORY_KEPT_RESETS != 0 && memory_restore_written(m)) ||
+           madvise(m->base, m->initial, MADV_DONTNEED) == 0;
+}
+
+void wasm_memory_reset(struct wasm_memory *m)
+{
+    if (m->image == NULL || m->is_short || !memory_restore(m) ||
+        (m->size > m->initial &&
+         memory_reserve(m->base + m->initial, m->size - m->initial) == MAP_FAILED))
+        wasm_memory_close(m);
+    m->size = m->initial;
+}
+
+void wasm_memory_close(struct wasm_memory *m)
+{
+    if (m->base != NULL)
+        munmap(m->base - WASM_GUARD_BYTES, MEMORY_SPAN);
+    if (m->is_mapped)
+        munmap(m->image, m->initial);
+    else
+        mk_free(m->image);
+    *m = (struct wasm_memory){0};
+}

@@ -1,0 +1,248 @@
+/* service.c - a chain of modules as a service, whose rules call the guest (module.h). */
+#include "wasm/loaded.h"
+
+#include "organism/guard.h"
+#include "organism/guest.h"
+
+#include <mosaik/text.h>
+
+#include <inttypes.h>
+#include <time.h>
+
+#define SERVICE_ENTRY_SHARES 10u /* all runs of one entry together get the fuel of so many */
+
+struct wasm_service {
+    struct organism_guest guest;
+    struct wasm_module *chain[WASM_CHAIN_MAX];
+    struct organism_module links[WASM_CHAIN_MAX];
+};
+
+static struct wasm_service *service_of(const struct organism_guest *g)
+{
+    return mk_container_of(g, struct wasm_service, guest);
+}
+
+/* --- running a rule --------------------------------------------------------------------------- */
+
+static void service_halt(struct organism_run *r, enum mk_run_cause cause, const char *why)
+{
+    coa_halt(&r->context, why);
+    r->halt_cause = cause;
+    r->cause = r->why;
+}
+
+/* A later module may have added keys. */
+static struct mk_bytes service_content(struct organism_run *r, const struct wasm_loaded *m)
+{
+    struct mk_type known = *organism_type_or_empty(r->machine->organism->author->content.type);
+    const size_t n = organism_type_or_empty(m->declared.author.content.type)->n_fields;
+
+    if (n == known.n_fields)
+        return r->machine->encoded;
+    known.n_fields = n;
+    return mk_encode_in(&r->arena, &known, r->machine->content);
+}
+
+static void service_conclude(struct organism_run *r, const struct wasm_call *c, enum wasm_end end,
+                             const char *out_of_fuel)
+{
+    switch (end) {
+    case WASM_RETURNED:
+        break;
+    case WASM_TRAPPED:
+        coa_fail(&r->context, c->why.text);
+        break;
+    case WASM_STOPPED:
+        if (c->host.stop == WASM_STOP_FUEL)
+            service_halt(r, MK_RUN_TIME, out_of_fuel);
+        else if (c->host.stop == WASM_STOP_GUARD && mk_guard_expired() == MK_GUARD_FINISHED)
+            service_halt(r, MK_RUN_TIME, "it was interrupted"); /* else the guard says why */
+        break;
+    case WASM_OUT_OF_STACK:
+        service_halt(r, MK_RUN_STACK, ORGANISM_OUT_OF_STACK);
+        break;
+    case WASM_HOST_FAILED:
+        service_halt(r, MK_RUN_MEMORY, c->why.text);
+        break;
+    }
+}
+
+static enum wasm_end service_call(struct wasm_call *c, struct wasm_loaded *m)
+{
+    const enum wasm_export rule = WASM_EXPORT_RULE;
+    enum wasm_end end = WASM_HOST_FAILED;
+
+    pthread_mutex_lock(&m->lock);
+    if (wasm_memory_open(&m->memory, &m->outline,
+                         (size_t)m->shown.manifest.limits.memory_mib << 20)) {
+        end = wasm_call(c, &rule, 1, c->host.run->kind, c->host.run->index);
+        wasm_memory_reset(&m->memory);
+    } else {
+        mk_fault(&c->why, 0, "this host has no room for the module's memory; see `ulimit -v`");
+    }
+    pthread_mutex_unlock(&m->lock);
+    wasm_host_done(&c->host);
+    return end;
+}
+
+/* Returns the fuel that it has used beyond what it has earned. */
+static uint64_t service_run(struct organism_run *r, struct wasm_loaded *m, uint64_t spent)
+{
+    const uint32_t factor = (uint32_t)mk_max(r->factor, 1);
+    const uint64_t limit = m->shown.manifest.limits.fuel, own = limit * factor;
+    const uint64_t given = mk_min(own, mk_sub_sat(SERVICE_ENTRY_SHARES * own, spent));
+    struct wasm_call c = {{r, .fuel = given, .factor = factor},
+                          wasm_runner_of(&m->shown)->code,
+                          &m->memory,
+                          factor > 1};
+    const char *out_of_fuel = "the rules of one entry have used ten times the module's fuel";
+    enum wasm_end end;
+    uint64_t used;
+
+    c.host.slots[WASM_SLOT_INPUT] = r->input;
+    c.host.slots[WASM_SLOT_CONTENT] = service_content(r, m);
+    end = service_call(&c, m);
+    if (end == WASM_STOPPED && given == own)
+        out_of_fuel = mk_arena_printf(&r->arena, "it ran out of fuel (fuel = %" PRIu64 ")", limit);
+    service_conclude(r, &c, end, out_of_fuel);
+    used = mk_sub_sat(given + c.host.earned * factor, c.host.fuel);
+    r->expensive |=
+        used > (limit + c.host.earned) / 100 || spent + used > SERVICE_ENTRY_SHARES * limit / 100;
+    return mk_sub_sat(used, c.host.earned);
+}
+
+static uint64_t service_cpu_ns(void)
+{
+    struct timespec t = {0};
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t); /* tidy: ok, a local limit decides no result */
+    return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
+}
+
+/* One entry can run a thousand timers, and fuel does not cover all that takes time. */
+static void service_run_among_others(struct organism_run *r, struct wasm_loaded *m)
+{
+    struct organism_spent *spent = &r->machine->spent;
+    const struct mk_attempt attempt = {.factor = (unsigned)mk_max(r->factor, 1)};
+    const uint64_t began_ns = service_cpu_ns(), scanned = mk_min(r->scanned, r->stored);
+
+    if (spent->ns / 1000000 > organism_guard_entry_ms(r, &attempt)) {
+        service_halt(r, MK_RUN_TIME,
+                     "the rules of one entry have exceeded the time limit together");
+        return;
+    }
+    spent->fuel += service_run(r, m, spent->fuel);
+    spent->ns += mk_sub_sat(service_cpu_ns() - began_ns,
+                            (mk_min(r->scanned, r->stored) - scanned) * ORGANISM_SCAN_NS);
+}
+
+int wasm_rule(struct coa_context *c, const void *input)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct wasm_service *s = service_of(r->machine->organism->guest);
+    struct wasm_loaded *m = wasm_loaded_of(s->chain[organism_guest_module(r)]);
+    struct mk_fault why;
+
+    (void)input;
+    if (r->kind == ORGANISM_GAP && !m->shown.manifest.definition.gaps)
+        return 0;
+    if (!wasm_is_prepared(&m->shown) && wasm_prepare(&m->shown, &why) != 0)
+        service_halt(r, MK_RUN_HALT, why.text);
+    else if (r->kind == ORGANISM_COMMAND || r->kind == ORGANISM_QUERY)
+        (void)service_run(r, m, 0);
+    else
+        service_run_among_others(r, m);
+    return 0;
+}
+
+/* --- the service ------------------------------------------------------------------------------ */
+
+static int service_prepare(const struct organism_guest *g, struct mk_fault *reterr)
+{
+    int rv = 0;
+
+    for (unsigned i = 0; rv == 0 && i < g->n; i++)
+        rv = wasm_prepare(service_of(g)->chain[i], reterr);
+    return rv;
+}
+
+static void service_release(struct wasm_service *s)
+{
+    for (unsigned i = 0; i < s->guest.n; i++)
+        wasm_module_release(s->chain[i]);
+    mk_free(s);
+}
+
+static int service_check_chain(struct wasm_module *const *chain, size_t n, struct mk_fault *reterr)
+{
+    if (n == 0 || n > WASM_CHAIN_MAX)
+        return mk_fault(reterr, MK_EINVALID, "an organism has 1 to %u WebAssembly modules",
+                        WASM_CHAIN_MAX);
+    for (size_t i = 0; i < n; i++) {
+        if (chain[i]->is_interpreter)
+            return mk_fault(reterr, MK_EINVALID, "an interpreter is not an organism's module");
+        if (i > 0 && wasm_module_follows(chain[i - 1], chain[i], reterr) != 0)
+            return MK_EINVALID;
+    }
+    return 0;
+}
+
+int wasm_service_new(const struct coa_service **ret, struct wasm_module *const *chain, size_t n,
+                     struct mk_fault *reterr)
+{
+    struct wasm_service *s;
+
+    if (service_check_chain(chain, n, reterr) != 0)
+        return MK_EINVALID;
+    s = mk_alloc(sizeof *s);
+    s->guest =
+        (struct organism_guest){.chain = s->links, .n = (unsigned)n, .prepare = service_prepare};
+    for (size_t i = 0; i < n; i++) {
+        const struct wasm_module *m = s->chain[i] = wasm_module_hold(chain[i]);
+
+        s->links[i] =
+            (struct organism_module){m->manifest.definition.revision, m->id, m->interpreter_id,
+                                     (uint64_t)m->manifest.limits.state_mib << 20};
+    }
+    if (organism_define_guest(ret, &wasm_loaded_of(chain[n - 1])->declared.author, &s->guest,
+                              reterr) == 0)
+        return 0;
+    service_release(s);
+    return MK_EINVALID;
+}
+
+static struct wasm_service *service_behind(const struct coa_service *s)
+{
+    const struct organism *o = organism_of(s);
+
+    return o != NULL && o->guest != NULL && o->guest->prepare == service_prepare
+               ? service_of(o->guest)
+               : NULL;
+}
+
+void wasm_service_free(const struct coa_service *s)
+{
+    struct wasm_service *own = service_behind(s);
+
+    if (own == NULL)
+        return;
+    coa_organism_undefine(s);
+    service_release(own);
+}
+
+size_t wasm_service_chain(const struct coa_service *s, struct wasm_module *const **ret)
+{
+    const struct wasm_service *own = service_behind(s);
+
+    if (own == NULL)
+        return 0;
+    *ret = own->chain;
+    return own->guest.n;
+}
+
+int wasm_service_prepare(const struct coa_service *s, struct mk_fault *reterr)
+{
+    const struct wasm_service *own = service_behind(s);
+
+    return own != NULL ? service_prepare(&own->guest, reterr) : 0;
+}

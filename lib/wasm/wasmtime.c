@@ -1,0 +1,227 @@
+/* wasmtime.c - loads and configures the engine (wasmtime.h, module.h). */
+#include "wasm/wasmtime.h"
+
+#include "wasm/host.h"
+#include "wasm/locate.h"
+
+#include <dlfcn.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+struct wt_functions wasm_api;
+
+/* Each is a function wasmtime_config_NAME_set(). */
+static const struct {
+    const char *name;
+    bool on;
+} wasmtime_switches[] = {
+    {"parallel_compilation", false}, /* first: wasm_config() decides it */
+    {"consume_fuel", true},
+    {"epoch_interruption", true},
+    {"cranelift_nan_canonicalization", true},
+    {"wasm_bulk_memory", true},
+    {"wasm_multi_value", true},
+    {"wasm_reference_types", true},
+    {"wasm_relaxed_simd", false},
+    {"wasm_simd", false},
+    {"wasm_threads", false},
+    {"wasm_exceptions", false},
+    {"wasm_stack_switching", false},
+    {"wasm_gc", false},
+    {"gc_support", false},
+    {"wasm_function_references", false},
+    {"wasm_tail_call", false},
+    {"wasm_memory64", false},
+    {"wasm_multi_memory", false},
+    {"wasm_custom_page_sizes", false},
+    {"wasm_wide_arithmetic", false},
+    {"wasm_compact_imports", false},
+    {"memory_init_cow", false}, /* memory.h does that */
+    {"memory_may_move", false},
+    {"native_unwind_info", false},
+    {"macos_use_mach_ports", false}, /* they do not survive fork() */
+};
+
+static const int wasmtime_signals[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE};
+
+static struct {
+    pthread_mutex_t lock;
+    bool is_loaded;
+    char configured[PATH_MAX], path[PATH_MAX];
+    void (*switches[MK_COUNT(wasmtime_switches)])(void *config, bool on);
+    struct sigaction handlers[MK_COUNT(wasmtime_signals)];
+} wasmtime = {PTHREAD_MUTEX_INITIALIZER};
+
+int wasm_error(struct wt_error *taken, int code, struct mk_fault *reterr)
+{
+    struct mk_buf line = {0};
+    struct wt_vec text;
+
+    if (taken == NULL)
+        return 0;
+    wasm_api.wasmtime_error_message(taken, &text);
+    for (struct mk_str rest = {text.p, text.n}; rest.p != NULL;) {
+        const struct mk_str part = mk_str_trim(mk_str_cut(&rest, '\n'));
+
+        if (part.n > 0 && !mk_str_is(part, "Caused by:"))
+            mk_buf_printf(&line, "%s%.*s", line.n > 0 ? ": " : "", (int)part.n, part.p);
+    }
+    wasm_fault(reterr, code, mk_buf_str(&line));
+    mk_buf_done(&line);
+    wasm_api.wasm_byte_vec_delete(&text);
+    wasm_api.wasmtime_error_delete(taken);
+    return code;
+}
+
+void *wasm_config(bool parallel)
+{
+    void *config = wasm_api.wasm_config_new();
+
+    for (size_t i = 0; i < MK_COUNT(wasmtime_switches); i++)
+        wasmtime.switches[i](config, i == 0 ? parallel : wasmtime_switches[i].on);
+    wasm_api.wasmtime_config_memory_reservation_set(config, WASM_RESERVED_BYTES);
+    wasm_api.wasmtime_config_memory_guard_size_set(config, WASM_GUARD_BYTES);
+    return config;
+}
+
+void wasm_claim_signals(void)
+{
+    struct sigaction now;
+
+    sigaction(wasmtime_signals[0], NULL, &now);
+    if (now.sa_sigaction == wasmtime.handlers[0].sa_sigaction)
+        return;
+    for (size_t i = 0; i < MK_COUNT(wasmtime_signals); i++)
+        sigaction(wasmtime_signals[i], &wasmtime.handlers[i], NULL);
+}
+
+/* --- loading ---------------------------------------------------------------------------------- */
+
+static bool wasmtime_bind(void *ret_function, void *library, const char *name)
+{
+    void *symbol = dlsym(library, name);
+
+    memcpy(ret_function, &symbol, sizeof symbol);
+    return symbol != NULL;
+}
+
+static bool wasmtime_bind_all(void *library)
+{
+    bool complete = true;
+
+#define WASMTIME_BIND(result, name, parameters) \
+    complete &= wasmtime_bind(&wasm_api.name, library, #name);
+    WT_FUNCTIONS(WASMTIME_BIND)
+    for (size_t i = 0; i < MK_COUNT(wasmtime_switches); i++) {
+        char name[80];
+
+        (void)snprintf(name, sizeof name, "wasmtime_config_%s_set", wasmtime_switches[i].name);
+        complete &= wasmtime_bind(&wasmtime.switches[i], library, name);
+    }
+    return complete;
+}
+
+/* The library has no function for its version, but writes the major one into all that it compiles,
+ * as a zero, a length and the digits before the target's name. A major version has one ABI. */
+static bool wasmtime_names_our_version(struct mk_bytes compiled)
+{
+    static const char *const targets[] = {"x86_64-", "aarch64-", "riscv64"};
+    struct mk_str version = MK_STR(WASM_ENGINE_VERSION);
+    const struct mk_str major = mk_str_cut(&version, '.');
+
+    for (size_t i = 0; i + major.n + 3 < compiled.n; i++) {
+        const uint8_t *p = compiled.p + i;
+        const struct mk_str rest = {(const char *)p + major.n + 3, compiled.n - i - major.n - 3};
+
+        if (p[0] != 0 || p[1] != major.n || memcmp(p + 2, major.p, major.n) != 0)
+            continue;
+        for (size_t k = 0; k < MK_COUNT(targets); k++)
+            if (mk_str_starts(rest, targets[k]))
+                return true;
+    }
+    return false;
+}
+
+/* These calls take only opaque pointers and a vector, as they have in every version. */
+static bool wasmtime_is_our_version(void)
+{
+    static const uint8_t empty[] = {0, 'a', 's', 'm', 1, 0, 0, 0};
+    void *config = wasm_api.wasm_config_new(), *engine, *module = NULL;
+    struct wt_vec compiled;
+    bool is_ours = false;
+
+    wasmtime.switches[0](config, false);
+    wasmtime.switches[MK_COUNT(wasmtime_switches) - 1](config, false);
+    engine = wasm_api.wasm_engine_new_with_config(config);
+    if (wasm_error(wasm_api.wasmtime_module_new(engine, empty, sizeof empty, &module), 1, NULL) ==
+            0 &&
+        wasm_error(wasm_api.wasmtime_module_serialize(module, &compiled), 1, NULL) == 0) {
+        is_ours = wasmtime_names_our_version(MK_BYTES(compiled.p, compiled.n));
+        wasm_api.wasm_byte_vec_delete(&compiled);
+    }
+    if (module != NULL)
+        wasm_api.wasmtime_module_delete(module);
+    wasm_api.wasm_engine_delete(engine);
+    return is_ours;
+}
+
+static int wasmtime_load(struct mk_fault *reterr)
+{
+    void *library = dlopen(NULL, RTLD_NOW);
+
+    if (library == NULL || dlsym(library, "write") == NULL)
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "this program is linked statically, so it cannot load Wasmtime to run a "
+                        "WebAssembly module; install the wheel with `pipx install '.[wasm]'`, or "
+                        "the .deb and `pip install wasmtime==" WASM_ENGINE_VERSION "`");
+    if (wasm_locate(wasmtime.path, wasmtime.configured, reterr) != 0)
+        return MK_ENOTSUP;
+    library = dlopen(wasmtime.path, RTLD_NOW | RTLD_LOCAL);
+    if (library == NULL)
+        return mk_fault(reterr, MK_ENOTSUP, "cannot load Wasmtime (%.180s); " WASM_INSTALL_ADVICE,
+                        dlerror());
+    /* The engine must see a fault first, and passes on those that no guest has caused. */
+    mk_guard_handle_crashes();
+    if (!wasmtime_bind_all(library) || !wasmtime_is_our_version())
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "%.180s is not Wasmtime " WASM_ENGINE_VERSION "; " WASM_INSTALL_ADVICE,
+                        wasmtime.path);
+    for (size_t i = 0; i < MK_COUNT(wasmtime_signals); i++)
+        sigaction(wasmtime_signals[i], NULL, &wasmtime.handlers[i]);
+    return 0;
+}
+
+void wasm_engine_set_library(const char *path)
+{
+    pthread_mutex_lock(&wasmtime.lock);
+    (void)snprintf(wasmtime.configured, sizeof wasmtime.configured, "%s", path != NULL ? path : "");
+    pthread_mutex_unlock(&wasmtime.lock);
+}
+
+int wasm_engine_load(const char **ret_path, struct mk_fault *reterr)
+{
+    int rv;
+
+    pthread_mutex_lock(&wasmtime.lock);
+    rv = wasmtime.is_loaded ? 0 : wasmtime_load(reterr);
+    wasmtime.is_loaded = rv == 0;
+    pthread_mutex_unlock(&wasmtime.lock);
+    if (rv == 0 && ret_path != NULL)
+        *ret_path = wasmtime.path;
+    return rv;
+}
+
+int wasm_from_text(struct mk_buf *out, struct mk_str text, struct mk_fault *reterr)
+{
+    struct wt_vec bytes;
+    int rv = wasm_engine_load(NULL, reterr);
+
+    if (rv == 0)
+        rv = wasm_error(wasm_api.wasmtime_wat2wasm(text.p, text.n, &bytes), MK_EMALFORMED, reterr);
+    if (rv == 0) {
+        mk_buf_put(out, bytes.p, bytes.n);
+        wasm_api.wasm_byte_vec_delete(&bytes);
+    }
+    return rv;
+}
