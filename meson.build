@@ -79,6 +79,7 @@ mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc,
 subdir('lib')
 subdir('clients')
 subdir('organisms')
+subdir('bindings/guest-c')
 subdir('programs')
 subdir('bindings/ffi')
 subdir('src/ffi')

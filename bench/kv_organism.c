@@ -1,10 +1,14 @@
 /* kv_organism.c - the benchmarks' map as an author would write it, for rows/organisms.py. */
-#include "kv.h"
-
 #include <coalition/main.h>
 #include <coalition/organism.h>
 
 #include <stdio.h>
+
+#define PUT_FIELDS(F, S) F(S, mk_blob, key) F(S, mk_blob, value)
+COA_STRUCT(kv_put, "Put", PUT_FIELDS)
+
+static const struct mk_surface_spec kv_surfaces[] = {
+    {.kind = MK_SURFACE_MAP, .name = "kv", .key = &mk_blob_type, .value = &mk_blob_type}};
 
 static int kv_organism_put(struct coa_context *c, const void *input)
 {

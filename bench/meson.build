@@ -11,7 +11,7 @@ foreach name : ['cometbft_load', 'copy', 'fan', 'floor', 'freeze_bench', 'jetstr
                 'link_bench', 'nats_fan', 'organism_load', 'quote_bench', 'reader', 'wake']
   benchmarks += executable(name, name + '.c', dependencies: measure_dep)
 endforeach
-benchmarks += executable('kv_organism', 'kv_organism.c', dependencies: [program_dep, measure_dep])
+benchmarks += executable('kv_organism', 'kv_organism.c', dependencies: program_dep)
 foreach name, sources : organisms_bench
   benchmarks += executable(name + '_bench', sources, dependencies: [organisms_dep, measure_dep])
 endforeach

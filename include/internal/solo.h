@@ -20,6 +20,9 @@ void mk_solo_advance(struct mk_solo *s, uint64_t ms);
 /** Puts the next revision in force; the machine must know it. */
 void mk_solo_revise(struct mk_solo *s);
 
+/** The hash of the last commit and the root of each surface from `first` on. */
+struct mk_id mk_solo_surfaces_hash(struct mk_solo *s, unsigned first);
+
 /** As the functions of state/state.h with these names. */
 const struct mk_surfaces *mk_solo_surfaces(struct mk_solo *s);
 struct mk_id mk_solo_hash(struct mk_solo *s);

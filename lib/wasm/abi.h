@@ -89,7 +89,7 @@ struct wasm_proven {
 
 #define WASM_SURFACE_ORDERED 1u /* a flag of define_surface() and define_source() */
 
-#ifdef __wasm__
+#if defined(__wasm__) || defined(WASM_GUEST)
 #define WASM_IMPORT(name) \
     __attribute__((import_module(WASM_IMPORT_MODULE), import_name(#name))) wasm_import_##name
 

@@ -26,6 +26,7 @@ coalition_src += files('node/cmd_relay.c', 'node/node_guard.c')
 coalition_src += files('node/host_configure.c', 'node/host_dir.c', 'node/host_init.c')
 coalition_src += files('node/host_founding.c', 'node/host_ports.c', 'node/host_public.c', 'node/host_progress.c', 'node/host_setup.c', 'node/host_start.c')
 coalition_src += files('files/compose_hosts.c', 'files/digests.c')
+subdir('build')
 subdir('determinism')
 coalition_src += files('node/host_agree.c', 'node/host_change.c', 'node/host_owner.c', 'node/host_remove.c',
   'node/host_join.c', 'node/join_survey.c', 'node/node_proposals.c', 'node/proposal_kinds.c')

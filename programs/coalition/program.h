@@ -78,6 +78,7 @@ int cmd_version(int argc, char **argv);
 int cmd_emulator(int argc, char **argv);
 int cmd_services(int argc, char **argv);
 int cmd_new(int argc, char **argv);
+int cmd_build(int argc, char **argv);
 
 /** Prints one line on standard error and returns status. */
 int complain(enum status status, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

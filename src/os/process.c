@@ -1,6 +1,7 @@
 /* process.c - starts children, and ends them with their parent (internal/os.h).
  *
  * Not uv_spawn(), which needs a running loop to reap a child. */
+#include <internal/environment.h>
 #include <internal/os.h>
 
 #include <errno.h>
@@ -246,4 +247,14 @@ void mk_os_untie(pid_t child)
     send(tie->fd, "\n", 1, MSG_NOSIGNAL);
     close(tie->fd);
     mk_free(tie);
+}
+
+char **mk_os_environment(void)
+{
+    return environ;
+}
+
+void mk_os_replace_environment(char **entries)
+{
+    environ = entries;
 }

@@ -99,6 +99,15 @@ const struct mk_surfaces *mk_solo_surfaces(struct mk_solo *s)
     return mk_state_surfaces(s->state);
 }
 
+struct mk_id mk_solo_surfaces_hash(struct mk_solo *s, unsigned first)
+{
+    struct mk_surfaces rest = *mk_solo_surfaces(s);
+
+    rest.v += first;
+    rest.n -= first;
+    return mk_surfaces_hash(&rest);
+}
+
 struct mk_id mk_solo_hash(struct mk_solo *s)
 {
     return mk_state_hash(s->state);

@@ -12,6 +12,7 @@ import shutil
 import sys
 from pathlib import Path
 
+import build_bed
 import frame
 import installation
 import run_page
@@ -100,4 +101,16 @@ def same_hashes(folder):
     assert all(hashes == HASHES['c'] for hashes in HASHES.values()), HASHES
 
 
-frame.main(*map(tutorial, LANGUAGES), same_hashes)
+def module_in_c(folder):
+    """the installed program builds the finished organism in C as a module with the same maps and streams"""
+    if 'c' not in LANGUAGES:
+        raise frame.Missing('C is not among LANGUAGES')
+    build_bed.use_engine()
+    build_bed.use_zig()
+    follow(Path(folder), 'c', [b for b in steps('c') if b.script.startswith(('coalition new', '--- ', 'make\n'))])
+    project = Path(folder, 'here/pledges')
+    built = build_bed.build(project, program=only('bin/coalition'))
+    build_bed.assert_same_as_native(built, [project / 'pledges'], project / 'example.toml')
+
+
+frame.main(*map(tutorial, LANGUAGES), same_hashes, module_in_c)

@@ -4,9 +4,10 @@ import os
 import time
 from dataclasses import asdict
 
+import build_bed
 from frame import PATIENCE, PROGRAM, ROOT, facts, main, refused, run
 from notary import Once, Permit
-from notary_bed import IN_PYTHON, prove, put, start_notes, state_hashes
+from notary_bed import IN_PYTHON, file_and_samples, prove, put, start_notes, state_hashes
 from service_bed import Running, organism
 
 from coalition import Agent, crypto, peer_of, read_key
@@ -16,6 +17,15 @@ def languages(folder):
     """the organism has the same state hash in C and in Python"""
     in_c, in_python = state_hashes(folder, [PROGRAM], IN_PYTHON)
     assert in_c == in_python
+
+
+def module(folder):
+    """as a WebAssembly module, the source in C gives the same hashes and verdicts"""
+    build_bed.use_engine()
+    build_bed.use_zig()
+    built = build_bed.build(os.path.join(ROOT, 'lib/organism/test/notary.c'), '-o', os.path.join(folder, 'module.wasm'))
+    file, commands = file_and_samples(folder)
+    build_bed.assert_same_as_native(built, [PROGRAM], file, '--commands', commands)
 
 
 def send(notary, command, **arguments):
@@ -73,4 +83,4 @@ def no_anchor(folder):
     refused(2, 'states no committee or operator', 'anchor', os.path.join(ROOT, 'examples/map.toml'))
 
 
-main(languages, roster_change, no_anchor)
+main(languages, module, roster_change, no_anchor)

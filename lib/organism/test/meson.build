@@ -78,3 +78,6 @@ if python_loads_library
 endif
 test('rust_scores', python, args: [files('test_scores.py'), scores_exe], depends: mosaik_ffi,
      env: rust_env + ['PYTHONPATH=' + ':'.join([harness, root / 'test/rust'])], protocol: 'tap', suite: 'rust', timeout: 900)
+test('program_build', python, args: [files('../../../test/program/test_build.py'), coalition_exe, counter_exe, grown_bank_exe, scores_exe,
+                                     executable('edges', '../../../test/program/edges.c', dependencies: program_dep)],
+     env: [organisms_path], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)

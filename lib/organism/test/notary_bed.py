@@ -63,13 +63,18 @@ def samples(anchor, present, absent):
     return '\n'.join(map(json.dumps, lines))
 
 
-def state_hashes(folder, *programs):
-    """Each program's state hash after the samples and some generated inputs."""
+def file_and_samples(folder):
+    """The paths of a notary's file, and of samples with proofs for its anchor."""
     with start_notes(folder) as notes:
         put(notes, 'present', 'here')
         anchor = facts('anchor', notes.dir)['anchor']
         commands = write(folder, 'commands', samples(anchor, prove(notes, 'present'), prove(notes, 'absent', status=1)))
-    file, hashes = organism(folder, 'notary', 'notary', f'anchor = "{anchor}"'), []
+    return organism(folder, 'notary', 'notary', f'anchor = "{anchor}"'), commands
+
+
+def state_hashes(folder, *programs):
+    """Each program's state hash after the samples and some generated inputs."""
+    (file, commands), hashes = file_and_samples(folder), []
     for program in programs:
         ran = subprocess.run([*program, 'check', 'organism', file, '--commands', commands, '--count', '30', '--seed', '1'],
                              capture_output=True, text=True, timeout=4 * PATIENCE)

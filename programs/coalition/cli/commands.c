@@ -17,6 +17,7 @@ const struct command builtin_commands[] = {
     {"anchor", cmd_anchor},
     {"backup", cmd_backup},
     {"bind", cmd_bind},
+    {"build", cmd_build},
     {"call", cmd_call},
     {"check conflict", check_conflict},
     {"check eventlog", check_eventlog},

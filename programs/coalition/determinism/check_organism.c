@@ -80,6 +80,21 @@ static void organism_print_extras(const struct organism_check *x)
     organism_print_pythons(to, &x->pythons);
 }
 
+/* Unlike the state hash, it is the same natively and for a WebAssembly module of that source. */
+static json_t *organism_surfaces_hash(const struct checker *c)
+{
+    struct mk_hasher h;
+    struct mk_id hash;
+
+    mk_hasher_init(&h);
+    for (size_t i = 0; i < c->n_generated; i++) {
+        mk_hasher_put(&h, checker_expected(c)[i].surfaces.b, sizeof hash.b);
+        mk_hasher_put(&h, checker_expected(c)[i].result.b, sizeof hash.b);
+    }
+    hash = mk_hasher_end(&h);
+    return json_id(&hash);
+}
+
 static void organism_print_json(const struct organism_check *x, size_t refused,
                                 const struct mk_id *hash)
 {
@@ -87,6 +102,7 @@ static void organism_print_json(const struct organism_check *x, size_t refused,
                           "refused", (json_int_t)refused, "state_hash", MK_HEX(hash), "extremes",
                           (json_int_t)x->n_extremes, "all_extremes", !x->partial);
 
+    json_object_set_new(o, "surfaces_hash", organism_surfaces_hash(&x->checker));
     if (x->pythons.ran != NULL)
         json_object_set_new(
             o, "python",

@@ -6,6 +6,8 @@
 #include "replica.h"
 #include "audit/check.h"
 
+#include "organism/guest.h"
+
 #include <string.h>
 #include <unistd.h>
 
@@ -67,6 +69,7 @@ static void replica_write(const struct replica_record *r)
 
 static void replica_step(const struct replica_plan *plan, struct coa_test *t, size_t step)
 {
+    const struct organism_guest *guest = plan->organism->guest;
     struct replica_record r;
     struct mk_buf text = {0};
 
@@ -79,6 +82,7 @@ static void replica_step(const struct replica_plan *plan, struct coa_test *t, si
     r.cpu_ms = meter_leave();
     r.done = true;
     r.state = coa_test_hash(t);
+    r.surfaces = mk_solo_surfaces_hash(t->solo, guest != NULL ? guest->hidden : 0);
     r.result = mk_hash(mk_buf_bytes(&text));
     mk_fault(&r.text, 0, "%s", mk_buf_text(&text));
     mk_buf_done(&text);

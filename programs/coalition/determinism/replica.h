@@ -14,6 +14,7 @@ struct replica_record {
     int status;      /* of organism_step_run() */
     uint64_t cpu_ms; /* of the process so far */
     struct mk_id state, result;
+    struct mk_id surfaces; /* the author's alone, which a WebAssembly module has alike */
     struct mk_fault text; /* the beginning of the result */
 };
 

@@ -1,0 +1,65 @@
+"""`coalition build` in tests, and the comparison of a WebAssembly module with the native program of its source."""
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+import wasm_bed
+from program import PROGRAM, ROOT
+from tap import PATIENCE, Missing
+
+OUTSIDE = Path(ROOT, 'build-deps/outside')
+COMPILE_S = 10 * PATIENCE  # the first build also compiles the C library
+
+
+def use_engine():
+    if not wasm_bed.ENGINE:
+        raise Missing(wasm_bed.MISSING)
+
+
+def use_zig():
+    """Makes this process's children use the pinned C compiler, and share its compiled C library with all tests."""
+    os.environ.setdefault('COALITION_ZIG', str(OUTSIDE / 'zig/ziglang/zig'))
+    os.environ.setdefault('ZIG_GLOBAL_CACHE_DIR', str(OUTSIDE / 'zig/cache'))
+    if not os.path.exists(os.environ['COALITION_ZIG']):
+        raise Missing('run `tools/outside install zig`')
+
+
+def run_build(*args, cwd=None, env=None, program=PROGRAM):
+    return subprocess.run([program, 'build', *map(str, args)], cwd=cwd, env=env, stdin=subprocess.DEVNULL,
+                          capture_output=True, text=True, timeout=COMPILE_S)
+
+
+def build(*args, **how):
+    """The JSON object of a build that must succeed."""
+    ran = run_build(*args, '--json', **how)
+    assert ran.returncode == 0, ran
+    return json.loads(ran.stdout)
+
+
+def file_for(built, native_file):
+    """Copies an organism's file next to the module, and makes its content name that. `built` comes from build()."""
+    path = Path(built['file']).with_suffix('.toml')
+    text, n = re.subn(r'(?m)^\[content\]$', f'[content]\ncode = "{built["hash"]}"', Path(native_file).read_text())
+    assert n == 1, native_file
+    path.write_text(text)
+    return path
+
+
+def surfaces_hash(program, file, *options):
+    """Of all maps, streams, answers and refusals in `check organism`. `program` is a list of words."""
+    ran = subprocess.run([*map(str, program), 'check', 'organism', file, '--json', *map(str, options)],
+                         capture_output=True, text=True, timeout=COMPILE_S)
+    assert ran.returncode == 0, ran
+    facts = json.loads(ran.stdout)
+    assert facts['refused'] < facts['steps'], facts
+    return facts['surfaces_hash']
+
+
+def assert_same_as_native(built, native_program, native_file, *options):
+    """The stock program with the module gives the native program's results. `options` are those of `check organism`."""
+    options = '--count', 60, *options
+    native = surfaces_hash(native_program, native_file, *options)
+    assert surfaces_hash([PROGRAM], file_for(built, native_file), *options) == native, built
+    return native

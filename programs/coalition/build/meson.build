@@ -1,0 +1,6 @@
+coalition_src += files('c.c', 'cmd_build.c', 'compare.c', 'folders.c', 'project.c', 'run.c', 'seal.c', 'summary.c',
+                       'zig.c')
+coalition_generated += custom_target(output: 'build_zig_pins.c', input: files('../../../tools/packages/toolchain.txt'),
+  command: [python, embed, '@OUTPUT@', 'build_zig_pins', meson.project_source_root(), '@INPUT@'])
+coalition_generated += custom_target(output: 'build_c_files.c', input: guest_c_files,
+  command: [python, embed, '@OUTPUT@', 'build_c_files', meson.project_source_root(), '@INPUT@'])

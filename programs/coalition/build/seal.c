@@ -1,0 +1,86 @@
+/* seal.c - turns a compiler's output into a module with a manifest, and reads such files. */
+#include "build.h"
+
+#include <mosaik/version.h>
+
+#include <errno.h>
+#include <string.h>
+
+static int seal_read_file(struct mk_buf *out, const char *path)
+{
+    FILE *f = fopen(path, "re");
+    char chunk[16384];
+    int error = f == NULL ? errno : 0;
+
+    while (error == 0 && out->n <= WASM_FILE_MAX && !feof(f)) {
+        const size_t n = fread(chunk, 1, sizeof chunk, f);
+
+        error = ferror(f) ? errno : 0;
+        mk_buf_put(out, chunk, n);
+    }
+    if (f != NULL)
+        fclose(f);
+    if (error != 0)
+        return complain(STATUS_USAGE, "%s: %s", path, strerror(error));
+    if (out->n > WASM_FILE_MAX)
+        return complain(STATUS_USAGE, "%s: a module has at most %u MiB", path, WASM_FILE_MAX >> 20);
+    return STATUS_DONE;
+}
+
+int build_read_module(struct wasm_module **ret, const char *path)
+{
+    struct mk_buf bytes = {0};
+    struct mk_fault fault;
+    int status = seal_read_file(&bytes, path);
+
+    if (status == 0 && wasm_module_read(ret, mk_buf_bytes(&bytes), &fault) != 0)
+        status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
+    mk_buf_done(&bytes);
+    return status;
+}
+
+/* Each module holds code of our guest library, so our own version is part of the compiler's. */
+static void seal_complete(struct build *b, struct wasm_build *io, struct mk_buf *log)
+{
+    const struct build_settings *s = &b->settings;
+
+    io->limits = (struct wasm_limits){s->fuel, (uint32_t)s->memory_mib, (uint32_t)s->state_mib};
+    io->language = b->language->name;
+    io->compiler = mk_arena_printf(&b->arena, "%s and coalition " MK_RELEASE, io->compiler);
+    io->log = log;
+}
+
+static int seal_report(struct mk_buf *log, int rv, const struct mk_fault *fault)
+{
+    const struct mk_str text = mk_str_trim(mk_buf_str(log));
+
+    if (text.n > 0)
+        build_progress("%.*s", (int)text.n, text.p);
+    mk_buf_done(log);
+    return rv == 0 ? STATUS_DONE : complain(STATUS_CHECK, "%s", fault->text);
+}
+
+int build_seal(struct build *b, const char *path, const char *compiler)
+{
+    struct wasm_build how = {.compiler = compiler};
+    struct mk_buf code = {0}, log = {0};
+    struct mk_fault fault;
+    int status = seal_read_file(&code, path);
+
+    seal_complete(b, &how, &log);
+    if (status == 0)
+        status = seal_report(&log, wasm_build_module(&b->module, mk_buf_bytes(&code), &how, &fault),
+                             &fault);
+    mk_buf_done(&code);
+    return status;
+}
+
+int build_seal_image(struct build *b, struct wasm_module *interpreter, struct wasm_build how)
+{
+    struct mk_buf log = {0};
+    struct mk_fault fault;
+
+    b->interpreter = wasm_module_hold(interpreter);
+    seal_complete(b, &how, &log);
+    return seal_report(&log, wasm_build_image(&b->module, interpreter, &how, &fault), &fault);
+}
