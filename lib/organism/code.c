@@ -155,7 +155,8 @@ bool organism_code_lacked(const char *why, struct mk_id *ret_module)
     const char *at = why != NULL ? strstr(why, CODE_PHRASE_LACKS) : NULL;
     const size_t digits = 2 * sizeof ret_module->b;
 
-    if (at == NULL)
+    /* A rule that fails chooses the rest of that reason. */
+    if (at == NULL || strstr(why, "the rule ") != NULL)
         return false;
     at += strlen(CODE_PHRASE_LACKS);
     return strlen(at) >= digits && mk_id_unhex(ret_module, (struct mk_str){at, digits}) == 0;

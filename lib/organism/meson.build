@@ -3,6 +3,5 @@ organisms_src += files('changes.c', 'composite.c', 'crypto.c', 'definition.c', '
   'run.c', 'script.c', 'testing.c', 'timers.c')
 organisms_src += files('growth.c', 'guard.c', 'note.c', 'offline.c')
 organisms_src += files('penalties.c', 'queries.c', 'reads.c')
-organisms_src += files('guest.c')
 organisms_src += files('code.c', 'state_limit.c', 'succession.c')
 organisms_src += files('declared.c', 'encoded.c')

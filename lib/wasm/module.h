@@ -13,7 +13,7 @@
 #include <internal/filestore.h>
 
 #define WASM_FILE_MAX (64u << 20)
-#define WASM_CHAIN_MAX 256u
+#define WASM_CHAIN_MAX 1001u /* all that a code map holds, and one that has not begun */
 
 /* --- files ------------------------------------------------------------------------------------ */
 
@@ -50,7 +50,7 @@ int wasm_module_follows(const struct wasm_module *older, const struct wasm_modul
                         struct mk_fault *reterr);
 
 /** Makes the service of a chain of modules, oldest first, and takes a reference to each. It has the
- * definition of the newest. organism_of() knows it, and organism/guest.h says which module runs a
+ * definition of the newest. organism_of() knows it, and organism/code.h says which module runs a
  * rule. The service is given, and must outlive its machines. MK_EINVALID as wasm_module_follows().
  *
  * Opening its machine prepares each module that is not prepared yet, which blocks, and fails as

@@ -1,6 +1,7 @@
 /* service.c - a chain of modules as a service, whose rules call the guest (module.h). */
 #include "wasm/loaded.h"
 
+#include "organism/code.h"
 #include "organism/guard.h"
 #include "organism/guest.h"
 
@@ -14,7 +15,7 @@
 struct wasm_service {
     struct organism_guest guest;
     struct wasm_module *chain[WASM_CHAIN_MAX];
-    struct organism_module links[WASM_CHAIN_MAX];
+    size_t n;
 };
 
 static struct wasm_service *service_of(const struct organism_guest *g)
@@ -136,11 +137,21 @@ static void service_run_among_others(struct organism_run *r, struct wasm_loaded 
                             (mk_min(r->scanned, r->stored) - scanned) * ORGANISM_SCAN_NS);
 }
 
+/* The first that knows the revision. The machine makes sure that the code map names it. */
+static struct wasm_module *service_module_of(const struct wasm_service *s, uint16_t revision)
+{
+    size_t i = 0;
+
+    while (i + 1 < s->n && s->chain[i]->manifest.definition.revision < revision)
+        i++;
+    return s->chain[i];
+}
+
 int wasm_rule(struct coa_context *c, const void *input)
 {
     struct organism_run *r = organism_run_of(c);
     const struct wasm_service *s = service_of(r->machine->organism->guest);
-    struct wasm_loaded *m = wasm_loaded_of(s->chain[organism_guest_module(r)]);
+    struct wasm_loaded *m = wasm_loaded_of(service_module_of(s, c->revision));
     struct mk_fault why;
 
     (void)input;
@@ -161,14 +172,14 @@ static int service_prepare(const struct organism_guest *g, struct mk_fault *rete
 {
     int rv = 0;
 
-    for (unsigned i = 0; rv == 0 && i < g->n; i++)
+    for (size_t i = 0; rv == 0 && i < service_of(g)->n; i++)
         rv = wasm_prepare(service_of(g)->chain[i], reterr);
     return rv;
 }
 
 static void service_release(struct wasm_service *s)
 {
-    for (unsigned i = 0; i < s->guest.n; i++)
+    for (size_t i = 0; i < s->n; i++)
         wasm_module_release(s->chain[i]);
     mk_free(s);
 }
@@ -187,37 +198,45 @@ static int service_check_chain(struct wasm_module *const *chain, size_t n, struc
     return 0;
 }
 
+static struct code_module service_link(const struct wasm_module *m)
+{
+    const struct mk_file_id *interpreter = &m->interpreter_id;
+
+    return (struct code_module){m->manifest.definition.revision,
+                                {m->id.hash, m->id.size},
+                                {interpreter->size != 0, {interpreter->hash, interpreter->size}},
+                                (uint64_t)m->manifest.limits.state_mib << 20};
+}
+
 int wasm_service_new(const struct coa_service **ret, struct wasm_module *const *chain, size_t n,
                      struct mk_fault *reterr)
 {
+    struct code_module links[WASM_CHAIN_MAX];
     struct wasm_service *s;
+    struct organism *o;
 
     if (service_check_chain(chain, n, reterr) != 0)
         return MK_EINVALID;
+    for (size_t i = 0; i < n; i++)
+        links[i] = service_link(chain[i]);
+    if (organism_code_define(ret, &wasm_loaded_of(chain[n - 1])->declared.author, links, n,
+                             reterr) != 0)
+        return MK_EINVALID;
     s = mk_alloc(sizeof *s);
-    s->guest =
-        (struct organism_guest){.chain = s->links, .n = (unsigned)n, .prepare = service_prepare};
-    for (size_t i = 0; i < n; i++) {
-        const struct wasm_module *m = s->chain[i] = wasm_module_hold(chain[i]);
-
-        s->links[i] =
-            (struct organism_module){m->manifest.definition.revision, m->id, m->interpreter_id,
-                                     (uint64_t)m->manifest.limits.state_mib << 20};
-    }
-    if (organism_define_guest(ret, &wasm_loaded_of(chain[n - 1])->declared.author, &s->guest,
-                              reterr) == 0)
-        return 0;
-    service_release(s);
-    return MK_EINVALID;
+    s->guest.prepare = service_prepare;
+    for (; s->n < n; s->n++)
+        s->chain[s->n] = wasm_module_hold(chain[s->n]);
+    o = (struct organism *)organism_of(*ret);
+    o->guest = &s->guest;
+    o->has_binding = true; /* the guard must not jump out of the engine */
+    return 0;
 }
 
 static struct wasm_service *service_behind(const struct coa_service *s)
 {
     const struct organism *o = organism_of(s);
 
-    return o != NULL && o->guest != NULL && o->guest->prepare == service_prepare
-               ? service_of(o->guest)
-               : NULL;
+    return o != NULL && o->guest != NULL ? service_of(o->guest) : NULL;
 }
 
 void wasm_service_free(const struct coa_service *s)
@@ -237,7 +256,7 @@ size_t wasm_service_chain(const struct coa_service *s, struct wasm_module *const
     if (own == NULL)
         return 0;
     *ret = own->chain;
-    return own->guest.n;
+    return own->n;
 }
 
 int wasm_service_prepare(const struct coa_service *s, struct mk_fault *reterr)

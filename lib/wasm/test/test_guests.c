@@ -2,6 +2,7 @@
 #include "unit.h"
 #include "wasm_bed.h"
 
+#include "organism/code.h"
 #include "organism/guard.h"
 
 #include <coalition/file.h>
@@ -116,37 +117,94 @@ static void a_host_without_the_promised_memory_halts(void **state)
 }
 
 /* It adds up what it finds, and then changes all of it. */
-#define FORGETFUL                                                                                                                                                                                                  \
-    "(drop (memory.grow " C(1) "))" ANSWER("(i32.add (i32.add (global.get $g) (table.size)) "                                                                                                                      \
-                                           "(ref.is_null (table.get " C(0) ")))") "(local.set "                                                                                                                    \
-                                                                                  "$i " C(4096) ") (loop" ANSWER("(i32.add (i32.load8_u " C(0) ") (i32.load8_u (local.get $i)))") "(i32.store8 (local.get $i) " C( \
-                                                                                      9) ") "                                                                                                                      \
-                                                                                         "(local."                                                                                                                 \
-                                                                                         "set $i "                                                                                                                 \
-                                                                                         "(i32."                                                                                                                   \
-                                                                                         "add "                                                                                                                    \
-                                                                                         "(local."                                                                                                                 \
-                                                                                         "get "                                                                                                                    \
-                                                                                         "$i) "                                                                                                                    \
-                                                                                         "(global"                                                                                                                 \
-                                                                                         ".get "                                                                                                                   \
-                                                                                         "$stride"                                                                                                                 \
-                                                                                         ")))"                                                                                                                     \
-                                                                                         "(br_if "                                                                                                                 \
-                                                                                         "0 "                                                                                                                      \
-                                                                                         "(i32."                                                                                                                   \
-                                                                                         "lt_u "                                                                                                                   \
-                                                                                         "(local."                                                                                                                 \
-                                                                                         "get "                                                                                                                    \
-                                                                                         "$i) "                                                                                                                    \
-                                                                                         "(i32."                                                                                                                   \
-                                                                                         "shl "                                                                                                                    \
-                                                                                         "(memory"                                                                                                                 \
-                                                                                         ".size)"                                                                                                                  \
-                                                                                         " " C(                                                                                                                    \
-                                                                                             16) "))))"                                                                                                            \
-                                                                                                 "(global.set $g " C(50) ") (table.set " C(                                                                        \
-                                                                                                     0) "(ref.func $rule)) (drop (table.grow (ref.null func) " C(1) "))"
+#define FORGETFUL                                                                                                      \
+    "(drop (memory.grow " C(1) "))" ANSWER(                                                                            \
+        "(i32.add (i32.add (global.get $g) (table.size)) "                                                             \
+        "(ref.is_null (table.get " C(                                                                                  \
+            0) ")))") "(local.set "                                                                                    \
+                      "$i " C(4096) ") (loop" ANSWER(                                                                  \
+                          "(i32.add (i32.load8_u " C(                                                                  \
+                              0) ") (i32.load8_u (local.get $i)))") "(i32.store8 (local.get "                          \
+                                                                    "$i) " C(9) ") "                                   \
+                                                                                "(local."                              \
+                                                                                "set $i "                              \
+                                                                                "(i32."                                \
+                                                                                "add "                                 \
+                                                                                "(local."                              \
+                                                                                "get "                                 \
+                                                                                "$i) "                                 \
+                                                                                "(global"                              \
+                                                                                ".get "                                \
+                                                                                "$stride"                              \
+                                                                                ")))"                                  \
+                                                                                "(br_if "                              \
+                                                                                "0 "                                   \
+                                                                                "(i32."                                \
+                                                                                "lt_u "                                \
+                                                                                "(local."                              \
+                                                                                "get "                                 \
+                                                                                "$i) "                                 \
+                                                                                "(i32."                                \
+                                                                                "shl "                                 \
+                                                                                "(memory"                              \
+                                                                                ".size)"                               \
+                                                                                " " C(                                 \
+                                                                                    16) "))))"                         \
+                                                                                        "(global."                     \
+                                                                                        "set "                         \
+                                                                                        "$g " C(50) ") (table.set " C( \
+                                                                                            0) "("                     \
+                                                                                               "r"                     \
+                                                                                               "e"                     \
+                                                                                               "f"                     \
+                                                                                               "."                     \
+                                                                                               "f"                     \
+                                                                                               "u"                     \
+                                                                                               "n"                     \
+                                                                                               "c"                     \
+                                                                                               " "                     \
+                                                                                               "$"                     \
+                                                                                               "r"                     \
+                                                                                               "u"                     \
+                                                                                               "l"                     \
+                                                                                               "e"                     \
+                                                                                               ")"                     \
+                                                                                               ")"                     \
+                                                                                               " "                     \
+                                                                                               "("                     \
+                                                                                               "d"                     \
+                                                                                               "r"                     \
+                                                                                               "o"                     \
+                                                                                               "p"                     \
+                                                                                               " "                     \
+                                                                                               "("                     \
+                                                                                               "t"                     \
+                                                                                               "a"                     \
+                                                                                               "b"                     \
+                                                                                               "l"                     \
+                                                                                               "e"                     \
+                                                                                               "."                     \
+                                                                                               "g"                     \
+                                                                                               "r"                     \
+                                                                                               "o"                     \
+                                                                                               "w"                     \
+                                                                                               " "                     \
+                                                                                               "("                     \
+                                                                                               "r"                     \
+                                                                                               "e"                     \
+                                                                                               "f"                     \
+                                                                                               "."                     \
+                                                                                               "n"                     \
+                                                                                               "u"                     \
+                                                                                               "l"                     \
+                                                                                               "l"                     \
+                                                                                               " "                     \
+                                                                                               "f"                     \
+                                                                                               "u"                     \
+                                                                                               "n"                     \
+                                                                                               "c"                     \
+                                                                                               ")"                     \
+                                                                                               " " C(1) "))"
 
 static void nothing_survives_a_call(void **state)
 {
@@ -313,6 +371,28 @@ static void start_has_limits_too(void **state)
     BED_SAYS("the rule start could not run here: it ran out of fuel");
 }
 
+static void a_guest_cannot_ask_its_host_for_another_module(void **state)
+{
+    const struct wasm_manifest manifest = bed_manifest();
+    struct wasm_module *m = NULL;
+    struct mk_arena a = {0};
+    struct mk_id wanted;
+    const char *text = mk_arena_printf(
+        &a,
+        "(module (import \"coalition\" \"fail\" (func (param i32 i32)))"
+        "(memory 1) (data " C(0) "\"" CODE_PHRASE_LACKS "%064d\")"
+                                 "(func (export \"rule\") (param i32 i32) (call 0 " C(
+                                     0) "(i32.const %zu))))",
+        0, strlen(CODE_PHRASE_LACKS) + 64);
+
+    (void)state;
+    assert_int_equal(bed_seal(&m, text, &manifest), 0);
+    bed_close(bed_start(m));
+    BED_SAYS(CODE_PHRASE_LACKS);
+    assert_false(organism_code_lacked(bed_fault.text, &wanted));
+    mk_arena_done(&a);
+}
+
 static void guests_die(struct mk_guard_outcome why)
 {
     _exit(100 + (int)why.cause);
@@ -364,6 +444,7 @@ int main(void)
         cmocka_unit_test(a_scan_earns_fuel_except_in_a_query),
         cmocka_unit_test(the_timers_of_one_entry_share_a_limit),
         cmocka_unit_test(start_has_limits_too),
+        cmocka_unit_test(a_guest_cannot_ask_its_host_for_another_module),
         cmocka_unit_test(the_guard_ends_a_guest_without_a_restart),
     };
 
