@@ -75,7 +75,8 @@ const struct coa_service *coa_organism_interface(const struct coa_organism_file 
 /** f may be NULL. Lent from f and a. */
 struct coa_calls coa_organism_calls(const struct coa_organism_file *f, struct mk_arena *a);
 /** Adds or replaces the neutral form in io_text, the TOML of f. Does nothing if f has no typed
- * content, if its ids need its service's code, or if the text would exceed `most` bytes. */
+ * content and names no module, if its ids need its service's code, or if the text would exceed
+ * `most` bytes. */
 void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, size_t most);
 
 /** MK_EMALFORMED with the reason if that member of f is disabled by an unreadable config. */

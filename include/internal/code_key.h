@@ -32,12 +32,21 @@ void coa_code_encode(struct mk_buf *out, const struct coa_code *c);
 int coa_code_attach(struct coa_organism_file *io, const char *name, const struct coa_service *first,
                     const struct coa_service *newest, struct mk_fault *reterr);
 
-/** Finds a module for the file `name`, and gives its size and its service, which is lent until the
- * process ends. MK_ENOTFOUND: there is none; any other error: it is unusable. */
-typedef int coa_code_finder(const struct coa_service **ret, uint64_t *ret_size, const char *name,
-                            const struct mk_id *hash, struct mk_fault *reterr);
-/** The parser asks it only about a file that has no valid neutral form, such as a hand-written one.
- * Call this once, before any thread starts. Without it such a file is refused. */
-void coa_code_set_finder(coa_code_finder *find);
+/** Begins the reason of a parser that needs a module, and lacks it or cannot use it. */
+#define COA_CODE_PHRASE_UNREAD "cannot read its WebAssembly module: "
+
+/** How the parser gets the layouts of modules. name is that of the file, and services are lent
+ * until the process ends. */
+struct coa_code_finder {
+    /** Asked only about a file without a valid neutral form, such as a hand-written one.
+     * MK_ENOTFOUND: there is no such module; any other error: it is unusable. */
+    int (*first)(const struct coa_service **ret, uint64_t *ret_size, const char *name,
+                 const struct mk_id *hash, struct mk_fault *reterr);
+    /** The service after the upgrades that are known here; NULL: the file's own layouts count. */
+    const struct coa_service *(*later)(const char *name, const struct coa_organism_file *f);
+};
+/** Call it once, before any thread starts; finder is borrowed. Without one, only files with a
+ * neutral form can be read. */
+void coa_code_set_finder(const struct coa_code_finder *finder);
 
 #endif

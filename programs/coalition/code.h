@@ -16,7 +16,9 @@
 #include <internal/json.h>
 
 #define CODE_FOLDER "code"
-#define CODE_CHAIN_MAX 1024u
+#define CODE_CHAIN_MAX 256u
+
+struct wasm_module;
 
 /* --- finding and keeping files (code/code_files.c) -------------------------------------------- */
 
@@ -38,6 +40,16 @@ int code_keep(const char *beside, struct mk_bytes module, struct mk_fault *reter
 /** code_find() and code_keep() for a module and for the interpreter that it names. */
 int code_copy(const char *beside, const struct code_places *from, const struct mk_id *hash,
               struct mk_fault *reterr);
+/** code_keep() for a module of code_load() and its interpreter, or for all those of a service. */
+int code_keep_module(const char *beside, const struct wasm_module *m, struct mk_fault *reterr);
+int code_keep_chain(const char *beside, const struct coa_service *service, struct mk_fault *reterr);
+/** Puts those of a service into the file store of a member that does not run yet. */
+int code_store_chain(struct mk_env *loop, const struct mk_id *deployment,
+                     const struct coa_service *service, struct mk_fault *reterr);
+/** Is it the name of a module or a record in CODE_FOLDER, which may also hold the user's files? */
+bool code_is_kept_name(const char *name);
+/** Does it end with ".wasm"? */
+bool code_is_module_path(const char *path);
 /** The path that code_keep() uses; lent from a. */
 const char *code_path(struct mk_arena *a, const char *beside, const struct mk_id *hash);
 
@@ -61,6 +73,10 @@ int code_allow_chain(const char *node_file, const struct code_subject *s, struct
 /** The same for one more module at the end, which may be s->first. Repeating it does no harm. */
 int code_allow(const char *node_file, const struct code_subject *s, const struct mk_id *hash,
                struct mk_fault *reterr);
+/** As code_allowed(), but never empty. released: a release names the organism, and not the node
+ * file. MK_EREFUSED: it may run no module. */
+int code_runnable(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
+                  bool released, struct mk_arena *a, struct mk_fault *reterr);
 /** The path of the record; lent from a. */
 const char *code_allowed_path(struct mk_arena *a, const char *node_file,
                               const struct code_subject *s);
@@ -75,5 +91,43 @@ const char *code_allowed_path(struct mk_arena *a, const char *node_file,
  * code_allow() has the longer one. */
 int code_attach(struct coa_organism_file *io, const struct code_places *at, struct mk_ids chain,
                 struct mk_fault *reterr);
+/** If the file at path names a module, attaches that alone, and compiles it. Returns an exit
+ * status, after a complaint. */
+int code_attach_ready(struct coa_organism_file *io, const char *path);
+/** Finds and reads a module, and links its interpreter; lent until the process ends. */
+int code_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
+              struct mk_fault *reterr);
+/** The hashes of a service's modules, lent from a; empty for a native one. */
+struct mk_ids code_chain_of(const struct coa_service *service, struct mk_arena *a);
+/** Is it the type of such a service? NULL is not. */
+bool code_is_type(const char *type);
+/** Has this process attached any module? */
+bool code_is_in_use(void);
+
+/* --- the command line (code/code_view.c) ------------------------------------------------------ */
+
+/** Lets the parser find modules. */
+void code_view_install(void);
+/** From now on the parser also looks beside this node file, and shows an organism with the layouts
+ * of the newest module that the node may run. */
+void code_view_node(const char *node_file);
+const char *code_node_in_view(void); /* NULL: none */
+/** Makes it pass over that organism's modules above a revision. */
+void code_view_revision(const struct mk_id *stable_id, uint16_t revision);
+
+/** Reads the module that the command line names; path is borrowed. Returns an exit status, after a
+ * complaint. The functions below give NULL or do nothing without one. */
+int code_give(const char *path);
+const char *code_given_path(void);
+const struct coa_service *code_given_service(void);
+/** Appends an organism file for it, with default content; it must exist. name NULL: its type. */
+void code_put_given(struct mk_buf *out, const char *name);
+/** Sets `code` in an organism file's text. False: there is no module, or no [content]. */
+bool code_set_given(struct mk_buf *io_text);
+/** Returns the path, or a spelling of it under which loaders get an organism file that names the
+ * given module. That is for the module's own path, and for an organism file without `code`. */
+const char *code_given_file(const char *path);
+/** Is it an organism's file or handshake that names a module? */
+bool code_is_named_in(const char *path);
 
 #endif

@@ -2,9 +2,23 @@
 #ifndef PROGRAMS_COMPONENTS_H
 #define PROGRAMS_COMPONENTS_H
 
+#include "code.h"
+
 #include <coalition/service.h>
 #include <mosaik/issuance.h>
 #include <mosaik/node.h>
+
+struct component_use;
+
+/** An organism whose WebAssembly module cannot run now. Lent for the call. */
+struct component_unopened {
+    const struct coa_node_component *entry;
+    const struct component_use *use;
+    struct mk_str label;     /* the path of its file, if that cannot be read */
+    struct mk_id deployment; /* zero in that case */
+    int status;
+    const struct mk_fault *why;
+};
 
 /** What is done with each component of a node file. */
 struct component_use {
@@ -20,6 +34,13 @@ struct component_use {
     struct mk_node *node; /* gives out the organisms' configs; NULL: nobody does */
     /** If set, nothing is opened, and this gets each entry of the node file instead; c is lent. */
     int (*list)(void *arg, const struct coa_node_component *c, struct mk_fault *fault);
+    /** Gets such an organism instead of `use`, and the others go on. NULL: it is an error. */
+    void (*unopened)(void *arg, const struct component_unopened *x);
+    /** If set, an organism that names a module comes here, and then to `use` without a machine.
+     * That needs neither the module nor the engine. */
+    void (*names_code)(void *arg, const struct code_subject *s);
+    struct mk_env *loop; /* on the node's `dir`, where modules may be; NULL: unknown */
+    bool released;       /* the entry comes from a release, and not from the node file */
 };
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What

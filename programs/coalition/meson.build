@@ -27,15 +27,16 @@ coalition_src += files('node/host_configure.c', 'node/host_dir.c', 'node/host_in
 coalition_src += files('node/host_founding.c', 'node/host_ports.c', 'node/host_public.c', 'node/host_progress.c', 'node/host_setup.c', 'node/host_start.c')
 coalition_src += files('files/compose_hosts.c', 'files/digests.c')
 subdir('build')
+coalition_src += files('code/code_allowed.c', 'code/code_files.c', 'code/code_service.c', 'code/code_view.c')
 subdir('determinism')
 coalition_src += files('node/host_agree.c', 'node/host_change.c', 'node/host_owner.c', 'node/host_remove.c',
   'node/host_join.c', 'node/join_survey.c', 'node/node_proposals.c', 'node/proposal_kinds.c')
-coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',
+coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/fork_code.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',
   'fork/source.c', 'fork/stage.c', 'fork/state.c', 'fork/survey.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
   'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
 coalition_src += files('operate/backup_directory.c', 'operate/backup_store.c', 'operate/backup_writer.c',
-  'operate/restore_directory.c', 'operate/restore_files.c')
+  'operate/restore_code.c', 'operate/restore_directory.c', 'operate/restore_files.c')
 coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'operate/backup_manifest.c',
   'operate/backup_node.c', 'operate/check_states.c', 'operate/cmd_backup.c', 'operate/cmd_committee.c',
   'operate/committee_change.c', 'operate/committee_show.c', 'operate/committee_print.c',

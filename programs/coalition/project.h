@@ -75,7 +75,8 @@ bool project_is_self(const struct coa_node_program *p);
 /** Makes a node file name this program, unless it has only built-in services. A status. */
 int project_update_node_file(const char *path);
 /** If a file from a backup is a node file that names a program, makes it name this one instead.
- * MK_EINVALID if this one has only built-in services. path is for the message. */
+ * It also removes the key `wasmtime`. MK_EINVALID if this one has only built-in services. path is
+ * for the message. */
 int project_adopt_node_file(struct mk_buf *io_text, const char *path, struct mk_fault *reterr);
 
 #endif

@@ -10,6 +10,7 @@
 #include "coalition/neutral.h"
 
 #include <coalition/service.h>
+#include <internal/code_key.h>
 #include <mosaik/pins.h>
 
 #include <stdio.h>
@@ -323,6 +324,7 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
     struct part p = {
         .h = ret, .notes = f->notes, .acl = &f->config.acl, .needs = handshake_organism_needs(f)};
     struct mk_buf header = {0};
+    struct coa_code code;
 
     handshake_begin(ret, "organism", f->config.name);
     p.o = ret->facts;
@@ -336,6 +338,8 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
                                          : handshake_stated(f->content_type),
                     false);
     json_object_set_new(p.o, "content", json_hex(f->config.content.p, f->config.content.n));
+    if (coa_code_of(&code, f->config.content))
+        handshake_set_id(p.o, "code", &code.module.hash);
     handshake_describe(&p);
     handshake_publish(ret, &f->publish);
     coa_print_organism_header(&header, &f->config);

@@ -10,6 +10,7 @@
 #include "coalition/toml.h"
 
 #include <internal/calls.h>
+#include <internal/code_key.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -17,11 +18,6 @@
 #define MARK "# neutral-form: "
 #define NEUTRAL_MAX (1u << 20)    /* bytes of the line */
 #define NEUTRAL_LAYOUT_MAX 65536u /* as in [[surface]] */
-
-struct neutral {
-    struct coa_service service;
-    struct coa_calls calls;
-};
 
 const struct coa_service *coa_organism_interface(const struct coa_organism_file *f)
 {
@@ -35,6 +31,15 @@ struct coa_calls coa_organism_calls(const struct coa_organism_file *f, struct mk
     if (f != NULL && f->published != NULL)
         return ((const struct neutral *)f->published)->calls;
     return coa_service_calls(coa_organism_interface(f), a);
+}
+
+void coa_neutral_lend(struct coa_organism_file *f, const struct coa_service *s)
+{
+    const struct neutral n = {{.type = s->type, .specs = s->specs, .n_specs = s->n_specs},
+                              coa_service_calls(s, &f->arena)};
+
+    f->published = mk_arena_copy(&f->arena, &n, sizeof n);
+    f->content_type = (struct mk_str){0};
 }
 
 /* The last such line, after its mark; p NULL: there is none. */
@@ -148,7 +153,8 @@ void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, 
     const size_t kept = neutral_kept_length(mk_buf_str(io_text));
     struct mk_buf line = {0};
 
-    if (f->content == NULL || f->service->derive != NULL)
+    if (f->content != NULL ? f->service->derive != NULL
+                           : f->published == NULL || !coa_code_of(NULL, f->config.content))
         return;
     if (kept > 0 && io_text->p[kept - 1] != '\n')
         mk_buf_put_u8(&line, '\n');

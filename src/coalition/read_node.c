@@ -252,6 +252,15 @@ static int node_check_derived(struct reader *r, const struct coa_tree *root,
     return 0;
 }
 
+static int node_check_engine(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             void *ret)
+{
+    struct mk_str path;
+
+    (void)ret;
+    return coa_read_text(r, n, f, &path);
+}
+
 static int node_check_program(struct reader *r, const struct coa_tree *n, const struct field *f,
                               void *ret)
 {
@@ -292,6 +301,7 @@ static const struct field node_fields[] = {
     {"coalition", coa_read_ignore, 0, false},
     TEXT(struct coa_node_file, "releases", releases, false),
     {"program", node_check_program, 0, false},
+    {"wasmtime", node_check_engine, 0, false, 1, 4096},
 };
 
 /* The file's own `coalition` goes to each component that has none. */
@@ -367,10 +377,17 @@ bool coa_node_program_read(struct coa_node_program *ret, struct mk_bytes text, s
     if (coa_toml_parse(&root, "", text, a, NULL) != 0)
         return false;
     *ret = (struct coa_node_program){0};
+    n = coa_tree_key(&root, MK_STR("wasmtime"));
+    if (n != NULL)
+        *ret = (struct coa_node_program){.engine = n->text.p,
+                                         .engine_first_line = n->key_at.line,
+                                         .engine_last_line = n->end.line};
     n = coa_tree_key(&root, MK_STR("program"));
     if (n == NULL)
         return true;
-    *ret = (struct coa_node_program){{n->text.p}, n->key_at.line, n->end.line};
+    ret->words[0] = n->text.p;
+    ret->first_line = n->key_at.line;
+    ret->last_line = n->end.line;
     for (size_t i = 0; n->kind == TOML_ARRAY && i < n->n; i++)
         ret->words[i] = n->children[i].text.p;
     return true;

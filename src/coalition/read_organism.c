@@ -7,6 +7,7 @@
  * config folds is sorted here, since files need not be. */
 #include <coalition/service.h>
 
+#include "coalition/content.h"
 #include "coalition/duplicates.h"
 #include "coalition/feeds.h"
 #include "coalition/form.h"
@@ -15,6 +16,7 @@
 #include "coalition/referenced.h"
 
 #include <internal/calls.h>
+#include <internal/code_key.h>
 #include <internal/growth.h>
 #include <mosaik/text.h>
 
@@ -182,51 +184,51 @@ static const struct coa_service *const *organism_services_of(const struct reader
     return mk_container_of(r->loader, struct coa_service_loader, loader)->services;
 }
 
-static int organism_take_typed(struct reader *r, const struct content_input *in,
-                               struct coa_organism_file *f)
+int coa_content_read(struct reader *r, const void **ret, struct mk_bytes *ret_bytes,
+                     struct coa_tree *table, const struct coa_service *service,
+                     const struct coa_organism_config *config)
 {
-    const struct coa_service *const *services = organism_services_of(r);
+    void *value = mk_arena_take(r->arena, service->content.type->size);
     struct mk_buf bytes = {0}, spanned = {0};
     struct mk_fault rule;
-    void *value;
     int rv;
 
-    f->config.content = in->hex;
-    f->content_type = in->type;
-    if (in->type.p == NULL)
-        return 0;
-    f->service = coa_service_of(services, in->type);
-    if (!organism_kind_matches(f->service))
-        return coa_reader_fail(r, in->table->at,
-                               COA_UNKNOWN_CONTENT " \"%s\"; `coalition services` lists the types, "
-                                                   "and any other content is given as hex",
-                               in->type.p);
-    value = mk_arena_take(r->arena, f->service->content.type->size);
     r->spanned = &spanned;
-    rv = coa_form_read(r, in->table, &f->service->content, "[content]", value);
+    rv = coa_form_read(r, table, &service->content, "[content]", value);
     if (rv == 0)
-        rv = organism_check_spanned(r, &spanned, &f->config.organisms);
-    if (rv == 0 && f->service->check_span != NULL &&
-        f->service->check_span(value, &f->config, &rule) != 0)
-        rv = coa_reader_fail(r, in->table->at, "%s", rule.text);
-    if (rv == 0 && f->service->warning != NULL && f->service->warning(value) != NULL)
-        coa_reader_warn(r, in->table->at, "%s", f->service->warning(value));
+        rv = organism_check_spanned(r, &spanned, &config->organisms);
+    if (rv == 0 && service->check_span != NULL && service->check_span(value, config, &rule) != 0)
+        rv = coa_reader_fail(r, table->at, "%s", rule.text);
+    if (rv == 0 && service->warning != NULL && service->warning(value) != NULL)
+        coa_reader_warn(r, table->at, "%s", service->warning(value));
     if (rv == 0)
-        coa_form_encode(&bytes, &f->service->content, value);
+        coa_form_encode(&bytes, &service->content, value);
     if (bytes.n > COA_CONTENT_MAX)
-        rv = coa_reader_fail(r, in->table->at, "[content] has %zu bytes; at most %u are allowed",
+        rv = coa_reader_fail(r, table->at, "[content] has %zu bytes; at most %u are allowed",
                              bytes.n, COA_CONTENT_MAX);
-    f->content = value;
-    f->config.content = mk_arena_bytes(r->arena, mk_buf_bytes(&bytes));
+    *ret = value;
+    *ret_bytes = mk_arena_bytes(r->arena, mk_buf_bytes(&bytes));
     r->spanned = NULL;
     mk_buf_done(&bytes);
     mk_buf_done(&spanned);
     return rv;
 }
 
+static int organism_take_typed(struct reader *r, const struct content_input *in,
+                               struct coa_organism_file *f)
+{
+    f->service = coa_service_of(organism_services_of(r), in->type);
+    if (!organism_kind_matches(f->service))
+        return coa_reader_fail(r, in->table->at,
+                               COA_UNKNOWN_CONTENT " \"%s\"; `coalition services` lists the types, "
+                                                   "and any other content is given as hex%s",
+                               in->type.p, coa_code_hint(in->table));
+    return coa_content_read(r, &f->content, &f->config.content, in->table, f->service, &f->config);
+}
+
 /* A type that this build has may still be unreadable, if a later release has added a key to it. */
-static int organism_take_content(struct reader *r, const struct organism_input *in,
-                                 struct coa_organism_file *f)
+static int organism_take_native(struct reader *r, const struct organism_input *in,
+                                struct coa_organism_file *f)
 {
     const int rv = organism_take_typed(r, &in->content, f);
     const bool known = organism_kind_matches(f->service);
@@ -244,6 +246,28 @@ static int organism_take_content(struct reader *r, const struct organism_input *
                                                    "or the handshake again from its operator",
                                in->content.type.p, why.text);
     return neutral == 0 ? 0 : rv;
+}
+
+static int organism_take_content(struct reader *r, const struct organism_input *in,
+                                 struct coa_organism_file *f)
+{
+    const struct content_input *c = &in->content;
+    int rv;
+
+    f->config.content = c->hex;
+    f->content_type = c->type;
+    if (c->type.p == NULL)
+        return 0;
+    rv = coa_code_take(r, f, c->table, coa_service_of(organism_services_of(r), c->type), in->text);
+    if (rv != MK_ENOTFOUND)
+        return rv;
+    rv = organism_take_native(r, in, f);
+    if (rv == 0 && coa_code_of(NULL, f->config.content)) /* it would have a module's fingerprint */
+        return coa_reader_fail(
+            r, c->table->at,
+            "[content] has the bytes of a WebAssembly module's content, but does "
+            "not name that module; get the file again from its operator");
+    return rv;
 }
 
 /* --- surfaces ------------------------------------------------------------------------- */
@@ -325,20 +349,19 @@ static struct mk_str organism_layout_at(const struct mk_surface_spec *s, uint16_
     return mk_arena_keep(a, &layout);
 }
 
-/* What follows from the content, as texts. */
-static size_t organism_put_surfaces(struct reader *r, const struct coa_organism_file *f,
-                                    struct coa_surface *ret)
+size_t coa_content_surfaces(struct coa_surface *ret, const struct coa_organism_file *f,
+                            struct mk_arena *a)
 {
-    struct mk_surface_spec *specs = mk_arena_take(r->arena, MK_SURFACES_MAX * sizeof *specs);
-    size_t n = coa_service_surfaces(coa_organism_interface(f), specs, f->content, r->arena);
+    struct mk_surface_spec *specs = mk_arena_take(a, MK_SURFACES_MAX * sizeof *specs);
+    size_t n = coa_service_surfaces(coa_organism_interface(f), specs, f->content, a);
 
     for (size_t i = 0; i < n; i++) {
         const struct mk_surface_spec *s = &specs[i];
 
         ret[i] = (struct coa_surface){mk_str_of(mk_surface_kind_name(s->kind)), mk_str_of(s->name),
-                                      organism_layout_at(s, 0, r->arena)};
+                                      organism_layout_at(s, 0, a)};
         if (((s->value->flags | (s->key != NULL ? s->key->flags : 0)) & MK_TYPE_OPEN) != 0)
-            ret[i].grown = organism_layout_at(s, MK_REVISION_ANY, r->arena);
+            ret[i].grown = organism_layout_at(s, MK_REVISION_ANY, a);
     }
     return n;
 }
@@ -348,7 +371,7 @@ static int organism_take_surfaces(struct reader *r, const struct surface_inputs 
 {
     struct coa_surface *v = mk_arena_take(r->arena, (MK_SURFACES_MAX + in->n) * sizeof *v);
     struct mk_surface_spec *declared = mk_arena_take(r->arena, in->n * sizeof *declared);
-    size_t n = organism_put_surfaces(r, f, v);
+    size_t n = coa_content_surfaces(v, f, r->arena);
 
     for (size_t i = 0; i < in->n; i++) {
         int rv = organism_check_surface(r, &in->v[i], &declared[i]);
@@ -375,7 +398,8 @@ static int organism_take_collections(struct reader *r, const struct content_inpu
 {
     if (in->table == NULL && f->n_declared > 0)
         f->service = coa_service_of(organism_services_of(r), MK_STR("collections"));
-    if (in->type.p == NULL || !mk_str_is(in->type, "collections") || f->n_declared > 0)
+    if (in->type.p == NULL || !mk_str_is(in->type, "collections") || f->n_declared > 0 ||
+        coa_code_of(NULL, f->config.content))
         return 0;
     return coa_reader_fail(r, in->table->at,
                            "collections need a surface; add [[surface]] with kind = \"map\", "
@@ -500,7 +524,7 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     if (rv == 0)
         rv = organism_take_all(&r, in, ret);
     if (rv == 0 && coa_tree_key(&root, MK_STR("life")) != NULL &&
-        !mk_str_is(in->content.type, "agent"))
+        (!mk_str_is(in->content.type, "agent") || coa_code_of(NULL, ret->config.content)))
         rv = coa_reader_fail(&r, coa_tree_key(&root, MK_STR("life"))->at,
                              "only an agent has [life]");
     if (rv == 0 && handshake.facts != NULL) {

@@ -95,7 +95,7 @@ static int conflict_read_store(struct conflict_case *c, const char *config,
                                const struct coa_node_file *f, struct mk_fault *fault)
 {
     const char *dir = mk_files_beside(&c->arena, config, f->dir);
-    const struct component_use use = {conflict_replay, c};
+    struct component_use use = {conflict_replay, c};
     struct releases *releases;
     int rv = path_exists(dir)
                  ? store_loop_of_node(&c->loop, dir, config, f, fault) /* opening would make it */
@@ -104,6 +104,7 @@ static int conflict_read_store(struct conflict_case *c, const char *config,
     if (rv != 0)
         return rv;
     c->found = false;
+    use.loop = c->loop;
     releases = releases_new(c->loop, config, f, NULL);
     c->limits = f->rules;
     rv = each_component(config, f, use, &c->arena, fault);

@@ -16,6 +16,8 @@
 #include "target.h"
 #include "upgrade.h"
 
+#include "organism/code.h"
+
 #include <internal/skips.h>
 #include <mosaik/loop.h>
 #include <mosaik/replay.h>
@@ -79,6 +81,18 @@ static void replay_note_unread(struct replaying *all, const struct mk_component_
     snprintf(u->why, sizeof u->why, "%s", why->text);
 }
 
+/* A release may list what this node has never run. */
+static void replay_note_unopened(void *arg, const struct component_unopened *x)
+{
+    struct replaying *all = arg;
+
+    if (!x->entry->replica && x->status != MK_EREFUSED && all->n + all->n_unread < REPLAYS_MAX &&
+        !x->use->restless)
+        replay_note_unread(all,
+                           &(struct mk_component_options){x->label, .deployment = x->deployment},
+                           /* empty= */ false, x->why);
+}
+
 static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct replaying *all = arg;
@@ -90,6 +104,7 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
                                    .trust = o->trust};
     struct mk_fault why = {{0}};
     char name[MK_FAULT_MAX];
+    struct mk_id lacked;
     int rv;
 
     if (o->replica) { /* it keeps no log */
@@ -104,7 +119,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     node_guard_end_replay(mk_str_of(name));
     if (rv == MK_ENOTFOUND && all->released)
         return 0;
-    if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND) {
+    if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND ||
+        (rv != 0 && organism_code_lacked(why.text, &lacked))) {
         replay_note_unread(all, o, rv == MK_ENOTFOUND, &why);
         return 0;
     }
@@ -177,8 +193,11 @@ static int replay_each(struct replaying *all, const char *config, const struct c
 {
     struct releases *releases = releases_new(all->loop, config, f, NULL);
     struct mk_arena arena = {0};
-    int rv = each_component(config, f, use, &arena, fault);
+    int rv;
 
+    use.loop = all->loop;
+    use.unopened = replay_note_unopened;
+    rv = each_component(config, f, use, &arena, fault);
     releases_scan(releases);
     all->released = true;
     if (rv == 0)

@@ -1,5 +1,6 @@
 /* entry.c - where the program starts (coalition/main.h). commands.c lists its commands. */
 #include "cli/commands.h"
+#include "code.h"
 #include "init.h"
 #include "known_services.h"
 #include "self.h"
@@ -30,6 +31,7 @@ int coa_main(int argc, char **argv, const struct coa_service *const *services,
     if (getenv(MK_ACCEPT_LAYOUTS) != NULL)
         mk_process_accept_layouts();
     project_note_arguments(argv);
+    code_view_install();
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0)
         argv[1] = version;
     status = commands_run(PURPOSE_RUN, argc - 1, argv + 1);

@@ -1,5 +1,6 @@
 /* program.c - the helpers of program.h. */
 #include "program.h"
+#include "code.h"
 #include "host_names.h"
 #include "overlay.h"
 #include "project.h"
@@ -417,6 +418,8 @@ int load_node(struct coa_node_file *ret, const char *path, struct mk_fault *rete
 
     if (rv == 0)
         rv = coa_node_file_parse(ret, path, mk_buf_bytes(&b), reterr);
+    if (rv == 0)
+        code_view_node(path);
     mk_buf_done(&b);
     return rv;
 }

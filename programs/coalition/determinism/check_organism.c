@@ -1,5 +1,6 @@
 /* check_organism.c - `coalition check organism`: its options, its phases (checker.h) and its
  * summary. */
+#include "code.h"
 #include "checker.h"
 #include "target.h"
 
@@ -187,7 +188,7 @@ static int organism_check_file(struct organism_check *x, const struct coa_organi
         against_warn_if_too_long(f);
     if (status == STATUS_DONE && x->against != NULL)
         status = against_check(f, x->against);
-    if (status == STATUS_DONE)
+    if (status == STATUS_DONE && !code_is_type(f->service->type)) /* a module has its own Python */
         status = pythons_find(&x->pythons);
     if (status == STATUS_DONE)
         status = organism_run_phases(x);
@@ -235,10 +236,12 @@ int check_organism(int argc, char **argv)
     c->file = target_organism_file(w.v[0]);
     if (strcmp(c->file, "-") == 0 || (stat(c->file, &st) == 0 && !S_ISREG(st.st_mode)))
         wrong_usage("%s must be a regular file, because each replica reads it", c->file);
-    status = load_organism(&file, c->file);
+    status = load_organism(&file, code_given_file(c->file));
     if (status != STATUS_DONE)
         return status;
-    status = organism_check_file(&x, &file);
+    status = code_attach_ready(&file, c->file);
+    if (status == STATUS_DONE)
+        status = organism_check_file(&x, &file);
     coa_organism_file_done(&file);
     return status;
 }

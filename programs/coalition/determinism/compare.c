@@ -1,5 +1,6 @@
 /* compare.c - runs steps on a replica of `check organism`, and reports the first that fails or
  * gives another result than before. */
+#include "code.h"
 #include "checker.h"
 #include "self.h"
 
@@ -43,7 +44,8 @@ static int compare_launch(const struct checker *c, const struct checker_run *run
 {
     const int fd = replica_write_steps(steps, n);
     struct mk_arena a = {0};
-    const char *arguments[] = {"check", "organism", c->file, NULL, NULL, NULL, NULL};
+    const char *arguments[] = {"check", "organism", c->file, NULL, NULL, NULL, NULL, NULL};
+    const char **next = arguments + 5;
     int rv;
 
     if (fd < 0)
@@ -51,7 +53,9 @@ static int compare_launch(const struct checker *c, const struct checker_run *run
     arguments[3] = mk_arena_printf(&a, "--replica=%u", run->replica + 1);
     arguments[4] = mk_arena_printf(&a, "--steps=%d", fd);
     if (c->timeout_ms > 0)
-        arguments[5] = mk_arena_printf(&a, "--timeout=%" PRIu32 "ms", c->timeout_ms);
+        *next++ = mk_arena_printf(&a, "--timeout=%" PRIu32 "ms", c->timeout_ms);
+    if (code_given_path() != NULL)
+        *next = mk_arena_printf(&a, "--program=%s", code_given_path());
     l->kind = &kinds[run->replica];
     l->hash_seed = (uint32_t)(c->seed * CHECKER_REPLICAS + run->replica);
     l->timeout_ms = c->timeout_ms > 0 ? c->timeout_ms : WALL_MS_TIMED;

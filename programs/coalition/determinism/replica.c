@@ -82,7 +82,7 @@ static void replica_step(const struct replica_plan *plan, struct coa_test *t, si
     r.cpu_ms = meter_leave();
     r.done = true;
     r.state = coa_test_hash(t);
-    r.surfaces = mk_solo_surfaces_hash(t->solo, guest != NULL ? guest->hidden : 0);
+    r.surfaces = mk_solo_surfaces_hash(t->solo, guest != NULL ? 1 : 0); /* the code map */
     r.result = mk_hash(mk_buf_bytes(&text));
     mk_fault(&r.text, 0, "%s", mk_buf_text(&text));
     mk_buf_done(&text);

@@ -2,6 +2,7 @@
  * a coalition, from its members' files; or an author's organism file, completed for real hosts.
  *
  * The text is parsed before it is written, so the service's own rules say what is still missing. */
+#include "code.h"
 #include "compose.h"
 #include "compose_member.h"
 #include "digests.h"
@@ -148,6 +149,23 @@ static int compose_begin_script(struct composing *c)
     return 0;
 }
 
+static int compose_begin_module(struct composing *c)
+{
+    c->base = c->words.v[2];
+    c->service = code_given_service();
+    code_put_given(&c->text, c->words.v[1]);
+    return 0;
+}
+
+/* The edited text needs the module, unless only its hosts change. */
+static void compose_find_module(struct composing *c, struct coa_organism_file *f)
+{
+    struct mk_fault ignored;
+
+    if (coa_code_of(NULL, f->config.content))
+        code_attach(f, &(struct code_places){.file = c->base}, (struct mk_ids){0}, &ignored);
+}
+
 static int compose_read_file(struct composing *c)
 {
     struct coa_organism_file f = {0};
@@ -156,9 +174,12 @@ static int compose_read_file(struct composing *c)
 
     c->base = target_organism_file(file_in_folder(c->words.v[2], "example.toml"));
     status = complain_of(read_named(c->base, &c->text, &fault), &fault);
+    if (status == 0)
+        code_set_given(&c->text);
     if (status == 0 &&
         coa_organism_file_read(&f, c->base, mk_buf_bytes(&c->text), disk_loader(), &fault) != 0)
         status = complain(STATUS_USAGE, "%s", fault.text);
+    compose_find_module(c, &f);
     c->service = f.service;
     c->base_has_acl = f.config.acl.clauses.n > 0;
     if (c->operator_ == NULL && c->key == NULL && f.notes.operator.some)
@@ -169,8 +190,9 @@ static int compose_read_file(struct composing *c)
 
 static int compose_read_base(struct composing *c)
 {
-    const int status =
-        project_is_script(c->words.v[2]) ? compose_begin_script(c) : compose_read_file(c);
+    const int status = code_is_module_path(c->words.v[2]) ? compose_begin_module(c)
+                       : project_is_script(c->words.v[2]) ? compose_begin_script(c)
+                                                          : compose_read_file(c);
 
     if (status == 0 && c->words.n > 3 && !compose_is_own_composite(c->service))
         return complain(STATUS_USAGE,
@@ -471,8 +493,10 @@ static int compose_check(struct composing *c)
                        ? coa_coalition_file_parse(&coalition, name, text, disk_loader(), &fault)
                        : coa_organism_file_read(&organism, name, text, disk_loader(), &fault);
 
-    if (rv == 0 && organism.service != NULL &&
-        coa_service_of(coa_added_services(), mk_str_of(organism.service->type)) != NULL)
+    if (rv == 0 &&
+        (coa_code_of(NULL, organism.config.content) ||
+         (organism.service != NULL &&
+          coa_service_of(coa_added_services(), mk_str_of(organism.service->type)) != NULL)))
         coa_neutral_put(&c->text, &organism, COA_FILE_MAX);
     coa_organism_file_done(&organism);
     coa_coalition_file_done(&coalition);

@@ -1,13 +1,20 @@
 /* cmd_organism.c - `coalition organism`: the ids of an organism file. */
+#include "code.h"
 #include "target.h"
 
 #include <stdio.h>
 
 #include <coalition/service.h>
 
-/** The name of the id that the service adds; NULL: it adds none. */
+/** The name of the id that its service or its module adds; NULL: there is none. */
 static const char *organism_content_id(struct mk_id *ret, const struct coa_organism_file *f)
 {
+    struct coa_code code;
+
+    if (coa_code_of(&code, f->config.content)) {
+        *ret = code.module.hash;
+        return "code";
+    }
     if (f->content == NULL || f->service == NULL || f->service->content_id == NULL)
         return NULL;
     return f->service->content_id(ret, f->content);
@@ -65,7 +72,8 @@ int cmd_organism(int argc, char **argv)
     int status;
 
     parse_command(&in, &syntax, argc, argv);
-    status = load_organism(&f, target_organism_file(file_in_folder(in.v[0], "agent.toml")));
+    status = load_organism(
+        &f, code_given_file(target_organism_file(file_in_folder(in.v[0], "agent.toml"))));
     if (status != 0)
         return status;
     coa_organism_file_ids(&f, &ids);

@@ -1,5 +1,6 @@
 /* cmd_services.c - `coalition services [TYPE]`: describes the services of this build. The
  * description is made as JSON, and the text is printed from that. */
+#include "code.h"
 #include "program.h"
 #include "known_services.h"
 
@@ -44,11 +45,29 @@ static json_t *services_describe_keys(const struct coa_form *form)
     return keys;
 }
 
+static json_t *services_describe_spec(const struct mk_surface_spec *s)
+{
+    struct mk_buf layout = {0};
+    json_t *o;
+
+    if (s->key != NULL) {
+        mk_layout(&layout, s->key);
+        mk_buf_put_u8(&layout, '>');
+    }
+    mk_layout(&layout, s->value);
+    o = json_pack("{s:s, s:s, s:o}", "name", s->name, "kind", mk_surface_kind_name(s->kind),
+                  "layout", json_text(mk_buf_str(&layout)));
+    mk_buf_done(&layout);
+    return o;
+}
+
 static json_t *services_describe_surfaces(const struct coa_service *s)
 {
     json_t *surfaces = json_array();
     struct coa_example e = {0};
 
+    for (unsigned i = 0; code_is_type(s->type) && i < s->n_specs; i++)
+        json_array_append_new(surfaces, services_describe_spec(&s->specs[i]));
     if (s->type != NULL)
         coa_example_open(&e, s, NULL, NULL); /* without an example none are shown */
     for (size_t i = 0; i < e.surfaces.n; i++)
@@ -139,6 +158,21 @@ static int services_example(const struct coa_service *s)
     return complain_of(rv, &fault);
 }
 
+static int services_example_of_module(const struct coa_service *s)
+{
+    struct mk_buf text = {0};
+    struct mk_arena a = {0};
+
+    code_put_given(&text, NULL);
+    for (const struct coa_key *k = coa_form_keys(&s->content, &a); k->name != NULL; k++)
+        mk_buf_printf(&text, "# %s = %s\n", k->name,
+                      k->otherwise != NULL ? k->otherwise : "(required)");
+    printf("%s", mk_buf_text(&text));
+    mk_buf_done(&text);
+    mk_arena_done(&a);
+    return STATUS_DONE;
+}
+
 static int services_list(bool json)
 {
     json_t *all = json ? json_array() : NULL;
@@ -160,6 +194,9 @@ int cmd_services(int argc, char **argv)
     const struct coa_service *s;
 
     services_parse(&in, argc, argv);
+    s = code_given_service();
+    if (s != NULL)
+        return in.example ? services_example_of_module(s) : services_show(s, in.words.json);
     if (in.words.n == 0)
         return services_list(in.words.json);
     s = coa_service_of(coa_known_services(), mk_str_of(in.words.v[0]));

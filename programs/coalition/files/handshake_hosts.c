@@ -2,6 +2,7 @@
  *
  * The survey follows the rosters from the first one. What it finds only says whom to dial: whoever
  * uses the handshake verifies the same rosters again. */
+#include "code.h"
 #include "handshake_hosts.h"
 #include "agent.h"
 #include "health.h"
@@ -78,6 +79,16 @@ static void handshake_add_member(struct handshake_census *c, const struct mk_pee
     handshake_add_peer(c, stated);
 }
 
+/* The owner may have allowed a module that never comes into force. Wrappers come first in the list.
+ */
+static uint16_t handshake_revision_of(const struct health *h)
+{
+    const json_t *all = h->best != NULL ? json_object_get(h->best->component, "revisions") : NULL;
+    const json_t *own = json_array_get(all, json_array_size(all) - 1);
+
+    return (uint16_t)number_of(own, "in_force");
+}
+
 static void handshake_add_committee(struct handshake_census *c, const struct mk_reference *r,
                                     size_t index)
 {
@@ -87,6 +98,7 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
     struct health h;
 
     health_read(&h, c->survey, index, r, /* any_deployment= */ !r->has_version0);
+    code_view_revision(&r->stable_id, handshake_revision_of(&h));
     for (const struct health_member *m = h.members; m < h.members + h.n; m++) {
         struct coa_contact *host = &hosts[found.n];
 

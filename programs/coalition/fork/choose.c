@@ -125,7 +125,9 @@ static void choose_replay(struct fork *f, struct fork_part *p)
     p->retired = generations_has_ended(&f->generations, &r->stable_id, &r->deployment);
     if (p->retired && !f->retired && !choose_any_name(f, p, choose_is_deployment))
         return;
-    if (p->service == NULL || p->service->machine == NULL) {
+    if (fork_code_open(f, p, &why) != 0) {
+        rv = MK_ENOTSUP;
+    } else if (p->service == NULL || p->service->machine == NULL) {
         mk_fault(&why, rv, "this program lacks its code; name its own with --program");
     } else if ((p->left_out = choose_obstacle(p->service)) != NULL) {
         return;
@@ -145,6 +147,7 @@ static void choose_replay(struct fork *f, struct fork_part *p)
         p->retired |= mk_replay_marker(p->copy.replay).n > 0;
         mk_replay_position(p->copy.replay, &p->index, &p->state);
         choose_warn_undecided(p);
+        fork_code_choose(f, p);
     }
 }
 

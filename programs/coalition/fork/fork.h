@@ -55,6 +55,7 @@ struct fork_part {
     struct mk_id state;
     bool retired;
     bool chosen;
+    struct mk_ids code;   /* its WebAssembly modules that have been in force, oldest first */
     const char *left_out; /* why, if that needs saying */
 
     /* If it is chosen: */
@@ -117,6 +118,18 @@ int fork_choose(struct fork *f);
 struct fork_part *fork_chosen_from(struct fork_part *p);
 /** The chosen part with that stable id; NULL: none. */
 struct fork_part *fork_chosen(const struct fork *f, const struct mk_id *stable_id);
+
+/* --- fork_code.c ------------------------------------------------------------------------------ */
+
+/** If the part names a WebAssembly module, gives it the service of those that the source may run.
+ * It returns an error code, and does not complain. */
+int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr);
+/** Sets p->code, once the log is replayed. */
+void fork_code_choose(struct fork *f, struct fork_part *p);
+/** "the WebAssembly module HASH"; NULL for a native part. */
+const char *fork_code_text(struct fork *f, const struct fork_part *p);
+/** Gives the new node those modules, and allows them. */
+int fork_code_write(struct fork *f, struct fork_part *p);
 
 /* --- survey.c --------------------------------------------------------------------------------- */
 

@@ -71,6 +71,8 @@ int fork_confirm(struct fork *f)
             mk_buf_printf(&list, "  %s%s, at entry %" PRIu64 "%s\n", p->name,
                           p->retired ? " (retired)" : "", p->index,
                           p->component.is_module ? ", without its records" : "");
+        if (p->chosen && p->code.n > 0)
+            mk_buf_printf(&list, "    with %s\n", fork_code_text(f, p));
     }
     return confirm(f->yes,
                    "This creates %s, which continues these under new ids, with you as the only "

@@ -54,7 +54,7 @@ static int state_store_organism(struct fork *f, struct fork_part *p, struct mk_e
     if (p->copy.files.missing > 0)
         fork_note(p, "%s. Another host may have them.",
                   mk_stored_files_text(&p->copy.files, &f->arena));
-    return 0;
+    return fork_code_write(f, p);
 }
 
 /* --- modules ---------------------------------------------------------------------------------- */

@@ -14,6 +14,7 @@
 #include "signer/images/image_node.h"
 #include "society/society.h"
 #include "target.h"
+#include "wasm/module.h"
 
 #include <internal/guard.h>
 #include <internal/os.h>
@@ -276,6 +277,12 @@ static void node_warn_of_mismatches(struct running *r, const struct mk_component
     }
 }
 
+static int node_open_guard(struct running *r, struct mk_fault *fault)
+{
+    return node_guard_open(&r->file.rules, mk_files_beside(&r->arena, r->config, r->file.dir),
+                           fault);
+}
+
 static int node_add_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     /* A driver that never started cannot be stopped. The process ends after such a refusal, and
@@ -287,7 +294,9 @@ static int node_add_component(void *arg, struct mk_component_options *o, struct 
     node_warn_of_mismatches(r, o);
     o->found |= r->found;
     o->join = r->join;
-    rv = mk_node_add(r->node, o, fault);
+    rv = code_is_type(o->type) ? node_open_guard(r, fault) : 0;
+    if (rv == 0)
+        rv = mk_node_add(r->node, o, fault);
     if (rv != 0)
         unstarted = o->driver;
     return rv;
@@ -465,10 +474,11 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
     int rv = node_open(r, fault);
 
     if (rv == 0)
-        rv = node_guard_open(&r->file.rules, mk_files_beside(&r->arena, r->config, r->file.dir),
-                             fault);
+        rv = node_open_guard(r, fault);
     if (rv != 0)
         return rv;
+    wasm_engine_set_fallback_cache(mk_files_beside(&r->arena, r->config, r->file.dir));
+    use.loop = r->loop;
     use.net = mk_node_network(r->node);
     use.node = r->node;
     r->use = use;

@@ -3,6 +3,7 @@
  * A service is known by its line in organisms/all.c alone: an organism's is named by its [content],
  * and a module's has the module's name. */
 #include "components.h"
+#include "code.h"
 #include "program.h"
 #include "project.h"
 #include "restless.h"
@@ -11,6 +12,7 @@
 #include "self.h"
 
 #include "compute/admission.h"
+#include "wasm/module.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
@@ -251,6 +253,8 @@ static int components_open_service(struct adding *a, const struct coa_service *s
     o->deployment = s->deployment;
     o->type = service->type;
     o->signs = service->signs;
+    if (a->use.names_code != NULL && code_is_type(service->type))
+        return 0;
     rv = a->use.restless ? restless_new(&o->machine, service, s, fault)
                          : service->machine(&o->machine, s, fault);
     if (rv != 0)
@@ -348,6 +352,86 @@ static void components_describe(struct mk_node *node, const struct coa_organism_
     mk_buf_done(&text);
 }
 
+/* --- WebAssembly modules ---------------------------------------------------------------------- */
+
+/* The node must go on when the author's folder is gone. A read-only folder leaves the store. */
+static int components_keep_code(struct adding *a, const struct code_subject *s,
+                                const struct code_places *at, const struct coa_service *service,
+                                struct mk_fault *fault)
+{
+    struct mk_fault ignored;
+
+    if (code_keep_chain(a->config, service, &ignored) == 0)
+        code_allow(a->config, s, &s->first, &ignored);
+    return at->loop != NULL ? code_store_chain(at->loop, &at->deployment, service, fault) : 0;
+}
+
+/* It blocks while a module is compiled, so a running node compiles it beforehand. */
+static int components_open_code(struct adding *a, struct coa_organism_file *f,
+                                const struct code_subject *s, const struct code_places *at,
+                                struct mk_fault *fault)
+{
+    struct mk_ids chain;
+    int rv;
+
+    if (a->use.names_code != NULL) {
+        a->use.names_code(a->use.arg, s);
+        return 0;
+    }
+    rv = code_runnable(&chain, a->config, s, a->use.released, a->arena, fault);
+    if (rv == 0)
+        rv = code_attach(f, at, chain, fault);
+    if (rv == 0)
+        rv = wasm_service_prepare(f->service, fault);
+    return rv == 0 && a->use.node != NULL ? components_keep_code(a, s, at, f->service, fault) : rv;
+}
+
+static int components_parse(struct coa_organism_file *ret, const char *path, struct mk_fault *fault)
+{
+    struct mk_buf text = {0};
+    int rv = read_file(path, &text, fault);
+
+    if (rv == 0)
+        rv = coa_organism_file_read(ret, path, mk_buf_bytes(&text), disk_loader(), fault);
+    mk_buf_done(&text);
+    return rv;
+}
+
+/** Reads an organism's file, with its modules. *ret_skipped: `unopened` has got it. */
+static int components_load(struct adding *a, struct coa_organism_file *f, bool *ret_skipped,
+                           struct mk_fault *fault)
+{
+    const char *path = mk_files_beside(a->arena, a->config, a->c->file);
+    struct mk_fault why = {{0}};
+    struct component_unopened x = {a->c, &a->use, a->c->file, .why = &why};
+    struct coa_organism_ids ids;
+    struct code_subject s;
+
+    code_view_node(a->config);
+    x.status = components_parse(f, path, &why);
+    if (x.status != 0 && strstr(why.text, COA_CODE_PHRASE_UNREAD) == NULL) {
+        complain(STATUS_USAGE, "%s", why.text);
+        return MK_EMALFORMED;
+    }
+    if (x.status == 0 && code_subject_of(&s, f)) {
+        coa_organism_file_ids(f, &ids);
+        x.label = f->config.name;
+        x.deployment = ids.organism_id;
+        x.status = components_open_code(
+            a, f, &s, &(struct code_places){a->config, path, a->use.loop, x.deployment}, &why);
+    }
+    *ret_skipped = x.status != 0 && a->use.unopened != NULL;
+    if (x.status == 0)
+        print_warnings(&f->warnings);
+    else if (*ret_skipped)
+        a->use.unopened(a->use.arg, &x);
+    else
+        return mk_fault(fault, x.status, "%.*s: %s", (int)x.label.n, x.label.p, why.text);
+    return 0;
+}
+
+/* --- an organism ------------------------------------------------------------------------------ */
+
 static int components_add_organism(struct adding *a, struct mk_component_options *o,
                                    struct mk_fault *fault)
 {
@@ -356,22 +440,26 @@ static int components_add_organism(struct adding *a, struct mk_component_options
     struct mk_founding founding;
     struct mk_roster roster;
     struct coa_start s = {0};
-    int rv = load_organism(f, mk_files_beside(a->arena, a->config, a->c->file));
+    bool skipped = false, is_described;
+    int rv = components_load(a, f, &skipped, fault);
 
-    if (rv != 0)
-        return MK_EMALFORMED;
+    if (rv != 0 || skipped) {
+        coa_organism_file_done(f);
+        return rv;
+    }
     coa_organism_file_ids(f, &ids);
+    is_described = f->published != NULL && code_is_type(f->published->type);
     if (!coa_organism_first_roster(f, &ids.organism_id, &roster, a->arena)) {
         rv = mk_fault(fault, MK_EINVALID,
                       "%.*s: the organism file states no committee; add `committee`, or run it "
                       "with `coalition up`",
                       (int)a->c->file.n, a->c->file.p);
-    } else if (f->published != NULL) {
+    } else if (f->published != NULL && !is_described) {
         rv = mk_fault(fault, MK_ENOTSUP,
                       "%.*s: " PROJECT_PHRASE_LAYOUTS_ONLY ", %s; name the organism's own "
                       "program with --program, or as `program` in the node file",
                       (int)a->c->file.n, a->c->file.p, f->published->type);
-    } else if (f->service == NULL || f->service->machine == NULL) {
+    } else if (!is_described && (f->service == NULL || f->service->machine == NULL)) {
         rv = mk_fault(fault, MK_ENOTSUP,
                       "%.*s: no service of this build runs it; state the type and fields of its "
                       "[content], or [[surface]] tables without a content",
@@ -384,7 +472,8 @@ static int components_add_organism(struct adding *a, struct mk_component_options
         o->acl = &f->config.acl;
         rv = components_know_others(a, f, fault);
         if (rv == 0)
-            rv = components_use(a, f->service, &s, &roster, &founding, &f->notes, o, fault);
+            rv = components_use(a, coa_organism_interface(f), &s, &roster, &founding, &f->notes, o,
+                                fault);
         if (rv == 0 && a->use.node != NULL)
             components_describe(a->use.node, f, &ids.organism_id);
     }

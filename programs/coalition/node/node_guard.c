@@ -1,4 +1,5 @@
 /* node_guard.c - see node_guard.h. */
+#include "code.h"
 #include "node_guard.h"
 #include "known_services.h"
 #include "node_log.h"
@@ -34,7 +35,7 @@ static bool node_guard_is_needed(void)
     for (const struct coa_service *const *s = coa_added_services(); *s != NULL; s++)
         if (organism_of(*s) != NULL)
             return true;
-    return false;
+    return code_is_in_use();
 }
 
 int node_guard_open(const struct coa_rule_limits *limits, const char *dir, struct mk_fault *reterr)

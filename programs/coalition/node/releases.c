@@ -454,6 +454,7 @@ static int releases_start_one(struct releases *r, const struct release *x,
     if (new.mark != NULL && path_exists(new.mark))
         new.mark = NULL;
     use.found = new.mark != NULL;
+    use.released = true;
     if (!from.some)
         releases_reserve_seat(r, x, c, use.node);
     rv = each_component(r->config, &only, use, &r->arena, reterr);

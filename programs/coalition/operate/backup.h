@@ -41,6 +41,9 @@ const char *backup_join(struct mk_arena *a, const char *folder, const char *name
 const char *backup_below(const char *path, const char *prefix);
 /** Is this path, relative to a node's `dir`, part of a log or a snapshot? */
 bool backup_is_log(const char *path);
+/** Is it part of a cache of compiled WebAssembly? That is machine code, so it is neither backed up
+ * nor restored. in_data: the path is relative to a node's `dir`. */
+bool backup_is_compiled(const char *path, bool in_data);
 /** Does this folder hold the logs of a node or an agent? */
 bool backup_is_store(const char *folder);
 /** Does it hold any part of them, which a restore must not mix with older ones? */

@@ -29,6 +29,12 @@ const char *backup_below(const char *path, const char *prefix)
     return strncmp(path, prefix, strlen(prefix)) == 0 ? path + strlen(prefix) : NULL;
 }
 
+bool backup_is_compiled(const char *path, bool in_data)
+{
+    return (in_data && backup_below(path, "compiled/") != NULL) ||
+           strstr(path, ".cache/coalition/code/") != NULL;
+}
+
 bool backup_is_log(const char *path)
 {
     return backup_below(path, "log/") != NULL || backup_below(path, "snap/") != NULL;

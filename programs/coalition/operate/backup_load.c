@@ -4,6 +4,7 @@
 #include "backup.h"
 #include "chronicle/history.h"
 #include "node/node_guard.h"
+#include "organism/code.h"
 #include "releases.h"
 #include "society/records.h"
 
@@ -32,6 +33,19 @@ static void backup_check_files(struct mk_replay *replay, struct mk_str label)
     mk_arena_done(&a);
 }
 
+static void backup_warn_unloaded(struct mk_str label, const char *why)
+{
+    complain(STATUS_DONE, "warning: %.*s: the copy is complete, but was not loaded: %s",
+             (int)label.n, label.p, why);
+}
+
+static void backup_note_unopened(void *arg, const struct component_unopened *x)
+{
+    (void)arg;
+    if (!x->entry->replica && x->status != MK_EREFUSED)
+        backup_warn_unloaded(x->label, x->why->text);
+}
+
 static int backup_load_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine,
@@ -39,6 +53,7 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
     struct loading *l = arg;
     struct mk_replay *replay = NULL;
     struct mk_fault why = {{0}};
+    struct mk_id lacked;
     int rv;
 
     (void)fault;
@@ -54,6 +69,10 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
                  "warning: %.*s: the copy is complete, but was loaded only up to that entry",
                  (int)o->label.n, o->label.p);
         rv = 0;
+    }
+    if (rv != 0 && organism_code_lacked(why.text, &lacked)) { /* its owner has not agreed */
+        backup_warn_unloaded(o->label, why.text);
+        return 0;
     }
     if (rv == MK_ENOTFOUND) /* a blank member has nothing to load */
         return 0;
@@ -73,7 +92,7 @@ int backup_load_logs(const char *node_file, const char *folder, const struct sto
 {
     struct coa_node_file file = {0};
     struct loading l = {.limits = &file.rules, .reterr = reterr};
-    const struct component_use use = {backup_load_component, &l};
+    struct component_use use = {backup_load_component, &l, .unopened = backup_note_unopened};
     struct releases *releases = NULL;
     struct mk_fault why = {{0}};
     struct mk_arena arena = {0};
@@ -81,6 +100,7 @@ int backup_load_logs(const char *node_file, const char *folder, const struct sto
 
     if (rv == 0)
         rv = store_loop_open(&l.loop, folder, key, &why);
+    use.loop = l.loop;
     if (rv == 0)
         rv = each_component(node_file, &file, use, &arena, &why);
     if (rv == 0) { /* a node runs on beside a release that it cannot read */

@@ -75,6 +75,30 @@ static void backup_note_later_hosts(struct backup_node *n)
         backup_note_address(n, hosts.v[i].address);
 }
 
+/* backup_note_code_folder() notes the files. */
+static void backup_skip_code(void *arg, const struct code_subject *s)
+{
+    (void)arg;
+    (void)s;
+}
+
+/* Machine code is never among these: it is in the user's cache, and is made again. */
+static void backup_note_code_folder(struct backup_node *n)
+{
+    const char *folder = mk_files_beside(&n->arena, n->path, MK_STR("."));
+    json_t *names = json_array();
+
+    if (path_exists(backup_join(&n->arena, folder, CODE_FOLDER "/.")))
+        backup_list(names, folder, CODE_FOLDER "/");
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+
+        if (code_is_kept_name(name + strlen(CODE_FOLDER "/")))
+            backup_note_file(n, mk_str_of(name));
+    }
+    json_decref(names);
+}
+
 static int backup_note_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct backup_node *n = arg;
@@ -86,7 +110,8 @@ static int backup_note_component(void *arg, struct mk_component_options *o, stru
         json_object_set_new(n->components, MK_HEX(&o->deployment),
                             json_pack("{s:o, s:s, s:o}", "name", json_text(o->label), "type",
                                       o->type, "stable_id", json_id(&o->stable_id)));
-    o->machine->ops->free(o->machine);
+    if (o->machine != NULL)
+        o->machine->ops->free(o->machine);
     return 0;
 }
 
@@ -160,9 +185,10 @@ static int backup_note_one(struct backup_node *n, const struct coa_node_componen
 
     alone.components = c;
     alone.n_components = 1;
-    return each_component(n->path, &alone,
-                          (struct component_use){backup_note_with_settings, &noting}, &n->arena,
-                          reterr);
+    return each_component(
+        n->path, &alone,
+        (struct component_use){backup_note_with_settings, &noting, .names_code = backup_skip_code},
+        &n->arena, reterr);
 }
 
 static void backup_note_attestation(struct backup_node *n)
@@ -205,6 +231,7 @@ static int backup_note_all(struct backup_node *n, struct mk_fault *reterr)
     backup_note_setting(n, n->path, n->file.anchor_key);
     backup_note_attestation(n);
     backup_note_later_hosts(n);
+    backup_note_code_folder(n);
     return rv;
 }
 
@@ -219,7 +246,10 @@ static void backup_note_releases(struct backup_node *n)
     if (rv == 0) {
         releases = releases_new(loop, n->path, &n->file, &n->peer);
         releases_scan(releases);
-        rv = releases_start(releases, (struct component_use){backup_note_component, n}, &fault);
+        rv = releases_start(
+            releases,
+            (struct component_use){backup_note_component, n, .names_code = backup_skip_code},
+            &fault);
     }
     if (rv != 0)
         complain(STATUS_DONE, "warning: %s", fault.text);

@@ -52,7 +52,8 @@ static int backup_data_part(struct backup *b, struct backup_store *s, const char
     for (size_t i = 0; status == 0 && i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));
 
-        if (backup_leaves_out(name) || (key != NULL && strcmp(name, key) == 0) ||
+        if (backup_leaves_out(name) || backup_is_compiled(name, /* in_data= */ true) ||
+            (key != NULL && strcmp(name, key) == 0) ||
             (store_key != NULL && strcmp(name, store_key) == 0) ||
             (part[0] == '\0' && backup_is_log(name)) || strcmp(name, "log/top") == 0)
             continue;

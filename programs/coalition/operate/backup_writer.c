@@ -186,6 +186,8 @@ static int backup_add_entry(struct backup *b, json_t *stores, const char *name)
 
     if (strcmp(name, ".gitignore") == 0) /* restored into a checkout, it would hide all of that */
         return 0;
+    if (backup_is_compiled(name, /* in_data= */ false))
+        return 0;
     if (lstat(path, &link) != 0 || stat(path, &st) != 0)
         return errno == ENOENT ? 0 : backup_failed(path);
     if (!mk_utf8_valid(name, strlen(name)))

@@ -319,10 +319,13 @@ static void restore_report(struct restore *r)
                      "interchange import`",
                      backup_name_of(log));
     }
-    if (r->words.json)
-        print_json(json_pack("{s:s, s:s, s:i, s:i, s:O}", "node", r->node.path, "time",
+    restore_find_code(r, r->node.path);
+    if (!r->words.json)
+        restore_print_code(r);
+    else
+        print_json(json_pack("{s:s, s:s, s:i, s:i, s:O, s:o*}", "node", r->node.path, "time",
                              text_at(r->manifest, "time"), "written", (int)r->written, "kept",
-                             (int)r->kept, "logs", logs));
+                             (int)r->kept, "logs", logs, "code", restore_code_json(r)));
     json_decref(logs);
 }
 
@@ -417,6 +420,7 @@ static void restore_done(struct restore *r)
     backup_node_close(&r->node);
     json_decref(r->manifest);
     json_decref(r->created);
+    json_decref(r->code);
     mk_arena_done(&r->arena);
 }
 

@@ -18,6 +18,7 @@ struct restore {
     bool *lost; /* by log: it comes from the backup */
     struct backup_node node;
     json_t *created; /* the outermost paths that did not exist before, as keys */
+    json_t *code;    /* {deployment: {component, modules}}; NULL until it is looked for */
     uint64_t bytes;
     unsigned written, kept;
     struct mk_arena arena;
@@ -31,6 +32,14 @@ int restore_inspect(json_t **ret_manifest, const char *backup);
  * logs stay in the backup. key_path may be NULL. *ret_manifest and *ret_key are given. */
 int restore_unpack(json_t **ret_manifest, struct store_key *ret_key, const char *backup,
                    const char *key_path, const char *folder);
+
+/* --- restore_code.c --------------------------------------------------------------------------- */
+
+/** Adds the WebAssembly modules that a restored node file may run to r->code. */
+void restore_find_code(struct restore *r, const char *config);
+void restore_print_code(const struct restore *r);
+/** r->code, given; NULL if it is empty. */
+json_t *restore_code_json(const struct restore *r);
 
 /* --- restore_files.c -------------------------------------------------------------------------- */
 

@@ -89,6 +89,13 @@ static int directory_restore_store(struct restore *r, const char *prefix, const 
     return status != 0 ? status : restore_store_part(r, prefix, /* logs= */ true, dir);
 }
 
+static int directory_find_code(struct restore *r, const char *prefix, const char *dir)
+{
+    (void)prefix;
+    restore_find_code(r, mk_files_beside(&r->arena, dir, MK_STR("node.toml")));
+    return 0;
+}
+
 int restore_directory(struct restore *r)
 {
     const char *time = text_at(r->manifest, "time");
@@ -105,11 +112,15 @@ int restore_directory(struct restore *r)
         status = restore_tree(r);
     if (status != 0)
         return status;
+    directory_each_store(r, directory_find_code);
     if (r->words.json)
-        print_json(json_pack("{s:o, s:s, s:i}", "directory", mk_json_string(r->folder), "time",
-                             time, "written", (int)r->written));
+        print_json(json_pack("{s:o, s:s, s:i, s:o*}", "directory", mk_json_string(r->folder),
+                             "time", time, "written", (int)r->written, "code",
+                             restore_code_json(r)));
     else
         printf("restored %u files; %s is as it was at %s\n", r->written, r->folder, time);
+    if (!r->words.json)
+        restore_print_code(r);
     restore_advise_keys(r);
     restore_advise_outside(r);
     return 0;

@@ -181,7 +181,7 @@ int restore_tree(struct restore *r)
     {
         const char *name = backup_below(path, BACKUP_FILES), *to;
 
-        if (status != 0 || name == NULL)
+        if (status != 0 || name == NULL || backup_is_compiled(name, /* in_data= */ false))
             continue;
         to = backup_join(&r->arena, r->folder, name);
         status = restore_file(r, path, to);
@@ -226,7 +226,7 @@ int restore_store_part(struct restore *r, const char *prefix, bool logs, const c
         const char *name = backup_below(path, prefix);
 
         if (status == 0 && name != NULL && backup_is_log(name) == logs &&
-            !restore_is_memory_of_own(r, name))
+            !restore_is_memory_of_own(r, name) && !backup_is_compiled(name, /* in_data= */ true))
             status = restore_file(r, path, backup_join(&r->arena, dir, name));
     }
     return status != 0 || !logs ? status

@@ -64,21 +64,29 @@ const char *project_missing(struct mk_arena *a, const char *config)
         file, target_fill("@", target_directory(config)));
 }
 
-/* The new line comes first, so an old key that survived would be a duplicate, and an error. */
-static void node_replace_program(struct mk_buf *io_text, const struct coa_node_program *old)
+/** out, which is taken, has what comes before the remaining lines. */
+static void node_drop_lines(struct mk_buf *io_text, struct mk_buf out, unsigned first,
+                            unsigned last)
 {
     struct mk_str rest = mk_bytes_str(mk_without_bom(mk_buf_bytes(io_text)));
-    struct mk_buf out = {0};
 
-    project_put_program(&out);
     for (unsigned number = 1; rest.n > 0; number++) {
         const struct mk_str line = mk_str_cut(&rest, '\n');
 
-        if (number < old->first_line || number > old->last_line)
+        if (number < first || number > last)
             mk_buf_printf(&out, "%.*s\n", (int)line.n, line.p);
     }
     mk_buf_done(io_text);
     *io_text = out;
+}
+
+/* The new line comes first, so an old key that survived would be a duplicate, and an error. */
+static void node_replace_program(struct mk_buf *io_text, const struct coa_node_program *old)
+{
+    struct mk_buf out = {0};
+
+    project_put_program(&out);
+    node_drop_lines(io_text, out, old->first_line, old->last_line);
 }
 
 bool project_is_self(const struct coa_node_program *p)
@@ -108,6 +116,24 @@ int project_update_node_file(const char *path)
     return status;
 }
 
+static int node_drop_engine(struct mk_buf *io_text, const char *path, struct mk_arena *a,
+                            struct mk_fault *reterr)
+{
+    struct coa_node_program p;
+
+    if (!coa_node_program_read(&p, mk_buf_bytes(io_text), a) || p.engine == NULL)
+        return 0;
+    node_drop_lines(io_text, (struct mk_buf){0}, p.engine_first_line, p.engine_last_line);
+    if (!coa_node_program_read(&p, mk_buf_bytes(io_text), a) || p.engine != NULL)
+        return mk_fault(reterr, MK_EINVALID, "%s has a key `wasmtime` that cannot be removed",
+                        path);
+    complain(STATUS_DONE,
+             "warning: %s: the key `wasmtime` is left out, because a backup may not "
+             "choose a library; add it again if the node needs it",
+             path);
+    return 0;
+}
+
 int project_adopt_node_file(struct mk_buf *io_text, const char *path, struct mk_fault *reterr)
 {
     struct coa_node_program old;
@@ -123,6 +149,8 @@ int project_adopt_node_file(struct mk_buf *io_text, const char *path, struct mk_
                       path);
     else if (names_one && !project_is_self(&old))
         node_replace_program(io_text, &old);
+    if (rv == 0)
+        rv = node_drop_engine(io_text, path, &a, reterr);
     mk_arena_done(&a);
     return rv;
 }

@@ -1,10 +1,13 @@
 /* switch.c - chooses the program that runs a command, and executes it (project.h). */
+#include "code.h"
 #include "known_services.h"
 #include "node/host.h"
 #include "present.h"
 #include "project.h"
 #include "self.h"
 #include "target.h"
+
+#include "wasm/module.h"
 
 #include <internal/node_program.h>
 #include <internal/os.h>
@@ -79,7 +82,8 @@ static bool switch_needs_code(const char *command)
 const struct cli_option *project_option(const char *command)
 {
     static const struct cli_option option = {
-        "program", 0, "FILE", "The executable or Python script of an organism that is not built in",
+        "program", 0, "FILE",
+        "The executable, Python script or WebAssembly module of an organism that is not built in",
         .text = &option_value};
     const bool is_client = strcmp(command, "call") == 0 || strcmp(command, "committee") == 0 ||
                            strcmp(command, "status") == 0;
@@ -326,6 +330,10 @@ static void switch_by_project(const char *command, const struct words *w)
     }
     if (program == NULL && needs_code)
         program = project_find(&arena, ".");
+    for (unsigned i = 0; program != NULL && i < w->n; i++) {
+        if (code_is_named_in(w->v[i]))
+            return;
+    }
     if (program != NULL && path_exists(program))
         switch_execute(program, (const char *const[]){NULL});
     if (program != NULL)
@@ -344,15 +352,68 @@ static void switch_to_service_user(const char *dir)
         exit(status);
 }
 
+/** Does the command line name a WebAssembly module? Then no other program is needed. */
+static bool switch_takes_module(const char *command, const struct words *w)
+{
+    static const char *const commands[] = {"check organism", "compose", "organism", "services",
+                                           "up"};
+    const char *path =
+        option_value != NULL && code_is_module_path(option_value) ? option_value : NULL;
+
+    for (size_t k = 0; k < MK_COUNT(commands); k++) {
+        const unsigned i = strcmp(command, "compose") == 0 ? 2 : 0;
+
+        if (strcmp(command, commands[k]) == 0 && i < w->n && code_is_module_path(w->v[i]))
+            path = w->v[i];
+    }
+    if (path == NULL)
+        return false;
+    if (option_value != NULL && strcmp(option_value, path) != 0)
+        wrong_usage("%s is a WebAssembly module; leave --program out", path);
+    option_value = NULL;
+    if (code_give(path) != 0)
+        exit(STATUS_USAGE);
+    return true;
+}
+
+/* The library is native code, so it needs the same trust as `program`. `up` pins its members,
+ * because its directory may have come from somebody else. */
+static void switch_choose_engine(const char *config)
+{
+    struct coa_node_program file;
+    const char *reason;
+    struct mk_bytes text;
+    struct stat st;
+
+    if (stat(config, &st) != 0 || !S_ISREG(st.st_mode) ||
+        load_kept(&arena, config, &text, NULL) != 0 ||
+        !coa_node_program_read(&file, text, &arena) || file.engine == NULL ||
+        (chosen && !project_is_self(&file)))
+        return;
+    reason = switch_distrust(config, &st);
+    if (reason != NULL)
+        exit(complain(STATUS_USAGE,
+                      "%s %s, so its `wasmtime` is not loaded; remove that key, and "
+                      "set COALITION_WASMTIME",
+                      config, reason));
+    wasm_engine_set_library(mk_files_beside(&arena, config, mk_str_of(file.engine)));
+}
+
 void project_switch(const char *command, const struct words *w)
 {
     const bool decides = strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0;
+    const bool acts_as_node = decides || strcmp(command, "node") == 0 ||
+                              strcmp(command, "backup") == 0 || strcmp(command, "fork") == 0;
+    bool takes_module;
 
     running = command;
     if (decides)
         switch_to_service_user(w->v[0]);
     if (strcmp(command, "node") == 0 && *coa_added_services() != NULL)
         switch_record_self(file_in_folder(w->v[0], "node.toml"));
+    if (acts_as_node)
+        switch_choose_engine(file_in_folder(w->v[0], "node.toml"));
+    takes_module = switch_takes_module(command, w);
     if (chosen)
         return;
     if (option_value != NULL)
@@ -364,9 +425,9 @@ void project_switch(const char *command, const struct words *w)
         return;
     if (strcmp(command, "host start") == 0 && target_has(w->v[0], "node.toml"))
         return; /* the node switches by itself */
-    if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0 || decides ||
-        strcmp(command, "fork") == 0)
+    if (acts_as_node)
         switch_by_node_file(command, file_in_folder(w->v[0], "node.toml"));
     project_switch_by_node(command);
-    switch_by_project(command, w);
+    if (!takes_module)
+        switch_by_project(command, w);
 }

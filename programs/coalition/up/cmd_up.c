@@ -3,6 +3,7 @@
  * A new directory is laid out first, whole (up_lay_out.c); then every member is started as a
  * process of its own (supervise.c), the committees found themselves, and a card is published for
  * each catalogue entry. A directory that is there already is started as it is. */
+#include "code.h"
 #include "up.h"
 #include "organism/definition.h"
 
@@ -393,7 +394,7 @@ static int up_load(struct up *u)
 
     if (kind != TARGET_PROJECT && target_openable(u->in.file) != u->in.file)
         return target_refuse(u->in.file, "a coalition file");
-    u->in.file = target_openable(u->in.file);
+    u->in.file = code_given_file(target_openable(u->in.file));
     return load_bindable(&u->file, u->in.file);
 }
 
@@ -415,6 +416,7 @@ int cmd_up(int argc, char **argv)
         coa_coalition_derive(&u->file.config, &u->ids, NULL);
         rv = up_choose_dir(u);
     }
+    code_view_node(up_below(u, "local.toml")); /* the directory has copies of the modules */
     if (rv == 0)
         rv = up_collect_parts(u);
     if (rv == 0)

@@ -3,6 +3,7 @@
 #include "emit.h"
 #include "toml_out.h"
 
+#include <internal/code_key.h>
 #include <coalition/service.h>
 #include <mosaik/text.h>
 
@@ -320,7 +321,13 @@ static void emit_span(struct mk_buf *out, const struct coa_organism_config *o)
 /** Its fields where a service knows them, else the bytes. */
 static void emit_content(struct mk_buf *out, const struct coa_organism_file *f)
 {
-    if (f->content != NULL) {
+    struct coa_code code;
+
+    if (f->content != NULL && coa_code_of(&code, f->config.content)) {
+        coa_toml_content(out, f->service->type + strlen(COA_CODE_TYPE_PREFIX), NULL, NULL);
+        emit_key_id(out, "code", &code.module.hash);
+        coa_print_toml(out, &f->service->content, f->content);
+    } else if (f->content != NULL) {
         coa_toml_content(out, f->service->type, &f->service->content, f->content);
     } else {
         mk_buf_put_str(out, "\n[content]\nhex = ");

@@ -1,4 +1,5 @@
 /* up_advice.c - what `coalition up` prints once all runs: commands that can be pasted. */
+#include "code.h"
 #include "up.h"
 #include "organism/definition.h"
 #include "toml_out.h"
@@ -156,7 +157,7 @@ static void advice_cautions(const struct up *u, struct mk_buf *out)
                 "\n%s names an organism that does not run here, and has no address for it.\n"
                 "Give its handshake with --peers, and use another --dir.\n",
                 p->name);
-        if (!u->fresh && organism_of(p->service) != NULL)
+        if (!u->fresh && organism_of(p->service) != NULL && !code_is_type(p->service->type))
             mk_buf_printf(
                 out,
                 "\n%s has replayed its log with the current code. If you changed a rule without a "

@@ -2,6 +2,7 @@
  *
  * It belongs to one fingerprint for ever, and to one `up` at a time: a second one would start the
  * same members over and over. */
+#include "code.h"
 #include "up.h"
 
 #include <coalition/service.h>
@@ -55,12 +56,19 @@ static int dir_take_members(struct up *u, struct part *p, const struct coa_conta
 /** Members run the directory's copy of a file, so an edit of the original would be ignored. */
 static int dir_check_unchanged(struct up *u, struct part *p, const struct coa_organism_file *kept)
 {
-    bool same = agent_same_surfaces(p->organism, kept);
+    const bool is_code = code_is_type(p->service->type); /* an upgrade may have added surfaces */
+    bool same = is_code || agent_same_surfaces(p->organism, kept);
     struct coa_organism_ids ids;
 
     coa_organism_file_ids(kept, &ids);
     if (p->service->succeeds_itself)
         p->ids = ids; /* the copy names its present deployment, and the original its first */
+    if (is_code && !mk_bytes_eq(kept->config.content, p->organism->config.content))
+        return complain(
+            STATUS_USAGE,
+            "%s: %s was founded with another module or content, as in %s; start it with "
+            "those and run `coalition upgrade`, or start afresh in another --dir",
+            u->dir, p->name, up_below(u, p->file_name));
     if ((p->organism->service->n_specs > 0 || p->organism->service->surfaces != NULL) &&
         u->file.alone == NULL)
         return 0; /* a coalition's directory is started as it is */
@@ -97,7 +105,9 @@ static int dir_publish_layouts(struct up *u, const struct part *p)
 
     if (coa_service_of(coa_services, mk_str_of(p->service->type)) != NULL)
         return 0;
-    rv = read_file(path, &text, &fault);
+    rv = code_keep_chain(path, p->service, &fault);
+    if (rv == 0)
+        rv = read_file(path, &text, &fault);
     if (rv == 0)
         rv = coa_organism_file_read(&kept, path, mk_buf_bytes(&text), disk_loader(), &fault);
     if (rv != 0) {

@@ -4,6 +4,7 @@
  * `deployment`. Nobody here has the operator's key, unless it lies in seats/. So where such a
  * struct names a part that runs here, it gets that part's operator and deployment. This changes the
  * observer's own deployment, which another content may name in turn. */
+#include "code.h"
 #include "up.h"
 
 #include <mosaik/text.h>
@@ -116,12 +117,17 @@ static int operator_content_renew(struct part *p)
     struct mk_id before = p->ids.content_hash;
     struct mk_fault fault = {{0}};
     struct mk_buf b = {0}, encoded = {0};
+    struct coa_code code;
 
     coa_print_toml(&b, form, f->content);
     if (coa_read(value, form, "content", mk_str_of(mk_arena_keep(&f->arena, &b).p), &f->arena,
                  &fault) != 0)
         return complain(STATUS_USAGE, "%s: with the operators of `up`: %s", p->path, fault.text);
     f->content = value;
+    if (coa_code_of(&code, f->config.content)) {
+        code.fields.n = 0;
+        coa_code_encode(&encoded, &code);
+    }
     coa_form_encode(&encoded, form, value);
     f->config.content = mk_arena_bytes(&f->arena, mk_buf_bytes(&encoded));
     mk_buf_done(&encoded);

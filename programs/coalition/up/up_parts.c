@@ -1,5 +1,6 @@
 /* up_parts.c - what `coalition up` is to run: the modules that the file ships, and the organisms
  * that --with names. */
+#include "code.h"
 #include "up.h"
 #include "known_services.h"
 
@@ -60,6 +61,8 @@ int up_add_organism(struct up *u, const char *path)
 
     p->organism = mk_arena_take(&u->arena, sizeof *p->organism);
     rv = load_organism(p->organism, path);
+    if (rv == 0)
+        rv = code_attach_ready(p->organism, path);
     if (rv != 0)
         return rv;
     if (p->organism->published != NULL)

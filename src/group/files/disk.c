@@ -5,6 +5,8 @@
 #include "env/cipher.h"
 #include "env/env_ops.h"
 
+#include <internal/stored_files.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -202,6 +204,24 @@ int mk_filestore_load(struct mk_env *e, struct mk_buf *out, const struct mk_id *
         return 0;
     out->n = before;
     return MK_ECORRUPT;
+}
+
+static void disk_find_size(void *arg, const char *name)
+{
+    struct mk_file_id *wanted = arg, id;
+    struct mk_opt_peer writer;
+
+    if (mk_file_parse_name(&id, &writer, name) && !writer.some && mk_id_eq(&id.hash, &wanted->hash))
+        wanted->size = id.size;
+}
+
+int mk_filestore_load_hash(struct mk_env *e, struct mk_buf *out, const struct mk_id *deployment,
+                           const struct mk_id *hash)
+{
+    struct mk_file_id id = {*hash, UINT64_MAX};
+
+    mk_dir_list(e, mk_file_folder(deployment).text, disk_find_size, &id);
+    return mk_filestore_load(e, out, deployment, &id);
 }
 
 int mk_filestore_save(struct mk_env *e, const struct mk_id *deployment, struct mk_bytes content)

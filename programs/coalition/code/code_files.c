@@ -1,0 +1,257 @@
+/* code_files.c - finds WebAssembly modules on the disk by their hashes, and keeps copies (code.h).
+ */
+#include "code/parts.h"
+#include "program.h"
+
+#include <internal/os.h>
+#include <internal/stored_files.h>
+#include <mosaik/text.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILES_SCANNED_MAX 64 /* modules in one folder, each of which is hashed */
+
+struct code_search {
+    const struct mk_id *hash;
+    struct mk_buf found;
+    struct mk_fault other; /* about the first file that was expected to have the hash */
+    struct mk_arena arena;
+};
+
+bool code_is_module_path(const char *path)
+{
+    const char *dot = strrchr(path, '.');
+
+    return dot != NULL && strcmp(dot, CODE_EXTENSION) == 0;
+}
+
+bool code_is_kept_name(const char *name)
+{
+    const char *end = name + strspn(name, "0123456789abcdef-");
+
+    return end - name >= MK_ID_HEX - 1 &&
+           (strcmp(end, CODE_EXTENSION) == 0 || strcmp(end, CODE_RECORD_EXTENSION) == 0);
+}
+
+const char *code_path(struct mk_arena *a, const char *beside, const struct mk_id *hash)
+{
+    const char *name = mk_arena_printf(a, CODE_FOLDER "/%s" CODE_EXTENSION, MK_HEX(hash));
+
+    return mk_files_beside(a, beside, mk_str_of(name));
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static int files_read_open(struct mk_buf *out, int fd, const char *path, struct mk_fault *reterr)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
+        return mk_fault(reterr, MK_EINVALID, "%s is not a regular file", path);
+    if ((uint64_t)st.st_size > WASM_FILE_MAX)
+        return mk_fault(reterr, MK_ELIMIT, "%s is larger than %u MiB, the limit of a module", path,
+                        WASM_FILE_MAX >> 20);
+    mk_buf_reserve(out, (size_t)st.st_size + 1);
+    for (size_t left = (size_t)st.st_size; left > 0;) {
+        const ssize_t n = mk_os_read(fd, out->p + out->n, left);
+
+        if (n <= 0)
+            return mk_fault(reterr, MK_EIO, "%s: %s", path, n < 0 ? strerror(errno) : "it shrank");
+        out->n += (size_t)n;
+        left -= (size_t)n;
+    }
+    return 0;
+}
+
+int code_read_file(struct mk_buf *out, const char *path, struct mk_fault *reterr)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* it may be a pipe */
+    int rv;
+
+    if (fd < 0)
+        return mk_fault(reterr, errno == ENOENT || errno == ENOTDIR ? MK_ENOTFOUND : MK_EIO,
+                        "%s: %s", path, strerror(errno));
+    rv = files_read_open(out, fd, path, reterr);
+    close(fd);
+    return rv;
+}
+
+/* --- searching -------------------------------------------------------------------------------- */
+
+static bool files_try(struct code_search *s, const char *path)
+{
+    struct mk_fault why = {{0}};
+    struct mk_id hash;
+    int rv;
+
+    mk_buf_clear(&s->found);
+    rv = code_read_file(&s->found, path, &why);
+    if (rv == 0) {
+        hash = mk_hash(mk_buf_bytes(&s->found));
+        if (mk_id_eq(&hash, s->hash))
+            return true;
+        mk_fault(&why, 0, "%s has another hash, %.16s, so it is a different or changed module",
+                 path, MK_HEX(&hash));
+    }
+    if (rv != MK_ENOTFOUND && s->other.text[0] == '\0')
+        s->other = why;
+    return false;
+}
+
+static int files_is_listed(const struct dirent *entry)
+{
+    return code_is_module_path(entry->d_name);
+}
+
+static bool files_try_folder(struct code_search *s, const char *beside)
+{
+    struct dirent **names = NULL;
+    const int n = scandir(mk_files_beside(&s->arena, beside, MK_STR(".")), &names, files_is_listed,
+                          alphasort);
+    bool found = false;
+
+    for (int i = 0; i < n; i++) {
+        if (!found && i < FILES_SCANNED_MAX)
+            found = files_try(s, mk_files_beside(&s->arena, beside, mk_str_of(names[i]->d_name)));
+        free(names[i]);
+    }
+    free(names);
+    return found;
+}
+
+/* The store names a file by its hash and its size, and only the hash is known here. */
+static bool files_try_store(struct code_search *s, const struct code_places *at)
+{
+    mk_buf_clear(&s->found);
+    return at->loop != NULL &&
+           mk_filestore_load_hash(at->loop, &s->found, &at->deployment, s->hash) == 0;
+}
+
+static bool files_search(struct code_search *s, const struct code_places *at)
+{
+    const char *given = code_given_path();
+    const char *const kept[] = {at->node_file, at->file, given};
+
+    if (given != NULL && files_try(s, given))
+        return true;
+    for (size_t i = 0; i < MK_COUNT(kept); i++) {
+        if (kept[i] != NULL && files_try(s, code_path(&s->arena, kept[i], s->hash)))
+            return true;
+    }
+    return files_try_store(s, at) || (at->file != NULL && files_try_folder(s, at->file)) ||
+           (given != NULL && files_try_folder(s, given));
+}
+
+static int files_explain(struct code_search *s, const struct code_places *at,
+                         struct mk_fault *reterr)
+{
+    const char *home = at->file != NULL ? at->file : at->node_file;
+
+    if (s->other.text[0] != '\0')
+        return mk_fault(reterr, MK_ENOTFOUND, "no file has the hash %s: %s", MK_HEX(s->hash),
+                        s->other.text);
+    return mk_fault(reterr, MK_ENOTFOUND,
+                    "no file has the hash %s; put the module%s%s, or name it with --program "
+                    "NAME" CODE_EXTENSION,
+                    MK_HEX(s->hash), home != NULL ? " beside " : " here", home != NULL ? home : "");
+}
+
+int code_find(struct mk_buf *out, const struct code_places *at, const struct mk_id *hash,
+              struct mk_fault *reterr)
+{
+    struct code_search s = {hash};
+    const int rv = files_search(&s, at) ? 0 : files_explain(&s, at, reterr);
+
+    if (rv == 0)
+        mk_buf_put(out, s.found.p, s.found.n);
+    mk_buf_done(&s.found);
+    mk_arena_done(&s.arena);
+    return rv;
+}
+
+/* --- keeping ---------------------------------------------------------------------------------- */
+
+int code_write_file(const char *path, struct mk_bytes content, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const char *folder = mk_arena_printf(&a, "%.*s", (int)(strrchr(path, '/') - path), path);
+    const int rv = mkdir_durably(folder, 0755) == 0 || errno == EEXIST
+                       ? write_file(path, content, 0644, reterr)
+                       : mk_fault(reterr, MK_EIO, "%s: %s", folder, strerror(errno));
+
+    mk_arena_done(&a);
+    return rv;
+}
+
+int code_keep(const char *beside, struct mk_bytes module, struct mk_fault *reterr)
+{
+    const struct mk_id hash = mk_hash(module);
+    struct mk_arena a = {0};
+    struct mk_buf kept = {0};
+    const char *path = code_path(&a, beside, &hash);
+    int rv = 0;
+
+    if (code_read_file(&kept, path, NULL) != 0 || !mk_bytes_eq(mk_buf_bytes(&kept), module))
+        rv = code_write_file(path, module, reterr);
+    mk_buf_done(&kept);
+    mk_arena_done(&a);
+    return rv;
+}
+
+int code_keep_module(const char *beside, const struct wasm_module *m, struct mk_fault *reterr)
+{
+    const int rv = m->interpreter != NULL ? code_keep(beside, m->interpreter->bytes, reterr) : 0;
+
+    return rv != 0 ? rv : code_keep(beside, m->bytes, reterr);
+}
+
+int code_copy(const char *beside, const struct code_places *from, const struct mk_id *hash,
+              struct mk_fault *reterr)
+{
+    struct wasm_module *m;
+    const int rv = code_load(&m, from, hash, reterr);
+
+    return rv != 0 ? rv : code_keep_module(beside, m, reterr);
+}
+
+int code_keep_chain(const char *beside, const struct coa_service *service, struct mk_fault *reterr)
+{
+    struct wasm_module *const *chain;
+    const size_t n = wasm_service_chain(service, &chain);
+    int rv = 0;
+
+    for (size_t i = 0; i < n && rv == 0; i++)
+        rv = code_keep_module(beside, chain[i], reterr);
+    return rv;
+}
+
+static int files_store_one(struct mk_env *loop, const struct mk_id *deployment,
+                           const struct wasm_module *m)
+{
+    struct mk_buf stored = {0};
+    const int rv = mk_filestore_load(loop, &stored, deployment, &m->id);
+
+    mk_buf_done(&stored);
+    return rv == 0 ? 0 : mk_filestore_save(loop, deployment, m->bytes);
+}
+
+int code_store_chain(struct mk_env *loop, const struct mk_id *deployment,
+                     const struct coa_service *service, struct mk_fault *reterr)
+{
+    struct wasm_module *const *chain;
+    const size_t n = wasm_service_chain(service, &chain);
+    int rv = 0;
+
+    for (size_t i = 0; i < n && rv == 0; i++) {
+        rv = files_store_one(loop, deployment, chain[i]);
+        if (rv == 0 && chain[i]->interpreter != NULL)
+            rv = files_store_one(loop, deployment, chain[i]->interpreter);
+    }
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "its module cannot be stored: %s", mk_strerror(rv));
+}

@@ -1,0 +1,202 @@
+/* code_view.c - the modules behind the files that a command line names (code.h).
+ *
+ * A file names only its first module. If it belongs to a node, commands see the layouts of the
+ * newest one that the node may run, so they follow an upgrade without a new file. */
+#include "code/parts.h"
+#include "overlay.h"
+#include "program.h"
+#include "toml_out.h"
+
+#include <coalition/changes.h>
+#include <mosaik/text.h>
+
+#include <string.h>
+
+struct view_limit {
+    struct view_limit *next;
+    struct mk_id stable_id;
+    uint16_t revision;
+};
+
+static const char *view_given, *view_node;
+static struct wasm_module *view_module; /* of view_given */
+static struct view_limit *view_limits;
+static struct mk_arena view_arena;
+
+/* --- for the parser --------------------------------------------------------------------------- */
+
+void code_view_node(const char *node_file)
+{
+    if (view_node == NULL || strcmp(view_node, node_file) != 0)
+        view_node = mk_arena_printf(&view_arena, "%s", node_file);
+}
+
+const char *code_node_in_view(void)
+{
+    return view_node;
+}
+
+void code_view_revision(const struct mk_id *stable_id, uint16_t revision)
+{
+    const struct view_limit x = {view_limits, *stable_id, revision};
+
+    view_limits = mk_arena_copy(&view_arena, &x, sizeof x);
+}
+
+/* A text that came from a peer has no folder to search. */
+static struct code_places view_places(const char *name)
+{
+    return (struct code_places){view_node, path_exists(name) ? name : NULL};
+}
+
+static int view_find_first(const struct coa_service **ret, uint64_t *ret_size, const char *name,
+                           const struct mk_id *hash, struct mk_fault *reterr)
+{
+    const struct code_places at = view_places(name);
+    const int rv = code_service(ret, &at, (struct mk_ids){hash, 1}, /* link= */ false, reterr);
+    struct wasm_module *const *chain;
+
+    if (rv == 0 && wasm_service_chain(*ret, &chain) > 0)
+        *ret_size = chain[0]->id.size;
+    return rv;
+}
+
+/** The first member of the organism, if the file is DIR/NAME.toml of `up`. */
+static const char *view_member_of_up(const char *name, struct mk_arena *a)
+{
+    const char *dot = strrchr(name, '.');
+
+    if (dot == NULL || !path_exists(mk_files_beside(a, name, MK_STR("coalition.id"))))
+        return NULL;
+    return mk_arena_printf(a, "%.*s-1/node.toml", (int)(dot - name), name);
+}
+
+static size_t view_in_force(const struct coa_service *service, const struct mk_id *stable_id)
+{
+    const struct view_limit *limit = view_limits;
+    struct wasm_module *const *chain;
+    size_t n = wasm_service_chain(service, &chain);
+
+    while (limit != NULL && !mk_id_eq(&limit->stable_id, stable_id))
+        limit = limit->next;
+    while (limit != NULL && n > 1 && chain[n - 1]->manifest.definition.revision > limit->revision)
+        n--;
+    return n;
+}
+
+static const struct coa_service *view_find_later(const char *name,
+                                                 const struct coa_organism_file *f)
+{
+    struct code_places at = view_places(name);
+    const struct coa_service *service = NULL;
+    struct mk_arena a = {0};
+    const char *member = at.file != NULL ? view_member_of_up(name, &a) : NULL;
+    struct mk_ids chain = {0};
+    struct code_subject s;
+    struct mk_fault ignored;
+
+    at.node_file = member != NULL ? member : at.node_file;
+    if (at.file != NULL && at.node_file != NULL && code_subject_of(&s, f) &&
+        code_allowed(&chain, at.node_file, &s, &a, &ignored) == 0 && chain.n > 1 &&
+        code_service(&service, &at, chain, /* link= */ false, &ignored) == 0) {
+        chain.n = view_in_force(service, &s.stable_id);
+        code_service(&service, &at, chain, /* link= */ false, &ignored);
+    }
+    mk_arena_done(&a);
+    return service;
+}
+
+void code_view_install(void)
+{
+    static const struct coa_code_finder finder = {view_find_first, view_find_later};
+
+    coa_code_set_finder(&finder);
+}
+
+/* --- a module on the command line ------------------------------------------------------------- */
+
+int code_give(const char *path)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_buf bytes = {0};
+    int status = 0;
+
+    if (code_read_file(&bytes, path, &fault) != 0)
+        status = complain(STATUS_USAGE, "%s", fault.text);
+    else if (code_adopt(&view_module, mk_buf_bytes(&bytes), &fault) != 0)
+        status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
+    else
+        view_given = path;
+    mk_buf_done(&bytes);
+    return status;
+}
+
+const char *code_given_path(void)
+{
+    return view_given;
+}
+
+const struct coa_service *code_given_service(void)
+{
+    const struct coa_service *service = NULL;
+
+    if (view_module != NULL)
+        code_service(&service, &(struct code_places){0}, (struct mk_ids){&view_module->id.hash, 1},
+                     /* link= */ false, NULL);
+    return service;
+}
+
+void code_put_given(struct mk_buf *out, const char *name)
+{
+    const struct mk_str type = view_module->manifest.definition.type;
+
+    coa_toml_head(out, "organism", name != NULL ? mk_str_of(name) : type, NULL);
+    coa_toml_content(out, type.p, NULL, NULL);
+    coa_toml_put(out, "code = \"%s\"\n", MK_HEX(&view_module->id.hash));
+}
+
+bool code_set_given(struct mk_buf *io_text)
+{
+    struct mk_fault ignored;
+
+    return view_module != NULL &&
+           coa_text_set(io_text, "content.code",
+                        mk_arena_printf(&view_arena, "\"%s\"", MK_HEX(&view_module->id.hash)),
+                        &ignored) == 0;
+}
+
+static bool view_names_module(const char *path, struct mk_bytes text)
+{
+    struct coa_organism_file f;
+    struct mk_fault why = {{0}};
+    const bool names = coa_organism_file_read(&f, path, text, disk_loader(), &why) == 0
+                           ? coa_code_of(NULL, f.config.content)
+                           : strstr(why.text, COA_CODE_PHRASE_UNREAD) != NULL;
+
+    coa_organism_file_done(&f);
+    return names;
+}
+
+bool code_is_named_in(const char *path)
+{
+    struct mk_buf text = {0};
+    const bool names =
+        code_read_file(&text, path, NULL) == 0 && view_names_module(path, mk_buf_bytes(&text));
+
+    mk_buf_done(&text);
+    return names;
+}
+
+const char *code_given_file(const char *path)
+{
+    const bool is_module = view_module != NULL && code_is_module_path(path);
+    struct mk_buf text = {0};
+
+    if (is_module)
+        code_put_given(&text, NULL);
+    if (is_module || (view_module != NULL && code_read_file(&text, path, NULL) == 0 &&
+                      !view_names_module(path, mk_buf_bytes(&text)) && code_set_given(&text)))
+        path = coa_overlay_add(path, mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    return path;
+}

@@ -1,0 +1,65 @@
+/* fork_code.c - the WebAssembly modules of a forked organism (fork.h). */
+#include "code.h"
+#include "fork/fork.h"
+#include "node/host.h"
+
+#include "wasm/module.h"
+
+int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr)
+{
+    struct coa_organism_file *file = (struct coa_organism_file *)p->component.organism;
+    const struct code_places at = {f->config, p->entry.file.p, f->from,
+                                   p->component.reference.deployment};
+    struct code_subject s;
+    struct mk_ids chain;
+    int rv;
+
+    if (!code_subject_of(&s, file))
+        return 0;
+    rv = code_allowed(&chain, f->config, &s, &f->arena, reterr);
+    if (rv == 0)
+        rv = code_attach(file, &at, chain, reterr);
+    if (rv == 0)
+        p->service = file->service;
+    return rv;
+}
+
+/* The only host of a fork is its quorum, so a module that was merely allowed would begin at once.
+ */
+void fork_code_choose(struct fork *f, struct fork_part *p)
+{
+    const uint16_t in_force = mk_machine_innermost(p->copy.machine)->revision;
+    struct wasm_module *const *chain;
+
+    p->code = code_chain_of(p->service, &f->arena);
+    wasm_service_chain(p->service, &chain);
+    while (p->code.n > 1 && chain[p->code.n - 2]->manifest.definition.revision >= in_force)
+        p->code.n--;
+}
+
+const char *fork_code_text(struct fork *f, const struct fork_part *p)
+{
+    if (p->code.n == 0)
+        return NULL;
+    return mk_arena_printf(&f->arena, "the WebAssembly module %s",
+                           MK_HEX(&p->code.v[p->code.n - 1]));
+}
+
+int fork_code_write(struct fork *f, struct fork_part *p)
+{
+    const char *config = fork_path(f, HOST_CONFIG);
+    struct mk_fault fault = {{0}};
+    struct wasm_module *const *chain;
+    struct code_subject s;
+    int rv = 0;
+
+    if (!code_subject_of(&s, &p->fork))
+        return 0;
+    wasm_service_chain(p->service, &chain);
+    for (size_t i = 0; i < p->code.n && rv == 0; i++)
+        rv = code_keep_module(config, chain[i], &fault);
+    if (rv == 0)
+        rv = code_allow_chain(config, &s, p->code, &fault);
+    fork_note(p, "It runs %s.", fork_code_text(f, p));
+    return complain_of(rv, &fault);
+}
