@@ -44,6 +44,7 @@ struct mkf_agent {
     struct mk_buf calls;               /* mkf_bound_calls() */
     struct credentials_attest *attest; /* NULL: it shows and verifies no quotes */
     struct mk_buf grown;               /* mkf_bound_grown() */
+    bool bound_has_code;               /* mkf_bound_has_code() */
 };
 
 MKF const char *mkf_version(void);
@@ -332,6 +333,20 @@ MKF int mkf_prove(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surfa
 /** coa_proof_check() by the file at path; needs no agent. ret: a JSON object, given: mkf_free(). */
 MKF int mkf_proof_check(const uint8_t *proof, size_t n, const char *path, const char *component,
                         uint64_t max_age_ms, uint64_t now_ms, struct mkf_bytes *ret, char *err);
+/** Right after mkf_bind_file(): does that file name a WebAssembly module? Only then do the next two
+ * apply. Their results are JSON (docs/spec/code.md), lent until the agent's next call. */
+MKF bool mkf_bound_has_code(const struct mkf_agent *a);
+/** The code map: periods, approvals and failure. */
+MKF int mkf_code_history(struct mkf_agent *a, struct mk_bond *b, uint64_t max_age_ms,
+                         uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+/** Which module wrote the value in a result of mkf_prove(), or a stream's item; with the proof. */
+MKF int mkf_code_prove(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surface *s,
+                       const uint8_t *lookup, size_t n, uint64_t item, uint32_t timeout_ms,
+                       struct mkf_bytes *ret, char *err);
+/** As mkf_proof_check(), for such a proof. */
+MKF int mkf_code_proof_check(const uint8_t *proof, size_t n, const char *path,
+                             const char *component, uint64_t max_age_ms, uint64_t now_ms,
+                             struct mkf_bytes *ret, char *err);
 /** The documents of coalition/report.h, from paths. Results are given: mkf_free(). */
 MKF int mkf_file_diff(const char *before, const char *after, struct mkf_bytes *ret, char *err);
 MKF int mkf_file_header(const char *path, struct mkf_bytes *ret, char *err);

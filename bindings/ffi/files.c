@@ -4,6 +4,7 @@
 #include "known_services.h"
 
 #include "atlas/earlier.h"
+#include "organism/provenance.h"
 
 #include <coalition/members.h>
 #include <coalition/report.h>
@@ -166,6 +167,7 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
     }
     if (rv == 0 && c.is_module && c.kind == COA_ATLAS)
         files_put_catalogue(&a->lent, f, &arena);
+    a->bound_has_code = rv == 0 && organism_is_coded(c.organism);
     mk_buf_clear(&a->grown);
     if (rv == 0)
         mkf_put_grown(&a->grown, c.surfaces);
@@ -223,6 +225,11 @@ int mkf_prove(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surface *
         mkf_lend(a, mk_buf_bytes(&proof), ret);
     mk_buf_done(&proof);
     return rv;
+}
+
+int mkf_open_file(struct coa_coalition_file *ret, const char *path, char *err)
+{
+    return coa_file_open(ret, path, files_disk(), mkf_fault(err));
 }
 
 static void files_put_field(struct mk_buf *out, const char *name, const struct mk_type *t,

@@ -39,4 +39,8 @@ void mkf_feed_cursor_put(struct mk_buf *out, const struct mk_feed *f);
 struct signer_call;
 void mkf_signer_answer_put(struct mk_buf *out, const struct signer_call *c);
 
+struct coa_coalition_file;
+/** coa_file_open() from the disk. */
+int mkf_open_file(struct coa_coalition_file *ret, const char *path, char *err);
+
 #endif

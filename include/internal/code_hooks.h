@@ -7,6 +7,8 @@
 
 #include <internal/filestore.h>
 
+#define MK_CODE_SURFACE 0u /* the map that names the code */
+
 /** mk_file_hooks.code. */
 struct mk_code_hooks {
     /** Appends which code is in force. A snapshot has this before everything else. */

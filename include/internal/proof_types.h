@@ -20,5 +20,8 @@ int mk_proof_check_any_revision(struct mk_proven *ret, struct mk_bytes proof,
  * up to the certificate are set. */
 int mk_proof_decode_origin(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
                            struct mk_fault *reterr);
+/** Takes the magic line off a proof of any kind, after decoding hex. MK_EMALFORMED, MK_ELIMIT. */
+int mk_proof_unwrap(struct mk_bytes *io, const char *magic, struct mk_arena *arena,
+                    struct mk_fault *reterr);
 
 #endif

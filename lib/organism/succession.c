@@ -16,29 +16,27 @@
 
 #include <string.h>
 
-#define CODE_SURFACE 0u
-
 /* --- the map ---------------------------------------------------------------------------------- */
 
 static const struct code_entry *succession_get(const struct mk_apply *a, const char *key,
                                                enum code_entry_tag tag, struct mk_arena *arena)
 {
-    return code_entry_at(mk_surfaces_view(mk_apply_surfaces(a), CODE_SURFACE), code_key(key, arena),
-                         tag, arena);
+    return code_entry_at(mk_surfaces_view(mk_apply_surfaces(a), MK_CODE_SURFACE),
+                         code_key(key, arena), tag, arena);
 }
 
 static void succession_put(struct mk_apply *a, struct mk_bytes key, struct code_entry entry,
                            struct mk_arena *arena)
 {
     const int rv =
-        mk_map_insert(a, CODE_SURFACE, key, mk_encode_in(arena, &code_entry_type, &entry), NULL);
+        mk_map_insert(a, MK_CODE_SURFACE, key, mk_encode_in(arena, &code_entry_type, &entry), NULL);
 
     MK_ASSERT(rv == 0);
 }
 
 static void succession_remove(struct mk_apply *a, const char *key, struct mk_arena *arena)
 {
-    (void)mk_map_remove(a, CODE_SURFACE, code_key(key, arena), NULL);
+    (void)mk_map_remove(a, MK_CODE_SURFACE, code_key(key, arena), NULL);
 }
 
 static struct code_period succession_current(const struct organism_machine *m,
@@ -333,8 +331,8 @@ static bool succession_name_file(struct mk_named_file *ret, unsigned surface, st
 
 static const struct mk_code_hooks succession_code_hooks = {succession_save, succession_load,
                                                            succession_try_next};
-static const struct mk_file_hooks succession_file_hooks = {1u << CODE_SURFACE, succession_name_file,
-                                                           .code = &succession_code_hooks};
+static const struct mk_file_hooks succession_file_hooks = {
+    1u << MK_CODE_SURFACE, succession_name_file, .code = &succession_code_hooks};
 
 /* --- the service ------------------------------------------------------------------------------ */
 
@@ -367,8 +365,8 @@ static void succession_add_map(struct organism *o)
     struct mk_surface_spec *own = mk_arena_take(&o->arena, (n + 1) * sizeof *own);
     struct mk_surface_spec *published = mk_arena_take(&o->arena, (n + 1) * sizeof *published);
 
-    own[CODE_SURFACE] = published[n] = organism_code_spec;
-    o->first_surface = CODE_SURFACE + 1;
+    own[MK_CODE_SURFACE] = published[n] = organism_code_spec;
+    o->first_surface = MK_CODE_SURFACE + 1;
     memcpy(own + o->first_surface, o->ops.surfaces, n * sizeof *own);
     memcpy(published, o->service.specs, n * sizeof *published);
     o->ops.surfaces = own;
@@ -412,5 +410,5 @@ bool organism_code_read(struct code_map *ret, const struct mk_machine *m,
                         const struct mk_surfaces *s, struct mk_arena *a)
 {
     return mk_machine_code_hooks(m) == &succession_code_hooks &&
-           code_map_of(ret, mk_surfaces_view(s, CODE_SURFACE), a);
+           code_map_of(ret, mk_surfaces_view(s, MK_CODE_SURFACE), a);
 }

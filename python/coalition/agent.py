@@ -369,6 +369,7 @@ class Agent:
                 bond._declared[name] = kind, layout
         library.bound_grown(self.handle, byref(out))
         bond._grown = _growth.layouts_of(out.take())
+        bond._has_code = library.bound_has_code(self.handle)
         library.bound_calls(self.handle, byref(out))
         bond._calls = json.loads(out.take())
         return bond
@@ -458,6 +459,7 @@ class Bond(Part):
         self._revised: dict[str, str] = {}  # layouts of maps that older committees lack
         self._grown: dict[str, str] = {}  # of surfaces whose types can grow: the newest layout that is known
         self._calls: list[dict[str, Any]] = []
+        self._has_code = False  # its file names a WebAssembly module
 
     @property
     def surfaces(self) -> list[str]:

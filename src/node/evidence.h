@@ -3,6 +3,7 @@
 #define NODE_EVIDENCE_H
 
 #include "node/network.h"
+#include <internal/proof_types.h>
 #include <mosaik/handover.h>
 #include <mosaik/proof.h>
 
@@ -23,11 +24,9 @@ struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const stru
 int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
                        const struct mk_reference *anchor, struct mk_fault *reterr);
 
-/** The steps of mk_proof_check() that a range's proof shares. mk_proof_unwrap() takes the magic
- * line off, and decodes hex. mk_proof_check_surface() compares the component and the surface with
- * the anchor, the rules and the certificate, and builds the surface's types in the arena. */
-int mk_proof_unwrap(struct mk_bytes *io, const char *magic, struct mk_arena *arena,
-                    struct mk_fault *reterr);
+/** The steps of mk_proof_check() that a range's proof shares. mk_proof_check_surface() compares the
+ * component and the surface with the anchor, the rules and the certificate, and builds the
+ * surface's types in the arena. */
 int mk_proof_check_anchor(const struct mk_reference *anchor, struct mk_fault *reterr);
 int mk_proof_check_surface(struct mk_surface_spec *ret, const struct mk_proof *p,
                            const struct mk_reference *anchor, const struct mk_proof_rules *rules,

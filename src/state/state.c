@@ -284,11 +284,15 @@ static uint64_t state_due_heads(struct mk_state *s)
 
     for (unsigned i = 0; i < mk_state_n_signed(s); i++) {
         struct mk_surface *x = mk_state_surface(s, i);
+        /* A proof of which code wrote a result needs a code map that is no older than that. */
+        const uint64_t renew_ms = i == MK_CODE_SURFACE && mk_machine_code_hooks(s->machine) != NULL
+                                      ? 1
+                                      : MK_HEAD_RENEW_MS;
 
         if (mk_state_is_dormant(s, i))
             continue;
         if (x->index == x->head_index &&
-            (s->time_ms < MK_HEAD_RENEW_MS || s->time_ms - MK_HEAD_RENEW_MS < x->head_time_ms))
+            (s->time_ms < renew_ms || s->time_ms - renew_ms < x->head_time_ms))
             continue;
         x->head_index = x->index;
         x->head_time_ms = s->time_ms;

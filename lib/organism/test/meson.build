@@ -81,3 +81,15 @@ test('rust_scores', python, args: [files('test_scores.py'), scores_exe], depends
 test('program_build', python, args: [files('../../../test/program/test_build.py'), coalition_exe, counter_exe, grown_bank_exe, scores_exe,
                                      executable('edges', '../../../test/program/edges.c', dependencies: program_dep)],
      env: [organisms_path], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+code_bed = static_library('code_bed', 'code_bed.c', include_directories: organisms_test_inc, dependencies: headers_dep)
+test('organism_code', executable('test_code', 'test_code.c', include_directories: organisms_test_inc, link_with: code_bed,
+                                 dependencies: [organisms_dep, cmocka_dep]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+scenario_code = executable('scenario_code', 'scenario_code.c', include_directories: organisms_test_inc, link_with: code_bed,
+                           dependencies: [organisms_dep, sim_dep, cmocka_dep])
+test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
+test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['CODE_SEEDS=500'], suite: ['sim', 'nightly'],
+     timeout: 3600)
+test('organism_provenance', executable('test_provenance', 'test_provenance.c', root / 'test/unit/proof_bed.c', link_with: code_bed,
+                                       include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)

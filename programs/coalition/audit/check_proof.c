@@ -1,6 +1,7 @@
 /* check_proof.c - `coalition check proof PROOF --trust FILE`: the proof of a look-up or a range,
  * verified by the committee or the operator that a file states (mosaik/proof.h). */
 #include "check.h"
+#include "code_origin.h"
 #include "collection.h"
 #include "key_range.h"
 
@@ -190,6 +191,64 @@ static void proof_print_page(const struct mk_proven_page *p, bool json)
     json_decref(entries);
 }
 
+/* --- which module wrote a result ---------------------------------------------------------------
+ */
+
+/* Each of its certificates is compared with the stored roster changes. */
+static int proof_check_code_epochs(const struct mk_id *stable_id, struct mk_bytes bytes,
+                                   const struct coa_coalition_file *trusted, struct mk_arena *arena,
+                                   struct mk_fault *reterr)
+{
+    const struct mk_excerpt_proof *commit;
+    struct mk_buf encoded = {0};
+    struct mk_proof origin;
+    struct code_proof p;
+    int rv = organism_code_proof_decode(&p, bytes, arena, reterr);
+
+    if (rv == 0)
+        rv = proof_check_epoch(stable_id, p.period, trusted, arena, reterr);
+    if (rv == 0 && p.value.some)
+        rv = proof_check_epoch(stable_id, p.value.v, trusted, arena, reterr);
+    if (rv == 0)
+        rv = mk_proof_decode(&origin, p.period, arena, reterr);
+    if (rv != 0 || !p.commit.some)
+        return rv;
+    commit = mk_decode_in(arena, &mk_excerpt_proof_type, p.commit.v.proof);
+    origin.record = commit->record;
+    origin.chain = commit->chain;
+    origin.certificate = commit->certificate;
+    mk_proof_encode(&encoded, &origin);
+    return proof_check_epoch(stable_id, mk_arena_keep_bytes(arena, &encoded), trusted, arena,
+                             reterr);
+}
+
+/** Gives the result in the form of a look-up's, so that the options select it alike. */
+static int proof_check_code(struct mk_proven *ret, struct code_origin *ret_origin,
+                            struct mk_bytes bytes, const struct proof_input *in,
+                            const struct coa_coalition_file *trusted, struct mk_arena *arena,
+                            struct mk_fault *reterr)
+{
+    const struct code_origin *o = ret_origin;
+    const int rv = organism_code_proof_check(ret_origin, bytes, trusted, in->component, &in->rules,
+                                             arena, reterr);
+
+    if (rv != 0)
+        return rv;
+    *ret = (struct mk_proven){o->stable_id,          o->deployment,        o->surface,
+                              .key = o->key,         .present = true,      .value = o->value,
+                              .version = o->version, .time_ms = o->time_ms};
+    return proof_check_code_epochs(&o->stable_id, bytes, trusted, arena, reterr);
+}
+
+static void proof_print_code(const struct mk_proven *p, const struct code_origin *origin, bool json)
+{
+    json_t *item = proof_item(p, json);
+
+    json_object_del(item, "epoch"); /* its certificates may be of several */
+    origin_put_json(item, origin);
+    print_item(item, json);
+}
+
 /* --- the command ------------------------------------------------------------------------------ */
 
 static int proof_verify(const struct proof_input *in, const struct coa_coalition_file *trusted,
@@ -201,16 +260,20 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
     struct mk_proven_page page;
     struct mk_proven proven;
     struct mk_bytes bytes;
-    bool is_page;
+    struct code_origin origin;
+    bool is_page, is_code;
     int rv = load_kept(arena, in->words.v[0], &bytes, &fault);
 
     if (rv != 0)
         return complain_of(rv, &fault);
     is_page = mk_is_page_proof(bytes);
-    rv =
-        is_page
-            ? coa_page_proof_check(&page, bytes, trusted, in->component, &page_rules, arena, &fault)
-            : coa_proof_check(&proven, bytes, trusted, in->component, &in->rules, arena, &fault);
+    is_code = organism_is_code_proof(bytes);
+    if (is_code)
+        rv = proof_check_code(&proven, &origin, bytes, in, trusted, arena, &fault);
+    else if (is_page)
+        rv = coa_page_proof_check(&page, bytes, trusted, in->component, &page_rules, arena, &fault);
+    else
+        rv = coa_proof_check(&proven, bytes, trusted, in->component, &in->rules, arena, &fault);
     if (rv == MK_EINVALID)
         return complain(STATUS_USAGE,
                         "%s: %s; trust the file that its operator published, or the directory of "
@@ -218,7 +281,7 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
                         in->trust, fault.text);
     if (rv == MK_ENOTFOUND)
         return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
-    if (rv == 0)
+    if (rv == 0 && !is_code)
         rv = proof_check_epoch(is_page ? &page.stable_id : &proven.stable_id, bytes, trusted, arena,
                                &fault);
     if (rv == 0)
@@ -230,6 +293,8 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
         print_item(
             json_pack("{s:s, s:o?}", "verdict", "refused", "reason", json_string(fault.text)),
             in->words.json);
+    else if (is_code)
+        proof_print_code(&proven, &origin, in->words.json);
     else if (is_page)
         proof_print_page(&page, in->words.json);
     else

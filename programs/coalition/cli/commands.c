@@ -27,6 +27,7 @@ const struct command builtin_commands[] = {
     {"check proof", check_proof},
     {"check tdx", check_tdx},
     {"check upgrade", check_upgrade},
+    {"code", cmd_code},
     {"collection", cmd_collection},
     {"collection lease", cmd_collection_lease},
     {"collection lock", cmd_collection_lock},

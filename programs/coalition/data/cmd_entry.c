@@ -2,6 +2,7 @@
  *
  * The file says which component has the map and what its types are, so a command names a file and
  * a key. Values are printed the way `put` takes them, which lets a script use them as they are. */
+#include "code_origin.h"
 #include "entry.h"
 #include "target.h"
 #include "known_services.h"
@@ -39,6 +40,9 @@ static int entry_find_map(struct entry_call *c)
 
             if (!mk_surface_is_map(s->kind))
                 continue;
+            if (c->map == NULL && strcmp(s->name, CODE_MAP_NAME) == 0 &&
+                organism_is_coded(v[i].organism))
+                continue; /* it is read only by name */
             mk_buf_printf(&all, "%s--map %s", all.n > 0 ? ", " : "", s->name);
             if (n > 1)
                 mk_buf_printf(&all, " --component %.*s", (int)label.n, label.p);
@@ -385,6 +389,7 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
     uint64_t version;
     int rv = entry_begin_read(c, &key, &bond, &version);
 
+    c->bond = rv == 0 ? bond : NULL;
     while (rv == 0) {
         rv = entry_prove(c, bond, key, bytes, &fault);
         if (rv == 0)
@@ -405,17 +410,16 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
     return rv;
 }
 
-/** As one line of hex, which survives being pasted into a message. */
-static int entry_save_proof(struct entry_call *c, struct mk_bytes proof)
+int entry_save_proof(const char *path, struct mk_bytes proof, struct mk_arena *arena)
 {
-    char *line = mk_arena_hex(&c->agent.arena, proof.p, proof.n);
+    char *line = mk_arena_hex(arena, proof.p, proof.n);
 
-    if (strcmp(c->proof, "-") == 0) {
+    if (strcmp(path, "-") == 0) {
         puts(line);
         return 0;
     }
     line[2 * proof.n] = '\n';
-    return save_file(c->proof, MK_BYTES(line, 2 * proof.n + 1), 0644);
+    return save_file(path, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }
 
 /* The bond follows a carried state, and a verifier does not. */
@@ -438,10 +442,12 @@ int entry_keep_proof(struct entry_call *c, struct mk_bytes proof)
 
     if (mk_proof_decode_origin(&origin, proof, &c->agent.arena, NULL) == 0)
         entry_warn_of_outdated_file(c, &origin);
-    return entry_save_proof(c, proof);
+    return entry_save_proof(c->proof, proof, &c->agent.arena);
 }
 
-static int entry_show(struct entry_call *c, const struct mk_proof *p)
+/** origin may be NULL. */
+static int entry_show(struct entry_call *c, const struct mk_proof *p,
+                      const struct code_origin *origin)
 {
     struct entry e = {.key = p->key, .value = p->stored.v};
     json_t *o;
@@ -452,12 +458,38 @@ static int entry_show(struct entry_call *c, const struct mk_proof *p)
         return 0;
     if (!c->words.json) {
         entry_print(datum_word(c->spec->value, e.value, &c->agent.arena), '\n');
+        if (origin != NULL)
+            origin_print(origin);
         return 0;
     }
     o = entry_json(c, &e);
     json_object_set_new(o, "version", json_integer((json_int_t)p->certificate.head.index));
+    if (origin != NULL)
+        origin_put_json(o, origin);
     print_json(o);
     return 0;
+}
+
+static int entry_show_with_code(struct entry_call *c, const struct mk_proof *p,
+                                struct mk_bytes lookup)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_buf proof = {0};
+    struct code_origin origin;
+    int status;
+
+    if (!p->stored.some)
+        return entry_show(c, p, NULL);
+    status = complain_of(organism_code_prove(c->agent.loop, c->bond, &proof, &origin,
+                                             &(struct code_result){c->spec, lookup},
+                                             left_until(c->deadline), &c->agent.arena, &fault),
+                         &fault);
+    if (status == 0 && c->proof != NULL) {
+        entry_warn_of_outdated_file(c, p);
+        status = entry_save_proof(c->proof, mk_buf_bytes(&proof), &c->agent.arena);
+    }
+    mk_buf_done(&proof);
+    return status != 0 ? status : entry_show(c, p, &origin);
 }
 
 /** A struct key is printed as JSON, so the start of that text is a prefix too. Any other text is
@@ -503,6 +535,8 @@ static int entry_get(struct entry_call *c)
     if (c->words.n > 1 && key_range_is_given(&c->keys))
         return complain(STATUS_USAGE, "give a KEY or %s, not both",
                         c->keys.prefix != NULL ? "--prefix" : key_range_needs_order(&c->keys));
+    if (c->code && (c->watch || c->words.n == 1))
+        return complain(STATUS_USAGE, "--code needs a KEY, and does not go with --watch");
     if (c->watch)
         return entry_watch(c);
     if (c->count > 0)
@@ -510,12 +544,17 @@ static int entry_get(struct entry_call *c)
     if (c->words.n == 1)
         return entry_get_many(c);
     status = datum_parse(&key, c->spec->key, c->words.v[1], "KEY", &c->agent.arena);
+    if (status == 0 && c->code)
+        status = agent_find(&c->agent, c->stable_id, &c->bound);
+    if (status == 0 && c->code)
+        status = origin_require_module(&c->bound);
     if (status == 0)
         status = entry_look_up(c, key, &proof, &bytes);
-    if (status == 0 && c->proof != NULL)
+    if (status == 0 && c->proof != NULL && !c->code)
         status = entry_keep_proof(c, mk_buf_bytes(&bytes));
     if (status == 0)
-        status = entry_show(c, &proof);
+        status = c->code ? entry_show_with_code(c, &proof, mk_buf_bytes(&bytes))
+                         : entry_show(c, &proof, NULL);
     mk_buf_done(&bytes);
     return status;
 }
@@ -596,6 +635,9 @@ int cmd_get(int argc, char **argv)
         {"proof", 0, "OUT",
          "Write the proof of the key or the range to this file, for `coalition check proof`",
          .text = &c.proof},
+        {"code", 0, NULL,
+         "Also show which WebAssembly module wrote the value, and add that to the proof",
+         .given = &c.code},
         {"stale", 0, NULL,
          "Accept any certified version: this needs no majority, but may be out of date",
          .given = &c.stale},

@@ -29,6 +29,8 @@ struct entry_call {
     bool null;                 /* a listing ends each word with NUL */
     bool retired;              /* the committee said so to a write */
     bool watch;
+    bool code;            /* which module wrote the value? */
+    struct mk_bond *bond; /* of the last look-up */
     uint64_t deadline, lease, count;
     struct agent agent;
     char stable_id[MK_ID_HEX]; /* of the component that has the map */
@@ -52,6 +54,8 @@ struct entry {
 int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault);
 int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
                      uint64_t *ret_version);
+/** Writes a proof as one line of hex, which survives being pasted. The path "-" prints it. */
+int entry_save_proof(const char *path, struct mk_bytes proof, struct mk_arena *arena);
 /** Writes a look-up's or a page's proof where --proof says. */
 int entry_keep_proof(struct entry_call *c, struct mk_bytes proof);
 

@@ -1,0 +1,121 @@
+/* provenance.c - which WebAssembly module runs an organism, and which wrote a result (ffi.h). */
+#include "ffi/private.h"
+#include "organism/provenance.h"
+
+#include <inttypes.h>
+
+static void provenance_put(struct mk_buf *out, const char *name, const struct mk_type *t,
+                           const void *value)
+{
+    mk_buf_printf(out, ",\"%s\":", name);
+    mk_print_json(out, t, value);
+}
+
+static void provenance_put_origin(struct mk_buf *out, const struct code_origin *o)
+{
+    const struct mk_str name = mk_str_of(o->surface.name);
+
+    mk_buf_printf(out, "{\"version\":%" PRIu64 ",\"written\":%" PRIu64 ",\"time_ms\":%" PRIu64,
+                  o->version, o->written, o->time_ms);
+    provenance_put(out, "exact", &mk_bool_type, &o->exact);
+    provenance_put(out, "stable_id", &mk_id_type, &o->stable_id);
+    provenance_put(out, "deployment", &mk_id_type, &o->deployment);
+    provenance_put(out, "surface", &mk_text_type, &name);
+    provenance_put(out, "key", &mk_blob_type, &o->key);
+    provenance_put(out, "value", &mk_blob_type, &o->value);
+    provenance_put(out, "period", &code_period_type, &o->period);
+}
+
+bool mkf_bound_has_code(const struct mkf_agent *a)
+{
+    return a->bound_has_code;
+}
+
+int mkf_code_history(struct mkf_agent *a, struct mk_bond *b, uint64_t max_age_ms,
+                     uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+{
+    struct mk_arena arena = {0};
+    struct mk_buf out = {0};
+    struct code_map map;
+    const int rv = organism_code_fetch(b, &map, max_age_ms, timeout_ms, &arena, mkf_fault(err));
+
+    if (rv == 0) {
+        mk_buf_put_str(&out, "{\"periods\":[");
+        for (size_t i = 0; i < map.n_periods; i++) {
+            mk_buf_put_str(&out, i > 0 ? "," : "");
+            mk_print_json(&out, &code_period_type, &map.periods[i]);
+        }
+        mk_buf_put_u8(&out, ']');
+        provenance_put(&out, "approvals", &code_approvals_type, &map.approvals);
+        provenance_put(&out, "failure", &code_opt_failure_type, &map.failure);
+        mk_buf_put_u8(&out, '}');
+        mkf_lend(a, mk_buf_bytes(&out), ret);
+    }
+    mk_buf_done(&out);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int mkf_code_prove(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surface *s,
+                   const uint8_t *lookup, size_t n, uint64_t item, uint32_t timeout_ms,
+                   struct mkf_bytes *ret, char *err)
+{
+    const struct code_result subject = {mkf_spec(s), MK_BYTES(lookup, n), item};
+    struct mk_buf proof = {0}, out = {0};
+    struct mk_arena arena = {0};
+    struct code_origin origin;
+    const int rv = organism_code_prove(a->loop, b, &proof, &origin, &subject, timeout_ms, &arena,
+                                       mkf_fault(err));
+
+    if (rv == 0) {
+        const struct mk_bytes bytes = mk_buf_bytes(&proof);
+
+        provenance_put_origin(&out, &origin);
+        provenance_put(&out, "proof", &mk_blob_type, &bytes);
+        mk_buf_put_u8(&out, '}');
+        mkf_lend(a, mk_buf_bytes(&out), ret);
+    }
+    mk_buf_done(&out);
+    mk_buf_done(&proof);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static struct mkf_bytes provenance_checked(const struct code_origin *o,
+                                           const struct coa_coalition_file *f,
+                                           struct mk_arena *arena)
+{
+    struct coa_component c = {0};
+    struct mk_buf out = {0};
+
+    provenance_put_origin(&out, o);
+    (void)coa_file_component(&c, f, MK_HEX(&o->stable_id), arena, NULL);
+    for (const struct coa_surface *s = c.surfaces.v; s < c.surfaces.v + c.surfaces.n; s++) {
+        if (!mk_str_is(s->name, o->surface.name))
+            continue;
+        provenance_put(&out, "kind", &mk_text_type, &s->kind);
+        provenance_put(&out, "layout", &mk_text_type, &s->layout);
+        provenance_put(&out, "grown", &mk_text_type, &s->grown);
+    }
+    mk_buf_put_u8(&out, '}');
+    return mkf_bytes(mk_buf_bytes(&out));
+}
+
+int mkf_code_proof_check(const uint8_t *proof, size_t n, const char *path, const char *component,
+                         uint64_t max_age_ms, uint64_t now_ms, struct mkf_bytes *ret, char *err)
+{
+    const struct mk_proof_rules rules = {.max_age_ms = max_age_ms, .now_ms = now_ms};
+    struct mk_arena arena = {0};
+    struct coa_coalition_file f;
+    struct code_origin origin;
+    int rv = mkf_open_file(&f, path, err);
+
+    if (rv == 0)
+        rv = organism_code_proof_check(&origin, MK_BYTES(proof, n), &f, component, &rules, &arena,
+                                       mkf_fault(err));
+    if (rv == 0)
+        *ret = provenance_checked(&origin, &f, &arena);
+    coa_coalition_file_done(&f);
+    mk_arena_done(&arena);
+    return rv;
+}

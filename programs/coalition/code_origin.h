@@ -1,0 +1,15 @@
+/* code_origin.h - how commands show which WebAssembly module wrote a result (data/cmd_code.c). */
+#ifndef PROGRAMS_CODE_ORIGIN_H
+#define PROGRAMS_CODE_ORIGIN_H
+
+#include "agent.h"
+#include "organism/provenance.h"
+
+/** A status, after a complaint unless that component's file names a module. */
+int origin_require_module(const struct component *c);
+/** Adds the keys of --json that name the module. */
+void origin_put_json(json_t *io, const struct code_origin *o);
+/** Prints the line "written by module ...". */
+void origin_print(const struct code_origin *o);
+
+#endif
