@@ -12,6 +12,9 @@
  *   rule(kind, index)    runs one rule. It has no result: the rule succeeds unless it calls
  *                        refuse() or fail(), or traps. It must return for a kind that it ignores.
  *   describe()           calls the define_ functions. Only `coalition build` calls it.
+ *   initialize()         optional. `coalition build` calls it before describe(), on the same
+ *                        instance. The memory that the two leave then replaces the module's own,
+ *                        without a maximum. They must leave the globals and tables unchanged.
  *
  * Each call of rule() gets a fresh memory, globals and tables. Nothing else runs before it: a start
  * function is refused, and `_initialize` is not called, so rule() must run any constructors.
@@ -55,8 +58,15 @@ enum wasm_slot {
     WASM_SLOT_INPUT,
     WASM_SLOT_CONTENT, /* the fields of the content that this module declares */
     WASM_SLOT_KEY,     /* of the last entry that next(), range_next() or range_step() found */
-    WASM_SLOT_VALUE,   /* the same, or what get(), verify_proof() or build_file() found */
+    WASM_SLOT_VALUE,   /* the same, or of get(), convert(), verify_proof() or build_file() */
     WASM_SLOT_ERROR,   /* the text of the last negative result */
+};
+
+/** Between the stored encoding of a type with added fields and the flat one (internal/growth.h). */
+enum wasm_conversion {
+    WASM_FROM_FLAT,
+    WASM_TO_FLAT,
+    WASM_KNOWN_TO_FLAT, /* it skips the fields that the layout lacks */
 };
 
 /* These structs are little endian, and have no hidden padding. */
@@ -111,6 +121,10 @@ void WASM_IMPORT(keccak256)(uint8_t out[32], const void *data, uint32_t n);
 /** As mkf_digest(), so the value is flat (mk_encode_flat()). 0 or WASM_INVALID. */
 int32_t WASM_IMPORT(digest)(uint8_t out[32], const char *layout, uint32_t n_layout,
                             const void *value, uint32_t n_value);
+/** As mkf_value_convert(), with enum wasm_conversion. 0, and WASM_SLOT_VALUE has the result; or
+ * WASM_INVALID. */
+int32_t WASM_IMPORT(convert)(const char *layout, uint32_t n_layout, uint32_t conversion,
+                             const void *value, uint32_t n_value);
 /** As mkf_verify(). 1, 0 or WASM_INVALID. */
 int32_t WASM_IMPORT(verify)(const uint8_t signer[32], const uint8_t domain[32], const char *layout,
                             uint32_t n_layout, const void *value, uint32_t n_value,

@@ -65,12 +65,14 @@ static int build_describe(struct wasm_recording *io, struct wasm_memory *memory,
     const uint32_t mib =
         (uint32_t)mk_min(build_limits(io->build->limits).memory_mib, WASM_MEMORY_MIB_MAX);
     const struct wasm_loaded *loaded = wasm_loaded_of(m);
-    const size_t first = m->is_interpreter ? 0 : 1;
+    const size_t first = loaded->outline.exports[WASM_EXPORT_INITIALIZE] ? 0 : 1;
     struct wasm_call c = {{.recording = io, .fuel = BUILD_FUEL}, .memory = memory, .deep = true};
     int rv;
 
     if (loaded->outline.memory_min > (uint64_t)mib << 20)
         return mk_fault(reterr, MK_ELIMIT, "it needs more memory than its limit of %u MiB", mib);
+    if (first == 0 && !m->is_interpreter && loaded->outline.counts_data)
+        return mk_fault(reterr, MK_EINVALID, "it exports initialize(), but has passive data");
     rv = wasm_prepare(m, reterr);
     if (rv != 0)
         return rv;
@@ -86,6 +88,7 @@ static int build_describe(struct wasm_recording *io, struct wasm_memory *memory,
 static int build_from(struct mk_buf *out, struct wasm_module *m, const struct wasm_build *b,
                       struct mk_fault *reterr)
 {
+    const struct wasm_outline *outline = &wasm_loaded_of(m)->outline;
     struct wasm_recording recording = {b};
     struct wasm_memory memory = {0};
     struct mk_buf image = {0};
@@ -99,7 +102,9 @@ static int build_from(struct mk_buf *out, struct wasm_module *m, const struct wa
 
         if (m->is_interpreter)
             wasm_put_image(&image, MK_BYTES(memory.base, memory.size));
-        rv = wasm_seal(out, m->is_interpreter ? mk_buf_bytes(&image) : m->bytes, &manifest, reterr);
+        else if (outline->exports[WASM_EXPORT_INITIALIZE])
+            wasm_put_initialized(&image, outline, MK_BYTES(memory.base, memory.size));
+        rv = wasm_seal(out, image.n > 0 ? mk_buf_bytes(&image) : m->bytes, &manifest, reterr);
         rv = rv == MK_EMALFORMED ? MK_EINVALID : rv;
     }
     mk_buf_done(&image);

@@ -1,7 +1,9 @@
-/* host_crypto.c - the imports of coalition/crypto.h (host.h). */
+/* host_crypto.c - the imports of coalition/crypto.h, and the conversion of values (host.h). */
 #include "wasm/host.h"
 
 #include "organism/encoded.h"
+
+#include <internal/growth.h>
 
 #include <string.h>
 
@@ -84,16 +86,24 @@ static void hashed_count_names(uint64_t *io, const struct mk_type *t, const char
 }
 
 /* The texts of the errors are fixed, because a guest may store them. */
+static int hashed_type(struct wasm_host *h, const struct mk_type **ret, struct wasm_argument layout,
+                       struct wasm_argument value, struct mk_arena *arena)
+{
+    if (layout.n > MK_TEXT_MAX || value.n > WASM_ARGUMENT_MAX ||
+        mk_type_of_grown_layout(NULL, ret, wasm_text(layout), arena, NULL) != 0 ||
+        wasm_type_check(*ret, NULL) != 0)
+        return mk_fault(&h->error, MK_EINVALID, "the layout is malformed, or too large");
+    return 0;
+}
+
 static int hashed_decode(struct wasm_host *h, struct organism_value *io,
                          struct wasm_argument layout, struct wasm_argument flat)
 {
     const struct mk_type *t = NULL;
     uint64_t names = 0;
 
-    if (layout.n > MK_TEXT_MAX || flat.n > WASM_ARGUMENT_MAX ||
-        mk_type_of_grown_layout(NULL, &t, wasm_text(layout), &io->arena, NULL) != 0 ||
-        wasm_type_check(t, NULL) != 0)
-        return mk_fault(&h->error, MK_EINVALID, "the layout is malformed, or too large");
+    if (hashed_type(h, &t, layout, flat, &io->arena) != 0)
+        return MK_EINVALID;
     if (organism_value_decode(io, wasm_text(layout), wasm_bytes(flat), NULL) != 0)
         return mk_fault(&h->error, MK_EINVALID, "the value does not fit its layout");
     hashed_count_names(&names, io->type, io->value);
@@ -135,6 +145,38 @@ static uint64_t hashed_verify(struct wasm_host *h, const struct wasm_argument *a
     if (rv == 0)
         rv = coa_verify(&signer, &domain, v.type, v.value, wasm_bytes(a[4]));
     return hashed_end(h, &v.arena, rv);
+}
+
+static int hashed_recode(struct mk_buf *out, const struct mk_type *t, uint64_t conversion,
+                         struct mk_bytes in, struct mk_arena *arena)
+{
+    void *value = mk_arena_take(arena, t->size);
+    int rv = MK_EINVALID;
+
+    if (conversion == WASM_FROM_FLAT)
+        rv = mk_decode_flat(value, t, in, arena, NULL);
+    else if (conversion == WASM_TO_FLAT || conversion == WASM_KNOWN_TO_FLAT)
+        rv = mk_decode_at(value, t, in, MK_REVISION_ANY, conversion == WASM_KNOWN_TO_FLAT, arena,
+                          NULL);
+    if (rv == 0)
+        (conversion == WASM_FROM_FLAT ? mk_encode : mk_encode_flat)(out, t, value);
+    return rv;
+}
+
+static uint64_t hashed_convert(struct wasm_host *h, const struct wasm_argument *a)
+{
+    const struct mk_type *t = NULL;
+    struct mk_arena arena = {0};
+    struct mk_buf out = {0};
+    int rv = hashed_type(h, &t, a[0], a[2], &arena);
+
+    if (rv == 0 && t != NULL && hashed_recode(&out, t, a[1].n, wasm_bytes(a[2]), &arena) != 0)
+        rv = mk_fault(&h->error, MK_EINVALID, "the value does not fit its layout");
+    mk_buf_done(&h->value);
+    h->value = out;
+    h->slots[WASM_SLOT_VALUE] = mk_buf_bytes(&h->value);
+    wasm_host_charge(h, out.n);
+    return hashed_end(h, &arena, rv);
 }
 
 /* --- signatures of other systems, and proofs -------------------------------------------------- */
@@ -196,6 +238,7 @@ const struct wasm_import wasm_crypto_imports[] = {
     {"sha256", "hb", 0, WASM_ALWAYS, 1000, 8, hashed_sha256},
     {"keccak256", "hb", 0, WASM_ALWAYS, 1500, 12, hashed_keccak256},
     {"digest", "hbb", WASM_I32, WASM_ALWAYS, 2000, 20, hashed_digest},
+    {"convert", "bib", WASM_I32, WASM_ALWAYS, 2000, 20, hashed_convert},
     {"verify", "hhbbb", WASM_I32, WASM_ALWAYS, HASHED_SIGNATURE_FUEL, 20, hashed_verify},
     {"verify_ed25519", "bbb", WASM_I32, WASM_ALWAYS, HASHED_SIGNATURE_FUEL, 8,
      hashed_verify_ed25519},

@@ -531,15 +531,20 @@ static void sections_put_segment(struct mk_buf *out, size_t offset, struct mk_by
     sections_put_vector(out, bytes);
 }
 
-void wasm_put_image(struct mk_buf *out, struct mk_bytes memory)
+static void sections_put_memory(struct mk_buf *out, size_t size)
+{
+    struct mk_buf items = {0};
+
+    mk_buf_put_u8(&items, 0); /* it has no maximum */
+    mk_put_varint(&items, size / WASM_PAGE_BYTES);
+    sections_put_list(out, SECTIONS_MEMORY, 1, &items);
+}
+
+static void sections_put_data(struct mk_buf *out, struct mk_bytes memory)
 {
     struct mk_buf items = {0};
     uint32_t n = 0;
 
-    mk_buf_put(out, SECTIONS_MAGIC.p, SECTIONS_MAGIC.n);
-    mk_buf_put_u8(&items, 0); /* it has no maximum */
-    mk_put_varint(&items, memory.n / WASM_PAGE_BYTES);
-    sections_put_list(out, SECTIONS_MEMORY, 1, &items);
     for (size_t start = 0, end; start < memory.n; start = end) {
         end = start + 1;
         if (memory.p[start] == 0)
@@ -551,4 +556,27 @@ void wasm_put_image(struct mk_buf *out, struct mk_bytes memory)
         n++;
     }
     sections_put_list(out, SECTIONS_DATA, n, &items);
+}
+
+void wasm_put_image(struct mk_buf *out, struct mk_bytes memory)
+{
+    mk_buf_put(out, SECTIONS_MAGIC.p, SECTIONS_MAGIC.n);
+    sections_put_memory(out, memory.n);
+    sections_put_data(out, memory);
+}
+
+void wasm_put_initialized(struct mk_buf *out, const struct wasm_outline *o, struct mk_bytes memory)
+{
+    struct mk_reader in = sections_begin(o->file);
+    struct sections_section x;
+
+    mk_buf_put(out, SECTIONS_MAGIC.p, SECTIONS_MAGIC.n);
+    while (sections_next(&in, &x)) {
+        if (x.id == SECTIONS_MEMORY)
+            sections_put_memory(out, memory.n);
+        else if (x.id != SECTIONS_DATA)
+            mk_buf_put(out, x.whole.p, x.whole.n);
+        if (x.id == SECTIONS_CODE)
+            sections_put_data(out, memory);
+    }
 }

@@ -34,5 +34,7 @@ void wasm_put_code(struct mk_buf *out, const struct wasm_outline *o);
 void wasm_put_sealed(struct mk_buf *out, const struct wasm_outline *o, struct mk_bytes manifest);
 /** Appends a module that has only this memory, a whole number of pages. */
 void wasm_put_image(struct mk_buf *out, struct mk_bytes memory);
+/** Appends the file with this memory in place of its own. Its code must not count data segments. */
+void wasm_put_initialized(struct mk_buf *out, const struct wasm_outline *o, struct mk_bytes memory);
 
 #endif

@@ -302,6 +302,22 @@ static void endless_writes_stop_at_the_limit_of_changes(void **state)
 }
 
 /* Each of 2,000 items of one byte would repeat a name of 20,000. */
+/* The layout has 15 bytes, and is followed by the flat value {a: 7, b: None}. */
+#define GROWN "(memory 1) (data " C(8) "\"G{a:u8,b@1:?u8}\\07\\00\")"
+#define CONVERT(n_layout, how, n) "(call $convert " C(8) C(n_layout) C(how) C(23) C(n) ")"
+#define CONVERTED_SIZE(how, n) \
+    "(drop " CONVERT(15, how, n) ")" ANSWER("(call $read " C(3) C(0) C(0) ")")
+
+static void values_are_converted_or_rejected(void **state)
+{
+    (void)state;
+    guests_expect_answer(GROWN, CONVERTED_SIZE(0, 2), 1);
+    guests_expect_answer(GROWN, CONVERTED_SIZE(1, 1), 2);
+    guests_expect_answer(GROWN, ANSWER(CONVERT(15, 0, 1)), (uint8_t)MK_EINVALID);
+    guests_expect_answer(GROWN, ANSWER(CONVERT(14, 0, 2)), (uint8_t)MK_EINVALID);
+    guests_expect_answer(GROWN, ANSWER(CONVERT(15, 3, 1)), (uint8_t)MK_EINVALID);
+}
+
 static void a_digest_cannot_be_blown_up(void **state)
 {
     (void)state;
@@ -439,6 +455,7 @@ int main(void)
         cmocka_unit_test(memory_that_was_grown_is_out_of_bounds_again),
         cmocka_unit_test(bad_arguments_fail_the_rule),
         cmocka_unit_test(endless_writes_stop_at_the_limit_of_changes),
+        cmocka_unit_test(values_are_converted_or_rejected),
         cmocka_unit_test(a_digest_cannot_be_blown_up),
         cmocka_unit_test(nan_is_canonical),
         cmocka_unit_test(a_scan_earns_fuel_except_in_a_query),
