@@ -57,6 +57,11 @@ fn library() -> Result<PathBuf, String> {
 }
 
 fn main() {
+    // A WebAssembly module imports its functions from its host. Build scripts still expect a folder.
+    if env::var("CARGO_CFG_TARGET_FAMILY").is_ok_and(|family| family == "wasm") {
+        println!("cargo::metadata=lib_dir=/");
+        return println!("cargo::rerun-if-changed=build.rs");
+    }
     for name in ["COALITION_LIB_DIR", "PKG_CONFIG", "PKG_CONFIG_PATH", "PKG_CONFIG_LIBDIR"] {
         println!("cargo::rerun-if-env-changed={name}");
     }

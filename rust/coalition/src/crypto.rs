@@ -25,6 +25,8 @@ use std::ffi::{CString, c_int};
 use serde::Serialize;
 
 use crate::datum::{decode, encode};
+#[cfg(target_family = "wasm")]
+use crate::organism::guest::values::*;
 use crate::organism::schema::Schema;
 use crate::organism::{AnyMap, Refusal, Value, must};
 use crate::sys::{self, Bytes, Text, check};
@@ -32,22 +34,27 @@ use crate::{ErrorKind, Key, PeerId, UniqueId};
 
 /// `struct mkf_proven`
 #[repr(C)]
-struct RawProven {
-    value: Bytes,
-    version: u64,
-    time_ms: u64,
-    epoch: u64,
-    deployment: [u8; 32],
-    present: bool,
+pub(crate) struct RawProven {
+    pub value: Bytes,
+    pub version: u64,
+    pub time_ms: u64,
+    pub epoch: u64,
+    pub deployment: [u8; 32],
+    pub present: bool,
 }
 
+#[rustfmt::skip]
+unsafe extern "C" {
+    fn mkf_sign(ret: *mut u8, seed: *const u8, domain: *const u8, layout: Text, value: *const u8, n: usize, err: sys::Err) -> c_int;
+}
+
+#[cfg(not(target_family = "wasm"))]
 #[rustfmt::skip]
 unsafe extern "C" {
     fn mkf_blake3(ret: *mut u8, data: *const u8, n: usize);
     fn mkf_sha256(ret: *mut u8, data: *const u8, n: usize);
     fn mkf_keccak256(ret: *mut u8, data: *const u8, n: usize);
     fn mkf_digest(ret: *mut u8, layout: Text, value: *const u8, n: usize, err: sys::Err) -> c_int;
-    fn mkf_sign(ret: *mut u8, seed: *const u8, domain: *const u8, layout: Text, value: *const u8, n: usize, err: sys::Err) -> c_int;
     fn mkf_verify(ret: *mut bool, signer: *const u8, domain: *const u8, layout: Text, value: *const u8, n: usize, signature: *const u8, n_signature: usize, err: sys::Err) -> c_int;
     fn mkf_verify_ed25519(key: *const u8, n_key: usize, message: *const u8, n_message: usize, signature: *const u8, n_signature: usize) -> bool;
     fn mkf_verify_secp256k1(signer: *const u8, n_signer: usize, digest: *const u8, n_digest: usize, signature: *const u8, n_signature: usize) -> bool;
@@ -105,7 +112,8 @@ pub fn digest<T: Value>(value: &T) -> [u8; 32] {
 
 /// Signs a value for one domain, normally the id that the rule gets from
 /// [`Context::deployment`](crate::organism::Context::deployment). The result has 64 bytes. The
-/// runtime never accepts such a signature for a message of its own.
+/// runtime never accepts such a signature for a message of its own. It is for clients: a WebAssembly
+/// module cannot sign.
 #[track_caller]
 pub fn sign<T: Value>(key: &Key, domain: UniqueId, value: &T) -> Vec<u8> {
     let ((layout, value), mut signature) = (typed(value), vec![0; 64]);

@@ -2,7 +2,6 @@
 
 use std::ffi::CString;
 use std::fmt;
-use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -208,7 +207,7 @@ impl File {
         if let Err(why) = std::fs::File::open(&path) {
             return Err(Error::new(ErrorKind::NotFound, format!("{}: {why}", path.display())));
         }
-        let path = sys::text(path.as_os_str().as_bytes())?;
+        let path = sys::text(path.as_os_str().as_encoded_bytes())?;
         let parsed =
             // SAFETY: the path is terminated, and outlives the call.
             Parsed(sys::make(|ret, err| unsafe { sys::mkf_file_new(ret, path.as_ptr(), err) })?);

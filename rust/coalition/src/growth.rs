@@ -65,6 +65,13 @@ pub(crate) fn has_added_fields<T: DeserializeOwned + 'static>() -> bool {
     !matches!(layout::<T>(), Ok(None))
 }
 
+/// Fills the cache for `T` in a WebAssembly module, where what a rule adds to it would be lost.
+pub(crate) fn prepare<T: DeserializeOwned + 'static>() {
+    if cfg!(target_family = "wasm") {
+        _ = layout::<T>();
+    }
+}
+
 pub(crate) fn encode<T: Serialize + DeserializeOwned + 'static>(value: &T) -> Result<Vec<u8>> {
     let flat = datum::encode(value)?;
     match layout::<T>()? {

@@ -28,6 +28,9 @@
 //! Dropping a future does not take back a write that it has sent. Dropping a handle closes it.
 //! To write a service of your own, see [`organism`].
 
+// A WebAssembly module has no use for the native library's callbacks.
+#![cfg_attr(target_family = "wasm", allow(dead_code))]
+
 mod acl;
 mod agent;
 mod bond;

@@ -1,6 +1,5 @@
 //! An agent's handle on the universe.
 
-use std::os::unix::ffi::OsStringExt;
 use std::path::{self, Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -114,7 +113,7 @@ impl NetworkBuilder {
         let listen = listen.map(sys::text).transpose()?;
         // The file is read again later, perhaps from another working directory.
         let attest = attest.map(|file| path::absolute(&file).unwrap_or(file).into_os_string());
-        let attest = attest.map(|file| sys::text(file.into_vec())).transpose()?;
+        let attest = attest.map(|file| sys::text(file.into_encoded_bytes())).transpose()?;
         let agent = Agent::start(move || {
             let seed = key.as_ref().map_or(ptr::null(), |key| key.0.as_ptr());
             let shown: Vec<_> = tickets.iter().map(|ticket| sys::Bytes::of(ticket)).collect();

@@ -122,10 +122,7 @@ pub fn or_null(text: &Option<CString>) -> Text {
 
 #[rustfmt::skip]
 unsafe extern "C" {
-    pub fn mkf_error(code: c_int) -> Text;
     pub safe fn mkf_skip_cleanup_at_exit();
-    pub fn mkf_free(given: *mut c_void);
-    pub fn mkf_value_convert(layout: Text, conversion: u32, p: *const u8, n: usize, ret: *mut Bytes, err: Err) -> c_int;
     pub fn mkf_bound_grown(a: *const Agent, ret: *mut Bytes);
     pub fn mkf_file_grown(f: *const File, component: Text, ret: *mut Bytes);
     pub fn mkf_key_parse(file: *const u8, n: usize, seed: *mut u8) -> c_int;
@@ -197,4 +194,15 @@ unsafe extern "C" {
     pub fn mkf_zipnet_post_order(z: *mut Zipnet, unseal: Text, tx: *const u8, n: usize, refund: Text, err: Err) -> c_int;
     pub fn mkf_zipnet_sent(z: *const Zipnet, ret_slot: *mut u64) -> bool;
     pub fn mkf_zipnet_cancel(z: *mut Zipnet);
+}
+
+#[cfg(target_family = "wasm")]
+pub use crate::organism::guest::values::{mkf_error, mkf_free, mkf_value_convert};
+
+#[cfg(not(target_family = "wasm"))]
+#[rustfmt::skip]
+unsafe extern "C" {
+    pub fn mkf_error(code: c_int) -> Text;
+    pub fn mkf_free(given: *mut c_void);
+    pub fn mkf_value_convert(layout: Text, conversion: u32, p: *const u8, n: usize, ret: *mut Bytes, err: Err) -> c_int;
 }

@@ -5,9 +5,10 @@ use std::error;
 use std::process::ExitCode;
 
 use super::schema::Schema;
+#[cfg(not(target_family = "wasm"))]
 use super::service::Service;
 use super::{AnyMap, Command, Context, Io, Query, Refusal, Stream, Value, must, sys};
-use crate::growth::{decode, encode};
+use crate::growth::{decode, encode, prepare};
 use crate::{Error, ErrorKind, UniqueId};
 
 type Done = Result<(), Refusal>;
@@ -51,6 +52,7 @@ pub struct Declarations {
     pub surfaces: Vec<Surface>,
     pub sources: Vec<Surface>,
     pub gaps: bool,
+    pub has_driver: bool,
     /// The commands, then the queries.
     pub calls: [Vec<Call>; 2],
     pub mistakes: Vec<String>,
@@ -89,7 +91,9 @@ impl Declarations {
     }
 
     fn schema<T: Value>(&mut self) -> Option<Schema> {
-        Schema::of::<T>().map_err(|why| self.mistakes.push(why)).ok()
+        let schema = Schema::of::<T>().map_err(|why| self.mistakes.push(why)).ok()?;
+        prepare::<T>();
+        Some(schema)
     }
 
     fn layout<T: Value>(&mut self) -> Option<String> {
@@ -164,6 +168,14 @@ pub struct Code<C> {
     /// By `enum mkf_rule_kind`, then by position.
     pub rules: [Vec<Rule<C>>; 7],
     pub driver: Option<Driver>,
+}
+
+impl<C> Code<C> {
+    /// `None` if the author left it out.
+    pub fn rule(&self, kind: u32, index: u32) -> Option<&Rule<C>> {
+        let index = if kind == sys::GAP { 0 } else { index }; // one rule for all sources
+        self.rules.get(kind as usize)?.get(index as usize)
+    }
 }
 
 /// The definition of an organism. `C` is the struct of its file's `[content]`, or `()`.
@@ -245,6 +257,7 @@ impl<C: Value> Organism<C> {
         rule: fn(&mut Context<C>, UniqueId, K, V) -> Done,
     ) -> Self {
         let source = self.declared.map(role, map);
+        prepare::<(K, V)>();
         self.declared.sources.push(Surface { since: 0, ..source });
         self.rule(sys::SOURCE, move |cx, bytes| {
             let (key, value) = input(bytes)?;
@@ -315,22 +328,34 @@ impl<C: Value> Organism<C> {
     /// that node's settings `S`, a struct or `()`. After an error or a panic it is started again.
     pub fn driver<S: Value>(mut self, driver: fn(&Io, C, S) -> DriverResult) -> Self {
         self.declared.settings = self.declared.layout::<S>();
-        let driver: Driver =
-            Box::new(move |io, content, settings| driver(io, decode(content)?, decode(settings)?));
-        if self.code.driver.replace(driver).is_some() {
+        if std::mem::replace(&mut self.declared.has_driver, true) {
             self.declared.mistakes.push("driver is given twice".into());
+        }
+        // A module must link without the driver's I/O, so that `coalition build` can explain.
+        if cfg!(not(target_family = "wasm")) {
+            self.code.driver = Some(Box::new(move |io, content, settings| {
+                driver(io, decode(content)?, decode(settings)?)
+            }));
         }
         self
     }
 
     /// Runs the program `coalition` on this process's arguments, with this organism added to its
     /// types. Call it once, from `main`. It handles signals, and may exit the process.
+    #[cfg(not(target_family = "wasm"))]
     pub fn main(self) -> ExitCode {
         let name = self.declared.name;
         Service::new(self).and_then(Service::run).unwrap_or_else(|why| {
             eprintln!("{name}: {why}");
             ExitCode::from(2)
         })
+    }
+
+    /// Makes this the organism of the WebAssembly module. Call it once, from `main`.
+    #[cfg(target_family = "wasm")]
+    pub fn main(self) -> ExitCode {
+        super::guest::keep(self);
+        ExitCode::SUCCESS
     }
 
     fn rule<A: Value>(

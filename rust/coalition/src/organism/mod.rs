@@ -31,10 +31,15 @@
 //! Every member runs every rule, so a rule must depend only on its arguments: no clock, randomness,
 //! I/O, mutable `static` or `HashMap` order. A rule that refuses or panics changes nothing, and the
 //! committee continues.
+//!
+//! `coalition build` makes a WebAssembly module of the same source, unless it has a driver. `main`
+//! then runs once, at build time, and each rule starts from the memory that it left.
 
 mod context;
 mod definition;
 mod driver;
+#[cfg(target_family = "wasm")]
+pub(crate) mod guest;
 mod panics;
 pub(crate) mod schema;
 mod service;

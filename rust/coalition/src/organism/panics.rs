@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 use std::hint::black_box;
-use std::panic::{self, AssertUnwindSafe};
+use std::panic::{self, AssertUnwindSafe, Location};
 use std::sync::Once;
 
 thread_local! {
@@ -10,11 +10,21 @@ thread_local! {
     static LOCATION: Cell<String> = const { Cell::new(String::new()) };
 }
 
+/// The end of a [`line()`].
+pub fn place(at: &Location) -> String {
+    format!(" ({}:{})", at.file(), at.line())
+}
+
+/// A panic as the log shows it.
+pub fn line(message: Option<&str>, place: &str) -> String {
+    format!("panic: {}{place}", message.unwrap_or("no message").replace('\n', " "))
+}
+
 /// The library logs failed rules itself. The default hook would let any sender fill the log.
 fn install_hook() {
     let previous = panic::take_hook();
     panic::set_hook(Box::new(move |info| match info.location() {
-        Some(at) if CATCHING.get() => LOCATION.set(format!(" ({}:{})", at.file(), at.line())),
+        Some(at) if CATCHING.get() => LOCATION.set(place(at)),
         _ => previous(info),
     }));
 }
@@ -30,14 +40,14 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, String> {
     CATCHING.set(outer);
     result.map_err(|payload| {
         let message = match payload.downcast::<String>().map_err(|other| other.downcast::<&str>()) {
-            Ok(text) => *text,
-            Err(Ok(text)) => text.to_string(),
+            Ok(text) => Some(*text),
+            Err(Ok(text)) => Some(text.to_string()),
             Err(Err(other)) => {
                 std::mem::forget(other); // its destructor could panic too
-                "no message".into()
+                None
             }
         };
-        format!("panic: {}{}", message.replace('\n', " "), LOCATION.take())
+        line(message.as_deref(), &LOCATION.take())
     })
 }
 

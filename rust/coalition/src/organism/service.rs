@@ -1,7 +1,6 @@
 //! Hands a definition to the C library, and takes its callbacks.
 
 use std::ffi::{CString, c_int};
-use std::os::unix::ffi::OsStringExt;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -31,8 +30,7 @@ unsafe extern "C" fn on_rule<C: Value>(arg: Arg, raw: *mut sys::Rule) -> c_int {
     unsafe {
         let (shared, call) = (&*arg.cast::<Shared<C>>(), *raw);
         let outcome = panics::catch(|| {
-            let index = if call.kind == sys::GAP { 0 } else { call.index }; // one rule for all
-            let rule = shared.code.rules.get(call.kind as usize)?.get(index as usize)?;
+            let rule = shared.code.rule(call.kind, call.index)?;
             Some(rule(&mut Context::new(raw, shared.declared.clone()), call.input.as_slice()))
         });
         match outcome {
@@ -146,7 +144,8 @@ impl<C: Value> Service<C> {
         panics::check_profile().map_err(|why| Error::new(ErrorKind::Invalid, why))?;
         // SAFETY: the organism is open.
         let service = make(|ret, err| unsafe { sys::mkf_organism_service(self.raw, ret, err) })?;
-        let words = env::args_os().map(|word| text(word.into_vec()).map(CString::into_raw));
+        let words =
+            env::args_os().map(|word| text(word.into_encoded_bytes()).map(CString::into_raw));
         let argv = words.chain([Ok(ptr::null_mut())]).collect::<Result<Vec<_>>>()?.leak();
         let (argc, services) = (argv.len() as c_int - 1, vec![service, ptr::null()].leak());
         mem::forget(self);

@@ -65,18 +65,7 @@ unsafe extern "C" {
     pub fn mkf_organism_gaps(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;
 
-    pub fn mkf_rule_get(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize) -> bool;
-    pub fn mkf_rule_next(r: *mut Rule, map: c_uint, cursor: *mut u8) -> bool;
-    pub fn mkf_rule_range_next(r: *mut Rule, map: c_uint, query: *const u8, n: usize, cursor: *mut RangeCursor) -> bool;
-    pub fn mkf_rule_deployment(r: *mut Rule, ret: *mut u8);
-    pub fn mkf_rule_caller(r: *mut Rule, ret: *mut u8);
-    pub safe fn mkf_rule_expired() -> bool;
-    pub fn mkf_rule_count(r: *mut Rule, surface: c_uint) -> u64;
-    pub fn mkf_rule_set(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize, value: *const u8, n_value: usize);
-    pub fn mkf_rule_delete(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize);
-    pub fn mkf_rule_append(r: *mut Rule, stream: c_uint, item: *const u8, n: usize);
     pub fn mkf_rule_answer(r: *mut Rule, answer: *const u8, n: usize);
-    pub fn mkf_rule_set_timer(r: *mut Rule, name: Text, n: usize, at_ms: u64);
     pub fn mkf_rule_refuse(r: *mut Rule, text: Text);
     pub fn mkf_rule_fail(r: *mut Rule, why: Text);
 
@@ -92,4 +81,23 @@ unsafe extern "C" {
     pub fn mkf_test_upgrade(t: *mut Test, err: Err) -> c_int;
     pub fn mkf_test_state(t: *mut Test) -> *mut Rule;
     pub fn mkf_test_item(t: *mut Test, ret: *mut Bytes, stream: c_uint, index: u64) -> bool;
+}
+
+#[cfg(target_family = "wasm")]
+pub use super::guest::state::*;
+
+#[cfg(not(target_family = "wasm"))]
+#[rustfmt::skip]
+unsafe extern "C" {
+    pub fn mkf_rule_get(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize) -> bool;
+    pub fn mkf_rule_next(r: *mut Rule, map: c_uint, cursor: *mut u8) -> bool;
+    pub fn mkf_rule_range_next(r: *mut Rule, map: c_uint, query: *const u8, n: usize, cursor: *mut RangeCursor) -> bool;
+    pub fn mkf_rule_deployment(r: *mut Rule, ret: *mut u8);
+    pub fn mkf_rule_caller(r: *mut Rule, ret: *mut u8);
+    pub safe fn mkf_rule_expired() -> bool;
+    pub fn mkf_rule_count(r: *mut Rule, surface: c_uint) -> u64;
+    pub fn mkf_rule_set(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize, value: *const u8, n_value: usize);
+    pub fn mkf_rule_delete(r: *mut Rule, map: c_uint, key: *const u8, n_key: usize);
+    pub fn mkf_rule_append(r: *mut Rule, stream: c_uint, item: *const u8, n: usize);
+    pub fn mkf_rule_set_timer(r: *mut Rule, name: Text, n: usize, at_ms: u64);
 }
