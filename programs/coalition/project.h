@@ -53,6 +53,8 @@ const char *project_python(void);
 int project_record(const char *folder, const char *program, struct mk_fault *reterr);
 /** The program of this user's project that contains path; lent from a. NULL: there is none. */
 const char *project_find(struct mk_arena *a, const char *path);
+/** Did this user create a project in exactly that folder? */
+bool project_is_own(const char *folder);
 
 #define PROJECT_NODE_RECORD ".coalition-node-program"
 

@@ -12,6 +12,9 @@ const char *const *self_command(void);
 const char *self_executable(void);
 /** The path of `name` relative to the running executable's folder; NULL if nothing is there. */
 const char *self_beside(const char *name);
+/** The real path of the Rust crate of this installation, or of the source tree in which it was
+ * built; lent from a. NULL: there is none. */
+const char *self_rust_crate(struct mk_arena *a);
 
 /** The length of a list that ends with NULL. */
 size_t words_count(const char *const *list);

@@ -58,6 +58,7 @@ struct build_language {
     int (*make)(struct build *b);
 };
 extern const struct build_language build_c;
+extern const struct build_language build_rust;
 
 /* --- the project (project.c) ------------------------------------------------------------------ */
 

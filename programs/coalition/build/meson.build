@@ -4,3 +4,6 @@ coalition_generated += custom_target(output: 'build_zig_pins.c', input: files('.
   command: [python, embed, '@OUTPUT@', 'build_zig_pins', meson.project_source_root(), '@INPUT@'])
 coalition_generated += custom_target(output: 'build_c_files.c', input: guest_c_files,
   command: [python, embed, '@OUTPUT@', 'build_c_files', meson.project_source_root(), '@INPUT@'])
+coalition_src += files('rust.c')
+coalition_generated += custom_target(output: 'build_rust_files.c', input: files('rustc.sh'),
+  command: [python, embed, '@OUTPUT@', 'build_rust_files', meson.current_source_dir(), '@INPUT@'])

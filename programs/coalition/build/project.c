@@ -10,6 +10,7 @@
 
 /* The first that recognises a folder builds it. */
 static const struct build_language *const project_languages[] = {
+    &build_rust,
     &build_c,
 };
 

@@ -37,6 +37,18 @@ const char *self_executable(void)
     return self_argv[1] == NULL ? self_argv[0] : self_beside("coalition");
 }
 
+const char *self_rust_crate(struct mk_arena *a)
+{
+    const char *found = self_beside("../share/coalition/rust/coalition");
+    char path[PATH_MAX];
+
+    if (found == NULL)
+        found = self_beside("../../../rust/coalition");
+    if (found == NULL || realpath(found, path) == NULL)
+        return NULL;
+    return mk_arena_str(a, mk_str_of(path)).p;
+}
+
 size_t words_count(const char *const *list)
 {
     size_t n = 0;

@@ -197,16 +197,12 @@ static int new_in_tree(struct starter *s, struct mk_fault *reterr)
 
 /* --- a project of its own --------------------------------------------------------------------- */
 
-/** Finds the Rust crate of an installation, or of the source tree in which this was built. */
 static int new_find_crate(struct starter *s, struct mk_fault *reterr)
 {
-    const char *found = self_beside("../share/coalition/rust/coalition");
+    const char *path = self_rust_crate(&s->arena);
     struct mk_buf quoted = {0};
-    char path[PATH_MAX];
 
-    if (found == NULL)
-        found = self_beside("../../../rust/coalition");
-    if (found == NULL || realpath(found, path) == NULL)
+    if (path == NULL)
         return mk_fault(reterr, MK_ENOTFOUND,
                         "this installation lacks the Rust crate; install the development package, "
                         "or use `make install` (docs/how-to/install.md)");

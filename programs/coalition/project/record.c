@@ -115,6 +115,16 @@ const char *project_find(struct mk_arena *a, const char *path)
     return program;
 }
 
+bool project_is_own(const char *folder)
+{
+    struct mk_arena a = {0};
+    char absolute[PATH_MAX];
+    const bool is = realpath(folder, absolute) != NULL && record_read(&a, absolute) != NULL;
+
+    mk_arena_done(&a);
+    return is;
+}
+
 /** The text of a valid record for a node; NULL if there can be none. */
 static const char *record_node_text(struct mk_arena *a, const char *folder,
                                     const char *const *command)

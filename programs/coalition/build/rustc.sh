@@ -1,0 +1,43 @@
+#!/bin/sh
+# `coalition build` makes cargo run rustc through this script. It replaces every option by which
+# the module could depend on the machine, its folders or its user's settings.
+rustc=$1
+shift
+case " $* " in
+*" --target wasm32-unknown-unknown "*) ;;
+*) exec "$rustc" "$@" ;; # a build script or a procedural macro
+esac
+
+# Of the -C options only file names and the linker's own options remain. Those that a build script
+# means for a C compiler, such as the native program's rpath, would stop the linker.
+previous='' lto=linker-plugin-lto for_cc=''
+for word; do
+    shift
+    case $previous:$for_cc:$word in
+    *:-C) ;;
+    -C:yes:*) for_cc='' ;;
+    -C::link-arg=-Xlinker) for_cc=yes ;;
+    -C::link-arg=-Wl,*) ;;
+    -C::link-arg=* | -C::extra-filename=*) set -- "$@" -C "$word" ;;
+    -C:*) ;;
+    *) set -- "$@" "$word" ;;
+    esac
+    [ "$previous $word" != '--crate-type bin' ] || lto=lto=fat
+    previous=$word
+done
+
+# Cargo's own metadata hashes absolute paths and the type of this machine into every symbol.
+package=${CARGO_PKG_NAME:-}-${CARGO_PKG_VERSION:-}
+set -- "$@" -C "metadata=$package" -C "$lto" -C opt-level=3 -C codegen-units=1 -C panic=abort \
+    -C overflow-checks=on -C debug-assertions=off -C strip=debuginfo
+
+# Panic messages hold the paths of source files. The last prefix that matches counts.
+here=$(pwd -P)
+folder=${CARGO_MANIFEST_DIR:-$here}
+commit=$("$rustc" -vV | sed -n 's/^commit-hash: //p')
+exec "$rustc" "$@" \
+    "--remap-path-prefix=$here=." \
+    "--remap-path-prefix=$folder=$package" \
+    "--remap-path-prefix=${folder#"$here"/}=$package" \
+    "--remap-path-prefix=$("$rustc" --print sysroot)/lib/rustlib/src/rust=/rustc/$commit" \
+    ${OUT_DIR:+"--remap-path-prefix=$OUT_DIR=$package/out"}
