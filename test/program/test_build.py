@@ -106,6 +106,24 @@ def reproducible(folder):
     assert without_engine.returncode == 0 and 'totals: str>u64' in without_engine.stdout, without_engine
 
 
+def hostile(folder):
+    """a project can neither pass options to the compiler nor replace it"""
+    project = new_project(folder)
+    write(project, 'options', f'-MJ {folder}/ran')
+    for settings in 'defines = ["@options"]', 'include = ["@options"]', 'sources = ["x/../-MJran.c"]':
+        write(project, 'coalition-build.toml', settings)
+        fails(2, 'cannot be passed to the compiler', project)
+    (project / 'coalition-build.toml').unlink()
+    write(project, '@pledges.c', '')
+    fails(2, 'cannot be passed to the compiler', project)
+    (project / '@pledges.c').unlink()
+
+    write(project, 'zig', f'#!/bin/sh\n: >{folder}/ran\n', 0o755)
+    Path(folder, 'zig').symlink_to(os.environ['COALITION_ZIG'])
+    build(project, env={**os.environ, 'COALITION_ZIG': '', 'XDG_CACHE_HOME': folder, 'PATH': f'.::{folder}'})
+    assert not Path(folder, 'ran').exists()
+
+
 def differences(project, module, *options):
     ran = run_build(project, '--check', module, '--json', *options)
     said = json.loads(ran.stdout)
@@ -178,4 +196,4 @@ def without_tools(folder):
     fails(1, 'install', write(folder, 'empty.c', ''), env={**os.environ, 'COALITION_WASMTIME': '/nonexistent'})
 
 
-main(examples, edges, failures, reproducible, check, mistakes, compiler, without_tools)
+main(examples, edges, failures, reproducible, hostile, check, mistakes, compiler, without_tools)

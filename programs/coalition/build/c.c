@@ -91,10 +91,36 @@ static bool c_is_test(const char *path)
            mk_str_starts(mk_str_of(name), "test_") || c_ends_with(name, "_test.c");
 }
 
-/* "./" keeps the compiler from taking a name for an option. Another extension would make it run
- * something else than its C compiler. */
-static int c_add_files(struct build *b, struct mk_buf *argv, struct build_names files,
-                       bool with_tests)
+/* zig splits options, and shortens paths, before clang sees them. Clang then takes "-x" for an
+ * option and "@x" for a file of options, either of which could load a plug-in. */
+static int c_check_name(const char *name)
+{
+    bool plain = true;
+
+    for (const char *p = name; *p != '\0'; p++)
+        if ((unsigned char)*p < ' ' || ((*p == '-' || *p == '@') && (p == name || p[-1] == '/')))
+            plain = false;
+    if (plain)
+        return STATUS_DONE;
+    return complain(STATUS_USAGE,
+                    "%s cannot be passed to the compiler; use a name that has no control "
+                    "characters, and does not begin with - or @",
+                    name);
+}
+
+static int c_add_options(struct build *b, struct mk_buf *argv, const char *option,
+                         struct build_names values)
+{
+    for (size_t i = 0; i < values.n; i++) {
+        if (c_check_name(values.v[i].p) != 0)
+            return STATUS_USAGE;
+        c_add(argv, mk_arena_printf(&b->arena, "%s%s", option, values.v[i].p));
+    }
+    return STATUS_DONE;
+}
+
+/* Another extension would make zig run something else than its C compiler. */
+static int c_add_files(struct mk_buf *argv, struct build_names files, bool with_tests)
 {
     for (size_t i = 0; i < files.n; i++) {
         const char *path = files.v[i].p;
@@ -103,8 +129,10 @@ static int c_add_files(struct build *b, struct mk_buf *argv, struct build_names 
             return complain(STATUS_USAGE,
                             BUILD_FILE ": sources must be relative paths that end with .c, not %s",
                             path);
+        if (c_check_name(path) != 0)
+            return STATUS_USAGE;
         if (with_tests || !c_is_test(path))
-            c_add(argv, mk_arena_printf(&b->arena, "./%s", path));
+            c_add(argv, path);
     }
     return STATUS_DONE;
 }
@@ -115,34 +143,35 @@ static int c_add_sources(struct build *b, struct mk_buf *argv)
     int status;
 
     if (b->file != NULL)
-        return c_add_files(b, argv, (struct build_names){(struct mk_str[]){mk_str_of(b->file)}, 1},
+        return c_add_files(argv, (struct build_names){(struct mk_str[]){mk_str_of(b->file)}, 1},
                            /* with_tests= */ true);
     if (b->settings.sources.n > 0)
-        return c_add_files(b, argv, b->settings.sources, /* with_tests= */ true);
-    status = c_add_files(b, argv, build_list(b, "", ".c", /* deep= */ false), false);
+        return c_add_files(argv, b->settings.sources, /* with_tests= */ true);
+    status = c_add_files(argv, build_list(b, "", ".c", /* deep= */ false), false);
     if (status == 0)
-        status = c_add_files(b, argv, build_list(b, "src", ".c", /* deep= */ true), false);
+        status = c_add_files(argv, build_list(b, "src", ".c", /* deep= */ true), false);
     if (status == 0 && argv->n == before)
         return complain(STATUS_USAGE, "%s holds no C files besides tests; list `sources` in %s",
                         b->folder, BUILD_FILE);
     return status;
 }
 
-static void c_add_flags(struct build *b, struct mk_buf *argv, const char *library)
+static int c_add_flags(struct build *b, struct mk_buf *argv, const char *library)
 {
-    static const char *const fixed[] = {C_FLAGS, "-mexec-model=reactor", "-I.", "-Iinclude"};
+    static const char *const fixed[] = {C_FLAGS, "-mexec-model=reactor"};
     const struct build_settings *s = &b->settings;
+    int status;
 
     mk_buf_put(argv, fixed, sizeof fixed);
     /* zig puts the stack at address 0, so an overflow traps instead of overwriting the data. */
     c_add(argv, mk_arena_printf(&b->arena, "-Wl,-z,stack-size=%" PRIu64,
                                 (s->stack_kib != 0 ? s->stack_kib : C_STACK_KIB) << 10));
-    c_add(argv, mk_arena_printf(&b->arena, "-I%s/include", library));
     c_add(argv, mk_arena_printf(&b->arena, "-ffile-prefix-map=%s/=", library));
-    for (size_t i = 0; i < s->include.n; i++)
-        c_add(argv, mk_arena_printf(&b->arena, "-I./%s", s->include.v[i].p));
-    for (size_t i = 0; i < s->defines.n; i++)
-        c_add(argv, mk_arena_printf(&b->arena, "-D%s", s->defines.v[i].p));
+    c_add(argv, mk_arena_printf(&b->arena, "-I%s/include", library));
+    c_add(argv, "-I.");
+    c_add(argv, "-Iinclude");
+    status = c_add_options(b, argv, "-I./", s->include);
+    return status != 0 ? status : c_add_options(b, argv, "-D", s->defines);
 }
 
 /* Tells the guest library which organism to choose. */
@@ -173,8 +202,9 @@ static int c_link(struct build *b, const struct build_zig *z, const char *librar
     int status;
 
     c_add(&argv, z->path);
-    c_add_flags(b, &argv, library);
-    status = c_add_sources(b, &argv);
+    status = c_add_flags(b, &argv, library);
+    if (status == 0)
+        status = c_add_sources(b, &argv);
     if (status == 0)
         status = c_add_type(b, &argv);
     c_add(&argv, build_path(b, library, "library.o"));

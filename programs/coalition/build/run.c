@@ -47,14 +47,32 @@ static bool run_inherits(const struct build_command *c, const char *entry)
            mk_str_is(name, "TMPDIR");
 }
 
+/* A relative folder would be searched in the project, which could then supply the program. */
+static const char *run_absolute_path(struct build *b, struct mk_str folders)
+{
+    const char *kept = "";
+
+    while (folders.p != NULL) {
+        const struct mk_str folder = mk_str_cut(&folders, ':');
+
+        if (mk_str_starts(folder, "/"))
+            kept = mk_arena_printf(&b->arena, "%s:%.*s", kept, (int)folder.n, folder.p);
+    }
+    return mk_arena_printf(&b->arena, "PATH=%s", kept[0] != '\0' ? kept + 1 : "/usr/bin:/bin");
+}
+
 static char **run_environment(struct build *b, const struct build_command *c)
 {
     struct mk_buf list = {0};
     char **copy;
 
-    for (char **e = mk_os_environment(); *e != NULL; e++)
-        if (run_inherits(c, *e))
-            mk_buf_put(&list, e, sizeof *e);
+    for (char **e = mk_os_environment(); *e != NULL; e++) {
+        struct mk_str value = mk_str_of(*e);
+        const char *entry = mk_str_skip(&value, "PATH=") ? run_absolute_path(b, value) : *e;
+
+        if (run_inherits(c, entry))
+            mk_buf_put(&list, &entry, sizeof entry);
+    }
     for (const char *const *e = c->env; e != NULL && *e != NULL; e++)
         if (strchr(*e, '=') != NULL)
             mk_buf_put(&list, e, sizeof *e);
