@@ -5,6 +5,8 @@
 #include "rotation/internal.h"
 #include "web/json.h"
 
+#include <internal/code_key.h>
+#include <mosaik/roster.h>
 #include <mosaik/text.h>
 
 #define CARRY_PROTOCOL 6u
@@ -21,6 +23,26 @@ static bool carry_same_surfaces(const struct coa_surfaces *a, const struct coa_s
     return same;
 }
 
+static bool carry_changes_module(const struct coa_organism_file *old,
+                                 const struct coa_organism_file *new)
+{
+    struct coa_code was, is;
+
+    return coa_code_of(&was, old->config.content) && coa_code_of(&is, new->config.content) &&
+           !mk_id_eq(&was.module.hash, &is.module.hash);
+}
+
+const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
+                                                  const struct mk_peer *host)
+{
+    const struct coa_component *new = m->starts && !m->carries ? &m->change.after->component : NULL;
+
+    return new != NULL &&new->organism != NULL &&mk_roster_has(&new->reference.roster, host) &&
+                   coa_code_of(NULL, new->organism->config.content)
+               ? new->organism
+               : NULL;
+}
+
 const char *rotation_carry_obstacle(const struct coa_change *c)
 {
     const struct coa_organism_file *old = c->before->component.organism,
@@ -30,6 +52,8 @@ const char *rotation_carry_obstacle(const struct coa_change *c)
         return "its stable id changes, which makes it another organism";
     if (old == NULL || new == NULL)
         return "both of its own files must be at hand (`config`)";
+    if (carry_changes_module(old, new))
+        return "its WebAssembly module changes; `coalition upgrade` does that and keeps the data";
     if (!mk_bytes_eq(old->config.content, new->config.content) ||
         !carry_same_surfaces(&old->surfaces, &new->surfaces))
         return "its content or its surfaces change, so the old state would not fit";

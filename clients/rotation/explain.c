@@ -7,6 +7,7 @@
 #include "web/json.h"
 
 #include <coalition/report.h>
+#include <internal/code_key.h>
 #include <internal/toml.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -435,6 +436,16 @@ static void explain_other_committees(struct explaining *x)
     }
 }
 
+static int explain_code(struct explaining *x, const struct rotation_move *m)
+{
+    const struct coa_organism_file *new = rotation_new_code(m, x->owner->self);
+    const struct coa_organism_file *kept = m->carries ? m->change.after->component.organism : NULL;
+
+    if (kept != NULL && coa_code_of(NULL, kept->config.content))
+        mk_buf_put_str(x->out, "  it keeps the WebAssembly module that is in force\n");
+    return new != NULL ? x->owner->explain_code(x->owner->arg, x->out, new, x->r->fault) : 0;
+}
+
 static int explain_moves(struct explaining *x)
 {
     struct rotation *r = x->r;
@@ -451,8 +462,10 @@ static int explain_moves(struct explaining *x)
                               &r->arena, r->fault);
     if (rv == 0)
         rv = rotation_find_objection(r, x->owner, present);
-    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++)
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         explain_move(x, m, m->ends ? present++ : NULL);
+        rv = explain_code(x, m);
+    }
     return rv;
 }
 

@@ -252,6 +252,19 @@ static int follow_save(struct following *x)
     return rotation_write_json(&x->p.r, FOLLOW_PROGRESS, &rotation_progress_type, &x->progress);
 }
 
+static int follow_allow_code(struct following *x)
+{
+    struct rotation *r = &x->p.r;
+    int rv = 0;
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        const struct coa_organism_file *new = rotation_new_code(m, x->self);
+
+        rv = new != NULL ? x->f->allow_code(x->f->arg, new, r->fault) : 0;
+    }
+    return rv;
+}
+
 static int follow_write_release(struct following *x)
 {
     const struct rotation_update *u = &x->update;
@@ -274,6 +287,8 @@ static int follow_write_release(struct following *x)
                                 stage == rotation_stage_Complete);
     for (size_t i = 0; rv == 0 && i < u->tickets.n; i++)
         rv = follow_take_ticket(x, u->tickets.v[i]);
+    if (rv == 0)
+        rv = follow_allow_code(x);
     if (rv == 0 && r->starts)
         rv = rotation_deliver(r, stage);
     x->progress.update = x->hash;

@@ -173,6 +173,10 @@ int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
 
 /** Why the state of an organism that is deployed again cannot be kept; NULL: it can. Static. */
 const char *rotation_carry_obstacle(const struct coa_change *c);
+/** The file of an organism that the move starts on that host without data, if its rules are a
+ * WebAssembly module; otherwise NULL. Kept data also keeps its code, so that needs no consent. */
+const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
+                                                  const struct mk_peer *host);
 /** Sets m->carries, or refuses --keep-state. */
 int rotation_plan_carry(struct rotation *r, struct rotation_move *m);
 /** Tells the operator what to expect. */

@@ -56,6 +56,12 @@ struct rotation_owner {
     const struct mk_reference *running; /* what the node runs, as its files state it */
     size_t n_running;
     uint64_t newest_ms; /* when the rotation began that brought those files, or 0 */
+    const struct mk_peer *self;
+    /** Appends a description of the WebAssembly module with which the node would start that
+     * organism. After an error the owner cannot agree. */
+    int (*explain_code)(void *arg, struct mk_buf *out, const struct coa_organism_file *f,
+                        struct mk_fault *reterr);
+    void *arg;
 };
 /** Appends what agreeing does, from the owner's own files and the proposed ones. It asks the old
  * committees for their members, which takes a few seconds at most. MK_EMALFORMED, MK_EINVALID,
@@ -69,6 +75,9 @@ struct rotation_follower {
     struct mk_env *loop;
     struct mk_node *node;
     const char *folder; /* the release to write */
+    /** Records the owner's consent to the module that explain_code() has described. */
+    int (*allow_code)(void *arg, const struct coa_organism_file *f, struct mk_fault *reterr);
+    void *arg;
 };
 /** Writes the release as far as the stage is valid, and signs a marker that is due. It may run the
  * loop for a second. Call it regularly until it returns 0, or MK_ECONFLICT because another rotation

@@ -15,7 +15,7 @@ coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collectio
   'data/entry_range.c', 'data/key_range.c')
 coalition_src += files('cli/confirm.c', 'cli/examined.c', 'cli/target.c', 'cli/target_words.c')
 coalition_src += files('doctor/cmd_doctor.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
-coalition_src += files('doctor/gaps.c', 'doctor/skips.c', 'doctor/up_logs.c')
+coalition_src += files('doctor/code.c', 'doctor/gaps.c', 'doctor/skips.c', 'doctor/up_logs.c')
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
   'files/cmd_anchor.c',
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',
@@ -49,7 +49,8 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
 coalition_src += files('node/generations.c', 'node/later_hosts.c', 'node/node_keys.c', 'node/present.c')
 coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/node_outline.c', 'node/present_view.c',
   'operate/status_proposals.c')
-coalition_src += files('node/rotation_kind.c', 'operate/rotate_draft.c')
+coalition_src += files('node/code_fetch.c', 'node/host_code.c', 'node/hosted_code.c', 'node/node_code.c')
+coalition_src += files('node/rotation_kind.c', 'operate/rotate_code.c', 'operate/rotate_draft.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',

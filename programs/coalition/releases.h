@@ -27,6 +27,11 @@ const struct rotation_release *releases_get(const struct releases *r, const char
 /** Points io->tickets at the node's own tickets and those of the releases; lent until the next
  * call. Returns whether the list has changed. */
 bool releases_tickets(struct releases *r, struct coa_node_file *io);
+/** From now on, a deployment for which may_start is false waits until releases_resume(). */
+void releases_set_gate(struct releases *r,
+                       bool (*may_start)(void *arg, const struct coa_node_component *c), void *arg);
+/** The next releases_start() asks again for those that wait. */
+void releases_resume(struct releases *r);
 /** each_component() for the deployments that were not started yet. It tries all of them, and
  * returns the last error. */
 int releases_start(struct releases *r, struct component_use use, struct mk_fault *reterr);

@@ -11,8 +11,8 @@
 #define DOCTOR_TIMEOUT_MS 5000u
 
 static const char *const doctor_checks[DOCTOR_CHECKS] = {
-    "files",      "permissions", "disk",    "process",  "proxy", "reachability",
-    "committees", "clock",       "tickets", "versions", "caps",  "proposals"};
+    "files", "permissions", "disk",     "process", "proxy",     "reachability", "committees",
+    "clock", "tickets",     "versions", "caps",    "proposals", "code"};
 static const char *const doctor_verdicts[] = {"ok", "skipped", "warning", "problem"};
 
 static struct doctor *doctor_running; /* for doctor_take_complaint() */

@@ -24,6 +24,7 @@ enum doctor_check {
     DOCTOR_VERSIONS,
     DOCTOR_CAPS,
     DOCTOR_PROPOSALS,
+    DOCTOR_CODE,
     DOCTOR_CHECKS
 };
 enum doctor_verdict { DOCTOR_OK, DOCTOR_SKIPPED, DOCTOR_WARNING, DOCTOR_PROBLEM };
@@ -70,6 +71,13 @@ struct health_member;
 /** Names a node of an older release to which these members refuse commits. */
 void doctor_check_older_readers(struct doctor *d, const char *name, const struct health_member *v,
                                 size_t n); /* gaps.c */
+
+/* --- code.c ----------------------------------------------------------------------------------- */
+
+/** Part of the check of files: the engine, and the modules in the node's directory. */
+void doctor_check_code_files(struct doctor *d);
+/** Part of the network check: what a node's status says of its modules. */
+void doctor_check_code_of(struct doctor *d, const json_t *node, const char *host);
 
 /* --- skips.c: parts of the network check. v: the members that were asked ---------------------- */
 

@@ -516,6 +516,7 @@ static void network_check_node(struct doctor *d, const struct round *r, const js
     network_report_answer(d, node);
     network_check_clock(d, r, node);
     network_check_build(d, node);
+    doctor_check_code_of(d, node, network_host(d, node));
     for (size_t i = 0; i < json_array_size(components); i++) {
         network_check_disk(d, node, json_array_get(components, i));
         network_check_files(d, node, json_array_get(components, i));

@@ -3,6 +3,7 @@
 #include "components.h"
 #include "host.h"
 #include "issuer_remote.h"
+#include "node_code.h"
 #include "node_guard.h"
 #include "node_log.h"
 #include "node_keys.h"
@@ -52,6 +53,7 @@ struct running {
     struct releases *releases;
     struct mk_id outline; /* see node_outline_refresh() */
     struct node_proposals *proposals;
+    struct node_code *code;
     struct stat tickets[MK_WALLET_MAX]; /* as they were when they were read */
     uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
@@ -108,7 +110,8 @@ static bool node_is_wanted(void *arg)
 {
     const struct running *r = arg;
 
-    return r->stop || society_node_is_due(r->society) || node_proposals_are_due(r->proposals);
+    return r->stop || society_node_is_due(r->society) || node_proposals_are_due(r->proposals) ||
+           node_code_is_due(r->code);
 }
 
 /* --- tickets, at the start and when their files change --------------------------------------- */
@@ -184,6 +187,47 @@ static void node_request_tickets(struct running *r)
     mk_arena_done(&arena);
 }
 
+static int node_start_entry(struct running *r, const struct coa_node_component *c,
+                            struct mk_fault *fault)
+{
+    struct coa_node_file only = r->file;
+
+    only.components = c;
+    only.n_components = 1;
+    return each_component(r->config, &only, r->use, &r->arena, fault);
+}
+
+static bool node_may_start_released(void *arg, const struct coa_node_component *c)
+{
+    const struct running *r = arg;
+
+    return node_code_is_ready(r->code, c, /* of_release= */ true);
+}
+
+static bool node_backs_proposer(void *arg, const struct mk_id *deployment,
+                                const struct mk_peer *peer)
+{
+    const struct running *r = arg;
+
+    return node_proposals_back(r->proposals, deployment, peer);
+}
+
+/** Starts the organisms whose code has become ready. */
+static void node_take_code(struct running *r)
+{
+    const struct coa_node_component *c;
+    struct mk_fault fault;
+
+    if (node_code_work(r->code))
+        releases_resume(r->releases);
+    while ((c = node_code_next_ready(r->code)) != NULL) {
+        if (node_start_entry(r, c, &fault) != 0)
+            node_code_fail(r->code, c, &fault);
+    }
+    if (node_code_is_hopeless(r->code, r->file.n_components, &fault))
+        node_failed_cb(r, fault.text);
+}
+
 /** A release that cannot start leaves the node's other components running. */
 static void node_take_releases(struct running *r)
 {
@@ -215,6 +259,7 @@ static void node_serve_society(struct running *r)
 static void node_run_until_stopped(struct running *r)
 {
     r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
+    releases_set_gate(r->releases, node_may_start_released, r);
     node_take_releases(r);
     r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key);
     for (;;) {
@@ -223,6 +268,7 @@ static void node_run_until_stopped(struct running *r)
         if (r->stop)
             return;
         node_proposals_work(r->proposals);
+        node_take_code(r);
         node_take_releases(r);
         if (r->renew_tickets)
             node_request_tickets(r);
@@ -415,6 +461,8 @@ static void node_close_all(struct running *r)
 {
     while (r->n_signers > 0)
         mk_issuer_signer_close(r->signers[--r->n_signers]);
+    node_code_close(r->code);
+    r->code = NULL;
     node_proposals_close(r->proposals);
     r->proposals = NULL;
     society_node_close(r->society);
@@ -482,7 +530,14 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
     use.net = mk_node_network(r->node);
     use.node = r->node;
     r->use = use;
-    rv = each_component(r->config, &r->file, use, &r->arena, fault);
+    r->code = node_code_open(
+        &(struct node_code_options){r->loop, r->node, r->config, node_backs_proposer, r});
+    for (size_t i = 0; rv == 0 && i < r->file.n_components; i++) {
+        if (node_code_is_ready(r->code, &r->file.components[i], /* of_release= */ false))
+            rv = node_start_entry(r, &r->file.components[i], fault);
+    }
+    if (rv == 0 && node_code_is_hopeless(r->code, r->file.n_components, fault))
+        rv = MK_ENOTSUP;
     return rv != 0 ? rv : node_open_society(r, fault);
 }
 

@@ -94,6 +94,8 @@ struct host_plan {
     /** The files are those of host_public_write() in dir, and are named relative to it. An `http`
      * of NULL is chosen, and a host on loopback listens only there. */
     bool self_contained;
+    /** Gets the path of each organism's file whose rules are a WebAssembly module, terminated. */
+    struct mk_buf *code_files;
 };
 /** wrong_usage() unless each source is NAME=SOURCE. */
 void host_check_sources(const struct host_plan *plan);

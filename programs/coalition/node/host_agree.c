@@ -7,6 +7,7 @@
 #include "confirm.h"
 #include "host.h"
 #include "host_change.h"
+#include "host_code.h"
 #include "host_owner.h"
 #include "prompt.h"
 #include "rotation/proposal.h"
@@ -387,6 +388,21 @@ static int agree_run(struct agreeing *a)
         target_fill("give the whole hash, as in `coalition host agree @ HASH`", a->owner.dir));
 }
 
+/* A release that was copied by hand has no proposal, so its module is named by its own hash. */
+static int agree_to_waiting_code(struct agreeing *a, bool *ret_done)
+{
+    const struct present *p = proposal_site_present(&a->owner.site);
+    const char *config = a->owner.site.config;
+    const struct host_consent c = {config,
+                                   mk_files_beside(&a->arena, config, p->generations.node.key),
+                                   .json = a->words.json, .timeout_ms = a->timeout_ms};
+
+    if (a->digits != NULL && !a->is_whole)
+        return 0;
+    return host_consent_to_waiting(&c, ret_done, a->is_whole ? &a->hash : NULL,
+                                   !a->list && !a->refuse && !a->yes);
+}
+
 static void agree_parse(struct agreeing *a, int argc, char **argv)
 {
     const struct cli_option options[] = {
@@ -420,13 +436,16 @@ static void agree_parse(struct agreeing *a, int argc, char **argv)
 int cmd_host_agree(int argc, char **argv)
 {
     struct agreeing a = {.timeout_ms = AGREE_OUTCOME_MS};
+    bool done = false;
     int status;
 
     agree_parse(&a, argc, argv);
     status = host_owner_open(&a.owner, a.words.v[0]);
     if (status == 0)
+        status = agree_to_waiting_code(&a, &done);
+    if (status == 0 && !done)
         status = agree_fetch(&a);
-    if (status == 0)
+    if (status == 0 && !done)
         status = agree_run(&a);
     if (status == 0 && a.words.json)
         agree_print_json(&a);

@@ -1,5 +1,6 @@
 /* host_configure.c - `coalition host configure`: writes a host's node file. */
 #include "host.h"
+#include "host_code.h"
 #include "target.h"
 
 #include <mosaik/text.h>
@@ -14,10 +15,11 @@ struct input {
     struct words words;
     bool found, force;
     const char *config; /* a path */
+    struct host_consent consent;
     struct mk_arena arena;
 };
 
-static int host_write_config(const struct input *in, struct mk_bytes text)
+static int host_check_config(const struct input *in, struct mk_bytes text)
 {
     struct mk_buf old = {0};
     bool differs =
@@ -26,7 +28,7 @@ static int host_write_config(const struct input *in, struct mk_bytes text)
     mk_buf_done(&old);
     if (differs && !in->force)
         return complain(STATUS_CHECK, "%s exists and differs; --force replaces it", in->config);
-    return save_file(in->config, text, 0644);
+    return 0;
 }
 
 static void host_report(const struct input *in, json_t *names)
@@ -46,16 +48,22 @@ static void host_report(const struct input *in, json_t *names)
 static int host_configure(struct input *in, const struct mk_peer *peer)
 {
     json_t *names = json_array();
-    struct mk_buf text = {0};
+    struct mk_buf text = {0}, code_files = {0};
     int status;
 
     for (unsigned i = 0; i < in->words.n; i++)
         in->words.v[i] = host_absolute(&in->arena, target_file(in->words.v[i]));
     in->plan.files = in->words.v;
     in->plan.n_files = in->words.n;
+    in->plan.code_files = &code_files;
     status = host_node_file(&in->plan, peer, &text, names);
+    in->plan.code_files = NULL;
     if (status == 0)
-        status = host_write_config(in, mk_buf_bytes(&text));
+        status = host_check_config(in, mk_buf_bytes(&text));
+    if (status == 0)
+        status = host_consent_to_files(&in->consent, mk_buf_bytes(&code_files));
+    if (status == 0)
+        status = save_file(in->config, mk_buf_bytes(&text), 0644);
     if (status == 0)
         status = host_make_folder(mk_arena_printf(&in->arena, "%s/" HOST_RELEASES, in->plan.dir));
     if (status == 0 && in->found)
@@ -65,6 +73,7 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     if (status == 0)
         host_report(in, names);
     json_decref(names);
+    mk_buf_done(&code_files);
     mk_buf_done(&text);
     return status;
 }
@@ -98,6 +107,7 @@ static void host_parse(struct input *in, int argc, char **argv)
         {"http", 0, "[HOST:]PORT",
          "Serve the web page and metrics here (default: " HTTP_PORT " on loopback)",
          .text = &p->http},
+        HOST_OPTION_ACCEPT_CODE(&in->consent, "Run"),
         {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
         {0},
     };
@@ -122,6 +132,10 @@ int cmd_host_configure(int argc, char **argv)
     host_parse(&in, argc, argv);
     in.plan.key = in.plan.key != NULL ? host_absolute(&in.arena, in.plan.key) : HOST_KEY;
     in.config = host_path(&in.arena, in.plan.dir, HOST_CONFIG);
+    in.consent.config = in.config;
+    in.consent.key = host_path(&in.arena, in.plan.dir, in.plan.key);
+    in.consent.source = in.words.v[0];
+    in.consent.json = in.words.json;
     status = host_become_owner(in.plan.dir);
     if (status == 0)
         status = host_load_peer(&peer, host_path(&in.arena, in.plan.dir, in.plan.key),

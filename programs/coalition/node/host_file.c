@@ -8,6 +8,7 @@
 #include "project.h"
 #include "known_services.h"
 
+#include <internal/code_key.h>
 #include <internal/reach.h>
 #include <mosaik/text.h>
 
@@ -134,7 +135,8 @@ static bool file_is_first(struct draft *d, const char *name, const struct coa_or
 static int file_check_runnable(const struct draft *d, const char *path, const char *name,
                                const struct coa_organism_file *own)
 {
-    const bool lacks_code = own != NULL && own->published != NULL;
+    const bool lacks_code =
+        own != NULL && own->published != NULL && !coa_code_of(NULL, own->config.content);
 
     /* A script may run `host configure` without the program, and name it only for `node`. */
     if (lacks_code && !d->plan->self_contained)
@@ -189,6 +191,8 @@ static void file_add(struct draft *d, const char *path, const char *name,
     d->status = file_check_runnable(d, path, name, own);
     if (d->status == 0)
         d->status = host_settings(&settings, plan, &w, &d->arena);
+    if (own != NULL && coa_code_of(NULL, own->config.content))
+        mk_buf_put(plan->code_files, path, strlen(path) + 1);
     d->has_role |= role != NULL;
     file_put_key(line, "    { file = ", file_stated(d, path));
     file_put_key(line, ", component = ", own == NULL ? name : NULL);
@@ -394,6 +398,14 @@ const char *host_listen_address(struct mk_arena *arena, const char *address)
                            strrchr(address, ':'));
 }
 
+/* A service manager does not pass this command's environment on to the node. */
+static const char *file_engine(const struct draft *d)
+{
+    const char *library = getenv("COALITION_WASMTIME");
+
+    return d->plan->code_files->n > 0 && library != NULL && library[0] == '/' ? library : NULL;
+}
+
 static void file_put(struct draft *d, struct mk_buf *text)
 {
     const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
@@ -412,6 +424,7 @@ static void file_put(struct draft *d, struct mk_buf *text)
     file_put_key(text, "\nhttp       = ",
                  d->plan->http != NULL ? d->plan->http
                                        : host_choose_http(&d->arena, d->plan->dir, listen));
+    file_put_key(text, "\nwasmtime   = ", file_engine(d));
     file_put_tickets(d, text);
     file_put_peers(d, text);
     mk_buf_printf(text, "\ncomponents = [\n%.*s]\n", (int)d->components.n,

@@ -4,6 +4,7 @@
  * The node file is written last, so a directory that has one is complete. */
 #include "host.h"
 #include "host_change.h"
+#include "host_code.h"
 #include "join_survey.h"
 #include "later_hosts.h"
 #include "target.h"
@@ -25,6 +26,8 @@ struct joining {
     const char *file;   /* the copy of the handshake's first file */
     json_t *names;      /* of the components that the node runs */
     struct mk_buf text; /* of the node file */
+    struct host_consent consent;
+    struct mk_buf code_files; /* see struct host_plan */
     struct mk_arena arena;
 };
 
@@ -88,6 +91,7 @@ static int join_draft_node_file(struct joining *j)
     }
     j->plan.files = &j->file;
     j->plan.n_files = 1;
+    j->plan.code_files = &j->code_files;
     status = host_node_file(&j->plan, &j->wish.self.peer, &j->text, j->names);
     differs = read_file(join_path(j, HOST_CONFIG), &old, NULL) != MK_ENOTFOUND &&
               !mk_bytes_eq(mk_buf_bytes(&old), mk_buf_bytes(&j->text));
@@ -97,6 +101,18 @@ static int join_draft_node_file(struct joining *j)
                         "%s exists and differs; replace it with --force, then restart the node",
                         join_path(j, HOST_CONFIG));
     return status;
+}
+
+static int join_ask_consent(struct joining *j)
+{
+    j->consent.config = join_path(j, HOST_CONFIG);
+    j->consent.key = join_path(j, j->plan.key);
+    j->consent.source = j->wish.handshake;
+    j->consent.json = j->words.json;
+    j->consent.timeout_ms = j->wish.timeout_ms;
+    j->consent.joins = true;
+    j->consent.hosts = j->survey.members;
+    return host_consent_to_files(&j->consent, mk_buf_bytes(&j->code_files));
 }
 
 /* Running the command again keeps the hash that the owners were given, while that is useful. */
@@ -236,6 +252,7 @@ static void join_parse(struct joining *j, int argc, char **argv)
         {"http", 0, "[HOST:]PORT",
          "Serve the web page and metrics here (default: a free port on loopback)",
          .text = &p->http},
+        HOST_OPTION_ACCEPT_CODE(&j->consent, "Run"),
         {"force", 0, NULL, "Replace the directory's node file and proposal", .given = &j->force},
         {"timeout", 't', "S", "How long to wait for the members (default: 10s)",
          .ms = &w->timeout_ms},
@@ -268,6 +285,8 @@ static int join_run(struct joining *j)
     if (status == 0)
         status = join_draft_node_file(j);
     if (status == 0)
+        status = join_ask_consent(j);
+    if (status == 0)
         status = join_write(j);
     if (status == 0) {
         join_warn_of_issuer(j);
@@ -292,6 +311,7 @@ int cmd_host_join(int argc, char **argv)
         status = join_run(&j);
     json_decref(j.names);
     mk_buf_done(&j.text);
+    mk_buf_done(&j.code_files);
     mk_arena_done(&j.arena);
     return status;
 }

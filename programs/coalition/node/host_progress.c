@@ -9,6 +9,7 @@
 #include "present.h"
 #include "supervisor/supervisor.h"
 
+#include <internal/code_status.h>
 #include <mosaik/loop.h>
 #include <mosaik/node.h>
 #include <mosaik/text.h>
@@ -137,6 +138,21 @@ static void progress_add_component(struct host_progress *p, const struct progres
     }
 }
 
+static void progress_add_code(struct host_progress *p, const json_t *entry)
+{
+    const struct mk_code_problem *problem = mk_code_problem_of(entry);
+    const char *why = text_at(entry, "why");
+
+    if (problem == NULL)
+        return;
+    p->n_waiting++;
+    p->ready = p->unfounded = false;
+    p->lacks_code |= problem->lasts || strcmp(text_at(entry, "state"), "fetching") == 0;
+    json_array_append_new(p->components,
+                          json_pack("{s:s, s:b, s:s}", "component", text_at(entry, "component"),
+                                    "ready", false, "why", why[0] != '\0' ? why : problem->text));
+}
+
 static void progress_ask(struct host_progress *io, const struct progress_view *v,
                          struct mk_network *net, const char *address)
 {
@@ -161,6 +177,8 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
         if (!json_is_object(json_object_get(c, "retired")) && !flag_at(c, "ended"))
             progress_add_component(io, v, c);
     }
+    for (size_t i = 0; i < json_array_size(json_object_get(status, "wasm")); i++)
+        progress_add_code(io, json_array_get(json_object_get(status, "wasm"), i));
     io->unfounded = io->unfounded && !io->ready && io->n_left == 0;
     json_decref(status);
 }
@@ -191,7 +209,8 @@ void host_progress_await(struct host_progress *ret, struct mk_env *loop, const c
         bool needs_others;
 
         progress_ask(ret, &v, net, address);
-        needs_others = ret->unseated || ret->n_left > 0 || json_array_size(ret->absent) > 0;
+        needs_others =
+            ret->unseated || ret->lacks_code || ret->n_left > 0 || json_array_size(ret->absent) > 0;
         if (ret->ready || left_until(deadline) <= 1 ||
             (!patient && needs_others && left_until(linked_by) <= 1))
             break;

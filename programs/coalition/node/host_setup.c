@@ -37,7 +37,8 @@ static int setup_check_members(const char *source)
     return status;
 }
 
-static int setup_draft(const struct setup *s, struct mk_buf *out, const struct mk_peer *peer)
+static int setup_draft(const struct setup *s, struct mk_buf *out, struct mk_buf *code_files,
+                       const struct mk_peer *peer)
 {
     const char *file = s->copies.first;
     struct host_plan plan = s->in->plan;
@@ -48,6 +49,7 @@ static int setup_draft(const struct setup *s, struct mk_buf *out, const struct m
     plan.files = &file;
     plan.n_files = 1;
     plan.self_contained = true;
+    plan.code_files = code_files;
     status = host_node_file(&plan, peer, out, names);
     json_decref(names);
     return status;
@@ -57,17 +59,23 @@ static int setup_write(const struct setup *s)
 {
     const struct host_setup *in = s->in;
     const char *dir = in->plan.dir;
-    struct mk_buf text = {0};
+    struct host_consent consent = in->consent;
+    struct mk_buf text = {0}, code_files = {0};
     struct mk_peer peer;
     int status = host_load_peer(&peer, host_path(s->arena, dir, HOST_KEY), /* create= */ false);
 
     if (status == 0)
         status = host_public_write(&s->copies, s->arena);
     if (status == 0)
-        status = setup_draft(s, &text, &peer);
+        status = setup_draft(s, &text, &code_files, &peer);
     if (status == 0 && s->configured && !in->force &&
         !mk_bytes_eq(mk_buf_bytes(&text), mk_buf_bytes(&s->old)))
         status = complain(STATUS_CHECK, "%s exists and differs; --force replaces it", s->config);
+    consent.config = s->config;
+    consent.key = host_path(s->arena, dir, HOST_KEY);
+    consent.source = s->copies.source;
+    if (status == 0)
+        status = host_consent_to_files(&consent, mk_buf_bytes(&code_files));
     if (status == 0)
         status = host_make_folder(host_path(s->arena, dir, HOST_RELEASES));
     if (status == 0 && (in->found || (!s->configured && host_key_is_new(dir))))
@@ -75,6 +83,7 @@ static int setup_write(const struct setup *s)
     if (status == 0)
         status = save_file(s->config, mk_buf_bytes(&text), 0644);
     mk_buf_done(&text);
+    mk_buf_done(&code_files);
     return status;
 }
 

@@ -324,6 +324,7 @@ static void start_parse(struct start *s, int argc, char **argv)
         {"found", 0, NULL,
          "With FILE: found the committees although the key is not new; only if they have never run",
          .given = &s->setup.found},
+        HOST_OPTION_ACCEPT_CODE(&s->setup.consent, "With FILE: run"),
         {"no-systemd", 0, NULL, "Use a background process even if systemd or launchd is available",
          .given = &s->no_unit},
         {"foreground", 0, NULL, "Install nothing, and supervise the node in this process",
@@ -341,10 +342,12 @@ static void start_parse(struct start *s, int argc, char **argv)
 
     parse_command(&s->words, &syntax, argc, argv);
     host_check_sources(p);
+    s->setup.consent.json = s->words.json;
+    s->setup.consent.timeout_ms = timeout_was_given() ? s->timeout_ms : 0;
     if (p->dir != NULL)
         s->setup.file = s->words.v[0];
     else if (p->listen != NULL || p->http != NULL || p->role != NULL || p->n_sources > 0 ||
-             s->setup.force || s->setup.found)
+             s->setup.force || s->setup.found || s->setup.consent.n_accepted > 0)
         wrong_usage("these options set a node up, and need FILE and --dir");
 }
 

@@ -3,6 +3,7 @@
 #define PROGRAMS_HOST_START_H
 
 #include "host.h"
+#include "host_code.h"
 
 /* --- host_setup.c ----------------------------------------------------------------------------- */
 
@@ -12,6 +13,7 @@ struct host_setup {
     const char *shown; /* the directory as it was typed, quoted for a shell */
     struct host_plan plan;
     bool found, force;
+    struct host_consent consent; /* the paths in it are not set yet */
 };
 /** Copies the public files into the directory and writes its node file, unless that was done
  * before. *ret_digests is that of digests_of(); given. */
@@ -24,6 +26,7 @@ struct host_progress {
     bool answered, ready;
     bool unfounded;        /* it is a first member of each of its committees, and has no data */
     bool unseated;         /* a roster lacks it */
+    bool lacks_code;       /* an organism waits for its WebAssembly module, or cannot run it */
     bool joining;          /* its own proposal is open */
     bool needs_consent;    /* and lacks a quorum */
     struct mk_id proposal; /* the hash of that */

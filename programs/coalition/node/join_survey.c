@@ -3,6 +3,7 @@
 #include "host_change.h"
 #include "operate/owners.h"
 
+#include <internal/code_key.h>
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
 
@@ -197,7 +198,7 @@ static int survey_check_chosen(const struct join_committee *c, const struct join
 
     if (c->retired)
         return complain(STATUS_CHECK, "%s of %s is retired; " SURVEY_ADVICE, c->name, w->handshake);
-    if (own != NULL && own->published != NULL)
+    if (own != NULL && own->published != NULL && !coa_code_of(NULL, own->config.content))
         return complain(STATUS_USAGE,
                         "this program lacks the code of %s; get it from its author and add "
                         "--program FILE, or choose the other committees with --component",

@@ -12,6 +12,11 @@
 #define PROPOSALS_BUSY_NS (500 * MK_MS)  /* between rounds, soon after any news */
 #define PROPOSALS_BUSY_ROUNDS 60u
 
+struct proposals_backing {
+    struct mk_id deployment;
+    struct mk_peer proposer;
+};
+
 struct node_proposals {
     struct proposal_site site;
     struct proposal_files files;
@@ -24,6 +29,7 @@ struct node_proposals {
     uint64_t worked_ns;
     struct mk_buf slow; /* a struct mk_proposal_view for each that has slow work in this round */
     struct mk_arena slow_arena;
+    struct mk_buf backed; /* struct proposals_backing */
 };
 
 static void proposals_warn(const char *what, const char *why)
@@ -97,6 +103,7 @@ void node_proposals_close(struct node_proposals *p)
     mk_timer_stop(&p->timer);
     mk_proposals_close(p->site.proposals);
     present_done(&p->files.present);
+    mk_buf_done(&p->backed);
     mk_free(p);
 }
 
@@ -138,12 +145,35 @@ static void proposals_read_own(struct node_proposals *p)
     mk_arena_done(&a);
 }
 
+static void proposals_note_backing(struct node_proposals *p, const struct mk_proposal_view *v)
+{
+    const struct mk_proposal_header *h = &v->record.header;
+
+    for (size_t i = 0; v->backed && i < h->committees.n; i++)
+        mk_buf_put(&p->backed,
+                   &(struct proposals_backing){h->committees.v[i].deployment, h->proposer},
+                   sizeof(struct proposals_backing));
+}
+
+bool node_proposals_back(const struct node_proposals *p, const struct mk_id *deployment,
+                         const struct mk_peer *peer)
+{
+    const struct proposals_backing *v = p != NULL ? (const void *)p->backed.p : NULL;
+
+    for (size_t i = 0; v != NULL && i < p->backed.n / sizeof *v; i++) {
+        if (mk_id_eq(&v[i].deployment, deployment) && mk_peer_eq(&v[i].proposer, peer))
+            return true;
+    }
+    return false;
+}
+
 static void proposals_work_cb(void *arg, const struct mk_proposal_view *v)
 {
     struct node_proposals *p = arg;
     const struct proposal_kind *kind = proposal_kind_of(v->record.header.kind);
     struct mk_proposal_record r = v->record;
 
+    proposals_note_backing(p, v);
     /* `host join` was run again, and owners should not be asked twice. */
     if (!mk_id_is_zero(&p->own) && !mk_id_eq(&p->own, &v->hash) &&
         host_change_seats(&r.header, p->site.self)) {
@@ -177,6 +207,7 @@ void node_proposals_work(struct node_proposals *p)
         p->busy_rounds = PROPOSALS_BUSY_ROUNDS;
     else if (p->busy_rounds > 0)
         p->busy_rounds--;
+    mk_buf_clear(&p->backed);
     mk_proposals_each(p->site.proposals, proposals_work_cb, p);
     proposals_work_slowly(p);
     p->worked_ns = mk_now(p->site.loop);

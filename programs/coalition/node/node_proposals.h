@@ -10,6 +10,10 @@ struct node_proposals;
 /** Everything is borrowed; config is the path of the node file. Close it before the node. */
 struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *node,
                                            const char *config, const struct mk_key *key);
+/** Was the peer the proposer of an open proposal for that deployment in the last round, and did a
+ * member stand behind it? p may be NULL. */
+bool node_proposals_back(const struct node_proposals *p, const struct mk_id *deployment,
+                         const struct mk_peer *peer);
 void node_proposals_close(struct node_proposals *p); /* NULL is fine */
 /** Should node_proposals_work() run now? Call that also every two seconds. */
 bool node_proposals_are_due(const struct node_proposals *p);

@@ -25,6 +25,7 @@ struct release {
     struct mk_id hash; /* of the manifest that was taken */
     struct rotation_release manifest;
     bool pending; /* releases_start() has not seen that manifest */
+    bool waits;   /* the gate has held one of its deployments back */
     struct mk_fault reported;
 };
 
@@ -46,6 +47,8 @@ struct releases {
     struct hosted *hosted;
     bool loose; /* the last scan found a manifest outside any release's folder */
     bool quiet;
+    bool (*may_start)(void *arg, const struct coa_node_component *c); /* NULL: all may */
+    void *may_start_arg;
     struct atlas_carrier carrier;
     struct mk_arena arena, ticket_paths;
 };
@@ -425,7 +428,22 @@ static void releases_note_acl(struct releases *r, struct hosted *h)
     coa_coalition_file_done(&f);
 }
 
-static int releases_start_one(struct releases *r, const struct release *x,
+void releases_set_gate(struct releases *r,
+                       bool (*may_start)(void *arg, const struct coa_node_component *c), void *arg)
+{
+    r->may_start = may_start;
+    r->may_start_arg = arg;
+}
+
+void releases_resume(struct releases *r)
+{
+    for (struct release *x = r->all; x != NULL; x = x->next) {
+        x->pending |= x->waits;
+        x->waits = false;
+    }
+}
+
+static int releases_start_one(struct releases *r, struct release *x,
                               const struct rotation_component *c, struct component_use use,
                               struct mk_fault *reterr)
 {
@@ -449,6 +467,10 @@ static int releases_start_one(struct releases *r, const struct release *x,
     new.entry.deployment = (struct mk_str){0};
     if (rotation_release_has(&x->manifest, MK_STR(ROTATION_COALITION)))
         new.entry.coalition = releases_path(r, x, MK_STR(ROTATION_COALITION));
+    if (r->may_start != NULL && !r->may_start(r->may_start_arg, &new.entry)) {
+        x->waits = true;
+        return 0;
+    }
     if (x->manifest.stage.tag == rotation_stage_Founding && !from.some)
         new.mark = releases_mark_path(r, &c->deployment);
     if (new.mark != NULL && path_exists(new.mark))

@@ -1,10 +1,12 @@
 /* rotation_kind.c - see rotation_kind.h. It connects clients/rotation to a node's directory. */
 #include "rotation_kind.h"
+#include "host_code.h"
 #include "program.h"
 #include "target.h"
 
 #include "rotation/proposal.h"
 
+#include <mosaik/loop.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -52,6 +54,59 @@ static uint64_t rotation_kind_started_ms(const struct present *p, const char *re
     return 0;
 }
 
+struct rotation_kind_code {
+    const struct proposal_site *site;
+    const struct present *present;
+    struct mk_id deployment; /* of a committee that decides on the proposal */
+};
+
+/* The operator's node offers the module to the members of each such committee. */
+static int rotation_kind_explain_code(void *arg, struct mk_buf *text,
+                                      const struct coa_organism_file *f, struct mk_fault *reterr)
+{
+    const struct rotation_kind_code *x = arg;
+    const struct proposal_site *s = x->site;
+    const struct mk_str key_file = x->present->generations.node.key;
+    struct mk_network *network = NULL;
+    struct mk_code_sources from;
+    struct mk_arena arena = {0};
+    struct hosted_code code;
+    struct mk_key key = {0};
+    int rv = hosted_code_of(&code, s->config, NULL, f, &arena) ? 0 : MK_EINVALID;
+
+    if (rv == 0)
+        rv = load_key(&key, mk_files_beside(&arena, s->config, key_file), reterr);
+    if (rv == 0)
+        rv = mk_network_open(s->loop, &network, &(struct mk_network_options){0}, reterr);
+    if (rv == 0) {
+        code.hosts = x->present->hosts;
+        code.deployment = x->deployment;
+        from = hosted_code_sources(&code, network, &arena);
+        from.as = &key;
+        rv = host_code_explain(text, &code, &from, reterr);
+    }
+    mk_network_close(network);
+    mk_key_done(&key);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+/* A longer chain stays, since the old deployment runs it until it has retired. */
+static int rotation_kind_allow_code(void *config, const struct coa_organism_file *f,
+                                    struct mk_fault *reterr)
+{
+    struct code_subject subject;
+    struct mk_arena arena = {0};
+    struct mk_ids chain = {0};
+    int rv = code_subject_of(&subject, f) ? code_allowed(&chain, config, &subject, &arena, reterr)
+                                          : MK_EINVALID;
+
+    if (rv == 0 && chain.n == 0)
+        rv = code_allow(config, &subject, &subject.first, reterr);
+    mk_arena_done(&arena);
+    return rv;
+}
+
 static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *text,
                                   const struct mk_proposal_view *v, struct mk_bytes content,
                                   struct mk_fault *reterr)
@@ -62,6 +117,7 @@ static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *
     const char **files = mk_arena_take(&arena, (2 * h->committees.n + 1) * sizeof *files);
     struct mk_reference *running;
     struct present p;
+    struct rotation_kind_code code = {s, &p};
     size_t n = 0;
     int rv;
 
@@ -77,11 +133,15 @@ static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *
         if (n == 0 && p.file != NULL)
             files[n++] = present_view(&p);
         files[n++] = c->file;
+        code.deployment = c->deployment;
         owner.newest_ms = mk_max(owner.newest_ms, rotation_kind_started_ms(&p, c->release));
     }
     owner.running = running;
     owner.files = files;
     owner.hosts = p.hosts;
+    owner.self = s->self;
+    owner.explain_code = rotation_kind_explain_code;
+    owner.arg = &code;
     rv = p.generations.node.releases.p == NULL
              ? mk_fault(reterr, MK_EINVALID, ROTATION_KIND_NO_RELEASES)
              : rotation_explain(&owner, text, h, content, reterr);
@@ -102,7 +162,7 @@ static int rotation_kind_read(const struct proposal_site *s, struct mk_buf *text
 static void rotation_kind_follow(const struct proposal_site *s, const struct mk_proposal_view *v)
 {
     const struct mk_str releases = proposal_site_present(s)->generations.node.releases;
-    struct rotation_follower f = {s->loop, s->node};
+    struct rotation_follower f = {s->loop, s->node, .allow_code = rotation_kind_allow_code};
     struct mk_buf terms = {0}, update = {0};
     struct mk_arena arena = {0};
     struct mk_fault said = {ROTATION_KIND_NO_RELEASES};
@@ -113,6 +173,7 @@ static void rotation_kind_follow(const struct proposal_site *s, const struct mk_
     if (rv == 0)
         rv = rotation_kind_read(s, &update, v, &v->record.update.v.content, &said);
     if (rv == 0) {
+        f.arg = mk_arena_printf(&arena, "%s", s->config);
         f.folder = mk_arena_printf(&arena, "%s/proposal-%.16s",
                                    mk_files_beside(&arena, s->config, releases), MK_HEX(&v->hash));
         rv = rotation_follow(&f, &v->record.header, mk_buf_bytes(&terms), mk_buf_bytes(&update),

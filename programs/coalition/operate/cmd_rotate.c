@@ -1,6 +1,7 @@
 /* cmd_rotate.c - `coalition rotate`: the command line of clients/rotation. */
 #include "agent.h"
 #include "confirm.h"
+#include "rotate_code.h"
 #include "rotate_draft.h"
 #include "signing.h"
 
@@ -368,6 +369,8 @@ int cmd_rotate(int argc, char **argv)
         status = rotate_confirm(&in);
     if (status == 0 && !in.o.dry_run)
         status = rotate_lock(in.o.folder);
+    if (status == 0 && !in.o.dry_run && !in.withdraw && in.words.n > 1)
+        status = rotate_offer_code(in.words.v[0], in.words.v[1], in.o.propose);
     if (status == 0 && !in.o.dry_run && !in.withdraw)
         status = draft_save(&in.draft, &in.o);
     if (status == 0)

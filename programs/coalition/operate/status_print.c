@@ -5,6 +5,7 @@
 #include "status_driver.h"
 #include "status_upgrade.h"
 
+#include <internal/code_status.h>
 #include <internal/skips.h>
 #include <internal/stored_files.h>
 
@@ -403,6 +404,31 @@ static bool status_has_ended(const json_t *c, const struct present *own)
            present_has_ended(own, &stable_id, &deployment);
 }
 
+static void status_print_code(const json_t *entry, bool verbose)
+{
+    if (json_is_integer(json_object_get(entry, "revision")))
+        printf("    runs the WebAssembly module %.*s, of revision %lld\n", verbose ? 64 : 16,
+               shown_at(entry, "module"), number_of(entry, "revision"));
+}
+
+static void status_print_waiting(const json_t *node)
+{
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach(json_object_get(node, "wasm"), i, entry)
+    {
+        const struct mk_code_problem *problem = mk_code_problem_of(entry);
+
+        if (problem == NULL)
+            continue;
+        printf("  %-16s not started: the node %s; %s\n", shown_at(entry, "component"),
+               problem->text, problem->advice);
+        if (text_at(entry, "why")[0] != '\0')
+            print_named("    %s\n", shown_at(entry, "why"));
+    }
+}
+
 static void status_print_components(const json_t *node, bool verbose, const struct present *own)
 {
     json_t *shown = json_array(), *c;
@@ -416,6 +442,7 @@ static void status_print_components(const json_t *node, bool verbose, const stru
     json_array_foreach(shown, i, c)
     {
         status_print_component(c, shown);
+        status_print_code(mk_code_entry_of(node, text_at(c, "deployment")), verbose);
         if (verbose)
             status_print_roster(c);
     }
@@ -441,6 +468,7 @@ void status_print_node(const json_t *o, bool verbose, const struct present *own)
         printf("  a log was put away: %s\n", shown_at(o, "damaged"));
     status_print_attestation(json_object_get(o, "attestation"));
     status_print_components(o, verbose, own);
+    status_print_waiting(o);
     status_print_streams(o);
     status_print_admission(o);
 }

@@ -1,0 +1,223 @@
+/* code_fetch.c - see code_fetch.h. */
+#include "code_fetch.h"
+#include "program.h"
+
+#include "wasm/module.h"
+
+#include <mosaik/loop.h>
+#include <mosaik/text.h>
+#include <mosaik/world.h>
+
+#include <string.h>
+
+#define FETCH_TELL_MS 2000u /* between two lines of a command */
+
+struct fetching {
+    struct code_fetch *x;
+    struct mk_code_fetch file;
+    struct mk_code_sources from;
+    struct coa_contacts names;
+    uint32_t timeout_ms;
+    bool has_module;
+    struct mk_timer next; /* so that no callback comes from inside code_fetch_start() */
+    struct mk_arena arena;
+};
+
+static const char *fetch_noun(const struct fetching *f)
+{
+    return f->has_module ? "interpreter" : "module";
+}
+
+static void fetch_stop(struct code_fetch *x)
+{
+    struct fetching *f = x->impl;
+
+    if (f == NULL)
+        return;
+    x->impl = NULL;
+    mk_code_fetch_cancel(&f->file);
+    mk_timer_stop(&f->next);
+    mk_arena_done(&f->arena);
+    mk_free(f);
+}
+
+void code_fetch_done(struct code_fetch *x)
+{
+    fetch_stop(x);
+    mk_buf_done(&x->module);
+    mk_buf_done(&x->interpreter);
+}
+
+static void fetch_end(struct fetching *f, int status, const struct mk_fault *why)
+{
+    struct code_fetch *x = f->x;
+
+    fetch_stop(x);
+    x->cb(x, status, why);
+}
+
+static void fetch_soon(struct fetching *f)
+{
+    struct mk_env *loop = mk_code_sources_loop(&f->from);
+
+    mk_timer_start(loop, &f->next, mk_now(loop));
+}
+
+static void fetch_take(struct fetching *f, struct mk_bytes file)
+{
+    struct code_fetch *x = f->x;
+    struct wasm_module *m = NULL;
+    struct mk_fault why = {{0}}, cause = {{0}};
+    const int rv = f->has_module ? wasm_interpreter_read(&m, file, &cause)
+                                 : wasm_module_read(&m, file, &cause);
+    const struct mk_file_id next =
+        rv == 0 && !f->has_module ? m->interpreter_id : (struct mk_file_id){0};
+
+    wasm_module_release(m);
+    if (rv != 0)
+        mk_fault(&why, rv, "the %s %.16s is not valid: %s", fetch_noun(f), MK_HEX(&f->file.hash),
+                 cause.text);
+    else
+        mk_buf_put(f->has_module ? &x->interpreter : &x->module, file.p, file.n);
+    if (next.size == 0) {
+        fetch_end(f, rv, &why);
+        return;
+    }
+    f->has_module = true;
+    f->file.hash = next.hash;
+    f->file.most = next.size;
+    fetch_soon(f);
+}
+
+static void fetch_on_file(struct mk_code_fetch *file, int status, struct mk_bytes bytes,
+                          const struct mk_fault *cause)
+{
+    struct fetching *f = mk_container_of(file, struct fetching, file);
+    struct mk_fault why;
+
+    if (status == 0) {
+        fetch_take(f, bytes);
+        return;
+    }
+    mk_fault(&why, status, "no host sent the %s %.16s: %s", fetch_noun(f), MK_HEX(&file->hash),
+             cause->text);
+    fetch_end(f, status, &why);
+}
+
+static bool fetch_find(struct fetching *f, struct mk_buf *out)
+{
+    struct mk_id hash;
+
+    if (f->x->find == NULL || !f->x->find(f->x, out, &f->file.hash))
+        return false;
+    hash = mk_hash(mk_buf_bytes(out));
+    return mk_id_eq(&hash, &f->file.hash);
+}
+
+static void fetch_begin_file(struct mk_timer *t)
+{
+    struct fetching *f = mk_container_of(t, struct fetching, next);
+    struct mk_buf here = {0};
+
+    if (fetch_find(f, &here))
+        fetch_take(f, mk_buf_bytes(&here));
+    else if (mk_code_fetch(&f->file, &f->from, f->timeout_ms) != 0)
+        fetch_on_file(&f->file, MK_ETIMEDOUT, (struct mk_bytes){0},
+                      &(struct mk_fault){"there is no other host to ask"});
+    mk_buf_done(&here);
+}
+
+void code_fetch_start(struct code_fetch *x, uint32_t timeout_ms)
+{
+    struct fetching *f = mk_alloc(sizeof *f);
+    struct mk_str *peers = mk_arena_take(&f->arena, (x->from.n_peers + 1) * sizeof *peers);
+
+    for (size_t i = 0; i < x->from.n_peers; i++)
+        peers[i] = mk_arena_str(&f->arena, x->from.peers[i]);
+    x->impl = f;
+    f->x = x;
+    f->from = x->from;
+    f->from.peers = peers;
+    f->names = coa_contacts_merge(x->names, (struct coa_contacts){0}, &f->arena);
+    f->timeout_ms = timeout_ms;
+    f->file = (struct mk_code_fetch){fetch_on_file, x->hash, WASM_FILE_MAX};
+    f->next.cb = fetch_begin_file;
+    fetch_soon(f);
+}
+
+struct mk_fault code_fetch_progress(const struct code_fetch *x)
+{
+    const struct fetching *f = x->impl;
+    struct mk_fault line = {{0}};
+    struct mk_buf text = {0};
+    struct mk_peer peer;
+    const char *report;
+
+    if (f == NULL)
+        return line;
+    mk_buf_printf(&text, "%s the %s %.16s", f->file.size > 0 ? "fetches" : "waits for",
+                  fetch_noun(f), MK_HEX(&f->file.hash));
+    if (f->file.size > 0)
+        mk_buf_printf(&text, ": %llu of %llu KiB", (unsigned long long)f->file.done >> 10,
+                      (unsigned long long)f->file.size >> 10);
+    for (size_t i = 0; (report = mk_code_fetch_report(&f->file, &peer, i)) != NULL; i++) {
+        const struct coa_contact *c = coa_contacts_find(f->names, &peer);
+
+        if (c != NULL && c->name.n > 0)
+            mk_buf_printf(&text, "; %.*s %s", (int)c->name.n, c->name.p, report);
+        else
+            mk_buf_printf(&text, "; %.8s %s", MK_HEX(&peer), report);
+    }
+    mk_fault(&line, 0, "%s", mk_buf_text(&text));
+    mk_buf_done(&text);
+    return line;
+}
+
+struct fetch_wait {
+    struct code_fetch fetch;
+    struct code_fetch *caller;
+    struct mk_fault *fault;
+    int status;
+};
+
+static bool fetch_find_for_caller(struct code_fetch *x, struct mk_buf *out,
+                                  const struct mk_id *hash)
+{
+    struct code_fetch *caller = mk_container_of(x, struct fetch_wait, fetch)->caller;
+
+    return caller->find != NULL && caller->find(caller, out, hash);
+}
+
+static void fetch_on_end(struct code_fetch *x, int status, const struct mk_fault *why)
+{
+    struct fetch_wait *w = mk_container_of(x, struct fetch_wait, fetch);
+
+    w->status = status;
+    if (status != 0)
+        mk_fault(w->fault, status, "%s", why->text);
+}
+
+static bool fetch_has_ended(void *arg)
+{
+    return ((const struct code_fetch *)arg)->impl == NULL;
+}
+
+int code_fetch_wait(struct code_fetch *x, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct fetch_wait w = {
+        {x->from, x->hash, x->names, fetch_find_for_caller, fetch_on_end}, x, reterr};
+    struct mk_fault told = {{0}};
+
+    code_fetch_start(&w.fetch, timeout_ms);
+    while (!mk_loop_run_until(mk_code_sources_loop(&x->from), fetch_has_ended, &w.fetch,
+                              FETCH_TELL_MS)) {
+        const struct mk_fault line = code_fetch_progress(&w.fetch);
+
+        if (strcmp(line.text, told.text) != 0)
+            complain(STATUS_DONE, "%s", line.text);
+        told = line;
+    }
+    x->module = w.fetch.module;
+    x->interpreter = w.fetch.interpreter;
+    return w.status;
+}

@@ -1,0 +1,232 @@
+#!/usr/bin/env python3
+"""Stock programs host a WebAssembly module that only one of them was given. Speaks TAP.
+
+  live_code.py PROGRAM
+
+Each owner has a folder, a HOME and a cache of compiled code. The cases build on each other.
+"""
+import contextlib
+import json
+import os
+import pty
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import tomllib
+import urllib.request
+from pathlib import Path
+
+import wasm_bed
+from frame import PATIENCE, PROGRAM, free_port, until
+from tap import play
+
+SCRATCH = tempfile.TemporaryDirectory(prefix='coalition-code-')
+TOP = Path(SCRATCH.name).resolve()
+WAIT = '--timeout', PATIENCE
+START = 'host', 'start', 'harbour.json', '--dir', 'node', '--no-systemd'
+RESTART = 'host', 'start', 'node', '--no-systemd'
+HOSTS = '--hosts', 'east.host', 'north.host', 'south.host', 'west.host'
+hashes = {}
+
+
+class Owner:
+    def __init__(self, name):
+        self.name, self.folder = name, TOP / name
+        self.node, self.cache = self.folder / 'node', self.folder / 'cache'
+        self.address = f'127.0.0.1:{free_port()}'
+        (self.folder / 'home').mkdir(parents=True)
+        self.env = {key: value for key, value in os.environ.items() if not key.startswith('XDG_')}
+        self.env.update(HOME=str(self.folder / 'home'), COALITION_CODE_CACHE=str(self.cache))
+
+    def start(self, *words, stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT, **env):
+        return subprocess.Popen([PROGRAM, *map(str, words)], cwd=self.folder, env=self.env | env, text=True,
+                                stdin=stdin, stdout=subprocess.PIPE, stderr=stderr)
+
+    def run(self, *words, **how):
+        process = self.start(*words, **how)
+        out = process.communicate(timeout=3 * PATIENCE)[0]
+        return process.returncode, out
+
+    def does(self, *words, status=0, **how):
+        got, out = self.run(*words, **how)
+        assert got == status, (self.name, words, got, out)
+        return out
+
+    def facts(self, *words):
+        return json.loads(self.run(*words, '--json', stderr=subprocess.DEVNULL)[1])
+
+    def send(self, name, *others):
+        for other in others:
+            shutil.copy(self.folder / name, other.folder)
+
+    def code(self, name):
+        """What its running node says of that organism's code, for each deployment."""
+        node, = self.facts('status', '--node', 'node')['nodes']
+        return [(c['state'], c['module'], c['revision']) for c in node.get('wasm', []) if c['component'] == name]
+
+    def runs(self, name, module, revision=0):
+        until(lambda: self.code(name)[-1:] == [('running', hashes[module], revision)], f'{module} at {self.name}')
+
+    def has_compiled(self):
+        return self.cache.exists() and any(self.cache.iterdir())
+
+    def agrees(self, text):
+        """Agrees to the open proposal whose summary has the text, and returns what was shown."""
+        def open_ones():
+            return [p['hash'] for p in self.facts('host', 'agree', 'node', '--list')['proposals'] if text in p['summary']]
+        until(open_ones, f'a proposal at {self.name}')
+        return self.does('host', 'agree', 'node', open_ones()[-1], '--timeout', 1)
+
+
+@contextlib.contextmanager
+def terminal(answer):
+    keyboard, screen = pty.openpty()
+    os.write(keyboard, answer)
+    try:
+        yield keyboard, {'stdin': screen, 'stderr': screen}
+    finally:
+        os.close(keyboard)
+        os.close(screen)
+
+
+north, south, east, west = founders = [Owner(name) for name in ('north', 'south', 'east', 'west')]
+late = Owner('late')
+
+
+def author(owner, name, **how):
+    """Writes NAME.wasm, and notes its hash."""
+    (owner.folder / f'{name}.wasm').write_bytes(wasm_bed.counter(**how))
+    hashes[name] = tomllib.loads(owner.does('compose', 'organism', name, f'{name}.wasm', '--key', f'{owner.name}.key', *HOSTS,
+                                            stderr=subprocess.DEVNULL))['content']['code']
+
+
+def add(file='harbour.json', organism='poll'):
+    return int(south.does('call', file, organism, 'add', '--key', 'south.key', *WAIT, stderr=subprocess.DEVNULL))
+
+
+def no_consent(_):
+    """without consent, without the engine or with another hash, nothing is configured or compiled"""
+    for owner in founders:
+        (owner.folder / f'{owner.name}.host').write_text(
+            owner.does('host', 'init', owner.address, '--name', owner.name, '--dir', 'node', stderr=subprocess.DEVNULL))
+        owner.send(f'{owner.name}.host', *(other for other in founders if other is not owner))
+        owner.does('key', 'new', f'{owner.name}.key')
+    author(south, 'poll', fuel=50_000_000)
+    south.does('compose', 'organism', 'poll', 'poll.wasm', '--key', 'south.key', *HOSTS, '-o', 'poll.toml')
+    assert tomllib.loads((south.folder / 'poll.toml').read_text())['trust'] == 'majority'
+    south.send('poll.toml', north)
+    north.does('compose', 'coalition', 'harbour', 'poll.toml', '--module', 'atlas', '--key', 'north.key', *HOSTS, '-o', 'harbour.json')
+    north.send('harbour.json', south, east, west, late)
+    said = south.does(*START, status=2)
+    assert f'--accept-code {hashes["poll"]}' in said and '50000000 fuel' in said and 'cannot use this' in said, said
+    assert 'does not name all' in south.does(*START, '--accept-code', '0' * 64, status=2)
+    assert 'no terminal' in south.does('host', 'configure', 'poll.toml', '--dir', 'node', status=2)
+    with terminal(b'n\n') as (_, how):
+        assert hashes['poll'] in south.does(*START, '--program', 'poll.wasm', status=1, **how)
+    said = south.does(*START, '--program', 'poll.wasm', status=1, COALITION_WASMTIME=str(TOP / 'absent.so'))
+    assert 'install' in said and hashes['poll'] not in said, said
+    assert not (south.node / 'node.toml').exists() and not list(south.node.glob('code/*.allowed')) and not south.has_compiled()
+
+
+def founding(_):
+    """hosts that start before the author wait for the module, and then all four run it"""
+    said = north.does(*START, '--accept-code', hashes['poll'])
+    assert 'waits for the module' in said and 'not ready' in said, said
+    assert north.code('poll') == [('fetching', hashes['poll'], None)]
+    assert 'lacks the code' in north.run('status', 'node', '--timeout', 1)[1]
+    with terminal(b'y\n') as (keyboard, how):
+        asking, screen = east.start(*START, **how), b''
+        while b'north does not have it' not in screen:
+            screen += os.read(keyboard, 4096)
+        assert not east.has_compiled() and not (east.node / 'node.toml').exists()
+        south.does(*START, '--program', 'poll.wasm')
+        said = asking.communicate(timeout=PATIENCE)[0]
+    assert asking.returncode == 0 and hashes['poll'] in said and '50000000 fuel' in said, said
+    west.does(*START, '--accept-code', hashes['poll'], '--wait', *WAIT)
+    assert add() == 1
+    for owner in founders:
+        owner.runs('poll', 'poll')
+
+
+def reports(_):
+    """status, doctor and the page name the module in force, and doctor has no warning"""
+    short = hashes['poll'][:16]
+    assert f'runs the WebAssembly module {short}' in west.does('status', 'node')
+    until(lambda: west.facts('doctor', 'node')['warnings'] == 0, 'a doctor without warnings')
+    assert short in west.does('doctor', 'node')
+    http = tomllib.loads((west.node / 'node.toml').read_text())['http']
+    request = urllib.request.Request(f'http://{http}/_page/overview', headers={'Authorization': f'Bearer {west.facts("page", "node")["token"]}'})
+    with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
+        code, = json.load(answer)['wasm']
+    assert (code['module'], code['state']) == (hashes['poll'], 'running')
+
+
+def damaged(_):
+    """a host whose copies have a changed byte fetches the module again, and keeps its data"""
+    west.does('host', 'stop', 'node')
+    copies = list(west.node.rglob(f'{hashes["poll"]}*'))
+    assert len(copies) == 2, copies
+    for path in copies:
+        path.write_bytes(path.read_bytes().replace(b'\x01n', b'\x01m'))
+    assert 'is damaged' in west.does('doctor', 'node', '--timeout', 1, status=1)
+    assert add() == 2
+    west.does(*RESTART, '--wait', *WAIT)
+    assert (west.node / f'code/{hashes["poll"]}.wasm').read_bytes() == (south.folder / 'poll.wasm').read_bytes()
+    log = (west.node / 'host.log').read_text()
+    assert log.count('has arrived') == 2 and 'lost' not in log, log
+
+
+def no_engine(_):
+    """without the engine a node runs its other components, and says what is missing"""
+    west.does('host', 'stop', 'node')
+    absent = {'COALITION_WASMTIME': str(TOP / 'absent.so')}
+    assert 'install' in west.does(*RESTART, **absent)
+    assert west.code('poll')[0][0] == 'needs engine'
+    assert 'lacks the WebAssembly engine' in north.does('doctor', 'node', status=1)
+    until(lambda: re.search(r'atlas +4 of 4', north.run('status', 'node')[1]), 'the Atlas at West')
+    west.does('host', 'stop', 'node')
+    del west.env['COALITION_WASMTIME']  # as under a service manager
+    west.does(*RESTART, '--wait', *WAIT)
+    west.env['COALITION_WASMTIME'] = wasm_bed.ENGINE
+
+
+def added(_):
+    """owners see the module that a rotation adds, and a release that was copied by hand waits for consent"""
+    author(north, 'tides', step=3, memory_mib=16)
+    north.does('compose', 'organism', 'tides', 'tides.wasm', '--key', 'north.key', *HOSTS, '-o', 'tides.toml')
+    north.does('compose', 'coalition', 'harbour', 'poll.toml', 'tides.toml', '--module', 'atlas', '--key', 'north.key', *HOSTS,
+               '-o', 'next.toml')
+    rotating = north.start('rotate', 'node', 'next.toml', '--propose', '--window', 0, '--key', 'north.key', '-o', 'june', *WAIT)
+    for owner in south, east, north:
+        said = owner.agrees('rotation')
+        assert hashes['tides'] in said and '16 MiB of memory' in said, said
+    until((north.folder / 'june/release.json').exists, "the rotation's folder")
+    shutil.copytree(north.folder / 'june', west.node / 'releases/june')
+    until(lambda: west.code('tides') == [('needs consent', hashes['tides'], None)], 'West to wait for consent')
+    assert '16 MiB of memory' in west.does('host', 'agree', 'node', '--list')
+    assert not list(west.node.glob(f'code/*{hashes["tides"]}.allowed'))
+    assert 'starts tides' in west.does('host', 'agree', 'node', hashes['tides'])
+    said = rotating.communicate(timeout=3 * PATIENCE)[0]
+    assert rotating.returncode == 0, said
+    assert north.does('call', 'node', 'tides', 'add', '--key', 'north.key', *WAIT, stderr=subprocess.DEVNULL) == '3\n'
+    for owner in founders:
+        owner.runs('tides', 'tides')
+
+
+def main():
+    if wasm_bed.ENGINE is None:
+        print(f'1..0 # SKIP {wasm_bed.MISSING}')
+        return 0
+    try:
+        failed = play([no_consent, founding, reports, damaged, no_engine, added], None, go_on=False)
+        for log in TOP.glob('*/node/host.log') if failed else ():
+            print(*(f'# {log.parent.parent.name}: {line}' for line in log.read_text().splitlines()[-8:]), sep='\n')
+        return int(failed)
+    finally:
+        for owner in *founders, late:
+            owner.run('host', 'stop', 'node')
+
+
+sys.exit(main())
