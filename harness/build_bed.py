@@ -59,7 +59,7 @@ def surfaces_hash(program, file, *options):
 
 def assert_same_as_native(built, native_program, native_file, *options):
     """The stock program with the module gives the native program's results. `options` are those of `check organism`."""
-    options = '--count', 60, *options
+    options = '--count', 60, '--from-revision', built['revision'], *options
     native = surfaces_hash(native_program, native_file, *options)
     assert surfaces_hash([PROGRAM], file_for(built, native_file), *options) == native, built
     return native

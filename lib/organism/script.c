@@ -58,17 +58,27 @@ static struct organism_step script_random_step(struct organism_script *s, unsign
     return step;
 }
 
-/* A committee whose n steps are divided evenly among all revisions. */
+static void script_add_start(struct organism_script *s)
+{
+    struct organism_step start = ORGANISM_STEP_START;
+
+    start.index = s->first_revision;
+    organism_steps_add(&s->steps, start);
+}
+
+/* A committee whose n steps are divided evenly among its revisions. */
 static void script_add_committee(struct organism_script *s, uint64_t n)
 {
-    const unsigned n_revisions = s->organism->author->revision + 1u;
+    const unsigned n_revisions = s->organism->author->revision + 1u - s->first_revision;
     uint64_t done = 0;
 
-    organism_steps_add(&s->steps, ORGANISM_STEP_START);
-    for (unsigned revision = 0; revision < n_revisions; revision++) {
-        if (revision > 0)
+    script_add_start(s);
+    for (unsigned i = 0; i < n_revisions; i++) {
+        const unsigned revision = s->first_revision + i;
+
+        if (i > 0)
             organism_steps_add(&s->steps, (struct organism_step){ORGANISM_UPGRADE, revision});
-        for (; done < n * (revision + 1) / n_revisions; done++)
+        for (; done < n * (i + 1) / n_revisions; done++)
             organism_steps_add(&s->steps, script_random_step(s, revision));
     }
 }
@@ -77,7 +87,7 @@ size_t organism_script_make(struct organism_script *s, const struct organism_ste
                             uint64_t count)
 {
     if (s->names_revisions)
-        organism_steps_add(&s->steps, ORGANISM_STEP_START);
+        script_add_start(s);
     else if (s->lines.n > 0 || count == 0)
         script_add_committee(s, 0);
     mk_buf_put(&s->steps, s->lines.p, s->lines.n);
@@ -193,17 +203,27 @@ static int script_call(struct coa_test *t, struct mk_buf *out, const struct orga
     return rv;
 }
 
+/* A WebAssembly module begins at its own revision, so this one may be in force already. */
+static int script_reach_revision(struct coa_test *t, unsigned revision, struct mk_fault *reterr)
+{
+    int rv = 0;
+
+    for (unsigned at = t->machine->base.revision; at < revision && rv == 0; at++)
+        rv = coa_test_upgrade(t, reterr);
+    return rv;
+}
+
 int organism_step_run(struct coa_test *t, struct mk_buf *out, const struct organism_step *step)
 {
     struct mk_fault why = {{0}};
-    int rv;
+    int rv = 0;
 
     if (step->kind == ORGANISM_START || step->kind == ORGANISM_TIMER)
         rv = coa_test_advance(t, step->ms, &why);
-    else if (step->kind == ORGANISM_UPGRADE)
-        rv = coa_test_upgrade(t, &why);
-    else
+    else if (step->kind != ORGANISM_UPGRADE)
         rv = script_call(t, out, step, &why);
+    if (rv == 0 && (step->kind == ORGANISM_START || step->kind == ORGANISM_UPGRADE))
+        rv = script_reach_revision(t, step->index, &why);
     if (rv != 0)
         mk_buf_put_str(out, why.text);
     return rv;

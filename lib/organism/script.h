@@ -38,8 +38,9 @@ static inline struct organism_step *organism_steps(const struct mk_buf *list)
 struct organism_script {
     const struct organism *organism;
     uint64_t random;
-    struct mk_buf lines;   /* the steps of the author's file */
-    struct mk_buf samples; /* the same without its upgrades */
+    unsigned first_revision; /* at which each committee starts */
+    struct mk_buf lines;     /* the steps of the author's file */
+    struct mk_buf samples;   /* the same without its upgrades */
     struct mk_buf steps;
     bool names_revisions; /* the file begins at revision 0, and not at the newest */
     unsigned revision;    /* the last that it names */

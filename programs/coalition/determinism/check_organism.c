@@ -4,6 +4,8 @@
 #include "checker.h"
 #include "target.h"
 
+#include "organism/code.h"
+
 #include <mosaik/text.h>
 
 #include <limits.h>
@@ -19,6 +21,7 @@ struct organism_check {
     struct checker_pythons pythons;
     const char *samples, *against;
     uint64_t replica, steps_fd; /* replica: counts from 1; 0 in the first process */
+    uint64_t from_revision;
     size_t n_extremes;
     bool json, partial;
 };
@@ -179,7 +182,12 @@ static int organism_check_file(struct organism_check *x, const struct coa_organi
     if (x->replica > 0)
         return replica_run(c->organism, f->content, (int)x->steps_fd,
                            compare_restores((unsigned)x->replica - 1), c->timeout_ms == 0);
-    c->script = (struct organism_script){c->organism, c->seed};
+    if (c->organism->n_modules > 0)
+        x->from_revision = mk_max(x->from_revision, c->organism->modules[0].revision);
+    if (x->from_revision > c->organism->author->revision)
+        return complain(STATUS_USAGE, "--from-revision: the newest revision is %u",
+                        c->organism->author->revision);
+    c->script = (struct organism_script){c->organism, c->seed, (unsigned)x->from_revision};
     if (x->samples != NULL &&
         (load_kept(&c->script.arena, x->samples, &text, &fault) != 0 ||
          organism_script_read(&c->script, x->samples, mk_bytes_str(text), &fault) != 0))
@@ -212,6 +220,9 @@ int check_organism(int argc, char **argv)
          .max = COUNT_MAX},
         {"seed", 0, "N", "Generate other inputs (default: 1)", .number = &c->seed,
          .max = UINT32_MAX},
+        {"from-revision", 0, "N",
+         "Start at this revision, as its WebAssembly module does (default: 0)",
+         .number = &x.from_revision, .max = UINT16_MAX},
         {"python", 0, "VERSION",
          "Compare only with this Python, such as 3.12 or a path; may be repeated (default: all "
          "that are installed)",
