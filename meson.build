@@ -115,5 +115,5 @@ import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   unescaped_uninstalled_variables: {
     'header_flags': ' '.join(pinned_includes, '-I${srcdir}/') + ' -I${srcdir}/'.join('include', 'lib', 'lib/kit', 'organisms', 'clients'),
     'library_flags': ' '.join(pinned_uninstalled, '-L${prefix} -L${prefix}/organisms -L${prefix}/programs/coalition')},
-  libraries: ['${library_flags}', '-lcoalition_program', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread']
+  libraries: ['${library_flags}', '-lcoalition_program', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread', '-ldl']
              + pkgconfig_libs + (get_option('b_coverage') ? ['--coverage'] : []))

@@ -76,6 +76,8 @@ int mk_os_check_only_opener(int fd);
 int mk_os_spare_descriptor(void);
 bool mk_os_is_nfs(int fd);
 struct timespec mk_os_modified(const struct stat *st);
+/** When the inode last changed. No program can set that time. */
+struct timespec mk_os_changed(const struct stat *st);
 /** For scandir(): orders names by mk_compare_versions(). */
 struct dirent;
 int mk_os_by_version(const struct dirent **a, const struct dirent **b);

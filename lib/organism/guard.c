@@ -170,6 +170,13 @@ static void guard_set_fuel(struct organism_run *r, const struct mk_attempt *atte
         r->machine->spent = (struct organism_spent){attempt->id.index};
 }
 
+/* Other members say that a result is recorded, and that must not free a stranger's code. */
+static uint32_t guard_factor_of(const struct organism_run *r, const struct mk_attempt *attempt)
+{
+    return attempt->factor == 0 && r->machine->organism->guest != NULL ? GUARD_LAST_FACTOR
+                                                                       : attempt->factor;
+}
+
 void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,
                           uint64_t entry)
 {
@@ -210,7 +217,8 @@ bool organism_guard_entry(const struct organism_call *c, const struct mk_id *dep
     death = organism_note_death(&place);
     /* Without limits the run may be a long one that its owner has interrupted. */
     if (death == NULL || (death->cause == MK_GUARD_FINISHED && attempt->factor == 0))
-        return guard_watch(*c, &place, attempt->factor).expensive || c->run->expensive;
+        return guard_watch(*c, &place, guard_factor_of(c->run, attempt)).expensive ||
+               c->run->expensive;
     guard_halt(c->run, death->cause, (int)death->signo);
     return true;
 }

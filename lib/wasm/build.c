@@ -35,7 +35,7 @@ static struct wasm_limits build_limits(struct wasm_limits l)
                                 l.state_mib != 0 ? l.state_mib : WASM_STATE_MIB_DEFAULT};
 }
 
-static int build_judge(const struct wasm_call *c, enum wasm_end end, struct mk_fault *reterr)
+static int build_conclude(const struct wasm_call *c, enum wasm_end end, struct mk_fault *reterr)
 {
     const struct wasm_recording *r = c->host.recording;
 
@@ -79,7 +79,8 @@ static int build_describe(struct wasm_recording *io, struct wasm_memory *memory,
     if (!wasm_memory_open(memory, &loaded->outline, (size_t)mib << 20))
         return mk_fault(reterr, MK_EIO, "there is no room for its memory; see `ulimit -v`");
     c.code = loaded->code;
-    rv = build_judge(&c, wasm_call(&c, exports + first, MK_COUNT(exports) - first, 0, 0), reterr);
+    rv =
+        build_conclude(&c, wasm_call(&c, exports + first, MK_COUNT(exports) - first, 0, 0), reterr);
     wasm_host_done(&c.host);
     wasm_recording_finish(io);
     return rv;

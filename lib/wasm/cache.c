@@ -4,6 +4,7 @@
 
 #include "wasm/module.h"
 
+#include <internal/libc.h>
 #include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/key.h>
@@ -24,11 +25,6 @@
 #define CACHE_SUFFIX ".code"
 #define CACHE_NAME_MAX 96u
 #define CACHE_OPEN (O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-#ifdef __APPLE__
-#define CACHE_CHANGED(st) (st).st_ctimespec
-#else
-#define CACHE_CHANGED(st) (st).st_ctim
-#endif
 
 static char cache_fallback[PATH_MAX];
 
@@ -102,8 +98,8 @@ static bool cache_read_key(struct wasm_cache *c)
         wasm_read_descriptor(&text, fd, sizeof c->secret) && text.n == sizeof c->secret;
 
     if (usable) {
-        const uint64_t identity[] = {st.st_ino, (uint64_t)CACHE_CHANGED(st).tv_sec,
-                                     (uint64_t)CACHE_CHANGED(st).tv_nsec};
+        const uint64_t identity[] = {st.st_ino, (uint64_t)mk_os_changed(&st).tv_sec,
+                                     (uint64_t)mk_os_changed(&st).tv_nsec};
 
         c->secret = mk_hash_many(
             (struct mk_bytes[]){mk_buf_bytes(&text), MK_BYTES(identity, sizeof identity)}, 2);
@@ -269,7 +265,7 @@ static void cache_make_room(const struct wasm_cache *c, uint64_t bytes)
     v = (void *)list.p;
     n = list.n / sizeof *v;
     if (n > 0)
-        qsort(v, n, sizeof *v, cache_newest_first);
+        mk_sort(v, n, sizeof *v, cache_newest_first);
     for (size_t i = 0; i < n; i++) {
         bytes += v[i].size;
         if (bytes > CACHE_BYTES_MAX || i + 1 >= CACHE_ENTRIES_MAX)

@@ -18,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* CPython takes about 5 s of CPU for each MiB on a slow machine. */
+/* Ordinary code takes a few seconds for each MiB. */
 #define COMPILER_CPU_S 60u
 #define COMPILER_CPU_S_PER_MIB 60u
 #define COMPILER_CPU_S_MAX 900u
@@ -90,9 +90,9 @@ static void compiler_confine(int result, unsigned cpu_s)
     mk_os_forbid_core_files();
     mk_guard_close_descriptors(result); /* the node's lock and sockets */
     getrlimit(RLIMIT_CPU, &cpu);
-    cpu.rlim_cur = mk_min(cpu.rlim_cur, cpu_s);
-    /* tidy: ok, this process has no loop */
+    cpu.rlim_cur = cpu_s;
     if (setrlimit(RLIMIT_CPU, &cpu) != 0 ||
+        /* tidy: ok, this process has no loop */
         pthread_create(&thread, NULL, compiler_watch, NULL) != 0)
         compiler_fail(MK_EIO, "the compiler's limits could not be set");
 }
@@ -138,14 +138,20 @@ static int compiler_open_result(void)
     return fd;
 }
 
+static unsigned compiler_cpu_s(size_t bytes)
+{
+    const uint64_t s = COMPILER_CPU_S + (COMPILER_CPU_S_PER_MIB * (uint64_t)bytes >> 20);
+    struct rlimit own = {RLIM_INFINITY};
+
+    getrlimit(RLIMIT_CPU, &own);
+    return (unsigned)mk_min(mk_min(s, COMPILER_CPU_S_MAX), own.rlim_cur);
+}
+
 int wasm_compiler_start(struct wasm_compiler *ret, const struct mk_id *key, struct mk_bytes code,
                         struct mk_fault *reterr)
 {
     const pid_t parent = getpid();
-    struct wasm_compiler c = {
-        -1, compiler_open_result(),
-        (unsigned)mk_min(COMPILER_CPU_S + (COMPILER_CPU_S_PER_MIB * code.n >> 20),
-                         COMPILER_CPU_S_MAX)};
+    struct wasm_compiler c = {-1, compiler_open_result(), compiler_cpu_s(code.n)};
 
     if (c.result >= 0)
         c.child = wasm_code_fork();

@@ -12,11 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#ifdef __APPLE__
-#define LOCATE_LIBRARY "wasmtime/darwin-*/_libwasmtime.dylib"
-#else
-#define LOCATE_LIBRARY "wasmtime/linux-*/_libwasmtime.so"
-#endif
+#define LOCATE_LIBRARY "wasmtime/*/_libwasmtime.*" /* a wheel has one platform's */
 #define LOCATE_RECORD "wasmtime-" WASM_ENGINE_VERSION ".dist-info"
 
 /* Another user must not be able to replace it. Whoever owns the program is trusted already. */

@@ -81,7 +81,7 @@ void wasm_engine_on_progress(void (*progress)(const char *line));
 
 /** Makes a linked module ready to run. It takes the machine code from this user's cache, or else
  * compiles it in a child process with limits on time and memory. It runs none of the module's code.
- * It blocks, for CPython about a minute the first time. MK_ENOTSUP: there is no engine;
+ * It blocks, for an interpreter up to minutes. MK_ENOTSUP: there is no engine;
  * MK_ENOTFOUND: it is not linked; MK_EMALFORMED: its code is invalid; MK_ELIMIT; MK_EIO. */
 int wasm_prepare(struct wasm_module *m, struct mk_fault *reterr);
 bool wasm_is_prepared(const struct wasm_module *m);

@@ -6,6 +6,7 @@
 #include "wasm/wasmtime.h"
 
 #include <internal/os.h>
+#include <internal/output.h>
 
 #include <poll.h>
 #include <stdio.h>

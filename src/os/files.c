@@ -216,6 +216,11 @@ struct timespec mk_os_modified(const struct stat *st)
     return st->st_mtim;
 }
 
+struct timespec mk_os_changed(const struct stat *st)
+{
+    return st->st_ctim;
+}
+
 /* Not uv_fs_stat(), which passes off the time of the last change where it has no other. */
 const char *mk_os_birth(char out[MK_OS_BIRTH_TEXT], const char *path)
 {
@@ -245,6 +250,11 @@ bool mk_os_is_nfs(int fd)
 struct timespec mk_os_modified(const struct stat *st)
 {
     return st->st_mtimespec;
+}
+
+struct timespec mk_os_changed(const struct stat *st)
+{
+    return st->st_ctimespec;
 }
 
 /* Without the device, whose number may change at each boot. */

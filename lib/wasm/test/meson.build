@@ -4,3 +4,5 @@ foreach name : ['files', 'guests']
                                   include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
+test('live_wasm_sandbox', python, args: [apart, files('live_sandbox.py'), coalition_exe], env: [organisms_path],
+     protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)

@@ -10,7 +10,9 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #define C(n) "(i32.const " #n ")"
@@ -333,6 +335,37 @@ static void old_entries_make_room(void **state)
     assert_false(files_needs_compiling());
 }
 
+/* It has 50,000 loops, one inside another. */
+static void a_slow_compilation_is_ended(void **state)
+{
+    struct wasm_manifest manifest = bed_manifest();
+    struct wasm_preparation *p;
+    struct wasm_module *m = NULL;
+    struct mk_buf body = {0};
+    int status = -1;
+    pid_t child;
+
+    (void)state;
+    for (unsigned i = 0; i < 100000; i++)
+        mk_buf_put_str(&body, i < 50000 ? "loop " : "local.get $kind br_if 0 end ");
+    assert_int_equal(bed_seal(&m, bed_text(NULL, mk_buf_text(&body)), &manifest), 0);
+    p = wasm_prepare_begin(m);
+    assert_int_equal(wasm_prepare_poll(p, NULL), WASM_PREPARING);
+    wasm_prepare_end(p);
+    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
+    child = fork();
+    if (child == 0) { /* its compiler gets no more than it has itself */
+        setrlimit(RLIMIT_CPU, &(struct rlimit){1, 100});
+        wasm_engine_on_progress(NULL);
+        _exit(wasm_prepare(m, &bed_fault) != MK_ELIMIT ||
+              strstr(bed_fault.text, "1 s of CPU") == NULL);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+    wasm_module_release(m);
+    mk_buf_done(&body);
+}
+
 /* It comes first, since a process keeps the engine once it has loaded it. */
 static void a_missing_or_wrong_engine_says_what_to_install(void **state)
 {
@@ -365,6 +398,7 @@ int main(void)
         cmocka_unit_test(images_share_an_interpreter),
         cmocka_unit_test(only_this_users_own_entries_are_loaded),
         cmocka_unit_test(old_entries_make_room),
+        cmocka_unit_test(a_slow_compilation_is_ended),
     };
 
     return bed_begin() ? cmocka_run_group_tests(tests, NULL, NULL) : 0;
