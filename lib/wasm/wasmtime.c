@@ -9,6 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The library has no function for its version, but has it in the name of this hook for debuggers.
+ */
+#define WASMTIME_VERSIONED_SYMBOL "set_vmctx_memory_51_0_0"
+
 struct wt_functions wasm_api;
 
 /* Each is a function wasmtime_config_NAME_set(). */
@@ -122,50 +126,6 @@ static bool wasmtime_bind_all(void *library)
     return complete;
 }
 
-/* The library has no function for its version, but writes the major one into all that it compiles,
- * as a zero, a length and the digits before the target's name. A major version has one ABI. */
-static bool wasmtime_names_our_version(struct mk_bytes compiled)
-{
-    static const char *const targets[] = {"x86_64-", "aarch64-", "riscv64"};
-    struct mk_str version = MK_STR(WASM_ENGINE_VERSION);
-    const struct mk_str major = mk_str_cut(&version, '.');
-
-    for (size_t i = 0; i + major.n + 3 < compiled.n; i++) {
-        const uint8_t *p = compiled.p + i;
-        const struct mk_str rest = {(const char *)p + major.n + 3, compiled.n - i - major.n - 3};
-
-        if (p[0] != 0 || p[1] != major.n || memcmp(p + 2, major.p, major.n) != 0)
-            continue;
-        for (size_t k = 0; k < MK_COUNT(targets); k++)
-            if (mk_str_starts(rest, targets[k]))
-                return true;
-    }
-    return false;
-}
-
-/* These calls take only opaque pointers and a vector, as they have in every version. */
-static bool wasmtime_is_our_version(void)
-{
-    static const uint8_t empty[] = {0, 'a', 's', 'm', 1, 0, 0, 0};
-    void *config = wasm_api.wasm_config_new(), *engine, *module = NULL;
-    struct wt_vec compiled;
-    bool is_ours = false;
-
-    wasmtime.switches[0](config, false);
-    wasmtime.switches[MK_COUNT(wasmtime_switches) - 1](config, false);
-    engine = wasm_api.wasm_engine_new_with_config(config);
-    if (wasm_error(wasm_api.wasmtime_module_new(engine, empty, sizeof empty, &module), 1, NULL) ==
-            0 &&
-        wasm_error(wasm_api.wasmtime_module_serialize(module, &compiled), 1, NULL) == 0) {
-        is_ours = wasmtime_names_our_version(MK_BYTES(compiled.p, compiled.n));
-        wasm_api.wasm_byte_vec_delete(&compiled);
-    }
-    if (module != NULL)
-        wasm_api.wasmtime_module_delete(module);
-    wasm_api.wasm_engine_delete(engine);
-    return is_ours;
-}
-
 static int wasmtime_load(struct mk_fault *reterr)
 {
     void *library = dlopen(NULL, RTLD_NOW);
@@ -181,12 +141,14 @@ static int wasmtime_load(struct mk_fault *reterr)
     if (library == NULL)
         return mk_fault(reterr, MK_ENOTSUP, "cannot load Wasmtime (%.180s); " WASM_INSTALL_ADVICE,
                         dlerror());
-    /* The engine must see a fault first, and passes on those that no guest has caused. */
-    mk_guard_handle_crashes();
-    if (!wasmtime_bind_all(library) || !wasmtime_is_our_version())
+    if (dlsym(library, WASMTIME_VERSIONED_SYMBOL) == NULL || !wasmtime_bind_all(library))
         return mk_fault(reterr, MK_ENOTSUP,
                         "%.180s is not Wasmtime " WASM_ENGINE_VERSION "; " WASM_INSTALL_ADVICE,
                         wasmtime.path);
+    /* The first engine installs handlers, which pass on the faults that no guest has caused. */
+    mk_guard_handle_crashes();
+    wasm_api.wasm_engine_delete(
+        wasm_api.wasm_engine_new_with_config(wasm_config(/* parallel= */ false)));
     for (size_t i = 0; i < MK_COUNT(wasmtime_signals); i++)
         sigaction(wasmtime_signals[i], NULL, &wasmtime.handlers[i]);
     return 0;

@@ -1,7 +1,7 @@
 /* wasmtime.h - the part of Wasmtime's C interface that hosts use, loaded at run time.
  *
  * Its makers' package has no headers. These declarations hold for WASM_ENGINE_VERSION only, so
- * wasm_engine_load() passes no struct to a library before that has reported its version. Opaque
+ * wasm_engine_load() calls nothing in a library before it has checked the version. Opaque
  * types are void. A function that returns `wt_error` gives NULL on success. */
 #ifndef WASM_WASMTIME_H
 #define WASM_WASMTIME_H

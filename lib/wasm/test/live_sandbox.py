@@ -61,7 +61,7 @@ def endless_start(folder):
 
 
 def installed_engine(folder):
-    """the program finds the engine in its own Python environment, and never in the working directory"""
+    """the program finds the engine in its own Python environment, never in the working directory, and checks its version"""
     module = composed(folder, 'counter', wasm_bed.counter()).replace('.toml', '.wasm')
     packages = Path(folder, 'venv [1]/lib/python3.11/site-packages')
     for place in packages, Path(folder):
@@ -80,6 +80,10 @@ def installed_engine(folder):
     assert f'cannot load Wasmtime ({packages}/wasmtime/platform/' in check()
     packages.chmod(0o777)
     assert 'cannot load Wasmtime' not in check()
+    packages.chmod(0o755)
+    # These two endings have the same hash in the loader's table, so the changed library still loads.
+    (packages / 'wasmtime/platform/_libwasmtime.so').write_bytes(Path(wasm_bed.ENGINE).read_bytes().replace(b'_51_0_0', b'_51_0^Q'))
+    assert 'is not Wasmtime 51.0.0' in check()
 
 
 if __name__ == '__main__':
