@@ -92,7 +92,7 @@ def terminal(answer):
 
 
 north, south, east, west = founders = [Owner(name) for name in ('north', 'south', 'east', 'west')]
-late = Owner('late')
+late, *others = [Owner(name) for name in ('late', 'alone', 'guest')]
 
 
 def author(owner, name, **how):
@@ -175,7 +175,7 @@ def damaged(_):
     west.does(*RESTART, '--wait', *WAIT)
     assert (west.node / f'code/{hashes["poll"]}.wasm').read_bytes() == (south.folder / 'poll.wasm').read_bytes()
     log = (west.node / 'host.log').read_text()
-    assert log.count('has arrived') == 2 and 'lost' not in log, log
+    assert log.count('has arrived') == 2 and log.count('compiles the module') == 1 and 'lost' not in log, log
 
 
 def no_engine(_):
@@ -188,6 +188,7 @@ def no_engine(_):
     until(lambda: re.search(r'atlas +4 of 4', north.run('status', 'node')[1]), 'the Atlas at West')
     west.does('host', 'stop', 'node')
     del west.env['COALITION_WASMTIME']  # as under a service manager
+    assert 'Wasmtime' not in west.does('doctor', 'node', '--timeout', 1, status=1)
     west.does(*RESTART, '--wait', *WAIT)
     west.env['COALITION_WASMTIME'] = wasm_bed.ENGINE
 
@@ -215,17 +216,45 @@ def added(_):
         owner.runs('tides', 'tides')
 
 
+def private(_):
+    """a private organism's module goes to no stranger, and consent does not cover a file that is changed later"""
+    alone, guest = others
+    (alone.folder / 'alone.host').write_text(
+        alone.does('host', 'init', alone.address, '--name', 'alone', '--dir', 'node', stderr=subprocess.DEVNULL))
+    alone.does('key', 'new', 'own.key')
+    south.send('poll.wasm', alone)
+    (alone.folder / 'other.wasm').write_bytes(wasm_bed.counter(step=7))
+    for name in 'poll', 'other':
+        text = alone.does('compose', 'organism', 'notes', f'{name}.wasm', '--key', 'own.key', '--hosts', 'alone.host',
+                          stderr=subprocess.DEVNULL)
+        (alone.folder / f'{name}.toml').write_text(text.replace('acl = [', 'acl = [{ require = "readers" }, ', 1))
+        hashes[name] = tomllib.loads(text)['content']['code']
+    shutil.copy(alone.folder / 'poll.toml', alone.folder / 'notes.toml')
+    alone.does('host', 'configure', 'notes.toml', '--dir', 'node', '--found', '--http', free_port(), '--accept-code', hashes['poll'])
+    alone.does(*RESTART, '--wait', *WAIT)
+    alone.send('notes.toml', guest)
+    join = 'host', 'join', 'notes.toml', '--at', guest.address, '--name', 'guest', '--dir', 'node', '--accept-code', hashes['poll']
+    until(lambda: 'alone does not give it to this key' in guest.run(*join, '--timeout', 3)[1], 'the refusal')
+    assert not list(guest.node.glob('code/*'))
+    alone.send('poll.wasm', guest)
+    assert 'its upgrades are not known yet' in guest.does(*join, '--program', 'poll.wasm', *WAIT)
+    alone.does('host', 'stop', 'node')
+    shutil.copy(alone.folder / 'other.toml', alone.folder / 'notes.toml')
+    assert 'waits for consent' in alone.does(*RESTART)
+    assert alone.code('notes') == [('needs consent', hashes['other'], None)]
+
+
 def main():
     if wasm_bed.ENGINE is None:
         print(f'1..0 # SKIP {wasm_bed.MISSING}')
         return 0
     try:
-        failed = play([no_consent, founding, reports, damaged, no_engine, added], None, go_on=False)
+        failed = play([no_consent, founding, reports, damaged, no_engine, added, private], None, go_on=False)
         for log in TOP.glob('*/node/host.log') if failed else ():
             print(*(f'# {log.parent.parent.name}: {line}' for line in log.read_text().splitlines()[-8:]), sep='\n')
         return int(failed)
     finally:
-        for owner in *founders, late:
+        for owner in *founders, late, *others:
             owner.run('host', 'stop', 'node')
 
 

@@ -6,13 +6,24 @@
 #include "wasm/module.h"
 
 #include <internal/code_status.h>
+#include <internal/node_program.h>
 
+/* A running node reports its own engine. A library that the node file names is not loaded, since
+ * the directory may have come from somebody else. */
 static void code_check_engine(struct doctor *d)
 {
+    struct coa_node_program file = {0};
     struct mk_fault why = {{0}};
+    struct mk_bytes text;
 
-    if (wasm_engine_load(NULL, &why) != 0)
+    if (d->running || wasm_engine_load(NULL, &why) == 0)
+        return;
+    if (load_kept(&d->arena, d->config, &text, NULL) != 0 ||
+        !coa_node_program_read(&file, text, &d->arena) || file.engine == NULL)
         doctor_note(d, DOCTOR_CODE, DOCTOR_PROBLEM, NULL, "%s", why.text);
+    else if (!path_exists(mk_files_beside(&d->arena, d->config, mk_str_of(file.engine))))
+        doctor_note(d, DOCTOR_CODE, DOCTOR_PROBLEM, "correct `wasmtime` in the node file",
+                    "the WebAssembly engine %s does not exist", file.engine);
 }
 
 /** Appends the file, or reports that the node's folder lacks it. */

@@ -158,8 +158,8 @@ static void files_check_node(struct doctor *d, const char *config)
     dir = mk_files_beside(&d->arena, config, d->node.dir);
     files_check_space(d, path_exists(dir) ? dir : target_directory(config));
     files_check_diverged(d, dir);
-    doctor_check_code_files(d);
     d->running = supervisor_data_in_use(dir);
+    doctor_check_code_files(d);
     if (!d->running && supervisor_holder(target_directory(config), SUPERVISOR_FAILED) != 0)
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "see @/" SUPERVISOR_LOG,
                     "the node has failed, and is waiting to be restarted");

@@ -20,6 +20,7 @@
 #include <string.h>
 
 #define CONSENT_GLANCE_MS 3000u /* for a module that is only to be shown */
+#define CONSENT_OFFER_MS 10000u /* for one that a proposal names */
 #define CONSENT_ABILITIES                                                                       \
     "A module can read and change its organism's data, within its limits. It cannot use this\n" \
     "machine's files, keys or network, and cannot change other organisms.\n"
@@ -39,9 +40,10 @@ struct consenting {
     bool asks;              /* a person will be asked */
     bool only_shows;
     FILE *out;
-    struct mk_env *loop; /* this and the next two are opened when a module must be fetched */
+    struct mk_env *loop; /* this and the next two are opened when a module is shown */
     struct mk_network *network;
     struct mk_key key;
+    struct agent reader; /* of a host that joins; its network is used instead */
     struct mk_arena arena;
 };
 
@@ -92,7 +94,7 @@ int host_code_explain(struct mk_buf *out, const struct hosted_code *code,
     if (rv != 0)
         return rv;
     mk_buf_put_str(out, "  Your node would run this WebAssembly module for it:\n");
-    rv = consent_get(out, code, &f, CONSENT_GLANCE_MS, &why);
+    rv = consent_get(out, code, &f, CONSENT_OFFER_MS, &why);
     mk_buf_put_str(out, CONSENT_ABILITIES);
     if (rv == MK_ETIMEDOUT)
         return mk_fault(reterr, rv,
@@ -137,16 +139,17 @@ static int consent_learn_chain(struct consenting *x, struct consent_item *io)
     struct mk_fault why = {{0}};
     struct code_map map = {0};
     struct mk_bond *bond = NULL;
-    struct agent a = {0};
+    struct agent *a = &x->reader;
     struct mk_id *v;
-    int rv = 0, status = agent_open(&a, x->c->source, &reach);
+    int rv = 0, status = a->net == NULL ? agent_open(a, x->c->source, &reach) : 0;
 
     for (size_t i = 0; status == 0 && i < io->code.hosts.n; i++)
-        mk_network_hint(a.net, io->code.hosts.v[i].address, NULL);
+        mk_network_hint(a->net, io->code.hosts.v[i].address, NULL);
     if (status == 0)
-        status = agent_bond(&a, MK_HEX(&io->code.subject.stable_id), x->c->timeout_ms, &component,
-                            &bond);
+        status = agent_bond_open(a, MK_HEX(&io->code.subject.stable_id), &component, &bond);
     if (status == 0)
+        rv = mk_bond_wait(bond, x->c->timeout_ms, &why);
+    if (status == 0 && rv == 0)
         rv = organism_code_fetch(bond, &map, 0, x->c->timeout_ms, &x->arena, &why);
     if (rv == MK_EREFUSED)
         complain(STATUS_DONE,
@@ -164,7 +167,6 @@ static int consent_learn_chain(struct consenting *x, struct consent_item *io)
                           io->code.name, MK_HEX(&v[0]), MK_HEX(&io->code.subject.first));
     if (status == 0 && map.n_periods > 0)
         io->chain = (struct mk_ids){v, map.n_periods};
-    agent_close(&a);
     return status;
 }
 
@@ -201,7 +203,8 @@ static bool consent_is_here(struct consent_fetch *f)
     return is_here;
 }
 
-/* Whoever names the hash need not wait for the other hosts, since the node can fetch the module. */
+/* Whoever names the hash need not wait for the other hosts, since the node can fetch the module. A
+ * host that joins must have it, because its node proposes nothing before its member is open. */
 static int consent_show(struct consenting *x, const struct hosted_code *code,
                         const struct mk_id *hash)
 {
@@ -212,24 +215,25 @@ static int consent_show(struct consenting *x, const struct hosted_code *code,
     struct mk_buf text = {0};
     int rv = consent_open_network(x, &why);
 
-    f.fetch.from = hosted_code_sources(code, x->network, &x->arena);
+    f.fetch.from =
+        hosted_code_sources(code, x->reader.net != NULL ? x->reader.net : x->network, &x->arena);
     f.fetch.from.as = &x->key;
-    if (rv == 0 && x->asks && !is_here)
+    if (rv == 0 && x->asks && !is_here && !x->c->joins)
         complain(STATUS_DONE,
                  "Getting the code of %s from the other hosts, to show it. Its author must start "
                  "first. To go on without seeing it, add --accept-code %s",
                  code->name, MK_HEX(hash));
-    if (rv == 0 && (is_here || !accepted))
+    if (rv == 0 && (is_here || !accepted || x->c->joins))
         rv = consent_get(&text, code, &f, consent_patience_ms(x), &why);
     if (text.n == 0 && (rv == 0 || rv == MK_ETIMEDOUT))
         mk_buf_printf(&text, "  hash         %s\n  %s\n", MK_HEX(hash),
                       rv == 0 ? "The node fetches it from the other hosts." : why.text);
     (void)fputs(mk_buf_text(&text), x->out);
     mk_buf_done(&text);
-    if (rv == MK_ETIMEDOUT && x->asks)
+    if (rv == MK_ETIMEDOUT && (x->asks || x->c->joins))
         return complain(STATUS_TIMEOUT,
-                        "the code of %s cannot be shown; try again when a host that has it runs, "
-                        "or add --program FILE",
+                        "no host has sent the code of %s; try again later, or get the module from "
+                        "an owner and add --program FILE",
                         code->name);
     return rv == MK_ETIMEDOUT ? 0 : complain_of(rv, &why);
 }
@@ -321,6 +325,7 @@ static void consent_begin(struct consenting *x, const struct host_consent *c, si
 
 static int consent_end(struct consenting *x, int status)
 {
+    agent_close(&x->reader);
     mk_network_close(x->network);
     mk_loop_free(x->loop);
     mk_key_done(&x->key);
@@ -403,5 +408,5 @@ int host_consent_to_waiting(const struct host_consent *c, bool *ret_done, const 
             (void)fprintf(x.out, "You agree, and your node starts %s.\n", x.v[i].code.name);
     }
     present_done(&p);
-    return consent_end(&x, status);
+    return consent_end(&x, *ret_done ? status : 0); /* the proposals still need an answer */
 }
