@@ -9,6 +9,9 @@
 
 #define MK_CODE_SURFACE 0u /* the map that names the code */
 
+/** In the reason why a member, a replay or a restore has stopped. The module's hash follows. */
+#define MK_PHRASE_LACKS_CODE "needs the WebAssembly module "
+
 /** mk_file_hooks.code. */
 struct mk_code_hooks {
     /** Appends which code is in force. A snapshot has this before everything else. */

@@ -16,6 +16,7 @@
 #define ORGANISM_CODE_H
 
 #include <coalition/organism.h>
+#include <internal/code_hooks.h>
 #include <internal/filestore.h>
 #include <mosaik/collection.h>
 
@@ -152,8 +153,7 @@ const struct code_module *code_map_approval(const struct code_map *map,
  * and after CODE_MODULES_MAX modules. */
 void organism_code_put_approval(struct mk_buf *out, const struct code_module *module);
 
-/** In the reason why a member, a replay or a restore has stopped. The module's hash follows. */
-#define CODE_PHRASE_LACKS "needs the WebAssembly module "
+#define CODE_PHRASE_LACKS MK_PHRASE_LACKS_CODE
 /** Does that reason say that a module is in force which the chain lacks? The member goes on once it
  * is reopened with the chain of the code map, which the other members serve. why may be NULL. */
 bool organism_code_lacked(const char *why, struct mk_id *ret_module);

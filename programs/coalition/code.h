@@ -118,6 +118,8 @@ void code_view_revision(const struct mk_id *stable_id, uint16_t revision);
 /** Reads the module that the command line names; path is borrowed. Returns an exit status, after a
  * complaint. The functions below give NULL or do nothing without one. */
 int code_give(const char *path);
+/** Organisms of its type are shown with its layouts, whichever module their files name. */
+void code_view_given_as_upgrade(void);
 const char *code_given_path(void);
 const struct coa_service *code_given_service(void);
 /** Appends an organism file for it, with default content; it must exist. name NULL: its type. */

@@ -39,6 +39,8 @@ struct component_use {
     /** If set, an organism that names a module comes here, and then to `use` without a machine.
      * That needs neither the module nor the engine. */
     void (*names_code)(void *arg, const struct code_subject *s);
+    /** If set, it may replace the chain of modules that an organism is opened with. */
+    void (*choose_code)(void *arg, struct mk_ids *io, const struct code_places *at);
     struct mk_env *loop; /* on the node's `dir`, where modules may be; NULL: unknown */
     bool released;       /* the entry comes from a release, and not from the node file */
 };

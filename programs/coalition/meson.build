@@ -51,6 +51,9 @@ coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/node
   'operate/status_proposals.c')
 coalition_src += files('node/code_fetch.c', 'node/host_code.c', 'node/hosted_code.c', 'node/node_code.c')
 coalition_src += files('node/rotation_kind.c', 'operate/rotate_code.c', 'operate/rotate_draft.c')
+coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_chain.c', 'upgrade/upgrade_files.c',
+  'upgrade/upgrade_history.c', 'upgrade/upgrade_kind.c', 'upgrade/upgrade_member.c', 'upgrade/upgrade_missed.c',
+  'upgrade/upgrade_offers.c', 'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',

@@ -7,6 +7,8 @@
 
 #include <internal/proposals.h>
 
+struct upgrade_members;
+
 /** The node's files, as they were last read. All zero is valid. */
 struct proposal_files {
     struct present present;
@@ -21,6 +23,7 @@ struct proposal_site {
     struct mk_node *node;           /* NULL in `host agree` */
     struct mk_proposals *proposals; /* likewise */
     struct proposal_files *files;
+    struct upgrade_members *upgrades; /* NULL in `host agree` */
 };
 /** What the node's files said at most a few seconds ago; lent until the loop runs. */
 const struct present *proposal_site_present(const struct proposal_site *s);

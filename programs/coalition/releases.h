@@ -35,6 +35,10 @@ void releases_resume(struct releases *r);
 /** each_component() for the deployments that were not started yet. It tries all of them, and
  * returns the last error. */
 int releases_start(struct releases *r, struct component_use use, struct mk_fault *reterr);
+/** each_component() for one deployment that has been started, by the node file or by a release.
+ * MK_ENOTFOUND. */
+int releases_use_again(struct releases *r, const struct mk_id *deployment, struct component_use use,
+                       struct mk_fault *reterr);
 /** Reports the cards of each replaced Atlas to its successor (atlas/earlier.h). */
 void releases_carry_cards(struct releases *r, struct mk_node *node);
 /** Was a component started from a release that permits founding, and is it not marked yet? */

@@ -7,7 +7,7 @@ mosaik_src += files('host/certified.c', 'host/collections_machine.c', 'host/coun
   'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c', 'host/mirror.c',
   'host/node.c', 'host/notes.c', 'host/operate.c', 'host/relaying.c', 'host/reserved.c', 'host/replay.c', 'host/trace.c',
   'host/replay_skips.c', 'status/runs.c', 'status/skips.c')
-mosaik_src += files('client/carried.c', 'host/carry.c')
+mosaik_src += files('client/carried.c', 'host/carry.c', 'host/reopen.c')
 mosaik_src += files('code/download.c', 'code/report.c', 'code/server.c', 'code/wire.c')
 mosaik_src += files('client/file_fetch.c', 'client/file_transfer.c', 'client/file_upload.c', 'status/files.c')
 mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_commits.c',

@@ -6,6 +6,7 @@
 #include "releases.h"
 #include "target.h"
 #include "upgrade.h"
+#include "upgrade/upgrade.h"
 
 #include <internal/fork.h>
 #include <internal/os.h>
@@ -36,8 +37,9 @@ struct trial {
 
 static bool trial_is_own(const struct mk_component_options *o)
 {
-    return o->type != NULL &&
-           organism_of(coa_service_of(coa_known_services(), mk_str_of(o->type))) != NULL;
+    return code_is_type(o->type) ||
+           (o->type != NULL &&
+            organism_of(coa_service_of(coa_known_services(), mk_str_of(o->type))) != NULL);
 }
 
 void upgrade_warn_pending(const struct mk_component_options *replayed)
@@ -127,6 +129,19 @@ static bool trial_revise(struct trial *t, struct mk_replay *replay, unsigned rev
     return ok;
 }
 
+/* A module begins all of its revisions at once. */
+static unsigned trial_next_revision(const struct mk_machine *m)
+{
+    const struct code_module *chain;
+    const size_t n = organism_code_chain(m, &chain);
+
+    for (size_t i = 0; i < n; i++) {
+        if (chain[i].revision > m->revision)
+            return chain[i].revision;
+    }
+    return m->revision + 1u;
+}
+
 static void trial_revise_all(struct trial *t, struct mk_replay *replay, const struct mk_machine *m)
 {
     const struct mk_replay_step *steps;
@@ -139,8 +154,33 @@ static void trial_revise_all(struct trial *t, struct mk_replay *replay, const st
              "%s: this program knows revisions up to %u, and the log replays to that one; name "
              "the new program with --program",
              t->progress->component, m->ops->revision);
-    while (m->revision < m->ops->revision && trial_revise(t, replay, m->revision + 1u)) {
+    while (m->revision < m->ops->revision && trial_revise(t, replay, trial_next_revision(m))) {
     }
+}
+
+/* The module of --program takes the place of one that the node has allowed but not begun. */
+static void trial_choose_code(void *arg, struct mk_ids *io, const struct code_places *at)
+{
+    struct trial *t = arg;
+    const struct mk_ids history =
+        upgrade_history_read(at->node_file, &at->deployment, &t->arena).modules;
+    struct wasm_module *const *given;
+    struct wasm_module *m = NULL;
+    size_t n = history.n > 0 ? mk_max(upgrade_common(history, *io), 1) : io->n;
+    struct mk_id *v;
+
+    if (wasm_service_chain(code_given_service(), &given) == 0 ||
+        mk_id_among(&given[0]->id.hash, io->v, io->n) || code_load(&m, at, &io->v[0], NULL) != 0 ||
+        !mk_str_eq(m->manifest.definition.type, given[0]->manifest.definition.type))
+        return;
+    /* A backup has no history. Its replay fails if the module that is left out had begun. */
+    if (history.n == 0 && n > 1 && code_load(&m, at, &io->v[n - 1], NULL) == 0 &&
+        m->manifest.definition.revision >= given[0]->manifest.definition.revision)
+        n--;
+    v = mk_arena_take(&t->arena, (n + 1) * sizeof *v);
+    memcpy(v, io->v, n * sizeof *v);
+    v[n] = given[0]->id.hash;
+    *io = (struct mk_ids){v, n + 1};
 }
 
 static bool trial_wants(const struct trial *t, const struct mk_component_options *o)
@@ -191,7 +231,8 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
 static int trial_components(struct trial *t, const char *config, const struct coa_node_file *f,
                             struct mk_fault *reterr)
 {
-    const struct component_use use = {trial_component, t};
+    const struct component_use use = {trial_component, t, .choose_code = trial_choose_code,
+                                      .loop = t->loop};
     struct releases *releases = releases_new(t->loop, config, f, NULL);
     struct coa_rule_limits *limits = &t->progress->limits;
     int rv;

@@ -81,6 +81,7 @@ const struct command builtin_commands[] = {
     {"stream", cmd_stream},
     {"tickets", cmd_tickets},
     {"up", cmd_up},
+    {"upgrade", cmd_upgrade},
     {"verify", cmd_verify},
     {"version", cmd_version},
     {"watch", cmd_watch},

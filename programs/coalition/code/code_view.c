@@ -20,6 +20,7 @@ struct view_limit {
 
 static const char *view_given, *view_node;
 static struct wasm_module *view_module; /* of view_given */
+static bool view_given_is_upgrade;
 static struct view_limit *view_limits;
 static struct mk_arena view_arena;
 
@@ -93,8 +94,14 @@ static const struct coa_service *view_find_later(const char *name,
     const char *member = at.file != NULL ? view_member_of_up(name, &a) : NULL;
     struct mk_ids chain = {0};
     struct code_subject s;
+    struct coa_code code;
     struct mk_fault ignored;
 
+    if (view_given_is_upgrade && view_module != NULL && coa_code_of(&code, f->config.content) &&
+        mk_str_eq(code.type, view_module->manifest.definition.type)) {
+        mk_arena_done(&a);
+        return code_given_service();
+    }
     at.node_file = member != NULL ? member : at.node_file;
     if (at.file != NULL && at.node_file != NULL && code_subject_of(&s, f) &&
         code_allowed(&chain, at.node_file, &s, &a, &ignored) == 0 && chain.n > 1 &&
@@ -129,6 +136,11 @@ int code_give(const char *path)
         view_given = path;
     mk_buf_done(&bytes);
     return status;
+}
+
+void code_view_given_as_upgrade(void)
+{
+    view_given_is_upgrade = true;
 }
 
 const char *code_given_path(void)

@@ -11,6 +11,7 @@
 #include "node_proposals.h"
 #include "program.h"
 #include "releases.h"
+#include "upgrade/upgrade_member.h"
 
 #include "signer/images/image_node.h"
 #include "society/society.h"
@@ -19,6 +20,7 @@
 
 #include <internal/guard.h>
 #include <internal/os.h>
+#include <internal/reopen.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/handover.h>
 #include <mosaik/reach.h>
@@ -51,6 +53,7 @@ struct running {
     struct mk_fault failed; /* why the node ended by itself */
     struct component_use use;
     struct releases *releases;
+    struct upgrade_members *upgrades;
     struct mk_id outline; /* see node_outline_refresh() */
     struct node_proposals *proposals;
     struct node_code *code;
@@ -261,7 +264,7 @@ static void node_run_until_stopped(struct running *r)
     r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
     releases_set_gate(r->releases, node_may_start_released, r);
     node_take_releases(r);
-    r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key);
+    r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key, r->upgrades);
     for (;;) {
         mk_loop_run_until(r->loop, node_is_wanted, r,
                           node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS);
@@ -337,6 +340,7 @@ static int node_add_component(void *arg, struct mk_component_options *o, struct 
     struct running *r = arg;
     int rv;
 
+    upgrade_members_note(r->upgrades, o);
     node_warn_of_mismatches(r, o);
     o->found |= r->found;
     o->join = r->join;
@@ -346,6 +350,27 @@ static int node_add_component(void *arg, struct mk_component_options *o, struct 
     if (rv != 0)
         unstarted = o->driver;
     return rv;
+}
+
+/* Its new machine exists before the old member closes. */
+static int node_replace_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
+{
+    struct running *r = arg;
+    const int rv = mk_node_remove_member(r->node, &o->deployment, fault);
+
+    if (rv != 0)
+        o->machine->ops->free(o->machine);
+    return rv != 0 ? rv : node_add_component(r, o, fault);
+}
+
+static int node_reopen_member(void *arg, const struct mk_id *deployment, struct mk_fault *fault)
+{
+    struct running *r = arg;
+    struct component_use use = r->use;
+
+    use.use = node_replace_component;
+    use.unopened = NULL;
+    return releases_use_again(r->releases, deployment, use, fault);
 }
 
 static void node_log_signer(void *arg, bool warning, const char *text)
@@ -465,6 +490,8 @@ static void node_close_all(struct running *r)
     r->code = NULL;
     node_proposals_close(r->proposals);
     r->proposals = NULL;
+    upgrade_members_free(r->upgrades);
+    r->upgrades = NULL;
     society_node_close(r->society);
     r->society = NULL;
     society_replica_close(r->replica);
@@ -529,6 +556,8 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
     use.loop = r->loop;
     use.net = mk_node_network(r->node);
     use.node = r->node;
+    r->upgrades = upgrade_members_new(
+        &(struct upgrade_node){r->config, node_reopen_member, node_failed_cb, r});
     r->use = use;
     r->code = node_code_open(
         &(struct node_code_options){r->loop, r->node, r->config, node_backs_proposer, r});

@@ -379,6 +379,8 @@ static int components_open_code(struct adding *a, struct coa_organism_file *f,
         return 0;
     }
     rv = code_runnable(&chain, a->config, s, a->use.released, a->arena, fault);
+    if (rv == 0 && a->use.choose_code != NULL)
+        a->use.choose_code(a->use.arg, &chain, at);
     if (rv == 0)
         rv = code_attach(f, at, chain, fault);
     if (rv == 0)

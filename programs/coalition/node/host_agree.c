@@ -12,6 +12,7 @@
 #include "prompt.h"
 #include "rotation/proposal.h"
 #include "target.h"
+#include "upgrade/upgrade.h"
 
 #include <mosaik/display.h>
 #include <mosaik/text.h>
@@ -35,6 +36,7 @@ struct agreeing {
     struct host_owner owner;
     struct mk_proposal_view *v; /* those that the command is about */
     size_t n;
+    struct upgrade_missed missed;
     struct mk_arena arena;
 };
 
@@ -148,7 +150,8 @@ static void agree_print_json(struct agreeing *a)
 
     for (size_t i = 0; i < a->n; i++)
         json_array_append_new(all, agree_json_of(a, &a->v[i]));
-    print_json(json_pack("{s:o}", "proposals", all));
+    print_json(json_pack("{s:o, s:O*}", "proposals", all, "missed",
+                         a->missed.n > 0 ? a->missed.json : NULL));
 }
 
 static void agree_say(const struct agreeing *a, const char *text)
@@ -340,7 +343,7 @@ static int agree_list(struct agreeing *a)
         if (a->v[i].ended)
             agree_report_end(a, &a->v[i]);
     }
-    if (a->n == 0)
+    if (a->n == 0 && a->missed.n == 0)
         agree_say(a, "No proposal is open.");
     return 0;
 }
@@ -403,6 +406,22 @@ static int agree_to_waiting_code(struct agreeing *a, bool *ret_done)
                                    !a->list && !a->refuse && !a->yes);
 }
 
+/* They come first, since the member has stopped. *ret_done: the command was about them. */
+static int agree_to_missed(struct agreeing *a, bool *ret_done)
+{
+    const struct upgrade_missed_options o = {a->digits, a->is_whole, a->yes,
+                                             a->refuse, a->list,     a->words.json};
+    const int status = upgrade_missed_agree(&a->missed, &a->owner.site, a->owner.dir, &o);
+
+    *ret_done = a->missed.decided || (a->missed.n > 0 && a->digits != NULL);
+    if (status != 0 || a->missed.n == 0 || a->missed.decided || a->list || a->refuse ||
+        (!a->yes && !a->words.json && mk_os_is_interactive()))
+        return status;
+    return complain(
+        STATUS_USAGE, "nothing was stored: %s",
+        target_fill("give the whole hash, as in `coalition host agree @ HASH`", a->owner.dir));
+}
+
 static void agree_parse(struct agreeing *a, int argc, char **argv)
 {
     const struct cli_option options[] = {
@@ -444,11 +463,14 @@ int cmd_host_agree(int argc, char **argv)
     if (status == 0)
         status = agree_to_waiting_code(&a, &done);
     if (status == 0 && !done)
+        status = agree_to_missed(&a, &done);
+    if (status == 0 && !done)
         status = agree_fetch(&a);
     if (status == 0 && !done)
         status = agree_run(&a);
     if (status == 0 && a.words.json)
         agree_print_json(&a);
+    json_decref(a.missed.json);
     host_owner_close(&a.owner);
     mk_arena_done(&a.arena);
     return status;

@@ -5,6 +5,7 @@
 #include "later_hosts.h"
 #include "node_log.h"
 #include "target.h"
+#include "upgrade/upgrade_member.h"
 
 #include <mosaik/world.h>
 
@@ -82,13 +83,15 @@ static void proposals_timer_cb(struct mk_timer *t)
 }
 
 struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *node,
-                                           const char *config, const struct mk_key *key)
+                                           const char *config, const struct mk_key *key,
+                                           struct upgrade_members *upgrades)
 {
     struct node_proposals *p = mk_alloc(sizeof *p);
 
     p->site = (struct proposal_site){config, &key->peer, loop, node, .files = &p->files};
     p->site.proposals =
         mk_proposals_open(node, &(struct mk_proposals_options){proposals_admit_cb, p});
+    p->site.upgrades = upgrades;
     p->key = key;
     p->timer.cb = proposals_timer_cb;
     p->due = true;
@@ -209,6 +212,8 @@ void node_proposals_work(struct node_proposals *p)
         p->busy_rounds--;
     mk_buf_clear(&p->backed);
     mk_proposals_each(p->site.proposals, proposals_work_cb, p);
+    if (upgrade_members_work(p->site.upgrades, &p->site))
+        p->busy_rounds = mk_max(p->busy_rounds, 1);
     proposals_work_slowly(p);
     p->worked_ns = mk_now(p->site.loop);
     p->due = false;

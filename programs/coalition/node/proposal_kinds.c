@@ -2,6 +2,7 @@
 #include "proposal_kinds.h"
 #include "host_change.h"
 #include "rotation_kind.h"
+#include "upgrade/upgrade.h"
 
 #include <internal/gather.h>
 #include <mosaik/text.h>
@@ -12,6 +13,7 @@
 static const struct proposal_kind *const proposal_kinds[] = {
     &host_change_kind,
     &rotation_kind,
+    &upgrade_kind,
 };
 
 const struct proposal_kind *proposal_kind_of(struct mk_str name)

@@ -522,3 +522,20 @@ int releases_start(struct releases *r, struct component_use use, struct mk_fault
     }
     return last;
 }
+
+int releases_use_again(struct releases *r, const struct mk_id *deployment, struct component_use use,
+                       struct mk_fault *reterr)
+{
+    const bool is_identified = r->hosted != NULL;
+
+    for (size_t i = 0; !is_identified && i < r->file.n_components; i++)
+        releases_identify(r, &r->file.components[i]);
+    for (struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        const struct coa_node_file only = {.components = &h->entry, .n_components = 1};
+
+        if (mk_id_eq(&h->deployment, deployment) && !h->entry.replica)
+            return each_component(r->config, &only, use, &r->arena, reterr);
+    }
+    return mk_fault(reterr, MK_ENOTFOUND,
+                    "its file has changed since the node started; restore it");
+}

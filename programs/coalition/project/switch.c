@@ -373,6 +373,8 @@ static bool switch_takes_module(const char *command, const struct words *w)
     option_value = NULL;
     if (code_give(path) != 0)
         exit(STATUS_USAGE);
+    if (strcmp(command, "handshake") == 0 || strcmp(command, "call") == 0)
+        code_view_given_as_upgrade();
     return true;
 }
 
@@ -407,7 +409,7 @@ void project_switch(const char *command, const struct words *w)
     bool takes_module;
 
     running = command;
-    if (decides)
+    if (decides || strcmp(command, "upgrade") == 0)
         switch_to_service_user(w->v[0]);
     if (strcmp(command, "node") == 0 && *coa_added_services() != NULL)
         switch_record_self(file_in_folder(w->v[0], "node.toml"));

@@ -15,6 +15,7 @@
 #include "node/page.h"
 #include "node/skips.h"
 
+#include <internal/code_hooks.h>
 #include <internal/description.h>
 #include <mosaik/standing.h>
 #include <stdio.h>
@@ -466,6 +467,13 @@ static void host_spread_handovers(struct mk_host *h)
     mk_buf_done(&pc);
 }
 
+/* A restart would not help it, and the node must run to fetch that code for its owner. */
+static bool host_awaits_code(const struct mk_host *h, const struct mk_group_status *s)
+{
+    return mk_machine_code_hooks(h->machine) != NULL &&
+           strstr(s->why, MK_PHRASE_LACKS_CODE) != NULL;
+}
+
 static void host_group_changed(struct mk_group_watch *w)
 {
     struct mk_host *h = mk_container_of(w, struct mk_host, watch);
@@ -482,7 +490,7 @@ static void host_group_changed(struct mk_group_watch *w)
         h->state = s.state;
         host_want_newcomers(h);
     }
-    if (s.state == MK_GROUP_FAILED && !s.removable && !h->failed) {
+    if (s.state == MK_GROUP_FAILED && !s.removable && !h->failed && !host_awaits_code(h, &s)) {
         h->failed = true;
         mk_node_component_failed(h->of, s.why);
     }

@@ -1,0 +1,32 @@
+/* reopen.h - giving one running member another state machine, while the node's other components go
+ * on. It is not installed. */
+#ifndef INTERNAL_REOPEN_H
+#define INTERNAL_REOPEN_H
+
+#include <mosaik/node.h>
+
+struct mk_member_view {
+    struct mk_reference reference;  /* of its own committee */
+    const struct mk_roster *roster; /* the newest that it has applied */
+    bool withholds;                 /* its state may rest on an input that will be skipped */
+    bool retired;
+    char stopped[256]; /* why it has stopped; empty: it has not */
+};
+/** Also for a member that has stopped. Lent until the loop runs. False: there is no such member. */
+bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
+                         const struct mk_id *deployment);
+
+/** Would a quorum of the members stay linked if this node's member closed for a moment? Also true
+ * if it never could, as in a committee of two, or if the member takes no part now. */
+bool mk_node_can_spare(struct mk_node *n, const struct mk_id *deployment);
+
+/** Closes the member of that deployment, so that mk_node_add() opens it again from the disk, as
+ * after a restart. A leader first hands over. It runs the loop for a few seconds at most, so it
+ * must not be called from the loop. Commands of mk_hosted_submit() are dropped without a callback.
+ *
+ * Call it also before another attempt, if mk_node_add() has failed. After an error the member is
+ * closed, and only a restart of the node can open it. */
+int mk_node_remove_member(struct mk_node *n, const struct mk_id *deployment,
+                          struct mk_fault *reterr);
+
+#endif

@@ -1,0 +1,96 @@
+/* member_parts.h - what upgrade_member.c, upgrade_offers.c and upgrade_chain.c share.
+ *
+ * Nothing here is stored. Each round compares the open proposals, the code map and the allowed
+ * chain, and takes the next step, so a restart needs no recovery. */
+#ifndef PROGRAMS_UPGRADE_MEMBER_PARTS_H
+#define PROGRAMS_UPGRADE_MEMBER_PARTS_H
+
+#include "code_fetch.h"
+#include "upgrade/upgrade.h"
+#include "upgrade/upgrade_member.h"
+
+#include <internal/reopen.h>
+
+/** An open proposal. */
+struct upgrade_offer {
+    struct upgrade_offer *next; /* oldest first */
+    struct mk_id hash;
+    struct upgrade_terms terms;
+    struct mk_peer proposer;
+    uint64_t decided; /* the number of the owner's decision; 0: there is none */
+    bool agreed;
+    uint32_t missing;
+    bool seen;               /* in this round */
+    bool verified;           /* the module is here, and may follow the one that it replaces */
+    struct mk_fault invalid; /* why the module can never run; empty: it may */
+};
+
+/** A member that runs a module. */
+struct upgrade_member {
+    struct upgrade_member *next;
+    struct mk_id deployment;
+    struct code_subject subject;
+
+    /* As it was opened last. */
+    const char *label;
+    const struct code_module *chain;
+    struct mk_ids running; /* the hashes of `chain` */
+    const struct mk_str *addresses;
+    size_t n_addresses;
+    struct mk_arena arena;
+
+    struct upgrade_history history;
+    struct mk_arena history_arena;
+    uint64_t prove_ns; /* when a stopped member next reads the committee's code map */
+    struct mk_id told; /* the missed module that the log has named */
+
+    /* upgrade_offers.c */
+    struct upgrade_offer *offers;
+    struct code_fetch fetch;
+    struct code_places places;
+    struct mk_id incomplete; /* a module of the history that must be fetched again */
+    unsigned fetches;        /* so that the modules take turns */
+
+    /* upgrade_chain.c */
+    struct mk_buf prepared; /* struct wasm_module *, held until the member is open again */
+    struct wasm_module *preparing;
+    struct wasm_preparation *preparation;
+    uint64_t turn_ns;  /* when it may close; 0: it does not wait for that */
+    uint64_t retry_ns; /* after an error */
+    struct mk_fault error;
+    struct mk_exec exec;
+    bool submitting, withdrawing;
+    uint64_t submitted_ns;
+    bool withdrawn; /* the log has a withdrawal, so the member's state was current since */
+};
+
+/** One member's round. */
+struct upgrade_round {
+    const struct upgrade_node *node;
+    const struct proposal_site *site;
+    struct upgrade_member *member;
+    bool shares_chain; /* with another deployment of the node, as after a rotation */
+    bool current;      /* `map` is the member's own */
+    struct code_map map;
+    bool stopped; /* it lacks the module `lacked` */
+    struct mk_id lacked;
+    bool busy; /* the next round should come soon */
+    struct mk_arena arena;
+};
+
+void upgrade_log(const struct upgrade_member *m, bool warning, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* --- upgrade_offers.c ------------------------------------------------------------------------- */
+
+/** Ends the proposals that are settled, and fetches and verifies the modules of the others. */
+void upgrade_offers_work(struct upgrade_round *r, bool retired);
+
+/* --- upgrade_chain.c -------------------------------------------------------------------------- */
+
+/** Compiles, records, reopens and approves, or undoes that. It may run the loop. */
+void upgrade_chain_work(struct upgrade_round *r);
+/** Forgets what was under way, since the member has closed. */
+void upgrade_chain_reset(struct upgrade_member *m);
+
+#endif

@@ -1,0 +1,100 @@
+/* upgrade.h - what the files of an upgrade to another WebAssembly module share
+ * (docs/spec/proposals.md, "Upgrades").
+ *
+ *   cmd_upgrade.c     the command, which hands a proposal to the members
+ *   upgrade_target.c  which organism the command means, and in whose name it acts
+ *   upgrade_kind.c    the proposal, and what `host agree` shows of it
+ *   upgrade_member.c  in the node: makes each member run what its owner has agreed to, with
+ *                     upgrade_offers.c and upgrade_chain.c
+ *   upgrade_missed.c  in `host agree`: consent to modules that came into force without this host
+ *   upgrade_history.c the node's note of which modules have been in force
+ *   upgrade_files.c   proposed modules on the disk
+ *   upgrade_text.c    how two modules differ */
+#ifndef PROGRAMS_UPGRADE_UPGRADE_H
+#define PROGRAMS_UPGRADE_UPGRADE_H
+
+#include "code.h"
+#include "organism/code.h"
+#include "proposal_kinds.h"
+#include "wasm/module.h"
+
+/* --- the proposal (upgrade_kind.c) ------------------------------------------------------------ */
+
+#define UPGRADE_DAYS 30u /* until a proposal expires */
+/** Begins a proposal's note while the node lacks the module. */
+#define UPGRADE_NOTE_LACKS "the module has not arrived: "
+
+#define UPGRADE_TERMS_TABLE(F, S)                   \
+    F(S, mk_id, replaces) /* the module in force */ \
+    F(S, mk_id, module)                             \
+    F(S, mk_u64, retries_ms) /* the time of the module's earlier failure, or 0 */
+MK_STRUCT_DECLARE(upgrade_terms, UPGRADE_TERMS_TABLE)
+
+extern const struct proposal_kind upgrade_kind;
+
+/** MK_EMALFORMED unless it is a proposal of this kind. */
+int upgrade_terms_read(struct upgrade_terms *ret, const struct mk_proposal_header *h,
+                       struct mk_fault *reterr);
+
+/* --- the history (upgrade_history.c) ---------------------------------------------------------- */
+
+/** What the commands of a node's owner need of the code map. The node writes it from its member's
+ * state or from a proof, since only the node's key may be able to read the map. It allows nothing.
+ */
+struct upgrade_history {
+    struct mk_ids modules; /* oldest first; the last one is in force */
+    struct mk_id failed;   /* zero: no upgrade has failed since */
+    uint64_t failed_ms;
+};
+struct upgrade_history upgrade_history_of(const struct code_map *map, struct mk_arena *a);
+/** Lent from a. It is empty if the node has not written one, or if that is damaged. */
+struct upgrade_history upgrade_history_read(const char *config, const struct mk_id *deployment,
+                                            struct mk_arena *a);
+int upgrade_history_write(const char *config, const struct mk_id *deployment,
+                          const struct upgrade_history *h, struct mk_fault *reterr);
+bool upgrade_history_eq(const struct upgrade_history *a, const struct upgrade_history *b);
+/** How many ids at the start of both lists are the same. */
+size_t upgrade_common(struct mk_ids a, struct mk_ids b);
+
+/* --- files (upgrade_files.c) ------------------------------------------------------------------ */
+
+/** Reads a module, and with `linked` also its interpreter. It runs nothing. The result is given.
+ * MK_ENOTFOUND, or the errors of wasm_module_read(). */
+int upgrade_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
+                 bool linked, struct mk_fault *reterr);
+/** code_keep(), with a mark if the file is new. Empty bytes are skipped. */
+int upgrade_keep_proposed(const char *config, struct mk_bytes file, struct mk_fault *reterr);
+/** Deletes each marked file, unless it is among `wanted` or an interpreter of those. The files of
+ * `in_force` lose their marks. */
+void upgrade_sweep(const char *config, struct mk_ids in_force, struct mk_ids wanted);
+/** wasm_module_follows(), with advice for a revision that is taken. */
+int upgrade_check_fit(const struct wasm_module *older, const struct wasm_module *newer,
+                      struct mk_fault *reterr);
+
+/* --- text (upgrade_text.c) -------------------------------------------------------------------- */
+
+/** Appends lines with both hashes, the limits, the interpreter and what `newer` adds. */
+void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
+                            const struct wasm_module *newer);
+bool upgrade_adds_layouts(const struct wasm_module *older, const struct wasm_module *newer);
+/** Appends lines on what consent means, and how to compare the module with its source. */
+void upgrade_put_caution(struct mk_buf *out);
+
+/* --- missed upgrades (upgrade_missed.c) ------------------------------------------------------- */
+
+/** What `host agree` was asked. */
+struct upgrade_missed_options {
+    const char *digits; /* of HASH; NULL: none was given */
+    bool is_whole, yes, refuse, list, json;
+};
+struct upgrade_missed {
+    size_t n;     /* organisms that wait for consent, and that HASH matches */
+    bool decided; /* the command has done its job */
+    json_t *json; /* an array; given */
+};
+/** Shows the modules in force that the node's owner has not allowed, and stores a consent. A
+ * status, after a complaint. */
+int upgrade_missed_agree(struct upgrade_missed *ret, const struct proposal_site *s, const char *dir,
+                         const struct upgrade_missed_options *o);
+
+#endif

@@ -1,0 +1,160 @@
+/* upgrade_files.c - see upgrade.h. A file's mark is the empty file <hash>.proposed. It is written
+ * first and deleted last, so that a crash leaves no proposed file without one. */
+#include "program.h"
+#include "upgrade/upgrade.h"
+
+#include <mosaik/text.h>
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PROPOSED_SUFFIX ".proposed"
+
+static int proposed_link(struct wasm_module *m, const struct code_places *at,
+                         struct mk_fault *reterr)
+{
+    struct wasm_module *interpreter = NULL;
+    struct mk_buf file = {0};
+    int rv = code_find(&file, at, &m->interpreter_id.hash, reterr);
+
+    if (rv == 0)
+        rv = wasm_interpreter_read(&interpreter, mk_buf_bytes(&file), reterr);
+    if (rv == 0)
+        rv = wasm_module_link(m, interpreter, reterr);
+    wasm_module_release(interpreter);
+    mk_buf_done(&file);
+    return rv;
+}
+
+int upgrade_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
+                 bool linked, struct mk_fault *reterr)
+{
+    struct wasm_module *m = NULL;
+    struct mk_buf file = {0};
+    int rv = code_find(&file, at, hash, reterr);
+
+    if (rv == 0)
+        rv = wasm_module_read(&m, mk_buf_bytes(&file), reterr);
+    mk_buf_done(&file);
+    if (rv == 0 && linked && m->interpreter_id.size > 0)
+        rv = proposed_link(m, at, reterr);
+    if (rv == 0)
+        *ret = m;
+    else
+        wasm_module_release(m);
+    return rv;
+}
+
+static const char *proposed_mark(struct mk_arena *a, const char *config, const struct mk_id *hash)
+{
+    return mk_files_beside(
+        a, config, mk_str_of(mk_arena_printf(a, CODE_FOLDER "/%s" PROPOSED_SUFFIX, MK_HEX(hash))));
+}
+
+int upgrade_keep_proposed(const char *config, struct mk_bytes file, struct mk_fault *reterr)
+{
+    const struct mk_id hash = mk_hash(file);
+    struct mk_arena a = {0};
+    int rv = 0;
+
+    if (file.n == 0)
+        return 0;
+    if (!path_exists(code_path(&a, config, &hash)))
+        rv = write_file(proposed_mark(&a, config, &hash), MK_BYTES("", 0), 0644, reterr);
+    mk_arena_done(&a);
+    return rv != 0 ? rv : code_keep(config, file, reterr);
+}
+
+/* --- deleting --------------------------------------------------------------------------------- */
+
+static int proposed_is_mark(const struct dirent *e)
+{
+    return strlen(e->d_name) == MK_ID_HEX - 1 + strlen(PROPOSED_SUFFIX) &&
+           strcmp(e->d_name + MK_ID_HEX - 1, PROPOSED_SUFFIX) == 0;
+}
+
+static bool proposed_is_interpreter_of(const char *config, const struct mk_id *hash,
+                                       struct mk_ids modules)
+{
+    const struct code_places at = {.node_file = config};
+    bool found = false;
+
+    for (size_t i = modules.n; !found && i-- > 0;) {
+        struct wasm_module *m = NULL;
+
+        found = upgrade_load(&m, &at, &modules.v[i], /* linked= */ false, NULL) == 0 &&
+                mk_id_eq(&m->interpreter_id.hash, hash);
+        wasm_module_release(m);
+    }
+    return found;
+}
+
+/* The marks of code_offer(), for any deployment. */
+static void proposed_remove_offers(const char *config, const struct mk_id *hash, struct mk_arena *a)
+{
+    const char *folder = mk_files_beside(a, config, MK_STR(CODE_FOLDER));
+    const char *ending = mk_arena_printf(a, "-%s.offered", MK_HEX(hash));
+    struct dirent **names = NULL;
+    const int n = scandir(folder, &names, NULL, NULL);
+
+    for (int i = 0; i < n; i++) {
+        if (strstr(names[i]->d_name, ending) != NULL)
+            unlink(mk_files_join(a, folder, mk_str_of(names[i]->d_name)));
+        free(names[i]);
+    }
+    free(names);
+}
+
+static void proposed_sweep_one(const char *config, const struct mk_id *hash, struct mk_ids in_force,
+                               struct mk_ids wanted)
+{
+    struct mk_arena a = {0};
+    bool stays = mk_id_among(hash, in_force.v, in_force.n);
+
+    if (!stays &&
+        (mk_id_among(hash, wanted.v, wanted.n) || proposed_is_interpreter_of(config, hash, wanted)))
+        return;
+    stays = stays || proposed_is_interpreter_of(config, hash, in_force);
+    if (!stays) {
+        proposed_remove_offers(config, hash, &a);
+        unlink(code_path(&a, config, hash));
+    }
+    unlink(proposed_mark(&a, config, hash));
+    mk_arena_done(&a);
+}
+
+void upgrade_sweep(const char *config, struct mk_ids in_force, struct mk_ids wanted)
+{
+    struct dirent **names = NULL;
+    struct mk_arena a = {0};
+    const int n =
+        scandir(mk_files_beside(&a, config, MK_STR(CODE_FOLDER)), &names, proposed_is_mark, NULL);
+
+    for (int i = 0; i < n; i++) {
+        struct mk_id hash;
+
+        if (mk_id_unhex(&hash, (struct mk_str){names[i]->d_name, MK_ID_HEX - 1}) == 0)
+            proposed_sweep_one(config, &hash, in_force, wanted);
+        free(names[i]);
+    }
+    free(names);
+    mk_arena_done(&a);
+}
+
+/* --- what may follow -------------------------------------------------------------------------- */
+
+int upgrade_check_fit(const struct wasm_module *older, const struct wasm_module *newer,
+                      struct mk_fault *reterr)
+{
+    const struct wasm_definition *was = &older->manifest.definition;
+    const struct wasm_definition *is = &newer->manifest.definition;
+
+    if (mk_str_eq(was->type, is->type) && is->revision == was->revision)
+        return mk_fault(reterr, MK_EINVALID,
+                        "its revision %u is taken by the module in force, %.16s; raise `revision` "
+                        "to %u, and build it again",
+                        is->revision, MK_HEX(&older->id.hash), was->revision + 1u);
+    return wasm_module_follows(older, newer, reterr);
+}

@@ -1,0 +1,100 @@
+/* reopen.c - see internal/reopen.h. */
+#include <internal/reopen.h>
+
+#include "node/node.h"
+#include "store/reload.h"
+
+#include <mosaik/loop.h>
+#include <mosaik/member.h>
+
+#include <stdio.h>
+
+#define REOPEN_HANDOVER_MS 2000u
+#define REOPEN_DURABLE_MS 60000u
+
+bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
+                         const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_group_status s;
+    bool over;
+
+    if (h == NULL)
+        return false;
+    *ret = (struct mk_member_view){mk_host_reference(h), mk_group_roster(h->group),
+                                   mk_group_withholds(h->group),
+                                   mk_group_marker(h->group, &over).n > 0};
+    mk_group_glance(h->group, &s);
+    if (s.state == MK_GROUP_FAILED) {
+        mk_group_status(h->group, &s);
+        (void)snprintf(ret->stopped, sizeof ret->stopped, "%s", s.why);
+    }
+    return true;
+}
+
+bool mk_node_can_spare(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    char detail[MK_REASON_MAX];
+    size_t others = 0;
+    struct mk_peer peer;
+    uint64_t match;
+    bool linked;
+
+    if (h == NULL || !mk_host_founded(h) ||
+        mk_group_quorum(h->group) >= mk_group_roster(h->group)->peers.n)
+        return true;
+    for (unsigned i = 0; mk_group_member(h->group, i, &peer, &linked, &match, detail); i++)
+        others += linked && !mk_peer_eq(&peer, mk_host_peer(h)) &&
+                  mk_roster_has(mk_group_roster(h->group), &peer);
+    return others >= mk_group_quorum(h->group);
+}
+
+static bool reopen_has_handed_over(void *host)
+{
+    return !mk_host_leads(host);
+}
+
+struct reopen_flush {
+    const struct mk_store *store;
+    uint64_t lsn;
+};
+
+static bool reopen_has_flushed(void *arg)
+{
+    const struct reopen_flush *f = arg;
+
+    return mk_store_durable(f->store) >= f->lsn || mk_store_status(f->store) != 0;
+}
+
+/* The next member takes every entry that it finds for durable, and acknowledges it. */
+static int reopen_flush(struct mk_node *n, struct mk_fault *reterr)
+{
+    struct reopen_flush f = {n->store, mk_store_appended(n->store)};
+
+    if (!reopen_has_flushed(&f))
+        mk_loop_run_until(n->env, reopen_has_flushed, &f, REOPEN_DURABLE_MS);
+    if (mk_store_durable(n->store) < f.lsn)
+        return mk_fault(reterr, MK_EIO, "the log cannot be written; check the disk");
+    return 0;
+}
+
+static void reopen_close(struct mk_host *h)
+{
+    if (mk_host_leads(h) && mk_group_transfer(h->group, NULL) == 0)
+        mk_loop_run_until(h->of->env, reopen_has_handed_over, h, REOPEN_HANDOVER_MS);
+    mk_group_store_commit(h->group);
+    mk_host_close(h);
+}
+
+int mk_node_remove_member(struct mk_node *n, const struct mk_id *deployment,
+                          struct mk_fault *reterr)
+{
+    struct mk_host *h = mk_node_host_of(n, deployment);
+    int rv;
+
+    if (h != NULL)
+        reopen_close(h);
+    rv = reopen_flush(n, reterr);
+    return rv != 0 ? rv : mk_store_reload(mk_store_group(n->store, deployment), reterr);
+}
