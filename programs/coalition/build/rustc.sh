@@ -26,10 +26,11 @@ for word; do
     previous=$word
 done
 
-# Cargo's own metadata hashes absolute paths and the type of this machine into every symbol.
+# Cargo's own metadata hashes absolute paths and the type of this machine into every symbol, and
+# into the name of the output, which the linker writes into a module that has no soname.
 package=${CARGO_PKG_NAME:-}-${CARGO_PKG_VERSION:-}
 set -- "$@" -C "metadata=$package" -C "$lto" -C opt-level=3 -C codegen-units=1 -C panic=abort \
-    -C overflow-checks=on -C debug-assertions=off -C strip=debuginfo
+    -C overflow-checks=on -C debug-assertions=off -C strip=debuginfo -C "link-arg=--soname=$package"
 
 # Panic messages hold the paths of source files. The last prefix that matches counts.
 here=$(pwd -P)
