@@ -113,4 +113,18 @@ def module_in_c(folder):
     build_bed.assert_same_as_native(built, [project / 'pledges'], project / 'example.toml')
 
 
-frame.main(*map(tutorial, LANGUAGES), same_hashes, module_in_c)
+def module_in_rust(folder):
+    """the same in Rust"""
+    if 'rust' not in LANGUAGES:
+        raise frame.Missing('Rust is not among LANGUAGES')
+    sys.path.append(str(ROOT / 'test/rust'))
+    import cargo_bed
+    build_bed.use_engine()
+    env = cargo_bed.wasm_environment()
+    follow(Path(folder), 'rust', [b for b in steps('rust') if b.script.startswith(('coalition new', '--- ', 'cargo build\n'))])
+    project = Path(folder, 'here/pledges')
+    built = build_bed.build(project, '--trust-source', program=only('bin/coalition'), env=env)
+    build_bed.assert_same_as_native(built, [project / 'target/debug/pledges'], project / 'example.toml')
+
+
+frame.main(*map(tutorial, LANGUAGES), same_hashes, module_in_c, module_in_rust)

@@ -11,6 +11,7 @@ from tap import Missing
 ROOT = Path(__file__).resolve().parents[2]
 CRATE = ROOT / 'rust/coalition'
 RUST_MIN = (1, 85)
+WASM_TOOLS = ROOT / 'build-deps/outside/rust-wasm'
 
 
 def version(path: str, *tool: str) -> str:
@@ -36,6 +37,28 @@ def require() -> None:
             return
     why = f'needs Rust {RUST_MIN[0]}.{RUST_MIN[1]} or newer with rustfmt and clippy (tools/setup rust)'
     raise AssertionError(why) if os.environ.get('CI') else Missing(why)
+
+
+def wasm_environment() -> dict[str, str]:
+    """This process's, with the pinned toolchain that has the target for WebAssembly modules."""
+    require()
+    if not (WASM_TOOLS / 'installed').exists():
+        raise Missing('run `tools/outside install rust-wasm`')
+    homes = {f'{tool.upper()}_HOME': str(Path.home() / f'.{tool}') for tool in ('cargo', 'rustup')}
+    return {**homes, **os.environ, 'PATH': f'{WASM_TOOLS}/env/bin:{os.environ["PATH"]}'}
+
+
+def project_of(source: Path, folder: Path) -> Path:
+    """Makes a project of one file, and builds it natively. Returns that program."""
+    (folder / 'src').mkdir(parents=True, exist_ok=True)
+    shutil.copy(source, folder / 'src/main.rs')
+    shutil.copy(CRATE / 'Cargo.lock', folder)  # so that a release on crates.io cannot fail a test
+    template = ROOT / 'programs/coalition/files/projects/rust'
+    shutil.copy(template / 'build.rs.in', folder / 'build.rs')
+    manifest = (template / 'Cargo.toml.in').read_text()
+    (folder / 'Cargo.toml').write_text(manifest.replace('%type%', source.stem).replace('%crate%', json.dumps(str(CRATE))))
+    must('cargo', 'build', cwd=folder, env={**os.environ, 'CARGO_PROFILE_DEV_DEBUG': 'false'})
+    return Path(os.environ['CARGO_TARGET_DIR'], 'debug', source.stem)
 
 
 def run(*command: str | Path, cwd: Path = CRATE, env: dict[str, str] | None = None) -> subprocess.CompletedProcess[str]:

@@ -12,3 +12,5 @@ test('rust_organisms', python, env: rust_env, protocol: 'tap', suite: 'rust', ti
 test('rust_tutorial', python, env: rust_env, protocol: 'tap', suite: 'rust', timeout: 900,
      args: [files('test_tutorial.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
      depends: installed_targets)
+test('rust_modules', python, env: rust_env, protocol: 'tap', suite: 'rust', timeout: 900,
+     args: [files('test_modules.py'), coalition_exe], depends: mosaik_ffi)

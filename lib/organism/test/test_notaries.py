@@ -1,9 +1,11 @@
 """One organism in all three languages: test_notaries.py NOTARY. Speaks TAP."""
 import os
+from pathlib import Path
 
-from cargo_bed import must
+import build_bed
+from cargo_bed import CRATE, must, project_of, wasm_environment
 from frame import PROGRAM, main
-from notary_bed import IN_PYTHON, state_hashes
+from notary_bed import IN_PYTHON, file_and_samples, state_hashes
 
 
 def languages(folder):
@@ -13,4 +15,13 @@ def languages(folder):
     assert len(set(hashes)) == 1, hashes
 
 
-main(languages)
+def module(folder):
+    """as a WebAssembly module, the source in Rust gives the same hashes and verdicts"""
+    build_bed.use_engine()
+    env, project = wasm_environment(), Path(folder, 'project')
+    project_of(CRATE / 'examples/notary.rs', project)
+    file, commands = file_and_samples(folder)
+    build_bed.assert_same_as_native(build_bed.build(project, '--trust-source', env=env), [PROGRAM], file, '--commands', commands)
+
+
+main(languages, module)
