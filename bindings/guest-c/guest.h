@@ -11,7 +11,7 @@
 #include <coalition/organism.h>
 
 #define WASM_GUEST
-#include "wasm/abi.h"
+#include "../../lib/wasm/abi.h"
 
 /** A text as the two arguments of an import. */
 #define GUEST_TEXT(terminated) (terminated), (uint32_t)mk_str_of(terminated).n

@@ -37,7 +37,7 @@ static int c_compile_library(struct build *b, const struct build_zig *z, const c
     const struct build_command compile = {
         .doing = "compiling the guest library",
         .argv = (const char *[]){z->path, C_FLAGS, "-std=c17", "-fno-strict-aliasing", "-Iinclude",
-                                 "-Isrc", "-Ilib", "-c", "library.c", "-o", "library.o", NULL},
+                                 "-Isrc", "-c", "library.c", "-o", "library.o", NULL},
         .folder = folder,
         .env = z->env,
         .clean_env = true};
