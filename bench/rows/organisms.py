@@ -57,6 +57,15 @@ def rows_organism_rust(b: Bench) -> None:
     against_map(b, 'Rust', '>= 0.8', in_rust(b))
 
 
+def installed_tools() -> dict[str, str]:
+    """Variables that name what `tools/outside install wasmtime zig rust-wasm` has installed."""
+    outside = ROOT / 'build-deps/outside'
+    patterns = {'COALITION_WASMTIME': 'wasmtime/wasmtime/*/_libwasmtime.*', 'COALITION_ZIG': 'zig/ziglang/zig'}
+    found = {name: str(path) for name, pattern in patterns.items() for path in outside.glob(pattern)}
+    return {**{name: path for name, path in found.items() if name not in os.environ},
+            'PATH': f'{outside}/rust-wasm/env/bin:{os.environ["PATH"]}'}
+
+
 def build_module(b: Bench, source: Path) -> str:
     """Returns the key of [content] that names it."""
     built = subprocess.run([b.coalition, 'build', source, '--trust-source', '--json', '-o', b.dir / 'kv.wasm'],
@@ -75,6 +84,7 @@ def start_time(b: Bench, keys: str, cache: Path) -> Figures:
         return {'seconds': time.monotonic() - began}
 
 
+@mock.patch.dict(os.environ, installed_tools())
 def against_native(b: Bench, language: str, needed: str, source: Path, *native: str) -> None:
     keys = build_module(b, source)
     rounds = b.alternate(lambda: load(b, 'organism', keys=keys), lambda: load(b, 'organism', *native))
