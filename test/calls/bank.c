@@ -20,6 +20,10 @@ static int bank_balance(struct coa_context *c, const void *input)
     return coa_answer(c, &balance);
 }
 
+/* For live_code_key.py: a native content with a key `code` of its own. */
+#define BANK_PIN_FIELDS(F, S) F(S, mk_id, code)
+COA_STRUCT(bank_pin, "Pin", BANK_PIN_FIELDS)
+
 static int bank_pay_in(struct coa_context *c, const void *input)
 {
     const struct bank_deposit *d = input;
@@ -66,6 +70,8 @@ int main(int argc, char **argv)
     static const struct coa_service *services[2];
 
     bank.revision = getenv("BANK_UPGRADED") != NULL; /* tidy: ok, a test's input */
+    if (getenv("BANK_WITH_PIN") != NULL)             /* tidy: ok, a test's input */
+        bank.content.type = &bank_pin_type;
     bank.n_commands = 2u + bank.revision;
     return coa_organism_define(services, &bank, NULL) != 0 ? 1
                                                            : coa_main(argc, argv, services, NULL);
