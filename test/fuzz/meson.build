@@ -72,7 +72,7 @@ fuzz_src = files(
   'seat.c',
   'tlog.c',
   'trial_record.c',
-  'wasm_file.c', 'wasm_host.c',
+  'code_key.c', 'wasm_file.c', 'wasm_host.c',
   'ws_stream.c',
   'transactions.c', '../unit/log_bed.c',
 )

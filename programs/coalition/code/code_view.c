@@ -23,6 +23,8 @@ static struct wasm_module *view_module; /* of view_given */
 static bool view_given_is_upgrade;
 static struct view_limit *view_limits;
 static struct mk_arena view_arena;
+/* A native organism's driver may parse files on its own thread, and nothing here has a lock. */
+static _Thread_local bool view_is_main_thread;
 
 /* --- for the parser --------------------------------------------------------------------------- */
 
@@ -53,10 +55,14 @@ static struct code_places view_places(const char *name)
 static int view_find_first(const struct coa_service **ret, uint64_t *ret_size, const char *name,
                            const struct mk_id *hash, struct mk_fault *reterr)
 {
-    const struct code_places at = view_places(name);
-    const int rv = code_service(ret, &at, (struct mk_ids){hash, 1}, /* link= */ false, reterr);
     struct wasm_module *const *chain;
+    struct code_places at;
+    int rv;
 
+    if (!view_is_main_thread)
+        return mk_fault(reterr, MK_ENOTFOUND, "a driver needs the file that `coalition compose` writes");
+    at = view_places(name);
+    rv = code_service(ret, &at, (struct mk_ids){hash, 1}, /* link= */ false, reterr);
     if (rv == 0 && wasm_service_chain(*ret, &chain) > 0)
         *ret_size = chain[0]->id.size;
     return rv;
@@ -85,7 +91,7 @@ static size_t view_in_force(const struct coa_service *service, const struct mk_i
     return n;
 }
 
-static const struct coa_service *view_find_later(const char *name,
+static const struct coa_service *view_newest(const char *name,
                                                  const struct coa_organism_file *f)
 {
     struct code_places at = view_places(name);
@@ -113,10 +119,16 @@ static const struct coa_service *view_find_later(const char *name,
     return service;
 }
 
+static const struct coa_service *view_find_later(const char *name, const struct coa_organism_file *f)
+{
+    return view_is_main_thread ? view_newest(name, f) : NULL;
+}
+
 void code_view_install(void)
 {
     static const struct coa_code_finder finder = {view_find_first, view_find_later};
 
+    view_is_main_thread = true;
     coa_code_set_finder(&finder);
 }
 

@@ -1,6 +1,7 @@
 /* cmd_services.c - `coalition services [TYPE]`: describes the services of this build. The
  * description is made as JSON, and the text is printed from that. */
 #include "code.h"
+#include "code_summary.h"
 #include "program.h"
 #include "known_services.h"
 
@@ -127,15 +128,31 @@ static void services_print_section(const json_t *service, const struct section *
     }
 }
 
+static void services_print_module(const struct wasm_module *m)
+{
+    struct mk_buf text = {0};
+
+    code_summary_put(&text, m, "  ");
+    code_summary_put_layouts(&text, m, "  ");
+    printf("%s", mk_buf_text(&text));
+    mk_buf_done(&text);
+}
+
 static int services_show(const struct coa_service *s, bool json)
 {
     json_t *o = services_describe_service(s);
+    struct wasm_module *const *chain = NULL;
+    const bool is_module = wasm_service_chain(s, &chain) > 0;
 
     if (json) {
+        if (is_module)
+            json_object_set_new(o, "code", code_summary_json(chain[0]));
         print_json(o);
         return STATUS_DONE;
     }
     printf("%s: %s\n", s->type, s->about);
+    if (is_module)
+        services_print_module(chain[0]);
     for (size_t i = 0; i < MK_COUNT(sections); i++)
         services_print_section(o, &sections[i]);
     if (s->content.shorten != NULL || s->content.complete != NULL)
@@ -164,9 +181,12 @@ static int services_example_of_module(const struct coa_service *s)
     struct mk_arena a = {0};
 
     code_put_given(&text, NULL);
-    for (const struct coa_key *k = coa_form_keys(&s->content, &a); k->name != NULL; k++)
-        mk_buf_printf(&text, "# %s = %s\n", k->name,
-                      k->otherwise != NULL ? k->otherwise : "(required)");
+    for (const struct coa_key *k = coa_form_keys(&s->content, &a); k->name != NULL; k++) {
+        mk_buf_printf(&text, "# %s = ", k->name);
+        for (const char *c = k->otherwise != NULL ? k->otherwise : "(required)"; *c != '\0'; c++)
+            mk_buf_put_u8(&text, *c == '\n' ? ' ' : (uint8_t)*c);
+        mk_buf_put_u8(&text, '\n');
+    }
     printf("%s", mk_buf_text(&text));
     mk_buf_done(&text);
     mk_arena_done(&a);
