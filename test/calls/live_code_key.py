@@ -41,14 +41,14 @@ def facts(*words, **options):
 def module(path, type='tally', extra=0, revision=0, content='Settings{step:u8}', **manifest):
     """Writes a module whose command Add raises the key "n" by the content's `step` and by `extra`. Returns its hash."""
     rule = f'''
-        (if (i32.gt_u (local.get $kind) (i32.const {wasm_bed.QUERY})) (then return))
+        (if (i32.gt_u (local.get $kind) (i32.const {wasm_bed.SOURCE})) (then return))
         (drop (call $read (i32.const 1) (i32.const 9) (i32.const 8)))
         (if (call $get (i32.const 0) (i32.const 0) (i32.const 2))
             (then (drop (call $read (i32.const 3) (i32.const 8) (i32.const 1)))))
-        (if (i32.eqz (local.get $kind)) (then
+        (if (i32.ne (local.get $kind) (i32.const {wasm_bed.QUERY})) (then
             (i32.store8 (i32.const 8) (i32.add (i32.add (i32.load8_u (i32.const 8)) (i32.load8_u (i32.const 9))) (i32.const {extra})))
             (call $set (i32.const 0) (i32.const 0) (i32.const 2) (i32.const 8) (i32.const 1))))
-        (call $answer (i32.const 8) (i32.const 1))'''
+        (if (i32.le_u (local.get $kind) (i32.const {wasm_bed.QUERY})) (then (call $answer (i32.const 8) (i32.const 1))))'''
     Path(path).parent.mkdir(exist_ok=True)
     Path(path).write_bytes(wasm_bed.seal(
         wasm_bed.guest(rule, '(data (i32.const 0) "\\01n")'), type,
@@ -159,6 +159,18 @@ def native_key(_):
     assert 'code' not in facts('organism', 'author/pinned.toml')
 
 
+def no_native_program(_):
+    """in a project's folder, a module or a file that names one does not start the project's program"""
+    env = os.environ | {'HOME': os.getcwd(), 'XDG_STATE_HOME': os.path.abspath('marks')}
+    does('new', 'organism', 'project', '--language', 'python', env=env)
+    Path('project/project.py').write_text('raise SystemExit("the native program ran")')
+    shutil.copy('author/tally.wasm', 'project')
+    shutil.copy('author/a.toml', 'project')
+    assert 'the native program ran' in does('organism', 'project/example.toml', status=1, env=env)
+    for file in 'project/a.toml', 'project/tally.wasm':
+        does('organism', file, env=env)
+
+
 def checking(_):
     """check organism runs a module, also with a file that has no `code`"""
     alone = facts('check', 'organism', 'author/tally.wasm', '--count', 10)
@@ -192,6 +204,16 @@ def under_up(_):
     assert 'not replayed' in does('replay', 'run', status=1, env=NO_ENGINE)
     does('backup', 'run', '-o', 'whole', '--with-key')
     assert does('restore', 'whole', 'again', '--accept-loss', env=NO_ENGINE).count('will run the WebAssembly module') == 2
+
+
+def observing(_):
+    """a module with a source is composed from its members, and `up` puts its operators into that content"""
+    module('author/watch.wasm', 'watch', 40, sources=[('voice', 'totals', 'str>u8')])
+    does('key', 'new', 'operator.key')
+    does('compose', 'organism', 'watch', 'author/watch.wasm', 'author/a.toml', '--key', 'operator.key', '-o', 'author/watch.toml')
+    with Up('.', 'author/watch.toml', ['--with=author/a.toml'], 'watching'):
+        assert call('watching/tally.toml', 'Add') == '2'
+        until(lambda: call('watching', 'Total') == '41', 'the observer to see it')
 
 
 def in_a_node(bed):
@@ -236,7 +258,7 @@ def upgraded(bed):
                         defaults='{"step": 1, "spare": 7}')
     with bed.node.running(['tally.toml']):
         wait_ready(bed.node)
-        does('upgrade', 'north', 'author/second.wasm', '--yes', *WAIT)
+        does('upgrade', 'north', 'author/second.wasm', *WAIT)
         assert until(lambda: run('call', 'north', 'Again', *WAIT).out, 'the new command').strip() == '14'
         third = module('author/third.wasm', revision=2, content='Settings{step:u8,spare:u8}', n_added=1, defaults='{"step": 1, "spare": 7}')
         does('handshake', 'north', '-o', 'later')
@@ -270,7 +292,7 @@ class Bed:
 
 
 def main():
-    cases = composing, mistakes, native_key, checking, under_up, in_a_node, engine_key, upgraded, backing_up
+    cases = composing, mistakes, native_key, no_native_program, checking, under_up, observing, in_a_node, engine_key, upgraded, backing_up
     if not wasm_bed.ENGINE:
         skip_all(cases, wasm_bed.MISSING)
     sys.argv[1] = os.path.abspath(sys.argv[1])
