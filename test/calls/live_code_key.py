@@ -162,7 +162,7 @@ def native_key(_):
 def no_native_program(_):
     """in a project's folder, a module or a file that names one does not start the project's program"""
     env = os.environ | {'HOME': os.getcwd(), 'XDG_STATE_HOME': os.path.abspath('marks')}
-    does('new', 'organism', 'project', '--language', 'python', env=env)
+    does('new', 'organism', 'project', '--lang', 'python', env=env)
     Path('project/project.py').write_text('raise SystemExit("the native program ran")')
     shutil.copy('author/tally.wasm', 'project')
     shutil.copy('author/a.toml', 'project')
@@ -225,7 +225,8 @@ def in_a_node(bed):
              Path(by_hand('north/unread.toml', 'unread', lost)).name]
     with node.running(files, '--found'):
         assert call('north/tally.toml', 'Add') == '1'
-        assert 'no file has the hash' in node.log.read_text()
+        assert 'unread.toml:6:8: cannot read its WebAssembly module' in node.log.read_text()
+        assert fetch(f'http://{node.http}/readyz')[0] != 200
     Path('north/tally.wasm').unlink()
     with node.running(files[:1]):
         assert call('north/tally.toml', 'Add') == '2'

@@ -57,6 +57,7 @@ struct running {
     struct mk_id outline; /* see node_outline_refresh() */
     struct node_proposals *proposals;
     struct node_code *code;
+    size_t n_unread; /* entries of the node file that were left out for a missing module */
     struct stat tickets[MK_WALLET_MAX]; /* as they were when they were read */
     uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
@@ -277,7 +278,7 @@ static void node_run_until_stopped(struct running *r)
             node_request_tickets(r);
         if (node_tickets_changed(r))
             node_renew_tickets(r);
-        if (r->found_mark != NULL && mk_node_ready(r->node, NULL) && unlink(r->found_mark) == 0)
+        if (r->found_mark != NULL && r->n_unread == 0 && mk_node_ready(r->node, NULL) && unlink(r->found_mark) == 0)
             r->found_mark = NULL;
         if (releases_may_found(r->releases) && mk_node_ready(r->node, NULL))
             releases_mark_founded(r->releases);
@@ -542,6 +543,26 @@ static int node_open_society(struct running *r, struct mk_fault *fault)
     return society_node_open(&r->society, &o, fault);
 }
 
+/* A hand-written file cannot be read without its module. The other components still run. */
+static int node_start_entries(struct running *r, struct mk_fault *fault)
+{
+    int rv = 0;
+
+    r->n_unread = 0;
+    for (size_t i = 0; rv == 0 && i < r->file.n_components; i++) {
+        if (node_code_is_ready(r->code, &r->file.components[i], /* of_release= */ false))
+            rv = node_start_entry(r, &r->file.components[i], fault);
+        if (rv != 0 && strstr(fault->text, COA_CODE_PHRASE_UNREAD) != NULL &&
+            ++r->n_unread < r->file.n_components) {
+            node_warn(r, "code", "an organism does not run until you fix this and restart",
+                      fault->text);
+            *fault = (struct mk_fault){{0}};
+            rv = 0;
+        }
+    }
+    return rv;
+}
+
 static int node_open_all(struct running *r, struct mk_fault *fault)
 {
     struct component_use use = {
@@ -561,10 +582,7 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
     r->use = use;
     r->code = node_code_open(
         &(struct node_code_options){r->loop, r->node, r->config, node_backs_proposer, r});
-    for (size_t i = 0; rv == 0 && i < r->file.n_components; i++) {
-        if (node_code_is_ready(r->code, &r->file.components[i], /* of_release= */ false))
-            rv = node_start_entry(r, &r->file.components[i], fault);
-    }
+    rv = node_start_entries(r, fault);
     if (rv == 0 && node_code_is_hopeless(r->code, r->file.n_components, fault))
         rv = MK_ENOTSUP;
     return rv != 0 ? rv : node_open_society(r, fault);

@@ -427,6 +427,8 @@ static int components_load(struct adding *a, struct coa_organism_file *f, bool *
         print_warnings(&f->warnings);
     else if (*ret_skipped)
         a->use.unopened(a->use.arg, &x);
+    else if (mk_id_is_zero(&x.deployment))
+        return mk_fault(fault, x.status, "%s", why.text);
     else
         return mk_fault(fault, x.status, "%.*s: %s", (int)x.label.n, x.label.p, why.text);
     return 0;
