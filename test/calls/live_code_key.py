@@ -242,7 +242,8 @@ def engine_key(bed):
     config = Path(bed.node.file)
     text = config.read_text()
     config.write_text('wasmtime = "absent.so"\n' + text)
-    assert 'absent.so' in run('node', 'north', env=env).err
+    ran = run('node', 'north', env=env)
+    assert 'absent.so' in ran.err, ran
     assert 'absent.so' not in run('replay', 'north', env=env).err
     config.chmod(0o666)
     assert 'is not loaded' in does('node', 'north', status=2, env=env)

@@ -96,8 +96,8 @@ static bool files_try(struct code_search *s, const char *path)
         hash = mk_hash(mk_buf_bytes(&s->found));
         if (mk_id_eq(&hash, s->hash))
             return true;
-        mk_fault(&why, 0, "%s has another hash, %.16s: it was changed, or is another module",
-                 path, MK_HEX(&hash));
+        mk_fault(&why, 0, "%s has another hash, %.16s: it was changed, or is another module", path,
+                 MK_HEX(&hash));
     }
     if (rv != MK_ENOTFOUND && s->other.text[0] == '\0')
         s->other = why;
@@ -152,12 +152,14 @@ static int files_explain(struct code_search *s, const struct code_places *at,
                          struct mk_fault *reterr)
 {
     const char *home = at->file != NULL ? at->file : at->node_file;
-    const char *other = s->other.text[0] != '\0' ? mk_arena_printf(&s->arena, " (%s)", s->other.text) : "";
+    const char *other =
+        s->other.text[0] != '\0' ? mk_arena_printf(&s->arena, " (%s)", s->other.text) : "";
 
     if (home == NULL)
-        return mk_fault(reterr, MK_ENOTFOUND,
-                        "no file has the hash %s%s; name the module with --program NAME" CODE_EXTENSION,
-                        MK_HEX(s->hash), other);
+        return mk_fault(
+            reterr, MK_ENOTFOUND,
+            "no file has the hash %s%s; name the module with --program NAME" CODE_EXTENSION,
+            MK_HEX(s->hash), other);
     return mk_fault(reterr, MK_ENOTFOUND, "no file has the hash %s%s; put the module beside %s",
                     MK_HEX(s->hash), other, home);
 }

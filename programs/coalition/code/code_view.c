@@ -60,7 +60,8 @@ static int view_find_first(const struct coa_service **ret, uint64_t *ret_size, c
     int rv;
 
     if (!view_is_main_thread)
-        return mk_fault(reterr, MK_ENOTFOUND, "a driver needs the file that `coalition compose` writes");
+        return mk_fault(reterr, MK_ENOTFOUND,
+                        "a driver needs the file that `coalition compose` writes");
     at = view_places(name);
     rv = code_service(ret, &at, (struct mk_ids){hash, 1}, /* link= */ false, reterr);
     if (rv == 0 && wasm_service_chain(*ret, &chain) > 0)
@@ -91,8 +92,7 @@ static size_t view_in_force(const struct coa_service *service, const struct mk_i
     return n;
 }
 
-static const struct coa_service *view_newest(const char *name,
-                                                 const struct coa_organism_file *f)
+static const struct coa_service *view_newest(const char *name, const struct coa_organism_file *f)
 {
     struct code_places at = view_places(name);
     const struct coa_service *service = NULL;
@@ -119,7 +119,8 @@ static const struct coa_service *view_newest(const char *name,
     return service;
 }
 
-static const struct coa_service *view_find_later(const char *name, const struct coa_organism_file *f)
+static const struct coa_service *view_find_later(const char *name,
+                                                 const struct coa_organism_file *f)
 {
     return view_is_main_thread ? view_newest(name, f) : NULL;
 }

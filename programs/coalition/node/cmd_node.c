@@ -278,7 +278,8 @@ static void node_run_until_stopped(struct running *r)
             node_request_tickets(r);
         if (node_tickets_changed(r))
             node_renew_tickets(r);
-        if (r->found_mark != NULL && r->n_unread == 0 && mk_node_ready(r->node, NULL) && unlink(r->found_mark) == 0)
+        if (r->found_mark != NULL && r->n_unread == 0 && mk_node_ready(r->node, NULL) &&
+            unlink(r->found_mark) == 0)
             r->found_mark = NULL;
         if (releases_may_found(r->releases) && mk_node_ready(r->node, NULL))
             releases_mark_founded(r->releases);

@@ -398,7 +398,8 @@ static void switch_choose_engine(const char *config)
                       "%s %s, so its `wasmtime` is not loaded; remove that key, and "
                       "set COALITION_WASMTIME",
                       config, reason));
-    wasm_engine_set_library(mk_files_beside(&arena, config, mk_str_of(file.engine)));
+    wasm_engine_set_library(
+        host_absolute(&arena, mk_files_beside(&arena, config, mk_str_of(file.engine))));
 }
 
 void project_switch(const char *command, const struct words *w)
