@@ -7,8 +7,10 @@
 #ifndef INTERNAL_CODE_KEY_H
 #define INTERNAL_CODE_KEY_H
 
-#include <coalition/service.h>
 #include <internal/filestore.h>
+
+struct coa_organism_file;
+struct coa_service;
 
 /** The type of such a service is this prefix and the author's name for it, as in "wasm:poll". No
  * native organism's type has a colon, so code that compares types cannot confuse the two. */

@@ -12,6 +12,7 @@
 #ifndef PROGRAMS_CODE_H
 #define PROGRAMS_CODE_H
 
+#include <coalition/service.h>
 #include <internal/code_key.h>
 #include <internal/json.h>
 

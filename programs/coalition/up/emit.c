@@ -3,8 +3,8 @@
 #include "emit.h"
 #include "toml_out.h"
 
-#include <internal/code_key.h>
 #include <coalition/service.h>
+#include <internal/code_key.h>
 #include <mosaik/text.h>
 
 #include <string.h>
