@@ -2,12 +2,11 @@
 #include "organism/state_limit.h"
 #include "organism/code.h"
 
+#include <internal/libc.h>
 #include <internal/surfaces.h>
 #include <mosaik/retention.h>
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* What each costs besides its bytes. */
 #define LIMIT_ENTRY_BYTES 200u /* of a map, or a timer */
@@ -88,37 +87,32 @@ static int64_t limit_stream_growth(const struct organism_changes *c, unsigned st
            (int64_t)limit_size_of(&c->specs[stream], &before);
 }
 
-struct limit_timer {
-    const struct organism_change *change;
-    size_t order;
-};
-
 static int limit_timer_order(const void *x, const void *y)
 {
-    const struct limit_timer *a = x, *b = y;
-    const int by_name = mk_bytes_cmp(a->change->key, b->change->key);
+    const struct organism_change *a = x, *b = y;
 
-    return by_name != 0 ? by_name : (a->order > b->order) - (a->order < b->order);
+    return mk_bytes_cmp(a->key, b->key);
 }
 
 /* Only the last change of each timer counts. */
 static int64_t limit_timer_growth(const struct organism_run *r)
 {
     struct mk_buf list = {0};
-    struct limit_timer *v;
+    struct organism_change *v;
     int64_t growth = 0;
-    size_t n = 0;
+    size_t n;
 
     for (const struct organism_change *x = r->changes.first; x != NULL; x = x->next)
         if (x->kind == ORGANISM_SET_TIMER)
-            mk_buf_put(&list, &(struct limit_timer){x, n++}, sizeof *v);
-    v = (struct limit_timer *)(void *)list.p;
+            mk_buf_put(&list, x, sizeof *x);
+    v = (struct organism_change *)(void *)list.p;
+    n = list.n / sizeof *v;
     if (n > 1)
-        qsort(v, n, sizeof *v, limit_timer_order);
+        mk_sort(v, n, sizeof *v, limit_timer_order);
     for (size_t i = 0; i < n; i++) {
-        const struct organism_change *x = v[i].change;
+        const struct organism_change *x = &v[i];
 
-        if (i + 1 == n || !mk_bytes_eq(x->key, v[i + 1].change->key))
+        if (i + 1 == n || !mk_bytes_eq(x->key, v[i + 1].key))
             growth += ((x->at_ms != COA_NEVER) - organism_timers_has(&r->machine->timers, x->key)) *
                       (int64_t)(LIMIT_ENTRY_BYTES + x->key.n);
     }

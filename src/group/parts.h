@@ -532,12 +532,16 @@ struct mk_overdue_part {
     struct mk_waiting *surfaces;
 };
 
+/** The others run code that this member lacks (code_in_force.h). */
+struct mk_code_in_force_part {
+    struct mk_fault lacked; /* empty: they do not */
+    uint64_t lead_until_ns; /* while it hands over the lead before it stops; or 0 */
+};
+
 /** A pending revision: its failed upgrade, and the delay of this member's first clock reading. */
 struct mk_revise_part {
     uint16_t failed; /* the revision whose upgrade this process has abandoned; 0: none */
     bool holds_time;
-    struct mk_fault lacked; /* code_in_force.h */
-    uint64_t lead_until_ns; /* while it hands over the lead before it stops for that; or 0 */
     uint16_t awaited;       /* the revision for which it does */
     uint64_t held_since_ns; /* when it could first have proposed a reading */
 };
@@ -752,6 +756,7 @@ struct mk_group {
     struct mk_snap_check_part snap_check;
     struct mk_overdue_part overdue;
     struct mk_revise_part revise;
+    struct mk_code_in_force_part code_in_force;
     struct mk_time_part time;
     struct mk_snap_take_part snap_take;
     struct mk_snap_give_part snap_give;

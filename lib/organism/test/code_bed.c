@@ -6,8 +6,6 @@
 #include <internal/assert.h>
 #include <mosaik/text.h>
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 MK_STRUCT_DEFINE(bed_note, "BedNote", BED_NOTE_TABLE)
@@ -81,18 +79,26 @@ static void bed_step(struct coa_context *c, char verb, uint8_t key, size_t n)
         coa_set_timer(c, (struct mk_str){&name, 1}, verb == 'c' ? COA_NEVER : c->time_ms + n);
 }
 
+/* Reads the digits at *at, and passes the character after them. */
+static size_t bed_number(struct mk_str script, size_t *at)
+{
+    size_t n = 0;
+
+    for (; *at < script.n && script.p[*at] >= '0' && script.p[*at] <= '9'; ++*at)
+        n = 10 * n + (size_t)(script.p[*at] - '0');
+    ++*at;
+    return n;
+}
+
 static int bed_run_script(struct coa_context *c, const void *input)
 {
-    char script[256], *at = script;
-    const struct bed_do *in = input;
+    const struct mk_str script = ((const struct bed_do *)input)->script;
 
-    (void)snprintf(script, sizeof script, "%.*s", (int)in->script.n, in->script.p);
-    while (*at != '\0') {
-        const char verb = *at;
-        const uint8_t key = (uint8_t)strtoul(at + 1, &at, 10);
+    for (size_t at = 0; at < script.n;) {
+        const char verb = script.p[at++];
+        const uint8_t key = (uint8_t)bed_number(script, &at);
 
-        bed_step(c, verb, key, strtoul(at + 1, &at, 10));
-        at += *at == ' ';
+        bed_step(c, verb, key, bed_number(script, &at));
     }
     return 0;
 }

@@ -88,8 +88,12 @@ test('organism_code', executable('test_code', 'test_code.c', include_directories
 scenario_code = executable('scenario_code', 'scenario_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                            dependencies: [organisms_dep, sim_dep, cmocka_dep])
 test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
-test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['CODE_SEEDS=500'], suite: ['sim', 'nightly'],
+test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['TEST_LONG=1'], suite: ['sim', 'nightly'],
      timeout: 3600)
 test('organism_provenance', executable('test_provenance', 'test_provenance.c', root / 'test/unit/proof_bed.c', link_with: code_bed,
                                        include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+if python_loads_library
+  test('live_organism_provenance', python, args: [apart, files('live_provenance.py'), coalition_exe], depends: mosaik_ffi,
+       env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+endif

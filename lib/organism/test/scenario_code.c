@@ -22,6 +22,7 @@
 #define QUIET_MS 5000u /* in which something must not happen */
 #define COPY_NODE 32u
 #define SEEDS 12u
+#define LONG_SEEDS 500u
 #define FOR_EACH(i, bits)               \
     for (unsigned i = 0; i < c->n; i++) \
         if (((bits) >> i & 1) != 0)
@@ -627,8 +628,7 @@ static void live_through_faults(unsigned seed)
 
 static void upgrades_survive_crashes_and_partitions(void **state)
 {
-    const char *text = getenv("CODE_SEEDS");
-    const unsigned seeds = text != NULL ? (unsigned)strtoul(text, NULL, 10) : SEEDS;
+    const unsigned seeds = getenv("TEST_LONG") != NULL ? LONG_SEEDS : SEEDS;
 
     (void)state;
     for (unsigned seed = 1; seed <= seeds; seed++)

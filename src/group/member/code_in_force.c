@@ -45,19 +45,19 @@ void mk_code_in_force_received(struct mk_member *m, struct mk_bytes code)
         witnesses += x->used && x->up && x->in_roster && mk_id_eq(&x->lacked_code, &m->lacked_code);
     }
     if (witnesses >= mk_trust_to_forge(mk_seals_trust(g), mk_group_roster(g))) {
-        g->revise.lacked = why;
+        g->code_in_force.lacked = why;
         mk_group_wake(g);
     }
 }
 
 const char *mk_code_in_force_lacked(const struct mk_group *g)
 {
-    return g->revise.lacked.text[0] != '\0' ? g->revise.lacked.text : NULL;
+    return g->code_in_force.lacked.text[0] != '\0' ? g->code_in_force.lacked.text : NULL;
 }
 
 static void code_hand_over(struct mk_group *g)
 {
-    g->revise.lead_until_ns = mk_now(g->env) + CODE_HAND_OVER_NS;
+    g->code_in_force.lead_until_ns = mk_now(g->env) + CODE_HAND_OVER_NS;
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *x = g->members.v[i];
 
@@ -71,9 +71,9 @@ bool mk_code_in_force_stops(struct mk_group *g)
 {
     if (mk_code_in_force_lacked(g) == NULL)
         return false;
-    if (mk_group_leads(g) && g->revise.lead_until_ns == 0)
+    if (mk_group_leads(g) && g->code_in_force.lead_until_ns == 0)
         code_hand_over(g);
-    if (!mk_group_leads(g) || mk_now(g->env) >= g->revise.lead_until_ns)
+    if (!mk_group_leads(g) || mk_now(g->env) >= g->code_in_force.lead_until_ns)
         mk_life_stop(g, mk_code_in_force_lacked(g));
     return true;
 }
