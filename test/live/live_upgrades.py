@@ -314,7 +314,8 @@ def restoring():
     shutil.rmtree('west')
     must('restore', 'west.backup', 'west')
     start('west')
-    until(lambda: len(missed('west')['modules']) == 3, 'west to name the modules')
+    # The other members return its signed consent to the first upgrade.
+    until(lambda: missed('west')['modules'] == [hashes['r2'], hashes['r4']], 'west to name the other modules')
     must('host', 'agree', 'west', '--yes')
     healthy()
 
