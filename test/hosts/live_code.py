@@ -76,8 +76,7 @@ class Owner:
         """Agrees to the open proposal whose summary has the text, and returns what was shown."""
         def open_ones():
             return [p['hash'] for p in self.facts('host', 'agree', 'node', '--list')['proposals'] if text in p['summary']]
-        until(open_ones, f'a proposal at {self.name}')
-        return self.does('host', 'agree', 'node', open_ones()[-1], '--timeout', 1)
+        return self.does('host', 'agree', 'node', until(open_ones, f'a proposal at {self.name}')[-1], '--timeout', 1)
 
 
 @contextlib.contextmanager
@@ -193,6 +192,47 @@ def no_engine(_):
     west.env['COALITION_WASMTIME'] = wasm_bed.ENGINE
 
 
+def upgraded(_):
+    """a host that joins after an upgrade must accept both modules, and then runs the newer"""
+    author(south, 'next', revision=1, step=10)
+    proposing = south.start('upgrade', 'node', 'next.wasm', '--component', 'poll', '--wait', *WAIT)
+    for owner in north, west:
+        owner.agrees('upgrade')
+    said = proposing.communicate(timeout=2 * PATIENCE)[0]
+    assert proposing.returncode == 0, said
+    until(lambda: east.run('host', 'agree', 'node', hashes['next'], '--timeout', 1)[0] == 0, "East's late consent")
+    for owner in founders:
+        owner.runs('poll', 'next', 1)
+    join = 'host', 'join', 'harbour.json', '--at', late.address, '--name', 'late', '--component', 'poll', '--dir', 'node', *WAIT
+    said = late.does(*join, '--accept-code', hashes['poll'], status=2)
+    assert f'add --accept-code {hashes["next"]}' in said and not (late.node / 'node.toml').exists(), said
+    with terminal(b'y\n') as (_, how):
+        said = late.does(*join, **how)
+    assert hashes['poll'] in said and hashes['next'] in said and not late.has_compiled(), said
+    late.does(*RESTART)
+    for owner in founders[:3]:
+        owner.agrees('late')
+    late.does(*RESTART, '--wait', *WAIT)
+    late.runs('poll', 'next', 1)
+    assert add() == 12
+
+
+def kept(_):
+    """a rotation that keeps the data keeps the module in force, and cannot name another"""
+    old = (south.folder / 'poll.toml').read_text()
+    south.does('compose', 'organism', 'poll', 'next.wasm', '--key', 'south.key', *HOSTS, '-o', 'swapped.toml')
+    said = south.run('rotate', 'poll.toml', 'swapped.toml', '--keep-state', '--dry-run', '--key', 'south.key', '-o', 'swap')[1]
+    assert 'cannot be kept' in said and 'coalition upgrade' in said and old == (south.folder / 'poll.toml').read_text(), said
+    rotating = south.start('rotate', 'node', '--component', 'poll', '--admit', east.does('key', 'show', 'east.key').strip(),
+                           '--key', 'south.key', '-o', 'july', *WAIT)
+    for owner in *founders, late:
+        assert 'keeps the WebAssembly module' in owner.agrees('rotation')
+    said = rotating.communicate(timeout=3 * PATIENCE)[0]
+    assert rotating.returncode == 0, said
+    assert east.does('call', 'node', 'poll', 'add', '--key', 'east.key', *WAIT, stderr=subprocess.DEVNULL) == '22\n'
+    until(lambda: late.code('poll') == [('running', hashes['next'], 1)] * 2, 'both deployments at the late host')
+
+
 def added(_):
     """owners see the module that a rotation adds, and a release that was copied by hand waits for consent"""
     author(north, 'tides', step=3, memory_mib=16)
@@ -249,7 +289,7 @@ def main():
         print(f'1..0 # SKIP {wasm_bed.MISSING}')
         return 0
     try:
-        failed = play([no_consent, founding, reports, damaged, no_engine, added, private], None, go_on=False)
+        failed = play([no_consent, founding, reports, damaged, no_engine, added, private, upgraded, kept], None, go_on=False)
         for log in TOP.glob('*/node/host.log') if failed else ():
             print(*(f'# {log.parent.parent.name}: {line}' for line in log.read_text().splitlines()[-8:]), sep='\n')
         return int(failed)

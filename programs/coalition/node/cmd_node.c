@@ -265,7 +265,7 @@ static void node_run_until_stopped(struct running *r)
     r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
     releases_set_gate(r->releases, node_may_start_released, r);
     node_take_releases(r);
-    r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key, r->upgrades);
+    r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key, r->upgrades, r->code);
     for (;;) {
         mk_loop_run_until(r->loop, node_is_wanted, r,
                           node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS);

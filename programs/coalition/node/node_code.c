@@ -349,6 +349,13 @@ bool node_code_is_ready(struct node_code *c, const struct coa_node_component *en
     return (*at)->state == MK_CODE_RUNNING;
 }
 
+bool node_code_is_coming(const struct node_code *c, const struct mk_id *deployment)
+{
+    const struct gate *g = gate_of(c, deployment);
+
+    return g != NULL && (g->state == MK_CODE_FETCHING || g->state == MK_CODE_COMPILING);
+}
+
 bool node_code_is_due(const struct node_code *c)
 {
     return c->due;

@@ -28,6 +28,9 @@ void node_code_close(struct node_code *c); /* before the node; NULL is fine */
 bool node_code_is_ready(struct node_code *c, const struct coa_node_component *entry,
                         bool of_release);
 
+/** Is that deployment's code being fetched or compiled, so that its member will open by itself? */
+bool node_code_is_coming(const struct node_code *c, const struct mk_id *deployment);
+
 bool node_code_is_due(const struct node_code *c);
 /** Call it when that is true, and every few seconds, but not from the loop. True: the code of an
  * entry has become ready. */

@@ -3,6 +3,7 @@
 #include "host.h"
 #include "host_change.h"
 #include "later_hosts.h"
+#include "node_code.h"
 #include "node_log.h"
 #include "target.h"
 #include "upgrade/upgrade_member.h"
@@ -22,6 +23,7 @@ struct node_proposals {
     struct proposal_site site;
     struct proposal_files files;
     const struct mk_key *key;
+    const struct node_code *code;
     struct mk_id joining; /* the hash of HOST_JOIN_FILE, when it was last read */
     struct mk_id own;     /* of the proposal in it */
     struct mk_timer timer;
@@ -84,7 +86,8 @@ static void proposals_timer_cb(struct mk_timer *t)
 
 struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *node,
                                            const char *config, const struct mk_key *key,
-                                           struct upgrade_members *upgrades)
+                                           struct upgrade_members *upgrades,
+                                           const struct node_code *code)
 {
     struct node_proposals *p = mk_alloc(sizeof *p);
 
@@ -93,6 +96,7 @@ struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *
         mk_proposals_open(node, &(struct mk_proposals_options){proposals_admit_cb, p});
     p->site.upgrades = upgrades;
     p->key = key;
+    p->code = code;
     p->timer.cb = proposals_timer_cb;
     p->due = true;
     proposals_hint_later_hosts(p);
@@ -115,13 +119,26 @@ bool node_proposals_are_due(const struct node_proposals *p)
     return p->due || (p->rested && mk_proposals_changed(p->site.proposals));
 }
 
-/* A node that was seated long ago still has the file, and its proposal has expired. */
-static void proposals_offer_own(struct node_proposals *p, struct mk_bytes file, struct mk_arena *a)
+/* Such a member is not open yet, so the proposal would be treated as if it did not concern it. */
+static bool proposals_await_code(const struct node_proposals *p, const struct mk_proposal_header *h)
+{
+    for (size_t i = 0; i < h->committees.n; i++) {
+        if (node_code_is_coming(p->code, &h->committees.v[i].deployment))
+            return true;
+    }
+    return false;
+}
+
+/* A node that was seated long ago still has the file, and its proposal has expired. False: it must
+ * be tried again. */
+static bool proposals_offer_own(struct node_proposals *p, struct mk_bytes file, struct mk_arena *a)
 {
     struct mk_proposal_record r;
     struct mk_fault why = {{0}};
     int rv = mk_decode(&r, &mk_proposal_record_type, file, a, &why);
 
+    if (rv == 0 && proposals_await_code(p, &r.header))
+        return false;
     if (rv == 0) {
         p->own = mk_proposal_hash(&r.header);
         rv = mk_proposals_add(p->site.proposals, &r, &why);
@@ -130,6 +147,7 @@ static void proposals_offer_own(struct node_proposals *p, struct mk_bytes file, 
         proposals_warn(HOST_JOIN_FILE " is not offered; if this host still lacks a seat, run "
                                       "`coalition host join` again",
                        why.text);
+    return true;
 }
 
 static void proposals_read_own(struct node_proposals *p)
@@ -141,9 +159,8 @@ static void proposals_read_own(struct node_proposals *p)
     if (path_exists(path) && load_kept(&a, path, &file, NULL) == 0) {
         const struct mk_id hash = mk_hash(file);
 
-        if (!mk_id_eq(&hash, &p->joining))
-            proposals_offer_own(p, file, &a);
-        p->joining = hash;
+        if (!mk_id_eq(&hash, &p->joining) && proposals_offer_own(p, file, &a))
+            p->joining = hash;
     }
     mk_arena_done(&a);
 }
@@ -177,6 +194,10 @@ static void proposals_work_cb(void *arg, const struct mk_proposal_view *v)
     struct mk_proposal_record r = v->record;
 
     proposals_note_backing(p, v);
+    if (proposals_await_code(p, &r.header)) {
+        mk_proposals_note(p->site.proposals, &v->hash, "waits until the node has its code ready");
+        return;
+    }
     /* `host join` was run again, and owners should not be asked twice. */
     if (!mk_id_is_zero(&p->own) && !mk_id_eq(&p->own, &v->hash) &&
         host_change_seats(&r.header, p->site.self)) {
