@@ -185,7 +185,7 @@ int organism_code_proof_check(struct code_origin *ret, struct mk_bytes proof,
                               const struct mk_proof_rules *rules, struct mk_arena *a,
                               struct mk_fault *reterr)
 {
-    struct mk_surface_spec surface;
+    struct mk_surface_spec surface = {.name = ""};
     struct coa_component c;
     struct code_proof p;
     struct mk_proof map;

@@ -23,9 +23,9 @@
 #define COPY_NODE 32u
 #define SEEDS 12u
 #define LONG_SEEDS 500u
-#define FOR_EACH(i, bits)               \
-    for (unsigned i = 0; i < c->n; i++) \
-        if (((bits) >> i & 1) != 0)
+#define FOR_EACH(i, bits)                    \
+    for (unsigned(i) = 0; (i) < c->n; (i)++) \
+        if (((bits) >> (i)&1) != 0)
 
 static struct cluster *c;
 static const char *chains[CLUSTER_MEMBERS_MAX];
@@ -124,7 +124,7 @@ static char failure_of(unsigned i)
     const struct code_opt_failure failure = map_of(state_of(i), &a).failure;
 
     mk_arena_done(&a);
-    return failure.some ? (char)failure.v.module.file.hash.b[0] : '\0';
+    return (char)(failure.some ? failure.v.module.file.hash.b[0] : 0);
 }
 
 static bool is_reached(void *arg)
@@ -182,7 +182,7 @@ static void await_stop(unsigned member, char module)
     struct mk_id lacked = {0};
 
     run_until(has_stopped, &member);
-    if (!organism_code_lacked(why_stopped(member), &lacked) || lacked.b[0] != module)
+    if (!organism_code_lacked(why_stopped(member), &lacked) || lacked.b[0] != (uint8_t)module)
         fail_msg("member %u: %s", member, why_stopped(member));
 }
 
