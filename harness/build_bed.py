@@ -26,6 +26,14 @@ def use_zig():
         raise Missing('run `tools/outside install zig`')
 
 
+def use_python():
+    """The same for the interpreter of Python organisms."""
+    use_engine()
+    os.environ.setdefault('COALITION_INTERPRETER', str(OUTSIDE / 'python-wasm/python.wasm'))
+    if not os.path.exists(os.environ['COALITION_INTERPRETER']):
+        raise Missing('run `tools/outside install python-wasm`')
+
+
 def run_build(*args, cwd=None, env=None, program=PROGRAM):
     return subprocess.run([program, 'build', *map(str, args)], cwd=cwd, env=env, stdin=subprocess.DEVNULL,
                           capture_output=True, text=True, timeout=COMPILE_S)
@@ -57,9 +65,9 @@ def surfaces_hash(program, file, *options):
     return facts['surfaces_hash']
 
 
-def assert_same_as_native(built, native_program, native_file, *options):
+def assert_same_as_native(built, native_program, native_file, *options, native_options=()):
     """The stock program with the module gives the native program's results. `options` are those of `check organism`."""
     options = '--count', 60, '--from-revision', built['revision'], *options
-    native = surfaces_hash(native_program, native_file, *options)
+    native = surfaces_hash(native_program, native_file, *options, *native_options)
     assert surfaces_hash([PROGRAM], file_for(built, native_file), *options) == native, built
     return native

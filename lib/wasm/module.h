@@ -38,6 +38,8 @@ int wasm_interpreter_read(struct wasm_module **ret, struct mk_bytes bytes, struc
  * MK_EINVALID: m names another one, or their memories do not fit. */
 int wasm_module_link(struct wasm_module *m, struct wasm_module *interpreter,
                      struct mk_fault *reterr);
+/** The content of the first custom section with that name; lent from the file. */
+bool wasm_custom_section(struct mk_bytes *ret, struct mk_bytes file, const char *name);
 struct wasm_module *wasm_module_hold(struct wasm_module *m); /* returns m */
 void wasm_module_release(struct wasm_module *m);             /* NULL is fine */
 

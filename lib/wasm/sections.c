@@ -2,6 +2,8 @@
  * it on the signatures of the exports, which the host calls unchecked. */
 #include "wasm/sections.h"
 
+#include "wasm/module.h"
+
 #include "wasm/abi.h"
 #include "wasm/host.h"
 #include "wasm/manifest.h"
@@ -124,6 +126,20 @@ static bool sections_next(struct mk_reader *in, struct sections_section *ret)
         ret->name = mk_bytes_str(sections_vector(&ret->body));
     in->failed |= ret->body.failed;
     return !in->failed;
+}
+
+bool wasm_custom_section(struct mk_bytes *ret, struct mk_bytes file, const char *name)
+{
+    struct mk_reader in = sections_begin(file);
+    struct sections_section x;
+
+    while (sections_next(&in, &x)) {
+        if (x.id == SECTIONS_CUSTOM && mk_str_is(x.name, name)) {
+            *ret = MK_BYTES(x.body.p, x.body.n);
+            return true;
+        }
+    }
+    return false;
 }
 
 struct sections_segment {

@@ -16,6 +16,9 @@ from ctypes import (POINTER, byref, c_bool, c_char_p, c_int, c_size_t, c_uint, c
                     c_uint8, c_uint32, c_uint64, c_void_p)
 from typing import Any, Callable, Iterator, Optional, Sequence
 
+from ._errors import (BadSignature as BadSignature, Closed as Closed, Malformed as Malformed, MosaikError as MosaikError,
+                      NotFound as NotFound, Refused as Refused, Stale as Stale, TimedOut as TimedOut,
+                      Unreachable as Unreachable)
 from ._os import LIBRARY
 
 ERR_ROOM = 400  # MK_FAULT_MAX
@@ -264,55 +267,6 @@ _SIGNATURES = {
     'jwt_ticket': (None, [_A, _S, POINTER(Bytes)]),
     'acl_json': (c_int, [_A, _S, c_size_t, POINTER(Bytes), _S]),
 }
-
-
-class MosaikError(Exception):
-    """What the library refused or could not do: a code of mosaik/error.h, and one line."""
-
-    code = 0
-    details: Optional[dict[str, Any]] = None  # of an error of coalition.aio: all that the tool said
-
-    def __init__(self, code: int, text: str) -> None:
-        super().__init__(text)
-        self.code = code
-
-
-class Malformed(MosaikError):
-    """Bytes or a text that are not what they should be."""
-
-
-class NotFound(MosaikError):
-    """It is not there; of a lookup: proven not to be there."""
-
-
-class TimedOut(MosaikError):
-    """Not in time; of a write: its outcome is not known."""
-
-
-class Refused(MosaikError):
-    """A rule or a clause says no; the text says which."""
-
-    @property
-    def rule(self) -> str:
-        """The name before the text's first colon, such as 'full'; empty if there is no colon."""
-        name, colon, _ = str(self).partition(':')
-        return name if colon else ''
-
-
-class Unreachable(MosaikError):
-    """Nobody answered, or no majority."""
-
-
-class Closed(MosaikError):
-    """The object is gone, or it can never be."""
-
-
-class Stale(MosaikError):
-    """Nothing certified is fresh enough."""
-
-
-class BadSignature(MosaikError):
-    """A signature or a proof does not hold."""
 
 
 _BY_CODE = {-3: Malformed, -5: NotFound, -7: TimedOut, -8: Closed, -10: Closed, -11: Refused,

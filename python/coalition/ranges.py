@@ -21,15 +21,13 @@ from . import _growth
 from ._checked import checked, whole
 from ._datum import _Reader
 from ._library import OUT, Bytes, MosaikError, check, fail, handle, library, text
+from ._range_query import _AFTER, _BEFORE, _FROM, _PREFIX, _query
 from .agent import Bond, Path, Surface, milliseconds
-from .codec import sequence, sized, varint
 from .layout import type_of
 from .proofs import _REFUSED, _decode, _ms
 from .values import decode
 
 __all__ = ['Page', 'ProvenRange', 'read_range', 'scan', 'check_range']
-
-_PREFIX, _FROM, _AFTER, _BEFORE = b'\0', b'\1', b'\2', b'\4'  # enum mk_range_cut
 
 
 @dataclass(frozen=True)
@@ -92,10 +90,6 @@ def _cuts(surface: Surface, prefix: Any, start: Any, stop: Any, after: Any, reve
     given = (('prefix', _PREFIX, prefix), ('start', _FROM, start), ('stop', _BEFORE, stop),
              ('after', _BEFORE if reverse else _AFTER, after))
     return [cut + _encode_bound(surface, what, value) for what, cut, value in given if value is not None]
-
-
-def _query(cuts: list[bytes], reverse: bool, limit: int) -> bytes:
-    return varint(int(reverse)) + varint(limit) + sequence([sized(cut) for cut in cuts])
 
 
 def _take_sized(reader: _Reader) -> bytes:

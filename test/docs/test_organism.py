@@ -127,4 +127,17 @@ def module_in_rust(folder):
     build_bed.assert_same_as_native(built, [project / 'target/debug/pledges'], project / 'example.toml')
 
 
-frame.main(*map(tutorial, LANGUAGES), same_hashes, module_in_c, module_in_rust)
+def module_in_python(folder):
+    """the same in Python"""
+    if 'python' not in LANGUAGES:
+        raise frame.Missing('Python is not among LANGUAGES')
+    build_bed.use_python()
+    follow(Path(folder), 'python', [b for b in steps('python') if b.script.startswith('coalition new organism pledges') or
+                                    (b.script.startswith('--- ') and b.options['on'] == 'here/pledges')])
+    project = Path(folder, 'here/pledges')
+    built = build_bed.build(project, program=only('bin/coalition'))
+    native = 'env', 'PYTHONPATH=' + installation.python_environment()['PYTHONPATH'], sys.executable, project / 'pledges.py'
+    build_bed.assert_same_as_native(built, native, project / 'example.toml')
+
+
+frame.main(*map(tutorial, LANGUAGES), same_hashes, module_in_c, module_in_rust, module_in_python)

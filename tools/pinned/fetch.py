@@ -57,8 +57,8 @@ def verified(source: Source, archive: Path) -> dict[str, bytes]:
     return files
 
 
-def download(name: str) -> dict[str, bytes]:
-    source = SOURCES[name]
+def download_source(name: str, source: Source, advice: str) -> dict[str, bytes]:
+    """advice: what to do with an archive that was downloaded by hand."""
     allowed = os.environ.get('DEPS_FROM', KINDS).replace(',', ' ').split()
     if unknown := set(allowed) - set(KINDS.split(',')):
         raise Failure(f'DEPS_FROM names {min(unknown)}; it takes any of {KINDS}')
@@ -75,8 +75,12 @@ def download(name: str) -> dict[str, bytes]:
             reasons.append(f'{origin.kind}: {error}')
     link = next((origin.url for origin in source.origins if isinstance(origin, Upstream)), 'it')
     raise Failure(f'cannot fetch {name} {source.version}\n' + textwrap.indent('\n'.join(reasons), '  ') +
-                  f'\nDownload {link} elsewhere and run `tools/deps add {name} FILE`, '
-                  'or build from the source archive of a release, which includes it.')
+                  f'\nDownload {link} elsewhere and {advice}')
+
+
+def download(name: str) -> dict[str, bytes]:
+    return download_source(name, SOURCES[name], f'run `tools/deps add {name} FILE`, '
+                                                'or build from the source archive of a release, which includes it.')
 
 
 def fetch(name: str, archive: Path | None = None) -> Path:

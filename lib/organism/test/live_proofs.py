@@ -28,6 +28,14 @@ def module(folder):
     build_bed.assert_same_as_native(built, [PROGRAM], file, '--commands', commands)
 
 
+def python_module(folder):
+    """so does the source in Python"""
+    build_bed.use_python()
+    built = build_bed.build(IN_PYTHON[-1], '-o', os.path.join(folder, 'module.wasm'))
+    file, commands = file_and_samples(folder)
+    build_bed.assert_same_as_native(built, [PROGRAM], file, '--commands', commands)
+
+
 def send(notary, command, **arguments):
     facts('call', notary.dir, command, json.dumps(arguments), '--timeout', int(PATIENCE))
 
@@ -83,4 +91,4 @@ def no_anchor(folder):
     refused(2, 'states no committee or operator', 'anchor', os.path.join(ROOT, 'examples/map.toml'))
 
 
-main(languages, module, roster_change, no_anchor)
+main(languages, module, python_module, roster_change, no_anchor)

@@ -96,4 +96,6 @@ test('organism_provenance', executable('test_provenance', 'test_provenance.c', r
 if python_loads_library
   test('live_organism_provenance', python, args: [apart, files('live_provenance.py'), coalition_exe], depends: mosaik_ffi,
        env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+  test('program_build_python', python, args: [files('../../../test/program/test_build_python.py'), coalition_exe], depends: mosaik_ffi,
+       env: python_env + [organisms_path], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
 endif

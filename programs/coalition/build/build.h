@@ -43,7 +43,8 @@ struct build {
     const char *work;  /* an empty folder inside it, which is removed at the end; absolute */
     bool install;      /* --install */
     bool trust_source; /* --trust-source */
-    bool checking;     /* --check */
+    const char *interpreter_file; /* --interpreter, or NULL */
+    bool checking;                /* --check */
 
     struct mk_buf module;            /* the result */
     struct wasm_module *interpreter; /* held, if the module names one */
@@ -59,6 +60,7 @@ struct build_language {
 };
 extern const struct build_language build_c;
 extern const struct build_language build_rust;
+extern const struct build_language build_python;
 
 /* --- the project (project.c) ------------------------------------------------------------------ */
 
@@ -136,6 +138,8 @@ int build_seal(struct build *b, const char *path, const char *compiler);
 /** The same with wasm_build_image(). It fills in the limits, the language and the log of `how`, and
  * takes a reference to the interpreter. */
 int build_seal_image(struct build *b, struct wasm_module *interpreter, struct wasm_build how);
+/** Appends a file of at most WASM_FILE_MAX bytes. */
+int build_read_file(struct mk_buf *out, const char *path);
 /** Reads a module from a file that the user named. It is given. */
 int build_read_module(struct wasm_module **ret, const char *path);
 

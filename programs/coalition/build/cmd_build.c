@@ -202,6 +202,8 @@ int cmd_build(int argc, char **argv)
         {"type", 0, "TYPE", "The organism to build, if the source defines several",
          .text = &o.type},
         {"install", 0, NULL, "Download a missing compiler without asking", .given = &b.install},
+        {"interpreter", 0, "FILE", "Python: take the interpreter from this file or node folder",
+         .text = &b.interpreter_file},
         {"trust-source", 0, NULL, "Let the source's build scripts run outside the sandbox",
          .given = &b.trust_source},
         {0}};

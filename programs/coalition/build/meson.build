@@ -7,3 +7,9 @@ coalition_generated += custom_target(output: 'build_c_files.c', input: guest_c_f
 coalition_src += files('rust.c')
 coalition_generated += custom_target(output: 'build_rust_files.c', input: files('rustc.sh'),
   command: [python, embed, '@OUTPUT@', 'build_rust_files', meson.current_source_dir(), '@INPUT@'])
+
+coalition_src += files('python.c', 'python_interpreter.c')
+foreach symbol, sources : {'build_python_files': guest_python_files, 'build_python_recipe': guest_python_recipe}
+  coalition_generated += custom_target(output: symbol + '.c', input: sources,
+    command: [python, embed, '@OUTPUT@', symbol, meson.project_source_root(), '@INPUT@'])
+endforeach

@@ -12,6 +12,7 @@
 static const struct build_language *const project_languages[] = {
     &build_rust,
     &build_c,
+    &build_python,
 };
 
 MK_SEQ_DEFINE(build_names, mk_name, PROJECT_NAMES_MAX, 0)

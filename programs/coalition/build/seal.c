@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
-static int seal_read_file(struct mk_buf *out, const char *path)
+int build_read_file(struct mk_buf *out, const char *path)
 {
     FILE *f = fopen(path, "re");
     char chunk[16384];
@@ -31,7 +31,7 @@ int build_read_module(struct wasm_module **ret, const char *path)
 {
     struct mk_buf bytes = {0};
     struct mk_fault fault;
-    int status = seal_read_file(&bytes, path);
+    int status = build_read_file(&bytes, path);
 
     if (status == 0 && wasm_module_read(ret, mk_buf_bytes(&bytes), &fault) != 0)
         status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
@@ -65,7 +65,7 @@ int build_seal(struct build *b, const char *path, const char *compiler)
     struct wasm_build how = {.compiler = compiler};
     struct mk_buf code = {0}, log = {0};
     struct mk_fault fault;
-    int status = seal_read_file(&code, path);
+    int status = build_read_file(&code, path);
 
     seal_complete(b, &how, &log);
     if (status == 0)

@@ -15,7 +15,7 @@ from ._base import Organism
 from ._definition import added, command, observe, observe_gap, query
 from ._driver import Driver
 from ._hints import AddedIn, Since
-from ._native import Refusal
+from ._kinds import Refusal
 from ._replica import Replica
 from ._state import Map, OrderedMap, Stream
 

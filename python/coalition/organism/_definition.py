@@ -15,7 +15,7 @@ from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optio
 from .._growth import has_added_fields
 from ..layout import _Codec, _outermost, _put_at, type_of
 from ._hints import Fields, Shape, additions, hints_of, outermost, shape_of, since_of
-from ._native import COMMAND, GAP, QUERY, SOURCE
+from ._kinds import COMMAND, GAP, QUERY, SOURCE
 from ._state import Context, Map, OrderedMap, Stream
 
 F = TypeVar('F', bound=Callable[..., Any])

@@ -10,7 +10,8 @@ from typing import Iterator
 
 from .._library import Closed, Refused, check, fail
 from ._definition import Definition
-from ._native import ANSWER_MAX, SOURCE, Refusal, native
+from ._kinds import SOURCE, Refusal
+from ._native import ANSWER_MAX, native
 from ._state import Context
 
 _CLOSED = -10  # MK_ECLOSED

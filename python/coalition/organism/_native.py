@@ -7,21 +7,12 @@ from ctypes import (POINTER, c_bool, c_char, c_char_p, c_int, c_size_t, c_uint, 
 from types import SimpleNamespace
 from typing import Any
 
-from .._library import Bytes, Refused, library
+from .._library import Bytes, library
 
-COMMAND, QUERY, SOURCE, START, TIMER, UPGRADE, GAP = range(7)  # enum mkf_rule_kind
 DONE = 0x600d          # MKF_RULE_DONE
-NEVER = 2**64 - 1      # COA_NEVER
 ANSWER_MAX = 64 << 10  # MK_ANSWER_MAX
 RANGE_CURSOR = c_uint64 * 66  # struct mk_range_cursor
-_REFUSED = -11         # MK_EREFUSED
-
-
-class Refusal(Refused):
-    """Raise it in a rule: nothing changes, and the sender gets the text, by convention 'rule: explanation'."""
-
-    def __init__(self, text: str) -> None:
-        super().__init__(_REFUSED, text)
+buffer = ctypes.create_string_buffer
 
 
 class Call(ctypes.Structure):

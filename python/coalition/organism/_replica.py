@@ -10,7 +10,8 @@ from typing import Any, Callable, Generic, Optional, TypeVar
 from .._checked import whole
 from .._library import Bytes, MosaikError, Refused, check, text
 from ._base import Organism
-from ._native import Refusal, native
+from ._kinds import Refusal
+from ._native import native
 from ._service import Service
 from ._state import Context
 

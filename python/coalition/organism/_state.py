@@ -1,14 +1,13 @@
 """An organism's maps and streams. They hold no data: each access goes to the library."""
 from __future__ import annotations
 
-import ctypes
 from typing import Any, Generic, Iterator, MutableMapping, TypeVar
 
 from .._checked import whole
+from .._range_query import _AFTER, _BEFORE, _FROM, _PREFIX, _query
 from ..layout import _put_at
-from ..ranges import _AFTER, _BEFORE, _FROM, _PREFIX, _query
 from ._hints import Shape
-from ._native import RANGE_CURSOR, Call, native
+from ._native import RANGE_CURSOR, Call, buffer, native
 
 K = TypeVar('K')
 V = TypeVar('V')
@@ -71,7 +70,7 @@ class Map(MutableMapping[K, V]):
         native.rule_delete(self._context.writable(), self._index, raw, len(raw))
 
     def __iter__(self) -> Iterator[K]:
-        cursor = ctypes.create_string_buffer(32)
+        cursor = buffer(32)
         while native.rule_next(address := self._context.address(), self._index, cursor):
             call = Call.from_address(address)
             yield self._key.decode(call.key[:call.n_key])

@@ -1,0 +1,5 @@
+"""A WebAssembly module has no driver, but its source may import the name."""
+
+
+class Driver:
+    pass

@@ -1,0 +1,17 @@
+# `coalition build` carries these files. README.md says what they are.
+guest_python_recipe = files('imports.c', 'interpreter.c', 'interpreter.h', 'memory.c', 'pyconfig.h', 'system.c',
+                            '../../lib/wasm/abi.h')
+foreach name : ['__init__', 'common', 'cpython', 'fetch', 'origins', 'sources']
+  guest_python_recipe += files('../../tools/pinned' / name + '.py')
+endforeach
+
+guest_python_files = files('guest/boot.py', 'guest/_image.py', 'guest/_system.py')
+foreach name : ['__init__', '_crypto', '_growth', '_library',
+                'organism/_driver', 'organism/_native', 'organism/_program', 'organism/_replica']
+  guest_python_files += files('guest/coalition' / name + '.py')
+endforeach
+foreach name : ['_checked', '_datum', '_errors', '_range_query', 'codec', 'crypto', 'layout', 'organism/__init__',
+                'organism/_base', 'organism/_definition', 'organism/_hints', 'organism/_kinds', 'organism/_rules',
+                'organism/_state']
+  guest_python_files += files('../coalition' / name + '.py')
+endforeach

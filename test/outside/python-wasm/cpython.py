@@ -1,0 +1,1 @@
+../../../tools/pinned/cpython.py
