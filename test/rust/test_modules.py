@@ -134,7 +134,7 @@ def mistakes(folder):
     """a driver, a missing lock file and a missing target are explained"""
     env, project = environment(), Path(folder, 'alarm')
     project_of(CRATE / 'examples/alarm.rs', project)
-    fails(1, 'has a driver', project, '--trust-source', env=env)
+    fails(1, 'can have no driver', project, '--trust-source', env=env)
     (project / 'Cargo.lock').unlink()
     fails(1, 'has no Cargo.lock', project, '--trust-source', '--check', '00' * 32, env=env)
     rustc = write(folder, 'rustc', f'#!/bin/sh\nexec rustc --sysroot {folder} "$@"\n', 0o755)

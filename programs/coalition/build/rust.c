@@ -246,8 +246,8 @@ static const char *const *rust_environment(struct build *b, const struct rust_bu
 static int rust_compile(struct build *b, const struct rust_build *r, const char *wrapper,
                         const char **ret)
 {
-    const char *argv[8] = {"cargo", "build", "--release", "--target=" RUST_TARGET,
-                           "--message-format=json-render-diagnostics"};
+    const char *argv[9] = {"cargo",    "build",     "--release",
+                           "--target", RUST_TARGET, "--message-format=json-render-diagnostics"};
     struct mk_buf messages = {0};
     const struct build_command compile = {.doing = "compiling the project",
                                           .argv = argv,
