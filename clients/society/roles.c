@@ -38,8 +38,8 @@ static void roles_print(struct coa_tool *t, struct mk_str name, membership_role_
 {
     static const char *const effects[] = {
         [membership_role_Member] = "an ordinary member",
-        [membership_role_Reader] = "a reader: it and its agents can read everything, and change "
-                                   "nothing",
+        [membership_role_Reader] = ("a reader: it and its agents can read everything, and change "
+                                    "nothing"),
         [membership_role_Editor] = "an editor: it may prioritize, cancel and reopen any task"};
 
     if (t->json)
