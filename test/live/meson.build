@@ -64,6 +64,11 @@ foreach name, programs : live_tests
        priority: name in long_live ? 2 : 1)
 endforeach
 if python_loads_library
+  test('live_poll_module', python,
+       args: [apart, files('live_poll_module.py'), coalition_exe, meson.project_build_root(),
+              get_option('b_sanitize')] + cc.cmd_array(),
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: installed_targets,
+       protocol: 'tap', suite: ['live', 'heavy'], timeout: 900, priority: 2)
   foreach name : ['headroom', 'lost_majority']
     test('live_' + name, python, args: [apart, files('live_' + name + '.py'), coalition_exe],
          env: python_env + ['PYTHONPATH=' + root / 'python'], depends: [mosaik_ffi],
