@@ -1,4 +1,5 @@
-# `coalition build` carries these files. README.md says what they are.
+# `coalition build` carries these files. The C files are compiled with CPython into the shared interpreter. guest/
+# loads the script, and guest/coalition replaces the files of the package that need ctypes.
 guest_python_recipe = files('imports.c', 'interpreter.c', 'interpreter.h', 'memory.c', 'pyconfig.h', 'system.c',
                             '../../lib/wasm/abi.h')
 foreach name : ['__init__', 'common', 'cpython', 'fetch', 'origins', 'sources']

@@ -45,7 +45,7 @@ def probe(folder):
     """standard modules and bugs act as they do natively; a module has no memory of calls, files, clock or entropy"""
     use_python()
     native_file = write(folder, 'native.toml', HEAD + 'type = "probe"\n')
-    module_file = file_for(build(PROBE, '-o', Path(folder, 'module.wasm'), '--fuel', 10**9), native_file)
+    module_file = file_for(build(PROBE, '-o', Path(folder, 'module.wasm')), native_file)
     module = PROGRAM, 'check', 'organism', module_file
     native = sys.executable, PROBE, 'check', 'organism', native_file, *OWN_PYTHON
 

@@ -31,7 +31,7 @@ def module(folder):
 def python_module(folder):
     """so does the source in Python"""
     build_bed.use_python()
-    built = build_bed.build(IN_PYTHON[-1], '-o', os.path.join(folder, 'module.wasm'))
+    built = build_bed.build(IN_PYTHON[-1], '-o', os.path.join(folder, 'module.wasm'), '--fuel', 10**10)  # for 65,536 items
     file, commands = file_and_samples(folder)
     build_bed.assert_same_as_native(built, [PROGRAM], file, '--commands', commands)
 

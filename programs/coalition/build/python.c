@@ -8,6 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+/* A line of Python takes hundreds of instructions. */
+#define PYTHON_FUEL_DEFAULT (10 * WASM_FUEL_DEFAULT)
+
 extern const char *const build_python_files[][2];
 
 struct python_job {
@@ -145,6 +148,8 @@ static int python_make(struct build *b)
     struct wasm_module *interpreter = NULL;
     int status = python_choose_script(b, &job.script);
 
+    if (b->settings.fuel == 0)
+        b->settings.fuel = PYTHON_FUEL_DEFAULT;
     if (status == 0)
         status = build_python_interpreter(b, &interpreter);
     job.interpreter = interpreter;

@@ -12,8 +12,9 @@ import _coalition as host
 import _system
 from coalition.organism import _program
 
-# Each level uses the engine's native stack. Python must reach its own limit first, since only that is equal on all hosts.
-_C_RECURSION_LIMIT = 1000
+# Each level of recursion through C takes up to 1 KiB of the engine's stack, which has 1 MiB in a rule and more at build
+# time. Python must reach its own limit first, since only that is equal on all hosts.
+_C_LEVELS_IN_BUILD, _C_LEVELS_IN_RULE = 2000, 400
 # What standard modules import only when they need it. A rule cannot load a source file.
 _LATE_IMPORTS = {
     'sys': ['_pylong', 'copy', 'copyreg', 'heapq', 'warnings', 'weakref',
@@ -98,7 +99,7 @@ def _run_script(script: str) -> None:
 def load() -> None:
     global _organism
     _system.install()
-    host.limit_c_recursion(_C_RECURSION_LIMIT)
+    host.limit_c_recursion(_C_LEVELS_IN_BUILD)
     _boot.on_project_source.append(_note_source)
     try:
         for name in _LATE_IMPORTS['sys']:
@@ -142,4 +143,5 @@ def finish() -> Optional[Callable[[int, int], None]]:
     gc.collect()
     _make_immortal()
     gc.freeze()
+    host.limit_c_recursion(_C_LEVELS_IN_RULE)
     return _organism.run
