@@ -224,6 +224,9 @@ static int form_id(struct reader *r, const struct mk_type *t, const struct coa_t
 
 /* --- lists --------------------------------------------------------------------------------- */
 
+/* A stranger's layout may give an item a mebibyte, and its text may have two bytes. */
+#define FORM_LISTS_MIB 256u
+
 struct form_item {
     struct mk_bytes key; /* what orders it */
     size_t number;       /* in the file */
@@ -288,6 +291,10 @@ static int form_list(struct reader *r, const struct mk_type *t, enum form_unit u
         return coa_reader_fail(r, n->children[t->limit].at,
                                "%s has %zu items; at most %zu are allowed", coa_reader_name(n),
                                n->n, t->limit);
+    r->list_bytes += (uint64_t)n->n * t->inner->size;
+    if (r->list_bytes > (uint64_t)FORM_LISTS_MIB << 20)
+        return coa_reader_fail(r, n->at, "with %s, the lists would take over %u MiB of memory",
+                               coa_reader_name(n), FORM_LISTS_MIB);
     items = n->n > 0 ? mk_arena_take(r->arena, n->n * t->inner->size) : NULL;
     for (size_t i = 0; i < n->n && rv == 0; i++)
         rv = form_value(r, t->inner, unit, &n->children[i], NULL, items + i * t->inner->size);

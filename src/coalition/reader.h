@@ -22,6 +22,7 @@ struct reader {
     struct mk_buf *spanned;       /* struct reader_spanned; NULL: nobody asks */
     bool allows_zero;             /* ids: in data, unlike in a configuration, all zero is a value */
     const struct coa_tree *table; /* whose key is being read */
+    uint64_t list_bytes;          /* of memory, in all lists so far */
 };
 
 /** A stable id in a content that must stand in [[span.organism]], too. */

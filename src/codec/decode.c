@@ -258,16 +258,18 @@ static int decode_items(struct input *in, const struct mk_type *t, uint8_t *item
 
 static int decode_seq(struct input *in, const struct mk_type *t, struct mk_ids *ret)
 {
-    size_t least = decode_len_min(t->inner);
+    size_t least;
     mk_u128_d n;
     uint8_t *items;
     int rv;
 
-    MK_ASSERT(least > 0);
     MK_ASSERT((t->flags & MK_SEQ_KEYED) == 0 || t->inner->kind == MK_KIND_STRUCT);
     rv = decode_varint(in, 64, &n);
     if (rv != 0)
         return rv;
+    /* An empty list has one byte, which must not pay for a walk over a large type. */
+    least = n > 0 ? decode_len_min(t->inner) : 1;
+    MK_ASSERT(least > 0);
     if (n > in->n / least)
         return decode_fail(in, MK_EMALFORMED, "the count exceeds the input");
     /* The product below could overflow where size_t has 32 bits, as in WebAssembly. */

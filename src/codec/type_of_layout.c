@@ -8,6 +8,8 @@
 
 #include "codec/scalar.h"
 
+#include <internal/libc.h>
+
 #include <string.h>
 
 #define LAYOUT_DEPTH_MAX 32u
@@ -161,6 +163,23 @@ static struct built layout_scan_fields(struct scan *s, const char *name)
     return layout_finish(s, t, b);
 }
 
+static int layout_tag_order(const void *x, const void *y)
+{
+    const struct mk_field *a = x, *b = y;
+
+    return (a->tag > b->tag) - (a->tag < b->tag);
+}
+
+/* Otherwise bytes that were stored as one variant's payload could be read as another's pointers. */
+static void layout_check_tags(struct scan *s, struct mk_field *io, size_t n)
+{
+    if (n > 1)
+        mk_sort(io, n, sizeof *io, layout_tag_order);
+    for (size_t i = 1; i < n; i++)
+        if (io[i - 1].tag == io[i].tag)
+            layout_fail(s, "two variants have the same number");
+}
+
 /* From behind '(' to behind ')'. The payloads share what follows the tag. */
 static struct built layout_scan_variants(struct scan *s, const char *name)
 {
@@ -195,6 +214,7 @@ static struct built layout_scan_variants(struct scan *s, const char *name)
     v = mk_arena_copy(s->arena, variants.p, variants.n);
     t.n_fields = variants.n / sizeof *v;
     t.fields = v;
+    layout_check_tags(s, (void *)variants.p, t.n_fields);
     mk_buf_done(&variants);
     for (size_t i = 0; i < t.n_fields; i++)
         v[i].offset = layout_align_up(sizeof(uint32_t), align);

@@ -419,6 +419,8 @@ static void test_types_of_layouts(void **state)
         "u8>u8>u8",
         "(A=0)",
         "A(B=00)",
+        "A(B=0{a:[16]u8},C=0{a:bytes})",
+        "A{a:*(B=2,C=1,D=2)}",
         ("A{a:[131072]u8,b:[131072]u8,c:[131072]u8,d:[131072]u8,"
          "e:[131072]u8,f:[131072]u8,g:[131072]u8,h:[131072]u8,i:u8}")};
     const struct mk_type *key, *value;
@@ -438,6 +440,28 @@ static void test_types_of_layouts(void **state)
     assert_string_equal(value->name, "Sum");
     assert_int_equal(mk_type_of_layout(&key, &value, MK_STR("str"), &a, NULL), 0);
     assert_null(key);
+    assert_int_equal(mk_type_of_layout(&key, &value, MK_STR("A(B=2,C=0,D=1)"), &a, NULL), 0);
+    mk_arena_done(&a);
+}
+
+/* A stranger may have written both the layout and the text. */
+static void test_lists_that_take_too_much_memory(void **state)
+{
+    const struct mk_type *t;
+    struct mk_arena a = {0};
+    struct mk_buf text = {0};
+    struct mk_fault fault;
+    struct mk_ids list;
+
+    (void)state;
+    assert_int_equal(mk_type_of_layout(NULL, &t, MK_STR("*[131072]u8"), &a, NULL), 0);
+    for (unsigned i = 0; i < 4096; i++)
+        mk_buf_put_str(&text, i == 0 ? "[0" : ",0");
+    mk_buf_put_str(&text, "]");
+    assert_int_equal(coa_read_json(&list, t, "f", mk_buf_str(&text), &a, &fault), MK_EMALFORMED);
+    assert_non_null(strstr(fault.text, "over 256 MiB of memory"));
+    assert_true(a.used < 16u << 20);
+    mk_buf_done(&text);
     mk_arena_done(&a);
 }
 
@@ -487,6 +511,7 @@ int main(void)
         cmocka_unit_test(test_amounts),
         cmocka_unit_test(test_there_and_back),
         cmocka_unit_test(test_types_of_layouts),
+        cmocka_unit_test(test_lists_that_take_too_much_memory),
         cmocka_unit_test(test_surfaces),
         cmocka_unit_test(test_types_by_name),
         cmocka_unit_test(test_pairs),
