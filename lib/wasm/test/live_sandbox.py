@@ -1,10 +1,12 @@
 """A hostile WebAssembly module harms neither its hosts nor their other organisms: live_sandbox.py PROGRAM. Speaks TAP."""
+import fcntl
 import glob
 import os
 import shutil
 import subprocess
 import sys
 from pathlib import Path
+from unittest import mock
 
 import program
 import wasm_bed
@@ -60,6 +62,22 @@ def endless_start(folder):
         assert until(lambda: program.run('call', files[1], 'Add', *WAIT).out, 'the other to answer').strip() == '1'
 
 
+def failing_start(folder):
+    """a module whose `start` fails does not end a node whose other organism still compiles"""
+    node, cache = Node(folder, 'north'), os.path.join(folder, 'cache')
+    alone = '--hosts', node.contact, '--key', node.key, '--admit', 'all'
+    files = [composed(node.folder, 'failing', wasm_bed.seal(wasm_bed.guest('unreachable'), 'failing', [('m', 'u8>u8')]), *alone),
+             composed(node.folder, 'counter', wasm_bed.counter(), *alone)]
+    with mock.patch.dict(os.environ, COALITION_CODE_CACHE=cache):
+        program.run('check', 'organism', files[0].replace('.toml', '.wasm'), '--count', 0)
+        with open(cache + '/lock', 'w') as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX, 0, 1)  # each compilation waits for one of these bytes
+            with node.running(files, '--found'):
+                until(lambda: 'the rule start failed' in node.log.read_text(), 'the member to stop')
+                fcntl.lockf(lock, fcntl.LOCK_UN)
+                assert until(lambda: program.run('call', files[1], 'Add', *WAIT).out, 'the other to answer').strip() == '1'
+
+
 def installed_engine(folder):
     """the program finds the engine in its own Python environment, never in the working directory, and checks its version"""
     module = composed(folder, 'counter', wasm_bed.counter()).replace('.toml', '.wasm')
@@ -87,4 +105,4 @@ def installed_engine(folder):
 
 
 if __name__ == '__main__':
-    main(runaways, endless_start, installed_engine)
+    main(runaways, endless_start, failing_start, installed_engine)

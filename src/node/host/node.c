@@ -14,6 +14,7 @@
 #include "crypto/shorthash.h"
 #include "group/member/full_disk.h"
 
+#include <internal/code_status.h>
 #include <internal/hosted.h>
 #include <stdio.h>
 
@@ -73,6 +74,20 @@ void mk_node_log(struct mk_node *n, const struct mk_host *h, const char *event, 
 }
 
 /* One log for all: when it is dead, the components that do not know it yet are too. */
+/* Such an organism has no member yet, but will get one if the node goes on. */
+static bool node_awaits_code(const struct mk_node *n)
+{
+    struct mk_code_report r = {0};
+
+    for (size_t i = 0; n->code != NULL && n->code->report(n->code, &r, i); i++) {
+        if (r.state == MK_CODE_NEEDS_CONSENT || r.state == MK_CODE_FETCHING ||
+            r.state == MK_CODE_COMPILING)
+            return true;
+        r = (struct mk_code_report){0};
+    }
+    return false;
+}
+
 void mk_node_component_failed(struct mk_node *n, const char *why)
 {
     void (*failed)(void *arg, const char *why) = n->failed;
@@ -83,6 +98,8 @@ void mk_node_component_failed(struct mk_node *n, const char *why)
         if (!h->failed && mk_store_status(n->store) == 0)
             return;
     }
+    if (mk_store_status(n->store) == 0 && node_awaits_code(n))
+        return;
     n->failed = NULL;
     failed(n->failed_arg, why);
 }
