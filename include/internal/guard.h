@@ -44,6 +44,9 @@ struct mk_guard_limits {
     /* The call is not ended for time before it has computed or slept for a fifth of its limit. The
      * rest may be spent waiting for the CPU or the disk. Only Linux tells these apart. */
     bool forgives_load;
+    /* Over a limit, the call returns after one step of bounded time and memory, and frees what it
+     * took. The process then restarts only if that takes a minute. */
+    bool returns;
 };
 
 /** Starts the watchdog, and handles the signals of a crash. Those that no guarded call has caused

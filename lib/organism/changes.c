@@ -2,10 +2,13 @@
  *
  * Most rules read first and write last, so the changes are only a list until a rule reads a surface
  * that it has written. Each surface then gets a treap of its changed keys, in the map's own order.
+ * A loop over millions of changes ends when the run is over its limits, since no result counts
+ * then.
  */
 #include "organism/changes.h"
 
 #include <internal/apply.h>
+#include <internal/guard.h>
 
 #include <string.h>
 
@@ -151,6 +154,9 @@ static struct overlay_node *changes_new_node(struct organism_changes *c,
     else
         memcpy(hash.b, place->b, sizeof hash.b);
     memcpy(&n->priority, hash.b + sizeof hash.b - sizeof n->priority, sizeof n->priority);
+    /* A rule could choose keys whose hashes make the treap a list, but it cannot know an address.
+     * The shape decides no result. */
+    n->priority *= (uint64_t)(uintptr_t)n | 1;
     return n;
 }
 
@@ -188,7 +194,8 @@ static struct organism_overlay changes_overlay(struct organism_changes *c, unsig
         return (struct organism_overlay){0};
     if (c->overlays == NULL)
         c->overlays = mk_arena_take(c->arena, ORGANISM_SURFACES_MAX * sizeof *c->overlays);
-    for (; c->unindexed != NULL; c->unindexed = c->unindexed->next) {
+    for (; c->unindexed != NULL && mk_guard_expired() == MK_GUARD_FINISHED;
+         c->unindexed = c->unindexed->next) {
         if (c->unindexed->kind == ORGANISM_APPEND)
             c->overlays[c->unindexed->surface].growth++;
         else if (c->unindexed->kind != ORGANISM_SET_TIMER)
@@ -216,7 +223,7 @@ bool organism_changes_next(struct organism_changes *c, unsigned map, struct mk_i
 {
     const struct overlay_node *root = changes_overlay(c, map).root, *changed;
 
-    do {
+    while (mk_guard_expired() == MK_GUARD_FINISHED) {
         struct mk_id stored = *cursor;
         const bool has_stored =
             mk_map_next(c->surfaces, c->first_surface + map, &stored, ret_key, ret_value);
@@ -228,10 +235,12 @@ bool organism_changes_next(struct organism_changes *c, unsigned map, struct mk_i
             return has_stored;
         }
         memcpy(cursor->b, changed->place, sizeof cursor->b);
-    } while (changed->newest->kind == ORGANISM_DELETE);
-    *ret_key = changed->newest->key;
-    *ret_value = changed->newest->value;
-    return true;
+        *ret_key = changed->newest->key;
+        *ret_value = changed->newest->value;
+        if (changed->newest->kind != ORGANISM_DELETE)
+            return true;
+    }
+    return false;
 }
 
 /* --- ranges ----------------------------------------------------------------------------------- */
@@ -306,7 +315,7 @@ bool organism_changes_range_next(struct organism_changes *c, unsigned map, const
                                               ret_key, ret_value);
         int order;
 
-        if (changed == NULL && !stored)
+        if ((changed == NULL && !stored) || mk_guard_expired() != MK_GUARD_FINISHED)
             return false;
         if (changed == NULL)
             break;

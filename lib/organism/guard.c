@@ -15,6 +15,7 @@
 #define GUARD_QUERY_MS 4000u
 #define GUARD_MEMORY_MIB 1024u
 #define GUARD_HOST_SHARE 4u /* by default a rule gets at most a quarter of the host's memory */
+#define GUARD_RETRY_FACTOR 10u
 #define GUARD_LAST_FACTOR 100u
 #define GUARD_COMPLETED_FUEL 1000u /* times a WebAssembly module's fuel */
 
@@ -140,6 +141,7 @@ static struct mk_guard_limits guard_limits_of(const struct organism_run *r, uint
         .bytes = (uint64_t)guard_limits.memory_mib << 20,
         .factor = factor,
         .may_jump = !r->machine->organism->has_binding,
+        .returns = r->machine->organism->guest != NULL,
         .forgives_load = r->kind != ORGANISM_QUERY}; /* a query's client relies on the deadline */
 }
 
@@ -159,6 +161,17 @@ struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32
     return outcome;
 }
 
+/* A stranger's code never runs without a limit. One member can make the others try again, so
+ * further attempts get no more time than the second. */
+static uint32_t guard_factor_of(const struct organism_run *r, const struct mk_attempt *attempt)
+{
+    if (r->machine->organism->guest == NULL)
+        return attempt->factor;
+    if (attempt->factor == 0)
+        return GUARD_LAST_FACTOR;
+    return attempt->id.attempt > 0 ? mk_min(attempt->factor, GUARD_RETRY_FACTOR) : attempt->factor;
+}
+
 /* A run that a member has completed must not lack fuel here, though the engine may be another. */
 static void guard_set_fuel(struct organism_run *r, const struct mk_attempt *attempt)
 {
@@ -166,15 +179,9 @@ static void guard_set_fuel(struct organism_run *r, const struct mk_attempt *atte
         attempt->factor == 0 || (attempt->factor == GUARD_LAST_FACTOR && organism_offline_is_on());
 
     r->factor = completed ? GUARD_COMPLETED_FUEL : attempt->factor;
+    r->time_factor = completed ? GUARD_COMPLETED_FUEL : guard_factor_of(r, attempt);
     if (r->machine->spent.index != attempt->id.index)
         r->machine->spent = (struct organism_spent){attempt->id.index};
-}
-
-/* Other members say that a result is recorded, and that must not free a stranger's code. */
-static uint32_t guard_factor_of(const struct organism_run *r, const struct mk_attempt *attempt)
-{
-    return attempt->factor == 0 && r->machine->organism->guest != NULL ? GUARD_LAST_FACTOR
-                                                                       : attempt->factor;
 }
 
 void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,
@@ -225,8 +232,8 @@ bool organism_guard_entry(const struct organism_call *c, const struct mk_id *dep
 
 uint64_t organism_guard_entry_ms(const struct organism_run *r, const struct mk_attempt *attempt)
 {
-    return (guard_limits.time_ms + mk_min(r->scanned, r->stored) * ORGANISM_SCAN_NS / 1000000) *
-           attempt->factor;
+    return (guard_limits.time_ms + organism_run_earned_ns(r) / 1000000) *
+           guard_factor_of(r, attempt);
 }
 
 /* --- queries ---------------------------------------------------------------------------------- */

@@ -21,6 +21,7 @@ struct organism_watch {
 /** What the runs of one entry have used of a WebAssembly module's limits. */
 struct organism_spent {
     uint64_t index, fuel, ns;
+    uint64_t ended_ns; /* CPU time after the last run, if making its changes counts too; or 0 */
 };
 
 struct organism_machine {

@@ -10,6 +10,8 @@
 #include <string.h>
 
 #define CHANGE_BYTES 64u /* what a change counts besides its key and value */
+#define GUEST_SCAN_NS \
+    1000000u /* in place of ORGANISM_SCAN_NS, since an interpreter is slower there */
 
 void organism_run_begin(struct organism_run *r, struct organism_machine *m,
                         const struct mk_surfaces *s, enum organism_kind kind)
@@ -138,6 +140,20 @@ bool organism_run_get(struct organism_run *r, unsigned map, struct mk_bytes key,
     return true;
 }
 
+/* A stranger's module could fill its maps and then hold the node for minutes in every run. So it
+ * earns time only in an upgrade, which the owners have agreed to. */
+static uint64_t run_scan_ns(const struct organism_run *r)
+{
+    if (r->machine->organism->guest == NULL)
+        return ORGANISM_SCAN_NS;
+    return r->kind == ORGANISM_UPGRADE && !r->machine->starting ? GUEST_SCAN_NS : 0;
+}
+
+uint64_t organism_run_earned_ns(const struct organism_run *r)
+{
+    return mk_min(r->scanned, r->stored) * run_scan_ns(r);
+}
+
 /* The allowance is earned entry by entry, so a large state does not prolong other endless loops. */
 static bool run_scanned(struct organism_run *r, unsigned map, bool found,
                         const struct mk_bytes *key, const struct mk_bytes *value)
@@ -149,7 +165,7 @@ static bool run_scanned(struct organism_run *r, unsigned map, bool found,
     if (r->scanned++ == 0 && r->kind != ORGANISM_QUERY)
         r->stored = run_count_stored(r);
     if (r->scanned <= r->stored)
-        mk_guard_extend(ORGANISM_SCAN_NS,
+        mk_guard_extend(run_scan_ns(r),
                         ORGANISM_SCAN_BYTES + ORGANISM_SCAN_COPIES * (key->n + value->n));
     return true;
 }

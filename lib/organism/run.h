@@ -34,6 +34,7 @@ struct organism_run {
     uint64_t scanned, stored; /* entries that it has iterated over; those of all maps */
     uint64_t decoded_bytes;   /* of memory that checking its encoded values has taken */
     uint32_t factor;          /* for a WebAssembly module's limits; 0 counts as 1 */
+    uint32_t time_factor;     /* likewise, for the time of its entry */
     bool expensive;           /* the module used over a hundredth of its fuel */
     struct mk_arena arena;
 };
@@ -81,6 +82,8 @@ bool organism_run_next(struct organism_run *r, unsigned map, struct mk_id *curso
 bool organism_run_range_next(struct organism_run *r, unsigned map, const struct mk_range *range,
                              struct mk_range_cursor *cursor, struct mk_bytes *ret_key,
                              struct mk_bytes *ret_value);
+/** The time that it has earned by iterating. */
+uint64_t organism_run_earned_ns(const struct organism_run *r);
 /** Refuses the input for a key or a bound whose sort key is too long. */
 void organism_run_refuse_long_key(struct organism_run *r);
 /** These take valid encodings, which are borrowed. */

@@ -76,13 +76,15 @@ static void *compiler_watch(void *arg)
 static void compiler_confine(int result, unsigned cpu_s)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP, SIGXCPU, SIGABRT};
-    struct rlimit cpu = {0};
+    struct rlimit cpu = {0}, resident = {RLIM_INFINITY};
     sigset_t none;
     pthread_t thread;
 
     compiler_child.result = result;
     compiler_child.peak_before = mk_os_peak_memory();
-    compiler_child.memory_bytes = mk_min(COMPILER_MEMORY_BYTES, mk_guard_host_memory() / 2);
+    getrlimit(RLIMIT_RSS, &resident);
+    compiler_child.memory_bytes =
+        mk_min(mk_min(COMPILER_MEMORY_BYTES, resident.rlim_cur), mk_guard_host_memory() / 2);
     for (size_t i = 0; i < MK_COUNT(signals); i++)
         (void)signal(signals[i], SIG_DFL);
     sigemptyset(&none);

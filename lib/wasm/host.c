@@ -6,7 +6,6 @@
 #include <string.h>
 
 #define HOST_BUILD_LOG_MAX (1u << 20)
-#define HOST_FIELDS_MAX 1024u
 
 _Static_assert(sizeof(struct wasm_context) == 88 && sizeof(struct wasm_range_cursor) == 528 &&
                    sizeof(struct wasm_proven) == 64,
@@ -32,20 +31,6 @@ int wasm_fault(struct mk_fault *reterr, int code, struct mk_str text)
     mk_fault(reterr, code, "%s", mk_buf_text(&safe));
     mk_buf_done(&safe);
     return code;
-}
-
-/* The codec searches variants one by one, for each item of a list. */
-int wasm_type_check(const struct mk_type *t, struct mk_fault *reterr)
-{
-    if (t == NULL)
-        return 0;
-    if (t->n_fields > HOST_FIELDS_MAX)
-        return mk_fault(reterr, MK_ELIMIT, "a type has over %u fields or variants",
-                        HOST_FIELDS_MAX);
-    for (size_t i = 0; i < t->n_fields; i++)
-        if (wasm_type_check(t->fields[i].type, reterr) != 0)
-            return MK_ELIMIT;
-    return wasm_type_check(t->inner, reterr);
 }
 
 void wasm_host_fail(struct wasm_host *h, struct mk_str why)

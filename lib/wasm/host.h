@@ -40,6 +40,7 @@ struct wasm_host {
     uint64_t fuel;   /* that is left */
     uint64_t earned; /* by scanning, without the factor */
     uint32_t factor; /* for what it earns */
+    uint32_t n_set_timers;
     enum wasm_stop stop;
     struct mk_bytes slots[WASM_SLOT_ERROR + 1];
     struct mk_buf value, answer;
@@ -91,8 +92,6 @@ void wasm_host_done(struct wasm_host *h);
 
 /** As mk_fault(), for a text with parts that a module has supplied. */
 int wasm_fault(struct mk_fault *reterr, int code, struct mk_str text);
-/** Is a value of this type cheap enough to check? t may be NULL. MK_ELIMIT. */
-int wasm_type_check(const struct mk_type *t, struct mk_fault *reterr);
 
 /* --- for the files that implement imports ----------------------------------------------------- */
 

@@ -1,5 +1,6 @@
 /* host_crypto.c - the imports of coalition/crypto.h, and the conversion of values (host.h). */
 #include "wasm/host.h"
+#include "wasm/types.h"
 
 #include "organism/encoded.h"
 

@@ -8,7 +8,8 @@
 /* What a scan earns for each stored entry. Python needs far more than C. */
 #define STATE_SCAN_FUEL 1000000u
 #define STATE_SCAN_FUEL_PER_BYTE 1000u
-#define STATE_SCAN_NS 750000u /* besides ORGANISM_SCAN_NS */
+/* Each change of a timer moves a sorted table, after the run and so without a time limit. */
+#define STATE_SET_TIMERS_MAX (2 * ORGANISM_TIMERS_MAX)
 
 static uint64_t state_context(struct wasm_host *h, const struct wasm_argument *a)
 {
@@ -63,7 +64,6 @@ static uint64_t state_scanned(struct wasm_host *h, struct mk_bytes key, struct m
     if (h->run->scanned <= h->run->stored) {
         h->earned += fuel;
         h->fuel = mk_add_sat(h->fuel, fuel * h->factor);
-        mk_guard_extend(STATE_SCAN_NS, 0);
     }
     return 1;
 }
@@ -200,8 +200,12 @@ static uint64_t state_answer(struct wasm_host *h, const struct wasm_argument *a)
 
 static uint64_t state_set_timer(struct wasm_host *h, const struct wasm_argument *a)
 {
-    if (state_admits(h, a[0]))
+    if (++h->n_set_timers > STATE_SET_TIMERS_MAX) {
+        coa_refuse(&h->run->context, "size: a rule may set timers %u times", STATE_SET_TIMERS_MAX);
+        h->stop = WASM_STOP_DECIDED;
+    } else if (state_admits(h, a[0])) {
         coa_set_timer(&h->run->context, wasm_text(a[0]), a[1].n);
+    }
     return state_written(h);
 }
 

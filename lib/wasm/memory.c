@@ -3,6 +3,7 @@
 
 #include "wasm/wasmtime.h"
 
+#include <internal/guard.h>
 #include <internal/os.h>
 #include <internal/pages.h>
 
@@ -18,6 +19,7 @@
 #define MEMORY_KEPT_BYTES (4u << 20)
 #define MEMORY_KEPT_RANGES 256u
 #define MEMORY_KEPT_RESETS 256u
+#define MEMORY_ASSURED_BYTES (64u << 20)
 
 static void *memory_reserve(void *at, size_t n)
 {
@@ -48,16 +50,24 @@ static bool memory_map_image(struct wasm_memory *m, const struct wasm_outline *o
     return m->is_mapped;
 }
 
+/* One instruction can fill the whole memory, and the system must not end the node for that. */
+static uint64_t memory_room(size_t limit)
+{
+    return limit <= MEMORY_ASSURED_BYTES ? limit : mk_guard_host_memory() / 2;
+}
+
 bool wasm_memory_open(struct wasm_memory *m, const struct wasm_outline *o, size_t limit)
 {
     uint8_t *span;
+    uint64_t room;
 
     if (m->base != NULL)
         return true;
-    span = memory_reserve(NULL, MEMORY_SPAN);
+    room = memory_room(limit);
+    span = o->memory_min <= room ? memory_reserve(NULL, MEMORY_SPAN) : MAP_FAILED;
     if (span == MAP_FAILED)
         return false;
-    *m = (struct wasm_memory){span + WASM_GUARD_BYTES, o->memory_min, o->memory_min, limit};
+    *m = (struct wasm_memory){span + WASM_GUARD_BYTES, o->memory_min, o->memory_min, limit, room};
     if (m->initial == 0 || (m->initial > MEMORY_SMALL_BYTES && memory_map_image(m, o)))
         return true;
     if (mprotect(m->base, m->initial, PROT_READ | PROT_WRITE) != 0) {
@@ -74,8 +84,8 @@ bool wasm_memory_grow(struct wasm_memory *m, size_t size)
 {
     if (size > m->limit || size < m->size)
         return false;
-    if (size > m->size &&
-        mprotect(m->base + m->size, size - m->size, PROT_READ | PROT_WRITE) != 0) {
+    if (size > m->room || (size > m->size && mprotect(m->base + m->size, size - m->size,
+                                                      PROT_READ | PROT_WRITE) != 0)) {
         m->is_short = true;
         return false;
     }

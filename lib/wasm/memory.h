@@ -12,6 +12,7 @@
 struct wasm_memory {
     uint8_t *base; /* all of its reservation past `size` faults */
     size_t size, initial, limit;
+    uint64_t room;  /* the most that this host supplies */
     uint8_t *image; /* its initial content; NULL: a reset closes it */
     bool is_mapped; /* from the image */
     unsigned resets;

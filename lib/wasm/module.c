@@ -1,5 +1,6 @@
 /* module.c - reads and checks a module without the engine (module.h). */
 #include "wasm/loaded.h"
+#include "wasm/types.h"
 
 #include <mosaik/display.h>
 
@@ -93,7 +94,7 @@ static void module_declare(struct wasm_loaded *m)
 
 static int module_check_types(const struct coa_organism *o, struct mk_fault *reterr)
 {
-    int rv = wasm_type_check(o->content.type, reterr);
+    int rv = 0;
 
     for (unsigned i = 0; rv == 0 && i < o->n_specs + o->n_sources; i++) {
         const struct mk_surface_spec *s =
@@ -115,10 +116,13 @@ static int module_check_types(const struct coa_organism *o, struct mk_fault *ret
 static int module_check_definition(struct wasm_loaded *m, struct mk_fault *reterr)
 {
     struct wasm_module *const chain[] = {&m->shown};
+    const struct wasm_definition *d = &m->shown.manifest.definition;
     const struct coa_service *service;
-    int rv;
+    int rv = wasm_content_check(d->content, d->defaults, reterr);
 
-    if (m->shown.manifest.definition.about.n > MODULE_ABOUT_MAX)
+    if (rv != 0)
+        return rv;
+    if (d->about.n > MODULE_ABOUT_MAX)
         return mk_fault(reterr, MK_ELIMIT, "its description has over %u bytes", MODULE_ABOUT_MAX);
     module_declare(m);
     if (organism_declared_finish(&m->declared, reterr) != 0)

@@ -13,7 +13,7 @@
 #include <internal/filestore.h>
 
 #define WASM_FILE_MAX (64u << 20)
-#define WASM_CHAIN_MAX 1001u /* all that a code map holds, and one that has not begun */
+#define WASM_CHAIN_MAX 1000u /* all that a code map holds */
 
 /* --- files ------------------------------------------------------------------------------------ */
 
@@ -63,7 +63,9 @@ void wasm_service_free(const struct coa_service *s); /* NULL is fine */
 /** The chain, lent from s. 0: s is NULL or is not a module's service. */
 size_t wasm_service_chain(const struct coa_service *s, struct wasm_module *const **ret);
 /** wasm_prepare() for each of its modules; 0 for any other service. Call it before a machine is
- * made without `machine`, as by organism_test_new(), and before forking replicas. */
+ * made without `machine`, as by organism_test_new(), and before forking replicas. Only the newest
+ * must compile, since a snapshot may make the others unnecessary. The rules of one that does not
+ * compile halt. */
 int wasm_service_prepare(const struct coa_service *s, struct mk_fault *reterr);
 
 /* --- the engine ------------------------------------------------------------------------------- */
@@ -87,6 +89,8 @@ void wasm_engine_on_progress(void (*progress)(const char *line));
  * MK_ENOTFOUND: it is not linked; MK_EMALFORMED: its code is invalid; MK_ELIMIT; MK_EIO. */
 int wasm_prepare(struct wasm_module *m, struct mk_fault *reterr);
 bool wasm_is_prepared(const struct wasm_module *m);
+/** True: it is not prepared, because compiling it has failed. *ret_why, if asked for, says how. */
+bool wasm_has_failed(const struct wasm_module *m, struct mk_fault *ret_why);
 
 /** The same without blocking, for an event loop. It holds a reference to m. The result is given. */
 struct wasm_preparation *wasm_prepare_begin(struct wasm_module *m);

@@ -43,6 +43,32 @@ bool wasm_is_prepared(const struct wasm_module *m)
     return runner != NULL && runner->code != NULL;
 }
 
+bool wasm_has_failed(const struct wasm_module *m, struct mk_fault *ret_why)
+{
+    struct wasm_loaded *runner = wasm_runner_of(m);
+    bool failed;
+
+    if (runner == NULL || runner->code != NULL)
+        return false;
+    pthread_mutex_lock(&runner->lock);
+    failed = runner->failure.text[0] != '\0';
+    if (failed && ret_why != NULL)
+        *ret_why = runner->failure;
+    pthread_mutex_unlock(&runner->lock);
+    return failed;
+}
+
+static void prepare_fail(struct wasm_preparation *p, const char *why)
+{
+    struct wasm_loaded *runner = wasm_runner_of(p->module);
+
+    mk_fault(&p->why, 0, "the WebAssembly module %.12s cannot run: %.340s",
+             MK_HEX(&p->module->id.hash), why);
+    pthread_mutex_lock(&runner->lock);
+    runner->failure = p->why;
+    pthread_mutex_unlock(&runner->lock);
+}
+
 /* Takes the code. Another preparation of the same module may have been faster. */
 static void prepare_keep(struct wasm_preparation *p, struct wasm_code *code)
 {
@@ -114,8 +140,7 @@ static int prepare_collect(struct wasm_preparation *p)
     if (rv == 0)
         prepare_keep(p, code);
     if (rv < 0)
-        mk_fault(&p->why, 0, "the WebAssembly module %.12s cannot run: %.340s",
-                 MK_HEX(&p->module->id.hash), why.text);
+        prepare_fail(p, why.text);
     mk_buf_done(&compiled);
     return rv;
 }

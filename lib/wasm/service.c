@@ -12,10 +12,13 @@
 
 #define SERVICE_ENTRY_SHARES 10u /* all runs of one entry together get the fuel of so many */
 
+_Static_assert(WASM_CHAIN_MAX == CODE_MODULES_MAX, "a host can run all that a code map holds");
+
 struct wasm_service {
     struct organism_guest guest;
     struct wasm_module *chain[WASM_CHAIN_MAX];
     size_t n;
+    struct wasm_loaded *_Atomic last; /* that has run */
 };
 
 static struct wasm_service *service_of(const struct organism_guest *g)
@@ -120,21 +123,45 @@ static uint64_t service_cpu_ns(void)
     return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
 }
 
-/* One entry can run a thousand timers, and fuel does not cover all that takes time. */
+/* One entry can run a thousand timers, and fuel does not cover all that takes time, such as making
+ * their changes. An upgrade's may take long, and must not count against the timers after it. */
 static void service_run_among_others(struct organism_run *r, struct wasm_loaded *m)
 {
     struct organism_spent *spent = &r->machine->spent;
-    const struct mk_attempt attempt = {.factor = (unsigned)mk_max(r->factor, 1)};
-    const uint64_t began_ns = service_cpu_ns(), scanned = mk_min(r->scanned, r->stored);
+    const struct mk_attempt attempt = {.factor = (unsigned)mk_max(r->time_factor, 1)};
+    const uint64_t began_ns = service_cpu_ns(), earned_ns = organism_run_earned_ns(r);
+    uint64_t ended_ns;
 
+    if (spent->ended_ns != 0)
+        spent->ns += mk_sub_sat(began_ns, spent->ended_ns);
+    spent->ended_ns = 0;
     if (spent->ns / 1000000 > organism_guard_entry_ms(r, &attempt)) {
         service_halt(r, MK_RUN_TIME,
                      "the rules of one entry have exceeded the time limit together");
         return;
     }
     spent->fuel += service_run(r, m, spent->fuel);
-    spent->ns += mk_sub_sat(service_cpu_ns() - began_ns,
-                            (mk_min(r->scanned, r->stored) - scanned) * ORGANISM_SCAN_NS);
+    ended_ns = service_cpu_ns();
+    spent->ns += mk_sub_sat(ended_ns - began_ns, organism_run_earned_ns(r) - earned_ns);
+    spent->ended_ns = r->kind != ORGANISM_UPGRADE ? ended_ns : 0;
+}
+
+static void service_run_alone(struct organism_run *r, struct wasm_loaded *m)
+{
+    r->machine->spent.ended_ns = 0;
+    (void)service_run(r, m, 0);
+}
+
+/* Otherwise a replay would keep the memory of every module of the chain. */
+static void service_switch(struct wasm_service *s, struct wasm_loaded *m)
+{
+    struct wasm_loaded *before = s->last != m ? atomic_exchange(&s->last, m) : NULL;
+
+    if (before == NULL)
+        return;
+    pthread_mutex_lock(&before->lock);
+    wasm_memory_close(&before->memory);
+    pthread_mutex_unlock(&before->lock);
 }
 
 /* The first that knows the revision. The machine makes sure that the code map names it. */
@@ -150,17 +177,19 @@ static struct wasm_module *service_module_of(const struct wasm_service *s, uint1
 int wasm_rule(struct coa_context *c, const void *input)
 {
     struct organism_run *r = organism_run_of(c);
-    const struct wasm_service *s = service_of(r->machine->organism->guest);
+    struct wasm_service *s = service_of(r->machine->organism->guest);
     struct wasm_loaded *m = wasm_loaded_of(service_module_of(s, c->revision));
     struct mk_fault why;
 
     (void)input;
     if (r->kind == ORGANISM_GAP && !m->shown.manifest.definition.gaps)
         return 0;
-    if (!wasm_is_prepared(&m->shown) && wasm_prepare(&m->shown, &why) != 0)
+    service_switch(s, m);
+    if (!wasm_is_prepared(&m->shown) &&
+        (wasm_has_failed(&m->shown, &why) || wasm_prepare(&m->shown, &why) != 0))
         service_halt(r, MK_RUN_HALT, why.text);
     else if (r->kind == ORGANISM_COMMAND || r->kind == ORGANISM_QUERY)
-        (void)service_run(r, m, 0);
+        service_run_alone(r, m);
     else
         service_run_among_others(r, m);
     return 0;
@@ -170,11 +199,16 @@ int wasm_rule(struct coa_context *c, const void *input)
 
 static int service_prepare(const struct organism_guest *g, struct mk_fault *reterr)
 {
-    int rv = 0;
+    const struct wasm_service *s = service_of(g);
 
-    for (size_t i = 0; rv == 0 && i < service_of(g)->n; i++)
-        rv = wasm_prepare(service_of(g)->chain[i], reterr);
-    return rv;
+    for (size_t i = 0; i + 1 < s->n; i++) {
+        struct mk_fault why;
+        const int rv = wasm_has_failed(s->chain[i], NULL) ? 0 : wasm_prepare(s->chain[i], &why);
+
+        if (rv != 0 && !wasm_has_failed(s->chain[i], NULL))
+            return mk_fault(reterr, rv, "%s", why.text);
+    }
+    return wasm_prepare(s->chain[s->n - 1], reterr);
 }
 
 static void service_release(struct wasm_service *s)

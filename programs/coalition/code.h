@@ -17,7 +17,7 @@
 #include <internal/json.h>
 
 #define CODE_FOLDER "code"
-#define CODE_CHAIN_MAX 256u
+#define CODE_CHAIN_MAX 1000u
 
 struct wasm_module;
 

@@ -27,6 +27,7 @@
 #define GUARD_LATE_MS 100u       /* of a tick's delay, no more than this counts */
 #define GUARD_OWN_SHARE 5u       /* see forgives_load */
 #define GUARD_GRACE_MS 2000u     /* for an expired call to end */
+#define GUARD_STEP_MS 60000u     /* the same for one that `returns` */
 #define GUARD_RETURN_MS 25u      /* for it to return by itself, before a jump */
 #define GUARD_REMIND_MS 100u     /* between signals to an interpreter */
 #define GUARD_SLACK (256u << 20) /* the least by which it may exceed its memory meanwhile */
@@ -51,7 +52,7 @@ static struct {
     _Atomic uint64_t state, ns, bytes;
     _Atomic uint32_t factor;
     _Atomic enum mk_guard_cause cause;
-    atomic_bool may_jump, forgives_load, asleep, stopping;
+    atomic_bool may_jump, forgives_load, returns, asleep, stopping;
     void (*_Atomic overdue)(void), (*_Atomic expired)(void);
     pthread_mutex_t lock;
     pthread_cond_t wake;
@@ -115,14 +116,17 @@ static uint64_t guard_memory_limit(const struct guard_watch *w, uint32_t factor)
 }
 
 /* Returns when the call has ended. */
-static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t memory_limit)
+static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t memory_limit,
+                           bool returns)
 {
     const uint64_t most = mk_add_sat(memory_limit, mk_max(memory_limit / 2, GUARD_SLACK));
     const bool jumps = GUARD_GET(may_jump);
     uint64_t signal_ns = jumps ? GUARD_RETURN_MS * GUARD_NS_PER_MS : 0;
 
     for (uint64_t ns = 0; guard.state == state; ns += mk_guard_tick(-1, 1)) {
-        const bool hopeless = ns > GUARD_GRACE_MS * GUARD_NS_PER_MS || guard_growth(w) > most;
+        const bool hopeless = returns
+                                  ? ns > GUARD_STEP_MS * GUARD_NS_PER_MS
+                                  : ns > GUARD_GRACE_MS * GUARD_NS_PER_MS || guard_growth(w) > most;
 
         pthread_mutex_lock(&guard.lock);
         if (guard.state == state && guard.expired != NULL)
@@ -164,6 +168,7 @@ static void guard_check_call(struct guard_watch *w, uint64_t state)
 {
     const uint32_t factor = GUARD_GET(factor);
     const uint64_t growth = guard_growth(w), memory_limit = guard_memory_limit(w, factor);
+    const bool returns = GUARD_GET(returns);
     uint64_t marked = state;
 
     if (w->ns > GUARD_GET(ns) / 100 || growth > GUARD_GET(bytes) / 100)
@@ -175,8 +180,8 @@ static void guard_check_call(struct guard_watch *w, uint64_t state)
     }
     if (!atomic_compare_exchange_strong(&guard.state, &state, marked) || !(marked & GUARD_EXPIRED))
         return;
-    guard_end_call(w, marked, memory_limit);
-    if (!w->unsettled) {
+    guard_end_call(w, marked, memory_limit, returns);
+    if (!w->unsettled && !returns) {
         w->unsettled = true;
         w->resident_before = w->resident;
         w->settle_ticks = GUARD_SECOND_TICKS;
@@ -445,6 +450,7 @@ struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void
     GUARD_SET(factor, limits->factor);
     GUARD_SET(may_jump, limits->may_jump);
     GUARD_SET(forgives_load, limits->forgives_load);
+    GUARD_SET(returns, limits->returns);
     guard.state = idle | GUARD_RUNNING;
     if (guard.asleep) {
         pthread_mutex_lock(&guard.lock);

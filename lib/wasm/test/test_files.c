@@ -335,6 +335,22 @@ static void old_entries_make_room(void **state)
     assert_false(files_needs_compiling());
 }
 
+/* The compiler gets no more than the process that starts it. */
+static void files_expect_limit(struct wasm_module *m, int resource, struct rlimit limit,
+                               const char *says)
+{
+    const pid_t child = fork();
+    int status = -1;
+
+    if (child == 0) {
+        setrlimit(resource, &limit);
+        wasm_engine_on_progress(NULL);
+        _exit(wasm_prepare(m, &bed_fault) != MK_ELIMIT || strstr(bed_fault.text, says) == NULL);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+}
+
 /* It has 50,000 loops, one inside another. */
 static void a_slow_compilation_is_ended(void **state)
 {
@@ -342,8 +358,6 @@ static void a_slow_compilation_is_ended(void **state)
     struct wasm_preparation *p;
     struct wasm_module *m = NULL;
     struct mk_buf body = {0};
-    int status = -1;
-    pid_t child;
 
     (void)state;
     for (unsigned i = 0; i < 100000; i++)
@@ -353,15 +367,10 @@ static void a_slow_compilation_is_ended(void **state)
     assert_int_equal(wasm_prepare_poll(p, NULL), WASM_PREPARING);
     wasm_prepare_end(p);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
-    child = fork();
-    if (child == 0) { /* its compiler gets no more than it has itself */
-        setrlimit(RLIMIT_CPU, &(struct rlimit){1, 100});
-        wasm_engine_on_progress(NULL);
-        _exit(wasm_prepare(m, &bed_fault) != MK_ELIMIT ||
-              strstr(bed_fault.text, "1 s of CPU") == NULL);
-    }
-    assert_int_equal(waitpid(child, &status, 0), child);
-    assert_int_equal(status, 0);
+    files_expect_limit(m, RLIMIT_CPU, (struct rlimit){1, 100}, "1 s of CPU");
+#ifdef __linux__ /* elsewhere this limit may be that of the address space */
+    files_expect_limit(m, RLIMIT_RSS, (struct rlimit){8u << 20, 8u << 20}, "over 8 MiB of memory");
+#endif
     wasm_module_release(m);
     mk_buf_done(&body);
 }

@@ -2,7 +2,11 @@
 #include "code/parts.h"
 #include "program.h"
 
+#include "organism/code.h"
+
 #include <mosaik/text.h>
+
+_Static_assert(CODE_CHAIN_MAX == CODE_MODULES_MAX, "a host can record all that a code map holds");
 
 /* The subjects that node files have named. It stands in for the record in a read-only folder. */
 struct allowed_named {

@@ -172,7 +172,8 @@ static void gate_compile(struct gate *g)
     int rv = 0;
 
     for (size_t i = 0; rv == 0 && i < n; i++) {
-        if (g->preparation == NULL && wasm_is_prepared(chain[i]))
+        if (g->preparation == NULL &&
+            (wasm_is_prepared(chain[i]) || (i + 1 < n && wasm_has_failed(chain[i], NULL))))
             continue;
         if (g->preparation != NULL && !mk_id_eq(&g->module, &chain[i]->id.hash))
             continue;
@@ -183,6 +184,10 @@ static void gate_compile(struct gate *g)
         if (rv != WASM_PREPARING) {
             wasm_prepare_end(g->preparation);
             g->preparation = NULL;
+        }
+        if (rv < 0 && i + 1 < n && wasm_has_failed(chain[i], NULL)) {
+            gate_log(g, /* warning= */ true, why.text); /* the member may not need that one */
+            rv = 0;
         }
     }
     if (rv == WASM_PREPARING) {
