@@ -79,6 +79,8 @@ struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void
                                       void *arg);
 
 /* These do nothing outside a call, and any thread may use them. */
+/** Is this thread inside a call? */
+bool mk_guard_is_in_call(void);
 /** The limit that the call has exceeded, or MK_GUARD_FINISHED. */
 enum mk_guard_cause mk_guard_expired(void);
 /** Raises the call's limits. */

@@ -22,7 +22,7 @@
  * memory.grow fails exactly at the manifest's limit, so running out of memory is an ordinary
  * failure, and there is no import for coa_halt().
  *
- * Growing the memory costs two system calls and a fault for each page, in every call. So let the
+ * Growing the memory costs system calls, faults and a new instance, in every call. So let the
  * initial memory hold the heap of an ordinary call.
  *
  * An *interpreter* is a module that many organisms share. It imports its memory as env.memory

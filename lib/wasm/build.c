@@ -58,7 +58,7 @@ static int build_conclude(const struct wasm_call *c, enum wasm_end end, struct m
 }
 
 /* Leaves the memory as the guest has left it. */
-static int build_describe(struct wasm_recording *io, struct wasm_memory *memory,
+static int build_describe(struct wasm_recording *io, struct wasm_instance *instance,
                           struct wasm_module *m, struct mk_fault *reterr)
 {
     static const enum wasm_export exports[] = {WASM_EXPORT_INITIALIZE, WASM_EXPORT_DESCRIBE};
@@ -66,7 +66,10 @@ static int build_describe(struct wasm_recording *io, struct wasm_memory *memory,
         (uint32_t)mk_min(build_limits(io->build->limits).memory_mib, WASM_MEMORY_MIB_MAX);
     const struct wasm_loaded *loaded = wasm_loaded_of(m);
     const size_t first = loaded->outline.exports[WASM_EXPORT_INITIALIZE] ? 0 : 1;
-    struct wasm_call c = {{.recording = io, .fuel = BUILD_FUEL}, .memory = memory, .deep = true};
+    struct wasm_call c = {{.recording = io, .fuel = BUILD_FUEL},
+                          .effects = &loaded->outline.effects,
+                          .instance = instance,
+                          .deep = true};
     int rv;
 
     if (loaded->outline.memory_min > (uint64_t)mib << 20)
@@ -76,7 +79,7 @@ static int build_describe(struct wasm_recording *io, struct wasm_memory *memory,
     rv = wasm_prepare(m, reterr);
     if (rv != 0)
         return rv;
-    if (!wasm_memory_open(memory, &loaded->outline, (size_t)mib << 20))
+    if (!wasm_memory_open(&instance->memory, &loaded->outline, (size_t)mib << 20))
         return mk_fault(reterr, MK_EIO, "there is no room for its memory; see `ulimit -v`");
     c.code = loaded->code;
     rv =
@@ -91,25 +94,26 @@ static int build_from(struct mk_buf *out, struct wasm_module *m, const struct wa
 {
     const struct wasm_outline *outline = &wasm_loaded_of(m)->outline;
     struct wasm_recording recording = {b};
-    struct wasm_memory memory = {0};
+    struct wasm_instance instance = {0};
     struct mk_buf image = {0};
-    int rv = build_describe(&recording, &memory, m, reterr);
+    int rv = build_describe(&recording, &instance, m, reterr);
 
     if (rv == 0) {
+        const struct mk_bytes memory = MK_BYTES(instance.memory.base, instance.memory.size);
         const struct wasm_manifest manifest = {
             WASM_ABI_VERSION,        recording.definition,
             build_limits(b->limits), mk_str_of(b->language),
             mk_str_of(b->compiler),  {m->is_interpreter, {m->id.hash, m->id.size}}};
 
         if (m->is_interpreter)
-            wasm_put_image(&image, MK_BYTES(memory.base, memory.size));
+            wasm_put_image(&image, memory);
         else if (outline->exports[WASM_EXPORT_INITIALIZE])
-            wasm_put_initialized(&image, outline, MK_BYTES(memory.base, memory.size));
+            wasm_put_initialized(&image, outline, memory);
         rv = wasm_seal(out, image.n > 0 ? mk_buf_bytes(&image) : m->bytes, &manifest, reterr);
         rv = rv == MK_EMALFORMED ? MK_EINVALID : rv;
     }
     mk_buf_done(&image);
-    wasm_memory_close(&memory);
+    wasm_instance_close(&instance);
     wasm_recording_done(&recording);
     return rv;
 }

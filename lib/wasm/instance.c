@@ -1,8 +1,6 @@
 /* instance.c - see instance.h. */
 #include "wasm/instance.h"
 
-#include "wasm/wasmtime.h"
-
 #include <internal/assert.h>
 
 #include <pthread.h>
@@ -15,6 +13,7 @@
 #define INSTANCE_STACK_BYTES (1u << 20)
 #define INSTANCE_DEEP_STACK_BYTES (6u << 20)
 #define INSTANCE_FRAMES_SHOWN 4u
+#define INSTANCE_REUSES 65536u /* a store frees nothing until it is deleted */
 
 struct wasm_code {
     struct mk_id key;
@@ -59,11 +58,11 @@ static struct wt_error *instance_memory_create(void *env, const struct wt_memory
     struct wasm_call *c = instance_current;
 
     (void)env;
-    if (c == NULL || c->host.memory != NULL || r->minimum > c->memory->size ||
+    if (c == NULL || c->host.memory != NULL || r->minimum > c->instance->memory.size ||
         r->reserved > WASM_RESERVED_BYTES || r->guard > WASM_GUARD_BYTES)
         return wasm_api.wasmtime_error_new("the engine asked for an unexpected memory");
-    c->host.memory = c->memory->base;
-    *ret = (struct wt_memory){c->memory, instance_memory_get, instance_memory_grow};
+    c->host.memory = c->instance->memory.base;
+    *ret = (struct wt_memory){&c->instance->memory, instance_memory_get, instance_memory_grow};
     return NULL;
 }
 
@@ -84,11 +83,11 @@ static struct wt_trap *instance_import(void *env, void *caller, union wt_value *
     MK_ASSERT(n <= WASM_PARAMETERS_MAX);
     for (size_t i = 0; i < n; i++)
         parameters[i] = io[i].number;
-    c->host.n_memory = c->memory->size;
+    c->host.n_memory = c->instance->memory.size;
     instance_expect(wasm_api.wasmtime_context_get_fuel(context, &c->host.fuel));
     result = wasm_host_call(&c->host, import, parameters);
     instance_expect(wasm_api.wasmtime_context_set_fuel(context, c->host.fuel));
-    if (c->host.stop != WASM_GOES_ON || c->memory->is_short)
+    if (c->host.stop != WASM_GOES_ON || c->instance->memory.is_short)
         return wasm_api.wasmtime_trap_new("stop", 4);
     if (import->result != 0)
         io[0].number = result;
@@ -322,7 +321,7 @@ static enum wasm_end instance_outcome(struct wasm_call *c, struct wt_error *erro
 {
     enum wasm_end end = wasm_error(error, MK_EIO, &c->why) == 0 ? WASM_RETURNED : WASM_HOST_FAILED;
 
-    if (c->memory->is_short) {
+    if (c->instance->memory.is_short) {
         mk_fault(&c->why, 0, "this host could not supply the memory that the module may use");
         end = WASM_HOST_FAILED;
     } else if (c->host.stop != WASM_GOES_ON) {
@@ -335,48 +334,129 @@ static enum wasm_end instance_outcome(struct wasm_call *c, struct wt_error *erro
     return end;
 }
 
-static enum wasm_end instance_call_export(struct wasm_call *c, void *context,
-                                          const struct wt_handle *made, enum wasm_export export,
-                                          union wt_value *parameters)
+static struct wt_extern instance_export(const struct wasm_instance *i, struct mk_str name,
+                                        uint8_t kind)
 {
-    const char *name = wasm_export_names[export];
-    struct wt_trap *trap = NULL;
-    struct wt_error *error;
     struct wt_extern found;
     const bool exists =
-        wasm_api.wasmtime_instance_export_get(context, made, name, strlen(name), &found);
+        wasm_api.wasmtime_instance_export_get(i->context, &i->made, name.p, name.n, &found);
 
-    MK_ASSERT(exists && found.kind == 0);
-    error = wasm_api.wasmtime_func_call_unchecked(context, &found.func, parameters, 2, &trap);
+    MK_ASSERT(exists && found.kind == kind);
+    return found;
+}
+
+static struct wt_handle instance_function(const struct wasm_instance *i, enum wasm_export export)
+{
+    return instance_export(i, mk_str_of(wasm_export_names[export]), WT_EXTERN_FUNC).func;
+}
+
+/* False: a reset cannot undo all that the code may do. */
+static bool instance_save(struct wasm_instance *i, const struct wasm_effects *e)
+{
+    i->n_globals = e->n_globals;
+    for (uint32_t k = 0; k < e->n_globals; k++) {
+        i->globals[k].handle = instance_export(i, wasm_global_export(k), WT_EXTERN_GLOBAL).global;
+        wasm_api.wasmtime_global_get(i->context, &i->globals[k].handle, &i->globals[k].initial);
+        if (i->globals[k].initial.kind > WT_F64)
+            return false;
+    }
+    return e->only_globals;
+}
+
+static void instance_discard(struct wasm_instance *i)
+{
+    if (i->store != NULL)
+        wasm_api.wasmtime_store_delete(i->store);
+    i->store = i->context = NULL;
+    i->calls_left = 0;
+}
+
+/* This costs the guest no fuel, so that a call has as much on a new instance as on a reused one. */
+static enum wasm_end instance_make(struct wasm_call *c)
+{
+    struct wasm_instance *i = c->instance;
+    struct wt_trap *trap = NULL;
+    struct wt_error *error;
+    enum wasm_end end;
+
+    instance_discard(i);
+    if (c->deep && instance_deepen(c->code, &c->why) != 0)
+        return WASM_HOST_FAILED;
+    i->deep = c->deep;
+    i->store = wasm_api.wasmtime_store_new(instance.engines[c->deep], NULL, NULL);
+    i->context = wasm_api.wasmtime_store_context(i->store);
+    wasm_api.wasmtime_store_limiter(i->store, -1, WASM_TABLE_MAX, 1, WASM_TABLES_MAX, 1);
+    wasm_api.wasmtime_context_set_epoch_deadline(i->context, 1);
+    instance_expect(wasm_api.wasmtime_context_set_fuel(i->context, WASM_FUEL_MAX));
+    error = wasm_api.wasmtime_instance_pre_instantiate(c->code->linked[c->deep], i->context,
+                                                       &i->made, &trap);
+    end = instance_outcome(c, error, trap);
+    if (end == WASM_RETURNED) {
+        i->rule = instance_function(i, WASM_EXPORT_RULE);
+        i->calls_left = instance_save(i, c->effects) ? INSTANCE_REUSES : 0;
+    }
+    return end;
+}
+
+static enum wasm_end instance_run(struct wasm_call *c, enum wasm_export export, uint32_t kind,
+                                  uint32_t index)
+{
+    const struct wasm_instance *i = c->instance;
+    const struct wt_handle f = export == WASM_EXPORT_RULE ? i->rule : instance_function(i, export);
+    union wt_value parameters[2] = {{kind}, {index}};
+    struct wt_trap *trap = NULL;
+    struct wt_error *error;
+
+    c->host.memory = i->memory.base;
+    instance_expect(wasm_api.wasmtime_context_set_fuel(i->context, c->host.fuel));
+    error = wasm_api.wasmtime_func_call_unchecked(i->context, &f, parameters, 2, &trap);
+    instance_expect(wasm_api.wasmtime_context_get_fuel(i->context, &c->host.fuel));
     return instance_outcome(c, error, trap);
 }
 
 enum wasm_end wasm_call(struct wasm_call *c, const enum wasm_export *exports, size_t n,
                         uint32_t kind, uint32_t index)
 {
-    union wt_value parameters[2] = {{kind}, {index}};
-    struct wt_trap *trap = NULL;
-    struct wt_error *error;
-    struct wt_handle made;
-    void *store, *context;
-    enum wasm_end end;
+    struct wasm_instance *i = c->instance;
+    const bool reuses = i->store != NULL && i->deep == c->deep;
+    enum wasm_end end = WASM_RETURNED;
 
-    if (c->deep && instance_deepen(c->code, &c->why) != 0)
-        return WASM_HOST_FAILED;
-    wasm_claim_signals();
+    /* That is a system call. A process with a guard leaves these signals to the runtime. */
+    if (!reuses || !mk_guard_is_in_call())
+        wasm_claim_signals();
     instance_current = c;
-    store = wasm_api.wasmtime_store_new(instance.engines[c->deep], NULL, NULL);
-    context = wasm_api.wasmtime_store_context(store);
-    wasm_api.wasmtime_store_limiter(store, -1, WASM_TABLE_MAX, 1, WASM_TABLES_MAX, 1);
-    wasm_api.wasmtime_context_set_epoch_deadline(context, 1);
-    instance_expect(wasm_api.wasmtime_context_set_fuel(context, c->host.fuel));
-    error =
-        wasm_api.wasmtime_instance_pre_instantiate(c->code->linked[c->deep], context, &made, &trap);
-    end = instance_outcome(c, error, trap);
-    for (size_t i = 0; i < n && end == WASM_RETURNED; i++)
-        end = instance_call_export(c, context, &made, exports[i], parameters);
-    instance_expect(wasm_api.wasmtime_context_get_fuel(context, &c->host.fuel));
-    wasm_api.wasmtime_store_delete(store);
+    wasm_memory_use(&i->memory);
+    if (reuses)
+        wasm_api.wasmtime_context_set_epoch_deadline(i->context, 1);
+    else
+        end = instance_make(c);
+    for (size_t k = 0; k < n && end == WASM_RETURNED; k++)
+        end = instance_run(c, exports[k], kind, index);
+    wasm_memory_use(NULL);
     instance_current = NULL;
+    if (end != WASM_RETURNED)
+        instance_discard(i);
     return end;
+}
+
+/* An instance remembers the address and the size of its memory. */
+void wasm_instance_reset(struct wasm_instance *i)
+{
+    const bool has_grown = i->memory.size != i->memory.initial;
+
+    wasm_memory_reset(&i->memory);
+    if (i->calls_left == 0 || has_grown || i->memory.base == NULL) {
+        instance_discard(i);
+        return;
+    }
+    i->calls_left--;
+    for (uint32_t k = 0; k < i->n_globals; k++)
+        instance_expect(wasm_api.wasmtime_global_set(i->context, &i->globals[k].handle,
+                                                     &i->globals[k].initial));
+}
+
+void wasm_instance_close(struct wasm_instance *i)
+{
+    instance_discard(i);
+    wasm_memory_close(&i->memory);
 }

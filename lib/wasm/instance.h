@@ -1,9 +1,10 @@
-/* instance.h - machine code in this process, and calls of a fresh instance of it. */
+/* instance.h - machine code in this process, and calls of instances of it. */
 #ifndef WASM_INSTANCE_H
 #define WASM_INSTANCE_H
 
 #include "wasm/host.h"
 #include "wasm/memory.h"
+#include "wasm/wasmtime.h"
 
 /* --- code, which modules with the same instructions share. The engine must be loaded. ----------
  */
@@ -19,6 +20,27 @@ void wasm_code_release(struct wasm_code *code); /* NULL is fine */
 /** fork(), at a moment when no other thread is changing the engine's tables. */
 pid_t wasm_code_fork(void);
 
+/* --- instances -------------------------------------------------------------------------------- */
+
+/** A memory, and the engine's instance on it. Making one costs more than most calls, so it serves
+ * the next call too if a reset makes it equal to a new one. All zero is a closed one. */
+struct wasm_instance {
+    struct wasm_memory memory;
+    void *store, *context; /* NULL: the next call makes an instance */
+    bool deep;
+    unsigned calls_left; /* that may reuse it */
+    struct wt_handle made, rule;
+    struct {
+        struct wt_global handle;
+        struct wt_typed_value initial;
+    } globals[WASM_EFFECTS_GLOBALS_MAX];
+    uint32_t n_globals;
+};
+
+/** After a call. The next one finds no trace of it, and may have to open the memory again. */
+void wasm_instance_reset(struct wasm_instance *i);
+void wasm_instance_close(struct wasm_instance *i);
+
 /* --- calls ------------------------------------------------------------------------------------ */
 
 enum wasm_end {
@@ -32,12 +54,14 @@ enum wasm_end {
 struct wasm_call {
     struct wasm_host host; /* with its fuel */
     struct wasm_code *code;
-    struct wasm_memory *memory; /* open; the caller resets it */
-    bool deep;                  /* it gets the larger stack */
-    struct mk_fault why;        /* of WASM_TRAPPED and WASM_HOST_FAILED */
+    const struct wasm_effects *effects; /* of the code */
+    struct wasm_instance
+        *instance;       /* always of that code. Its memory is open; the caller resets it. */
+    bool deep;           /* it gets the larger stack */
+    struct mk_fault why; /* of WASM_TRAPPED and WASM_HOST_FAILED */
 };
 
-/** Makes an instance, and calls these exports, which it must have, until one does not return. */
+/** Calls these exports, which the code must have, until one does not return. */
 enum wasm_end wasm_call(struct wasm_call *c, const enum wasm_export *exports, size_t n,
                         uint32_t kind, uint32_t index);
 

@@ -15,9 +15,9 @@ struct wasm_loaded {
     struct wasm_outline outline;
     struct organism_declared declared;
     struct wasm_code *_Atomic code; /* of its own instructions; NULL until it is prepared */
-    pthread_mutex_t lock;           /* of the memory and the failure */
+    pthread_mutex_t lock;           /* of the instance and the failure */
     struct mk_fault failure;        /* why it last failed to compile; or empty */
-    struct wasm_memory memory;
+    struct wasm_instance instance;
     struct mk_arena arena;
 };
 

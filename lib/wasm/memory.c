@@ -7,6 +7,7 @@
 #include <internal/os.h>
 #include <internal/pages.h>
 
+#include <errno.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -18,8 +19,11 @@
  * many, and from time to time. */
 #define MEMORY_KEPT_BYTES (4u << 20)
 #define MEMORY_KEPT_RANGES 256u
+#define MEMORY_LISTED_RESETS 4096u
 #define MEMORY_KEPT_RESETS 256u
 #define MEMORY_ASSURED_BYTES (64u << 20)
+
+static _Thread_local struct wasm_memory *memory_in_use;
 
 static void *memory_reserve(void *at, size_t n)
 {
@@ -68,6 +72,7 @@ bool wasm_memory_open(struct wasm_memory *m, const struct wasm_outline *o, size_
     if (span == MAP_FAILED)
         return false;
     *m = (struct wasm_memory){span + WASM_GUARD_BYTES, o->memory_min, o->memory_min, limit, room};
+    m->page_bytes = (size_t)sysconf(_SC_PAGESIZE);
     if (m->initial == 0 || (m->initial > MEMORY_SMALL_BYTES && memory_map_image(m, o)))
         return true;
     if (mprotect(m->base, m->initial, PROT_READ | PROT_WRITE) != 0) {
@@ -93,6 +98,40 @@ bool wasm_memory_grow(struct wasm_memory *m, size_t size)
     return true;
 }
 
+void wasm_memory_use(struct wasm_memory *m)
+{
+    memory_in_use = m;
+}
+
+static bool memory_list_page(struct wasm_memory *m, size_t offset)
+{
+    if (m->n_listed == WASM_LISTED_PAGES_MAX ||
+        mprotect(m->base + offset, m->page_bytes, PROT_READ | PROT_WRITE) != 0)
+        return false;
+    m->listed[m->n_listed++] = offset;
+    return true;
+}
+
+bool wasm_memory_allow_write(const void *address)
+{
+    struct wasm_memory *m = memory_in_use;
+    const int before = errno;
+    size_t offset;
+
+    if (m == NULL || !m->is_listed)
+        return false;
+    offset = (uintptr_t)address - (uintptr_t)m->base;
+    if (offset >= m->initial)
+        return false;
+    if (!memory_list_page(m, offset - offset % m->page_bytes)) {
+        m->is_listed = false;
+        m->resets_left = MEMORY_KEPT_RESETS;
+        m->is_short |= mprotect(m->base, m->initial, PROT_READ | PROT_WRITE) != 0;
+    }
+    errno = before;
+    return !m->is_short;
+}
+
 static bool memory_restore_written(struct wasm_memory *m)
 {
     struct mk_os_pages written[MEMORY_KEPT_RANGES];
@@ -112,14 +151,30 @@ static bool memory_restore_written(struct wasm_memory *m)
 }
 
 /* Only Linux maps an image, and there discarded pages have the file's content again. */
+static bool memory_discard(struct wasm_memory *m)
+{
+    return madvise(m->base, m->initial, MADV_DONTNEED) == 0;
+}
+
+static bool memory_start_list(struct wasm_memory *m)
+{
+    m->is_listed = true;
+    m->n_listed = 0;
+    m->resets_left = MEMORY_LISTED_RESETS;
+    return (!m->is_mapped || memory_discard(m)) && mprotect(m->base, m->initial, PROT_READ) == 0;
+}
+
 static bool memory_restore(struct wasm_memory *m)
 {
-    if (!m->is_mapped) {
+    if (m->is_listed) {
+        for (size_t i = 0; i < m->n_listed; i++)
+            memcpy(m->base + m->listed[i], m->image + m->listed[i], m->page_bytes);
+    } else if (!m->is_mapped) {
         memcpy(m->base, m->image, m->initial);
-        return true;
+    } else if (!memory_restore_written(m) && !memory_discard(m)) {
+        return false;
     }
-    return (++m->resets % MEMORY_KEPT_RESETS != 0 && memory_restore_written(m)) ||
-           madvise(m->base, m->initial, MADV_DONTNEED) == 0;
+    return m->resets_left-- > 0 || memory_start_list(m);
 }
 
 void wasm_memory_reset(struct wasm_memory *m)

@@ -282,7 +282,7 @@ void wasm_module_release(struct wasm_module *shown)
 
     if (m == NULL || --m->references > 0)
         return;
-    wasm_memory_close(&m->memory);
+    wasm_instance_close(&m->instance);
     wasm_code_release(m->code);
     wasm_module_release(m->shown.interpreter);
     organism_declared_done(&m->declared);

@@ -35,17 +35,25 @@ enum sections_id {
     SECTIONS_DATA,
     SECTIONS_DATA_COUNT,
 };
-enum { SECTIONS_KIND_FUNCTION = 0, SECTIONS_KIND_MEMORY = 2 };
-enum { SECTIONS_FUNCTYPE = 0x60, SECTIONS_FUNCREF = 0x70 };
+enum { SECTIONS_KIND_FUNCTION = 0, SECTIONS_KIND_MEMORY = 2, SECTIONS_KIND_GLOBAL = 3 };
+enum { SECTIONS_FUNCTYPE = 0x60 };
 enum { SECTIONS_I32_CONST = 0x41, SECTIONS_END = 0x0b };
 enum { SECTIONS_ACTIVE, SECTIONS_PASSIVE, SECTIONS_ACTIVE_INDEXED };
 
 const char *const wasm_export_names[] = {"rule", "describe", "initialize"};
 
+struct mk_str wasm_global_export(uint32_t i)
+{
+    static const char *const names[WASM_EFFECTS_GLOBALS_MAX] = {
+        "coalition.0", "coalition.1", "coalition.2", "coalition.3",
+        "coalition.4", "coalition.5", "coalition.6", "coalition.7"};
+
+    return mk_str_of(names[i]);
+}
+
 /* --- pieces ----------------------------------------------------------------------------------- */
 
-/* Unlike a datum's, a number may be padded. */
-static uint32_t sections_u32(struct mk_reader *in)
+uint32_t wasm_read_u32(struct mk_reader *in)
 {
     uint64_t v = 0;
 
@@ -65,7 +73,7 @@ static uint32_t sections_u32(struct mk_reader *in)
 /* A signed number. No memory is so large that a negative one would be an offset in it. */
 static uint32_t sections_offset(struct mk_reader *in)
 {
-    const uint32_t v = sections_u32(in);
+    const uint32_t v = wasm_read_u32(in);
 
     if (!in->failed && (in->p[-1] & 0x40) != 0)
         in->failed = true;
@@ -74,7 +82,7 @@ static uint32_t sections_offset(struct mk_reader *in)
 
 static struct mk_bytes sections_vector(struct mk_reader *in)
 {
-    return mk_read_bytes(in, sections_u32(in));
+    return mk_read_bytes(in, wasm_read_u32(in));
 }
 
 static void sections_expect(struct mk_reader *in, uint8_t byte)
@@ -88,9 +96,9 @@ static void sections_limits(struct mk_reader *in, uint32_t *ret_min, uint32_t *i
 {
     const uint8_t flags = mk_read_u8(in);
 
-    *ret_min = sections_u32(in);
+    *ret_min = wasm_read_u32(in);
     if (flags == 1)
-        *io_max = sections_u32(in);
+        *io_max = wasm_read_u32(in);
     if (flags > 1 || (flags == 1 && *ret_min > *io_max))
         in->failed = true;
 }
@@ -150,11 +158,11 @@ struct sections_segment {
 
 static struct sections_segment sections_segment(struct mk_reader *in)
 {
-    const uint32_t kind = sections_u32(in);
+    const uint32_t kind = wasm_read_u32(in);
     struct sections_segment s = {kind != SECTIONS_PASSIVE};
 
     if (kind > SECTIONS_ACTIVE_INDEXED ||
-        (kind == SECTIONS_ACTIVE_INDEXED && sections_u32(in) != 0))
+        (kind == SECTIONS_ACTIVE_INDEXED && wasm_read_u32(in) != 0))
         in->failed = true;
     if (s.is_active) {
         sections_expect(in, SECTIONS_I32_CONST);
@@ -172,6 +180,7 @@ struct sections_scan {
     struct mk_buf types;        /* of struct sections_type */
     struct mk_reader functions; /* the type of each that it defines */
     uint32_t n_imported, n_functions;
+    bool has_our_name; /* it exports one of wasm_global_export() */
 };
 
 struct sections_type {
@@ -181,7 +190,7 @@ struct sections_type {
 static bool sections_are_plain(struct mk_bytes types)
 {
     for (size_t i = 0; i < types.n; i++)
-        if ((types.p[i] < WASM_F64 || types.p[i] > WASM_I32) && types.p[i] != SECTIONS_FUNCREF)
+        if ((types.p[i] < WASM_F64 || types.p[i] > WASM_I32) && types.p[i] != WASM_FUNCREF)
             return false;
     return true;
 }
@@ -189,7 +198,7 @@ static bool sections_are_plain(struct mk_bytes types)
 static int sections_read_types(struct sections_scan *s, struct mk_reader *in,
                                struct mk_fault *reterr)
 {
-    uint32_t n = sections_u32(in);
+    uint32_t n = wasm_read_u32(in);
 
     if (n > SECTIONS_TYPES_MAX)
         return mk_fault(reterr, MK_ELIMIT, "it has over %u types", SECTIONS_TYPES_MAX);
@@ -253,7 +262,7 @@ static int sections_read_import(struct sections_scan *s, struct mk_reader *in,
                         "network, clock or entropy",
                         (int)mk_min(from.n, 64), from.p, (int)mk_min(name.n, 64), name.p);
     signature = wasm_import_signature(offered);
-    if (!sections_type_is(s, sections_u32(in), &signature))
+    if (!sections_type_is(s, wasm_read_u32(in), &signature))
         return mk_fault(reterr, MK_EMALFORMED, "it imports %s with another signature",
                         offered->name);
     if (++s->n_imported > SECTIONS_IMPORTS_MAX)
@@ -263,10 +272,10 @@ static int sections_read_import(struct sections_scan *s, struct mk_reader *in,
 
 static int sections_read_tables(struct mk_reader *in, struct mk_fault *reterr)
 {
-    uint32_t n = sections_u32(in), min = 0, max = 0;
+    uint32_t n = wasm_read_u32(in), min = 0, max = 0;
 
     for (; n > 0 && n <= WASM_TABLES_MAX && min <= WASM_TABLE_MAX; n--) {
-        sections_expect(in, SECTIONS_FUNCREF);
+        sections_expect(in, WASM_FUNCREF);
         sections_limits(in, &min, &max);
     }
     if (n > 0 || min > WASM_TABLE_MAX)
@@ -284,7 +293,7 @@ static bool sections_function_is(const struct sections_scan *s, uint32_t index,
     if (index < s->n_imported || index - s->n_imported >= s->n_functions)
         return false;
     for (uint32_t i = s->n_imported; i <= index && !in.failed; i++)
-        type = sections_u32(&in);
+        type = wasm_read_u32(&in);
     return !in.failed && sections_type_is(s, type, expected);
 }
 
@@ -294,8 +303,10 @@ static int sections_read_export(struct sections_scan *s, struct mk_reader *in,
     static const struct wasm_signature signatures[WASM_EXPORTS] = {{{WASM_I32, WASM_I32}, 2}};
     const struct mk_str name = mk_bytes_str(sections_vector(in));
     const uint8_t kind = mk_read_u8(in);
-    const uint32_t index = sections_u32(in);
+    const uint32_t index = wasm_read_u32(in);
 
+    for (uint32_t i = 0; i < WASM_EFFECTS_GLOBALS_MAX; i++)
+        s->has_our_name |= mk_str_eq(name, wasm_global_export(i));
     for (unsigned i = 0; i < WASM_EXPORTS; i++) {
         if (!mk_str_is(name, wasm_export_names[i]))
             continue;
@@ -314,7 +325,7 @@ static int sections_read_data(struct wasm_outline *o, struct mk_reader *in, stru
     uint32_t n;
 
     o->data = MK_BYTES(in->p, in->n);
-    n = sections_u32(in);
+    n = wasm_read_u32(in);
     if (o->counts_data && n > SECTIONS_COUNTED_DATA_MAX)
         return mk_fault(reterr, MK_ELIMIT, "it has over %u data segments",
                         SECTIONS_COUNTED_DATA_MAX);
@@ -339,7 +350,7 @@ static int sections_read_one(struct sections_scan *s, enum sections_id id, struc
     case SECTIONS_IMPORT:
     case SECTIONS_MEMORY:
     case SECTIONS_EXPORT:
-        for (uint32_t n = sections_u32(in); rv == 0 && n > 0 && !in->failed; n--)
+        for (uint32_t n = wasm_read_u32(in); rv == 0 && n > 0 && !in->failed; n--)
             rv = id == SECTIONS_IMPORT   ? sections_read_import(s, in, reterr)
                  : id == SECTIONS_EXPORT ? sections_read_export(s, in, reterr)
                                          : sections_read_memory(&s->outline, in, reterr);
@@ -351,11 +362,11 @@ static int sections_read_one(struct sections_scan *s, enum sections_id id, struc
     case SECTIONS_START:
         return mk_fault(reterr, MK_EMALFORMED, "it has a start function");
     case SECTIONS_FUNCTION:
-        s->n_functions = sections_u32(in);
+        s->n_functions = wasm_read_u32(in);
         s->functions = *in;
         break;
     case SECTIONS_GLOBAL:
-        if (sections_u32(in) > SECTIONS_GLOBALS_MAX || in->n > SECTIONS_ELEMENT_BYTES_MAX)
+        if (wasm_read_u32(in) > SECTIONS_GLOBALS_MAX || in->n > SECTIONS_ELEMENT_BYTES_MAX)
             return mk_fault(reterr, MK_ELIMIT, "it has over %u globals", SECTIONS_GLOBALS_MAX);
         break;
     case SECTIONS_ELEMENT:
@@ -366,6 +377,9 @@ static int sections_read_one(struct sections_scan *s, enum sections_id id, struc
         s->outline.counts_data = true;
         break;
     case SECTIONS_CODE:
+        if (!s->has_our_name)
+            s->outline.effects = wasm_effects_of(MK_BYTES(in->p, in->n));
+        break;
     case SECTIONS_CUSTOM:
         break;
     }
@@ -426,7 +440,7 @@ void wasm_outline_load_data(const struct wasm_outline *o, uint8_t *memory)
 {
     struct mk_reader in = {o->data.p, o->data.n};
 
-    for (uint32_t n = sections_u32(&in); n > 0; n--) {
+    for (uint32_t n = wasm_read_u32(&in); n > 0; n--) {
         const struct sections_segment d = sections_segment(&in);
 
         if (d.is_active && d.bytes.n > 0)
@@ -462,7 +476,7 @@ static void sections_put_function_imports(struct mk_buf *out, struct mk_reader i
     struct mk_buf items = {0};
     uint32_t kept = 0, min, max = 0;
 
-    for (uint32_t n = sections_u32(&in); n > 0; n--) {
+    for (uint32_t n = wasm_read_u32(&in); n > 0; n--) {
         const uint8_t *start = in.p;
 
         sections_vector(&in);
@@ -471,17 +485,32 @@ static void sections_put_function_imports(struct mk_buf *out, struct mk_reader i
             sections_limits(&in, &min, &max);
             continue;
         }
-        sections_u32(&in);
+        wasm_read_u32(&in);
         mk_buf_put(&items, start, (size_t)(in.p - start));
         kept++;
     }
     sections_put_list(out, SECTIONS_IMPORT, kept, &items);
 }
 
+static void sections_put_exports(struct mk_buf *out, struct mk_reader in,
+                                 const struct wasm_effects *e)
+{
+    const uint32_t n = wasm_read_u32(&in);
+    struct mk_buf items = {0};
+
+    mk_buf_put(&items, in.p, in.n);
+    for (uint32_t i = 0; i < e->n_globals; i++) {
+        sections_put_vector(&items, mk_str_bytes(wasm_global_export(i)));
+        mk_buf_put_u8(&items, SECTIONS_KIND_GLOBAL);
+        mk_put_varint(&items, e->globals[i]);
+    }
+    sections_put_list(out, SECTIONS_EXPORT, n + e->n_globals, &items);
+}
+
 /* To the code, an active segment that has been applied is an empty passive one. */
 static void sections_put_passive_data(struct mk_buf *out, struct mk_reader in)
 {
-    const uint32_t n = sections_u32(&in);
+    const uint32_t n = wasm_read_u32(&in);
     struct mk_buf items = {0};
 
     for (uint32_t i = 0; i < n; i++) {
@@ -511,6 +540,8 @@ void wasm_put_code(struct mk_buf *out, const struct wasm_outline *o)
             sections_put_list(out, SECTIONS_MEMORY, 1, &memory);
         if (x.id == SECTIONS_IMPORT)
             sections_put_function_imports(out, x.body);
+        else if (x.id == SECTIONS_EXPORT)
+            sections_put_exports(out, x.body, &o->effects);
         else if (x.id == SECTIONS_DATA && o->counts_data)
             sections_put_passive_data(out, x.body);
         else if (x.id != SECTIONS_MEMORY && x.id != SECTIONS_DATA && sections_is_kept(&x))

@@ -2,9 +2,12 @@
 #ifndef WASM_SECTIONS_H
 #define WASM_SECTIONS_H
 
+#include "wasm/effects.h"
+
 #include <mosaik/datum.h>
 
 #define WASM_PAGE_BYTES 65536u
+#define WASM_FUNCREF 0x70u
 #define WASM_TABLES_MAX 4u
 #define WASM_TABLE_MAX 100000u /* elements of each, also after table.grow */
 
@@ -20,7 +23,11 @@ struct wasm_outline {
     bool exports[WASM_EXPORTS]; /* each with its signature of abi.h */
     bool counts_data;           /* its code may refer to data segments */
     struct mk_bytes memory_type, data, manifest; /* p is NULL if there is none */
+    struct wasm_effects effects;
 };
+
+/** A number of the binary format. Unlike a datum's, it may be padded. */
+uint32_t wasm_read_u32(struct mk_reader *in);
 
 /** Checks all but the instructions, globals and elements. MK_EMALFORMED, MK_ELIMIT. */
 int wasm_outline_read(struct wasm_outline *ret, struct mk_bytes file, struct mk_fault *reterr);
@@ -28,8 +35,11 @@ int wasm_outline_read(struct wasm_outline *ret, struct mk_bytes file, struct mk_
 void wasm_outline_load_data(const struct wasm_outline *o, uint8_t *memory);
 
 /** Appends what the engine compiles. The host supplies the memory's content (memory.h), so this has
- * no active data, and defines its memory even if the file imports it. */
+ * no active data, and defines its memory even if the file imports it. It also exports the globals
+ * of o->effects, so that the host can restore them. */
 void wasm_put_code(struct mk_buf *out, const struct wasm_outline *o);
+/** The name of the export of effects.globals[i]. */
+struct mk_str wasm_global_export(uint32_t i);
 /** Appends the file with this manifest, and without other custom sections except "name". */
 void wasm_put_sealed(struct mk_buf *out, const struct wasm_outline *o, struct mk_bytes manifest);
 /** Appends a module that has only this memory, a whole number of pages. */

@@ -77,10 +77,10 @@ static enum wasm_end service_call(struct wasm_call *c, struct wasm_loaded *m)
     enum wasm_end end = WASM_HOST_FAILED;
 
     pthread_mutex_lock(&m->lock);
-    if (wasm_memory_open(&m->memory, &m->outline,
+    if (wasm_memory_open(&m->instance.memory, &m->outline,
                          (size_t)m->shown.manifest.limits.memory_mib << 20)) {
         end = wasm_call(c, &rule, 1, c->host.run->kind, c->host.run->index);
-        wasm_memory_reset(&m->memory);
+        wasm_instance_reset(&m->instance);
     } else {
         mk_fault(&c->why, 0, "this host has no room for the module's memory; see `ulimit -v`");
     }
@@ -95,9 +95,11 @@ static uint64_t service_run(struct organism_run *r, struct wasm_loaded *m, uint6
     const uint32_t factor = (uint32_t)mk_max(r->factor, 1);
     const uint64_t limit = m->shown.manifest.limits.fuel, own = limit * factor;
     const uint64_t given = mk_min(own, mk_sub_sat(SERVICE_ENTRY_SHARES * own, spent));
+    const struct wasm_loaded *runner = wasm_runner_of(&m->shown);
     struct wasm_call c = {{r, .fuel = given, .factor = factor},
-                          wasm_runner_of(&m->shown)->code,
-                          &m->memory,
+                          runner->code,
+                          &runner->outline.effects,
+                          &m->instance,
                           factor > 1};
     const char *out_of_fuel = "the rules of one entry have used ten times the module's fuel";
     enum wasm_end end;
@@ -160,7 +162,7 @@ static void service_switch(struct wasm_service *s, struct wasm_loaded *m)
     if (before == NULL)
         return;
     pthread_mutex_lock(&before->lock);
-    wasm_memory_close(&before->memory);
+    wasm_instance_close(&before->instance);
     pthread_mutex_unlock(&before->lock);
 }
 

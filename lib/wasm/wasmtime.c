@@ -3,6 +3,7 @@
 
 #include "wasm/host.h"
 #include "wasm/locate.h"
+#include "wasm/memory.h"
 
 #include <dlfcn.h>
 #include <pthread.h>
@@ -89,15 +90,30 @@ void *wasm_config(bool parallel)
     return config;
 }
 
+static void wasmtime_signalled(int signo, siginfo_t *info, void *context)
+{
+    size_t i = 0;
+
+    if ((signo == SIGSEGV || signo == SIGBUS) && wasm_memory_allow_write(info->si_addr))
+        return;
+    while (wasmtime_signals[i] != signo)
+        i++;
+    wasmtime.handlers[i].sa_sigaction(signo, info, context);
+}
+
 void wasm_claim_signals(void)
 {
     struct sigaction now;
 
     sigaction(wasmtime_signals[0], NULL, &now);
-    if (now.sa_sigaction == wasmtime.handlers[0].sa_sigaction)
+    if (now.sa_sigaction == wasmtime_signalled)
         return;
-    for (size_t i = 0; i < MK_COUNT(wasmtime_signals); i++)
-        sigaction(wasmtime_signals[i], &wasmtime.handlers[i], NULL);
+    for (size_t i = 0; i < MK_COUNT(wasmtime_signals); i++) {
+        struct sigaction ours = wasmtime.handlers[i];
+
+        ours.sa_sigaction = wasmtime_signalled;
+        sigaction(wasmtime_signals[i], &ours, NULL);
+    }
 }
 
 /* --- loading ---------------------------------------------------------------------------------- */

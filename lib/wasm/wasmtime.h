@@ -18,10 +18,19 @@ struct wt_vec {
 struct wt_handle { /* an instance, or a function */
     uint64_t words[2];
 };
+struct wt_global {
+    uint64_t words[3];
+};
 struct wt_extern {
     uint8_t kind;
-    struct wt_handle func;
-    uint64_t rest;
+    union {
+        struct wt_handle func;
+        struct wt_global global;
+    };
+};
+struct wt_typed_value {
+    uint8_t kind;
+    uint64_t words[3];
 };
 union wt_value {
     uint64_t number;
@@ -45,7 +54,8 @@ struct wt_memory_creator {
 };
 typedef struct wt_trap *wt_callback(void *env, void *caller, union wt_value *io, size_t n);
 
-enum { WT_I32, WT_I64 };
+enum { WT_I32, WT_I64, WT_F32, WT_F64 };
+enum { WT_EXTERN_FUNC, WT_EXTERN_GLOBAL };
 enum { WT_TRAP_STACK = 0, WT_TRAP_INTERRUPT = 10, WT_TRAP_FUEL = 11 };
 
 #define WT_FUNCTIONS(X)                                                                           \
@@ -88,6 +98,9 @@ enum { WT_TRAP_STACK = 0, WT_TRAP_INTERRUPT = 10, WT_TRAP_FUEL = 11 };
     X(void, wasmtime_instance_pre_delete, (void *))                                               \
     X(bool, wasmtime_instance_export_get,                                                         \
       (void *, const struct wt_handle *, const char *, size_t, struct wt_extern *))               \
+    X(void, wasmtime_global_get, (void *, const struct wt_global *, struct wt_typed_value *))     \
+    X(struct wt_error *, wasmtime_global_set,                                                     \
+      (void *, const struct wt_global *, const struct wt_typed_value *))                          \
     X(void *, wasmtime_store_new, (void *, void *, void (*)(void *)))                             \
     X(void, wasmtime_store_limiter, (void *, int64_t, int64_t, int64_t, int64_t, int64_t))        \
     X(void *, wasmtime_store_context, (void *))                                                   \
@@ -116,8 +129,9 @@ void *wasm_config(bool parallel);
 #define WASM_RESERVED_BYTES (UINT64_C(4) << 30)
 #define WASM_GUARD_BYTES (UINT64_C(32) << 20)
 
-/** A guest traps by a signal. If an embedding program or a test framework has replaced the engine's
- * handlers, that would end the process, so this puts them back. */
+/** A guest traps by a signal, and its writes are found by one (memory.h). If an embedding program
+ * or a test framework has replaced the handlers, that would end the process, so this puts them
+ * back. */
 void wasm_claim_signals(void);
 
 /** Returns 0 for NULL. Otherwise it frees the error, and returns `code` with its escaped text. */

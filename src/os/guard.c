@@ -242,7 +242,7 @@ static void *guard_watch(void *arg)
 
 /* --- signals ---------------------------------------------------------------------------------- */
 
-static bool guard_is_in_call(void)
+bool mk_guard_is_in_call(void)
 {
     return pthread_equal(pthread_self(), guard.caller) && guard.inside;
 }
@@ -251,7 +251,7 @@ static void guard_interrupted(int signo, siginfo_t *info, void *context)
 {
     (void)signo;
     (void)info;
-    if (!guard_is_in_call() || !(guard.state & GUARD_EXPIRED) || !GUARD_GET(may_jump))
+    if (!mk_guard_is_in_call() || !(guard.state & GUARD_EXPIRED) || !GUARD_GET(may_jump))
         return;
     guard.jump_due = true;
     if (guard.holds == 0 && mk_guard_context_is_safe(context))
@@ -275,7 +275,7 @@ static void guard_crashed(int signo, siginfo_t *info, void *context)
     const bool sent = info->si_code == SI_USER && info->si_pid != getpid();
     size_t i = 0;
 
-    if (guard_is_in_call() && !sent) {
+    if (mk_guard_is_in_call() && !sent) {
         const bool overflow = (signo == SIGSEGV || signo == SIGBUS) && info->si_code > 0 &&
                               guard.frame - (uintptr_t)info->si_addr < guard.stack_bytes;
 
@@ -292,7 +292,7 @@ static void guard_crashed(int signo, siginfo_t *info, void *context)
 
 static void guard_exiting(void)
 {
-    if (guard_is_in_call()) {
+    if (mk_guard_is_in_call()) {
         guard.inside = false;
         guard.died((struct mk_guard_outcome){MK_GUARD_EXITED});
     }
@@ -478,12 +478,12 @@ void mk_guard_call_unwatched(void (*call)(void *arg), void *arg,
 
 enum mk_guard_cause mk_guard_expired(void)
 {
-    return guard_is_in_call() && (guard.state & GUARD_EXPIRED) ? guard.cause : MK_GUARD_FINISHED;
+    return mk_guard_is_in_call() && (guard.state & GUARD_EXPIRED) ? guard.cause : MK_GUARD_FINISHED;
 }
 
 void mk_guard_extend(uint64_t ns, uint64_t bytes)
 {
-    if (!guard_is_in_call())
+    if (!mk_guard_is_in_call())
         return;
     GUARD_SET(ns, GUARD_GET(ns) + ns);
     GUARD_SET(bytes, GUARD_GET(bytes) + bytes);
@@ -491,7 +491,7 @@ void mk_guard_extend(uint64_t ns, uint64_t bytes)
 
 void mk_guard_hold(void)
 {
-    if (guard_is_in_call())
+    if (mk_guard_is_in_call())
         guard.holds++;
     atomic_signal_fence(memory_order_seq_cst);
 }
@@ -499,6 +499,6 @@ void mk_guard_hold(void)
 void mk_guard_release(void)
 {
     atomic_signal_fence(memory_order_seq_cst);
-    if (guard_is_in_call() && --guard.holds == 0 && guard.jump_due)
+    if (mk_guard_is_in_call() && --guard.holds == 0 && guard.jump_due)
         siglongjmp(guard.exit, 1);
 }

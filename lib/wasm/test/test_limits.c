@@ -228,7 +228,7 @@ static void a_small_host_does_not_supply_a_large_memory(void **state)
 
     (void)state;
     wasm_service_chain(&t->organism->service, &chain);
-    memory = &wasm_loaded_of(chain[0])->memory;
+    memory = &wasm_loaded_of(chain[0])->instance.memory;
     assert_int_equal(memory->room, mk_guard_host_memory() / 2);
     memory->room = 1u << 20;
     assert_true(bed_run(t, BED_TRY) < 0);
@@ -328,10 +328,10 @@ static void a_replaced_module_gives_up_its_memory(void **state)
     assert_int_equal(wasm_service_prepare(service, NULL), 0);
     t = organism_test_new(organism_of(service), "");
     assert_string_equal(limits_attempt(t, 0, 1, &ms), "");
-    assert_non_null(wasm_loaded_of(chain[0])->memory.base);
+    assert_non_null(wasm_loaded_of(chain[0])->instance.memory.base);
     t->machine->base.revision = 1;
     assert_string_equal(limits_attempt(t, 0, 1, &ms), "");
-    assert_null(wasm_loaded_of(chain[0])->memory.base);
+    assert_null(wasm_loaded_of(chain[0])->instance.memory.base);
     bed_close(t);
     wasm_module_release(chain[0]);
     wasm_module_release(chain[1]);
