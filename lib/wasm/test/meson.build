@@ -1,6 +1,7 @@
 # These skip without the engine.
 foreach name : ['files', 'guests', 'limits', 'reuse']
-  test('wasm_' + name, executable('test_' + name, 'test_' + name + '.c', 'wasm_bed.c', c_args: '-DWASM_BED_ROOT="@0@"'.format(root),
+  test('wasm_' + name, executable('test_' + name, 'test_' + name + '.c', 'wasm_bed.c',
+                                  name == 'limits' ? [root / 'test/unit/proof_bed.c'] : [], c_args: '-DWASM_BED_ROOT="@0@"'.format(root),
                                   include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach

@@ -1,4 +1,5 @@
 /* test_limits.c - a module cannot use its layouts or the host's functions to get past a limit. */
+#include "proof_bed.h"
 #include "unit.h"
 #include "wasm_bed.h"
 
@@ -7,6 +8,7 @@
 
 #include <coalition/crypto.h>
 #include <coalition/file.h>
+#include <internal/anchor.h>
 #include <mosaik/text.h>
 
 #include <time.h>
@@ -142,7 +144,7 @@ static void defaults_cannot_be_blown_up(void **state)
     mk_buf_done(&text);
 }
 
-/* --- signatures ------------------------------------------------------------------------------- */
+/* --- signatures and proofs -------------------------------------------------------------------- */
 
 /* The answer has a bit for each check: both signatures, and both after the value has changed. */
 static void a_guest_verifies_signatures(void **state)
@@ -168,6 +170,37 @@ static void a_guest_verifies_signatures(void **state)
         "(i32.store8 #0 (i32.or (call $both #10) (i32.shl (call $both #11) #2)))");
     assert_int_equal(bed_run(t, BED_TRY), 3);
     bed_close(t);
+}
+
+/* The map has 9 under the key 3. The same proof says nothing about the key 4. */
+static void a_guest_verifies_a_proof(void **state)
+{
+    struct mk_trust_anchor trusted = {.root.tag = mk_anchor_root_Committee};
+    struct mk_buf proof = {0};
+    struct proof_bed bed;
+    struct mk_bytes anchor;
+    struct mk_proof p;
+    struct coa_test *t;
+
+    (void)state;
+    proof_bed_open(&bed);
+    p = proof_bed_prove(&bed, 3, PROOF_EPOCHS);
+    mk_proof_encode(&proof, &p);
+    trusted.stable_id = bed.by_roster.stable_id;
+    trusted.root.u.committee = bed.by_roster.roster;
+    anchor = mk_encode_in(&arena, &mk_trust_anchor_type, &trusted);
+    t = limits_open(mk_arena_printf(&arena,
+                                    "(data #8 \"squaresu8>u8\\03\\04\") %s %s"
+                                    "(func $check (param i32) (result i32) (call $verify_proof"
+                                    " #100 #2000 #%zu #200 #%zu #8 #7 #15 #5 (local.get 0) #1 #0))",
+                                    limits_data(200, anchor.p, anchor.n),
+                                    limits_data(2000, proof.p, proof.n), proof.n, anchor.n),
+                    "(if (i32.or (i32.eqz (call $check #21)) (call $check #20)) (then unreachable))"
+                    "(drop (call $read #3 #0 #1))");
+    assert_int_equal(bed_run(t, BED_TRY), 9);
+    bed_close(t);
+    mk_buf_done(&proof);
+    proof_bed_close(&bed);
 }
 
 /* --- time and memory -------------------------------------------------------------------------- */
@@ -419,6 +452,7 @@ int main(void)
         cmocka_unit_test(types_that_are_slow_to_decode_are_refused),
         cmocka_unit_test(defaults_cannot_be_blown_up),
         cmocka_unit_test(a_guest_verifies_signatures),
+        cmocka_unit_test(a_guest_verifies_a_proof),
         cmocka_unit_test(one_run_cannot_set_timers_without_end),
         cmocka_unit_test(the_time_of_an_entry_includes_making_its_changes),
         cmocka_unit_test(the_timers_of_one_entry_share_the_time),
