@@ -26,6 +26,8 @@ test('demo', python, args: [apart, files('../../demos/basics.py'), '--integrator
      env: ['COALITION=' + coalition_exe.full_path()], depends: coalition_exe, suite: 'program', timeout: 300)
 test('page_rotation', python, args: [apart, files('run_page.py', '../../docs/how-to/rotation.md'), coalition_exe],
      protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)
+test('page_webassembly', python, args: [apart, files('test_webassembly.py', '../../docs/how-to/webassembly.md'), coalition_exe],
+     protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
 # The checks of the pages, and the site. test_site skips what needs MkDocs or Chromium where they are missing.
 test('test_check_docs', python, args: files('test_check_docs.py'), env: harness_env, protocol: 'tap', suite: 'static',
      timeout: 300)

@@ -9,7 +9,8 @@ A block of a page that begins with ```sh is a script of bash (-e): its words aft
     status=N      it ends so (else 0)
     eventually    asked again until it says what it should
     waits         it ends only after the next block has run (test/hosts/test_operators.py)
-A block of another language with file=PATH is written there. The ```text block right after it is what it prints: those lines are found in the output in this
+A ```diff block with on=NAME edits the file that its first line names. A block of another language with file=PATH is written there.
+The ```text block right after it is what it prints: those lines are found in the output in this
 order, `…` stands for anything, a run of spaces for any other. Machines are folders; 10.0.0.N and
 127.0.0.N are addresses of a loopback network of this run alone, `scp` copies between folders, `systemctl` starts what the installed unit says
 (test/docs/shims). PROGRAMs are on the PATH. Speaks TAP.
@@ -22,6 +23,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 from tap import free_port
 
@@ -45,7 +47,7 @@ def blocks(text):
     found, end = [], None
     for m in BLOCK.finditer(text):
         line = text.count('\n', 0, m.start()) + 1
-        if m.group(1) == 'sh':
+        if m.group(1) == 'sh' or (m.group(1) == 'diff' and ' on=' in m.group(2)):
             found.append(Block(line, m.group(2), m.group(3)))
             end = m.end()
         elif m.group(2).startswith(' file='):
@@ -71,6 +73,15 @@ def missing(prints, output):
             return line
         at = m.end()
     return None
+
+
+def edit(folder, diff):
+    head, hunks = diff.split('\n', 1)
+    path = Path(folder, head.removeprefix('--- '))
+    for hunk in hunks.split('@@\n'):
+        old, new = (''.join(line[1:] for line in hunk.splitlines(True) if line[0] != other) for other in '+-')
+        assert path.read_text().count(old) == 1, (path, old)
+        path.write_text(path.read_text().replace(old, new))
 
 
 class Page:
@@ -104,6 +115,8 @@ class Page:
             for top in ('lib', 'organisms', 'clients'):
                 shutil.copytree(os.path.join(ROOT, top), os.path.join(where, top))
         os.makedirs(where, exist_ok=True)
+        if block.script.startswith('--- '):
+            return edit(where, block.script)
         script = block.script.replace('10.0.0.', self.net).replace('127.0.0.', self.net)
         script = script.replace(f'{self.net}1:{DOOR_PORT}', self.door)
         with tempfile.TemporaryFile('w+', encoding='utf-8') as out:  # what goes on keeps it open

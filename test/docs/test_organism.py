@@ -3,7 +3,7 @@
 
   LANGUAGES='c python rust' test_organism.py PROGRAM BUILD SANITIZERS CC...
 
-Besides the blocks of run_page.py, the page has `diff` blocks, and blocks for one `lang`. Speaks TAP.
+Besides the blocks of run_page.py, the page has blocks for one `lang`, and blocks marked `wasm`, which need the engine. Speaks TAP.
 """
 import os
 import re
@@ -23,23 +23,14 @@ LANGUAGES = os.environ['LANGUAGES'].split()
 HASHES = {}
 
 
-def steps(language):
-    """The page's blocks for a language. A diff becomes a block whose script begins with ---."""
+def steps(language, wasm=False):
+    """The page's blocks for a language: those marked `wasm`, or the others."""
     def choose(block):
         named = re.search(r' lang=(\w+)', block[2])
-        if named and named[1] != language:
+        if (named and named[1] != language) or (block[1] != 'text' and (' wasm' in block[2]) != wasm):
             return '-' + '\n' * block[0].count('\n')
-        return f'```{block[1].replace("diff", "sh")}{block[2].replace(" lang=" + language, "")}\n{block[3]}```'
+        return f'```{block[1]}{block[2].replace(" lang=" + language, "").replace(" wasm", "")}\n{block[3]}```'
     return run_page.blocks(run_page.BLOCK.sub(choose, (ROOT / 'docs/tutorials/organism.md').read_text(encoding='utf-8')))
-
-
-def edit(folder, diff):
-    head, hunks = diff.split('\n', 1)
-    path = folder / head.removeprefix('--- ')
-    for hunk in hunks.split('@@\n'):
-        old, new = (''.join(line[1:] for line in hunk.splitlines(True) if line[0] != other) for other in '+-')
-        assert path.read_text().count(old) == 1, (path, old)
-        path.write_text(path.read_text().replace(old, new))
 
 
 def open_page(folder):
@@ -62,19 +53,17 @@ def share_cargo_cache(project):
     (project / 'target').symlink_to(os.environ['CARGO_TARGET_DIR'])
 
 
-def follow(folder, language, blocks):
+def follow(folder, language, blocks, note_hashes=True):
     page, project = open_page(folder), folder / 'here/pledges'
     try:
         for block in blocks:
-            if block.script.startswith('--- '):
-                edit(folder / block.options['on'], block.script)
-                continue
             why = page.judge(block)
             assert why is None, f'line {block.line}: {why}\n' + ''.join(text[-2000:] for _, text in page.logs())
             if '--lang rust' in block.script:
                 share_cargo_cache(project)
-        checks = [must('coalition', 'check', 'organism', 'example.toml', '--seed', seed, cwd=project, env=page.env) for seed in (1, 2)]
-        HASHES[language] = [re.search('state hash ([0-9a-f]{64})', out)[1] for out in checks]
+        if note_hashes:
+            checks = [must('coalition', 'check', 'organism', 'example.toml', '--seed', seed, cwd=project, env=page.env) for seed in (1, 2)]
+            HASHES[language] = [re.search('state hash ([0-9a-f]{64})', out)[1] for out in checks]
     finally:
         page.stop()
 
@@ -101,15 +90,30 @@ def same_hashes(folder):
     assert all(hashes == HASHES['c'] for hashes in HASHES.values()), HASHES
 
 
+def hosted_module(folder, language, native_build=(), build_path=None):
+    """Writes the finished organism, and follows the page's last section. Returns the project and what `build` made.
+
+    `build_path` is the PATH in which `coalition build` finds its compiler.
+    """
+    written = [b for b in steps(language) if b.script.startswith('coalition new organism pledges') or
+               (b.script.startswith(('--- ', *native_build)) and b.options['on'] == 'here/pledges')]
+    last = steps(language, wasm=True)
+    if build_path:
+        last[0].script = f'PATH=$MACHINES/.bin:{shlex.quote(build_path)}\n{last[0].script}'
+    run_page.PATIENCE = max(run_page.PATIENCE, 180)  # a block compiles the C library, or CPython's machine code
+    follow(Path(folder), language, written + last, note_hashes=False)
+    project = Path(folder, 'here/pledges')
+    module = project / 'pledges.wasm'
+    return project, {**build_bed.build('--show', module), 'file': module}
+
+
 def module_in_c(folder):
-    """the installed program builds the finished organism in C as a module with the same maps and streams"""
+    """another owner hosts the finished organism in C as a module, which has the same maps and streams"""
     if 'c' not in LANGUAGES:
         raise frame.Missing('C is not among LANGUAGES')
     build_bed.use_engine()
     build_bed.use_zig()
-    follow(Path(folder), 'c', [b for b in steps('c') if b.script.startswith(('coalition new', '--- ', 'make\n'))])
-    project = Path(folder, 'here/pledges')
-    built = build_bed.build(project, program=only('bin/coalition'))
+    project, built = hosted_module(folder, 'c', ['make\n'])
     build_bed.assert_same_as_native(built, [project / 'pledges'], project / 'example.toml')
 
 
@@ -120,10 +124,7 @@ def module_in_rust(folder):
     sys.path.append(str(ROOT / 'test/rust'))
     import cargo_bed
     build_bed.use_engine()
-    env = cargo_bed.wasm_environment()
-    follow(Path(folder), 'rust', [b for b in steps('rust') if b.script.startswith(('coalition new', '--- ', 'cargo build\n'))])
-    project = Path(folder, 'here/pledges')
-    built = build_bed.build(project, '--trust-source', program=only('bin/coalition'), env=env)
+    project, built = hosted_module(folder, 'rust', ['cargo build\n'], cargo_bed.wasm_environment()['PATH'])
     build_bed.assert_same_as_native(built, [project / 'target/debug/pledges'], project / 'example.toml')
 
 
@@ -132,10 +133,7 @@ def module_in_python(folder):
     if 'python' not in LANGUAGES:
         raise frame.Missing('Python is not among LANGUAGES')
     build_bed.use_python()
-    follow(Path(folder), 'python', [b for b in steps('python') if b.script.startswith('coalition new organism pledges') or
-                                    (b.script.startswith('--- ') and b.options['on'] == 'here/pledges')])
-    project = Path(folder, 'here/pledges')
-    built = build_bed.build(project, program=only('bin/coalition'))
+    project, built = hosted_module(folder, 'python')
     native = 'env', 'PYTHONPATH=' + installation.python_environment()['PYTHONPATH'], sys.executable, project / 'pledges.py'
     build_bed.assert_same_as_native(built, native, project / 'example.toml')
 
