@@ -21,7 +21,8 @@ BUILDS: dict[str, list[str]] = {
     'build-release': ['--buildtype=release'],
     'build-fuzz': SANITIZE + ['-Dfuzz=true'],
 }
-VALGRIND = ('valgrind --quiet --error-exitcode=99 --leak-check=full '
+# A WebAssembly guest goes on after a fault (lib/wasm/memory.h), which needs exact registers.
+VALGRIND = ('valgrind --quiet --error-exitcode=99 --leak-check=full --px-default=allregs-at-mem-access '
             '--errors-for-leak-kinds=definite,indirect --child-silent-after-fork=yes')
 
 
