@@ -4,12 +4,15 @@ import json
 import os
 import re
 import shlex
+import shutil
 import signal
+import struct
 import subprocess
 from pathlib import Path
 
 import frame
 import program
+import wasm_bed
 from dist_bed import COMPLETE, ROOT, archive, as_user, busybox, must, tool, unpacked
 from live_bed import ask, checked, nodes
 from packages import cross
@@ -84,6 +87,49 @@ def committee(folder):
     assert ask('replay', up.dir)['ok']
 
 
+def arithmetic():
+    """Each command stores 0/0 and the root of -1. Before that, Near uses 97% of the fuel, and Over would need 103%."""
+    rule = f'''(local $left i32)
+      (if (i32.ne (local.get $kind) (i32.const {wasm_bed.COMMAND})) (then return))
+      (local.set $left (select (i32.const 2060000) (i32.const 1940000) (local.get $index)))
+      (loop (br_if 0 (local.tee $left (i32.sub (local.get $left) (i32.const 1)))))
+      (f64.store (i32.const 3) (f64.div (f64.load (i32.const 32)) (f64.load (i32.const 32))))
+      (f32.store (i32.const 11) (f32.sqrt (f32.sub (f32.load (i32.const 32)) (f32.const 1))))
+      (call $set (i32.const 0) (i32.const 0) (i32.const 2) (i32.const 2) (i32.const 13))'''
+    return wasm_bed.seal(wasm_bed.guest(rule, r'(data (i32.const 0) "\01n\0c")'), 'arithmetic', [('bits', 'str>bytes')],
+                         [('Near',), ('Over',)], fuel=10_000_000)
+
+
+def modules(folder):
+    """it certifies a WebAssembly module's results with an x86-64 member, also NaNs and inputs near the fuel limit"""
+    engine = next(ROOT.glob('build-deps/outside/wasmtime-arm64/wasmtime/*/_libwasmtime.so'), None)
+    dynamic = TARGETS['aarch64-linux-gnu'].build / 'programs/coalition/coalition'  # the static program cannot load the engine
+    if not (engine and wasm_bed.ENGINE and dynamic.exists()):
+        raise Missing('needs `make dist` and `tools/outside install wasmtime wasmtime-arm64`')
+    arm, native, module = Path(folder, 'emulated'), Path(folder, 'native'), Path(folder, 'arithmetic.wasm')
+    variables = f'COALITION_WASMTIME={engine}', f'COALITION_CODE_CACHE={folder}/cache', 'QEMU_LD_PREFIX=/usr/aarch64-linux-gnu'
+    arm.write_text(f'#!/bin/sh\nexec env {shlex.join([*variables, *emulated(dynamic)])} "$@"\n')
+    arm.chmod(0o755)
+    module.write_bytes(arithmetic())
+    shutil.copy2(frame.PROGRAM, native)
+    program.use_program(str(native))
+    with program.Up(folder, module) as up:
+        program.use_program(frame.PROGRAM)
+        up.program = str(native)
+        put(up, arm)
+        restart(up, 'arithmetic-1')
+        checked('committee', up.file, '--wait', '--timeout', 120)
+        assert 'qemu' in os.readlink(f'/proc/{up.pid("arithmetic-1")}/exe')
+        up.signal('arithmetic-3', signal.SIGSTOP)  # each skip and each certificate now needs the arm64 member
+        frame.refused(1, 'failed:', 'call', up.dir, 'Over', '--timeout', 120)
+        checked('call', up.dir, 'Near', '--key', up.key, '--timeout', 120)
+        canonical = struct.pack('<QI', 0x7ff8 << 48, 0x7fc << 20).hex()
+        until(lambda: canonical in program.run('get', up.dir, 'n', '--json').out, 'the certified NaNs')
+    member = Path(up.dir, 'arithmetic-2')
+    status, out = replay([frame.PROGRAM], member)
+    assert status == 0 and replay([arm], member) == (status, out), out
+
+
 def example(home):
     """an ordinary user runs the README's example from the archive"""
     # The program starts itself, so the kernel must know the emulator. It does so inside this namespace alone.
@@ -97,4 +143,4 @@ def example(home):
     assert COMPLETE in as_user(home, script, *busybox(), '--setenv', 'QEMU_CPU', CPU, before=register)
 
 
-frame.main(vectors, replays, committee, example)
+frame.main(vectors, replays, committee, modules, example)
