@@ -119,16 +119,18 @@ def mistakes(folder):
     write(folder, 'secret.py', 'hidden')
     os.makedirs((project := Path(folder, 'project')) / 'x')
     write(project, 'node.key', 'hidden')
+    (project / 'link.py').symlink_to('node.key')
     write(project, 'broken.py', '\n\ndef f(:\n')
     second = 'class Other(Organism):\n    n: Map[str, u64]\n    @command\n    def f(self) -> None: pass\n'
-    prying = 'import _boot\nraise ValueError([_boot.read(f"project/{name}") for name in ("node.key", "../secret.py", "x/../../secret.py")])\n'
+    prying = ('import _boot\nnames = "node.key", "link.py", "../secret.py", "x/../../secret.py"\n'
+              'raise ValueError([_boot.read(f"project/{name}") for name in names])\n')
     for source, part in {
             'def f():\n    try:\n        import ssl\n    except ImportError:\n        import socket\n' + POLL:
                 'poll.py:5: ModuleNotFoundError: socket is not available in a WebAssembly module',
             'from coalition import Agent\n': 'poll.py:1: ImportError: coalition.Agent is not available',
             'import broken\n': 'broken.py:3: SyntaxError',
             'open("node.key")\n': 'poll.py:1: PermissionError: [Errno 76] a WebAssembly module has no files',
-            prying: 'ValueError: [None, None, None]',
+            prying: 'ValueError: [None, None, None, None]',
             POLL.replace('    @command', '    def drive(self, io):\n        import socket\n\n    @command'): 'driver',
             POLL.replace('if __name__', second + 'if __name__').replace('main()', 'main(Other)'): 'choose with --type: poll, other'}.items():
         assert part in (said := fails(1, write(project, 'poll.py', source))), said

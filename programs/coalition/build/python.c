@@ -5,6 +5,8 @@
  * names, so the project's location does not reach the module. */
 #include "python.h"
 
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -99,6 +101,15 @@ static bool python_serve_embedded(struct mk_buf *out, const char *path)
     return false;
 }
 
+/* A symbolic link with a source's name could lead to a key. */
+static bool python_read_source(struct mk_buf *out, const char *path)
+{
+    char real[PATH_MAX];
+
+    return python_is_source(path) && realpath(path, real) != NULL && python_is_source(real) &&
+           build_read_file(out, real) == 0;
+}
+
 /* The guest runs the author's code, which may be a stranger's. So it gets only Python sources
  * below the project's folder. A name that ends with '/' asks whether that folder exists. */
 static bool python_serve_project(struct build *b, struct mk_buf *out, const char *name)
@@ -111,7 +122,7 @@ static bool python_serve_project(struct build *b, struct mk_buf *out, const char
         return false;
     if (name[strlen(name) - 1] == '/')
         return S_ISDIR(st.st_mode);
-    return python_is_source(name) && S_ISREG(st.st_mode) && build_read_file(out, path) == 0;
+    return S_ISREG(st.st_mode) && python_read_source(out, path);
 }
 
 static bool python_serve(void *arg, struct mk_buf *out, struct mk_str name)
