@@ -59,15 +59,18 @@ static int composite_commit(struct mk_machine *base, struct span *s, struct mk_a
     struct mk_fault why = {{0}};
     struct mk_bytes entry = {0};
     const int rv = composite_entry(&entry, source, base->revision, d->commit->payload, arena, &why);
+    bool lost;
 
     (void)ret_key;
     if (rv == 0 && knows_growth)
         organism_trim_entry(&entry, source, base->revision, entry, arena, &why);
-    if (knows_growth && mk_is_later_variant(&why))
+    lost = knows_growth && mk_is_later_variant(&why);
+    /* Holding the source back instead would also hold back commits that make room. */
+    if (!lost && rv == 0)
+        lost = organism_machine_observe(m, a, (unsigned)(source - m->organism->author->sources),
+                                        &d->commit->stable_id, entry, NULL) == MK_ELIMIT;
+    if (lost)
         span_report_unreadable(s, a, d->commit);
-    else if (rv == 0)
-        organism_machine_observe(m, a, (unsigned)(source - m->organism->author->sources),
-                                 &d->commit->stable_id, entry, NULL);
     return MK_ENOTFOUND; /* it belongs to none of the framework's cases */
 }
 

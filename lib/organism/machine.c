@@ -356,7 +356,9 @@ int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, uns
         coa_refuse(&r.context, "source: the commit does not fit its layout");
     else
         machine_run(&r, a, s->surface.name, s->rule, value);
-    rv = r.result == ORGANISM_OK ? 0 : mk_fault(reterr, MK_EREFUSED, "%s", r.why);
+    rv = r.result == ORGANISM_OK
+             ? 0
+             : mk_fault(reterr, r.over_limit ? MK_ELIMIT : MK_EREFUSED, "%s", r.why);
     mk_arena_done(&r.arena);
     return rv;
 }
