@@ -280,9 +280,16 @@ def backing_up(bed):
     Path('north/state/compiled/x.code').write_text('machine code')
     assert not [f for f in facts('backup', 'north', '-o', 'monday', '--with-key')['files'] if 'compiled' in f]
     shutil.rmtree('north')
+    manifest = json.loads(Path('monday/manifest.json').read_text())
+    log = next(name for name in manifest['files'] if '/log/' in name)
+    planted = Path('monday', log.partition('/log/')[0], 'compiled/x.code')
+    planted.parent.mkdir()
+    planted.write_bytes(b'machine code')
+    manifest['files'][str(planted.relative_to('monday'))] = blake3(b'machine code').hex()
+    Path('monday/manifest.json').write_text(json.dumps(manifest))
     restored = facts('restore', 'monday', 'south', '--accept-loss', env=NO_ENGINE)
     assert [c['modules'] for c in restored['code'].values()] == [[bed.code, bed.second, bed.third]]
-    assert facts('replay', 'south')['ok']
+    assert not list(Path('south').rglob('x.code')) and facts('replay', 'south')['ok']
     assert f'runs the WebAssembly module {bed.second}' in does('fork', 'monday', '-o', 'east', '--yes', '--timeout', '100ms')
     assert not Path(f'east/code/{bed.third}.wasm').exists()
     with started('east'):
