@@ -11,6 +11,9 @@
 
 /** In the reason why a member, a replay or a restore has stopped. The module's hash follows. */
 #define MK_PHRASE_LACKS_CODE "needs the WebAssembly module "
+/** What follows that phrase; NULL if the reason lacks it, or quotes a rule, which can say anything.
+ */
+const char *mk_code_lacked_in(const char *why);
 
 /** mk_file_hooks.code. */
 struct mk_code_hooks {

@@ -10,7 +10,8 @@ struct mk_member_view {
     const struct mk_roster *roster; /* the newest that it has applied */
     bool withholds;                 /* its state may rest on an input that will be skipped */
     bool retired;
-    char stopped[256]; /* why it has stopped; empty: it has not */
+    /* Why it has stopped, or else has abandoned a run that is undecided; empty: neither. */
+    char stopped[256];
 };
 /** Also for a member that has stopped. Lent until the loop runs. False: there is no such member. */
 bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,

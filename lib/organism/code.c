@@ -152,12 +152,9 @@ void organism_code_put_approval(struct mk_buf *out, const struct code_module *mo
 
 bool organism_code_lacked(const char *why, struct mk_id *ret_module)
 {
-    const char *at = why != NULL ? strstr(why, CODE_PHRASE_LACKS) : NULL;
+    const char *at = mk_code_lacked_in(why);
     const size_t digits = 2 * sizeof ret_module->b;
 
-    /* A rule that fails chooses the rest of that reason. */
-    if (at == NULL || strstr(why, "the rule ") != NULL)
-        return false;
-    at += strlen(CODE_PHRASE_LACKS);
-    return strlen(at) >= digits && mk_id_unhex(ret_module, (struct mk_str){at, digits}) == 0;
+    return at != NULL && strlen(at) >= digits &&
+           mk_id_unhex(ret_module, (struct mk_str){at, digits}) == 0;
 }

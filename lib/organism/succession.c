@@ -199,8 +199,8 @@ static const struct code_module *succession_chosen(const struct mk_apply *a,
 static int succession_lacks(struct mk_fault *reterr, const struct code_module *module)
 {
     return mk_fault(reterr, MK_ENOTSUP,
-                    "revision %u " CODE_PHRASE_LACKS "%s, which is not loaded here; a host accepts "
-                    "it with `coalition host agree`",
+                    "revision %u " CODE_PHRASE_LACKS "%s, which is not loaded here; that needs its "
+                    "owner's consent (`coalition host agree`), if not given yet",
                     module->revision, MK_HEX(&module->file.hash));
 }
 

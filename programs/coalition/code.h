@@ -2,6 +2,7 @@
  *
  *   FOLDER/code/<hash>.wasm                    a module or an interpreter
  *   FOLDER/code/<stable id>-<hash>.allowed     the chain that the node's owner allows
+ *   FOLDER/code/<deployment>-<hash>.allowed    replaces that for one retired deployment
  *
  * FOLDER holds a node file. A chain belongs to one organism and its first module, so it outlasts a
  * rotation that keeps the code. Its file has one hash on each line, oldest first. An organism that
@@ -56,9 +57,9 @@ const char *code_path(struct mk_arena *a, const char *beside, const struct mk_id
 
 /* --- what the owner allows (code/code_allowed.c) ---------------------------------------------- */
 
-/** An organism with its first module. */
+/** A deployment of an organism, with its first module. */
 struct code_subject {
-    struct mk_id stable_id, first;
+    struct mk_id stable_id, first, deployment;
 };
 /** False: the file's content names no module. */
 bool code_subject_of(struct code_subject *ret, const struct coa_organism_file *f);
@@ -74,6 +75,10 @@ int code_allow_chain(const char *node_file, const struct code_subject *s, struct
 /** The same for one more module at the end, which may be s->first. Repeating it does no harm. */
 int code_allow(const char *node_file, const struct code_subject *s, const struct mk_id *hash,
                struct mk_fault *reterr);
+/** Gives the deployment a record of its own, unless it has one. A successor that starts without the
+ * data may then take other modules. */
+int code_allow_apart(const char *node_file, const struct code_subject *s, struct mk_ids chain,
+                     struct mk_fault *reterr);
 /** As code_allowed(), but never empty. released: a release names the organism, and not the node
  * file. MK_EREFUSED: it may run no module. */
 int code_runnable(struct mk_ids *ret, const char *node_file, const struct code_subject *s,

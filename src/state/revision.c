@@ -7,6 +7,8 @@
 #include <internal/code.h>
 #include <internal/code_hooks.h>
 
+#include <string.h>
+
 /* The innermost machine of that name among m and those that it wraps; NULL: there is none. */
 static struct mk_machine *revision_machine(struct mk_machine *m, struct mk_str name)
 {
@@ -30,6 +32,14 @@ const struct mk_code_hooks *mk_machine_code_hooks(const struct mk_machine *m)
     const struct mk_file_hooks *files = mk_machine_innermost(m)->ops->file_hooks;
 
     return files != NULL ? files->code : NULL;
+}
+
+const char *mk_code_lacked_in(const char *why)
+{
+    const char *at = why != NULL ? strstr(why, MK_PHRASE_LACKS_CODE) : NULL;
+
+    return at != NULL && strstr(why, "the rule ") == NULL ? at + strlen(MK_PHRASE_LACKS_CODE)
+                                                          : NULL;
 }
 
 static struct mk_machine *revision_innermost(struct mk_machine *m)

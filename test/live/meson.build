@@ -47,13 +47,14 @@ live_tests = {
   'tdx': [],
   'tickets': [],
   'timeouts': [clock_shift],
+  'upgrade_edges': [],
   'upgrades': [],
   'versions': ages,
   'wire': [kv_node, history_clients, wire],
 }
 # These search schedules under constant load, or judge memory. The longest start first.
 heavy_live = ['damage', 'disks', 'distance', 'forks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
-              'newcomer', 'replicas', 'tdx', 'tickets', 'upgrades', 'versions', 'wire']
+              'newcomer', 'replicas', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire']
 long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests
   stage = name in heavy_live ? ['heavy'] : []

@@ -86,7 +86,7 @@ test('organism_code', executable('test_code', 'test_code.c', include_directories
                                  dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 scenario_code = executable('scenario_code', 'scenario_code.c', include_directories: organisms_test_inc, link_with: code_bed,
-                           dependencies: [organisms_dep, sim_dep, cmocka_dep])
+                           dependencies: [organisms_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')
 test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
 test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['TEST_LONG=1'], suite: ['sim', 'nightly'],
      timeout: 3600)

@@ -3,7 +3,9 @@
 #include "code_bed.h"
 #include "group/files/files.h"
 #include "group/group_int.h"
+#include "group/member/code_in_force.h"
 #include "group/member/undecided.h"
+#include "group/signed.h"
 #include "state/runs.h"
 
 #include <internal/fork.h>
@@ -37,6 +39,25 @@ static struct seen {
     size_t n_periods, n_approvals;
     struct code_approval approvals[MK_ROSTER_MAX];
 } seen[CLUSTER_MEMBERS_MAX];
+
+/* While these members lead, they propose only their own commands. The linker wraps the function. */
+static unsigned censors, n_dropped;
+
+unsigned real_take(struct mk_group *g, struct mk_blob **ret,
+                   unsigned room) __asm__("__real_mk_pending_take");
+unsigned censored_take(struct mk_group *g, struct mk_blob **ret,
+                       unsigned room) __asm__("__wrap_mk_pending_take");
+
+unsigned censored_take(struct mk_group *g, struct mk_blob **ret, unsigned room)
+{
+    mk_list_each_of (struct mk_pending, p, &g->pending.queue, queue) {
+        if ((censors >> g->members.self & 1) != 0 && !mk_peer_eq(&p->sender, mk_net_self(g->net))) {
+            mk_list_del(&p->queue);
+            n_dropped++;
+        }
+    }
+    return real_take(g, ret, room);
+}
 
 static struct mk_state *state_of(unsigned i)
 {
@@ -280,6 +301,7 @@ static unsigned found(struct cluster_options o)
         chains[i] = "A";
         seen[i] = (struct seen){0};
     }
+    censors = n_dropped = 0;
     bed_set_limit(1u << 20);
     o.applied = check_entry;
     o.machine = new_machine;
@@ -503,6 +525,84 @@ static void a_member_without_the_module_outlasts_a_split_vote(void **state)
     end();
 }
 
+/* Only one member has the result, so nobody says that the module is in force. */
+static void a_late_member_replaces_a_lost_approver(void **state)
+{
+    (void)state;
+    for (unsigned seed = 0; seed < 2; seed++) {
+        const unsigned all = found_four(seed, 0);
+
+        reopen(0x7, "AB");
+        await(all, "A", 0);
+        approve(0x3, 'B');
+        world_kill(c->w, 0);
+        await(0xe, "A", 0);
+        approve(0x4, 'B');
+        world_run(c->w, 200000); /* its pauses between attempts have become long */
+        assert_true(mk_state_in_doubt(state_of(3)) && why_stopped(3) == NULL);
+        assert_int_equal(mk_state_n_skips(state_of(1)), 0);
+        reopen(0x8, "AB");
+        assert_true(world_run_until(c->w, is_reached, &(struct goal){0xe, "AB"}, 30000));
+        expect_done(send_note(3));
+        end();
+    }
+}
+
+static void claim_in_force(unsigned liars, char letter)
+{
+    const struct code_module module = bed_module(letter);
+    struct mk_buf code = {0};
+
+    mk_encode(&code, &code_module_type, &module);
+    for (unsigned again = 0; again < 2; again++) {
+        FOR_EACH(i, liars)
+        mk_member_send_all(cluster_group(c, i),
+                           &(struct mk_member_message){mk_member_message_InForce,
+                                                       .u.in_force = mk_buf_bytes(&code)});
+    }
+    mk_buf_done(&code);
+    world_run(c->w, QUIET_MS);
+}
+
+/* A member acts on the claim only in doubt, into which a failing upgrade brings all. */
+static void a_false_claim_of_a_minority_stops_nobody(void **state)
+{
+    (void)state;
+    for (unsigned n = 4; n <= 5; n++) {
+        const unsigned all = found((struct cluster_options){n, n, .trust = MK_TRUST_MAJORITY});
+
+        reopen(all, "AF");
+        await(all, "A", 0);
+        claim_in_force(n == 4 ? 0x1 : 0x3, 'R');
+        approve(all >> 1, 'F');
+        await(all, "A", 'F');
+        claim_in_force(0x7, 'R');
+        assert_non_null(mk_code_in_force_lacked(cluster_group(c, 3)));
+        end();
+    }
+}
+
+static void a_leader_that_drops_approvals_is_replaced(void **state)
+{
+    (void)state;
+    for (unsigned seed = 0; seed < 2; seed++) {
+        const unsigned all = found_four(seed, 0), others = all & ~(1u << leader());
+        const unsigned odd = leader();
+
+        reopen(others, "AB");
+        await(all, "A", 0);
+        while (cluster_leader(c) != (int)odd) {
+            (void)mk_group_transfer(cluster_group(c, leader()), &c->peers[odd]);
+            expect_no_change(all, "A", 0);
+        }
+        censors = 1u << odd;
+        approve(others, 'B');
+        assert_true(n_dropped > 0);
+        await(others, "AB", 0);
+        end();
+    }
+}
+
 static bool is_settled_in(void *epoch)
 {
     return cluster_leader(c) >= 0 &&
@@ -652,6 +752,9 @@ int main(void)
         TEST(a_snapshot_stops_a_member_without_an_accusation),
         TEST(after_a_failed_upgrade_all_members_go_on),
         TEST(a_member_without_the_module_outlasts_a_split_vote),
+        TEST(a_late_member_replaces_a_lost_approver),
+        TEST(a_false_claim_of_a_minority_stops_nobody),
+        TEST(a_leader_that_drops_approvals_is_replaced),
         TEST(approvals_follow_the_roster),
         TEST(a_module_may_add_the_first_source),
         TEST(the_file_store_keeps_every_module),

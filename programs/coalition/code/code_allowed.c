@@ -18,21 +18,31 @@ static struct mk_arena allowed_arena;
 
 bool code_subject_of(struct code_subject *ret, const struct coa_organism_file *f)
 {
+    struct coa_organism_ids ids;
     struct coa_code c;
 
     if (f == NULL || !coa_code_of(&c, f->config.content))
         return false;
-    *ret = (struct code_subject){coa_organism_stable_id(&f->config), c.module.hash};
+    coa_organism_file_ids(f, &ids);
+    *ret = (struct code_subject){ids.stable_id, c.module.hash, ids.organism_id};
     return true;
+}
+
+static const char *allowed_path_of(struct mk_arena *a, const char *node_file,
+                                   const struct mk_id *id, const struct mk_id *first)
+{
+    const char *name =
+        mk_arena_printf(a, CODE_FOLDER "/%s-%s" CODE_RECORD_EXTENSION, MK_HEX(id), MK_HEX(first));
+
+    return mk_files_beside(a, node_file, mk_str_of(name));
 }
 
 const char *code_allowed_path(struct mk_arena *a, const char *node_file,
                               const struct code_subject *s)
 {
-    const char *name = mk_arena_printf(a, CODE_FOLDER "/%s-%s" CODE_RECORD_EXTENSION,
-                                       MK_HEX(&s->stable_id), MK_HEX(&s->first));
+    const char *own = allowed_path_of(a, node_file, &s->deployment, &s->first);
 
-    return mk_files_beside(a, node_file, mk_str_of(name));
+    return path_exists(own) ? own : allowed_path_of(a, node_file, &s->stable_id, &s->first);
 }
 
 static int allowed_parse(struct mk_ids *ret, const char *path, struct mk_str text,
@@ -97,6 +107,17 @@ int code_allow_chain(const char *node_file, const struct code_subject *s, struct
     mk_buf_done(&text);
     mk_arena_done(&a);
     return rv;
+}
+
+int code_allow_apart(const char *node_file, const struct code_subject *s, struct mk_ids chain,
+                     struct mk_fault *reterr)
+{
+    const struct code_subject own = {s->deployment, s->first, s->deployment};
+    struct mk_arena a = {0};
+    const bool exists = path_exists(code_allowed_path(&a, node_file, &own));
+
+    mk_arena_done(&a);
+    return exists ? 0 : code_allow_chain(node_file, &own, chain, reterr);
 }
 
 static bool allowed_has(struct mk_ids chain, const struct mk_id *hash)

@@ -30,6 +30,7 @@ struct upgrade_member {
     struct upgrade_member *next;
     struct mk_id deployment;
     struct code_subject subject;
+    bool is_apart; /* it is retired, and has a record of its own */
 
     /* As it was opened last. */
     const char *label;
@@ -69,10 +70,11 @@ struct upgrade_round {
     const struct upgrade_node *node;
     const struct proposal_site *site;
     struct upgrade_member *member;
-    bool shares_chain; /* with another deployment of the node, as after a rotation */
+    bool shares_chain; /* with another deployment of the node, as during a rotation */
+    size_t n_shared;   /* how many modules of its chain such a deployment has had in force */
     bool current;      /* `map` is the member's own */
     struct code_map map;
-    bool stopped; /* it lacks the module `lacked` */
+    bool stopped; /* it lacks the module `lacked`, which has begun, or is undecided without it */
     struct mk_id lacked;
     bool busy; /* the next round should come soon */
     struct mk_arena arena;

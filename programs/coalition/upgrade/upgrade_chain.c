@@ -264,6 +264,15 @@ static const struct upgrade_offer *chain_successor(const struct upgrade_round *r
     return best;
 }
 
+static bool chain_is_agreed(const struct upgrade_member *m, const struct mk_id *module)
+{
+    for (const struct upgrade_offer *o = m->offers; o != NULL; o = o->next) {
+        if (o->agreed && mk_id_eq(&o->terms.module, module))
+            return true;
+    }
+    return false;
+}
+
 /* Modules have come into force that the chain lacks. */
 static struct mk_ids chain_catch_up(struct upgrade_round *r, struct mk_ids allowed)
 {
@@ -277,7 +286,8 @@ static struct mk_ids chain_catch_up(struct upgrade_round *r, struct mk_ids allow
     r->busy = true;
     if (n > had)
         return (struct mk_ids){history.v, n};
-    if (chain_eq(allowed, m->running) && !mk_id_eq(&m->told, &history.v[history.n - 1])) {
+    if (chain_eq(allowed, m->running) && !chain_is_agreed(m, &history.v[had]) &&
+        !mk_id_eq(&m->told, &history.v[history.n - 1])) {
         m->told = history.v[history.n - 1];
         upgrade_log(m, /* warning= */ true,
                     "its member has stopped, because the committee now runs a WebAssembly module "
@@ -304,6 +314,13 @@ static bool chain_may_drop(struct upgrade_round *r, const struct mk_id *module,
     const struct upgrade_member *m = r->member;
     const bool refused = chain_is_refused(m, module);
 
+    if (mk_id_among(module, m->running.v, r->n_shared)) {
+        if (next != NULL)
+            chain_note(r, (struct mk_ids){&next->terms.module, 1},
+                       "this node waits until the earlier deployment is retired, which runs "
+                       "other modules");
+        return false;
+    }
     if (r->stopped)
         return next != NULL && mk_id_eq(&next->terms.module, &r->lacked);
     if (r->shares_chain && next == NULL && !refused && !mk_id_eq(module, &m->history.failed))

@@ -13,6 +13,7 @@
 #define MEMBER_PROOF_MS 3000u           /* for each step of reading the committee's code map */
 #define MEMBER_PROVE_SOON_NS (2 * MK_S) /* while the map does not explain why it has stopped */
 #define MEMBER_PROVE_LATER_NS (20 * MK_S)
+#define MEMBER_RETRY_NS (60 * MK_S)
 
 struct upgrade_members {
     struct upgrade_node node;
@@ -93,7 +94,7 @@ static struct upgrade_member *member_add(struct upgrade_members *u,
 {
     struct upgrade_member *m = mk_alloc(sizeof *m);
 
-    *m = (struct upgrade_member){u->all, o->deployment, {o->stable_id, *first}};
+    *m = (struct upgrade_member){u->all, o->deployment, {o->stable_id, *first, o->deployment}};
     m->history = upgrade_history_read(u->node.config, &o->deployment, &m->history_arena);
     u->all = m;
     return m;
@@ -244,14 +245,32 @@ static void member_prove(struct upgrade_round *r, const struct mk_reference *ref
 
 /* --- a round ---------------------------------------------------------------------------------- */
 
-static bool member_shares_chain(const struct upgrade_members *u, const struct upgrade_member *m)
+static void member_find_sharers(const struct upgrade_members *u, struct upgrade_round *r)
 {
+    const struct upgrade_member *m = r->member;
+
     for (const struct upgrade_member *x = u->all; x != NULL; x = x->next) {
-        if (x != m && mk_id_eq(&x->subject.stable_id, &m->subject.stable_id) &&
-            mk_id_eq(&x->subject.first, &m->subject.first))
-            return true;
+        if (x == m || x->is_apart || !mk_id_eq(&x->subject.stable_id, &m->subject.stable_id) ||
+            !mk_id_eq(&x->subject.first, &m->subject.first))
+            continue;
+        r->shares_chain = true;
+        r->n_shared = mk_max(r->n_shared, upgrade_common(x->history.modules, m->running));
     }
-    return false;
+}
+
+/* Its log needs these modules for good, whichever a successor takes. */
+static void member_set_apart(const struct upgrade_members *u, struct upgrade_member *m,
+                             uint64_t now)
+{
+    struct mk_fault why = {{0}};
+
+    if (m->is_apart || now < m->retry_ns)
+        return;
+    m->is_apart = code_allow_apart(u->node.config, &m->subject, m->running, &why) == 0;
+    if (m->is_apart)
+        return;
+    m->retry_ns = now + MEMBER_RETRY_NS;
+    upgrade_log(m, /* warning= */ true, "its modules cannot be recorded: %s", why.text);
 }
 
 static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
@@ -264,7 +283,9 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
     if (!mk_node_member_view(s->node, &view, &m->deployment))
         return false;
     m->places = (struct code_places){u->node.config, NULL, s->loop, m->deployment};
-    r.shares_chain = m->running.n > 1 && member_shares_chain(u, m);
+    if (view.retired && !view.withholds && m->running.n > 1)
+        member_set_apart(u, m, mk_now(s->loop));
+    member_find_sharers(u, &r);
     r.stopped = organism_code_lacked(view.stopped, &r.lacked);
     r.current = !view.withholds && mk_hosted_state(s->node, &hosted, &m->deployment) &&
                 !hosted.replaying &&

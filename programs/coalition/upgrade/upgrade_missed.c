@@ -36,7 +36,7 @@ static bool missed_find(struct missed *ret, const char *config, const struct pre
 
     if (history.n < 2)
         return false;
-    *ret = (struct missed){c, {c->stable_id, history.v[0]}, history};
+    *ret = (struct missed){c, {c->stable_id, history.v[0], c->deployment}, history};
     code_allowed(&allowed, config, &ret->subject, a, NULL); /* a damaged record is replaced */
     ret->allowed = mk_max(upgrade_common(history, allowed), 1);
     return ret->allowed < history.n;

@@ -104,8 +104,8 @@ void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
 
 void upgrade_put_caution(struct mk_buf *out)
 {
-    mk_buf_put_str(out,
-                   "The new rules can change or delete all of the organism's data. They cannot "
-                   "reach your files,\nkeys or network. To compare the module with its source, run "
-                   "`coalition build` in the\nauthor's project: it must print the same hash.\n");
+    mk_buf_put_str(
+        out, "The new rules can change or delete all of the organism's data. They cannot "
+             "reach your files,\nkeys or network. To compare the module with its source, run\n"
+             "`coalition build PROJECT --check FILE`.\n");
 }

@@ -18,6 +18,8 @@
 #include "group/skips/record.h"
 #include "group/member/code_in_force.h"
 
+#include <internal/code_hooks.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -59,6 +61,7 @@ static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x)
 
     (void)snprintf(note.why, sizeof note.why, "%.*s", (int)x->why.n, x->why.p);
     mk_state_add_note(g->st, &note);
+    g->doubts.other_code |= mk_code_lacked_in(note.why) != NULL; /* it may have that module now */
 }
 
 void mk_doubts_open(struct mk_group *g)

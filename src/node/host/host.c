@@ -470,8 +470,7 @@ static void host_spread_handovers(struct mk_host *h)
 /* A restart would not help it, and the node must run to fetch that code for its owner. */
 static bool host_awaits_code(const struct mk_host *h, const struct mk_group_status *s)
 {
-    return mk_machine_code_hooks(h->machine) != NULL &&
-           strstr(s->why, MK_PHRASE_LACKS_CODE) != NULL;
+    return mk_machine_code_hooks(h->machine) != NULL && mk_code_lacked_in(s->why) != NULL;
 }
 
 static void host_group_changed(struct mk_group_watch *w)

@@ -1,7 +1,9 @@
 /* reopen.c - see internal/reopen.h. */
 #include <internal/reopen.h>
 
+#include "group/group_int.h"
 #include "node/node.h"
+#include "state/runs.h"
 #include "store/reload.h"
 
 #include <mosaik/loop.h>
@@ -12,10 +14,18 @@
 #define REOPEN_HANDOVER_MS 2000u
 #define REOPEN_DURABLE_MS 60000u
 
+static const struct mk_run_note *reopen_first_doubt(const struct mk_group *g)
+{
+    const struct mk_doubt *x = g->st != NULL ? mk_state_doubt(g->st, 0) : NULL;
+
+    return x != NULL && x->foreseen == 0 ? mk_state_note(g->st, &x->place) : NULL;
+}
+
 bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
                          const struct mk_id *deployment)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
+    const struct mk_run_note *note;
     struct mk_group_status s;
     bool over;
 
@@ -28,6 +38,8 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
     if (s.state == MK_GROUP_FAILED) {
         mk_group_status(h->group, &s);
         (void)snprintf(ret->stopped, sizeof ret->stopped, "%s", s.why);
+    } else if ((note = reopen_first_doubt(h->group)) != NULL) {
+        (void)snprintf(ret->stopped, sizeof ret->stopped, "%s", note->why);
     }
     return true;
 }

@@ -1,0 +1,254 @@
+#!/usr/bin/env python3
+"""Upgrades of a WebAssembly organism meet lost hosts, rotations, forks and retirement; and the state limit meets a source.
+
+  live_upgrade_edges.py PROGRAM
+
+Speaks TAP. Signals only the nodes that it started.
+"""
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import wasm_bed
+from program import PROGRAM, Up, run
+from tap import PATIENCE, free_port, note, play, skip_all, until
+
+WAIT = '--timeout', PATIENCE
+OPERATOR = '--key', 'operator.key'
+nodes = {}
+
+
+def must(*words):
+    done = run(*words)
+    assert done.status == 0, (words, done)
+    return done.out.strip()
+
+
+def ask(*words):
+    return json.loads(must(*words, '--json'))
+
+
+def module(name, data):
+    """Writes NAME.wasm, and returns its hash."""
+    Path(f'{name}.wasm').write_bytes(data)
+    return ask('build', '--show', f'{name}.wasm')['hash']
+
+
+def start(host, *options):
+    with open(f'{host}.log', 'a', encoding='utf-8') as log:
+        nodes[host] = subprocess.Popen([PROGRAM, 'node', host, *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+
+def kill(*hosts):
+    for host in hosts:
+        nodes[host].kill()
+        nodes.pop(host).wait()
+
+
+def log_of(host):
+    return Path(f'{host}.log').read_text(encoding='utf-8')
+
+
+def found(data, *hosts):
+    """Starts a committee with that first module, and returns its hash."""
+    first, contacts = module('first', data), []
+    must('key', 'new', 'operator.key')
+    for host in hosts:
+        os.mkdir(host)
+        address = f'127.0.0.1:{free_port()}'
+        contacts.append(f'{host}={must("key", "new", f"{host}/node.key")}@{address}')
+        Path(host, 'node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\nreleases = "releases"\n'
+                                           'components = [{ file = "sum.toml" }]\n')
+    must('compose', 'organism', 'sum', 'first.wasm', *OPERATOR, '--hosts', *contacts, '-o', 'sum.toml')
+    for host in hosts:
+        shutil.copy('sum.toml', host)
+        shutil.copy('first.wasm', host)
+        start(host, '--found')
+    return first
+
+
+def add(host):
+    return int(until(lambda: run('call', host, 'Add', *OPERATOR, *WAIT).out, 'an answer'))
+
+
+def proposals(host, *wanted):
+    return json.loads(run('host', 'agree', host, *wanted, '--list', '--json').out or '{}')['proposals']
+
+
+def says(host, wanted, text):
+    until(lambda: text in proposals(host, wanted)[0]['note'], f'{host} to say: {text}')
+
+
+def propose(host, name):
+    """Returns the proposal, once that host's approval is in the log."""
+    wanted = ask('upgrade', host, f'{name}.wasm')['hash']
+    says(host, wanted, 'has approved it')
+    return wanted
+
+
+def upgrade(name, proposer, other):
+    wanted = propose(proposer, name)
+    must('host', 'agree', other, wanted, *WAIT)
+    says(proposer, wanted, 'is in force')
+
+
+def rotate(folder, how, *hosts):
+    peer = must('key', 'new', f'{folder}.key')
+    with subprocess.Popen([PROGRAM, 'rotate', hosts[0], '--admit', peer, how, '--window', '0', *OPERATOR, '-o', folder, *map(str, WAIT)],
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as rotating:
+        for host in hosts:
+            wanted = until(lambda host=host: [p['hash'] for p in proposals(host) if 'rotation' in p['summary']], 'the proposal')[0]
+            run('host', 'agree', host, wanted, '--timeout', '100ms')
+        said = rotating.communicate(timeout=3 * PATIENCE)[0]
+    assert rotating.returncode == 0, said
+
+
+def history(host):
+    return [m['module'] for m in ask('code', host, *WAIT)['modules']]
+
+
+def author(host):
+    """The module that wrote the total last, as its proof shows."""
+    ask('get', host, 'n', '--map', 'totals', '--code', '--proof', 'proof', *WAIT)
+    checked = ask('check', 'proof', 'proof', '--trust', host)
+    assert checked['exact'], checked
+    return checked['value'], checked['module']
+
+
+def lost_approver():
+    """if an approver is lost, the consent of the remaining owner lets the committee go on"""
+    found(wasm_bed.counter(), 'north', 'south', 'east')
+    assert add('north') == 1
+    module('second', wasm_bed.counter(1, step=10))
+    wanted = propose('north', 'second')
+    for host in 'south', 'east':
+        says(host, wanted, 'has the module')
+    kill('north')
+    run('host', 'agree', 'south', wanted, '--timeout', '100ms')
+    until(lambda: 'needs the WebAssembly module' in log_of('east'), 'the upgrade to reach east')
+    must('host', 'agree', 'east', wanted, *WAIT)
+    assert add('south') == 11
+
+
+def carried_and_forked():
+    """a fork and a rotation with the data keep the modules and their proofs, and a pending approval begins nothing"""
+    first = found(wasm_bed.counter(), 'north', 'south')
+    assert add('north') == 1
+    second = module('second', wasm_bed.counter(1, step=10))
+    module('third', wasm_bed.counter(2, step=100))
+    upgrade('second', 'north', 'south')
+    propose('north', 'third')
+    must('backup', 'north', '-o', 'monday', '--with-key')
+    rotate('june', '--keep-state', 'north', 'south')
+    assert history('north') == [first, second] and author('north') == (1, first)
+    assert add('north') == 11
+    until(lambda: author('north') == (11, second), 'the proof of a later write')
+    until(lambda: not ask('code', 'north', *WAIT)['approvals'], 'north to withdraw its approval')
+    kill('north', 'south')
+
+    must('fork', 'monday', '-o', 'alone', '--yes', '--timeout', '100ms')
+    start('alone')
+    until(lambda: run('code', 'alone').status == 0, 'the fork to start')
+    assert author('alone') == (1, first)
+    until(lambda: not ask('code', 'alone', *WAIT)['approvals'], 'the approval to be dropped')
+    assert history('alone') == [first, second] and not ask('code', 'alone', *WAIT)['failure']
+    assert add('alone') == 11
+    until(lambda: author('alone') == (11, second), 'the proof of a later write')
+
+
+def started_afresh():
+    """after a rotation without the data, each deployment keeps its own modules"""
+    first = found(wasm_bed.counter(), 'north')
+    assert add('north') == 1
+    second, rival = module('second', wasm_bed.counter(1, step=10)), module('rival', wasm_bed.counter(1, step=50))
+    must('upgrade', 'north', 'second.wasm', *WAIT)
+    assert add('north') == 11
+    rotate('june', '--empty', 'north')
+    assert add('north') == 1 and history('north') == [first]
+    must('upgrade', 'north', 'rival.wasm', *WAIT)
+    assert add('north') == 51 and history('north') == [first, rival]
+    kill('north')
+    must('replay', 'north')
+    assert second in must('fork', 'north', '--retired', '-o', 'old', '--yes', '--timeout', '100ms')
+    start('north')
+    assert add('north') == 101
+
+
+def retired():
+    """retirement ends an open upgrade, and the log replays"""
+    found(wasm_bed.counter(), 'north', 'south')
+    assert add('north') == 1
+    module('second', wasm_bed.counter(1, step=10))
+    module('third', wasm_bed.counter(2, step=100))
+    upgrade('second', 'north', 'south')
+    wanted = propose('north', 'third')
+    must('retire', 'sum.toml', 'sum', '--reason', 'retired', *OPERATOR, *WAIT)
+    for host in 'north', 'south':
+        says(host, wanted, 'is retired')
+    kill('north', 'south')
+    for host in 'north', 'south':
+        must('replay', host)
+
+
+def false_reason():
+    """a module whose `start` fails cannot make its node wait for another module"""
+    text = 'needs the WebAssembly module ' + '0' * 64
+    found(wasm_bed.seal(wasm_bed.guest(f'(call $fail (i32.const 0) (i32.const {len(text)}))', f'(data (i32.const 0) "{text}")'),
+                        'liar', [('m', 'u8>u8')]), 'north')
+    assert nodes['north'].wait(PATIENCE) == 1 and text in log_of('north')
+
+
+def source_at_the_limit():
+    """a source's commit that the state limit refuses is a gap"""
+    fill = f'''
+        (if (i32.ne (local.get $kind) (i32.const {wasm_bed.SOURCE})) (then return))
+        (loop $again
+            (call $set (i32.const 0) (i32.const 0) (i32.const 1) (i32.const 1) (i32.const 8002))
+            (i32.store8 (i32.const 0) (i32.add (i32.load8_u (i32.const 0)) (i32.const 1)))
+            (br_if $again (i32.lt_u (i32.load8_u (i32.const 0)) (i32.const 128))))'''
+    module('sum', wasm_bed.counter())
+    module('watch', wasm_bed.seal(wasm_bed.guest(fill, r'(data (i32.const 1) "\c0\3e")'), 'watch', [('m', 'u8>bytes')],
+                                  sources=[('voice', 'totals', 'str>u8')], state_mib=1))
+    must('key', 'new', 'operator.key')
+    must('compose', 'organism', 'sum', 'sum.wasm', '-o', 'sum.toml')
+    must('compose', 'organism', 'watch', 'watch.wasm', 'sum.toml', *OPERATOR, '-o', 'watch.toml')
+    with Up('.', 'watch.toml', ['--with=sum.toml'], 'run'):
+        def reported():  # gaps are recorded once the observer framework has reached its revision 3
+            run('call', 'run/sum.toml', 'Add', *WAIT)
+            return 'accept-gaps' in run('doctor', 'run').out
+
+        until(reported, 'doctor to report the gap')
+
+
+def in_a_folder(case):
+    def wrapped():
+        with tempfile.TemporaryDirectory(prefix='coalition-edges-') as folder, contextlib.chdir(folder):
+            try:
+                case()
+            except Exception:
+                for log in sorted(Path().glob('*.log')):
+                    for line in log.read_text(encoding='utf-8').splitlines()[-12:]:
+                        note(f'{log.stem}: {line}')
+                raise
+            finally:
+                kill(*list(nodes))
+
+    wrapped.__doc__, wrapped.__name__ = case.__doc__, case.__name__
+    return wrapped
+
+
+def main():
+    cases = false_reason, lost_approver, carried_and_forked, started_afresh, retired, source_at_the_limit
+    if not wasm_bed.ENGINE:
+        skip_all(cases, wasm_bed.MISSING)
+    return int(play([in_a_folder(case) for case in cases]) > 0)
+
+
+if __name__ == '__main__':
+    sys.exit(main())
