@@ -162,6 +162,20 @@ def carried_and_forked():
     until(lambda: author('alone') == (11, second), 'the proof of a later write')
 
 
+def dissenter_forks():
+    """an owner who has not agreed forks the data as it was before the upgrade"""
+    first = found(wasm_bed.counter(), 'north', 'south', 'east')
+    assert add('north') == 1
+    module('second', wasm_bed.counter(1, step=10))
+    upgrade('second', 'north', 'south')
+    assert add('north') == 11
+    until(lambda: 'its member has stopped' in log_of('east'), 'east to stop')
+    kill('north', 'south', 'east')
+    assert first in must('fork', 'east', '-o', 'alone', '--yes', '--timeout', '100ms')
+    start('alone')
+    assert add('alone') == 2 and history('alone') == [first]
+
+
 def started_afresh():
     """after a rotation without the data, each deployment keeps its own modules"""
     first = found(wasm_bed.counter(), 'north')
@@ -244,7 +258,7 @@ def in_a_folder(case):
 
 
 def main():
-    cases = false_reason, lost_approver, carried_and_forked, started_afresh, retired, source_at_the_limit
+    cases = false_reason, lost_approver, carried_and_forked, dissenter_forks, started_afresh, retired, source_at_the_limit
     if not wasm_bed.ENGINE:
         skip_all(cases, wasm_bed.MISSING)
     return int(play([in_a_folder(case) for case in cases]) > 0)
