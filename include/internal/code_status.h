@@ -6,7 +6,8 @@
 #include <internal/json.h>
 #include <mosaik/node.h>
 
-/** In any state but the first, the organism has no member here yet, and the node is not ready. */
+/** In any state but the first, the organism has no running member here, and the node is not ready.
+ */
 enum mk_code_state {
     MK_CODE_RUNNING,
     MK_CODE_NEEDS_CONSENT,
@@ -14,6 +15,8 @@ enum mk_code_state {
     MK_CODE_NEEDS_ENGINE,
     MK_CODE_COMPILING,
     MK_CODE_FAILED,
+    MK_CODE_MISSED,      /* its member has stopped at an upgrade that the owner has not accepted */
+    MK_CODE_CATCHING_UP, /* the owner has accepted that, and the member will open again */
 };
 
 /* --- the program's side ----------------------------------------------------------------------- */
@@ -42,7 +45,8 @@ const json_t *mk_code_entry_of(const json_t *node, const char *deployment);
 struct mk_code_problem {
     const char *text; /* follows the node's name: "is compiling the code" */
     const char *advice;
-    bool lasts; /* waiting does not help */
+    bool lasts;      /* waiting does not help */
+    bool has_member; /* which has stopped, and is among the `components` */
 };
 /** Static. NULL: the code runs, or entry is NULL. */
 const struct mk_code_problem *mk_code_problem_of(const json_t *entry);

@@ -12,8 +12,13 @@ struct mk_member_view {
     bool retired;
     /* Why it has stopped, or else has abandoned a run that is undecided; empty: neither. */
     char stopped[256];
+    bool has_stopped; /* and is not merely undecided */
+    /* Only of a read replica. */
+    const struct mk_machine *machine;
+    const struct mk_surfaces *copy;
 };
-/** Also for a member that has stopped. Lent until the loop runs. False: there is no such member. */
+/** Also for a member that has stopped, and for a read replica that serves. Lent until the loop
+ * runs. False: there is no such member. */
 bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
                          const struct mk_id *deployment);
 
@@ -21,9 +26,10 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
  * if it never could, as in a committee of two, or if the member takes no part now. */
 bool mk_node_can_spare(struct mk_node *n, const struct mk_id *deployment);
 
-/** Closes the member of that deployment, so that mk_node_add() opens it again from the disk, as
- * after a restart. A leader first hands over. It runs the loop for a few seconds at most, so it
- * must not be called from the loop. Commands of mk_hosted_submit() are dropped without a callback.
+/** Closes the member or read replica of that deployment, so that mk_node_add() opens it again from
+ * the disk, as after a restart. A leader first hands over. It runs the loop for a few seconds at
+ * most, so it must not be called from the loop. Commands of mk_hosted_submit() are dropped without
+ * a callback.
  *
  * Call it also before another attempt, if mk_node_add() has failed. After an error the member is
  * closed, and only a restart of the node can open it. */

@@ -12,10 +12,11 @@ import subprocess
 import sys
 import tempfile
 import threading
+from http.client import HTTPConnection
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from build_bed import build, use_engine, use_zig
+from build_bed import build, run_build, use_engine, use_zig
 from program import PROGRAM, Up, run
 from tap import PATIENCE, free_port, note, play, until
 
@@ -40,6 +41,8 @@ static int visit(struct coa_context *c, const void *input)
 {
     uint64_t n = 0;
 
+    for (volatile int spins = SPINS; spins;)
+        continue;
     coa_get(c, 0, input, &n);
     n++;
     coa_set(c, 0, input, &n);
@@ -71,7 +74,7 @@ int main(int argc, char **argv)
     return coa_organism_define(&services[0], &visits, NULL) != 0 ? 2 : coa_main(argc, argv, services, NULL);
 }
 '''
-nodes, hashes = {}, {}
+nodes, hashes, http_ports = {}, {}, {}
 
 
 def must(*words):
@@ -91,7 +94,7 @@ def refused(why, *words, status=1):
 
 def module(name, revision, settings='', **changes):
     """Builds NAME.wasm, and returns that path."""
-    macros = {'REVISION': revision, 'FAILS': 0, 'KEY': 'step', 'MAP': '"visits"', 'TYPE': '"visits"',
+    macros = {'REVISION': revision, 'FAILS': 0, 'SPINS': 0, 'KEY': 'step', 'MAP': '"visits"', 'TYPE': '"visits"',
               'ABOUT': '"Counts visits."', **changes}
     project = Path('projects', name)
     project.mkdir(parents=True)
@@ -149,6 +152,17 @@ def missed(host):
     return until(lambda: [m for m in ask('host', 'agree', host, '--list')['missed'] if m['ready']], f'{host} to name a module')[0]
 
 
+def get_http(host, path):
+    connection = HTTPConnection('127.0.0.1', http_ports[host], timeout=PATIENCE)
+    connection.request('GET', path, headers={'Authorization': f'Bearer {ask("page", host)["token"]}'})
+    return connection.getresponse().read().decode()
+
+
+def mirrored():
+    """The number of commits of each map and stream that the read replica serves."""
+    return {s['name']: s['index'] for s in ask('status', '--node', 'mirror')['nodes'][0]['replicas'][0]['surfaces']}
+
+
 def upgrade_by_three(name):
     wanted = ask('upgrade', 'north', f'{name}.wasm')['hash']
     must('host', 'agree', 'south', wanted)
@@ -165,9 +179,9 @@ def founding():
     contacts, operator = [], must('key', 'new', 'operator.key')
     for host in HOSTS:
         os.mkdir(host)
-        address = f'127.0.0.1:{free_port()}'
+        address, http_ports[host] = f'127.0.0.1:{free_port()}', free_port()
         contacts.append(f'{host}={must("key", "new", f"{host}/node.key")}@{address}')
-        Path(host, 'node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\n'
+        Path(host, 'node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\nhttp = {http_ports[host]}\n'
                                            'components = [{ file = "visits.toml" }, { file = "notes.toml" }]\n')
     head = f'schema_version = 1\nkind = "organism"\nacl = []\ntrust = "majority"\ncommittee = {json.dumps(contacts)}\n'
     Path('visits.toml').write_text(f'{head}name = "visits"\noperator = "{operator}"\n'
@@ -178,6 +192,13 @@ def founding():
             shutil.copy(name, host)
         start(host, '--found')
     healthy()
+    os.mkdir('mirror')
+    must('key', 'new', 'mirror/node.key')
+    for name in 'visits.toml', 'r0.wasm':
+        shutil.copy(name, 'mirror')
+    Path('mirror/node.toml').write_text(f'key = "node.key"\nlisten = "127.0.0.1:{free_port()}"\ndir = "state"\n'
+                                        'components = [{ file = "visits.toml", replica = true }]\n')
+    start('mirror')
     must('handshake', 'visits.toml', '-o', 'site')
     until(lambda: run('call', 'site', 'Visit', ADA).status == 0, 'the organism to start')
     must('backup', 'west', '-o', 'west.backup', '--with-key')
@@ -186,6 +207,9 @@ def founding():
 def mistakes():
     """what cannot work is refused at once, and so is a stranger's proposal"""
     module('r1', 1, 'memory_mib = 32\n')
+    advice = run_build('projects/r1', '-o', 'r1.wasm').stdout
+    assert 0 < advice.find('check upgrade NODE --program r1.wasm') < advice.find('upgrade NODE r1.wasm') < advice.find('For a new'), advice
+    refused('nothing was compared', 'check', 'organism', 'r1.wasm', '--against', 'site', status=2)
     refused('already in force', 'upgrade', 'north', 'r0.wasm')
     refused('revision 0 is taken', 'upgrade', 'north', module('taken', 0, ABOUT='"Other."'))
     refused('of the type guests', 'upgrade', 'north', module('type', 1, TYPE='"guests"'))
@@ -201,7 +225,8 @@ def mistakes():
 
 def cancelling():
     """a cancelled module is withdrawn and deleted everywhere"""
-    wanted = ask('upgrade', 'north', module('dropped', 1, ABOUT='"Dropped."'))['hash']
+    wanted = ask('upgrade', 'north', module('dropped', 1, 'fuel = 2000000\n', SPINS=1))['hash']
+    refused('raise `fuel` in', 'check', 'organism', 'dropped.wasm', '--count', 5)
     says('north', wanted, 'has approved it')
     says('west', wanted, 'has the module')
     assert allowed('north') == ['r0', 'dropped']
@@ -220,6 +245,7 @@ def two_are_not_enough():
     shown = must('host', 'agree', 'south', wanted, '--list')
     for text in hashes['r0'], hashes['r1'], '32 MiB (CHANGED from 64)', 'the command Return', 'the stream upgrades':
         assert text in shown, (text, shown)
+    assert 'has not arrived' not in shown, shown
     tried = ask(*shown.split('  coalition ')[1].splitlines()[0].split())
     assert [(u['revision'], u['ok']) for u in tried['upgrades']] == [(1, True)] and allowed('south') == ['r0'], tried
 
@@ -263,14 +289,32 @@ def three_while_writing():
     assert must('call', 'site', 'Return', ADA, *WAIT) == '1'
 
     assert missed('west')['hash'] == hashes['r1'] and compiled('west') == before
-    for words in ('status', 'west'), ('doctor', 'west'):
-        ran = run(*words)
-        assert hashes['r1'][:16] in ran.out and 'host agree' in ran.out, ran
+    for host in 'west', 'north':
+        status, doctor = run('status', host), run('doctor', host)
+        for said in status.out + status.err, doctor.out + doctor.err:
+            assert all(text in said for text in ("waits for its owner's consent", 'host agree', 'others go on without it')), said
+            assert not any(text in said for text in ('not available', 'blocked', 'writes wait', 'not finish', 'undecided')), said
+        assert status.status == 0, status
+    code, = json.loads(get_http('west', '/_page/overview'))['wasm']
+    assert (code['state'], code['revision']) == ('missed upgrade', None) and 'host agree' in code['advice'], code
+    assert "owner's consent to an upgrade; its owner can see and accept it with `coalition host agree" in get_http('west', '/readyz')
     must('committee', 'notes.toml', '--wait', *WAIT)
     assert 'notes: its member opens again' not in Path('south.log').read_text(encoding='utf-8')
     must('host', 'agree', 'west', ask('host', 'agree', 'west', '--list')['proposals'][0]['hash'], *WAIT)
     healthy()
     refused('raise it above 1', 'upgrade', 'west', 'r0.wasm')
+
+
+def replica():
+    """a read replica goes on serving the old map, and serves the added stream once its owner agrees"""
+    before = until(mirrored, 'the replica to serve')
+    visit()
+    until(lambda: mirrored()['visits'] > before['visits'], 'the replica to follow the old map')
+    assert missed('mirror')['hash'] == hashes['r1'] and 'upgrades' not in mirrored()
+    assert 'can accept the upgrade with `coalition host agree' in (status := run('status', '--node', 'mirror')).out, status
+    must('host', 'agree', 'mirror', '--yes')
+    until(lambda: mirrored().get('upgrades'), 'the replica to serve the new stream')
+    kill('mirror')
 
 
 def failing():
@@ -344,8 +388,8 @@ def main():
         os.chdir(folder)
         os.environ['COALITION_CODE_CACHE'] = os.path.abspath('cache')
         try:
-            failed = play([founding, mistakes, cancelling, two_are_not_enough, three_while_writing, failing, away, restoring,
-                           restarting, under_up], go_on=False)
+            failed = play([founding, mistakes, cancelling, two_are_not_enough, three_while_writing, replica, failing, away,
+                           restoring, restarting, under_up], go_on=False)
             for log in sorted(Path().glob('*.log')) if failed else ():
                 for line in log.read_text(encoding='utf-8').splitlines()[-20:]:
                     note(f'{log.stem}: {line}')

@@ -3,6 +3,7 @@
 #include "build.h"
 #include "code.h"
 #include "code_summary.h"
+#include "target.h"
 
 #include <string.h>
 
@@ -118,6 +119,11 @@ static void build_print(struct build *b, const struct wasm_module *m, const char
     if (overrides[0] != '\0')
         printf("\nSo that others get the same module from this source, put this into %s:\n\n%s",
                build_path(b, b->folder, BUILD_FILE), overrides);
+    if (m->manifest.definition.revision > 0)
+        printf("\nTo upgrade a running organism, try the module on a copy of your node's data, and "
+               "then propose it:\n\n    %s\n    %s\n",
+               target_fill("coalition check upgrade NODE --program @", path),
+               target_fill("coalition upgrade NODE @", path));
     printf("\nFor a new organism, put this into its file, keep the module beside that, and run "
            "`coalition check organism FILE`:\n\n"
            "    [content]\n    type = \"%s\"\n    code = \"%s\"\n",
@@ -192,7 +198,8 @@ int cmd_build(int argc, char **argv)
         {"check", 0, "MODULE", "Write nothing, but compare the result with this file or hash",
          .text = &o.check},
         {"show", 0, NULL, "Print a module's manifest, without running it", .given = &o.show},
-        {"fuel", 0, "N", "Limit each rule to about N instructions (default: 100000000)",
+        {"fuel", 0, "N",
+         "Limit each rule to about N instructions (default: 100000000; for Python, 1000000000)",
          .number = &o.fuel, .min = WASM_FUEL_MIN, .max = WASM_FUEL_MAX},
         {"memory-mib", 0, "N", "Limit a rule's memory (default: 64)", .number = &o.memory_mib,
          .min = 1, .max = WASM_MEMORY_MIB_MAX},

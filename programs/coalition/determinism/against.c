@@ -1,6 +1,7 @@
 /* against.c - `check organism --against`: will members start this program, and will clients of an
  * earlier handshake understand it? (internal/description.h) */
 #include "checker.h"
+#include "code.h"
 #include "node_keys.h"
 #include "target.h"
 
@@ -190,7 +191,12 @@ int against_check(const struct coa_organism_file *f, const char *path)
         rv = against_handshake(&a, file_in_folder(path, "handshake.json"));
     else
         rv = against_nodes_below(&a, path);
-    if (rv == 0 && a.compared == 0)
+    if (rv == 0 && a.compared == 0 && code_is_type(f->service->type))
+        rv = mk_fault(&a.fault, MK_EINVALID,
+                      "nothing was compared, because it has no stored layouts of this module's "
+                      "type, and a handshake never has them; use `coalition check upgrade NODE "
+                      "--program MODULE`");
+    else if (rv == 0 && a.compared == 0)
         rv = mk_fault(&a.fault, MK_EINVALID,
                       "it has no organism of the type %s; name a handshake, a node's directory or "
                       "one of `up`",

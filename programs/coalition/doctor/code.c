@@ -99,9 +99,12 @@ void doctor_check_code_of(struct doctor *d, const json_t *node, const char *host
             doctor_note(d, DOCTOR_CODE, problem->lasts ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                         problem->advice, "%s: %s %s%s%s", shown_at(entry, "component"), host,
                         problem->text, why[0] != '\0' ? ": " : "", why);
+        else if (why[0] != '\0')
+            doctor_note(d, DOCTOR_CODE, DOCTOR_WARNING, NULL, "%s at %s: %s",
+                        shown_at(entry, "component"), host, why);
         else if (json_is_integer(json_object_get(entry, "revision")))
             doctor_note(d, DOCTOR_CODE, DOCTOR_OK, NULL,
-                        "%s runs the WebAssembly module %.16s, of revision %lld",
+                        "the committee of %s runs the WebAssembly module %.16s, of revision %lld",
                         shown_at(entry, "component"), shown_at(entry, "module"),
                         number_of(entry, "revision"));
     }

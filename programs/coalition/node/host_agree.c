@@ -82,7 +82,14 @@ static const char *agree_names(struct agreeing *a, const struct mk_proposal_view
     return mk_arena_keep(&a->arena, &names).p;
 }
 
-static void agree_print_standing(struct agreeing *a, const struct mk_proposal_view *v)
+/* Describing an upgrade waits for its module, so the node may have written that note before. */
+static struct mk_str agree_note(const struct mk_proposal_view *v, bool described)
+{
+    return described && mk_str_starts(v->note, UPGRADE_NOTE_LACKS) ? MK_STR("") : v->note;
+}
+
+static void agree_print_standing(struct agreeing *a, const struct mk_proposal_view *v,
+                                 struct mk_str note)
 {
     const char *agreed = agree_names(a, v, true), *refused = agree_names(a, v, false);
     char date[MK_DATE_TEXT];
@@ -96,8 +103,8 @@ static void agree_print_standing(struct agreeing *a, const struct mk_proposal_vi
     if (refused[0] != '\0')
         printf("  refused:  %s\n", refused);
     printf("  expires:  %s\n", mk_date_text(v->record.header.expires_ms / 1000, date));
-    if (v->note.n > 0)
-        printf("  now:      %.*s\n", (int)v->note.n, v->note.p);
+    if (note.n > 0)
+        printf("  now:      %.*s\n", (int)note.n, note.p);
     if (!v->backed)
         printf("  Anybody can send such a proposal. Agree only if its owner has given you this "
                "hash.\n");
@@ -120,7 +127,7 @@ static int agree_show(struct agreeing *a, const struct mk_proposal_view *v, stru
     if (rv != 0)
         printf("  You cannot agree to it: %s\n", reterr->text);
     if (!v->ended)
-        agree_print_standing(a, v);
+        agree_print_standing(a, v, agree_note(v, rv == 0));
     flush_output();
     return rv;
 }
@@ -130,18 +137,19 @@ static json_t *agree_json_of(struct agreeing *a, const struct mk_proposal_view *
     const struct mk_proposal_record *r = &v->record;
     json_t *agreed = json_array();
     struct mk_str text = {0};
+    const bool described = agree_describe(a, &text, v, NULL) == 0;
 
-    agree_describe(a, &text, v, NULL);
     for (size_t i = 0; i < r->decisions.n; i++) {
         if (r->decisions.v[i].agrees)
             json_array_append_new(agreed, json_string(MK_HEX(&r->decisions.v[i].peer)));
     }
-    return json_pack(
-        "{s:o, s:o, s:o, s:o, s:s?, s:o, s:I, s:b, s:b, s:o, s:I}", "hash", json_id(&v->hash),
-        "kind", json_text(r->header.kind), "summary", json_text(v->summary), "description",
-        json_text(text), "decision", agree_decision(a, v), "agreed", agreed, "needed",
-        (json_int_t)json_array_size(agreed) + (json_int_t)v->missing, "backed", v->backed, "ended",
-        v->ended, "note", json_text(v->note), "expires_ms", (json_int_t)r->header.expires_ms);
+    return json_pack("{s:o, s:o, s:o, s:o, s:s?, s:o, s:I, s:b, s:b, s:o, s:I}", "hash",
+                     json_id(&v->hash), "kind", json_text(r->header.kind), "summary",
+                     json_text(v->summary), "description", json_text(text), "decision",
+                     agree_decision(a, v), "agreed", agreed, "needed",
+                     (json_int_t)json_array_size(agreed) + (json_int_t)v->missing, "backed",
+                     v->backed, "ended", v->ended, "note", json_text(agree_note(v, described)),
+                     "expires_ms", (json_int_t)r->header.expires_ms);
 }
 
 static void agree_print_json(struct agreeing *a)

@@ -143,7 +143,7 @@ static void progress_add_code(struct host_progress *p, const json_t *entry)
     const struct mk_code_problem *problem = mk_code_problem_of(entry);
     const char *why = text_at(entry, "why");
 
-    if (problem == NULL)
+    if (problem == NULL || problem->has_member)
         return;
     p->n_waiting++;
     p->ready = p->unfounded = false;

@@ -10,6 +10,7 @@
 #include <coalition/bind.h>
 #include <internal/code_status.h>
 #include <internal/hosted.h>
+#include <internal/reopen.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -270,12 +271,38 @@ static bool gate_read_offered(void *arg, struct mk_buf *out, const struct mk_id 
     return found;
 }
 
+static void gate_report_stop(const struct gate *g, struct mk_code_report *io,
+                             const struct mk_id *lacked, struct mk_arena *a)
+{
+    struct mk_ids allowed = {0};
+
+    code_allowed(&allowed, g->code.config, &g->code.subject, a, NULL);
+    io->state = mk_id_among(lacked, allowed.v, allowed.n) ? MK_CODE_CATCHING_UP : MK_CODE_MISSED;
+    io->module = *lacked;
+}
+
+/* It stays ready, since it still serves all that it served before. */
+static void gate_report_replica(struct mk_code_report *io, const struct mk_member_view *view,
+                                struct mk_arena *a)
+{
+    const struct code_module *chain;
+    struct code_map map;
+
+    if (organism_code_read(&map, view->machine, view->copy, a) &&
+        map.n_periods > organism_code_chain(view->machine, &chain))
+        mk_fault(&io->why, 0,
+                 "this replica does not serve the maps and streams that an upgrade has added; its "
+                 "owner can accept the upgrade with `coalition host agree NODE`");
+}
+
 static bool gate_report(struct mk_code_reporter *r, struct mk_code_report *ret, size_t i)
 {
     const struct node_code *c = mk_container_of(r, struct node_code, reporter);
     const struct gate *g = c->gates;
     struct mk_arena a = {0};
+    struct mk_member_view view = {0};
     struct mk_hosted member;
+    struct mk_id lacked;
     struct code_map map;
 
     while (g != NULL && i-- > 0)
@@ -286,8 +313,13 @@ static bool gate_report(struct mk_code_reporter *r, struct mk_code_report *ret, 
                                    .why = g->why};
     if (g->state == MK_CODE_FETCHING)
         ret->why = code_fetch_progress(&g->fetch);
-    if (mk_hosted_state(c->o.node, &member, &g->code.deployment) &&
-        organism_code_read(&map, member.machine, member.surfaces, &a) && map.n_periods > 0) {
+    (void)mk_node_member_view(c->o.node, &view, &g->code.deployment);
+    if (view.copy != NULL) {
+        gate_report_replica(ret, &view, &a);
+    } else if (view.has_stopped && organism_code_lacked(view.stopped, &lacked)) {
+        gate_report_stop(g, ret, &lacked, &a);
+    } else if (mk_hosted_state(c->o.node, &member, &g->code.deployment) &&
+               organism_code_read(&map, member.machine, member.surfaces, &a) && map.n_periods > 0) {
         ret->in_force = true;
         ret->module = map.periods[map.n_periods - 1].module.file.hash;
         ret->revision = map.periods[map.n_periods - 1].module.revision;

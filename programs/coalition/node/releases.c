@@ -533,7 +533,7 @@ int releases_use_again(struct releases *r, const struct mk_id *deployment, struc
     for (struct hosted *h = r->hosted; h != NULL; h = h->next) {
         const struct coa_node_file only = {.components = &h->entry, .n_components = 1};
 
-        if (mk_id_eq(&h->deployment, deployment) && !h->entry.replica)
+        if (mk_id_eq(&h->deployment, deployment))
             return each_component(r->config, &only, use, &r->arena, reterr);
     }
     return mk_fault(reterr, MK_ENOTFOUND,

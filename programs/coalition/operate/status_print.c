@@ -420,10 +420,13 @@ static void status_print_waiting(const json_t *node)
     {
         const struct mk_code_problem *problem = mk_code_problem_of(entry);
 
+        if (problem == NULL && text_at(entry, "why")[0] != '\0')
+            print_named("  %-16s warning: %s\n", shown_at(entry, "component"),
+                        shown_at(entry, "why"));
         if (problem == NULL)
             continue;
-        printf("  %-16s not started: the node %s; %s\n", shown_at(entry, "component"),
-               problem->text, problem->advice);
+        printf("  %-16s %sthe node %s; %s\n", shown_at(entry, "component"),
+               problem->has_member ? "" : "not started: ", problem->text, problem->advice);
         if (text_at(entry, "why")[0] != '\0')
             print_named("    %s\n", shown_at(entry, "why"));
     }

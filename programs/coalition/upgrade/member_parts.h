@@ -25,7 +25,7 @@ struct upgrade_offer {
     struct mk_fault invalid; /* why the module can never run; empty: it may */
 };
 
-/** A member that runs a module. */
+/** A member that runs a module, or a read replica, which needs it for its layouts. */
 struct upgrade_member {
     struct upgrade_member *next;
     struct mk_id deployment;
@@ -34,6 +34,7 @@ struct upgrade_member {
 
     /* As it was opened last. */
     const char *label;
+    bool is_replica;
     const struct code_module *chain;
     struct mk_ids running; /* the hashes of `chain` */
     const struct mk_str *addresses;

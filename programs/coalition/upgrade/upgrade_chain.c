@@ -228,8 +228,8 @@ static void chain_reopen(struct upgrade_round *r, struct mk_ids chain)
         chain_fail(r, "the consent cannot be stored", &why);
         return;
     }
-    upgrade_log(m, /* warning= */ false, "its member opens again, with modules up to %.16s",
-                MK_HEX(&chain.v[chain.n - 1]));
+    upgrade_log(m, /* warning= */ false, "its %s opens again, with modules up to %.16s",
+                m->is_replica ? "replica" : "member", MK_HEX(&chain.v[chain.n - 1]));
     if (node->reopen(node->arg, &m->deployment, &why) != 0) {
         chain_fail(r, "the member does not open with the module", &why);
         if (code_allow_chain(node->config, &m->subject, before, &why) != 0 ||
@@ -290,8 +290,9 @@ static struct mk_ids chain_catch_up(struct upgrade_round *r, struct mk_ids allow
         !mk_id_eq(&m->told, &history.v[history.n - 1])) {
         m->told = history.v[history.n - 1];
         upgrade_log(m, /* warning= */ true,
-                    "its member has stopped, because the committee now runs a WebAssembly module "
+                    "its %s, because the committee now runs a WebAssembly module "
                     "that you have not agreed to; review it with `%s`, and its hash is %s",
+                    m->is_replica ? "replica serves no added map or stream" : "member has stopped",
                     target_fill("coalition host agree @", target_directory(r->node->config)),
                     MK_HEX(&m->told));
     }

@@ -103,7 +103,7 @@ static struct upgrade_member *member_add(struct upgrade_members *u,
 void upgrade_members_note(struct upgrade_members *u, const struct mk_component_options *o)
 {
     const struct code_module *chain;
-    const size_t n = o->replica ? 0 : organism_code_chain(o->machine, &chain);
+    const size_t n = organism_code_chain(o->machine, &chain);
     struct upgrade_member *m = n > 0 ? member_find(u, &o->deployment) : NULL;
     struct mk_str *addresses;
     struct mk_id *hashes;
@@ -114,6 +114,7 @@ void upgrade_members_note(struct upgrade_members *u, const struct mk_component_o
         m = member_add(u, o, &chain[0].file.hash);
     mk_arena_done(&m->arena);
     m->label = mk_arena_str(&m->arena, o->label).p;
+    m->is_replica = o->replica;
     m->chain = mk_arena_copy(&m->arena, chain, n * sizeof *chain);
     hashes = mk_arena_take(&m->arena, n * sizeof *hashes);
     for (size_t i = 0; i < n; i++)
@@ -130,7 +131,7 @@ const char *upgrade_members_label(const struct upgrade_members *u, const struct 
 {
     const struct upgrade_member *m = member_find(u, deployment);
 
-    return m != NULL ? m->label : NULL;
+    return m != NULL && !m->is_replica ? m->label : NULL;
 }
 
 void upgrade_members_offer(struct upgrade_members *u, const struct mk_proposal_view *v,
@@ -142,7 +143,7 @@ void upgrade_members_offer(struct upgrade_members *u, const struct mk_proposal_v
     struct upgrade_offer **at;
     struct upgrade_terms terms;
 
-    if (m == NULL || upgrade_terms_read(&terms, h, NULL) != 0)
+    if (m == NULL || m->is_replica || upgrade_terms_read(&terms, h, NULL) != 0)
         return;
     for (at = &m->offers; *at != NULL && !mk_id_eq(&(*at)->hash, &v->hash);)
         at = &(*at)->next;
@@ -273,6 +274,28 @@ static void member_set_apart(const struct upgrade_members *u, struct upgrade_mem
     upgrade_log(m, /* warning= */ true, "its modules cannot be recorded: %s", why.text);
 }
 
+/* A replica takes no part in proposals, so it misses every upgrade. It needs consent like a member,
+ * because the node would run the allowed chain if it became one. */
+static bool member_work_as_replica(struct upgrade_round *r, const struct mk_member_view *view)
+{
+    const struct upgrade_member *m = r->member;
+    const struct mk_ids *known = &m->history.modules;
+    size_t had;
+
+    if (organism_code_read(&r->map, view->machine, view->copy, &r->arena) &&
+        r->map.n_periods >= mk_max(known->n, 1))
+        member_take_history(r, &r->map);
+    had = upgrade_common(*known, m->running);
+    r->stopped = had < known->n;
+    if (r->stopped) {
+        r->lacked = known->v[had];
+        upgrade_offers_work(r, /* retired= */ false);
+        upgrade_chain_work(r);
+    }
+    mk_arena_done(&r->arena);
+    return r->busy;
+}
+
 static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
                         const struct proposal_site *s)
 {
@@ -283,6 +306,8 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
     if (!mk_node_member_view(s->node, &view, &m->deployment))
         return false;
     m->places = (struct code_places){u->node.config, NULL, s->loop, m->deployment};
+    if (view.copy != NULL)
+        return member_work_as_replica(&r, &view);
     if (view.retired && !view.withholds && m->running.n > 1)
         member_set_apart(u, m, mk_now(s->loop));
     member_find_sharers(u, &r);

@@ -71,9 +71,10 @@ static void missed_describe(struct missed *io, const char *config, struct mk_are
 
 static void missed_print(const struct missed *m, const char *dir)
 {
-    printf("Missed upgrade %s\n  %s has stopped on your node, because its committee runs code that "
+    printf("Missed upgrade %s\n  %s %s on your node, because its committee runs code that "
            "you have not agreed to.\n  The committee's certified code map names it.\n",
-           MK_HEX(missed_newest(m)), m->component->name);
+           MK_HEX(missed_newest(m)), m->component->name,
+           m->component->replica ? "serves no added map or stream" : "has stopped");
     for (struct mk_str rest = m->text; rest.n > 0;) {
         const struct mk_str line = mk_str_cut(&rest, '\n');
 

@@ -55,6 +55,13 @@ const char *mk_code_in_force_lacked(const struct mk_group *g)
     return g->code_in_force.lacked.text[0] != '\0' ? g->code_in_force.lacked.text : NULL;
 }
 
+bool mk_code_in_force_has_stopped(const struct mk_group *g)
+{
+    return g->life.state == MK_GROUP_FAILED &&
+           mk_machine_code_hooks(mk_state_machine(g->st)) != NULL &&
+           mk_code_lacked_in(g->life.failure) != NULL;
+}
+
 static void code_hand_over(struct mk_group *g)
 {
     g->code_in_force.lead_until_ns = mk_now(g->env) + CODE_HAND_OVER_NS;

@@ -1,6 +1,7 @@
 /* undecided.c - see undecided.h. */
 #include "group/member/undecided.h"
 
+#include "group/member/code_in_force.h"
 #include "group/skips/doubts.h"
 
 #include <inttypes.h>
@@ -64,7 +65,7 @@ bool mk_group_undecided(const struct mk_group *g, struct mk_undecided *ret)
     const struct mk_run_place *place = own ? &d->place : undecided_of_others(g);
     const size_t quorum = mk_group_quorum(g);
 
-    if (place == NULL)
+    if (place == NULL || mk_code_in_force_has_stopped(g))
         return false;
     *ret = (struct mk_undecided){*place, own, undecided_count(g, place, own)};
     ret->blocks = ret->unfinished + quorum > mk_state_roster(g->st)->peers.n ||

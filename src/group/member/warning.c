@@ -4,6 +4,7 @@
 #include "group/member/clocks.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
+#include "group/member/code_in_force.h"
 #include "group/member/full_disk.h"
 #include "group/member/headroom.h"
 #include "group/member/undecided.h"
@@ -193,6 +194,8 @@ bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
     unsigned linked;
     const struct mk_peer *slowest = warning_slowest(g, &linked);
 
+    if (mk_code_in_force_has_stopped(g))
+        return false;
     if (mk_undecided_why(g, ret, /* only_blocking= */ true) || mk_results_block(g, ret))
         return true;
     if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) || g->drive.leader == 0)

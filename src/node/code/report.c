@@ -25,6 +25,14 @@ static const struct {
     [MK_CODE_FAILED] = {"failed",
                         {"cannot run the code",
                          "fix the cause that the node's log names, and restart the node", true}},
+    [MK_CODE_MISSED] = {"missed upgrade",
+                        {"has stopped its member, and waits for its owner's consent to an upgrade",
+                         "its owner can see and accept it with `coalition host agree NODE`; a "
+                         "quorum of the others works without this member",
+                         .lasts = true, .has_member = true}},
+    [MK_CODE_CATCHING_UP] = {"catching up",
+                             {"has stopped its member until the accepted upgrade is ready to run",
+                              "wait; if this lasts, the node's log says why", .has_member = true}},
 };
 
 void mk_node_set_code_reporter(struct mk_node *n, struct mk_code_reporter *r)
@@ -86,8 +94,11 @@ bool mk_code_is_ready(struct mk_node *n, struct mk_buf *why)
     bool ready = true;
 
     for (size_t i = 0; report_at(n, &r, i); i++) {
+        const struct mk_code_problem *p = &report_states[r.state].problem;
+
         if (r.state != MK_CODE_RUNNING)
-            mk_buf_printf(why, "%s: %s\n", r.component, report_states[r.state].problem.text);
+            mk_buf_printf(why, "%s: %s%s%s\n", r.component, p->text, p->has_member ? "; " : "",
+                          p->has_member ? p->advice : "");
         ready &= r.state == MK_CODE_RUNNING;
     }
     return ready;

@@ -21,6 +21,24 @@ static const struct mk_run_note *reopen_first_doubt(const struct mk_group *g)
     return x != NULL && x->foreseen == 0 ? mk_state_note(g->st, &x->place) : NULL;
 }
 
+static struct mk_mirror *reopen_mirror_of(struct mk_node *n, const struct mk_id *deployment)
+{
+    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
+        if (mk_id_eq(&m->bond->reference.deployment, deployment))
+            return m;
+    }
+    return NULL;
+}
+
+static bool reopen_view_mirror(const struct mk_mirror *m, struct mk_member_view *ret)
+{
+    if (m == NULL || m->replica == NULL)
+        return false;
+    *ret = (struct mk_member_view){m->bond->reference, mk_bond_newest_roster(m->bond),
+                                   .machine = m->machine, .copy = mk_replica_surfaces(m->replica)};
+    return true;
+}
+
 bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
                          const struct mk_id *deployment)
 {
@@ -30,12 +48,13 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
     bool over;
 
     if (h == NULL)
-        return false;
+        return reopen_view_mirror(reopen_mirror_of(n, deployment), ret);
     *ret = (struct mk_member_view){mk_host_reference(h), mk_group_roster(h->group),
                                    mk_group_withholds(h->group),
                                    mk_group_marker(h->group, &over).n > 0};
     mk_group_glance(h->group, &s);
-    if (s.state == MK_GROUP_FAILED) {
+    ret->has_stopped = s.state == MK_GROUP_FAILED;
+    if (ret->has_stopped) {
         mk_group_status(h->group, &s);
         (void)snprintf(ret->stopped, sizeof ret->stopped, "%s", s.why);
     } else if ((note = reopen_first_doubt(h->group)) != NULL) {
@@ -103,8 +122,13 @@ int mk_node_remove_member(struct mk_node *n, const struct mk_id *deployment,
                           struct mk_fault *reterr)
 {
     struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_mirror *m = h == NULL ? reopen_mirror_of(n, deployment) : NULL;
     int rv;
 
+    if (m != NULL) {
+        mk_mirror_close(m);
+        return 0;
+    }
     if (h != NULL)
         reopen_close(h);
     rv = reopen_flush(n, reterr);

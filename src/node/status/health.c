@@ -178,6 +178,9 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
 
     if (m->node == NULL)
         health_say(h, "%.16s does not answer", peer);
+    else if (code != NULL && code->has_member)
+        health_say(h, "%.16s %s%s", peer, code->text,
+                   h->majority && health_leads(best) ? "; the others go on without it" : "");
     else if (m->component == NULL && code != NULL)
         health_say(h, "%.16s %s", peer, code->text);
     else if (m->component == NULL)
