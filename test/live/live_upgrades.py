@@ -373,7 +373,7 @@ def restarting():
     healthy()
     assert visit() == 4 and {host: compiled(host) for host in HOSTS} == before
     kill(*HOSTS)
-    must('replay', 'north')
+    must('replay', 'north', '--snapshots')
 
 
 def under_up():

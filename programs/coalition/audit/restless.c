@@ -1,6 +1,8 @@
 /* restless.c - see restless.h. */
 #include "restless.h"
 
+#include <internal/code_hooks.h>
+
 struct restless {
     struct mk_machine base;
     struct mk_machine_ops ops;
@@ -10,6 +12,24 @@ struct restless {
     struct mk_fault failure;
 };
 #define RESTLESS(m) mk_container_of(m, struct restless, base)
+
+/* A member's snapshot says which module is in force before the machine's own part. */
+static int restless_copy_code(struct mk_machine *to, const struct mk_machine *from,
+                              struct mk_fault *reterr)
+{
+    const struct mk_code_hooks *hooks = mk_machine_code_hooks(from);
+    struct mk_buf code = {0};
+    int rv;
+
+    if (hooks == NULL)
+        return 0;
+    hooks->save(mk_machine_innermost(from), &code);
+    while (to->inner != NULL)
+        to = to->inner;
+    rv = hooks->load(to, mk_buf_bytes(&code), /* take= */ true, reterr);
+    mk_buf_done(&code);
+    return rv;
+}
 
 static void restless_renew(struct restless *r)
 {
@@ -22,6 +42,8 @@ static void restless_renew(struct restless *r)
         to->revision = from->revision;
         to = to->inner;
     }
+    if (rv == 0)
+        rv = restless_copy_code(fresh, old, &fault);
     if (rv == 0 && old->ops->snapshot != NULL) {
         old->ops->snapshot(old, &snapshot);
         rv = fresh->ops->restore(fresh, mk_buf_bytes(&snapshot), &fault);
