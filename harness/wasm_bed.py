@@ -12,6 +12,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 MISSING = 'needs Wasmtime: tools/outside install wasmtime'
 COMMAND, QUERY, SOURCE, START, TIMER, UPGRADE, GAP = range(7)
+# A Python script with the type of counter().
+NATIVE = '''from coalition.organism import Map, Organism, u64
+class Counter(Organism):
+    totals: Map[str, u64]
+Counter.main()
+'''
 
 
 def _engine():

@@ -443,6 +443,8 @@ static int explain_code(struct explaining *x, const struct rotation_move *m)
 
     if (kept != NULL && coa_code_of(NULL, kept->config.content))
         mk_buf_put_str(x->out, "  it keeps the WebAssembly module that is in force\n");
+    if (rotation_reverts_code(m))
+        mk_buf_put_str(x->out, "  it " ROTATION_REVERTS_CODE "\n  " ROTATION_REVERTS_ADVICE "\n");
     return new != NULL ? x->owner->explain_code(x->owner->arg, x->out, new, x->r->fault) : 0;
 }
 

@@ -126,6 +126,12 @@ const char *rotation_describe(struct rotation *r, enum rotation_step step);
 
 /** Does the move end a deployment whose state is not carried over? */
 bool rotation_loses(const struct rotation_move *m);
+/** Does it start an organism again, empty, with the WebAssembly module that it first had? */
+bool rotation_reverts_code(const struct rotation_move *m);
+#define ROTATION_REVERTS_CODE "goes back to its FIRST WebAssembly module, and loses any upgrades"
+#define ROTATION_REVERTS_ADVICE                                                                  \
+    "To keep the module in force, the operator composes the new file from it: `coalition code` " \
+    "shows its HASH, and each host has it as NODE/code/HASH.wasm"
 int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb);
 
 /* --- committees.c ----------------------------------------------------------------------------- */

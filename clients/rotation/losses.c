@@ -2,6 +2,8 @@
 #include "rotation/internal.h"
 #include "web/json.h"
 
+#include <internal/code_key.h>
+
 #define LOSSES_ASK_MS 2000u
 
 /* The Chronicle is continued, or else archived. */
@@ -10,6 +12,19 @@ bool rotation_loses(const struct rotation_move *m)
     const struct coa_component *c = m->ends && !m->carries ? &m->change.before->component : NULL;
 
     return c != NULL && !(c->is_module && c->kind == COA_CHRONICLE);
+}
+
+static bool losses_code_of(struct coa_code *ret, const struct coa_part *p)
+{
+    return p->component.organism != NULL && coa_code_of(ret, p->component.organism->config.content);
+}
+
+bool rotation_reverts_code(const struct rotation_move *m)
+{
+    struct coa_code old, new;
+
+    return m->starts && rotation_loses(m) && losses_code_of(&old, m->change.before) &&
+           losses_code_of(&new, m->change.after) && mk_id_eq(&old.module.hash, &new.module.hash);
 }
 
 /* A node of release 0.4.0 or older does not count a map's entries. */

@@ -124,6 +124,9 @@ static void run_warn(struct rotation *r)
         else if (rotation_loses(m))
             rotation_note(r, "the old %s ends, and its data is left behind",
                           m->change.before->ref.role.p);
+        if (rotation_reverts_code(m))
+            rotation_note(r, "the new %s " ROTATION_REVERTS_CODE ". " ROTATION_REVERTS_ADVICE,
+                          m->change.after->ref.role.p);
     }
 }
 

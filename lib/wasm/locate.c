@@ -6,6 +6,7 @@
 #include <internal/os.h>
 #include <mosaik/text.h>
 
+#include <dlfcn.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,14 @@
 
 #define LOCATE_LIBRARY "wasmtime/*/_libwasmtime.*" /* a wheel has one platform's */
 #define LOCATE_RECORD "wasmtime-" WASM_ENGINE_VERSION ".dist-info"
+#define LOCATE_PACKAGE "/coalition"
+
+static const char *locate_launcher;
+
+void wasm_locate_set_launcher(const char *program)
+{
+    locate_launcher = program;
+}
 
 /* Another user must not be able to replace it. Whoever owns the program is trusted already. */
 static bool locate_is_protected(const char *path, uid_t installer)
@@ -62,13 +71,12 @@ static bool locate_under(char out[PATH_MAX], struct mk_str prefix, const char *p
 }
 
 /* A wheel installs the program as ENVIRONMENT/bin/coalition. */
-static bool locate_beside_program(char out[PATH_MAX])
+static bool locate_beside_program(char out[PATH_MAX], const char *program)
 {
-    char program[PATH_MAX];
     struct stat st;
     const char *name;
 
-    if (mk_os_program(program) == NULL || stat(program, &st) != 0)
+    if (program == NULL || stat(program, &st) != 0)
         return false;
     name = strrchr(program, '/');
     return name != NULL && name - program >= 4 && memcmp(name - 4, "/bin", 4) == 0 &&
@@ -76,11 +84,32 @@ static bool locate_beside_program(char out[PATH_MAX])
                         "lib*/python3*/*-packages", st.st_uid);
 }
 
+/* Under Python this code is in PACKAGES/coalition/LIBRARY, and the program is the interpreter,
+ * whose real path is outside a virtual environment. */
+static bool locate_beside_package(char out[PATH_MAX])
+{
+    const size_t n = strlen(LOCATE_PACKAGE);
+    const char *name;
+    struct stat st;
+    Dl_info self;
+
+    if (dladdr(&locate_launcher, &self) == 0 || self.dli_fname == NULL ||
+        self.dli_fname[0] != '/' || stat(self.dli_fname, &st) != 0)
+        return false;
+    name = strrchr(self.dli_fname, '/');
+    return mk_str_starts(mk_str_of(name), "/libmosaik_ffi.") &&
+           (size_t)(name - self.dli_fname) > n && memcmp(name - n, LOCATE_PACKAGE, n) == 0 &&
+           locate_under(out, (struct mk_str){self.dli_fname, (size_t)(name - self.dli_fname) - n},
+                        ".", st.st_uid);
+}
+
 static bool locate_installed(char out[PATH_MAX])
 {
+    char program[PATH_MAX];
     const char *home = getenv("HOME"); /* tidy: ok, pip installs there */
 
-    return locate_beside_program(out) ||
+    return locate_beside_package(out) || locate_beside_program(out, mk_os_program(program)) ||
+           locate_beside_program(out, locate_launcher) ||
            (home != NULL && home[0] == '/' &&
             locate_under(out, mk_str_of(home), ".local/lib/python3*/site-packages", 0)) ||
            locate_under(out, MK_STR("/usr/local"), "lib*/python3*/*-packages", 0) ||

@@ -12,8 +12,13 @@
     "install it with `pip install wasmtime==" WASM_ENGINE_VERSION "`, or the program with `pipx " \
     "install '.[wasm]'`; or set COALITION_WASMTIME to the path of its library"
 
+/** Names the program that executed this one; borrowed, or NULL. Call it before any thread starts.
+ */
+void wasm_locate_set_launcher(const char *program);
+
 /** In this order: COALITION_WASMTIME; `configured`, unless it is empty; the Python environment that
- * holds the program; the packages of this user and of the system. MK_ENOTSUP with what to do. */
+ * holds this library, the program or its launcher; the packages of this user and of the system.
+ * MK_ENOTSUP with what to do. */
 int wasm_locate(char out[PATH_MAX], const char *configured, struct mk_fault *reterr);
 
 #endif

@@ -74,6 +74,9 @@ const char *project_of_node(struct mk_arena *a, const char *config);
 const char *project_missing(struct mk_arena *a, const char *config);
 /** Does a node file's `program` name this program? */
 bool project_is_self(const struct coa_node_program *p);
+/** Refuses this program if it was named in place of a WebAssembly module, for the node in dir and
+ * the file (may be NULL) that it is to run. A status. */
+int project_check_needed(const char *dir, const char *file);
 /** Makes a node file name this program, unless it has only built-in services. A status. */
 int project_update_node_file(const char *path);
 /** If a file from a backup is a node file that names a program, makes it name this one instead.

@@ -149,6 +149,15 @@ def founding(_):
         owner.runs('poll', 'poll')
 
 
+def source_named(_):
+    """naming a module's source in place of the module changes nothing"""
+    (south.folder / 'poll.py').write_text(wasm_bed.NATIVE)
+    before = (south.node / 'node.toml').read_text()
+    for words in START, RESTART, ('check', 'upgrade', 'node'):
+        assert '.wasm file' in south.does(*words, '--program', 'poll.py', status=2, PYTHONPATH=str(wasm_bed.ROOT / 'python'))
+    assert (south.node / 'node.toml').read_text() == before
+
+
 def reports(_):
     """status, doctor and the page name the module in force, and doctor has no warning"""
     short = hashes['poll'][:16]
@@ -196,6 +205,7 @@ def upgraded(_):
     """a host that joins after an upgrade must accept both modules, and then runs the newer"""
     author(south, 'next', revision=1, step=10)
     proposing = south.start('upgrade', 'node', 'next.wasm', '--component', 'poll', '--wait', *WAIT)
+    until(lambda: 'the hash of its proposal' in north.run('host', 'agree', 'node', hashes['next'])[1], "the proposal's hash")
     for owner in north, west:
         owner.agrees('upgrade')
     said = proposing.communicate(timeout=2 * PATIENCE)[0]
@@ -289,7 +299,7 @@ def main():
         print(f'1..0 # SKIP {wasm_bed.MISSING}')
         return 0
     try:
-        failed = play([no_consent, founding, reports, damaged, no_engine, added, private, upgraded, kept], None, go_on=False)
+        failed = play([no_consent, founding, source_named, reports, damaged, no_engine, added, private, upgraded, kept], None, go_on=False)
         for log in TOP.glob('*/node/host.log') if failed else ():
             print(*(f'# {log.parent.parent.name}: {line}' for line in log.read_text().splitlines()[-8:]), sep='\n')
         return int(failed)

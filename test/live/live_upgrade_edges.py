@@ -104,9 +104,11 @@ def rotate(folder, how, *hosts):
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as rotating:
         for host in hosts:
             wanted = until(lambda host=host: [p['hash'] for p in proposals(host) if 'rotation' in p['summary']], 'the proposal')[0]
-            run('host', 'agree', host, wanted, '--timeout', '100ms')
+            shown = run('host', 'agree', host, wanted, '--timeout', '100ms').out
         said = rotating.communicate(timeout=3 * PATIENCE)[0]
     assert rotating.returncode == 0, said
+    for text in said, shown:
+        assert ('FIRST WebAssembly module' in text and 'code/HASH.wasm' in text) == (how == '--empty'), text
 
 
 def history(host):

@@ -12,14 +12,11 @@ import program
 import wasm_bed
 from frame import PATIENCE, facts, main, refused, until
 from node_bed import Node
-from tap import Missing
 
 WAIT = '--timeout', int(PATIENCE)
 
 
 def composed(folder, name, module, *words):
-    if not wasm_bed.ENGINE:
-        raise Missing(wasm_bed.MISSING)
     Path(folder, name + '.wasm').write_bytes(module)
     says('compose', 'organism', name, f'{folder}/{name}.wasm', *words, '-o', f'{folder}/{name}.toml')
     return f'{folder}/{name}.toml'
@@ -96,6 +93,17 @@ def installed_engine(folder):
         return ran.stdout + ran.stderr
 
     assert f'cannot load Wasmtime ({packages}/wasmtime/platform/' in check()
+    script = Path(folder, 'native.py')
+    script.write_text(wasm_bed.NATIVE)
+    toml = module.replace('.wasm', '.toml')
+    built = Path(os.environ['MOSAIK_LIBRARY'])
+    shutil.copytree(wasm_bed.ROOT / 'python/coalition', packages / 'coalition')
+    library = shutil.copy(built, packages / 'coalition')
+    for words, loaded in (([sys.executable, script, 'check', 'organism', toml], library),
+                          ([copy, 'check', 'organism', toml, '--program', script], built)):
+        ran = subprocess.run(words, env=env | {'PYTHONPATH': str(packages), 'MOSAIK_LIBRARY': str(loaded)}, cwd=folder,
+                             capture_output=True, text=True)
+        assert f'cannot load Wasmtime ({packages}/' in ran.stderr, ran.stderr
     packages.chmod(0o777)
     assert 'cannot load Wasmtime' not in check()
     packages.chmod(0o755)
@@ -105,4 +113,7 @@ def installed_engine(folder):
 
 
 if __name__ == '__main__':
+    if not wasm_bed.ENGINE:
+        print(f'1..0 # SKIP {wasm_bed.MISSING}')
+        sys.exit(0)
     main(runaways, endless_start, failing_start, installed_engine)

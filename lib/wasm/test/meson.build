@@ -5,5 +5,6 @@ foreach name : ['files', 'guests', 'limits', 'reuse']
                                   include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
-test('live_wasm_sandbox', python, args: [apart, files('live_sandbox.py'), coalition_exe], env: [organisms_path],
+test('live_wasm_sandbox', python, args: [apart, files('live_sandbox.py'), coalition_exe], depends: mosaik_ffi,
+     env: [organisms_path, 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path()],
      protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)

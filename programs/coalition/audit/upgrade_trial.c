@@ -3,11 +3,13 @@
 #include "node/node_guard.h"
 #include "operate/backup.h"
 #include "organism/offline.h"
+#include "project.h"
 #include "releases.h"
 #include "target.h"
 #include "upgrade.h"
 #include "upgrade/upgrade.h"
 
+#include <internal/code_hooks.h>
 #include <internal/fork.h>
 #include <internal/os.h>
 #include <internal/trial.h>
@@ -154,6 +156,11 @@ static void trial_revise_all(struct trial *t, struct mk_replay *replay, const st
              "%s: this program knows revisions up to %u, and the log replays to that one; name "
              "the new program with --program",
              t->progress->component, m->ops->revision);
+    if (mk_machine_code_hooks(m) != NULL && project_was_named())
+        mk_fault(&t->why_none, 0,
+                 "%s runs a WebAssembly module; build the new one first with `coalition build`, "
+                 "and give --program its .wasm file",
+                 t->progress->component);
     while (m->revision < m->ops->revision && trial_revise(t, replay, trial_next_revision(m))) {
     }
 }

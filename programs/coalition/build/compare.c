@@ -56,7 +56,8 @@ static void compare_print_parts(const bool differs[COMPARE_PARTS], const struct 
         printf("The code differs. %s\n",
                differs[COMPARE_COMPILER]
                    ? "Another compiler can cause that, so repeat this check with the module's."
-                   : "It was built from another source, or with other settings.");
+                   : "It was built from another source, or with other settings. The names of "
+                     "the source files count too.");
     if (differs[COMPARE_DEFINITION])
         printf("The definition differs; `coalition build --show FILE` prints the module's.\n");
     if (differs[COMPARE_INTERPRETER])

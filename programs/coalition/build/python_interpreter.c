@@ -102,7 +102,7 @@ static int interpreter_obtain(struct build *b, struct mk_bytes *ret, const struc
     if (named != NULL && named[0] != '\0' && !interpreter_search(b, ret, named, pin))
         return complain(STATUS_USAGE,
                         "%s is not the interpreter of this release, and is no folder that has it; "
-                        "its hash is " INTERPRETER_HASH,
+                        "the right one has the hash " INTERPRETER_HASH,
                         named);
     if (interpreter_try(b, ret, cached, pin))
         return STATUS_DONE;

@@ -5,6 +5,7 @@
 #include "target.h"
 #include "toml_out.h"
 
+#include <internal/code_key.h>
 #include <internal/calls.h>
 #include <mosaik/text.h>
 
@@ -95,9 +96,13 @@ static int call_take_words(struct calling *c)
 /* `up` writes the layouts when it starts, and its members may have been upgraded since. */
 static const char *call_advice_if_stale(const struct calling *c)
 {
+    const enum target_kind kind = target_kind_of(c->words.v[0]);
     const struct coa_organism_file *f = c->component.organism;
 
-    return f != NULL && f->published != NULL && target_kind_of(c->words.v[0]) == TARGET_UP
+    if (f != NULL && coa_code_of(NULL, f->config.content) &&
+        (kind == TARGET_FILE || kind == TARGET_HANDSHAKE))
+        return "; if an upgrade has added it, ask a host for a newer handshake";
+    return f != NULL && f->published != NULL && kind == TARGET_UP
                ? "; if a revision has added it since `up` started, name your program with --program"
                : "";
 }

@@ -193,19 +193,42 @@ static int agree_fetch_once(struct agreeing *a, struct mk_fault *reterr)
     return 0;
 }
 
+/** The open proposal of the module that HASH names; NULL: there is none. */
+static const struct mk_proposal_view *agree_find_by_module(struct agreeing *a)
+{
+    struct mk_proposal_views all = {0};
+    struct upgrade_terms t;
+    struct mk_fault unused;
+
+    if (a->digits == NULL || mk_proposals_list(&a->owner.client, &all, &a->arena, &unused) != 0)
+        return NULL;
+    for (size_t i = 0; i < all.n; i++) {
+        if (!all.v[i].ended && upgrade_terms_read(&t, &all.v[i].record.header, &unused) == 0 &&
+            strncasecmp(MK_HEX(&t.module), a->digits, strlen(a->digits)) == 0)
+            return &all.v[i];
+    }
+    return NULL;
+}
+
 /* The proposer may have started only a moment ago. */
 static int agree_fetch(struct agreeing *a)
 {
     const uint64_t deadline = deadline_in(
         (uint32_t)mk_min(a->timeout_ms, a->digits != NULL ? AGREE_ARRIVAL_MS : AGREE_GLANCE_MS));
+    const struct mk_proposal_view *meant = NULL;
     struct mk_fault why = {{0}};
     int rv;
 
-    while ((rv = agree_fetch_once(a, &why)) == 0 && a->n == 0 && !a->list &&
-           left_until(deadline) > 1)
+    while ((rv = agree_fetch_once(a, &why)) == 0 && a->n == 0 &&
+           (meant = agree_find_by_module(a)) == NULL && !a->list && left_until(deadline) > 1)
         host_owner_pause(&a->owner);
     if (rv != 0)
         return host_owner_complain(&a->owner, rv, &why);
+    if (meant != NULL)
+        return complain(STATUS_CHECK,
+                        "that is the hash of a proposed module; repeat the command with the hash "
+                        "of its proposal, %s",
+                        MK_HEX(&meant->hash));
     if (a->digits != NULL && a->n == 0)
         return complain(
             STATUS_CHECK,

@@ -9,6 +9,7 @@
 #include "present.h"
 #include "supervisor/supervisor.h"
 
+#include <internal/code_hooks.h>
 #include <internal/code_status.h>
 #include <mosaik/loop.h>
 #include <mosaik/node.h>
@@ -129,6 +130,10 @@ static void progress_add_component(struct host_progress *p, const struct progres
     json_array_append_new(p->components,
                           json_pack("{s:s, s:b, s:s}", "component", text_at(c, "component"),
                                     "ready", ready, "why", ready || why[0] != '\0' ? why : state));
+    if (mk_code_lacked_in(why) != NULL) { /* it has closed its links itself */
+        p->lacks_code = true;
+        return;
+    }
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *m = json_array_get(members, i);
 

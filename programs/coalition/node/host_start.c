@@ -383,6 +383,8 @@ int cmd_host_start(int argc, char **argv)
     if (status == 0)
         status = start_open(&s, dir);
     if (status == 0)
+        status = project_check_needed(dir, s.setup.file != NULL ? target_file(s.setup.file) : NULL);
+    if (status == 0)
         status = start_find_program(&s);
     if (status == 0 && !s.foreground)
         status = start_check_unsupervised(&s);

@@ -1,10 +1,12 @@
 /* node_file.c - writes the key `program` of node files (project.h). */
 #include "known_services.h"
+#include "present.h"
 #include "project.h"
 #include "self.h"
 #include "target.h"
 #include "toml_out.h"
 
+#include <internal/code_key.h>
 #include <internal/node_program.h>
 #include <mosaik/text.h>
 
@@ -97,6 +99,61 @@ bool project_is_self(const struct coa_node_program *p)
     for (size_t i = 0; same && own[i] != NULL; i++)
         same = mk_str_is(mk_str_of(own[i]), p->words[i]);
     return same;
+}
+
+/** What some organisms have to do with this program's own services. */
+struct node_needs {
+    bool program;   /* one of them is such a service */
+    bool module;    /* one is a WebAssembly module */
+    bool same_type; /* and has the type of such a service */
+};
+
+static void node_add_need(struct node_needs *io, const struct coa_organism_file *f)
+{
+    struct coa_code code;
+
+    if (f != NULL && coa_code_of(&code, f->config.content)) {
+        io->module = true;
+        io->same_type |= coa_service_of(coa_added_services(), code.type) != NULL;
+    } else if (f != NULL && f->service != NULL) {
+        io->program |= coa_service_of(coa_added_services(), mk_str_of(f->service->type)) != NULL;
+    }
+}
+
+static void node_add_needs(struct node_needs *io, const char *path)
+{
+    struct coa_coalition_file f = {0};
+
+    if (coa_file_open(&f, path, disk_loader(), NULL) == 0) {
+        node_add_need(io, f.alone);
+        for (size_t i = 0; f.organisms != NULL && i < f.config.organisms.n; i++)
+            node_add_need(io, f.organisms[i].organism);
+    }
+    coa_coalition_file_done(&f);
+}
+
+/* Without a file, a program of another type may be for an organism that a rotation will add. */
+int project_check_needed(const char *dir, const char *file)
+{
+    struct node_needs needs = {0};
+    struct present p;
+
+    if (!project_was_named() || *coa_added_services() == NULL)
+        return 0;
+    if (file != NULL)
+        node_add_needs(&needs, file);
+    (void)present_read(&p, dir, NULL); /* a new host has no node file yet */
+    for (size_t i = 0; i < p.n; i++) {
+        if (p.v[i].kind == NULL)
+            node_add_needs(&needs, p.v[i].file);
+    }
+    present_done(&p);
+    if (needs.program || !(file != NULL ? needs.module : needs.same_type))
+        return 0;
+    return complain(
+        STATUS_USAGE,
+        "no organism here needs this program, so nothing was changed; for a WebAssembly "
+        "module, give --program the .wasm file that `coalition build` wrote");
 }
 
 int project_update_node_file(const char *path)

@@ -7,6 +7,7 @@
 #include "self.h"
 #include "target.h"
 
+#include "wasm/locate.h"
 #include "wasm/module.h"
 
 #include <internal/node_program.h>
@@ -42,6 +43,7 @@ void project_note_arguments(char **argv)
     chosen = value != NULL;
     if (chosen && value[0] == '/')
         chooser = mk_arena_printf(&arena, "%s", value);
+    wasm_locate_set_launcher(chooser);
     unsetenv(CHOSEN);
 }
 
