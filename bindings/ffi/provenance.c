@@ -23,7 +23,7 @@ static void provenance_put_origin(struct mk_buf *out, const struct code_origin *
     provenance_put(out, "surface", &mk_text_type, &name);
     provenance_put(out, "key", &mk_blob_type, &o->key);
     provenance_put(out, "value", &mk_blob_type, &o->value);
-    provenance_put(out, "period", &code_period_type, &o->period);
+    provenance_put(out, "period", &coa_code_period_type, &o->period);
 }
 
 bool mkf_bound_has_code(const struct mkf_agent *a)
@@ -43,11 +43,11 @@ int mkf_code_history(struct mkf_agent *a, struct mk_bond *b, uint64_t max_age_ms
         mk_buf_put_str(&out, "{\"periods\":[");
         for (size_t i = 0; i < map.n_periods; i++) {
             mk_buf_put_str(&out, i > 0 ? "," : "");
-            mk_print_json(&out, &code_period_type, &map.periods[i]);
+            mk_print_json(&out, &coa_code_period_type, &map.periods[i]);
         }
         mk_buf_put_u8(&out, ']');
-        provenance_put(&out, "approvals", &code_approvals_type, &map.approvals);
-        provenance_put(&out, "failure", &code_opt_failure_type, &map.failure);
+        provenance_put(&out, "approvals", &coa_code_approvals_type, &map.approvals);
+        provenance_put(&out, "failure", &coa_code_opt_failure_type, &map.failure);
         mk_buf_put_u8(&out, '}');
         mkf_lend(a, mk_buf_bytes(&out), ret);
     }

@@ -28,52 +28,52 @@
 #define CODE_FILE_TABLE(F, S) \
     F(S, mk_id, hash)         \
     F(S, mk_u64, size)
-MK_STRUCT_DECLARE(code_file, CODE_FILE_TABLE)
-MK_OPTION_DECLARE(code_opt_file, code_file)
+MK_STRUCT_DECLARE(coa_code_file, CODE_FILE_TABLE)
+MK_OPTION_DECLARE(coa_code_opt_file, coa_code_file)
 
 /** What a member approves. All fields follow from the module's file. */
 #define CODE_MODULE_TABLE(F, S)                    \
     F(S, mk_u16, revision) /* of its definition */ \
-    F(S, code_file, file)                          \
-    F(S, code_opt_file, interpreter)               \
+    F(S, coa_code_file, file)                      \
+    F(S, coa_code_opt_file, interpreter)           \
     F(S, mk_u64, state_limit) /* bytes; see docs/spec/code.md */
-MK_STRUCT_DECLARE(code_module, CODE_MODULE_TABLE)
-MK_OPTION_DECLARE(code_opt_module, code_module)
+MK_STRUCT_DECLARE(coa_code_module, CODE_MODULE_TABLE)
+MK_OPTION_DECLARE(coa_code_opt_module, coa_code_module)
 
 /** How many commits a surface had. Surfaces without any are left out. */
 #define CODE_POSITION_TABLE(F, S) \
     F(S, mk_text, surface)        \
     F(S, mk_u64, commits)
-MK_STRUCT_DECLARE(code_position, CODE_POSITION_TABLE)
-MK_SEQ_DECLARE(code_positions, code_position)
+MK_STRUCT_DECLARE(coa_code_position, CODE_POSITION_TABLE)
+MK_SEQ_DECLARE(coa_code_positions, coa_code_position)
 
 #define CODE_BOUNDARY_TABLE(F, S)            \
     F(S, mk_u64, time_ms) /* machine time */ \
-    F(S, code_positions, positions)
-MK_STRUCT_DECLARE(code_boundary, CODE_BOUNDARY_TABLE)
-MK_OPTION_DECLARE(code_opt_boundary, code_boundary)
+    F(S, coa_code_positions, positions)
+MK_STRUCT_DECLARE(coa_code_boundary, CODE_BOUNDARY_TABLE)
+MK_OPTION_DECLARE(coa_code_opt_boundary, coa_code_boundary)
 
 /** A module's time in force. It made the commits after `began`, up to and including `ended`. */
 #define CODE_PERIOD_TABLE(F, S)                      \
     F(S, mk_u32, number) /* the first module is 0 */ \
-    F(S, code_module, module)                        \
-    F(S, code_boundary, began)                       \
-    F(S, code_opt_boundary, ended)
-MK_STRUCT_DECLARE(code_period, CODE_PERIOD_TABLE)
+    F(S, coa_code_module, module)                    \
+    F(S, coa_code_boundary, began)                   \
+    F(S, coa_code_opt_boundary, ended)
+MK_STRUCT_DECLARE(coa_code_period, CODE_PERIOD_TABLE)
 
 #define CODE_APPROVAL_TABLE(F, S) \
     F(S, mk_peer, member)         \
-    F(S, code_module, module)
-MK_STRUCT_DECLARE(code_approval, CODE_APPROVAL_TABLE)
-MK_SEQ_DECLARE(code_approvals, code_approval) /* in the order of the roster */
-#define CODE_PENDING_TABLE(F, S) F(S, code_approvals, approvals)
-MK_STRUCT_DECLARE(code_pending, CODE_PENDING_TABLE)
+    F(S, coa_code_module, module)
+MK_STRUCT_DECLARE(coa_code_approval, CODE_APPROVAL_TABLE)
+MK_SEQ_DECLARE(coa_code_approvals, coa_code_approval) /* in the order of the roster */
+#define CODE_PENDING_TABLE(F, S) F(S, coa_code_approvals, approvals)
+MK_STRUCT_DECLARE(coa_code_pending, CODE_PENDING_TABLE)
 
-#define CODE_FAILURE_TABLE(F, S) \
-    F(S, code_module, module)    \
+#define CODE_FAILURE_TABLE(F, S)  \
+    F(S, coa_code_module, module) \
     F(S, mk_u64, time_ms)
-MK_STRUCT_DECLARE(code_failure, CODE_FAILURE_TABLE)
-MK_OPTION_DECLARE(code_opt_failure, code_failure)
+MK_STRUCT_DECLARE(coa_code_failure, CODE_FAILURE_TABLE)
+MK_OPTION_DECLARE(coa_code_opt_failure, coa_code_failure)
 
 /* The keys are texts. The map is empty until the organism has started. */
 #define CODE_KEY_CURRENT "current"          /* Period: a copy of the last "module/N" */
@@ -81,18 +81,18 @@ MK_OPTION_DECLARE(code_opt_failure, code_failure)
 #define CODE_KEY_INTERPRETER "interpreter/" /* and its hash in hex: Interpreter */
 #define CODE_KEY_APPROVALS "approvals"      /* Pending; absent if there are none */
 #define CODE_KEY_FAILURE "failure"          /* Failure: the last one, until another module begins */
-#define CODE_ENTRY_TABLE(F, S)                   \
-    F(S, Period, 0, code_period, period)         \
-    F(S, Interpreter, 1, code_file, interpreter) \
-    F(S, Pending, 2, code_pending, pending)      \
-    F(S, Failure, 3, code_failure, failure)
-MK_ENUM_DECLARE(code_entry, CODE_ENTRY_TABLE)
+#define CODE_ENTRY_TABLE(F, S)                       \
+    F(S, Period, 0, coa_code_period, period)         \
+    F(S, Interpreter, 1, coa_code_file, interpreter) \
+    F(S, Pending, 2, coa_code_pending, pending)      \
+    F(S, Failure, 3, coa_code_failure, failure)
+MK_ENUM_DECLARE(coa_code_entry, CODE_ENTRY_TABLE)
 
 /** It is the LAST of the service's `specs`, and the FIRST of the machine's surfaces. Rules number
  * the author's surfaces from 0, as natively. */
 extern const struct mk_surface_spec organism_code_spec;
 
-bool code_module_eq(const struct code_module *a, const struct code_module *b);
+bool coa_code_module_eq(const struct coa_code_module *a, const struct coa_code_module *b);
 
 /* --- the service ------------------------------------------------------------------------------ */
 
@@ -108,19 +108,19 @@ bool code_module_eq(const struct code_module *a, const struct code_module *b);
  * MK_EINVALID: the revisions do not rise, the last is not author->revision, the chain is too long,
  * a surface is named CODE_MAP_NAME, or maps retain more than the state limit allows. */
 int organism_code_define(const struct coa_service **ret, const struct coa_organism *author,
-                         const struct code_module *chain, size_t n, struct mk_fault *reterr);
+                         const struct coa_code_module *chain, size_t n, struct mk_fault *reterr);
 
 /** The chain with which a machine was opened, lent; 0: it has no code map. m may be a wrapper. */
-size_t organism_code_chain(const struct mk_machine *m, const struct code_module **ret);
+size_t organism_code_chain(const struct mk_machine *m, const struct coa_code_module **ret);
 
 /* --- reading it ------------------------------------------------------------------------------- */
 
 /** The whole map. All zero is an empty one. */
 struct code_map {
-    const struct code_period *periods; /* oldest first; the last one is in force */
+    const struct coa_code_period *periods; /* oldest first; the last one is in force */
     size_t n_periods;
-    struct code_approvals approvals;
-    struct code_opt_failure failure;
+    struct coa_code_approvals approvals;
+    struct coa_code_opt_failure failure;
 };
 
 /** From a member's or a replay's state (mk_hosted_state()); lent from a. False: the machine has no
@@ -133,17 +133,17 @@ int organism_code_fetch(struct mk_bond *b, struct code_map *ret, uint64_t max_ag
                         uint32_t timeout_ms, struct mk_arena *a, struct mk_fault *reterr);
 
 /** The same from any copy of the map. False: it is invalid. */
-bool code_map_of(struct code_map *ret, const struct mk_view *v, struct mk_arena *a);
+bool coa_code_map_of(struct code_map *ret, const struct mk_view *v, struct mk_arena *a);
 
 /** Encoded keys, and the entry at one if it has that variant, or NULL. All are lent from a. */
-struct mk_bytes code_key(const char *text, struct mk_arena *a);
-struct mk_bytes code_period_key(uint32_t number, struct mk_arena *a);
-const struct code_entry *code_entry_at(const struct mk_view *v, struct mk_bytes key,
-                                       enum code_entry_tag tag, struct mk_arena *a);
+struct mk_bytes coa_code_key(const char *text, struct mk_arena *a);
+struct mk_bytes coa_code_period_key(uint32_t number, struct mk_arena *a);
+const struct coa_code_entry *coa_code_entry_at(const struct mk_view *v, struct mk_bytes key,
+                                               enum coa_code_entry_tag tag, struct mk_arena *a);
 
 /** What that member approves now; NULL: nothing. */
-const struct code_module *code_map_approval(const struct code_map *map,
-                                            const struct mk_peer *member);
+const struct coa_code_module *coa_code_map_approval(const struct code_map *map,
+                                                    const struct mk_peer *member);
 
 /* --- upgrades --------------------------------------------------------------------------------- */
 
@@ -151,7 +151,7 @@ const struct code_module *code_map_approval(const struct code_map *map,
  * withdraws that. Commit it with mk_hosted_submit(). Approving the module in force does nothing.
  * It is refused for a sender outside the roster, a revision that is not above the one in force,
  * and after CODE_MODULES_MAX modules. */
-void organism_code_put_approval(struct mk_buf *out, const struct code_module *module);
+void organism_code_put_approval(struct mk_buf *out, const struct coa_code_module *module);
 
 #define CODE_PHRASE_LACKS MK_PHRASE_LACKS_CODE
 /** Does that reason say that a module is in force which the chain lacks? The member goes on once it

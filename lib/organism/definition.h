@@ -25,7 +25,7 @@ enum organism_kind {
 #define ORGANISM_TAG_COMPOSITE 1000000u /* a composite's first command */
 
 struct organism_guest;
-struct code_module;
+struct coa_code_module;
 
 struct organism {
     struct coa_service service;
@@ -37,8 +37,8 @@ struct organism {
     struct mk_id type_hash;
     bool has_binding;  /* its rules are not in C, so the guard must not jump out of one */
     int (*fork)(void); /* an interpreter's own, or NULL */
-    const struct organism_guest *guest; /* guest.h; NULL: its rules are native */
-    const struct code_module *modules;  /* its chain (code.h); none if it is native */
+    const struct organism_guest *guest;    /* guest.h; NULL: its rules are native */
+    const struct coa_code_module *modules; /* its chain (code.h); none if it is native */
     size_t n_modules;
     unsigned first_surface; /* the machine's number for the author's surface 0 */
     struct mk_arena arena;

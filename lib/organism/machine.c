@@ -318,7 +318,7 @@ bool organism_machine_upgrade(struct organism_machine *m, struct mk_apply *a, ui
     return r.result == ORGANISM_OK;
 }
 
-const struct code_module *organism_module_in_force(const struct organism_machine *m)
+const struct coa_code_module *organism_module_in_force(const struct organism_machine *m)
 {
     return &m->organism->modules[m->in_force];
 }

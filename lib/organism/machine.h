@@ -61,7 +61,7 @@ static inline struct organism_machine *organism_machine_of(const struct mk_machi
 }
 
 /** Only if it has modules. */
-const struct code_module *organism_module_in_force(const struct organism_machine *m);
+const struct coa_code_module *organism_module_in_force(const struct organism_machine *m);
 /** Runs `upgrade` for each revision after `from` up to the present one, as a single run. False: it
  * has failed or is skipped, and has changed nothing. */
 bool organism_machine_upgrade(struct organism_machine *m, struct mk_apply *a, uint16_t from);

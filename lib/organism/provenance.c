@@ -6,17 +6,17 @@
 
 #include <inttypes.h>
 
-MK_BLOB_DEFINE(code_lookup, MK_PROOF_MAX)
-MK_OPTION_DEFINE(code_opt_lookup, code_lookup)
-MK_OPTION_DEFINE(code_opt_commit, mk_excerpt)
-MK_STRUCT_DEFINE(code_proof, "CodeProof", CODE_PROOF_TABLE)
+MK_BLOB_DEFINE(coa_code_lookup, MK_PROOF_MAX)
+MK_OPTION_DEFINE(coa_code_opt_lookup, coa_code_lookup)
+MK_OPTION_DEFINE(coa_code_opt_commit, mk_excerpt)
+MK_STRUCT_DEFINE(coa_code_proof, "CodeProof", CODE_PROOF_TABLE)
 
 bool organism_is_coded(const struct coa_organism_file *f)
 {
     return f != NULL && coa_code_of(NULL, f->config.content);
 }
 
-uint64_t code_boundary_commits(const struct code_boundary *b, const char *surface)
+uint64_t coa_code_boundary_commits(const struct coa_code_boundary *b, const char *surface)
 {
     for (size_t i = 0; i < b->positions.n; i++)
         if (mk_str_is(b->positions.v[i].surface, surface))
@@ -24,7 +24,7 @@ uint64_t code_boundary_commits(const struct code_boundary *b, const char *surfac
     return 0;
 }
 
-struct mk_bytes code_insertion(struct mk_bytes key, struct mk_bytes value, struct mk_arena *a)
+struct mk_bytes coa_code_insertion(struct mk_bytes key, struct mk_bytes value, struct mk_arena *a)
 {
     return mk_encode_in(a, &mk_map_op_type,
                         &(struct mk_map_op){mk_map_op_Insert, .u.insert = {key, value}});
@@ -41,15 +41,15 @@ bool organism_is_code_proof(struct mk_bytes proof)
     return is;
 }
 
-int organism_code_proof_decode(struct code_proof *ret, struct mk_bytes proof, struct mk_arena *a,
-                               struct mk_fault *reterr)
+int organism_code_proof_decode(struct coa_code_proof *ret, struct mk_bytes proof,
+                               struct mk_arena *a, struct mk_fault *reterr)
 {
     struct mk_fault why = {{0}};
     int rv = mk_proof_unwrap(&proof, CODE_PROOF_MAGIC, a, reterr);
 
     if (rv != 0)
         return rv;
-    rv = mk_decode(ret, &code_proof_type, proof, a, &why);
+    rv = mk_decode(ret, &coa_code_proof_type, proof, a, &why);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "the proof is damaged or cut off: %.300s", why.text);
 }
 
@@ -96,7 +96,7 @@ static int provenance_verify_commit(struct code_origin *io, uint64_t *ret_time_m
         io->version = e->first;
         io->time_ms = *ret_time_ms;
     } else if (!mk_id_eq(&e->deployment, &io->deployment) || e->first > io->version ||
-               !mk_bytes_eq(e->items.v[0], code_insertion(io->key, io->value, a))) {
+               !mk_bytes_eq(e->items.v[0], coa_code_insertion(io->key, io->value, a))) {
         return mk_fault(reterr, MK_EREFUSED, "its commit did not write this value");
     }
     return 0;
@@ -110,21 +110,22 @@ static int provenance_verify_period(struct code_origin *io, struct mk_bytes look
 {
     const struct mk_proof_rules rules = {&organism_code_spec};
     const uint64_t commit = io->written != 0 ? io->written : io->version;
-    const struct code_period *period;
-    const struct code_entry *e;
+    const struct coa_code_period *period;
+    const struct coa_code_entry *e;
     struct mk_proven map;
     const int rv = mk_proof_check(&map, lookup, anchor, &rules, a, reterr);
 
     if (rv != 0)
         return rv;
-    e = map.present ? mk_decode_in(a, &code_entry_type, map.value) : NULL;
-    if (e == NULL || e->tag != code_entry_Period)
+    e = map.present ? mk_decode_in(a, &coa_code_entry_type, map.value) : NULL;
+    if (e == NULL || e->tag != coa_code_entry_Period)
         return mk_fault(reterr, MK_EREFUSED, "its entry of the code map names no module");
     if (!mk_id_eq(&map.deployment, &io->deployment))
         return mk_fault(reterr, MK_EREFUSED, "its code map is of another deployment");
     period = &e->u.period;
-    if (commit <= code_boundary_commits(&period->began, io->surface.name) ||
-        (period->ended.some && commit > code_boundary_commits(&period->ended.v, io->surface.name)))
+    if (commit <= coa_code_boundary_commits(&period->began, io->surface.name) ||
+        (period->ended.some &&
+         commit > coa_code_boundary_commits(&period->ended.v, io->surface.name)))
         return mk_fault(reterr, MK_EREFUSED, "its module was not in force at commit %" PRIu64,
                         commit);
     if (!period->ended.some && map.time_ms < result_ms)
@@ -135,7 +136,7 @@ static int provenance_verify_period(struct code_origin *io, struct mk_bytes look
     return 0;
 }
 
-int organism_code_proof_verify(struct code_origin *ret, const struct code_proof *p,
+int organism_code_proof_verify(struct code_origin *ret, const struct coa_code_proof *p,
                                const struct mk_surface_spec *surface,
                                const struct mk_reference *anchor,
                                const struct mk_proof_rules *rules, struct mk_arena *a,
@@ -187,7 +188,7 @@ int organism_code_proof_check(struct code_origin *ret, struct mk_bytes proof,
 {
     struct mk_surface_spec surface = {.name = ""};
     struct coa_component c;
-    struct code_proof p;
+    struct coa_code_proof p;
     struct mk_proof map;
     int rv = organism_code_proof_decode(&p, proof, a, reterr);
 

@@ -12,15 +12,15 @@
 /** What to tell a reader who asks this of another organism. */
 #define CODE_NATIVE_TEXT "no id covers its code: it is a native program, which each host installs"
 
-MK_BLOB_DECLARE(code_lookup) /* the bytes of a proof of mosaik/proof.h */
-MK_OPTION_DECLARE(code_opt_lookup, code_lookup)
-MK_OPTION_DECLARE(code_opt_commit, mk_excerpt)
-#define CODE_PROOF_TABLE(F, S)                                                    \
-    F(S, mk_name, surface)                                                        \
-    F(S, code_opt_lookup, value)  /* of a map: that the key has the value */      \
-    F(S, code_opt_commit, commit) /* the one commit that wrote it, or the item */ \
-    F(S, code_lookup, period)     /* of the code map */
-MK_STRUCT_DECLARE(code_proof, CODE_PROOF_TABLE)
+MK_BLOB_DECLARE(coa_code_lookup) /* the bytes of a proof of mosaik/proof.h */
+MK_OPTION_DECLARE(coa_code_opt_lookup, coa_code_lookup)
+MK_OPTION_DECLARE(coa_code_opt_commit, mk_excerpt)
+#define CODE_PROOF_TABLE(F, S)                                                        \
+    F(S, mk_name, surface)                                                            \
+    F(S, coa_code_opt_lookup, value)  /* of a map: that the key has the value */      \
+    F(S, coa_code_opt_commit, commit) /* the one commit that wrote it, or the item */ \
+    F(S, coa_code_lookup, period)     /* of the code map */
+MK_STRUCT_DECLARE(coa_code_proof, CODE_PROOF_TABLE)
 
 /** What a valid proof says. */
 struct code_origin {
@@ -30,7 +30,7 @@ struct code_origin {
     uint64_t version;           /* of the surface, at which it held; of an item, its index */
     uint64_t written;           /* the commit that wrote it; 0: the proof does not show that */
     uint64_t time_ms;           /* of the result's certificate */
-    struct code_period period;
+    struct coa_code_period period;
     /** False: that module or an earlier one wrote it. Members retain only the recent commits. */
     bool exact;
 };
@@ -54,12 +54,12 @@ int organism_code_prove(struct mk_env *loop, struct mk_bond *b, struct mk_buf *o
 /** Do these bytes, or these hex digits, begin as such a proof? */
 bool organism_is_code_proof(struct mk_bytes proof);
 /** Nothing is verified; lent from proof and a. MK_EMALFORMED, MK_ELIMIT. */
-int organism_code_proof_decode(struct code_proof *ret, struct mk_bytes proof, struct mk_arena *a,
-                               struct mk_fault *reterr);
+int organism_code_proof_decode(struct coa_code_proof *ret, struct mk_bytes proof,
+                               struct mk_arena *a, struct mk_fault *reterr);
 /** Verifies one offline for a surface; lent from p and a. Of `rules`, only the age counts, and it
  * may be NULL. The errors are those of mk_proof_check(). MK_ESTALE also if the code map was read
  * before the result, and MK_EREFUSED if the module was not in force at that commit. */
-int organism_code_proof_verify(struct code_origin *ret, const struct code_proof *p,
+int organism_code_proof_verify(struct code_origin *ret, const struct coa_code_proof *p,
                                const struct mk_surface_spec *surface,
                                const struct mk_reference *anchor,
                                const struct mk_proof_rules *rules, struct mk_arena *a,
@@ -72,8 +72,8 @@ int organism_code_proof_check(struct code_origin *ret, struct mk_bytes proof,
                               struct mk_fault *reterr);
 
 /* For provenance_fetch.c. */
-uint64_t code_boundary_commits(const struct code_boundary *b, const char *surface);
+uint64_t coa_code_boundary_commits(const struct coa_code_boundary *b, const char *surface);
 /** The commit that sets a key; lent from a. */
-struct mk_bytes code_insertion(struct mk_bytes key, struct mk_bytes value, struct mk_arena *a);
+struct mk_bytes coa_code_insertion(struct mk_bytes key, struct mk_bytes value, struct mk_arena *a);
 
 #endif

@@ -18,7 +18,7 @@ struct provenance_fetch {
     struct mk_bond *bond;
     struct mk_arena *arena;
     uint64_t deadline_ns;
-    struct code_proof proof;
+    struct coa_code_proof proof;
     struct code_origin origin;
     uint64_t result_ms; /* the code map must be as recent */
     /* Of the search for the commit. */
@@ -40,7 +40,7 @@ static int fetch_period(struct provenance_fetch *f, struct mk_bytes key, uint64_
                         struct mk_fault *reterr)
 {
     struct mk_buf bytes = {0};
-    const struct code_entry *e;
+    const struct coa_code_entry *e;
     int rv = mk_collection_prove_wait(f->bond, &organism_code_spec, key, max_age_ms,
                                       max_age_ms > 0 ? mk_min(fetch_left_ms(f), FETCH_RECENT_MS)
                                                      : fetch_left_ms(f),
@@ -51,8 +51,8 @@ static int fetch_period(struct provenance_fetch *f, struct mk_bytes key, uint64_
         rv = mk_proof_decode(&f->map, f->proof.period, f->arena, reterr);
     if (rv != 0)
         return rv;
-    e = f->map.stored.some ? mk_decode_in(f->arena, &code_entry_type, f->map.stored.v) : NULL;
-    if (e == NULL || e->tag != code_entry_Period)
+    e = f->map.stored.some ? mk_decode_in(f->arena, &coa_code_entry_type, f->map.stored.v) : NULL;
+    if (e == NULL || e->tag != coa_code_entry_Period)
         return mk_fault(reterr, MK_ESTALE, "the code map names no module yet; try again");
     f->origin.period = e->u.period;
     return 0;
@@ -87,22 +87,22 @@ static int fetch_period_since(struct provenance_fetch *f, struct mk_bytes key,
 /* Finds the last module that began before the commit. */
 static int fetch_period_of(struct provenance_fetch *f, uint64_t commit, struct mk_fault *reterr)
 {
-    const struct code_period *p = &f->origin.period;
+    const struct coa_code_period *p = &f->origin.period;
     const char *surface = f->origin.surface.name;
-    int rv = fetch_period_since(f, code_key(CODE_KEY_CURRENT, f->arena), reterr);
+    int rv = fetch_period_since(f, coa_code_key(CODE_KEY_CURRENT, f->arena), reterr);
     uint32_t low = 0, high = p->number + 1;
 
     while (rv == 0) {
-        if (commit <= code_boundary_commits(&p->began, surface))
+        if (commit <= coa_code_boundary_commits(&p->began, surface))
             high = mk_min(p->number, high - 1);
-        else if (p->ended.some && commit > code_boundary_commits(&p->ended.v, surface))
+        else if (p->ended.some && commit > coa_code_boundary_commits(&p->ended.v, surface))
             low = mk_max(p->number, low) + 1;
         else
             break;
         if (low >= high)
             return mk_fault(reterr, MK_EMALFORMED,
                             "the committee has certified an invalid code map");
-        rv = fetch_period_since(f, code_period_key(low + (high - low) / 2, f->arena), reterr);
+        rv = fetch_period_since(f, coa_code_period_key(low + (high - low) / 2, f->arena), reterr);
     }
     return rv;
 }
@@ -142,14 +142,14 @@ static void fetch_keep_commit(struct provenance_fetch *f, const struct mk_burst 
         o->time_ms = f->result_ms;
         item = o->value = mk_arena_bytes(f->arena, b->v[at].payload);
     } else {
-        item = code_insertion(o->key, o->value, f->arena);
+        item = coa_code_insertion(o->key, o->value, f->arena);
     }
     f->proof.commit =
-        (struct code_opt_commit){true,
-                                 {p.certificate.head.deployment,
-                                  o->written,
-                                  {mk_arena_copy(f->arena, &item, sizeof item), 1},
-                                  mk_encode_in(f->arena, &mk_excerpt_proof_type, &p)}};
+        (struct coa_code_opt_commit){true,
+                                     {p.certificate.head.deployment,
+                                      o->written,
+                                      {mk_arena_copy(f->arena, &item, sizeof item), 1},
+                                      mk_encode_in(f->arena, &mk_excerpt_proof_type, &p)}};
     mk_free(links);
 }
 
@@ -218,7 +218,7 @@ static int fetch_value(struct provenance_fetch *f, struct mk_bytes lookup, struc
     struct mk_proof p;
     int rv;
 
-    f->proof.value = (struct code_opt_lookup){true, mk_arena_bytes(f->arena, lookup)};
+    f->proof.value = (struct coa_code_opt_lookup){true, mk_arena_bytes(f->arena, lookup)};
     rv = mk_proof_decode(&p, f->proof.value.v, f->arena, reterr);
     if (rv != 0)
         return rv;
@@ -232,7 +232,7 @@ static int fetch_value(struct provenance_fetch *f, struct mk_bytes lookup, struc
     rv = fetch_period_of(f, o->version, reterr);
     if (rv != 0 || o->period.number == 0)
         return rv;
-    f->wanted = mk_hash(code_insertion(o->key, o->value, f->arena));
+    f->wanted = mk_hash(coa_code_insertion(o->key, o->value, f->arena));
     rv = fetch_commit(f, 0, reterr);
     return rv == 0 && o->written != 0 ? fetch_period_of(f, o->written, reterr) : rv;
 }
@@ -244,7 +244,7 @@ static int fetch_item(struct provenance_fetch *f, uint64_t index, struct mk_faul
     if (index == 0)
         return mk_fault(reterr, MK_EINVALID, "the items of a stream count from 1");
     f->origin.version = index;
-    rv = fetch_period_since(f, code_key(CODE_KEY_CURRENT, f->arena), reterr);
+    rv = fetch_period_since(f, coa_code_key(CODE_KEY_CURRENT, f->arena), reterr);
     if (rv == 0)
         rv = fetch_commit(f, index - 1, reterr);
     if (rv == 0 && f->origin.written == 0)
@@ -277,7 +277,7 @@ int organism_code_prove(struct mk_env *loop, struct mk_bond *b, struct mk_buf *o
     f.origin.stable_id = f.map.stable_id;
     f.origin.exact = f.origin.written != 0 || f.origin.period.number == 0;
     mk_buf_put_str(out, CODE_PROOF_MAGIC);
-    mk_encode(out, &code_proof_type, &f.proof);
+    mk_encode(out, &coa_code_proof_type, &f.proof);
     *ret = f.origin;
     return 0;
 }

@@ -18,43 +18,46 @@
 
 /* --- the map ---------------------------------------------------------------------------------- */
 
-static const struct code_entry *succession_get(const struct mk_apply *a, const char *key,
-                                               enum code_entry_tag tag, struct mk_arena *arena)
+static const struct coa_code_entry *succession_get(const struct mk_apply *a, const char *key,
+                                                   enum coa_code_entry_tag tag,
+                                                   struct mk_arena *arena)
 {
-    return code_entry_at(mk_surfaces_view(mk_apply_surfaces(a), MK_CODE_SURFACE),
-                         code_key(key, arena), tag, arena);
+    return coa_code_entry_at(mk_surfaces_view(mk_apply_surfaces(a), MK_CODE_SURFACE),
+                             coa_code_key(key, arena), tag, arena);
 }
 
-static void succession_put(struct mk_apply *a, struct mk_bytes key, struct code_entry entry,
+static void succession_put(struct mk_apply *a, struct mk_bytes key, struct coa_code_entry entry,
                            struct mk_arena *arena)
 {
-    const int rv =
-        mk_map_insert(a, MK_CODE_SURFACE, key, mk_encode_in(arena, &code_entry_type, &entry), NULL);
+    const int rv = mk_map_insert(a, MK_CODE_SURFACE, key,
+                                 mk_encode_in(arena, &coa_code_entry_type, &entry), NULL);
 
     MK_ASSERT(rv == 0);
 }
 
 static void succession_remove(struct mk_apply *a, const char *key, struct mk_arena *arena)
 {
-    (void)mk_map_remove(a, MK_CODE_SURFACE, code_key(key, arena), NULL);
+    (void)mk_map_remove(a, MK_CODE_SURFACE, coa_code_key(key, arena), NULL);
 }
 
-static struct code_period succession_current(const struct organism_machine *m,
-                                             const struct mk_apply *a, struct mk_arena *arena)
+static struct coa_code_period succession_current(const struct organism_machine *m,
+                                                 const struct mk_apply *a, struct mk_arena *arena)
 {
-    const struct code_entry *e = succession_get(a, CODE_KEY_CURRENT, code_entry_Period, arena);
+    const struct coa_code_entry *e =
+        succession_get(a, CODE_KEY_CURRENT, coa_code_entry_Period, arena);
 
-    MK_ASSERT(e != NULL && code_module_eq(&e->u.period.module, organism_module_in_force(m)));
+    MK_ASSERT(e != NULL && coa_code_module_eq(&e->u.period.module, organism_module_in_force(m)));
     return e->u.period;
 }
 
 /* It must not depend on the surfaces of later revisions, which some members lack. Those are empty.
  */
-static struct code_boundary succession_boundary(const struct organism_machine *m,
-                                                const struct mk_apply *a, struct mk_arena *arena)
+static struct coa_code_boundary succession_boundary(const struct organism_machine *m,
+                                                    const struct mk_apply *a,
+                                                    struct mk_arena *arena)
 {
     const struct coa_organism *o = m->organism->author;
-    struct code_position *v = mk_arena_take(arena, o->n_specs * sizeof *v);
+    struct coa_code_position *v = mk_arena_take(arena, o->n_specs * sizeof *v);
     size_t n = 0;
 
     for (unsigned i = 0; i < o->n_specs; i++) {
@@ -62,89 +65,94 @@ static struct code_boundary succession_boundary(const struct organism_machine *m
             mk_surface_index(mk_apply_surfaces(a), m->organism->first_surface + i);
 
         if (commits > 0)
-            v[n++] = (struct code_position){mk_str_of(o->specs[i].name), commits};
+            v[n++] = (struct coa_code_position){mk_str_of(o->specs[i].name), commits};
     }
-    return (struct code_boundary){m->time_ms, {v, n}};
+    return (struct coa_code_boundary){m->time_ms, {v, n}};
 }
 
-static void succession_record(struct mk_apply *a, struct code_period period, struct mk_arena *arena)
+static void succession_record(struct mk_apply *a, struct coa_code_period period,
+                              struct mk_arena *arena)
 {
-    const struct code_entry entry = {code_entry_Period, .u.period = period};
-    const struct code_file *interpreter = &period.module.interpreter.v;
+    const struct coa_code_entry entry = {coa_code_entry_Period, .u.period = period};
+    const struct coa_code_file *interpreter = &period.module.interpreter.v;
 
     if (period.module.interpreter.some) {
         const char *key =
             mk_arena_printf(arena, CODE_KEY_INTERPRETER "%s", MK_HEX(&interpreter->hash));
 
-        succession_put(a, code_key(key, arena),
-                       (struct code_entry){code_entry_Interpreter, .u.interpreter = *interpreter},
-                       arena);
+        succession_put(
+            a, coa_code_key(key, arena),
+            (struct coa_code_entry){coa_code_entry_Interpreter, .u.interpreter = *interpreter},
+            arena);
     }
-    succession_put(a, code_period_key(period.number, arena), entry, arena);
-    succession_put(a, code_key(CODE_KEY_CURRENT, arena), entry, arena);
+    succession_put(a, coa_code_period_key(period.number, arena), entry, arena);
+    succession_put(a, coa_code_key(CODE_KEY_CURRENT, arena), entry, arena);
 }
 
 void organism_succession_start(struct organism_machine *m, struct mk_apply *a)
 {
     struct mk_arena arena = {0};
 
-    succession_record(a, (struct code_period){0, *organism_module_in_force(m), {m->time_ms}},
+    succession_record(a, (struct coa_code_period){0, *organism_module_in_force(m), {m->time_ms}},
                       &arena);
     mk_arena_done(&arena);
 }
 
 /* --- approvals -------------------------------------------------------------------------------- */
 
-static struct code_approvals succession_approvals(const struct mk_apply *a, struct mk_arena *arena)
+static struct coa_code_approvals succession_approvals(const struct mk_apply *a,
+                                                      struct mk_arena *arena)
 {
-    const struct code_entry *e = succession_get(a, CODE_KEY_APPROVALS, code_entry_Pending, arena);
+    const struct coa_code_entry *e =
+        succession_get(a, CODE_KEY_APPROVALS, coa_code_entry_Pending, arena);
 
-    return e != NULL ? e->u.pending.approvals : (struct code_approvals){0};
+    return e != NULL ? e->u.pending.approvals : (struct coa_code_approvals){0};
 }
 
 /* Keeps only the approvals of the present roster, and replaces that of `member`, which may be NULL.
  * Returns what remains. */
-static struct code_approvals succession_update(struct mk_apply *a, const struct mk_peer *member,
-                                               const struct code_module *module,
-                                               struct mk_arena *arena)
+static struct coa_code_approvals succession_update(struct mk_apply *a, const struct mk_peer *member,
+                                                   const struct coa_code_module *module,
+                                                   struct mk_arena *arena)
 {
     const struct code_map before = {.approvals = succession_approvals(a, arena)};
     const struct mk_peers *roster = &mk_apply_roster(a)->peers;
-    struct code_approval *v = mk_arena_take(arena, roster->n * sizeof *v);
-    struct code_approvals after = {v, 0};
+    struct coa_code_approval *v = mk_arena_take(arena, roster->n * sizeof *v);
+    struct coa_code_approvals after = {v, 0};
 
     for (const struct mk_peer *p = roster->v; p < roster->v + roster->n; p++) {
-        const struct code_module *approved =
-            member != NULL && mk_peer_eq(p, member) ? module : code_map_approval(&before, p);
+        const struct coa_code_module *approved =
+            member != NULL && mk_peer_eq(p, member) ? module : coa_code_map_approval(&before, p);
 
         if (approved != NULL)
-            v[after.n++] = (struct code_approval){*p, *approved};
+            v[after.n++] = (struct coa_code_approval){*p, *approved};
     }
     if (after.n == 0)
         succession_remove(a, CODE_KEY_APPROVALS, arena);
     else
-        succession_put(a, code_key(CODE_KEY_APPROVALS, arena),
-                       (struct code_entry){code_entry_Pending, .u.pending = {after}}, arena);
+        succession_put(a, coa_code_key(CODE_KEY_APPROVALS, arena),
+                       (struct coa_code_entry){coa_code_entry_Pending, .u.pending = {after}},
+                       arena);
     return after;
 }
 
-static bool succession_is_file(const struct code_file *f)
+static bool succession_is_file(const struct coa_code_file *f)
 {
     return f->size > 0 && f->size <= MK_FILE_MAX;
 }
 
-static bool succession_has_files(const struct code_module *module)
+static bool succession_has_files(const struct coa_code_module *module)
 {
     return succession_is_file(&module->file) &&
            (!module->interpreter.some || succession_is_file(&module->interpreter.v));
 }
 
 static int succession_approve(struct organism_machine *m, struct mk_apply *a,
-                              const struct code_module *module, struct mk_arena *arena)
+                              const struct coa_code_module *module, struct mk_arena *arena)
 {
-    const struct code_period current = succession_current(m, a, arena);
+    const struct coa_code_period current = succession_current(m, a, arena);
 
-    if (code_module_eq(module, &current.module))
+    if (coa_code_module_eq(module, &current.module))
         return 0;
     if (module->revision <= current.module.revision)
         return mk_refuse(a, "revision: %u is in force, so the next module needs a higher one",
@@ -161,8 +169,8 @@ static int succession_approve(struct organism_machine *m, struct mk_apply *a,
 int organism_succession_approve(struct organism_machine *m, struct mk_apply *a, struct mk_reader in)
 {
     struct mk_arena arena = {0};
-    const struct code_opt_module *approved =
-        mk_decode_in(&arena, &code_opt_module_type, MK_BYTES(in.p, in.n));
+    const struct coa_code_opt_module *approved =
+        mk_decode_in(&arena, &coa_code_opt_module_type, MK_BYTES(in.p, in.n));
     int rv = 0;
 
     if (!mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
@@ -178,8 +186,8 @@ int organism_succession_approve(struct organism_machine *m, struct mk_apply *a, 
 }
 
 /* A quorum is more than half, so there is at most one. */
-static const struct code_module *succession_chosen(const struct mk_apply *a,
-                                                   struct code_approvals all)
+static const struct coa_code_module *succession_chosen(const struct mk_apply *a,
+                                                       struct coa_code_approvals all)
 {
     const size_t quorum = mk_trust_quorum(mk_apply_trust(a), mk_apply_roster(a));
 
@@ -187,7 +195,7 @@ static const struct code_module *succession_chosen(const struct mk_apply *a,
         size_t votes = 0;
 
         for (size_t k = 0; k < all.n; k++)
-            votes += code_module_eq(&all.v[i].module, &all.v[k].module);
+            votes += coa_code_module_eq(&all.v[i].module, &all.v[k].module);
         if (votes >= quorum)
             return &all.v[i].module;
     }
@@ -196,7 +204,7 @@ static const struct code_module *succession_chosen(const struct mk_apply *a,
 
 /* --- beginning a module ----------------------------------------------------------------------- */
 
-static int succession_lacks(struct mk_fault *reterr, const struct code_module *module)
+static int succession_lacks(struct mk_fault *reterr, const struct coa_code_module *module)
 {
     return mk_fault(reterr, MK_ENOTSUP,
                     "revision %u " CODE_PHRASE_LACKS "%s, which is not loaded here; that needs its "
@@ -205,11 +213,13 @@ static int succession_lacks(struct mk_fault *reterr, const struct code_module *m
 }
 
 /* A module further on does not count: the one between would run the first of its upgrades. */
-static bool succession_is_next(const struct organism_machine *m, const struct code_module *module)
+static bool succession_is_next(const struct organism_machine *m,
+                               const struct coa_code_module *module)
 {
     const struct organism *o = m->organism;
 
-    return m->in_force + 1 < o->n_modules && code_module_eq(&o->modules[m->in_force + 1], module);
+    return m->in_force + 1 < o->n_modules &&
+           coa_code_module_eq(&o->modules[m->in_force + 1], module);
 }
 
 /* False: the old module stays in force. */
@@ -227,10 +237,10 @@ static bool succession_upgrade(struct organism_machine *m, struct mk_apply *a)
 }
 
 static void succession_begin(struct organism_machine *m, struct mk_apply *a,
-                             const struct code_module *module, struct mk_arena *arena)
+                             const struct coa_code_module *module, struct mk_arena *arena)
 {
-    struct code_period old = succession_current(m, a, arena);
-    const struct code_boundary here = succession_boundary(m, a, arena);
+    struct coa_code_period old = succession_current(m, a, arena);
+    const struct coa_code_boundary here = succession_boundary(m, a, arena);
     struct mk_fault why;
     bool begun = false;
 
@@ -245,22 +255,23 @@ static void succession_begin(struct organism_machine *m, struct mk_apply *a,
     }
     succession_remove(a, CODE_KEY_APPROVALS, arena);
     if (!begun) {
-        succession_put(a, code_key(CODE_KEY_FAILURE, arena),
-                       (struct code_entry){code_entry_Failure, .u.failure = {*module, m->time_ms}},
-                       arena);
+        succession_put(
+            a, coa_code_key(CODE_KEY_FAILURE, arena),
+            (struct coa_code_entry){coa_code_entry_Failure, .u.failure = {*module, m->time_ms}},
+            arena);
         return;
     }
     succession_remove(a, CODE_KEY_FAILURE, arena);
-    old.ended = (struct code_opt_boundary){true, here};
-    succession_put(a, code_period_key(old.number, arena),
-                   (struct code_entry){code_entry_Period, .u.period = old}, arena);
-    succession_record(a, (struct code_period){old.number + 1, *module, here}, arena);
+    old.ended = (struct coa_code_opt_boundary){true, here};
+    succession_put(a, coa_code_period_key(old.number, arena),
+                   (struct coa_code_entry){coa_code_entry_Period, .u.period = old}, arena);
+    succession_record(a, (struct coa_code_period){old.number + 1, *module, here}, arena);
 }
 
 void organism_succession_step(struct organism_machine *m, struct mk_apply *a)
 {
     struct mk_arena arena = {0};
-    const struct code_module *chosen;
+    const struct coa_code_module *chosen;
 
     if (m->halted)
         return;
@@ -288,7 +299,7 @@ static void succession_try_next(struct mk_machine *base, struct mk_apply *a)
 
 static void succession_save(const struct mk_machine *base, struct mk_buf *out)
 {
-    mk_encode(out, &code_module_type, organism_module_in_force(organism_machine_of(base)));
+    mk_encode(out, &coa_code_module_type, organism_module_in_force(organism_machine_of(base)));
 }
 
 static int succession_load(struct mk_machine *base, struct mk_bytes saved, bool take,
@@ -296,12 +307,12 @@ static int succession_load(struct mk_machine *base, struct mk_bytes saved, bool 
 {
     struct organism_machine *m = organism_machine_of(base);
     struct mk_arena unused = {0};
-    struct code_module module;
+    struct coa_code_module module;
 
-    if (mk_decode(&module, &code_module_type, saved, &unused, NULL) != 0)
+    if (mk_decode(&module, &coa_code_module_type, saved, &unused, NULL) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: it names no module");
     for (size_t i = 0; i < m->organism->n_modules; i++) {
-        if (!code_module_eq(&m->organism->modules[i], &module))
+        if (!coa_code_module_eq(&m->organism->modules[i], &module))
             continue;
         if (take)
             m->in_force = i;
@@ -314,14 +325,14 @@ static bool succession_name_file(struct mk_named_file *ret, unsigned surface, st
                                  struct mk_bytes value)
 {
     struct mk_arena arena = {0};
-    const struct code_entry *e = mk_decode_in(&arena, &code_entry_type, value);
-    const struct code_file *file = NULL;
+    const struct coa_code_entry *e = mk_decode_in(&arena, &coa_code_entry_type, value);
+    const struct coa_code_file *file = NULL;
 
     (void)surface;
     (void)key;
-    if (e != NULL && e->tag == code_entry_Period)
+    if (e != NULL && e->tag == coa_code_entry_Period)
         file = &e->u.period.module.file;
-    else if (e != NULL && e->tag == code_entry_Interpreter)
+    else if (e != NULL && e->tag == coa_code_entry_Interpreter)
         file = &e->u.interpreter;
     if (file != NULL)
         *ret = (struct mk_named_file){{file->hash, file->size}, .committed = true};
@@ -336,7 +347,7 @@ static const struct mk_file_hooks succession_file_hooks = {
 
 /* --- the service ------------------------------------------------------------------------------ */
 
-static int succession_check(const struct coa_organism *author, const struct code_module *chain,
+static int succession_check(const struct coa_organism *author, const struct coa_code_module *chain,
                             size_t n, struct mk_fault *reterr)
 {
     if (n == 0 || n > CODE_MODULES_MAX)
@@ -376,7 +387,7 @@ static void succession_add_map(struct organism *o)
 }
 
 int organism_code_define(const struct coa_service **ret, const struct coa_organism *author,
-                         const struct code_module *chain, size_t n, struct mk_fault *reterr)
+                         const struct coa_code_module *chain, size_t n, struct mk_fault *reterr)
 {
     const struct coa_service *service;
     struct organism *o;
@@ -395,7 +406,7 @@ int organism_code_define(const struct coa_service **ret, const struct coa_organi
     return 0;
 }
 
-size_t organism_code_chain(const struct mk_machine *m, const struct code_module **ret)
+size_t organism_code_chain(const struct mk_machine *m, const struct coa_code_module **ret)
 {
     const struct organism *o;
 
@@ -410,5 +421,5 @@ bool organism_code_read(struct code_map *ret, const struct mk_machine *m,
                         const struct mk_surfaces *s, struct mk_arena *a)
 {
     return mk_machine_code_hooks(m) == &succession_code_hooks &&
-           code_map_of(ret, mk_surfaces_view(s, MK_CODE_SURFACE), a);
+           coa_code_map_of(ret, mk_surfaces_view(s, MK_CODE_SURFACE), a);
 }

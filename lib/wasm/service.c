@@ -234,20 +234,21 @@ static int service_check_chain(struct wasm_module *const *chain, size_t n, struc
     return 0;
 }
 
-static struct code_module service_link(const struct wasm_module *m)
+static struct coa_code_module service_link(const struct wasm_module *m)
 {
     const struct mk_file_id *interpreter = &m->interpreter_id;
 
-    return (struct code_module){m->manifest.definition.revision,
-                                {m->id.hash, m->id.size},
-                                {interpreter->size != 0, {interpreter->hash, interpreter->size}},
-                                (uint64_t)m->manifest.limits.state_mib << 20};
+    return (struct coa_code_module){
+        m->manifest.definition.revision,
+        {m->id.hash, m->id.size},
+        {interpreter->size != 0, {interpreter->hash, interpreter->size}},
+        (uint64_t)m->manifest.limits.state_mib << 20};
 }
 
 int wasm_service_new(const struct coa_service **ret, struct wasm_module *const *chain, size_t n,
                      struct mk_fault *reterr)
 {
-    struct code_module links[WASM_CHAIN_MAX];
+    struct coa_code_module links[WASM_CHAIN_MAX];
     struct wasm_service *s;
     struct organism *o;
 

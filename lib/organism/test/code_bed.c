@@ -16,17 +16,17 @@ static struct mk_buf bed_services;
 static const struct mk_machine *bed_spared;
 static uint64_t bed_limit = BED_LIMIT;
 
-struct code_module bed_module(char letter)
+struct coa_code_module bed_module(char letter)
 {
-    struct code_module m = {letter == 'A'   ? 0
-                            : letter == 'F' ? 2
-                            : letter == 'C' ? 3
-                                            : 1,
-                            {{{(uint8_t)letter}}, 100},
-                            .state_limit = letter == 'L' ? BED_SMALL_LIMIT : bed_limit};
+    struct coa_code_module m = {letter == 'A'   ? 0
+                                : letter == 'F' ? 2
+                                : letter == 'C' ? 3
+                                                : 1,
+                                {{{(uint8_t)letter}}, 100},
+                                .state_limit = letter == 'L' ? BED_SMALL_LIMIT : bed_limit};
 
     if (letter == 'C')
-        m.interpreter = (struct code_opt_file){true, {{{'i'}}, 200}};
+        m.interpreter = (struct coa_code_opt_file){true, {{{'i'}}, 200}};
     return m;
 }
 
@@ -34,7 +34,7 @@ struct code_module bed_module(char letter)
 
 static uint8_t bed_running(struct coa_context *c)
 {
-    const struct code_module *m = organism_run_of(c)->machine->organism->modules;
+    const struct coa_code_module *m = organism_run_of(c)->machine->organism->modules;
 
     while (m != NULL && m->revision < c->revision)
         m++;
@@ -150,7 +150,7 @@ struct coa_organism *bed_definition(const char *chain)
 
 const struct coa_service *bed_service(const char *chain)
 {
-    struct code_module modules[8];
+    struct coa_code_module modules[8];
     const struct coa_service *s = NULL;
     int rv;
 
@@ -242,9 +242,9 @@ bool bed_notes_match_map(const struct mk_machine *m, const struct mk_surfaces *s
 
     for (uint64_t i = 1; match && bed_note_at(&n, s, i); i++) {
         while (map.periods[at].ended.some &&
-               i > code_boundary_commits(&map.periods[at].ended.v, "notes"))
+               i > coa_code_boundary_commits(&map.periods[at].ended.v, "notes"))
             at++;
-        match = i > code_boundary_commits(&map.periods[at].began, "notes") &&
+        match = i > coa_code_boundary_commits(&map.periods[at].began, "notes") &&
                 n.module == map.periods[at].module.file.hash.b[0];
     }
     mk_arena_done(&a);

@@ -38,7 +38,7 @@ MK_STRUCT_DECLARE(bed_note, BED_NOTE_TABLE)
 #define BED_DO_TABLE(F, S) F(S, mk_text, script)
 MK_STRUCT_DECLARE(bed_do, BED_DO_TABLE)
 
-struct code_module bed_module(char letter);
+struct coa_code_module bed_module(char letter);
 /** Lent until bed_done(). */
 const struct coa_service *bed_service(const char *chain);
 struct mk_machine *bed_machine(const char *chain);

@@ -37,7 +37,7 @@ static uint64_t sessions;
 static struct seen {
     uint64_t index;
     size_t n_periods, n_approvals;
-    struct code_approval approvals[MK_ROSTER_MAX];
+    struct coa_code_approval approvals[MK_ROSTER_MAX];
 } seen[CLUSTER_MEMBERS_MAX];
 
 /* While these members lead, they propose only their own commands. The linker wraps the function. */
@@ -80,13 +80,14 @@ static const char *history_of(unsigned i)
 /* --- invariants, after every entry on every member -------------------------------------------- */
 
 static void check_quorum(struct mk_state *st, const struct seen *before,
-                         const struct code_module *m)
+                         const struct coa_code_module *m)
 {
     size_t votes = 0;
 
-    for (const struct code_approval *x = before->approvals;
+    for (const struct coa_code_approval *x = before->approvals;
          x < before->approvals + before->n_approvals; x++)
-        votes += mk_roster_has(mk_state_roster(st), &x->member) && code_module_eq(&x->module, m);
+        votes +=
+            mk_roster_has(mk_state_roster(st), &x->member) && coa_code_module_eq(&x->module, m);
     if (votes < mk_trust_quorum(mk_state_trust(st), mk_state_roster(st)))
         cluster_violation("a module began with %zu approvals", votes);
 }
@@ -142,7 +143,7 @@ struct goal {
 static char failure_of(unsigned i)
 {
     struct mk_arena a = {0};
-    const struct code_opt_failure failure = map_of(state_of(i), &a).failure;
+    const struct coa_code_opt_failure failure = map_of(state_of(i), &a).failure;
 
     mk_arena_done(&a);
     return (char)(failure.some ? failure.v.module.file.hash.b[0] : 0);
@@ -244,7 +245,7 @@ static struct sent *send_command(unsigned member, struct mk_bytes command)
 
 static struct sent *send_approval(unsigned member, char letter)
 {
-    const struct code_module module = bed_module(letter);
+    const struct coa_code_module module = bed_module(letter);
     struct mk_buf command = {0};
     struct sent *x;
 
@@ -550,10 +551,10 @@ static void a_late_member_replaces_a_lost_approver(void **state)
 
 static void claim_in_force(unsigned liars, char letter)
 {
-    const struct code_module module = bed_module(letter);
+    const struct coa_code_module module = bed_module(letter);
     struct mk_buf code = {0};
 
-    mk_encode(&code, &code_module_type, &module);
+    mk_encode(&code, &coa_code_module_type, &module);
     for (unsigned again = 0; again < 2; again++) {
         FOR_EACH(i, liars)
         mk_member_send_all(cluster_group(c, i),

@@ -52,7 +52,7 @@ static struct code_map read_map(void)
     return map;
 }
 
-static int approve_as(const char *sender, const struct code_module *module)
+static int approve_as(const char *sender, const struct coa_code_module *module)
 {
     const struct mk_peer peer = coa_test_peer(sender);
     struct mk_buf command = {0};
@@ -67,7 +67,7 @@ static int approve_as(const char *sender, const struct code_module *module)
 
 static int approve(char letter)
 {
-    const struct code_module module = bed_module(letter);
+    const struct coa_code_module module = bed_module(letter);
 
     return approve_as("member", &module);
 }
@@ -154,7 +154,7 @@ static void only_the_next_module_of_the_chain_can_begin(void **state)
 
 static void bad_approvals_are_refused(void **state)
 {
-    struct code_module module = bed_module('B');
+    struct coa_code_module module = bed_module('B');
 
     (void)state;
     t = open_chain("AB");
@@ -174,13 +174,13 @@ static void bad_approvals_are_refused(void **state)
 
 static void the_history_has_a_limit(void **state)
 {
-    struct code_module *chain = mk_alloc(CODE_MODULES_MAX * sizeof *chain), next;
+    struct coa_code_module *chain = mk_alloc(CODE_MODULES_MAX * sizeof *chain), next;
     struct coa_organism *o = bed_definition("B");
     const struct coa_service *s;
 
     (void)state;
     for (uint16_t i = 0; i < CODE_MODULES_MAX; i++)
-        chain[i] = (struct code_module){i, {{{1}}, 1}, .state_limit = BED_LIMIT};
+        chain[i] = (struct coa_code_module){i, {{{1}}, 1}, .state_limit = BED_LIMIT};
     o->revision = CODE_MODULES_MAX - 1;
     o->upgrade = NULL;
     assert_int_equal(organism_code_define(&s, o, chain, CODE_MODULES_MAX, &why), 0);
@@ -190,7 +190,7 @@ static void the_history_has_a_limit(void **state)
     for (unsigned i = 1; i < CODE_MODULES_MAX; i++)
         assert_int_equal(coa_test_upgrade(t, &why), 0);
     assert_int_equal(read_map().n_periods, CODE_MODULES_MAX);
-    next = (struct code_module){CODE_MODULES_MAX, {{{1}}, 1}};
+    next = (struct coa_code_module){CODE_MODULES_MAX, {{{1}}, 1}};
     assert_int_equal(approve_as("member", &next), MK_EREFUSED);
     assert_non_null(strstr(why.text, "full: "));
     mk_free(chain);
@@ -229,7 +229,7 @@ static void a_snapshot_opens_only_with_its_module(void **state)
 
 static void wrong_chains_and_surfaces_are_refused(void **state)
 {
-    const struct code_module chain[] = {bed_module('R'), bed_module('B')};
+    const struct coa_code_module chain[] = {bed_module('R'), bed_module('B')};
     struct coa_organism *o = bed_definition("B");
     struct mk_surface_spec *values = (struct mk_surface_spec *)&o->specs[BED_VALUES];
     const struct coa_service *s;

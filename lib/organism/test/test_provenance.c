@@ -34,7 +34,7 @@ static void run(const char *script)
 
 static void upgrade(void)
 {
-    const struct code_module module = bed_module('B');
+    const struct coa_code_module module = bed_module('B');
     const struct mk_peer member = coa_test_peer("member");
     struct mk_buf command = {0};
     struct mk_bytes answer;
@@ -94,17 +94,17 @@ static struct mk_bytes look_up(unsigned map, struct mk_bytes key)
     return mk_arena_keep_bytes(&signers.arena, &bytes);
 }
 
-static struct code_opt_lookup value(uint8_t key)
+static struct coa_code_opt_lookup value(uint8_t key)
 {
-    return (struct code_opt_lookup){true, look_up(VALUES, MK_BYTES(&key, 1))};
+    return (struct coa_code_opt_lookup){true, look_up(VALUES, MK_BYTES(&key, 1))};
 }
 
 static struct mk_bytes period(const char *key)
 {
-    return look_up(CODE, code_key(key, &signers.arena));
+    return look_up(CODE, coa_code_key(key, &signers.arena));
 }
 
-static struct code_opt_commit commit(unsigned i, uint64_t index)
+static struct coa_code_opt_commit commit(unsigned i, uint64_t index)
 {
     const size_t n = surface(i)->index - index + 1;
     struct mk_excerpt_link *links = mk_arena_take(&signers.arena, n * sizeof *links);
@@ -119,21 +119,21 @@ static struct code_opt_commit commit(unsigned i, uint64_t index)
         if (k == 0)
             *item = mk_arena_bytes(&signers.arena, c.payload);
     }
-    return (struct code_opt_commit){true,
-                                    {anchor.deployment,
-                                     index,
-                                     {item, 1},
-                                     mk_encode_in(&signers.arena, &mk_excerpt_proof_type, &p)}};
+    return (struct coa_code_opt_commit){true,
+                                        {anchor.deployment,
+                                         index,
+                                         {item, 1},
+                                         mk_encode_in(&signers.arena, &mk_excerpt_proof_type, &p)}};
 }
 
-static int verify(unsigned i, struct code_proof p)
+static int verify(unsigned i, struct coa_code_proof p)
 {
     p.surface = mk_str_of(surface(i)->spec->name);
     return organism_code_proof_verify(&origin, &p, surface(i)->spec, &anchor, NULL, &signers.arena,
                                       &why);
 }
 
-static void expect(unsigned i, struct code_proof p, char module, bool exact)
+static void expect(unsigned i, struct coa_code_proof p, char module, bool exact)
 {
     if (verify(i, p) != 0)
         fail_msg("%s", why.text);
@@ -146,18 +146,21 @@ static void expect(unsigned i, struct code_proof p, char module, bool exact)
 static void each_item_has_one_module(void **state)
 {
     (void)state;
-    expect(NOTES, (struct code_proof){.commit = commit(NOTES, 1), period("current")}, 'A', true);
+    expect(NOTES, (struct coa_code_proof){.commit = commit(NOTES, 1), period("current")}, 'A',
+           true);
     upgrade(); /* which writes item 2 */
-    expect(NOTES, (struct code_proof){.commit = commit(NOTES, 1), period("module/0")}, 'A', true);
-    expect(NOTES, (struct code_proof){.commit = commit(NOTES, 2), period("module/1")}, 'B', true);
+    expect(NOTES, (struct coa_code_proof){.commit = commit(NOTES, 1), period("module/0")}, 'A',
+           true);
+    expect(NOTES, (struct coa_code_proof){.commit = commit(NOTES, 2), period("module/1")}, 'B',
+           true);
     assert_int_equal(
-        verify(NOTES, (struct code_proof){.commit = commit(NOTES, 1), period("current")}),
+        verify(NOTES, (struct coa_code_proof){.commit = commit(NOTES, 1), period("current")}),
         MK_EREFUSED);
     assert_int_equal(
-        verify(NOTES, (struct code_proof){.commit = commit(NOTES, 2), period("module/0")}),
+        verify(NOTES, (struct coa_code_proof){.commit = commit(NOTES, 2), period("module/0")}),
         MK_EREFUSED);
     assert_int_equal(
-        verify(NOTES, (struct code_proof){.commit = commit(NOTES, 2), period("module/2")}),
+        verify(NOTES, (struct coa_code_proof){.commit = commit(NOTES, 2), period("module/2")}),
         MK_EREFUSED);
 }
 
@@ -168,49 +171,54 @@ static void a_code_map_from_before_the_result_is_stale(void **state)
     (void)state;
     upgrade();
     run("s1,5");
-    assert_int_equal(verify(NOTES, (struct code_proof){.commit = commit(NOTES, 2), old}),
+    assert_int_equal(verify(NOTES, (struct coa_code_proof){.commit = commit(NOTES, 2), old}),
                      MK_ESTALE);
-    assert_int_equal(verify(VALUES, (struct code_proof){.value = value(1), .period = old}),
+    assert_int_equal(verify(VALUES, (struct coa_code_proof){.value = value(1), .period = old}),
                      MK_ESTALE);
-    assert_int_equal(verify(VALUES, (struct code_proof){.value = value(1), commit(VALUES, 1), old}),
-                     MK_ESTALE);
+    assert_int_equal(
+        verify(VALUES, (struct coa_code_proof){.value = value(1), commit(VALUES, 1), old}),
+        MK_ESTALE);
 }
 
 static void a_value_needs_its_commit_after_an_upgrade(void **state)
 {
     (void)state;
     run("s1,5 s2,5");
-    expect(VALUES, (struct code_proof){.value = value(1), .period = period("current")}, 'A', true);
+    expect(VALUES, (struct coa_code_proof){.value = value(1), .period = period("current")}, 'A',
+           true);
     upgrade();
-    expect(VALUES, (struct code_proof){.value = value(1), .period = period("module/0")}, 'A', true);
+    expect(VALUES, (struct coa_code_proof){.value = value(1), .period = period("module/0")}, 'A',
+           true);
     run("s2,6");
-    expect(VALUES, (struct code_proof){.value = value(1), .period = period("current")}, 'B', false);
-    expect(VALUES, (struct code_proof){.value = value(1), commit(VALUES, 1), period("module/0")},
-           'A', true);
-    expect(VALUES, (struct code_proof){.value = value(2), commit(VALUES, 3), period("current")},
+    expect(VALUES, (struct coa_code_proof){.value = value(1), .period = period("current")}, 'B',
+           false);
+    expect(VALUES,
+           (struct coa_code_proof){.value = value(1), commit(VALUES, 1), period("module/0")}, 'A',
+           true);
+    expect(VALUES, (struct coa_code_proof){.value = value(2), commit(VALUES, 3), period("current")},
            'B', true);
     /* Another key's commit, an earlier value's, none, and an absent key. */
     assert_int_equal(
         verify(VALUES,
-               (struct code_proof){.value = value(2), commit(VALUES, 1), period("module/0")}),
+               (struct coa_code_proof){.value = value(2), commit(VALUES, 1), period("module/0")}),
         MK_EREFUSED);
     assert_int_equal(
         verify(VALUES,
-               (struct code_proof){.value = value(2), commit(VALUES, 2), period("module/0")}),
+               (struct coa_code_proof){.value = value(2), commit(VALUES, 2), period("module/0")}),
         MK_EREFUSED);
     assert_int_equal(
-        verify(VALUES, (struct code_proof){.value = value(2), .period = period("module/0")}),
+        verify(VALUES, (struct coa_code_proof){.value = value(2), .period = period("module/0")}),
         MK_EREFUSED);
     assert_int_equal(
-        verify(VALUES, (struct code_proof){.value = value(3), .period = period("current")}),
+        verify(VALUES, (struct coa_code_proof){.value = value(3), .period = period("current")}),
         MK_EREFUSED);
-    assert_int_equal(verify(VALUES, (struct code_proof){.period = period("current")}),
+    assert_int_equal(verify(VALUES, (struct coa_code_proof){.period = period("current")}),
                      MK_EMALFORMED);
 }
 
 static void a_commit_after_the_look_up_did_not_write_its_value(void **state)
 {
-    struct code_opt_lookup early;
+    struct coa_code_opt_lookup early;
 
     (void)state;
     run("s1,5");
@@ -218,22 +226,23 @@ static void a_commit_after_the_look_up_did_not_write_its_value(void **state)
     upgrade();
     run("s1,6 s1,5");
     assert_int_equal(
-        verify(VALUES, (struct code_proof){.value = early, commit(VALUES, 3), period("current")}),
+        verify(VALUES,
+               (struct coa_code_proof){.value = early, commit(VALUES, 3), period("current")}),
         MK_EREFUSED);
 }
 
 static void no_altered_byte_is_accepted(void **state)
 {
     struct mk_buf bytes = {0};
-    struct code_proof p;
+    struct coa_code_proof p;
 
     (void)state;
     run("s1,5");
     upgrade();
-    p = (struct code_proof){MK_STR("values"), value(1), commit(VALUES, 1), period("module/0")};
+    p = (struct coa_code_proof){MK_STR("values"), value(1), commit(VALUES, 1), period("module/0")};
     expect(VALUES, p, 'A', true);
     mk_buf_put_str(&bytes, CODE_PROOF_MAGIC);
-    mk_encode(&bytes, &code_proof_type, &p);
+    mk_encode(&bytes, &coa_code_proof_type, &p);
     for (size_t i = 0; i < bytes.n; i++) {
         struct mk_arena a = {0};
 

@@ -117,94 +117,94 @@ static void a_host_without_the_promised_memory_halts(void **state)
 }
 
 /* It adds up what it finds, and then changes all of it. */
-#define FORGETFUL                                                                                                      \
-    "(drop (memory.grow " C(1) "))" ANSWER(                                                                            \
-        "(i32.add (i32.add (global.get $g) (table.size)) "                                                             \
-        "(ref.is_null (table.get " C(                                                                                  \
-            0) ")))") "(local.set "                                                                                    \
-                      "$i " C(4096) ") (loop" ANSWER(                                                                  \
-                          "(i32.add (i32.load8_u " C(                                                                  \
-                              0) ") (i32.load8_u (local.get $i)))") "(i32.store8 (local.get "                          \
-                                                                    "$i) " C(9) ") "                                   \
-                                                                                "(local."                              \
-                                                                                "set $i "                              \
-                                                                                "(i32."                                \
-                                                                                "add "                                 \
-                                                                                "(local."                              \
-                                                                                "get "                                 \
-                                                                                "$i) "                                 \
-                                                                                "(global"                              \
-                                                                                ".get "                                \
-                                                                                "$stride"                              \
-                                                                                ")))"                                  \
-                                                                                "(br_if "                              \
-                                                                                "0 "                                   \
-                                                                                "(i32."                                \
-                                                                                "lt_u "                                \
-                                                                                "(local."                              \
-                                                                                "get "                                 \
-                                                                                "$i) "                                 \
-                                                                                "(i32."                                \
-                                                                                "shl "                                 \
-                                                                                "(memory"                              \
-                                                                                ".size)"                               \
-                                                                                " " C(                                 \
-                                                                                    16) "))))"                         \
-                                                                                        "(global."                     \
-                                                                                        "set "                         \
-                                                                                        "$g " C(50) ") (table.set " C( \
-                                                                                            0) "("                     \
-                                                                                               "r"                     \
-                                                                                               "e"                     \
-                                                                                               "f"                     \
-                                                                                               "."                     \
-                                                                                               "f"                     \
-                                                                                               "u"                     \
-                                                                                               "n"                     \
-                                                                                               "c"                     \
-                                                                                               " "                     \
-                                                                                               "$"                     \
-                                                                                               "r"                     \
-                                                                                               "u"                     \
-                                                                                               "l"                     \
-                                                                                               "e"                     \
-                                                                                               ")"                     \
-                                                                                               ")"                     \
-                                                                                               " "                     \
-                                                                                               "("                     \
-                                                                                               "d"                     \
-                                                                                               "r"                     \
-                                                                                               "o"                     \
-                                                                                               "p"                     \
-                                                                                               " "                     \
-                                                                                               "("                     \
-                                                                                               "t"                     \
-                                                                                               "a"                     \
-                                                                                               "b"                     \
-                                                                                               "l"                     \
-                                                                                               "e"                     \
-                                                                                               "."                     \
-                                                                                               "g"                     \
-                                                                                               "r"                     \
-                                                                                               "o"                     \
-                                                                                               "w"                     \
-                                                                                               " "                     \
-                                                                                               "("                     \
-                                                                                               "r"                     \
-                                                                                               "e"                     \
-                                                                                               "f"                     \
-                                                                                               "."                     \
-                                                                                               "n"                     \
-                                                                                               "u"                     \
-                                                                                               "l"                     \
-                                                                                               "l"                     \
-                                                                                               " "                     \
-                                                                                               "f"                     \
-                                                                                               "u"                     \
-                                                                                               "n"                     \
-                                                                                               "c"                     \
-                                                                                               ")"                     \
-                                                                                               " " C(1) "))"
+#define FORGETFUL                                                                                                  \
+    "(drop (memory.grow " C(1) "))" ANSWER(                                                                        \
+        "(i32.add (i32.add (global.get $g) (table.size)) "                                                         \
+        "(ref.is_null (table.get " C(                                                                              \
+            0) ")))") "(local.set "                                                                                \
+                      "$i " C(4096) ") (loop" ANSWER("(i32.add (i32.load8_u " C(                                   \
+                          0) ") (i32.load8_u (local.get $i)))") "(i32.store8 (local.get "                          \
+                                                                "$i) " C(9) ") "                                   \
+                                                                            "(local."                              \
+                                                                            "set $i "                              \
+                                                                            "(i32."                                \
+                                                                            "add "                                 \
+                                                                            "(local."                              \
+                                                                            "get "                                 \
+                                                                            "$i) "                                 \
+                                                                            "(global"                              \
+                                                                            ".get "                                \
+                                                                            "$stride"                              \
+                                                                            ")))"                                  \
+                                                                            "(br_if "                              \
+                                                                            "0 "                                   \
+                                                                            "(i32."                                \
+                                                                            "lt_u "                                \
+                                                                            "(local."                              \
+                                                                            "get "                                 \
+                                                                            "$i) "                                 \
+                                                                            "(i32."                                \
+                                                                            "shl "                                 \
+                                                                            "(memory"                              \
+                                                                            ".size)"                               \
+                                                                            " " C(                                 \
+                                                                                16) "))))"                         \
+                                                                                    "(global."                     \
+                                                                                    "set "                         \
+                                                                                    "$g " C(50) ") (table.set " C( \
+                                                                                        0) "("                     \
+                                                                                           "r"                     \
+                                                                                           "e"                     \
+                                                                                           "f"                     \
+                                                                                           "."                     \
+                                                                                           "f"                     \
+                                                                                           "u"                     \
+                                                                                           "n"                     \
+                                                                                           "c"                     \
+                                                                                           " "                     \
+                                                                                           "$"                     \
+                                                                                           "r"                     \
+                                                                                           "u"                     \
+                                                                                           "l"                     \
+                                                                                           "e"                     \
+                                                                                           ")"                     \
+                                                                                           ")"                     \
+                                                                                           " "                     \
+                                                                                           "("                     \
+                                                                                           "d"                     \
+                                                                                           "r"                     \
+                                                                                           "o"                     \
+                                                                                           "p"                     \
+                                                                                           " "                     \
+                                                                                           "("                     \
+                                                                                           "t"                     \
+                                                                                           "a"                     \
+                                                                                           "b"                     \
+                                                                                           "l"                     \
+                                                                                           "e"                     \
+                                                                                           "."                     \
+                                                                                           "g"                     \
+                                                                                           "r"                     \
+                                                                                           "o"                     \
+                                                                                           "w"                     \
+                                                                                           " "                     \
+                                                                                           "("                     \
+                                                                                           "r"                     \
+                                                                                           "e"                     \
+                                                                                           "f"                     \
+                                                                                           "."                     \
+                                                                                           "n"                     \
+                                                                                           "u"                     \
+                                                                                           "l"                     \
+                                                                                           "l"                     \
+                                                                                           " "                     \
+                                                                                           "f"                     \
+                                                                                           "u"                     \
+                                                                                           "n"                     \
+                                                                                           "c"                     \
+                                                                                           ")"                     \
+                                                                                           " " C(                  \
+                                                                                               1) "))"
 
 static void nothing_survives_a_call(void **state)
 {

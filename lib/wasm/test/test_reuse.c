@@ -169,13 +169,13 @@ static void a_grown_memory_gets_a_new_instance(void **state)
 
 static void a_trap_leaves_nothing(void **state)
 {
-    struct coa_test *t = bed_open(COUNTER,
-                                  ANSWER("(i32.add (global.get $g) (i32.load8_u (i32.const "
-                                         "50000)))") "(global.set $g (i32.const 9)) (i32.store8 "
-                                                     "(i32.const 50000) (i32.const 9))"
-                                                     "(if (i32.eqz (local.get $kind)) (then "
-                                                     "(i32.store (i32.const 65534) (i32.const "
-                                                     "-1))))");
+    struct coa_test *t =
+        bed_open(COUNTER, ANSWER("(i32.add (global.get $g) (i32.load8_u (i32.const "
+                                 "50000)))") "(global.set $g (i32.const 9)) (i32.store8 "
+                                             "(i32.const 50000) (i32.const 9))"
+                                             "(if (i32.eqz (local.get $kind)) (then "
+                                             "(i32.store (i32.const 65534) (i32.const "
+                                             "-1))))");
     uint8_t answer = 0;
 
     (void)state;

@@ -202,7 +202,7 @@ static int proof_check_code_epochs(const struct mk_id *stable_id, struct mk_byte
     const struct mk_excerpt_proof *commit;
     struct mk_buf encoded = {0};
     struct mk_proof origin;
-    struct code_proof p;
+    struct coa_code_proof p;
     int rv = organism_code_proof_decode(&p, bytes, arena, reterr);
 
     if (rv == 0)

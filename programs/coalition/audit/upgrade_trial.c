@@ -134,7 +134,7 @@ static bool trial_revise(struct trial *t, struct mk_replay *replay, unsigned rev
 /* A module begins all of its revisions at once. */
 static unsigned trial_next_revision(const struct mk_machine *m)
 {
-    const struct code_module *chain;
+    const struct coa_code_module *chain;
     const size_t n = organism_code_chain(m, &chain);
 
     for (size_t i = 0; i < n; i++) {

@@ -22,7 +22,7 @@ struct code_call {
 
 /* --- printing --------------------------------------------------------------------------------- */
 
-static json_t *code_module_json(const struct code_module *m)
+static json_t *code_module_json(const struct coa_code_module *m)
 {
     return json_pack("{s:o, s:I, s:i, s:o?, s:I}", "module", json_id(&m->file.hash), "size",
                      (json_int_t)m->file.size, "revision", m->revision, "interpreter",
@@ -30,12 +30,12 @@ static json_t *code_module_json(const struct code_module *m)
                      (json_int_t)mk_min(m->state_limit, INT64_MAX));
 }
 
-static json_t *code_period_json(const struct code_period *p)
+static json_t *code_period_json(const struct coa_code_period *p)
 {
     json_t *o = code_module_json(&p->module), *began = json_object();
 
     for (size_t i = 0; i < p->began.positions.n; i++) {
-        const struct code_position *x = &p->began.positions.v[i];
+        const struct coa_code_position *x = &p->began.positions.v[i];
 
         json_object_setn_new(began, x->surface.p, x->surface.n,
                              json_integer((json_int_t)x->commits));
@@ -54,7 +54,7 @@ static void code_print_json(const struct code_map *map)
     for (size_t i = 0; i < map->n_periods; i++)
         json_array_append_new(modules, code_period_json(&map->periods[i]));
     for (size_t i = 0; i < map->approvals.n; i++) {
-        const struct code_approval *x = &map->approvals.v[i];
+        const struct coa_code_approval *x = &map->approvals.v[i];
         json_t *o = code_module_json(&x->module);
 
         json_object_set_new(o, "member", json_hex(x->member.b, sizeof x->member.b));
@@ -68,7 +68,7 @@ static void code_print_json(const struct code_map *map)
                          approvals, "failure", failure));
 }
 
-static void code_print_module(const struct code_module *m, const char *state, uint64_t time_ms)
+static void code_print_module(const struct coa_code_module *m, const char *state, uint64_t time_ms)
 {
     char date[MK_DATE_TEXT];
 
@@ -82,13 +82,13 @@ static void code_print_text(const struct code_map *map)
 {
     if (map->n_periods == 0)
         puts("no module is in force yet: the organism is still starting");
-    for (const struct code_period *p = map->periods; p < map->periods + map->n_periods; p++)
+    for (const struct coa_code_period *p = map->periods; p < map->periods + map->n_periods; p++)
         code_print_module(&p->module, p->ended.some ? "replaced; began" : "in force since",
                           p->began.time_ms);
     if (map->failure.some)
         code_print_module(&map->failure.v.module, "its upgrade failed", map->failure.v.time_ms);
     for (size_t i = 0; i < map->approvals.n; i++) {
-        const struct code_approval *x = &map->approvals.v[i];
+        const struct coa_code_approval *x = &map->approvals.v[i];
 
         printf("revision %u  %s  approved by %.16s\n", x->module.revision,
                MK_HEX(&x->module.file.hash), MK_HEX(&x->member));
@@ -97,7 +97,7 @@ static void code_print_text(const struct code_map *map)
 
 void origin_put_json(json_t *io, const struct code_origin *o)
 {
-    const struct code_module *m = &o->period.module;
+    const struct coa_code_module *m = &o->period.module;
 
     json_object_set_new(io, "module", json_id(&m->file.hash));
     json_object_set_new(io, "interpreter",

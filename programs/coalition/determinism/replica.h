@@ -15,7 +15,7 @@ struct replica_record {
     uint64_t cpu_ms; /* of the process so far */
     struct mk_id state, result;
     struct mk_id surfaces; /* the author's alone, which a WebAssembly module has alike */
-    struct mk_fault text; /* the beginning of the result */
+    struct mk_fault text;  /* the beginning of the result */
 };
 
 /** How a replica differs from the others. */

@@ -285,7 +285,7 @@ static void gate_report_stop(const struct gate *g, struct mk_code_report *io,
 static void gate_report_replica(struct mk_code_report *io, const struct mk_member_view *view,
                                 struct mk_arena *a)
 {
-    const struct code_module *chain;
+    const struct coa_code_module *chain;
     struct code_map map;
 
     if (organism_code_read(&map, view->machine, view->copy, a) &&

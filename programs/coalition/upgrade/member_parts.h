@@ -35,7 +35,7 @@ struct upgrade_member {
     /* As it was opened last. */
     const char *label;
     bool is_replica;
-    const struct code_module *chain;
+    const struct coa_code_module *chain;
     struct mk_ids running; /* the hashes of `chain` */
     const struct mk_str *addresses;
     size_t n_addresses;

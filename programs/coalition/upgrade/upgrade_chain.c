@@ -68,7 +68,7 @@ static void chain_answered_cb(struct mk_exec *x, int status, const struct mk_out
 }
 
 /* NULL withdraws. */
-static void chain_submit(struct upgrade_round *r, const struct code_module *module)
+static void chain_submit(struct upgrade_round *r, const struct coa_code_module *module)
 {
     struct upgrade_member *m = r->member;
     struct mk_buf command = {0};
@@ -90,13 +90,13 @@ static void chain_vote(struct upgrade_round *r, const struct upgrade_offer *next
 {
     const struct upgrade_member *m = r->member;
     const size_t n = m->history.modules.n;
-    const struct code_module *approved = code_map_approval(&r->map, r->site->self);
+    const struct coa_code_module *approved = coa_code_map_approval(&r->map, r->site->self);
     const bool runs =
         next != NULL && m->running.n > n && mk_id_eq(&m->running.v[n], &next->terms.module);
 
     if (!runs && approved != NULL) {
         chain_submit(r, NULL);
-    } else if (runs && (approved == NULL || !code_module_eq(approved, &m->chain[n]))) {
+    } else if (runs && (approved == NULL || !coa_code_module_eq(approved, &m->chain[n]))) {
         chain_submit(r, &m->chain[n]);
         chain_note(r, m->running, "this node is ready, and approves it in the log");
     } else if (runs) {

@@ -102,7 +102,7 @@ static struct upgrade_member *member_add(struct upgrade_members *u,
 
 void upgrade_members_note(struct upgrade_members *u, const struct mk_component_options *o)
 {
-    const struct code_module *chain;
+    const struct coa_code_module *chain;
     const size_t n = organism_code_chain(o->machine, &chain);
     struct upgrade_member *m = n > 0 ? member_find(u, &o->deployment) : NULL;
     struct mk_str *addresses;
