@@ -37,7 +37,7 @@ static inline struct wasm_loaded *wasm_runner_of(const struct wasm_module *m)
 /** Reads a compiler's output, which has no manifest yet. As wasm_module_read(). */
 int wasm_unsealed_read(struct wasm_module **ret, struct mk_bytes bytes, struct mk_fault *reterr);
 
-/** service.c: the rule of every kind. */
+/** chain.c: the rule of every kind. */
 int wasm_rule(struct coa_context *c, const void *input);
 
 #endif

@@ -1,3 +1,3 @@
-organisms_src += files('build.c', 'cache.c', 'compiler.c', 'effects.c', 'follows.c', 'host.c', 'host_crypto.c', 'host_define.c',
-  'host_state.c', 'instance.c', 'locate.c', 'manifest.c', 'memory.c', 'module.c', 'prepare.c', 'sections.c', 'service.c',
+organisms_src += files('build.c', 'cache.c', 'chain.c', 'compiler.c', 'effects.c', 'follows.c', 'host.c', 'host_crypto.c', 'host_define.c',
+  'host_state.c', 'instance.c', 'locate.c', 'manifest.c', 'memory.c', 'module.c', 'prepare.c', 'sections.c',
   'types.c', 'wasmtime.c')

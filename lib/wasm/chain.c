@@ -1,4 +1,4 @@
-/* service.c - a chain of modules as a service, whose rules call the guest (module.h). */
+/* chain.c - a chain of modules as a service, whose rules call the guest (module.h). */
 #include "wasm/loaded.h"
 
 #include "organism/code.h"
@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <time.h>
 
-#define SERVICE_ENTRY_SHARES 10u /* all runs of one entry together get the fuel of so many */
+#define CHAIN_ENTRY_SHARES 10u /* all runs of one entry together get the fuel of so many */
 
 _Static_assert(WASM_CHAIN_MAX == CODE_MODULES_MAX, "a host can run all that a code map holds");
 
@@ -21,14 +21,14 @@ struct wasm_service {
     struct wasm_loaded *_Atomic last; /* that has run */
 };
 
-static struct wasm_service *service_of(const struct organism_guest *g)
+static struct wasm_service *chain_of(const struct organism_guest *g)
 {
     return mk_container_of(g, struct wasm_service, guest);
 }
 
 /* --- running a rule --------------------------------------------------------------------------- */
 
-static void service_halt(struct organism_run *r, enum mk_run_cause cause, const char *why)
+static void chain_halt(struct organism_run *r, enum mk_run_cause cause, const char *why)
 {
     coa_halt(&r->context, why);
     r->halt_cause = cause;
@@ -36,7 +36,7 @@ static void service_halt(struct organism_run *r, enum mk_run_cause cause, const 
 }
 
 /* A later module may have added keys. */
-static struct mk_bytes service_content(struct organism_run *r, const struct wasm_loaded *m)
+static struct mk_bytes chain_content(struct organism_run *r, const struct wasm_loaded *m)
 {
     struct mk_type known = *organism_type_or_empty(r->machine->organism->author->content.type);
     const size_t n = organism_type_or_empty(m->declared.author.content.type)->n_fields;
@@ -47,8 +47,8 @@ static struct mk_bytes service_content(struct organism_run *r, const struct wasm
     return mk_encode_in(&r->arena, &known, r->machine->content);
 }
 
-static void service_conclude(struct organism_run *r, const struct wasm_call *c, enum wasm_end end,
-                             const char *out_of_fuel)
+static void chain_conclude(struct organism_run *r, const struct wasm_call *c, enum wasm_end end,
+                           const char *out_of_fuel)
 {
     switch (end) {
     case WASM_RETURNED:
@@ -58,20 +58,20 @@ static void service_conclude(struct organism_run *r, const struct wasm_call *c, 
         break;
     case WASM_STOPPED:
         if (c->host.stop == WASM_STOP_FUEL)
-            service_halt(r, MK_RUN_TIME, out_of_fuel);
+            chain_halt(r, MK_RUN_TIME, out_of_fuel);
         else if (c->host.stop == WASM_STOP_GUARD && mk_guard_expired() == MK_GUARD_FINISHED)
-            service_halt(r, MK_RUN_TIME, "it was interrupted"); /* else the guard says why */
+            chain_halt(r, MK_RUN_TIME, "it was interrupted"); /* else the guard says why */
         break;
     case WASM_OUT_OF_STACK:
-        service_halt(r, MK_RUN_STACK, ORGANISM_OUT_OF_STACK);
+        chain_halt(r, MK_RUN_STACK, ORGANISM_OUT_OF_STACK);
         break;
     case WASM_HOST_FAILED:
-        service_halt(r, MK_RUN_MEMORY, c->why.text);
+        chain_halt(r, MK_RUN_MEMORY, c->why.text);
         break;
     }
 }
 
-static enum wasm_end service_call(struct wasm_call *c, struct wasm_loaded *m)
+static enum wasm_end chain_call(struct wasm_call *c, struct wasm_loaded *m)
 {
     const enum wasm_export rule = WASM_EXPORT_RULE;
     enum wasm_end end = WASM_HOST_FAILED;
@@ -90,11 +90,11 @@ static enum wasm_end service_call(struct wasm_call *c, struct wasm_loaded *m)
 }
 
 /* Returns the fuel that it has used beyond what it has earned. */
-static uint64_t service_run(struct organism_run *r, struct wasm_loaded *m, uint64_t spent)
+static uint64_t chain_run(struct organism_run *r, struct wasm_loaded *m, uint64_t spent)
 {
     const uint32_t factor = (uint32_t)mk_max(r->factor, 1);
     const uint64_t limit = m->shown.manifest.limits.fuel, own = limit * factor;
-    const uint64_t given = mk_min(own, mk_sub_sat(SERVICE_ENTRY_SHARES * own, spent));
+    const uint64_t given = mk_min(own, mk_sub_sat(CHAIN_ENTRY_SHARES * own, spent));
     const struct wasm_loaded *runner = wasm_runner_of(&m->shown);
     struct wasm_call c = {{r, .fuel = given, .factor = factor},
                           runner->code,
@@ -106,18 +106,18 @@ static uint64_t service_run(struct organism_run *r, struct wasm_loaded *m, uint6
     uint64_t used;
 
     c.host.slots[WASM_SLOT_INPUT] = r->input;
-    c.host.slots[WASM_SLOT_CONTENT] = service_content(r, m);
-    end = service_call(&c, m);
+    c.host.slots[WASM_SLOT_CONTENT] = chain_content(r, m);
+    end = chain_call(&c, m);
     if (end == WASM_STOPPED && given == own)
         out_of_fuel = mk_arena_printf(&r->arena, "it ran out of fuel (fuel = %" PRIu64 ")", limit);
-    service_conclude(r, &c, end, out_of_fuel);
+    chain_conclude(r, &c, end, out_of_fuel);
     used = mk_sub_sat(given + c.host.earned * factor, c.host.fuel);
     r->expensive |=
-        used > (limit + c.host.earned) / 100 || spent + used > SERVICE_ENTRY_SHARES * limit / 100;
+        used > (limit + c.host.earned) / 100 || spent + used > CHAIN_ENTRY_SHARES * limit / 100;
     return mk_sub_sat(used, c.host.earned);
 }
 
-static uint64_t service_cpu_ns(void)
+static uint64_t chain_cpu_ns(void)
 {
     struct timespec t = {0};
 
@@ -127,35 +127,34 @@ static uint64_t service_cpu_ns(void)
 
 /* One entry can run a thousand timers, and fuel does not cover all that takes time, such as making
  * their changes. An upgrade's may take long, and must not count against the timers after it. */
-static void service_run_among_others(struct organism_run *r, struct wasm_loaded *m)
+static void chain_run_among_others(struct organism_run *r, struct wasm_loaded *m)
 {
     struct organism_spent *spent = &r->machine->spent;
     const struct mk_attempt attempt = {.factor = (unsigned)mk_max(r->time_factor, 1)};
-    const uint64_t began_ns = service_cpu_ns(), earned_ns = organism_run_earned_ns(r);
+    const uint64_t began_ns = chain_cpu_ns(), earned_ns = organism_run_earned_ns(r);
     uint64_t ended_ns;
 
     if (spent->ended_ns != 0)
         spent->ns += mk_sub_sat(began_ns, spent->ended_ns);
     spent->ended_ns = 0;
     if (spent->ns / 1000000 > organism_guard_entry_ms(r, &attempt)) {
-        service_halt(r, MK_RUN_TIME,
-                     "the rules of one entry have exceeded the time limit together");
+        chain_halt(r, MK_RUN_TIME, "the rules of one entry have exceeded the time limit together");
         return;
     }
-    spent->fuel += service_run(r, m, spent->fuel);
-    ended_ns = service_cpu_ns();
+    spent->fuel += chain_run(r, m, spent->fuel);
+    ended_ns = chain_cpu_ns();
     spent->ns += mk_sub_sat(ended_ns - began_ns, organism_run_earned_ns(r) - earned_ns);
     spent->ended_ns = r->kind != ORGANISM_UPGRADE ? ended_ns : 0;
 }
 
-static void service_run_alone(struct organism_run *r, struct wasm_loaded *m)
+static void chain_run_alone(struct organism_run *r, struct wasm_loaded *m)
 {
     r->machine->spent.ended_ns = 0;
-    (void)service_run(r, m, 0);
+    (void)chain_run(r, m, 0);
 }
 
 /* Otherwise a replay would keep the memory of every module of the chain. */
-static void service_switch(struct wasm_service *s, struct wasm_loaded *m)
+static void chain_switch(struct wasm_service *s, struct wasm_loaded *m)
 {
     struct wasm_loaded *before = s->last != m ? atomic_exchange(&s->last, m) : NULL;
 
@@ -167,7 +166,7 @@ static void service_switch(struct wasm_service *s, struct wasm_loaded *m)
 }
 
 /* The first that knows the revision. The machine makes sure that the code map names it. */
-static struct wasm_module *service_module_of(const struct wasm_service *s, uint16_t revision)
+static struct wasm_module *chain_module_of(const struct wasm_service *s, uint16_t revision)
 {
     size_t i = 0;
 
@@ -179,29 +178,29 @@ static struct wasm_module *service_module_of(const struct wasm_service *s, uint1
 int wasm_rule(struct coa_context *c, const void *input)
 {
     struct organism_run *r = organism_run_of(c);
-    struct wasm_service *s = service_of(r->machine->organism->guest);
-    struct wasm_loaded *m = wasm_loaded_of(service_module_of(s, c->revision));
+    struct wasm_service *s = chain_of(r->machine->organism->guest);
+    struct wasm_loaded *m = wasm_loaded_of(chain_module_of(s, c->revision));
     struct mk_fault why;
 
     (void)input;
     if (r->kind == ORGANISM_GAP && !m->shown.manifest.definition.gaps)
         return 0;
-    service_switch(s, m);
+    chain_switch(s, m);
     if (!wasm_is_prepared(&m->shown) &&
         (wasm_has_failed(&m->shown, &why) || wasm_prepare(&m->shown, &why) != 0))
-        service_halt(r, MK_RUN_HALT, why.text);
+        chain_halt(r, MK_RUN_HALT, why.text);
     else if (r->kind == ORGANISM_COMMAND || r->kind == ORGANISM_QUERY)
-        service_run_alone(r, m);
+        chain_run_alone(r, m);
     else
-        service_run_among_others(r, m);
+        chain_run_among_others(r, m);
     return 0;
 }
 
 /* --- the service ------------------------------------------------------------------------------ */
 
-static int service_prepare(const struct organism_guest *g, struct mk_fault *reterr)
+static int chain_prepare(const struct organism_guest *g, struct mk_fault *reterr)
 {
-    const struct wasm_service *s = service_of(g);
+    const struct wasm_service *s = chain_of(g);
 
     for (size_t i = 0; i + 1 < s->n; i++) {
         struct mk_fault why;
@@ -213,14 +212,14 @@ static int service_prepare(const struct organism_guest *g, struct mk_fault *rete
     return wasm_prepare(s->chain[s->n - 1], reterr);
 }
 
-static void service_release(struct wasm_service *s)
+static void chain_release(struct wasm_service *s)
 {
     for (size_t i = 0; i < s->n; i++)
         wasm_module_release(s->chain[i]);
     mk_free(s);
 }
 
-static int service_check_chain(struct wasm_module *const *chain, size_t n, struct mk_fault *reterr)
+static int chain_check_chain(struct wasm_module *const *chain, size_t n, struct mk_fault *reterr)
 {
     if (n == 0 || n > WASM_CHAIN_MAX)
         return mk_fault(reterr, MK_EINVALID, "an organism has 1 to %u WebAssembly modules",
@@ -234,7 +233,7 @@ static int service_check_chain(struct wasm_module *const *chain, size_t n, struc
     return 0;
 }
 
-static struct coa_code_module service_link(const struct wasm_module *m)
+static struct coa_code_module chain_link(const struct wasm_module *m)
 {
     const struct mk_file_id *interpreter = &m->interpreter_id;
 
@@ -252,15 +251,15 @@ int wasm_service_new(const struct coa_service **ret, struct wasm_module *const *
     struct wasm_service *s;
     struct organism *o;
 
-    if (service_check_chain(chain, n, reterr) != 0)
+    if (chain_check_chain(chain, n, reterr) != 0)
         return MK_EINVALID;
     for (size_t i = 0; i < n; i++)
-        links[i] = service_link(chain[i]);
+        links[i] = chain_link(chain[i]);
     if (organism_code_define(ret, &wasm_loaded_of(chain[n - 1])->declared.author, links, n,
                              reterr) != 0)
         return MK_EINVALID;
     s = mk_alloc(sizeof *s);
-    s->guest.prepare = service_prepare;
+    s->guest.prepare = chain_prepare;
     for (; s->n < n; s->n++)
         s->chain[s->n] = wasm_module_hold(chain[s->n]);
     o = (struct organism *)organism_of(*ret);
@@ -269,26 +268,26 @@ int wasm_service_new(const struct coa_service **ret, struct wasm_module *const *
     return 0;
 }
 
-static struct wasm_service *service_behind(const struct coa_service *s)
+static struct wasm_service *chain_behind(const struct coa_service *s)
 {
     const struct organism *o = organism_of(s);
 
-    return o != NULL && o->guest != NULL ? service_of(o->guest) : NULL;
+    return o != NULL && o->guest != NULL ? chain_of(o->guest) : NULL;
 }
 
 void wasm_service_free(const struct coa_service *s)
 {
-    struct wasm_service *own = service_behind(s);
+    struct wasm_service *own = chain_behind(s);
 
     if (own == NULL)
         return;
     coa_organism_undefine(s);
-    service_release(own);
+    chain_release(own);
 }
 
 size_t wasm_service_chain(const struct coa_service *s, struct wasm_module *const **ret)
 {
-    const struct wasm_service *own = service_behind(s);
+    const struct wasm_service *own = chain_behind(s);
 
     if (own == NULL)
         return 0;
@@ -298,7 +297,7 @@ size_t wasm_service_chain(const struct coa_service *s, struct wasm_module *const
 
 int wasm_service_prepare(const struct coa_service *s, struct mk_fault *reterr)
 {
-    const struct wasm_service *own = service_behind(s);
+    const struct wasm_service *own = chain_behind(s);
 
-    return own != NULL ? service_prepare(&own->guest, reterr) : 0;
+    return own != NULL ? chain_prepare(&own->guest, reterr) : 0;
 }
