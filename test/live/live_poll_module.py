@@ -96,7 +96,10 @@ def upgrading():
     proposal = facts(AUTHOR, 'upgrade', 'node', 'poll.wasm')['hash']
     shown = does('south', 'host', 'agree', 'node', proposal)
     assert 'the command retract' in shown.lower() and '(as before)' in shown, shown
-    assert 'revision 1 is in force' in does('east', 'host', 'agree', 'node', proposal, *WAIT)
+    # The command waits only if its node knows that this consent completes the quorum.
+    until(lambda: len(facts('east', 'host', 'agree', 'node', '--list')['proposals'][0]['agreed']) == 2, "south's consent")
+    shown = does('east', 'host', 'agree', 'node', proposal, *WAIT)
+    assert 'revision 1 is in force' in shown, shown
     does(AUTHOR, 'handshake', 'node', '--program', 'poll.wasm', '-o', 'site')
     does(AUTHOR, 'call', 'site', 'poll', 'vote', '{"option": "tea"}', '--key', 'operator.key', *WAIT)
     assert votes('south') == 3
@@ -110,7 +113,7 @@ def restoring():
     shutil.rmtree('west/node')
     does('west', 'restore', 'before', 'node')
     does('west', 'host', 'start', 'node', '--no-systemd')
-    missed = until(lambda: [m for m in facts('west', 'host', 'agree', 'node', '--list')['missed'] if m['ready']], 'the module')
+    missed = until(lambda: [m for m in facts('west', 'host', 'agree', 'node', '--list').get('missed', []) if m['ready']], 'the module')
     does('west', 'host', 'agree', 'node', missed[0]['hash'])
     healthy()
     assert votes('west') == 2
