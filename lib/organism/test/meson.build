@@ -80,7 +80,7 @@ test('rust_scores', python, args: [files('test_scores.py'), scores_exe], depends
      env: rust_env + ['PYTHONPATH=' + ':'.join([harness, root / 'test/rust'])], protocol: 'tap', suite: 'rust', timeout: 900)
 test('program_build', python, args: [files('../../../test/program/test_build.py'), coalition_exe, counter_exe, grown_bank_exe, scores_exe,
                                      executable('edges', '../../../test/program/edges.c', dependencies: program_dep)],
-     env: [organisms_path], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+     env: harness_env, protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
 code_bed = static_library('code_bed', 'code_bed.c', include_directories: organisms_test_inc, dependencies: headers_dep)
 test('organism_code', executable('test_code', 'test_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                                  dependencies: [organisms_dep, cmocka_dep]),
@@ -97,5 +97,5 @@ if python_loads_library
   test('live_organism_provenance', python, args: [apart, files('live_provenance.py'), coalition_exe], depends: mosaik_ffi,
        env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
   test('program_build_python', python, args: [files('../../../test/program/test_build_python.py'), coalition_exe], depends: mosaik_ffi,
-       env: python_env + [organisms_path], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+       env: python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python'])], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
 endif
