@@ -4,6 +4,7 @@
 #include "operate/owners.h"
 
 #include <internal/code_key.h>
+#include <mosaik/issuance.h>
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
 
