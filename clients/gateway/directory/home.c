@@ -326,3 +326,12 @@ json_t *door_mandate(struct door *d, struct mk_fault *reterr)
     mk_buf_done(&text);
     return mandate;
 }
+
+bool door_may_work_offline(struct door *d)
+{
+    json_t *mandate = door_mandate(d, NULL);
+    const bool offline = web_has(mandate, "offline");
+
+    json_decref(mandate);
+    return offline;
+}

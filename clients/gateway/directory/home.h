@@ -19,6 +19,8 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
 
 /** The mandate as its file is now; given. NULL: a guest, or the file is bad. */
 json_t *door_mandate(struct door *d, struct mk_fault *reterr);
+/** Does the mandate have `offline = true` now? */
+bool door_may_work_offline(struct door *d);
 /** MK_EINVALID: it is no HOME. */
 int door_home_check(const char *path, struct mk_fault *reterr);
 /** Reads the key and the constitution. */

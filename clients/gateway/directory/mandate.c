@@ -63,6 +63,7 @@ MK_SEQ_DEFINE(door_allowed_calls, door_allowed_call, SCOPES_MAX, 0)
     F(S, mk_u64, until)          \
     F(S, door_folders, folders)  \
     F(S, mk_text, compatibility) \
+    F(S, mk_bool, offline)       \
     F(S, door_may, may)          \
     F(S, door_spend, spend)      \
     F(S, door_allowed_calls, call)
@@ -169,17 +170,31 @@ static json_t *mandate_folders(const struct door_mandate *m)
     return folders;
 }
 
+/* A line that is appended to the file lands in its last table. */
+static int mandate_check_top_level(struct coa_tree *table, struct mk_fault *reterr)
+{
+    static const char *const misplaced[] = {"may.compatibility", "spend.compatibility",
+                                            "may.offline", "spend.offline"};
+
+    for (size_t i = 0; i < MK_COUNT(misplaced); i++) {
+        struct coa_tree *key = coa_tree_at(table, misplaced[i]);
+
+        if (key != NULL)
+            return coa_tree_fail(key, reterr, "%s: move it to the top of the file",
+                                 strchr(misplaced[i], '.') + 1);
+    }
+    return 0;
+}
+
 static int mandate_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
     struct coa_tree *until = coa_tree_at(table, "until");
     struct coa_tree *write = coa_tree_at(table, "may.write");
     struct coa_tree *release = coa_tree_at(table, "compatibility");
-    struct coa_tree *misplaced = coa_tree_at(table, "may.compatibility");
+    const int rv = mandate_check_top_level(table, reterr);
 
-    if (misplaced == NULL)
-        misplaced = coa_tree_at(table, "spend.compatibility");
-    if (misplaced != NULL)
-        return coa_tree_fail(misplaced, reterr, "compatibility: move it to the top of the file");
+    if (rv != 0)
+        return rv;
     if (release != NULL && coa_tree_text(release).p == NULL)
         return coa_tree_fail(release, reterr, COMPATIBILITY_RULE ", with the quotes");
     if (until != NULL && !coa_tree_date_to_ms(until))
@@ -246,6 +261,8 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
     if (mandate != NULL && m.compatibility.n > 0)
         json_object_set_new(mandate, "compatibility",
                             json_stringn(m.compatibility.p, m.compatibility.n));
+    if (mandate != NULL && m.offline)
+        json_object_set_new(mandate, "offline", json_true());
     if (mandate != NULL && m.call.n > 0)
         mandate_put_calls(mandate, &m.call, &arena);
     mk_arena_done(&arena);
