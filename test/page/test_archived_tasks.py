@@ -288,6 +288,8 @@ def import_waits(team, alice, bob):
         folder.with_name('aside').rename(folder)
         out, err = process.communicate(timeout=4 * PATIENCE)
     assert waited and 'Imported 1100 tasks' in out, (lines, out, err)
+    # Once a minute the host checks its files. Those that were away at that moment, it looks for again after 30 s.
+    until(lambda: team.board_at('founder')['files']['missing'] == 0, 'the host to find its files', 2 * PATIENCE)
     # The stream of traces has moved on meanwhile, but a ref still names its task.
     until(lambda: bob.tool('tasks', task=first['id']).get('archived'), 'archiving')
     with team.door('carol') as carol:
