@@ -115,6 +115,7 @@ def shown(team, alice, bob):
         alice.tool('update_task', task=native['task'], note=f'Note {i} ' + 'x' * 60000)
     bob.tool('take_task', task=native['task'])
     bob.tool('finish_task', task=native['task'], result='Merged')
+    until(lambda: bob.tool('tasks', task=native['task'])['by_sponsor'], 'the member list of the new society')
     before = bob.tool('tasks', task=native['task'])
     whole = in_python(team, lambda agent: agent.show_task(native['task']))
     assert load(team, BACKLOG)['tasks'] == IMPORTED
