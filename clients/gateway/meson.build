@@ -35,6 +35,7 @@ organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outli
   'commands/trial_record.c')
 organisms_src += files('directory/served.c', 'calls/scope.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
+organisms_src += files('data/git_urls.c', 'directory/checkout.c', 'directory/git.c', 'directory/repository.c')
 organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
 organisms_heavy += {'gateway_news': files('test/live_news.py')}
 organisms_heavy += {'gateway_checkouts': files('test/live_checkouts.py')}

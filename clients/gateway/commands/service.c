@@ -81,6 +81,12 @@ static int service_mcp(struct coa_tool *t)
     }
     if (status == 0)
         status = service_options(t, &o);
+    o.directory = coa_tool_word(t, "--directory", 0);
+    /* A client may pass a variable that it has not expanded, and still report its roots. */
+    if (o.directory != NULL && !door_path_exists(o.directory)) {
+        coa_tool_note(t, "warning: --directory: %s does not exist, and is ignored", o.directory);
+        o.directory = NULL;
+    }
     if (status == 0 && o.home != NULL && door_home_check(o.home, NULL) == 0 &&
         door_socket_possible(o.home))
         return http ? door_relay_http(t, &o, of_http) : door_relay_stdio(t, &o);
@@ -386,6 +392,7 @@ static const char *const mcp_help[] = {
     HELP_REACH,
     "--expect: Exit with status 1 unless the coalition has this fingerprint",
     HELP_WORKER,
+    "--directory: Take the git worktree from this directory (default: the current one)",
     "--listen: Serve HTTP on this loopback address instead of standard input",
     "--token: The file with the bearer token; created if it is missing",
     "--issuer: Admit JWTs that are signed by this JWK or JWK set, a file or a URL",
@@ -441,7 +448,7 @@ static const char *const trial_help[] = {
 static const struct coa_command commands[] = {
     {"mcp",
      "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--worker NAME] "
-     "[--listen ADDR] "
+     "[--directory DIR] [--listen ADDR] "
      "[--token FILE | --issuer JWK] [--auth-server URL] [--audience TEXT...] "
      "[--url URL] [--origin URL...] " USAGE_REACH,
      "Serve an agent's tools to MCP clients, and tasks to A2A clients.", NULL, service_mcp,

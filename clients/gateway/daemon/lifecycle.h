@@ -19,8 +19,9 @@ struct door_options {
     const char *const *through; /* as tickets: "ROLE=PEER@host:port" of read replicas */
     const char *key;            /* the file of a guest's key, which its tickets name; or NULL */
     const char *attest;         /* a file with the keys of [attest]; or NULL */
-    const char *folder; /* where `coalition up` may have run the file; NULL: here. Borrowed. */
-    const char *worker; /* of a client; NULL: $COALITION_WORKER, or else its git worktree */
+    const char *folder;    /* where `coalition up` may have run the file; NULL: here. Borrowed. */
+    const char *worker;    /* of a client; NULL: $COALITION_WORKER, or else its git worktree */
+    const char *directory; /* in which a client works; NULL: here */
 };
 /** Returns without waiting for the network. MK_EIDENTITY: the fingerprint differs; MK_EINUSE:
  * another process has that HOME, and can be joined (share.h). */

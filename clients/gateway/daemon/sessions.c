@@ -126,7 +126,10 @@ static void sessions_hello(struct door_session *s, json_t *hello)
         rv = door_worker_resolve(
             s->share->door, s->client.worker,
             door_setup_unpack(json_object_get(hello, "worker"), &s->tool.arena),
-            door_setup_unpack(json_object_get(hello, "folder"), &s->tool.arena), &fault);
+            door_setup_unpack(
+                json_object_get(hello, web_has(hello, "directory") ? "directory" : "folder"),
+                &s->tool.arena),
+            &fault);
     if (rv != 0 && rv != MK_ECLOSED)
         sessions_refuse(s, rv, fault.text);
     if (rv != 0)

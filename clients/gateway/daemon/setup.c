@@ -53,6 +53,7 @@ json_t *door_setup_of(const struct door_options *o)
         setup_pack_all(o->through, &a, NULL), "timeout_ms", (json_int_t)o->timeout_ms);
 
     json_object_set_new(setup, "worker", door_setup_pack(o->worker != NULL ? o->worker : worker));
+    json_object_set_new(setup, "directory", door_setup_pack(setup_path(&a, o->directory)));
     mk_arena_done(&a);
     return setup;
 }

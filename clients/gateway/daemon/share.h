@@ -23,8 +23,8 @@
 #define DOOR_PATIENCE_MS 20000u
 
 /* A *setup* is struct door_options as JSON, with absolute paths: {folder, home, file?, expect?,
- * attest?, worker?, with, tickets, through, timeout_ms}. Its texts are in hex, since a path need
- * not be UTF-8. */
+ * attest?, worker?, directory?, with, tickets, through, timeout_ms}. Its texts are in hex, since a
+ * path need not be UTF-8. */
 
 /** Given. */
 json_t *door_setup_of(const struct door_options *o);

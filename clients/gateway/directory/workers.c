@@ -2,6 +2,7 @@
 #include "gateway/directory/workers.h"
 
 #include "board/board.h"
+#include "gateway/directory/checkout.h"
 #include "gateway/directory/cursors.h"
 #include "gateway/directory/gateway.h"
 #include "gateway/directory/state.h"
@@ -47,47 +48,6 @@ void door_workers_done(struct door_workers *w)
     json_decref(w->worktrees);
     json_decref(w->presence);
     json_decref(w->reservations);
-}
-
-/* --- finding the worktree --------------------------------------------------------------------- */
-
-struct worktree {
-    const char *name; /* of its root */
-    const char *git;  /* its own git directory, which `git worktree move` leaves in place */
-};
-
-/* NULL: this is not the root of a worktree. A submodule is part of the worktree around it. */
-static const char *workers_git_directory(struct door *d, const char *root, struct mk_arena *a)
-{
-    const char *path = mk_arena_printf(a, "%s/.git", root), *real;
-    struct mk_buf file = {0};
-    struct mk_str link;
-
-    mk_files_read(d->loop, &file, path, 0, PATH_MAX, NULL);
-    link = mk_arena_keep(a, &file);
-    if (mk_str_skip(&link, "gitdir:")) {
-        path = mk_files_beside(a, path, mk_str_trim(link));
-        if (strstr(path, "/modules/") != NULL &&
-            !door_path_exists(mk_arena_printf(a, "%s/commondir", path)))
-            return NULL;
-    } else if (!door_path_exists(mk_arena_printf(a, "%s/HEAD", path))) {
-        return NULL;
-    }
-    real = realpath(path, mk_arena_take(a, PATH_MAX));
-    return real != NULL ? real : path;
-}
-
-static bool workers_find_worktree(struct door *d, struct worktree *ret, const char *folder,
-                                  struct mk_arena *a)
-{
-    char *root = folder != NULL ? realpath(folder, mk_arena_take(a, PATH_MAX)) : NULL;
-
-    for (char *slash; root != NULL && (slash = strrchr(root, '/')) != NULL; *slash = '\0') {
-        *ret = (struct worktree){slash + 1, workers_git_directory(d, root, a)};
-        if (ret->git != NULL)
-            return true;
-    }
-    return false;
 }
 
 /* What a directory keeps when it is renamed; given. Inodes are reused, so it is NULL on a file
@@ -223,10 +183,10 @@ static void workers_new_label(const json_t *all, char ret[DOOR_WORKER_BYTES], co
         label = mk_arena_printf(a, "%s-%u", stem, i);
 }
 
-static void workers_label(struct door *d, char ret[DOOR_WORKER_BYTES], struct worktree w,
+static void workers_label(struct door *d, char ret[DOOR_WORKER_BYTES], struct door_checkout w,
                           struct mk_arena *a)
 {
-    const bool linked = door_path_exists(mk_arena_printf(a, "%s/commondir", w.git));
+    const bool linked = strcmp(w.git, w.common) != 0;
     json_t *entry =
         json_pack("{s:o,s:o*,s:o*}", "git", web_json_hex(MK_BYTES(w.git, strlen(w.git))), "birth",
                   workers_birth(w.git), "linked", linked ? json_true() : NULL);
@@ -237,7 +197,7 @@ static void workers_label(struct door *d, char ret[DOOR_WORKER_BYTES], struct wo
 
     if (!known) {
         workers_prune(all, mk_wall_ms(d->loop), a);
-        workers_new_label(all, ret, w.name, a);
+        workers_new_label(all, ret, strrchr(w.root, '/') + 1, a);
     }
     if (is_new || web_has(json_object_get(all, ret), "script"))
         json_object_set_new(entry, "script", json_true());
@@ -255,12 +215,12 @@ int door_worker_resolve(struct door *d, char ret[DOOR_WORKER_BYTES], const char 
                         const char *folder, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
-    struct worktree w;
+    struct door_checkout w;
 
     if (name != NULL)
         return door_worker_named(ret, mk_str_of(name), reterr);
     ret[0] = '\0';
-    if (d->home.component != NULL && workers_find_worktree(d, &w, folder, &arena))
+    if (d->home.component != NULL && door_checkout_find(d->loop, &w, folder, &arena))
         workers_label(d, ret, w, &arena);
     mk_arena_done(&arena);
     return 0;

@@ -1,0 +1,138 @@
+/* git.c - see git.h. Each question is a shell script, which reads its arguments from standard input
+ * and prints lines of a key and a text. */
+#include "gateway/directory/git.h"
+
+#define GIT_LINE_MAX 1024u
+#define GIT_DEADLINE_NS (120 * MK_S) /* enough to walk millions of commits */
+
+/* A gateway that a git hook has started has that repository in its environment. A partial clone
+ * would fetch a missing object with the configured ssh or upload-pack. */
+#define GIT_PRELUDE                                                                              \
+    "IFS= read -r folder && IFS= read -r known || exit\n"                                        \
+    "exec </dev/null 2>/dev/null\n"                                                              \
+    "unset GIT_DIR GIT_WORK_TREE GIT_COMMON_DIR GIT_INDEX_FILE GIT_OBJECT_DIRECTORY GIT_PREFIX " \
+    "GIT_ALTERNATE_OBJECT_DIRECTORIES GIT_CONFIG GIT_CONFIG_PARAMETERS GIT_GRAFT_FILE "          \
+    "GIT_SHALLOW_FILE GIT_NAMESPACE\n"                                                           \
+    "export LC_ALL=C GIT_OPTIONAL_LOCKS=0 GIT_NO_LAZY_FETCH=1 GIT_ALLOW_PROTOCOL= "              \
+    "GIT_NO_REPLACE_OBJECTS=1\n"                                                                 \
+    "nl='\n'; IFS=$nl; set -f\n"                                                                 \
+    "g() { git -C \"$folder\" -c core.fsmonitor= -c core.hooksPath=/dev/null \"$@\"; }\n"        \
+    "say() { printf '%s %s\\n' \"$1\" \"${2%%$nl*}\"; }\n"
+
+/* The roots are those of the main branch, so a worktree on an orphan branch agrees with the others.
+ * The root of the first parents leads, since merging another history leaves it in place. In a
+ * shallow clone, a commit may only seem to have no parents. */
+static const char git_identity[] = GIT_PRELUDE
+    "say project \"$(g config --get coalition.project)\"\n"
+    "say remote \"$(g config --get remote.origin.url)\"\n"
+    "for ref in refs/remotes/origin/main refs/heads/main refs/remotes/origin/master "
+    "refs/heads/master refs/remotes/origin/HEAD main-worktree/HEAD HEAD; do\n"
+    "  tip=$(g rev-parse -q --verify \"$ref^{commit}\") && break\n"
+    "done || exit\n"
+    "if [ \"$known\" = \"$tip\" ] || { [ -n \"$known\" ] && "
+    "new=$(g rev-list --max-parents=0 \"$tip\" \"^$known\" --) && [ -z \"$new\" ]; }; then\n"
+    "  say same; say tip \"$tip\"; exit\n"
+    "fi\n"
+    "roots=$(g rev-list --max-parents=0 --reverse \"$tip\" --) || exit\n"
+    "case $roots in *$nl*)\n"
+    "  roots=$(g rev-list --max-parents=0 --first-parent \"$tip\" --)$nl$roots ;;\n"
+    "esac\n"
+    "for root in $roots; do\n"
+    "  commit=$(g cat-file commit \"$root\") || exit\n"
+    "  case ${commit#*$nl} in parent*) exit ;; esac\n"
+    "done\n"
+    "for root in $roots; do say root \"$root\"; done\n"
+    "say tip \"$tip\"\n";
+
+/* The remote is one that has the commit, or else the one that a push would go to. `git status`
+ * would run the filters of changed files, and those of each submodule. A filter whose name has a
+ * `=` cannot be turned off with -c. */
+static const char git_state[] = GIT_PRELUDE
+    "branch=$(g symbolic-ref -q HEAD) && branch=${branch#refs/heads/} && say branch \"$branch\"\n"
+    "commit=$(g rev-parse -q --verify HEAD) && say commit \"$commit\"\n"
+    "pushed=no url=\n"
+    "for remote in $(g config --get \"branch.$branch.pushRemote\" || "
+    "g config --get remote.pushDefault || g config --get \"branch.$branch.remote\") "
+    "origin $(g remote); do\n"
+    "  next=$(g remote get-url -- \"$remote\") || continue\n"
+    "  url=${url:-$next}\n"
+    "  ahead=$(g rev-list -n 1 \"$commit\" --not \"--remotes=$remote/*\" --) && "
+    "[ -z \"$ahead\" ] && pushed=yes url=$next && break\n"
+    "done\n"
+    "say remote \"$url\"\n"
+    "[ -z \"$commit\" ] || say pushed $pushed\n"
+    "filters=$(g config --name-only --get-regexp '^filter[.]') || [ $? = 1 ] || exit\n"
+    "set --\n"
+    "for key in $filters; do\n"
+    "  case $key in *=*) exit ;; esac\n"
+    "  set -- \"$@\" -c \"$key=\"\n"
+    "done\n"
+    "changes=$(g \"$@\" status --porcelain --no-renames --untracked-files=normal "
+    "--ignore-submodules=dirty) || exit\n"
+    "if [ -n \"$changes\" ]; then say uncommitted yes; else say uncommitted no; fi\n";
+
+static void git_line(struct mk_process *p, struct mk_str line, int status)
+{
+    struct door_git *g = mk_container_of(p, struct door_git, process);
+    const struct mk_str key = mk_str_cut(&line, ' ');
+
+    if (status != 0 || line.p == NULL)
+        return;
+    if (json_object_getn(g->facts, key.p, key.n) == NULL)
+        json_object_setn_new(g->facts, key.p, key.n, json_array());
+    json_array_append_new(json_object_getn(g->facts, key.p, key.n), json_text(line));
+    if (g->changed != NULL)
+        g->changed(g);
+}
+
+static void git_stop(struct door_git *g)
+{
+    mk_process_close(&g->process);
+    mk_timer_stop(&g->deadline);
+    g->running = false;
+}
+
+static void git_ended(struct mk_process *p, int status)
+{
+    struct door_git *g = mk_container_of(p, struct door_git, process);
+
+    (void)status;
+    git_stop(g);
+    if (g->changed != NULL)
+        g->changed(g);
+}
+
+static void git_overdue(struct mk_timer *t)
+{
+    git_ended(&mk_container_of(t, struct door_git, deadline)->process, MK_ETIMEDOUT);
+}
+
+void door_git_ask(struct door_git *g, struct mk_env *loop, enum door_git_question question,
+                  const char *folder, const char *known)
+{
+    door_git_close(g);
+    g->facts = json_object();
+    g->process = (struct mk_process){git_line, git_ended};
+    g->deadline.cb = git_overdue;
+    g->running =
+        mk_process_open(loop, &g->process, question == DOOR_GIT_IDENTITY ? git_identity : git_state,
+                        '\n', GIT_LINE_MAX, NULL) == 0 &&
+        mk_process_write(&g->process, mk_str_of(folder)) == 0 &&
+        mk_process_write(&g->process, mk_str_of(known != NULL ? known : "")) == 0;
+    if (g->running)
+        mk_timer_start(loop, &g->deadline, mk_now(loop) + GIT_DEADLINE_NS);
+    else
+        git_stop(g);
+}
+
+void door_git_close(struct door_git *g)
+{
+    git_stop(g);
+    json_decref(g->facts);
+    g->facts = NULL;
+}
+
+struct mk_str door_git_fact(const json_t *facts, const char *key)
+{
+    return web_str(json_array_get(json_object_get(facts, key), 0));
+}
