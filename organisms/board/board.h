@@ -171,7 +171,7 @@ MK_OPTION_DECLARE(board_opt_handed, board_handed)
 #define BOARD_CARD_TABLE(F, S)                                                                   \
     F(S, mk_id, id)                                                                              \
     F(S, mk_u8, name_bytes) /* of the id, that no other task had when it was posted */           \
-    F(S, mk_u64, seq)       /* the newest trace when stage, fence or stuck last changed */       \
+    F(S, mk_u64, seq)       /* the newest trace when stage, fence, stuck or date changed */      \
     F(S, mk_u64, posted)    /* its first trace */                                                \
     F(S, mk_u64, claimed)   /* the trace of its last claim, or 0 */                              \
     F(S, mk_peer, author)                                                                        \
@@ -255,9 +255,9 @@ MK_OPTION_DECLARE(board_opt_source, board_source)
       worked_version)        /* when it was last taken; with a result, the one that it answers */ \
     F(S, mk_u32, records)    /* in `timeline` */                                                  \
     F(S, mk_u32, result)     /* 1 + the index of the present result in `timeline`, or 0 */        \
-    F(S, mk_u64, updated)    /* the trace of its last edit or note, or 0 */                       \
+    F(S, mk_u64, updated)    /* the trace of its last edit, note or passed date, or 0 */          \
     F(S, mk_u64, created_ms) /* 0: before revision 3 */                                           \
-    F(S, mk_u64, updated_ms) /* of its last record, else as created_ms */                         \
+    F(S, mk_u64, updated_ms) /* of its last record or `updated`, else as created_ms */            \
     F(S, board_label, author)                                                                     \
     F(S, board_opt_label, worker) /* of the card's `worker`; none: an older command claimed it */ \
     F(S, board_opt_label, former) /* the same for the card's `former` */                          \
@@ -473,6 +473,17 @@ MK_STRUCT_DECLARE(board_extend, BOARD_EXTEND_TABLE)
     F(S, board_attachments, attachments)
 MK_STRUCT_DECLARE(board_conclude, BOARD_CONCLUDE_TABLE)
 
+/** Ends a task that nobody holds as done, with the text as its result. Its author, its reviewer,
+ * editors and admins may. It changes nothing if the task is done. */
+#define BOARD_CLOSE_TABLE(F, S)            \
+    F(S, mk_id, task)                      \
+    F(S, board_label, worker)              \
+    F(S, mk_u64, nonce) /* as in Update */ \
+    F(S, board_long_text, text)            \
+    F(S, voice_cites, cites)               \
+    F(S, board_attachments, attachments)
+MK_STRUCT_DECLARE(board_close, BOARD_CLOSE_TABLE)
+
 #define BOARD_IMPORT_TASK_TABLE(F, S)                                                \
     F(S, board_create, create) /* if its nonce is taken, the item changes nothing */ \
     F(S, board_source, source)                                                       \
@@ -484,9 +495,12 @@ MK_STRUCT_DECLARE(board_import_task, BOARD_IMPORT_TASK_TABLE)
     F(S, board_update, update)          \
     F(S, board_source, source) /* of its note */
 MK_STRUCT_DECLARE(board_import_update, BOARD_IMPORT_UPDATE_TABLE)
-#define BOARD_IMPORT_ITEM_TABLE(F, S)      \
+#define BOARD_IMPORT_ITEM_V3_TABLE(F, S)   \
     F(S, Task, 0, board_import_task, task) \
     F(S, Update, 1, board_import_update, update)
+#define BOARD_IMPORT_ITEM_TABLE(F, S) \
+    BOARD_IMPORT_ITEM_V3_TABLE(F, S)  \
+    F(S, Close, 2, board_close, close) /* revision 5 */
 MK_ENUM_DECLARE(board_import_item, BOARD_IMPORT_ITEM_TABLE)
 MK_SEQ_DECLARE(board_import_items, board_import_item) /* up to BOARD_IMPORT_MAX */
 /** Applies the items in order, each by itself. It is refused as a whole only for lack of room, and
@@ -545,10 +559,11 @@ MK_STRUCT_DECLARE(board_removed, BOARD_REMOVED_TABLE)
 MK_SEQ_DECLARE(board_removals, board_removed)
 MK_SEQ_DECLARE(board_releasers, mk_peer)
 /** The tasks that a worker wants. */
-#define BOARD_MATCH_TABLE(F, S)                              \
-    F(S, board_tags, tags) /* any of them; none: any task */ \
-    F(S, board_removals, removed)                            \
-    F(S, board_releasers, releasers) /* whose edit after a removal releases a task */
+#define BOARD_MATCH_TABLE(F, S)                                                       \
+    F(S, board_tags, tags) /* any of them; none: any task */                          \
+    F(S, board_removals, removed)                                                     \
+    F(S, board_releasers, releasers) /* whose edit after a removal releases a task */ \
+    F(S, board_tag, repository)      /* as for board_is_for_repository() */
 MK_STRUCT_DECLARE(board_match, BOARD_MATCH_TABLE)
 /** A Start of the matching task that board_copy_pick() prefers. It answers pc(BoardClaimed), also
  * if no task matches (claim.h). */
@@ -593,7 +608,8 @@ MK_STRUCT_DECLARE(board_claim_next, BOARD_CLAIM_NEXT_TABLE)
     F(S, Restore, 28, board_part, restore)         /* this and the next came with revision 5 */ \
     F(S, Stored, 29, board_stored, stored)                                                      \
     F(S, Adopt, 30, board_part, adopt)                                                          \
-    F(S, ClaimNext, 31, board_claim_next, claim_next)
+    F(S, ClaimNext, 31, board_claim_next, claim_next)                                           \
+    F(S, Close, 32, board_close, close)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */

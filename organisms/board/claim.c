@@ -77,7 +77,11 @@ static struct board_briefing claim_briefing(const struct board_machine *b, struc
                                             const struct board_entry *e)
 {
     struct board_briefing x = {*board_card_of(b, &e->id), *board_detail_of(b, &e->id)};
+    const struct board_card *parent =
+        x.detail.parent.some ? board_card_copy(b, a, &x.detail.parent.v) : NULL;
 
+    if (parent != NULL)
+        x.parent_title = parent->title;
     x.posting.some =
         mk_stream_commit(mk_apply_surfaces(a), BOARD_TRACES, e->posted, &x.posting.v) == 0;
     x.short_names = !x.detail.parent.some || claim_has_short_name(b, a, &x.detail.parent.v);

@@ -12,13 +12,15 @@
 #define BOARD_CLAIM_RECORDS_MAX 16u
 
 /** The tasks that are not offered, whatever their tags. */
-#define BOARD_COUNTS_TABLE(F, S)                                               \
-    F(S, mk_bool, ready) /* a matching task is ready; the counts are then 0 */ \
-    F(S, mk_u32, blocked)                                                      \
-    F(S, mk_u32, held)                                                         \
-    F(S, mk_u32, review)                                                       \
-    F(S, mk_u32, restricted) /* ready, but assigned or with open subtasks */   \
-    F(S, mk_u32, held_back)  /* of all that are neither done nor cancelled */
+#define BOARD_COUNTS_TABLE(F, S)                                                        \
+    F(S, mk_bool, ready) /* a matching task is ready; the counts are then 0 */          \
+    F(S, mk_u32, blocked)                                                               \
+    F(S, mk_u32, held)                                                                  \
+    F(S, mk_u32, review)                                                                \
+    F(S, mk_u32, restricted) /* ready, but assigned or with open subtasks */            \
+    F(S, mk_u32, held_back)  /* of all that are neither done nor cancelled */           \
+    F(S, mk_u32, withheld)   /* those of `blocked` that have no blocker of their own */ \
+    F(S, mk_u32, elsewhere)  /* ready, but for another repository */
 MK_STRUCT_DECLARE(board_counts, BOARD_COUNTS_TABLE)
 
 /** The answer to the query Ready. */
@@ -52,6 +54,7 @@ MK_SEQ_DECLARE(board_claim_records, board_record)
     F(S, board_detail, detail)                                                                     \
     F(S, mk_opt_id, posting)           /* the commit of its first trace, while that is retained */ \
     F(S, mk_bool, short_names)         /* its blockers and parent need only BOARD_NAME_BYTES */    \
+    F(S, board_title, parent_title)    /* empty also if the parent is archived */                  \
     F(S, board_claim_records, records) /* the end of its timeline, newest first, in 8 KiB */
 MK_STRUCT_DECLARE(board_briefing, BOARD_BRIEFING_TABLE)
 MK_OPTION_DECLARE(board_opt_briefing, board_briefing)

@@ -190,14 +190,12 @@ static int edits_check(const struct board_machine *b, struct mk_apply *a,
 /* --- changes ---------------------------------------------------------------------------------- */
 
 /* Released readers find a result at the task's `seq`, so this trace does not move that. */
-static void edits_publish_trace(struct board_machine *b, struct mk_apply *a,
-                                const struct mk_id *task)
+void board_trace_update(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                        const struct mk_peer *by)
 {
     struct board_entry copy = *board_find(b, task);
 
-    board_trace(
-        b, a, &copy,
-        (struct board_trace){.author = *mk_apply_sender(a), .event.tag = board_event_Marked});
+    board_trace(b, a, &copy, (struct board_trace){.author = *by, .event.tag = board_event_Marked});
     board_detail_of(b, task)->updated = copy.task.seq;
 }
 
@@ -268,7 +266,7 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
         return MK_EREFUSED;
     if (edit.changed == 0 && !edits_has_note(u))
         return MK_EEXISTS;
-    edits_publish_trace(b, a, &u->task);
+    board_trace_update(b, a, &u->task, mk_apply_sender(a));
     if (edit.changed != 0)
         edits_apply(b, a, u, &edit);
     if (edits_has_note(u))
@@ -294,7 +292,7 @@ void board_edit_unchecked(struct board_machine *b, struct mk_apply *a, const str
 
     if (edits_plan(b, a, &edit, u, NULL) != 0)
         return;
-    edits_publish_trace(b, a, &u->task);
+    board_trace_update(b, a, &u->task, mk_apply_sender(a));
     edits_apply(b, a, u, &edit);
     board_publish(b, a, board_find(b, &u->task));
 }
@@ -334,7 +332,7 @@ uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struc
             u.set |= BOARD_SET_REVIEWER;
         if (u.set == 0 || board_has_ended(b, &u.task) || edits_plan(b, a, &edit, &u, NULL) != 0)
             continue;
-        edits_publish_trace(b, a, &u.task);
+        board_trace_update(b, a, &u.task, mk_apply_sender(a));
         edits_apply(b, a, &u, &edit);
         n++;
     }

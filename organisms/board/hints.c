@@ -89,7 +89,7 @@ static bool hints_state_concerns(const struct board_card *card, const struct boa
         return mk_peer_eq(board_reviewer_of(card, d), peer);
     case board_stage_Done:
         return (card->review && board_is_worker(card, peer)) ||
-               (author && (card->claimed != 0 || !d->source.some));
+               (author && (card->claimed != 0 || !d->source.some || d->worker.some));
     case board_stage_Failed:
         return author || ended;
     case board_stage_Cancelled:

@@ -1,6 +1,7 @@
 /* listing.c - see listing.h. */
 #include "board/listing.h"
 
+#include "board/lookup.h"
 #include "board/words.h"
 
 #include <internal/libc.h>
@@ -86,6 +87,13 @@ bool board_has_any_tag(const struct board_card *card, struct board_tags tags)
     return tags.n == 0;
 }
 
+bool board_has_listed_tag(const struct board_card *card, struct mk_str tag)
+{
+    return board_has_any_tag(card, (struct board_tags){&tag, tag.n > 0}) ||
+           (board_postponed_until(card->tags) != 0 &&
+            board_words_equal(tag, MK_STR(BOARD_DEFERRED)));
+}
+
 bool board_is_worker(const struct board_card *card, const struct mk_peer *peer)
 {
     return card->worker.some && mk_peer_eq(&card->worker.v, peer);
@@ -99,10 +107,15 @@ const struct mk_peer *board_reviewer_of(const struct board_card *card,
 
 struct board_brief board_brief_of(const struct board_card *card, const struct board_detail *detail)
 {
-    struct board_brief brief = {card->posted, card->until_ms, card->seq, (uint8_t)card->stage.tag,
-                                BOARD_PRIORITY_DEFAULT};
+    struct board_brief brief = {card->posted,
+                                card->until_ms,
+                                card->seq,
+                                (uint8_t)card->stage.tag,
+                                BOARD_PRIORITY_DEFAULT,
+                                .postponed_ms = board_postponed_until(card->tags)};
 
     if (detail != NULL) {
+        brief.parent = detail->parent;
         brief.changed = mk_max(card->seq, detail->updated);
         brief.priority = (uint8_t)mk_min(detail->priority, BOARD_PRIORITY_MAX);
         brief.restricted = detail->assignee.some || detail->open_children > 0;
@@ -169,7 +182,7 @@ struct board_card *board_named_card(struct board_card *cards, size_t n, const st
     return bsearch(id, cards, n, sizeof *cards, listing_by_id);
 }
 
-/* --- finding ---------------------------------------------------------------------------------- */
+/* --- reading a copy --------------------------------------------------------------------------- */
 
 static int listing_by_age(const void *x, const void *y)
 {
@@ -201,7 +214,55 @@ struct board_detail board_copy_detail(const struct board_copy *c, const struct m
     return detail;
 }
 
-/* With the stage of board_stage_at(). */
+/* --- withheld tasks --------------------------------------------------------------------------- */
+
+int board_copy_relative(const void *copy, struct board_relative *io, const struct mk_id *task)
+{
+    struct board_card card;
+    struct board_detail detail;
+    struct board_place place;
+    const int in_backlog = listing_get(copy, &card, BOARD_BACKLOG, MK_ID_BYTES(task));
+    int rv = listing_get(copy, &detail, BOARD_DETAILS, MK_ID_BYTES(task));
+
+    if (in_backlog != 0 && in_backlog != MK_ENOTFOUND)
+        return in_backlog;
+    if (rv == 0 || in_backlog == 0)
+        *io = board_relative_of(in_backlog == 0 ? &card : NULL, rv == 0 ? &detail : NULL);
+    else if (rv == MK_ENOTFOUND && (rv = board_copy_locate(copy, &place, task, sizeof *task)) == 0)
+        io->cancelled = place.cancelled && place.standing.tag == board_standing_Certified;
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
+struct board_family *board_copy_family(const struct board_copy *c)
+{
+    return mk_arena_copy(c->arena, &(struct board_family){board_copy_relative, c, c->arena},
+                         sizeof(struct board_family));
+}
+
+struct board_withholding board_copy_withholding(const struct board_copy *c,
+                                                const struct board_card *card)
+{
+    struct board_withholding w;
+    struct board_detail detail;
+
+    if (c->family == NULL)
+        return (struct board_withholding){0};
+    if (listing_get(c, &detail, BOARD_DETAILS, MK_ID_BYTES(&card->id)) != 0)
+        detail.parent.some = false;
+    w = board_withholding_of(c->family, board_postponed_until(card->tags), &detail.parent);
+    return w.until_ms > c->now_ms ? w : (struct board_withholding){0};
+}
+
+enum board_stage_tag board_copy_stage(const struct board_copy *c, const struct board_card *card)
+{
+    const enum board_stage_tag stage = board_stage_at(card, c->now_ms);
+
+    return stage == board_stage_Open && board_copy_withholding(c, card).until_ms != 0
+               ? board_stage_Blocked
+               : stage;
+}
+
+/* With the stage of board_copy_stage(). A blocked task's ancestors are read too, for its row. */
 static inline struct board_brief listing_brief(const struct board_copy *c, size_t i)
 {
     struct board_brief brief =
@@ -209,8 +270,33 @@ static inline struct board_brief listing_brief(const struct board_copy *c, size_
 
     if (brief.stage == board_stage_Held && brief.until_ms <= c->now_ms)
         brief.stage = board_stage_Open;
+    if (brief.stage <= board_stage_Blocked && c->family != NULL &&
+        (c->briefs != NULL ? board_withholding_of(c->family, brief.postponed_ms, &brief.parent)
+                           : board_copy_withholding(c, &c->cards[i]))
+                .until_ms > c->now_ms)
+        brief.stage = board_stage_Blocked;
     return brief;
 }
+
+struct board_counts board_copy_count(const struct board_copy *c, struct mk_str repository)
+{
+    struct board_counts n = {0};
+
+    for (size_t i = 0; i < c->n; i++) {
+        const struct board_brief b = listing_brief(c, i);
+
+        n.blocked += b.stage == board_stage_Blocked;
+        n.withheld += b.stage == board_stage_Blocked && c->cards[i].stage.tag != b.stage;
+        n.held += b.stage == board_stage_Held;
+        n.review += b.stage == board_stage_Submitted;
+        n.restricted += b.stage == board_stage_Open && b.restricted;
+        n.elsewhere +=
+            b.stage == board_stage_Open && !board_is_for_repository(c->cards[i].tags, repository);
+    }
+    return n;
+}
+
+/* --- finding by name -------------------------------------------------------------------------- */
 
 static const struct board_card *listing_in_backlog(const struct board_copy *c,
                                                    const struct mk_id *id)
@@ -369,7 +455,7 @@ static bool listing_has(struct mk_ids ids, const struct mk_id *id)
     return false;
 }
 
-const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
+const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_wanted *q,
                                          struct mk_ids except, bool spread, uint64_t half_life)
 {
     const struct board_card *best = NULL;
@@ -382,14 +468,16 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
 
         if (brief.stage != board_stage_Open ||
             (best != NULL && brief.priority > best_choice.tier) ||
-            !board_has_any_tag(card, pick->tags) || listing_has(except, &card->id))
+            !board_has_any_tag(card, q->match.tags) ||
+            !board_is_for_repository(card->tags, q->match.repository) ||
+            listing_has(except, &card->id))
             continue;
         detail = brief.restricted || card->review
                      ? board_copy_detail(c, &card->id)
                      : (struct board_detail){.priority = brief.priority};
-        if (!board_is_offered(&detail, &pick->peer) || (brief.restricted && detail.version == 0))
+        if (!board_is_offered(&detail, &q->peer) || (brief.restricted && detail.version == 0))
             continue;
-        choice = board_choice_of(card, &detail, &pick->peer, c->now_ms, half_life);
+        choice = board_choice_of(card, &detail, &q->peer, c->now_ms, half_life);
         if (!spread) /* of equals the first stays, which is the oldest */
             memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
         if (best == NULL || board_prefers(&choice, &best_choice)) {
@@ -426,7 +514,7 @@ bool board_filter_passes(const struct board_copy *c, const struct board_filter *
 
     if ((f->author != NULL && !mk_peer_eq(f->author, &card->author)) ||
         (f->worker != NULL && !board_is_worker(card, f->worker)) ||
-        !board_has_any_tag(card, (struct board_tags){&f->tag, f->tag.n > 0}))
+        !board_has_listed_tag(card, f->tag))
         return false;
     if (f->parent == NULL && f->assignee == NULL && !labelled)
         return true;
@@ -548,6 +636,8 @@ int board_copy_list(const struct board_copy *c, struct board_page *ret,
     *ret = (struct board_page){mk_arena_take(c->arena, f->limit * sizeof(struct board_card *))};
     ret->counts_done = wants_done || listing_is_tallied(f);
     listing_add_backlog(c, ret, f, from);
+    if (c->family != NULL && c->family->status != 0)
+        return c->family->status;
     if (ret->counts_done)
         rv = listing_count_done(c, &ret->counts[board_stage_Done], f);
     if (rv == 0 && wants_done && ret->next == NULL)

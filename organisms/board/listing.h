@@ -5,7 +5,8 @@
 #ifndef ORGANISMS_BOARD_LISTING_H
 #define ORGANISMS_BOARD_LISTING_H
 
-#include "board/board.h"
+#include "board/claim.h"
+#include "board/withholding.h"
 
 #define BOARD_STAGES (board_stage_Cancelled + 1u)
 #define BOARD_STAGE(name) (1u << board_stage_##name) /* in a set of stages */
@@ -24,6 +25,8 @@ void board_card_return(struct board_card *io, const struct mk_peer *by,
                        struct mk_peer room[BOARD_RETURNED_MAX]);
 /** A body's first line, which ends in "…" if it was cut; lent from room. Empty if not UTF-8. */
 struct mk_str board_title_of(struct mk_bytes body, char room[BOARD_TITLE_MAX]);
+/** For lists: `deferred` also stands for that tag with any date. An empty tag matches all. */
+bool board_has_listed_tag(const struct board_card *card, struct mk_str tag);
 /** Does the task have one of these tags in any case, or is there none to ask for? */
 bool board_has_any_tag(const struct board_card *card, struct board_tags tags);
 bool board_is_worker(const struct board_card *card, const struct mk_peer *peer);
@@ -66,6 +69,8 @@ struct board_brief {
     uint64_t changed; /* the trace of its last change, edit or note */
     uint8_t stage, priority;
     bool restricted; /* its detail says to whom it is offered */
+    struct mk_opt_id parent;
+    uint64_t postponed_ms;
 };
 /** detail is NULL where the board has none. */
 struct board_brief board_brief_of(const struct board_card *card, const struct board_detail *detail);
@@ -82,7 +87,19 @@ struct board_copy {
     struct mk_arena *arena; /* lends all results */
     /* One for each card, or NULL. With them `get` also reads BOARD_BACKLOG and BOARD_DETAILS. */
     const struct board_brief *briefs;
+    /* Of board_copy_family(), or NULL: then no task counts as withheld. */
+    struct board_family *family;
 };
+/** Lent from c->arena. It reads with c->get, also the archive's index; c is borrowed. */
+struct board_family *board_copy_family(const struct board_copy *c);
+/** The `read` of that family, whose argument is the copy. */
+int board_copy_relative(const void *copy, struct board_relative *io, const struct mk_id *task);
+/** Why the task is withheld, whatever its stage. It is not if until_ms is 0. Check
+ * c->family->status before relying on this or the next. */
+struct board_withholding board_copy_withholding(const struct board_copy *c,
+                                                const struct board_card *card);
+/** As board_stage_at(), but Blocked for a task that is withheld. Lists and counts use this. */
+enum board_stage_tag board_copy_stage(const struct board_copy *c, const struct board_card *card);
 /** A task's detail. Where the copy has none, it has the defaults and version 0. */
 struct board_detail board_copy_detail(const struct board_copy *c, const struct mk_id *id);
 /** The named reviewer, or else the author. */
@@ -105,14 +122,16 @@ struct board_name board_copy_name(const struct board_copy *c, const struct mk_id
  * is NULL again at the end. */
 int board_copy_older(const struct board_copy *c, const struct board_card **io,
                      const struct mk_peer *author);
-/** What that peer should take of the ready tasks with one of the tags that board_is_offered() to
- * it, or NULL. Priority decides, but then come the tasks that the peer has tried, and last those
- * that it would review itself unless they are urgent. Among equals it prefers what is assigned to
- * the peer, what nobody has tried, the most strongly marked, and the oldest. It passes over the
- * tasks of `except`. With `spread`, for a peer that has lost a claim to another, the nearest stands
- * for the oldest, so that a crowd spreads out. */
-const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
+/** What that peer should take of the ready tasks that match its tags and repository and that
+ * board_is_offered() to it, or NULL. Priority decides, but then come the tasks that the peer has
+ * tried, and last those that it would review itself unless they are urgent. Among equals it prefers
+ * what is assigned to the peer, what nobody has tried, the most strongly marked, and the oldest. It
+ * passes over the tasks of `except`. With `spread`, for a peer that has lost a claim to another,
+ * the nearest stands for the oldest, so that a crowd spreads out. */
+const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_wanted *q,
                                          struct mk_ids except, bool spread, uint64_t half_life);
+/** The counts of the query Ready, without `held_back`. */
+struct board_counts board_copy_count(const struct board_copy *c, struct mk_str repository);
 
 struct board_filter {
     unsigned stages;                       /* a set of BOARD_STAGE() */
@@ -147,7 +166,7 @@ struct board_page {
     /* By door_board_list(): archived tasks that were too old to search, or that no host has. */
     size_t left_out, unavailable;
 };
-/** MK_EINVALID: `after` is no page's `next`. */
+/** MK_EINVALID: `after` is no page's `next`. It also returns the status of c->family. */
 int board_copy_list(const struct board_copy *c, struct board_page *ret,
                     const struct board_filter *f);
 

@@ -78,7 +78,7 @@ bool board_archived_passes(const struct board_filter *f, const struct board_arch
     const struct board_detail *d = &r->detail;
 
     return f->worker == NULL && (f->author == NULL || mk_peer_eq(f->author, &r->card.author)) &&
-           board_has_any_tag(&r->card, (struct board_tags){&f->tag, f->tag.n > 0}) &&
+           board_has_listed_tag(&r->card, f->tag) &&
            (f->parent == NULL || (d->parent.some && mk_id_eq(&d->parent.v, f->parent))) &&
            (f->assignee == NULL || (d->assignee.some && mk_peer_eq(&d->assignee.v, f->assignee)));
 }

@@ -96,6 +96,7 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     board_timeline_advance(b, a, before, jumped);
     if (board_has_details(b))
         machine_block_abandoned(b, a);
+    board_offers_announce_dates(b, a);
     board_accept_overdue(b, a);
     board_expire(b, a);
     board_sweep(b, a);
@@ -108,8 +109,12 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
 static uint64_t machine_waits_for(const struct mk_machine *m)
 {
     const struct board_machine *b = board_machine_of(m);
+    const uint64_t date_ms = b->offers.due_ms != 0
+                                 ? mk_max(b->offers.due_ms, b->progress.now_ms + BOARD_STEP_MS)
+                                 : UINT64_MAX;
 
-    return b->progress.wake_ms > b->progress.now_ms ? b->progress.wake_ms : board_sweep_due(b);
+    return b->progress.wake_ms > b->progress.now_ms ? b->progress.wake_ms
+                                                    : mk_min(date_ms, board_sweep_due(b));
 }
 
 /* --- queries ---------------------------------------------------------------------------------- */
@@ -125,8 +130,8 @@ static struct board_rank machine_rank(const struct board_machine *b, const struc
         board_order(&e->id, &e->task, agent, b->progress.now_ms, b->terms.half_life)};
 }
 
-static void machine_next(const struct board_machine *b, const struct mk_peer *agent,
-                         struct board_tags tags, struct mk_buf *answer)
+static void machine_next(const struct board_machine *b, const struct mk_surfaces *s,
+                         const struct mk_peer *agent, struct board_tags tags, struct mk_buf *answer)
 {
     size_t n = 0, candidates = board_pause_ms(b, agent) > 0 ? 0 : b->unfinished.n;
     struct board_rank ranks[BOARD_NEXT_MAX + 1];
@@ -142,6 +147,7 @@ static void machine_next(const struct board_machine *b, const struct mk_peer *ag
 
         if (!board_claimable(&e->task, b->progress.now_ms) ||
             (detail != NULL && !board_is_offered(detail, agent)) ||
+            board_offers_withholds(b, s, &e->id) ||
             (tags.n > 0 &&
              !(board_is_revised(b) && board_has_any_tag(board_card_of(b, &e->id), tags))))
             continue;
@@ -263,10 +269,10 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
 
     switch ((enum board_query_tag)q.tag) {
     case board_query_Next:
-        machine_next(b, &q.u.next.peer, (struct board_tags){0}, answer);
+        machine_next(b, s, &q.u.next.peer, (struct board_tags){0}, answer);
         break;
     case board_query_Pick:
-        machine_next(b, &q.u.pick.peer, q.u.pick.tags, answer);
+        machine_next(b, s, &q.u.pick.peer, q.u.pick.tags, answer);
         break;
     case board_query_Heads:
         machine_heads(&b->base.machine, s, answer);

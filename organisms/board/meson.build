@@ -12,5 +12,7 @@ organisms_heavy += {'board': files('test/live_board.py')}
 organisms_src += files('checklist.c', 'operate.c', 'roles.c')
 organisms_src += files('adopt.c', 'index.c', 'restore.c', 'sealing.c', 'segments.c')
 organisms_src += files('claim.c', 'fetch.c', 'lookup.c', 'offers.c')
+organisms_src += files('closing.c', 'withholding.c')
+organisms_tests += {'board_withholding': files('test/test_withholding.c'), 'board_closing': files('test/test_closing.c')}
 organisms_tests += {'board_claim': files('test/test_claim.c')}
 organisms_tests += {'board_archive': files('test/test_archive.c'), 'board_archive_model': files('test/test_archive_model.c')}

@@ -3,7 +3,10 @@
  * The order depends on the peer, on the tags and on strengths that decay, so no one sorted list has
  * it. Instead a dense array, oldest first, has what excludes a task and what bounds its place in
  * the order. One pass reads that, and looks at a card only where the task may beat the best so far.
- * The array is derived from the cards and details, and is in no snapshot. */
+ * The array is derived from the cards and details, and is in no snapshot.
+ *
+ * A row also keeps how long its task is withheld. That holds until one of the tasks that the rule
+ * has read changes in a way that matters to it, which ordinary claims and results do not. */
 #include "board/listing.h"
 #include "board/state.h"
 #include "kit/numbers.h"
@@ -16,13 +19,23 @@
 /* A pass usually reads only the first fields. */
 struct board_offer {
     uint64_t posted, until_ms, strength;
+    uint64_t withheld_ms, generation; /* the first holds if the second is the memo's */
     uint8_t stage; /* Cancelled: the task has ended, and its row will be dropped */
     uint8_t priority, n_tags;
-    bool has_children, tried, assigned, reviewed;
+    bool has_children, tried, assigned, reviewed, names_repository;
     uint64_t tags[BOARD_TAGS_MAX];
-    uint64_t at_ms, created_ms, updated_ms;
+    uint64_t at_ms, created_ms, updated_ms, postponed_ms;
     struct mk_id id;
+    struct mk_opt_id parent;
     struct mk_peer author, assignee, reviewer;
+};
+
+struct board_offers_memo {
+    struct board_family family;
+    struct mk_arena arena;
+    uint64_t generation; /* from 1 */
+    const struct board_machine *board;
+    const struct mk_surfaces *surfaces; /* lent while the rule is applied */
 };
 
 /* --- tags ------------------------------------------------------------------------------------- */
@@ -64,6 +77,117 @@ static uint64_t offers_tag_hash(struct mk_str tag)
     return mk_read_u64le(&(struct mk_reader){hash.b, sizeof hash.b});
 }
 
+/* --- withheld tasks --------------------------------------------------------------------------- */
+
+static int offers_read_relative(const void *arg, struct board_relative *io,
+                                const struct mk_id *task)
+{
+    const struct board_offers_memo *memo = arg;
+    const struct board_detail *detail = board_detail_of(memo->board, task);
+    struct board_place place;
+
+    if (detail != NULL)
+        *io = board_relative_of(board_card_of(memo->board, task), detail);
+    else if (board_is_archived(memo->board, memo->surfaces, &place, task))
+        io->cancelled = place.cancelled;
+    return 0;
+}
+
+void board_offers_forget_ancestors(struct board_machine *b)
+{
+    struct board_offers_memo *memo = b->offers.memo;
+
+    if (memo == NULL)
+        return;
+    mk_arena_done(&memo->arena);
+    *memo = (struct board_offers_memo){
+        {offers_read_relative, memo, &memo->arena}, .generation = memo->generation + 1, .board = b};
+}
+
+static void offers_need_memo(struct board_machine *b)
+{
+    if (b->offers.memo != NULL)
+        return;
+    b->offers.memo = mk_alloc(sizeof *b->offers.memo);
+    *b->offers.memo = (struct board_offers_memo){0};
+    board_offers_forget_ancestors(b);
+}
+
+/* detail is NULL if the task leaves the backlog or the board. */
+static void offers_follow_relative(struct board_machine *b, const struct mk_id *task,
+                                   const struct board_card *card, const struct board_detail *detail)
+{
+    struct board_relative present;
+
+    if (b->offers.memo == NULL || !board_family_is_outdated(&b->offers.memo->family, task, NULL))
+        return;
+    present = board_relative_of(card, detail);
+    if (detail == NULL || board_family_is_outdated(&b->offers.memo->family, task, &present))
+        board_offers_forget_ancestors(b);
+}
+
+static bool offers_is_withheld(const struct board_machine *b, const struct mk_surfaces *s,
+                               struct board_offer *o)
+{
+    struct board_offers_memo *memo = b->offers.memo;
+
+    if (o->generation != memo->generation) {
+        memo->surfaces = s;
+        o->withheld_ms = board_withholding_of(&memo->family, o->postponed_ms, &o->parent).until_ms;
+        o->generation = memo->generation;
+    }
+    return o->withheld_ms > b->progress.now_ms;
+}
+
+bool board_offers_withholds(const struct board_machine *b, const struct mk_surfaces *s,
+                            const struct mk_id *task)
+{
+    return b->offers.memo != NULL &&
+           offers_is_withheld(b, s,
+                              &(struct board_offer){.postponed_ms = board_postponed_until(
+                                                        board_card_of(b, task)->tags),
+                                                    .parent = board_detail_of(b, task)->parent});
+}
+
+/* Does the task have a date that is still to come, or has passed since the task last changed? */
+static bool offers_awaits_date(const struct board_offer *o)
+{
+    return o->updated_ms < o->postponed_ms && o->postponed_ms != UINT64_MAX;
+}
+
+static void offers_note_date(struct board_offers *all, const struct board_offer *o)
+{
+    if (offers_awaits_date(o) && (all->due_ms == 0 || o->postponed_ms < all->due_ms))
+        all->due_ms = o->postponed_ms;
+}
+
+void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a)
+{
+    struct mk_id due[BOARD_BATCH_MAX];
+    size_t n = 0;
+
+    if (b->offers.due_ms == 0 || b->offers.due_ms > b->progress.now_ms)
+        return;
+    b->offers.due_ms = 0;
+    for (const struct board_offer *o = b->offers.v; o < b->offers.v + b->offers.n; o++) {
+        if (o->stage == board_stage_Cancelled)
+            continue;
+        if (offers_awaits_date(o) && o->postponed_ms <= b->progress.now_ms && n < BOARD_BATCH_MAX)
+            due[n++] = o->id;
+        else
+            offers_note_date(&b->offers, o);
+    }
+    for (size_t i = 0; i < n; i++) {
+        const struct board_entry *e = board_find(b, &due[i]);
+        struct board_detail *detail = board_detail_of(b, &e->id);
+
+        board_trace_update(b, a, &e->id, &e->task.author);
+        detail->updated_ms = b->progress.now_ms;
+        board_card_of(b, &e->id)->seq = detail->updated;
+        board_publish(b, a, e);
+    }
+}
+
 /* --- the array -------------------------------------------------------------------------------- */
 
 static struct board_offer offers_row(const struct board_card *card, const struct board_detail *d)
@@ -78,6 +202,9 @@ static struct board_offer offers_row(const struct board_card *card, const struct
                             .tried = board_was_tried(card),
                             .assigned = d->assignee.some,
                             .reviewed = card->review,
+                            .names_repository = board_names_repository(card->tags),
+                            .postponed_ms = board_postponed_until(card->tags),
+                            .parent = d->parent,
                             .at_ms = card->at_ms,
                             .created_ms = d->created_ms,
                             .updated_ms = d->updated_ms,
@@ -147,23 +274,29 @@ static void offers_put(struct board_offers *all, const struct board_offer *o)
 void board_offers_update(struct board_machine *b, const struct mk_id *task)
 {
     const struct board_card *card = board_has_archive(b) ? board_card_of(b, task) : NULL;
-    const struct board_detail *detail = card != NULL ? board_detail_of(b, task) : NULL;
+    const struct board_detail *detail = board_has_archive(b) ? board_detail_of(b, task) : NULL;
 
-    if (detail != NULL) {
+    offers_follow_relative(b, task, card, detail);
+    if (card != NULL && detail != NULL) {
         const struct board_offer o = offers_row(card, detail);
 
+        offers_need_memo(b);
+        offers_note_date(&b->offers, &o);
         offers_put(&b->offers, &o);
     }
 }
 
 void board_offers_remove(struct board_machine *b, const struct board_card *card)
 {
+    offers_follow_relative(b, &card->id, NULL, NULL);
     offers_put(&b->offers,
                &(struct board_offer){card->posted, .stage = board_stage_Cancelled, .id = card->id});
 }
 
 void board_offers_clear(struct board_machine *b)
 {
+    board_offers_forget_ancestors(b);
+    mk_free(b->offers.memo);
     mk_free(b->offers.v);
     b->offers = (struct board_offers){0};
 }
@@ -178,6 +311,8 @@ void board_offers_rebuild(struct board_machine *b)
         if (detail != NULL && card->stage.tag != board_stage_Cancelled) {
             const struct board_offer o = offers_row(card, detail);
 
+            offers_need_memo(b);
+            offers_note_date(&b->offers, &o);
             offers_insert(&b->offers, b->offers.n, &o);
         }
     }
@@ -191,7 +326,7 @@ struct offers_search {
     const struct board_machine *board;
     const struct mk_surfaces *surfaces;
     const struct board_match *match;
-    uint64_t tags[BOARD_TAGS_MAX];
+    uint64_t tags[BOARD_TAGS_MAX], repository;
     struct board_removed removed[BOARD_REMOVED_MAX]; /* sorted by peer */
 };
 
@@ -206,6 +341,7 @@ static void offers_begin(struct offers_search *ret, const struct board_machine *
     ret->board = b;
     ret->surfaces = s;
     ret->match = match;
+    ret->repository = offers_tag_hash(match->repository);
     for (size_t i = 0; i < match->tags.n; i++)
         ret->tags[i] = offers_tag_hash(match->tags.v[i]);
     for (size_t i = 0; i < match->removed.n; i++)
@@ -284,6 +420,16 @@ static bool offers_has_tag(const struct offers_search *q, const struct board_off
     return q->match->tags.n == 0;
 }
 
+static bool offers_is_elsewhere(const struct offers_search *q, const struct board_offer *o)
+{
+    if (!o->names_repository || q->match->repository.n == 0)
+        return false;
+    for (size_t k = 0; k < o->n_tags; k++)
+        if (o->tags[k] == q->repository)
+            return false;
+    return true;
+}
+
 /* The task's place if the peer has never tried it, which is the best that it can have. */
 static struct board_choice offers_bound(const struct board_machine *b, const struct board_offer *o,
                                         const struct mk_peer *peer)
@@ -310,11 +456,12 @@ const struct board_card *board_offers_best(const struct board_machine *b,
 
     offers_begin(&q, b, s, match);
     for (size_t i = 0; i < b->offers.n; i++) {
-        const struct board_offer *o = &b->offers.v[i];
+        struct board_offer *o = &b->offers.v[i];
         const struct board_card *card;
 
         if (!offers_is_ready(o, b->progress.now_ms) || o->has_children ||
             (best != NULL && o->priority > best_choice.tier) || !offers_has_tag(&q, o) ||
+            offers_is_elsewhere(&q, o) || offers_is_withheld(b, s, o) ||
             (o->assigned && !mk_peer_eq(&o->assignee, peer)))
             continue;
         choice = offers_bound(b, o, peer);
@@ -341,11 +488,15 @@ struct board_ready board_offers_count(const struct board_machine *b, const struc
 
     offers_begin(&q, b, s, match);
     for (size_t i = 0; i < b->offers.n; i++) {
-        const struct board_offer *o = &b->offers.v[i];
-        const bool ready = offers_is_ready(o, now_ms),
-                   held = o->stage == board_stage_Held && !ready;
+        struct board_offer *o = &b->offers.v[i];
+        const bool unclaimed = offers_is_ready(o, now_ms);
+        const bool held = o->stage == board_stage_Held && !unclaimed;
+        const bool withheld = unclaimed && offers_is_withheld(b, s, o);
+        const bool ready = unclaimed && !withheld;
 
-        all.counts.blocked += o->stage == board_stage_Blocked;
+        all.counts.blocked += o->stage == board_stage_Blocked || withheld;
+        all.counts.withheld += withheld;
+        all.counts.elsewhere += ready && offers_is_elsewhere(&q, o);
         all.counts.held += held;
         all.counts.review += o->stage == board_stage_Submitted;
         all.counts.restricted += ready && (o->assigned || o->has_children);

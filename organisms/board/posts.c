@@ -136,17 +136,13 @@ static void posts_end_imported(struct board_machine *b, struct mk_apply *a, stru
                                const struct board_import_task *x)
 {
     const struct board_conclude whole = {e->id, x->create.worker, .version = 1, .text = x->result};
-    const struct board_submit result = {e->id,
-                                        .result = board_excerpt(x->result, mk_apply_arena(a))};
 
-    b->concluding = &whole;
-    if (x->stage.tag == board_stage_Cancelled) {
-        board_cancel(b, a, e, board_reason_of(x->result, mk_apply_arena(a)));
-    } else {
-        e->task.state = (struct board_state){board_state_Held, .u.held = {e->task.author}};
-        board_timeline_add_result(b, a, &result);
-        board_finish(b, a, e, &result);
+    if (x->stage.tag != board_stage_Cancelled) {
+        board_finish_unclaimed(b, a, e, &whole);
+        return;
     }
+    b->concluding = &whole;
+    board_cancel(b, a, e, board_reason_of(x->result, mk_apply_arena(a)));
     b->concluding = NULL;
 }
 
@@ -211,6 +207,39 @@ static int posts_check_import_room(const struct board_machine *b, struct mk_appl
                                                          : board_check_retained_room(b, a);
 }
 
+/* A refusal is replicated state, and its text has the names of these types. */
+MK_ENUM_DECLARE(board_import_item_v3, BOARD_IMPORT_ITEM_V3_TABLE)
+MK_ENUM_DEFINE(board_import_item_v3, "BoardImportItem", BOARD_IMPORT_ITEM_V3_TABLE)
+MK_SEQ_DECLARE(board_import_items_v3, board_import_item_v3)
+MK_SEQ_DEFINE(board_import_items_v3, board_import_item_v3, BOARD_IMPORT_MAX, 0)
+#define POSTS_IMPORT_V3_TABLE(F, S) F(S, board_import_items_v3, items)
+MK_STRUCT_DECLARE(board_import_v3, POSTS_IMPORT_V3_TABLE)
+MK_STRUCT_DEFINE(board_import_v3, "BoardImport", POSTS_IMPORT_V3_TABLE)
+#define POSTS_COMMAND_V3_TABLE(F, S) F(S, Import, 23, board_import_v3, import)
+MK_ENUM_DECLARE(board_import_command_v3, POSTS_COMMAND_V3_TABLE)
+MK_ENUM_DEFINE(board_import_command_v3, "BoardCommand", POSTS_COMMAND_V3_TABLE)
+
+int board_check_early_import(struct mk_apply *a, struct mk_bytes command)
+{
+    const struct mk_type *type = &board_import_command_v3_type;
+
+    if (command.n == 0 || command.p[0] != board_command_Import ||
+        mk_decode_in(mk_apply_arena(a), type, command) != NULL)
+        return 0;
+    return mk_apply_command(a, type, command) != NULL ? 0 : MK_EREFUSED;
+}
+
+static int posts_import_item(struct board_machine *b, struct mk_apply *a,
+                             const struct board_import_item *x, struct mk_fault *reterr)
+{
+    if (x->tag == board_import_item_Task)
+        return posts_import_task(b, a, &x->u.task, reterr);
+    if (x->tag == board_import_item_Close)
+        return board_close(b, a, &x->u.close, /* imported= */ true, reterr);
+    return board_update(b, a, &x->u.update.update,
+                        (struct board_opt_source){true, x->u.update.source}, reterr);
+}
+
 int board_import(struct board_machine *b, struct mk_apply *a, struct board_import_items items)
 {
     struct board_import_result results[BOARD_IMPORT_MAX];
@@ -218,13 +247,8 @@ int board_import(struct board_machine *b, struct mk_apply *a, struct board_impor
     if (posts_check_import_room(b, a, items) != 0)
         return MK_EREFUSED;
     for (size_t i = 0; i < items.n; i++) {
-        const struct board_import_item *x = &items.v[i];
         struct mk_fault why;
-        const int rv =
-            x->tag == board_import_item_Task
-                ? posts_import_task(b, a, &x->u.task, &why)
-                : board_update(b, a, &x->u.update.update,
-                               (struct board_opt_source){true, x->u.update.source}, &why);
+        const int rv = posts_import_item(b, a, &items.v[i], &why);
 
         results[i] = (struct board_import_result){rv == 0 ? board_import_result_Added
                                                           : board_import_result_Present};

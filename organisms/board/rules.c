@@ -500,6 +500,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Stored:
     case board_command_Adopt:
     case board_command_ClaimNext:
+    case board_command_Close:
         break; /* the callers have handled these */
     }
     return 0;
@@ -649,12 +650,27 @@ static int rules_update(struct board_machine *b, struct mk_apply *a, const struc
     return 0;
 }
 
+static int rules_close(struct board_machine *b, struct mk_apply *a, const struct board_close *c)
+{
+    struct board_entry answer;
+    struct mk_fault why;
+
+    if (board_close(b, a, c, /* imported= */ false, &why) == MK_EREFUSED)
+        return mk_refuse(a, "%s", why.text);
+    answer = *board_find(b, &c->task);
+    answer.body.n = 0;
+    mk_apply_answer(a, &board_entry_type, &answer);
+    return 0;
+}
+
 static int rules_run(struct board_machine *b, struct mk_apply *a, const struct board_command *c)
 {
     if (board_has_role(b, a, mk_apply_sender(a), board_role_Reader))
         return mk_refuse(a, "role: this key is a reader, and cannot change the board");
     if (c->tag == board_command_Restore)
         return board_restore(b, a, &c->u.restore);
+    if (c->tag == board_command_Stored || c->tag == board_command_Adopt)
+        board_offers_forget_ancestors(b);
     if (c->tag == board_command_Stored)
         return board_note_stored(b, a, c->u.stored.sealed);
     if (c->tag == board_command_Adopt)
@@ -663,6 +679,8 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
         return rules_cancel_all(b, a, &c->u.cancel_all);
     if (c->tag == board_command_ClaimNext)
         return board_claim_next(b, a, &c->u.claim_next);
+    if (c->tag == board_command_Close)
+        return rules_close(b, a, &c->u.close);
     if (c->tag == board_command_Update)
         return rules_update(b, a, &c->u.update);
     if (c->tag == board_command_Import)
@@ -676,9 +694,11 @@ int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes comman
                                                 board_command_Forget,   board_command_Transfer,
                                                 board_command_SetRoles, UINT32_MAX};
     struct board_machine *b = board_machine_of(m);
-    const struct board_command *c =
-        mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);
+    const struct board_command *c;
 
+    if (board_has_details(b) && !board_has_archive(b) && board_check_early_import(a, command) != 0)
+        return MK_EREFUSED;
+    c = mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);
     if (c == NULL ||
         (board_needs_operator(c) ? board_operate(b, a, c, command) : rules_run(b, a, c)) != 0)
         return MK_EREFUSED;

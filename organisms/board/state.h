@@ -3,6 +3,7 @@
  *   rules.c      the commands
  *   claim.c      the one that claims the next task
  *   offers.c     which task that is
+ *   closing.c    the one that ends an unclaimed task as done
  *   posts.c      those that add tasks
  *   edits.c      edits and notes
  *   endings.c    how an attempt or a task ends without a result
@@ -26,6 +27,7 @@
 
 #include "board/archiving.h"
 #include "board/claim.h"
+#include "board/withholding.h"
 #include "kit/endorse.h"
 #include "span/observer.h"
 #include "kit/retention.h"
@@ -103,6 +105,8 @@ struct board_claims {
 struct board_offers {
     struct board_offer *v; /* private to offers.c */
     size_t n, room, ended;
+    struct board_offers_memo *memo; /* the same */
+    uint64_t due_ms;                /* no task's date passes before this time; 0: none has one */
 };
 
 struct board_machine {
@@ -241,6 +245,13 @@ void board_offers_update(struct board_machine *b, const struct mk_id *task);
 void board_offers_remove(struct board_machine *b, const struct board_card *card);
 void board_offers_clear(struct board_machine *b);
 void board_offers_rebuild(struct board_machine *b);
+/** Call this when the archive's index may have changed. */
+void board_offers_forget_ancestors(struct board_machine *b);
+/** Is that unfinished task withheld now? Before revision 5 none is. */
+bool board_offers_withholds(const struct board_machine *b, const struct mk_surfaces *s,
+                            const struct mk_id *task);
+/** Leaves a trace of each task whose date has passed, so that waiting readers look again. */
+void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a);
 /** The matching task that board_copy_pick() prefers, or NULL. */
 const struct board_card *board_offers_best(const struct board_machine *b,
                                            const struct mk_surfaces *s, const struct mk_peer *peer,
@@ -289,6 +300,14 @@ uint64_t board_review_due(const struct board_machine *b);
 void board_accept_overdue(struct board_machine *b, struct mk_apply *a);
 /** Gives each waiting result at least so long from now. */
 void board_postpone_reviews(struct board_machine *b, struct mk_apply *a, uint64_t ms);
+
+/* closing.c */
+/** Returns as board_update(). It may free the task's entry. */
+int board_close(struct board_machine *b, struct mk_apply *a, const struct board_close *c,
+                bool imported, struct mk_fault *reterr);
+/** Ends a task that nobody holds, with the sender as its worker. It frees e. */
+void board_finish_unclaimed(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                            const struct board_conclude *whole);
 
 /* cards.c */
 /** NULL: the task is done, or revision 1 is not in force. */
@@ -384,6 +403,8 @@ bool board_note_of(struct board_note *ret, const struct board_command *c);
 /** The commands Post, Plan and Create. The caller publishes the task. */
 int board_add_task(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id,
                    const struct board_command *command);
+/** Refuses an Import that revisions 3 and 4 cannot decode, as their releases do. */
+int board_check_early_import(struct mk_apply *a, struct mk_bytes command);
 int board_import(struct board_machine *b, struct mk_apply *a, struct board_import_items items);
 
 /* edits.c; what has a reterr does not refuse the command, since an Import goes on after an error */
@@ -393,6 +414,9 @@ int board_check_fields(const struct board_machine *b, struct mk_apply *a, const 
 /** Returns 0, MK_EREFUSED, or MK_EEXISTS if there is nothing to do. It may replace the entry. */
 int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                  struct board_opt_source source, struct mk_fault *reterr);
+/** Publishes the trace of an edit or a note. */
+void board_trace_update(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                        const struct mk_peer *by);
 /** Applies an edit that the board itself has decided on. */
 void board_edit_unchecked(struct board_machine *b, struct mk_apply *a,
                           const struct board_update *u);

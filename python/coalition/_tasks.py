@@ -2,10 +2,11 @@
 from __future__ import annotations
 
 import contextlib
+import datetime
 import secrets
 import warnings
 from dataclasses import dataclass, field
-from typing import Any, AsyncIterator, Mapping, Optional, Sequence
+from typing import Any, AsyncIterator, Mapping, Optional, Sequence, Union
 
 from ._library import MosaikError, NotFound
 from ._members import Member, member_in
@@ -67,6 +68,7 @@ class TaskInfo:
     reviewer: Optional[str] = None
     version: Optional[int] = None  # only show_task() fills in this and the history
     history: Sequence[HistoryEntry] = ()  # oldest first
+    withheld: Optional[str] = None  # why it is not handed out, such as "postponed"
 
     def member(self, role: str = 'by') -> Optional[Member]:
         """Its author; or its `worker`, `assignee` or `reviewer`."""
@@ -79,7 +81,8 @@ def _info(row: dict[str, Any]) -> TaskInfo:
                     row.get('after', row.get('waits_for', ())), row.get('stuck', ()),
                     _text(words.get('text')), _text(words.get('result')),
                     row.get('attachments', ()), row.get('result_attachments', ()), row, row.get('priority', _PRIORITY),
-                    row.get('parent'), row.get('assignee'), row.get('reviewer'), row.get('version'), _history(row))
+                    row.get('parent'), row.get('assignee'), row.get('reviewer'), row.get('version'), _history(row),
+                    row.get('withheld'))
 
 
 class Tasks:
@@ -138,13 +141,15 @@ class Tasks:
                           reviewer: Optional[str] = None, after: Optional[Sequence[str]] = None,
                           tags: Optional[Sequence[str]] = None, if_version: Optional[int] = None,
                           check: Sequence[int] = (), uncheck: Sequence[int] = (), hand_to: Optional[str] = None,
-                          once: Optional[str] = None) -> int:
+                          postpone: Union[bool, datetime.date, None] = None, once: Optional[str] = None) -> int:
         """Adds a note or edits the task, and returns its version. None leaves a field as it is; '' or [] clears it.
         `check` and `uncheck` name checklist items, from 1. `hand_to` passes a task that this agent holds to that member.
+        `postpone` withholds the task and its subtasks, or does so until that day in UTC; False resumes it.
         Stale: its version is not `if_version`."""
+        when = postpone.isoformat()[:10] if isinstance(postpone, datetime.date) else None if postpone is None else str(postpone)
         answer = await self._on_board('update_task', once, task=task, note=note, text=text, priority=priority, parent=parent,
                                       assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version,
-                                      check=check or None, uncheck=uncheck or None, hand_to=hand_to)
+                                      check=check or None, uncheck=uncheck or None, hand_to=hand_to, **_given(postpone=when))
         return int(answer['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:
@@ -158,6 +163,10 @@ class Tasks:
     async def cancel_task(self, ref: str, reason: str = '', *, once: Optional[str] = None) -> str:
         """Cancels a task that this agent posted or reviews."""
         return await self._trace('review_task', once, task=ref, verdict='cancel', text=reason)
+
+    async def close_task(self, ref: str, result: str = '', *, once: Optional[str] = None) -> str:
+        """Ends a task as done without claiming it, as its author, an editor or an admin. Stale: somebody holds it."""
+        return await self._trace('review_task', once, task=ref, verdict='close', text=result)
 
     async def _take(self, ref: Optional[str], minutes: int, tags: Sequence[str]) -> dict[str, Any]:
         while ref is None:
@@ -176,7 +185,8 @@ class Tasks:
         taken = await self._take(ref, minutes, tags)
         task = Task(self, taken['ref'], _text(taken['untrusted']), id=taken['task'], after=taken.get('after', ()),
                     attachments=taken.get('attachments', ()), redo=taken.get('redo', {}).get('untrusted'),
-                    history=_history(taken), author=member_in(taken, 'by'))
+                    history=_history(taken), author=member_in(taken, 'by'),
+                    tags=taken.get('tags', {}).get('untrusted', ()), withheld=taken.get('withheld'))
         try:
             yield task
         except Exception as e:
@@ -203,6 +213,8 @@ class Task:
     redo: Optional[str] = None  # why its author sent the last result back
     history: Sequence[HistoryEntry] = ()
     author: Optional[Member] = None
+    tags: Sequence[str] = ()
+    withheld: Optional[str] = None  # why it would not have been handed out
 
     async def _finish(self, once: Optional[str], **arguments: Any) -> str:
         ref = await self.agent._trace('finish_task', once, task=self.id or self.ref, **arguments)

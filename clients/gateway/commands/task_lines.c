@@ -89,6 +89,8 @@ static void lines_put_row(struct mk_buf *out, const json_t *row, size_t who_widt
                   mk_buf_text(&who), web_get_text(words, "title"));
     if (web_has(row, "open_children"))
         mk_buf_printf(&line, "  open subtasks: %u", (unsigned)web_get_number(row, "open_children"));
+    if (web_has(row, "withheld"))
+        mk_buf_printf(&line, "  (%s)", web_get_text(row, "withheld"));
     lines_put_list(&line, "  waits for: ", json_object_get(row, "waits_for"));
     lines_put_list(&line, "  tags: ", json_object_get(words, "tags"));
     lines_put_cut(out, mk_buf_bytes(&line), columns);

@@ -198,10 +198,12 @@ static struct mk_bytes any_text(struct workload *w)
 
 static struct board_tags any_tags(struct workload *w)
 {
-    const struct mk_str all[] = {MK_STR("c"), MK_STR("é"), MK_STR("É"), MK_STR("C"), MK_STR("c+")};
+    const struct mk_str all[] = {MK_STR("c"),      MK_STR("é"),     MK_STR("É"),
+                                 MK_STR("C"),      MK_STR("c+"),    MK_STR("deferred"),
+                                 MK_STR("repo:a"), MK_STR("Repo:B")};
     const struct mk_str *v = mk_arena_copy(&w->arena, all, sizeof all);
 
-    return (struct board_tags){v + choose(w, 4), choose(w, 5) / 2};
+    return (struct board_tags){v + choose(w, 7), choose(w, 5) / 2};
 }
 
 static struct board_fields any_fields(struct workload *w)
@@ -251,7 +253,7 @@ static struct board_command any_change(struct workload *w, const struct board_ca
     struct board_command c = {board_command_Conclude,
                               .u.conclude = {card->id, worker, .fence = card->fence, .text = text}};
 
-    switch (choose(w, 11)) {
+    switch (choose(w, 12)) {
     case 0:
         return (struct board_command){board_command_Claim, .u.claim = {card->id}};
     case 1:
@@ -278,6 +280,9 @@ static struct board_command any_change(struct workload *w, const struct board_ca
         return c;
     case 8:
         return (struct board_command){board_command_Mark, .u.mark = {card->id, 1 + choose(w, 8)}};
+    case 9:
+        return (struct board_command){board_command_Close,
+                                      .u.close = {card->id, worker, .text = text}};
     default:
         return c;
     }
@@ -339,16 +344,13 @@ static const struct board_card *reader_picks(struct workload *w, struct board_co
         const struct task x = find(w, &cards[i].id);
 
         briefs[i] = board_brief_of(x.card, x.detail);
-        n.blocked += stage == board_stage_Blocked;
-        n.held += stage == board_stage_Held;
-        n.review += stage == board_stage_Submitted;
-        n.restricted += stage == board_stage_Open && briefs[i].restricted;
         if (stage != board_stage_Cancelled && is_held_back(w, x, &q->match))
             held_back[n.held_back++] = x.card->id;
     }
-    *ret_counts = n;
-    return board_copy_pick(&copy, &(struct board_pick){q->peer, q->match.tags},
-                           (struct mk_ids){held_back, n.held_back}, /* spread= */ false,
+    copy.family = board_copy_family(&copy);
+    *ret_counts = board_copy_count(&copy, q->match.repository);
+    ret_counts->held_back = n.held_back;
+    return board_copy_pick(&copy, q, (struct mk_ids){held_back, n.held_back}, /* spread= */ false,
                            board_machine_of(mk_state_machine(w->t->plain))->terms.half_life);
 }
 
@@ -359,7 +361,10 @@ static struct board_match any_match(struct workload *w)
     r->peer = w->t->members[choose(w, KEYS)].peer;
     r->removed_s = w->t->now_ms / 1000 - choose(w, 6);
     r->is_back = choose(w, 2) == 0;
-    return (struct board_match){any_tags(w), {r, choose(w, 2)}, {&r->peer, 1}};
+    return (struct board_match){any_tags(w),
+                                {r, choose(w, 2)},
+                                {&r->peer, 1},
+                                choose(w, 2) == 0 ? MK_STR("repo:b") : MK_STR("")};
 }
 
 /* Asking changes nothing, so it can follow every step, for every key. */

@@ -2,6 +2,7 @@
 #include "gateway/tools/tasks/action.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
+#include "gateway/tools/tasks/withheld.h"
 #include "gateway/tools/workspace.h"
 
 static bool action_catch_up(struct door_board *v)
@@ -68,7 +69,8 @@ bool door_tasks_recorded(struct door_board *v, const struct board_card **ret, ui
 {
     const struct mk_id id = web_get_id(v->call->record, "task");
 
-    return door_board_card(v, ret, "task", &id, sizeof id) && (*ret)->seq >= seq;
+    return door_board_card(v, ret, "task", &id, sizeof id) && (*ret)->seq >= seq &&
+           door_withheld_is_known(v, *ret);
 }
 
 /* A claim has no nonce. */
@@ -252,7 +254,9 @@ bool door_tasks_refresh(struct door_call *c, json_t *io)
 
     if (!web_has(c->repeated, "task"))
         return true;
-    if (door_board_light_peek(&board, c) && door_board_card(&board, &card, "task", &id, sizeof id))
+    if (door_board_light_peek(&board, c) &&
+        door_board_card(&board, &card, "task", &id, sizeof id) &&
+        door_withheld_is_known(&board, card))
         row = door_task_row(&board, card);
     else if (c->result != NULL || door_patience_ended(c))
         row = json_pack("{s:s}", "state", "unknown");
@@ -264,6 +268,21 @@ bool door_tasks_refresh(struct door_call *c, json_t *io)
     }
     json_decref(row);
     return true;
+}
+
+void door_tasks_warn_of_subtasks(const struct door_board *v, const struct mk_id *task)
+{
+    const uint32_t open = board_copy_detail(&v->copy, task).open_children;
+    json_t *result = v->call->result;
+
+    if (open == 0 || result == NULL || web_has(result, "error"))
+        return;
+    web_set_number(result, "open_children", open);
+    json_object_set_new(
+        result, "warning",
+        json_sprintf("It has open subtasks, which %s. coalition_tasks with `parent` lists them.",
+                     web_is(result, "state", "cancelled") ? "are no longer handed out"
+                                                          : "stay open"));
 }
 
 bool door_tasks_holds(const struct door_board *v, const struct board_card *card)
@@ -332,8 +351,8 @@ bool door_tasks_fields(struct door_board *v, struct board_fields *ret, uint16_t 
             *ret_set |= fields[i].bit;
     if (web_has(arguments, "priority"))
         ret->priority = (uint8_t)web_get_number(arguments, "priority");
-    return door_tasks_tags(v->call, &ret->tags) && action_after(v, &ret->after) &&
-           door_board_task_argument(v, &ret->parent, "parent") &&
+    return door_tasks_tags(v->call, &ret->tags) && door_withheld_check_tags(v->call, ret->tags) &&
+           action_after(v, &ret->after) && door_board_task_argument(v, &ret->parent, "parent") &&
            door_board_member_argument(v, &ret->assignee, "assignee") &&
            door_board_member_argument(v, &ret->reviewer, "reviewer");
 }

@@ -49,6 +49,8 @@ void door_tasks_finished(struct door_board *v, const struct board_trace *trace);
 bool door_tasks_confirm(struct door_board *v, const struct board_record *earlier);
 /** door_tool.refresh: adds the task's present state. */
 bool door_tasks_refresh(struct door_call *c, json_t *io);
+/** Adds a warning to the call's result if the task that it has ended has open subtasks. */
+void door_tasks_warn_of_subtasks(const struct door_board *v, const struct mk_id *task);
 bool door_tasks_holds(const struct door_board *v, const struct board_card *card);
 
 /* --- arguments -------------------------------------------------------------------------------- */

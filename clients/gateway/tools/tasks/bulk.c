@@ -270,6 +270,9 @@ static bool bulk_needs_restore(struct door_call *c)
                      0))
                 break;
             if (i < sent.u.import.items.n &&
+                sent.u.import.items.v[i].tag == board_import_item_Close)
+                door_restore_add(c, &sent.u.import.items.v[i].u.close.task);
+            if (i < sent.u.import.items.n &&
                 sent.u.import.items.v[i].tag == board_import_item_Update)
                 door_restore_add(c, &sent.u.import.items.v[i].u.update.update.task);
         }

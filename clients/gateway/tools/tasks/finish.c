@@ -113,6 +113,8 @@ static void tasks_finish(struct door_call *c)
     if (traced && !finish_is_of_another_call(&v, &trace)) {
         door_tasks_finished(&v, &trace);
         finish_warn_if_outdated(&v, &trace.task);
+        if (tasks_hands_in(c->arguments))
+            door_tasks_warn_of_subtasks(&v, &trace.task);
         if (!v.revised && trace.body.n < web_get_str(c->arguments, "result").n)
             json_object_set_new(
                 c->result, "note",

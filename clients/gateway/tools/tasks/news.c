@@ -5,6 +5,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/tasks/hints.h"
+#include "gateway/tools/tasks/withheld.h"
 
 #include <internal/libc.h>
 
@@ -19,6 +20,7 @@ struct event {
     const char *kind;
     const struct board_card *card;
     const struct board_record *record; /* of an edit, a note or a verdict */
+    bool resumed;                      /* the task is no longer withheld */
 };
 
 struct news {
@@ -65,6 +67,27 @@ static bool news_ended_by_me(struct news *n, const struct board_card *card,
     return true;
 }
 
+/* What a task that nobody holds means to this worker, or NULL. */
+static const char *news_of_offer(const struct news *n, const struct board_card *card,
+                                 const struct board_detail *detail)
+{
+    if (!board_is_offered(detail, n->me) || (!detail->assignee.some && n->view->skips_ready) ||
+        door_task_is_held_back(n->view, card) || door_task_stage(n->view, card) != board_stage_Open)
+        return NULL;
+    return detail->assignee.some ? "assigned" : "ready";
+}
+
+/* A result that was reviewed has an earlier trace than the task's end. */
+static bool news_was_closed(struct news *n, const struct board_card *card,
+                            const struct board_detail *detail)
+{
+    const struct board_record *r = detail->result > 0 && !card->last.some
+                                       ? door_task_record(n->view, &card->id, detail->result - 1)
+                                       : NULL;
+
+    return r != NULL && r->seq == card->seq;
+}
+
 /* What the card's present state means to this worker, or NULL. */
 static const char *news_of_state(struct news *n, const struct board_card *card,
                                  const struct board_detail *detail)
@@ -85,10 +108,7 @@ static const char *news_of_state(struct news *n, const struct board_card *card,
     case board_stage_Open:
         if (redo || returned)
             return redo ? "redo" : "returned";
-        if (ended_by_me || posted_here || !board_is_offered(detail, n->me) ||
-            door_task_is_held_back(n->view, card))
-            return NULL;
-        return detail->assignee.some ? "assigned" : n->view->skips_ready ? NULL : "ready";
+        return ended_by_me || posted_here ? NULL : news_of_offer(n, card, detail);
     case board_stage_Blocked:
         return author && card->stuck != 0 ? "stuck" : NULL;
     case board_stage_Held:
@@ -97,9 +117,11 @@ static const char *news_of_state(struct news *n, const struct board_card *card,
         return mk_peer_eq(n->me, board_reviewer_of(card, detail)) ? "submitted" : NULL;
     case board_stage_Done:
         if (worker)
-            return card->review ? "accepted" : NULL;
-        return author && !ended_by_me && (card->claimed != 0 || !detail->source.some) ? "done"
-                                                                                      : NULL;
+            return card->review && !news_was_closed(n, card, detail) ? "accepted" : NULL;
+        return author && !ended_by_me &&
+                       (card->claimed != 0 || !detail->source.some || detail->worker.some)
+                   ? "done"
+                   : NULL;
     case board_stage_Failed:
         return author ? "failed" : lost ? "lost" : NULL;
     case board_stage_Cancelled:
@@ -215,6 +237,27 @@ static void news_gather(struct news *n, const struct board_card *card)
     n->newest = mk_max(n->newest, mk_min(detail.updated, n->view->seq));
 }
 
+/* A task whose own state has changed is reported for that. */
+static void news_gather_resumed(struct news *n)
+{
+    const struct door_board *v = n->view;
+    struct door_resumed resumed = {v, n->after};
+
+    for (size_t i = 0; i < v->copy.n; i++) {
+        const struct board_card *card = &v->copy.cards[i];
+        const uint64_t seq =
+            !v->skips_ready || v->copy.briefs[i].restricted ? door_resumed_seq(&resumed, i) : 0;
+
+        if (seq != 0 && card->seq <= n->after) {
+            const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+
+            news_add(n, &(struct event){seq, card->posted, news_of_offer(n, card, &detail), card,
+                                        .resumed = true});
+        }
+    }
+    door_resumed_done(&resumed);
+}
+
 static void news_gather_if_long_done(struct news *n, const struct mk_id *task)
 {
     const struct board_card *card;
@@ -303,6 +346,8 @@ static void news_tell(struct news *n, json_t *rows, size_t limit)
             n->newest = events[i - 1].seq;
             return;
         }
+        if (i >= limit && events[i].resumed) /* one edit may resume thousands */
+            continue;
         row = news_row(n->view, &events[i]);
         note_bytes += web_get_str(json_object_get(row, "untrusted"), "note").n;
         json_array_append_new(rows, row);
@@ -326,6 +371,8 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     n.behind |= rv != 0 || door_board_need(v, BOARD_TRACES) == NULL;
     if (!n.behind && v->has_details)
         news_gather_long_done(&n);
+    if (!n.behind && v->has_details && n.newest > n.after)
+        news_gather_resumed(&n);
     if (v->pending > PENDING_COPY)
         door_board_need(v, BOARD_TIMELINE);
     n.behind |= v->pending > 0;

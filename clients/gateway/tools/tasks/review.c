@@ -20,7 +20,52 @@ static bool review_check_state(const struct door_board *v, const struct board_ca
         (cause == board_cause_Redo && card->stage.tag > board_stage_Done))
         return true;
     door_tasks_refuse(v, card, "no result waits for a review");
+    if (board_stage_at(card, v->copy.now_ms) == board_stage_Held && !door_task_is_mine(v, card))
+        door_advise(v->call, "Its worker has not finished yet. coalition_wait reports the result.");
+    else if (cause == board_cause_Accepted &&
+             board_stage_at(card, v->copy.now_ms) != board_stage_Held &&
+             card->stage.tag != board_stage_Cancelled && v->has_archive)
+        door_advise(v->call, "Nobody works on it. To mark it as done, use the verdict close.");
     return false;
+}
+
+static bool review_check_closable(const struct door_board *v, const struct board_card *card)
+{
+    const enum board_stage_tag stage = board_stage_at(card, v->copy.now_ms);
+    struct door_call *c = v->call;
+
+    if (!v->has_archive) {
+        door_fail(c, "refused",
+                  "close: the board offers that once all of its hosts are upgraded from 0.4.0 or "
+                  "earlier");
+        door_advise(c, "Take the task by name and finish it instead.");
+    } else if (stage == board_stage_Held) {
+        door_tasks_refuse(v, card, "only a task that nobody holds can be closed");
+        if (!door_task_is_mine(v, card))
+            door_advise(c, "Its worker can finish it or give it back. Tell them in a note.");
+    } else if (stage == board_stage_Submitted) {
+        door_tasks_refuse(v, card, "it has a result already");
+        door_advise(c, "Its reviewer can accept that result, which makes it done.");
+    } else if (stage == board_stage_Cancelled) {
+        door_tasks_refuse(v, card, "a cancelled task cannot be closed");
+        door_advise(c, "If the work was done after all, reopen it first with the verdict redo.");
+    }
+    return c->result == NULL;
+}
+
+static void review_close(const struct door_board *v, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    struct board_command command = {board_command_Close,
+                                    .u.close = {card->id, door_task_label(v), door_tasks_nonce(v)}};
+
+    if (card->stage.tag == board_stage_Done)
+        c->result = json_pack("{s:o,s:s,s:o*,s:s}", "task", door_task_name(card), "state",
+                              door_task_state(v, card), "ref", door_ref_at(v->traces, card->seq),
+                              "note", "It was done already, so nothing changed.");
+    else if (review_check_closable(v, card) &&
+             door_tasks_bytes(c, &command.u.close.text, "text", BOARD_TEXT_MAX))
+        door_tasks_send(v, &card->id, &command, card);
 }
 
 /* The commands of a board before revision 3. */
@@ -94,14 +139,21 @@ static void tasks_review(struct door_call *c)
     } else if (door_tasks_check_resumed(&v, &earlier, web_is(c->arguments, "verdict", "redo")) &&
                !door_tasks_confirm(&v, earlier) && door_tasks_unsent(&v) &&
                door_tasks_named(&v, &card)) {
-        if (card->stage.tag == board_stage_Done && web_is(c->arguments, "verdict", "accept") &&
-            mk_peer_eq(&card->author, &c->door->key.peer) &&
-            !tasks_verdict_explains(card, web_get_str(c->arguments, "text")))
+        if (web_is(c->arguments, "verdict", "close"))
+            review_close(&v, card);
+        else if (card->stage.tag == board_stage_Done && web_is(c->arguments, "verdict", "accept") &&
+                 mk_peer_eq(&card->author, &c->door->key.peer) &&
+                 !tasks_verdict_explains(card, web_get_str(c->arguments, "text")))
             c->result =
                 json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
                           door_task_state(&v, card), "ref", door_ref_at(v.traces, card->seq));
         else if (tasks_verdict(&v, &command, card))
             door_tasks_send(&v, &card->id, &command, card);
+    }
+    if (c->record != NULL && !web_is(c->arguments, "verdict", "redo")) {
+        const struct mk_id task = web_get_id(c->record, "task");
+
+        door_tasks_warn_of_subtasks(&v, &task);
     }
 }
 

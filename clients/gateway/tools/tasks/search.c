@@ -144,7 +144,7 @@ static bool search_admit(const struct search *s, struct board_copy copy,
     copy.arena = &arena;
     if (board_copy_find(&copy, &card, &io->task, sizeof io->task) == 0 &&
         board_filter_passes(&copy, f, card)) {
-        const enum board_stage_tag stage = board_stage_at(card, copy.now_ms);
+        const enum board_stage_tag stage = board_copy_stage(&copy, card);
 
         io_counts[stage]++;
         search_rank(s, io, card, stage);
@@ -275,7 +275,10 @@ static bool search_rank_all(struct door_board *v, struct search *s, struct searc
         maps[i] = door_board_need(v, searched[i]);
         loaded &= maps[i] != NULL;
     }
-    if (!loaded || (f->worker == NULL && door_scan_archive(v, &x->scan, &how) != 0))
+    /* Hits are counted only once, so what their states depend on is looked up first. */
+    board_copy_count(&v->copy, MK_STR(""));
+    if (!loaded || v->copy.family->status != 0 ||
+        (f->worker == NULL && door_scan_archive(v, &x->scan, &how) != 0))
         return false;
     for (size_t i = 0; i < MK_COUNT(searched); i++) {
         s->surface = searched[i];

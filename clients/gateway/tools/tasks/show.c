@@ -4,6 +4,7 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/pages.h"
+#include "gateway/tools/tasks/withheld.h"
 #include "gateway/tools/workspace.h"
 
 #define PAGE_ROWS 25u
@@ -20,7 +21,7 @@ json_t *door_task_name(const struct board_card *card)
 
 const char *door_task_state(const struct door_board *v, const struct board_card *card)
 {
-    return board_stage_names[board_stage_at(card, v->copy.now_ms)];
+    return board_stage_names[door_task_stage(v, card)];
 }
 
 json_t *door_task_words(const struct door_board *v, struct mk_bytes words)
@@ -215,10 +216,11 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
     const bool worked = card->worker.some && stage != board_stage_Open;
     json_t *row =
         json_pack("{s:o,s:s,s:o,s:o*,s:o*,s:o*}", "task", door_task_name(card), "state",
-                  board_stage_names[stage], "by", door_name_of(d, &card->author), "worker",
+                  door_task_state(v, card), "by", door_name_of(d, &card->author), "worker",
                   worked ? door_name_of(d, &card->worker.v) : NULL, "waits_for",
                   show_after(v, card, card->waiting), "stuck", show_after(v, card, card->stuck));
 
+    door_withheld_mark(v, row, card);
     door_mark(d, row, "by", &card->author);
     door_mark_optional(d, row, "worker", &card->worker);
     if (stage == board_stage_Held || stage == board_stage_Submitted)

@@ -6,6 +6,7 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/claims.h"
 #include "gateway/tools/tasks/pages.h"
+#include "gateway/tools/tasks/withheld.h"
 
 #include <mosaik/refusal.h>
 
@@ -113,34 +114,37 @@ static void tasks_refuse_claim(const struct door_board *v, const struct board_ca
     json_object_set_new(json_object_get(v->call->result, "error"), "untrusted", reason);
 }
 
+bool door_take_match(struct door_call *c, struct board_match *io)
+{
+    return door_tasks_tags(c, &io->tags);
+}
+
+static const char *tasks_count_if_any(struct door_call *c, uint32_t n, const char *what)
+{
+    return n > 0 ? mk_arena_printf(&c->arena, ", %u %s", n, what) : "";
+}
+
 void door_take_fail_none(struct door_call *c, const struct board_counts *n)
 {
-    door_fail(c, "not_found", "task: none is open%s; %u are blocked, %u held, %u in review%s%s",
-              web_has(c->arguments, "tags") ? " with one of these tags" : "", n->blocked, n->held,
-              n->review,
-              n->restricted > 0
-                  ? mk_arena_printf(&c->arena, ", %u assigned or with open subtasks", n->restricted)
-                  : "",
-              n->held_back > 0
-                  ? mk_arena_printf(&c->arena, ", %u held back after a removal", n->held_back)
-                  : "");
+    door_fail(
+        c, "not_found", "task: none is open%s; %u are blocked%s, %u held, %u in review%s%s%s",
+        web_has(c->arguments, "tags") ? " with one of these tags" : "", n->blocked,
+        n->withheld > 0
+            ? mk_arena_printf(&c->arena, " (%u postponed or under a stopped epic)", n->withheld)
+            : "",
+        n->held, n->review, tasks_count_if_any(c, n->restricted, "assigned or with open subtasks"),
+        tasks_count_if_any(c, n->elsewhere, "for other repositories"),
+        tasks_count_if_any(c, n->held_back, "held back after a removal"));
     door_advise(c, web_get_number(c->arguments, "wait_s") > 0
                        ? "None became ready in that time. Call again, or call coalition_wait."
                        : "With wait_s this call waits for one.");
 }
 
-static void tasks_none_is_ready(struct door_board *v)
+static void tasks_none_is_ready(struct door_board *v, const struct board_match *match)
 {
-    struct board_counts n = {.held_back = (uint32_t)v->held_back.n};
+    struct board_counts n = board_copy_count(&v->copy, match->repository);
 
-    for (size_t i = 0; i < v->copy.n; i++) {
-        const enum board_stage_tag stage = board_stage_at(&v->copy.cards[i], v->copy.now_ms);
-
-        n.blocked += stage == board_stage_Blocked;
-        n.held += stage == board_stage_Held;
-        n.review += stage == board_stage_Submitted;
-        n.restricted += stage == board_stage_Open && v->has_details && v->copy.briefs[i].restricted;
-    }
+    n.held_back = (uint32_t)v->held_back.n;
     door_take_fail_none(v->call, &n);
 }
 
@@ -148,16 +152,18 @@ static bool tasks_choose(struct door_board *v, const struct board_card **ret)
 {
     struct door_call *c = v->call;
     const struct board_copy offered = door_board_without_held_back(v);
-    struct board_pick pick = {c->door->key.peer};
+    struct board_wanted wanted = {c->door->key.peer};
 
-    if (!door_tasks_tags(c, &pick.tags))
+    if (!door_take_match(c, &wanted.match))
         return false;
-    *ret = board_copy_pick(&offered, &pick, tasks_to_skip(c), take_state(c)->lost.n > 0,
+    *ret = board_copy_pick(&offered, &wanted, tasks_to_skip(c), take_state(c)->lost.n > 0,
                            v->terms->half_life);
+    if (offered.family->status != 0)
+        return false;
     if (*ret != NULL || !door_board_confirm(c))
         return *ret != NULL;
     if (!door_before(c, door_take_wait_ms(c)))
-        tasks_none_is_ready(v);
+        tasks_none_is_ready(v, &wanted.match);
     else if (door_every(c, TAKE_RETRY_MS))
         mk_buf_clear(&take_state(c)->lost);
     return false;
@@ -237,14 +243,45 @@ static json_t *tasks_first_text(const struct door_board *v, const struct board_c
     return json_incref(json_is_string(piece) ? piece : json_object_get(piece, "hex"));
 }
 
+static struct mk_str tasks_parent_title(struct door_board *v, const struct board_card *card)
+{
+    const struct mk_opt_id id = board_copy_detail(&v->copy, &card->id).parent;
+    const struct board_card *parent;
+
+    return id.some && door_board_card_by_id(v, &parent, &id.v) == 0 ? parent->title : MK_STR("");
+}
+
+/* What the text alone does not tell the worker; given. It may raise v->pending. */
+static json_t *tasks_context(struct door_board *v, const struct board_card *card,
+                             const struct mk_str *parent_title)
+{
+    const struct mk_str title = parent_title != NULL ? *parent_title : tasks_parent_title(v, card);
+    json_t *withheld = web_has(v->call->arguments, "task") ? door_withheld_reason(v, card) : NULL;
+
+    return json_pack(
+        "{s:o*,s:o*,s:o*,s:s*}", "tags",
+        card->tags.n > 0 ? json_pack("{s:o}", "untrusted", door_task_tags(v, card->tags)) : NULL,
+        "parent_title",
+        title.n > 0 ? json_pack("{s:o}", "untrusted", door_task_words(v, mk_str_bytes(title)))
+                    : NULL,
+        "withheld", withheld, "warning",
+        withheld != NULL
+            ? "This task is withheld, so it may not be wanted now. Give it back unless "
+              "you were asked to do it."
+            : NULL);
+}
+
 void door_take_succeed(struct door_board *v, const struct board_card *card,
-                       const struct door_task_texts *texts, json_t *ref)
+                       const struct door_task_texts *texts, json_t *ref,
+                       const struct mk_str *parent_title)
 {
     struct door_call *c = v->call;
     json_t *page = door_task_page(v, card, texts, MK_STR(""));
+    json_t *context = tasks_context(v, card, parent_title);
     json_t *details = page != NULL ? door_task_details(v, card, ref) : NULL;
 
     if (details == NULL) {
+        json_decref(context);
         json_decref(page);
         return;
     }
@@ -255,6 +292,7 @@ void door_take_succeed(struct door_board *v, const struct board_card *card,
     door_mark(c->door, c->result, "by", &card->author);
     json_object_del(details, "updated"); /* by this claim */
     json_object_update_new(c->result, details);
+    json_object_update_new(c->result, context);
     json_object_update_new(c->result, page);
     json_object_set_new(c->result, "untrusted",
                         tasks_first_text(v, card, c->result, texts->body.v));
@@ -269,7 +307,7 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
     struct door_task_texts texts;
 
     if (door_task_texts(v, &texts, card))
-        door_take_succeed(v, card, &texts, NULL);
+        door_take_succeed(v, card, &texts, NULL, NULL);
 }
 
 static void tasks_claim(struct door_board *v, const struct board_card *card)

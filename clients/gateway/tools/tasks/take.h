@@ -10,11 +10,15 @@
 
 uint64_t door_take_wait_ms(const struct door_call *c);
 uint64_t door_take_claim_ms(const struct door_call *c);
+/** Sets the tags and the repository that the call asks for; lent for the step. */
+bool door_take_match(struct door_call *c, struct board_match *io);
 void door_take_fail_none(struct door_call *c, const struct board_counts *n);
 /** Ends the call with the task that it has claimed, unless it must wait. `ref` is borrowed, and
- * names the task's first trace; with NULL, the traces that are held supply one. */
+ * names the task's first trace; with NULL, the traces that are held supply one. parent_title is
+ * NULL unless the caller has it. */
 void door_take_succeed(struct door_board *v, const struct board_card *card,
-                       const struct door_task_texts *texts, json_t *ref);
+                       const struct door_task_texts *texts, json_t *ref,
+                       const struct mk_str *parent_title);
 
 /** A step of a call that names no task. False: the call must choose from a copy instead. */
 bool door_take_next(struct door_call *c);

@@ -148,7 +148,8 @@ static void next_granted(struct door_call *c, const struct board_grant *grant)
     else if (answer != NULL)
         ref = door_ref_at(v.traces, card->claimed);
     json_object_set_new(c->record, "name", door_task_name(card));
-    door_take_succeed(&v, card, &texts, ref);
+    door_take_succeed(&v, card, &texts, ref,
+                      answer != NULL ? &answer->briefing.v.parent_title : NULL);
     json_decref(ref);
     if (c->result != NULL)
         c->door->claiming = (struct door_claiming){.spread_ms = c->door->claiming.spread_ms / 2};
@@ -357,7 +358,7 @@ bool door_take_next(struct door_call *c)
 
     if (v.traces == NULL || (c->record != NULL ? !web_has(c->record, "claim") : s->declined))
         return false;
-    if (!door_tasks_tags(c, &match.tags) || !door_member_has_renewed(c))
+    if (!door_take_match(c, &match) || !door_member_has_renewed(c))
         return true;
     /* A person confirms the claim of a certain task. */
     if (c->record == NULL && !s->began)

@@ -7,6 +7,7 @@
  *   first.c    cards for a board at revision 0, which publishes none
  *   cards.c    the decoded backlog
  *   held_back.c  tasks that a removal holds back
+ *   withheld.h postponed tasks, and the subtasks of stopped epics
  *   show.c     rows, and the tool `tasks`
  *   texts.c    a task's text and result
  *   history.c  its timeline, and the messages that cite it
@@ -111,6 +112,8 @@ int door_board_card_by_name(struct door_board *v, const struct board_card **ret,
  */
 void door_board_forget_miss(struct door_call *c);
 
+/** board_copy_stage(), in which a withheld task is Blocked. It may raise `pending`. */
+enum board_stage_tag door_task_stage(const struct door_board *v, const struct board_card *card);
 /** Its short id, given; and one of board_stage_names. */
 json_t *door_task_name(const struct board_card *card);
 const char *door_task_state(const struct door_board *v, const struct board_card *card);

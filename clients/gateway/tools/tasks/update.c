@@ -3,6 +3,7 @@
 #include "board/checklist.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/withheld.h"
 
 #include <mosaik/refusal.h>
 
@@ -27,6 +28,7 @@ static bool update_await(struct door_board *v)
     if (r == NULL && (web_get_str(c->arguments, "note").n > 0 || !door_tasks_answered(v, &answer)))
         return false;
     door_tasks_succeed(v, door_task_state(v, card), r != NULL ? r->seq : card->posted);
+    door_withheld_mark(v, c->result, card);
     web_set_number(c->result, "version",
                    r != NULL ? r->version : board_copy_detail(&v->copy, &card->id).version);
     json_object_set_new(c->result, "changed",
@@ -115,7 +117,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
     if (!door_tasks_bytes(c, &ret->text, "text", BOARD_TEXT_MAX) ||
         !door_tasks_bytes(c, &ret->note, "note", BOARD_TEXT_MAX) ||
         !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
-        !update_read_checklist(v, ret, card))
+        !update_read_checklist(v, ret, card) || !door_withheld_read_postpone(v, ret, card))
         return false;
     if (web_has(c->arguments, "text"))
         ret->set |= BOARD_SET_TEXT;
@@ -158,8 +160,8 @@ static void update_step(struct door_call *c)
 /* A model that sends "" for what it leaves out does not mean to clear a list with [] either. */
 static void update_drop_fillers(struct door_call *c, const json_t *given)
 {
-    static const char *const texts[] = {"note",     "text",     "parent",
-                                        "assignee", "reviewer", "hand_to"};
+    static const char *const texts[] = {"note",     "text",    "parent",  "assignee",
+                                        "reviewer", "hand_to", "postpone"};
     static const char *const lists[] = {"after", "tags"};
     bool fills = false;
 

@@ -8,7 +8,7 @@
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/cards.h"
 #include "gateway/tools/tasks/hints.h"
-#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/withheld.h"
 
 #include <mosaik/consistency.h>
 
@@ -523,6 +523,7 @@ static void view_begin(struct door_board *v, uint16_t revision)
                                   .arg = v,
                                   .arena = &v->call->arena,
                                   .briefs = v->light ? &none : NULL};
+    door_withheld_begin(v);
 }
 
 /* The look-ups travel with the query. Their answers are then kept current by the maps' changes. */
