@@ -17,7 +17,8 @@ static const struct {
     {EVM_ERROR_KNOWN, "already known|alreadyknown|already imported|known transaction"},
     {EVM_ERROR_NONCE_USED, "nonce too low|oldnonce"},
     {EVM_ERROR_LAG, "header not found|header for hash not found|block not found|unknown block|"
-                    "blockoutofrange|block is out of range|could not be found|unfinalized data"},
+                    "blockoutofrange|block is out of range|could not be found|unfinalized data|"
+                    "is not executed|no state available|missing trie node|historical state"},
     {EVM_ERROR_BUSY, "rate limit|rate exceeded|too many requests|per second|try again|timed out|"
                      "timeout|temporarily|no backend|indexing is in progress"},
 };

@@ -9,7 +9,7 @@ enum evm_error {
     EVM_ERROR_INVALID,    /* the call or transaction cannot succeed as things are */
     EVM_ERROR_KNOWN,      /* the node already has the transaction */
     EVM_ERROR_NONCE_USED, /* possibly by this very transaction */
-    EVM_ERROR_LAG,        /* the node does not have that block */
+    EVM_ERROR_LAG,        /* the node does not have that block, or its state */
     EVM_ERROR_BUSY,       /* a rate limit, or trouble behind a gateway */
 };
 

@@ -4,6 +4,7 @@
 #include "world.h"
 
 #include "evm/block.h"
+#include "evm/errors.h"
 #include "evm/mev_boost.h"
 #include "evm/rpc.h"
 #include "web/json.h"
@@ -212,6 +213,22 @@ static void test_an_error_after_sending_does_not_end_the_wait(void **state)
                      MK_ETIMEDOUT);
 }
 
+static void test_a_node_that_lacks_the_state_is_lagging(void **state)
+{
+    static const char *const messages[] = {
+        "block 21 is not executed", "No state available for block 0x15",
+        "missing trie node 1f (path ) state 0x1f is not available, not found",
+        "historical state 1f is not available"};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(messages); i++) {
+        json_t *error = json_pack("{s:s}", "message", messages[i]);
+
+        assert_int_equal(evm_error_of(error), EVM_ERROR_LAG);
+        json_decref(error);
+    }
+}
+
 static bool list_of_zeros_is_read(size_t n)
 {
     struct mk_buf text = {0};
@@ -244,6 +261,7 @@ int main(void)
         cmocka_unit_test(test_abi_offsets_count_from_their_tuple),
         cmocka_unit_test(test_a_send_says_what_went_wrong),
         cmocka_unit_test(test_an_error_after_sending_does_not_end_the_wait),
+        cmocka_unit_test(test_a_node_that_lacks_the_state_is_lagging),
         cmocka_unit_test(test_a_body_of_too_many_values_is_refused),
     };
 
