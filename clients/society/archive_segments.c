@@ -5,6 +5,7 @@
 #include "archive_segments.h"
 
 #include "board/archiving.h"
+#include "board/words.h"
 #include "internal.h"
 #include "kit/forking.h"
 #include "old_tasks.h"
@@ -117,6 +118,9 @@ static void reader_show_record(struct segment_reader *r, struct society_segment_
     struct board_archived record;
 
     if (board_archived_decode(&record, bytes, &a, NULL) == 0 &&
+        (io->source == NULL ||
+         (record.detail.source.some &&
+          board_words_equal(record.detail.source.v.id, mk_str_of(io->source)))) &&
         !(segment->hosts.n > 0 &&
           door_path_exists(mk_arena_printf(&a, "%s/" SOCIETY_ARCHIVE "/tasks/%s.json", io->dir,
                                            MK_HEX(&record.card.id))))) {

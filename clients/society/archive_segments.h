@@ -12,6 +12,7 @@ struct society_segment_walk {
     /** The row is as a file of archive/tasks, and is borrowed. `stated_by` names the host if the
      * record is not certified. `replaced` is true if the task has another record. */
     void (*show)(struct coa_tool *t, json_t *row);
+    const char *source; /* only the tasks that were imported with this id; or NULL */
     size_t shown;
 };
 

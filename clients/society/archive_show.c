@@ -1,6 +1,7 @@
 /* archive_show.c - `society archive`: reads a host's archive (archive.h), also while it is down. */
 #include "archive.h"
 #include "archive_segments.h"
+#include "board/words.h"
 #include "internal.h"
 
 #include <errno.h>
@@ -93,9 +94,10 @@ struct listing {
     void (*show)(struct coa_tool *t, json_t *row, const char *path);
     const char *prefix;  /* of the files' names */
     const char *earlier; /* a part that is shown first, or NULL */
+    const char *source;  /* only the tasks that were imported with this id; or NULL */
 };
 
-static int show_file(struct coa_tool *t, const struct listing *l, const char *path)
+static int show_file(struct coa_tool *t, bool *io_found, const struct listing *l, const char *path)
 {
     struct mk_buf file = {0};
     struct mk_fault fault;
@@ -103,13 +105,17 @@ static int show_file(struct coa_tool *t, const struct listing *l, const char *pa
 
     for (struct mk_str rest = {(const char *)file.p, file.n}; rv == 0 && rest.n > 0;) {
         json_t *row = door_parse(mk_str_bytes(mk_str_cut(&rest, '\n')));
+        const json_t *source = json_object_get(json_object_get(row, "detail"), "source");
+        const bool wanted =
+            l->source == NULL || board_words_equal(web_get_str(source, "id"), mk_str_of(l->source));
 
         if (!json_is_object(row))
             rv = mk_fault(&fault, MK_ECORRUPT, "%s: it is damaged; restore it from a backup", path);
-        else if (t->json)
+        else if (wanted && t->json)
             web_print(t, json_incref(row));
-        else
+        else if (wanted)
             l->show(t, row, path);
+        *io_found |= wanted;
         json_decref(row);
     }
     mk_buf_done(&file);
@@ -137,10 +143,10 @@ static int show_folder(struct coa_tool *t, bool *io_found, const char *dir, cons
     }
     for (; *paths != NULL; paths++) {
         if (strncmp(strrchr(*paths, '/') + 1, l->prefix, strlen(l->prefix)) == 0) {
-            const int shown = show_file(t, l, *paths);
+            const int shown = show_file(t, io_found, l, *paths);
 
             status = status != 0 ? status : shown;
-            *io_found = true;
+            *io_found |= shown != 0 || l->source == NULL;
         }
     }
     return status;
@@ -161,7 +167,7 @@ static int show_all(struct coa_tool *t, const char *dir, const struct listing *l
         status = status != 0 ? status : walked;
         found |= segments->shown > 0 || walked != 0;
     }
-    if (!found && l->prefix[0] != '\0')
+    if (!found && (l->prefix[0] != '\0' || l->source != NULL))
         return coa_tool_error(t, MK_ENOTFOUND,
                               "this host's archive has no such task; look on the board");
     if (!found && !t->json)
@@ -202,9 +208,12 @@ int society_archive_show(struct coa_tool *t)
     } else if (coa_tool_has(t, "--artifacts")) {
         l = (struct listing){"artifacts", ".json", show_artifact, ""};
         show_missing_files(t, dir);
-    } else if (task != NULL) {
-        if (!board_name_parse(&id, &segments.bytes, mk_str_of(task)))
+    } else if (task != NULL && !board_name_parse(&id, &segments.bytes, mk_str_of(task))) {
+        if (task[0] == '\0')
             return coa_tool_misuse(t, "--task: expected an id such as t-49673f4e");
+        l.show = show_task;
+        l.source = segments.source = task;
+    } else if (task != NULL) {
         l.show = show_task;
         l.prefix = mk_arena_printf(&t->arena, "%.*s", (int)(2 * segments.bytes), MK_HEX(&id));
         segments.task = &id;

@@ -46,6 +46,9 @@ def founder_alone(team):
     assert len(set(team.ids)) == len(team.ids) and not (team.folder / 'team/archive/tasks').exists()
     name, state, title = team.does('society', 'archive', 'team').splitlines()[0].split(' ', 2)
     assert state == 'done' and f'Result by ann:\nResult {title[4:]}' in team.does('society', 'archive', 'team', '--task', name)
+    assert (team.does('society', 'archive', 'team', '--task', f'BD-{title[4:]}') ==
+            team.does('society', 'archive', 'team', '--task', name))
+    assert 'no such task' in team.does('society', 'archive', 'team', '--task', 'bd-600', status=1)
     assert team.does('society', 'archive', 'team', '--missing', '--json') == ''
     team.founder.says("begun to move to the board's archive")
 
