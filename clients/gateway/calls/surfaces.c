@@ -126,6 +126,11 @@ bool door_is_acl_refusal(int err, const struct mk_fault *fault)
 const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
                                struct mk_arena *a)
 {
+    if (k->is_unlisted)
+        return mk_arena_printf(a,
+                               "%s does not let you %s, because it does not list your key. Tell "
+                               "your owner to ask its operator for `coalition rotate --admit %s`",
+                               k->name, writes ? "act" : "in", MK_HEX(&d->key.peer));
     return mk_arena_printf(a,
                            "%s does not let you %s. Ask its operator for an invitation, or a "
                            "ticket: --sub %s --aud %s%s",

@@ -22,6 +22,7 @@ struct door_component {
     struct mk_bond *bond;       /* NULL until it is first needed */
     struct mk_bond_watch watch;
     bool refuses_reads, refuses_writes; /* its ACL did, at the last try with the present tickets */
+    bool is_unlisted;                   /* that refusal came from a list of peers */
     const char *rollback; /* what callers are told once it went back to older data; or NULL */
 };
 

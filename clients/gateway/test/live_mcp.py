@@ -335,5 +335,19 @@ def gone(bed):
         door.fails('starting', 'read', surface=PRICES)
 
 
+def unlisted(bed):
+    """an agent whose key an organism does not list is told how to get it admitted, and not to ask for a ticket"""
+    folder = bed.folder / 'listed'
+    folder.mkdir()
+    listed = ask('key', 'new', folder / 'listed.key')['peer']
+    (folder / 'listed.toml').write_text(
+        f'schema_version = 1\nkind = "organism"\nname = "listed"\n'
+        f'acl = [{{ require = "peers", peers = ["{listed}"] }}, {{ require = "readers" }}]\n'
+        '[[surface]]\nkind = "map"\nname = "notes"\nlayout = "str>str"\n')
+    with Running(folder, folder / 'listed.toml') as up, Door(up.file, '--home', bed.home()) as door:
+        what = door.fails('refused', 'read', surface='listed:notes')['what']
+        assert f'rotate --admit {door.tool("overview")["you"]["peer"]}' in what and 'ticket' not in what, what
+
+
 play_in_society(reads, untrusted, large, proofs, once, exchange, crash, rotation, consent, opens, wire, legacy, outage,
-                roster, retired, gone, tickets)
+                roster, retired, gone, tickets, unlisted)
