@@ -8,6 +8,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 import tempfile
 from pathlib import Path
 
@@ -77,4 +78,34 @@ def licences(folder):
     assert 'TERMS AND CONDITIONS' in (info / 'NOTICE').read_text()
 
 
-frame.main(serves, imports, finds_program, in_a_folder, licences)
+def readme_python(folder):
+    """the README's Python example runs as written, with only the link that pipx puts on PATH"""
+    readme = Path(frame.ROOT, 'README.md').read_text()
+    source, commands = re.search(r'(?s)```python\n(.*?)```.*?\n\n((?:    [^\n]+\n)+)', readme).groups()
+    compose, up, vote = commands.splitlines()
+    Path(folder, 'poll.py').write_text(source)
+    Path(folder, 'bin').mkdir()
+    Path(folder, 'bin/coalition').symlink_to(bin() / 'coalition')
+    how = {'cwd': folder, 'env': {'PATH': f'{folder}/bin:/usr/bin:/bin', 'HOME': folder}, 'shell': True, 'text': True}
+    subprocess.run(compose, check=True, timeout=PATIENCE, **how)
+    with subprocess.Popen('exec' + up, stdout=subprocess.PIPE, **how) as members:
+        try:
+            assert any(line.startswith('ready') for line in members.stdout)
+            first, second = (subprocess.run(vote, capture_output=True, timeout=PATIENCE, **how) for _ in range(2))
+        finally:
+            members.terminate()
+            members.communicate(timeout=PATIENCE)
+    assert first.stdout == '1\n' and 'already voted' in second.stderr, (first, second)
+
+
+def platform_tags(_):
+    """from macOS 11 on, a tag's minor version is 0"""
+    sys.path.insert(0, os.path.join(frame.ROOT, 'tools'))
+    from packages.wheel import platform_tag
+    for name, tag in (('macosx-15.4-arm64', 'macosx_15_0_arm64'), ('macosx-12-arm64', 'macosx_12_0_arm64'),
+                      ('macosx-26.0.1-arm64', 'macosx_26_0_arm64'), ('macosx-10.13-universal2', 'macosx_10_13_universal2'),
+                      ('linux-x86_64', 'linux_x86_64')):
+        assert platform_tag(name) == tag, name
+
+
+frame.main(serves, readme_python, platform_tags, imports, finds_program, in_a_folder, licences)

@@ -62,10 +62,18 @@ def build(program: Path, library: Path, texts: notices.Texts, platform: str, out
     return path
 
 
+def platform_tag(platform: str) -> str:
+    """Of sysconfig's name. From macOS 11 on, installers expect the minor version 0; uv refuses any other."""
+    mac = re.fullmatch(r'macosx-(\d+)(?:\.(\d+))?[\d.]*-(.+)', platform)
+    if mac:
+        platform = f'macosx-{mac[1]}.{mac[2] if int(mac[1]) < 11 and mac[2] else 0}-{mac[3]}'
+    return re.sub(r'[-.]', '_', platform)
+
+
 def native(compiled: Path, out: Path) -> Path:
     """Of a build folder. It may load this machine's libraries, so it is for this machine alone."""
     with tempfile.TemporaryDirectory() as folder:
         program, library = (Path(shutil.copy(compiled / name, folder)) for name in (PROGRAM, LIBRARY))
         if shutil.which('strip'):
             run('strip', '-x', '-S', program, library)
-        return build(program, library, notices.of_build(compiled), re.sub(r'[-.]', '_', sysconfig.get_platform()), out)
+        return build(program, library, notices.of_build(compiled), platform_tag(sysconfig.get_platform()), out)
