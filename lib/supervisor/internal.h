@@ -16,6 +16,11 @@ struct supervisor_manager {
     const char *until_logout; /* tells the user what a unit survives without lingering */
     /** Does it answer? */
     bool (*is_possible)(const struct supervised *s);
+    /** The folder in which a unit could not read the directory or the program; NULL: none. The
+     * function may be NULL. */
+    const char *(*forbidden_folder)(const struct supervised *s);
+    /** The file that gets the errors of a unit before it has opened its log. It may be NULL too. */
+    const char *(*error_log)(const struct supervised *s);
     const char *(*name)(const struct supervised *s);
     bool (*exists)(const struct supervised *s);
     int (*install)(const struct supervised *s, struct mk_fault *reterr);

@@ -72,9 +72,22 @@ bool supervisor_has_unit(const struct supervised *s)
 
 bool supervisor_wants_unit(const struct supervised *s, bool forbidden)
 {
+    const struct supervisor_manager *m = start_manager();
+    const char *folder = m->forbidden_folder != NULL ? m->forbidden_folder(s) : NULL;
+
     if (supervisor_has_flag(s, SUPERVISOR_RUNS))
         return supervisor_has_unit(s);
-    return !forbidden && start_manager()->is_possible(s);
+    if (forbidden || !m->is_possible(s))
+        return false;
+    if (folder != NULL)
+        s->note(s->note_arg,
+                mk_arena_printf(s->arena,
+                                "warning: %s may not read files in %s, so the host starts without "
+                                "it, and may lose access when this terminal closes. To avoid that, "
+                                "stop the host, move its directory and this program out of that "
+                                "folder, and start it again",
+                                m->title, folder));
+    return folder == NULL;
 }
 
 int supervisor_install_unit(const struct supervised *s, struct mk_fault *reterr)
@@ -87,10 +100,37 @@ int supervisor_remove_unit(const struct supervised *s, struct mk_fault *reterr)
     return start_manager()->remove(s, reterr);
 }
 
+/* The kernel's name would not do, because containers on Windows share that kernel. */
+static bool start_is_in_wsl(void)
+{
+    const char *name = getenv("WSL_DISTRO_NAME"); /* tidy: ok, WSL sets it */
+
+    return mk_os_is_linux() && ((name != NULL && *name != '\0') || access("/run/WSL", F_OK) == 0);
+}
+
+/* Services do not keep a distribution running. Lingering only makes the unit start with it. */
+static struct supervisor_outlook start_outlook_in_wsl(const struct supervised *s, bool has_unit)
+{
+    const struct supervisor_manager *m = start_manager();
+    const char *text = mk_arena_printf(
+        s->arena,
+        "Under WSL it STOPS soon after you close the last terminal, and does NOT start with "
+        "Windows.\nOther machines cannot reach it through WSL's default network. For both, see "
+        "\"On Windows\" in docs/how-to/keep-running.md.%s",
+        has_unit ? "\nIt starts again when you open this distribution." : "");
+
+    if (!has_unit)
+        return (struct supervisor_outlook){.text = text};
+    (void)m->linger(s);
+    return (struct supervisor_outlook){m->name(s), "login", text};
+}
+
 struct supervisor_outlook supervisor_outlook(const struct supervised *s, bool has_unit)
 {
     const struct supervisor_manager *m = start_manager();
 
+    if (start_is_in_wsl())
+        return start_outlook_in_wsl(s, has_unit);
     if (!has_unit)
         return (struct supervisor_outlook){
             .text = mk_arena_printf(s->arena,
@@ -140,9 +180,8 @@ bool supervisor_wait(const struct supervised *s, uint32_t timeout_ms, bool is_ne
     return true;
 }
 
-void supervisor_show_log(const struct supervised *s)
+static void start_show_end_of(const struct supervised *s, const char *path)
 {
-    const char *path = supervisor_log_path(s);
     struct mk_buf log = {0};
 
     if (mk_files_read(s->loop, &log, path, 0, LOG_READ_MAX, NULL) == 0 && log.n > 0) {
@@ -160,4 +199,11 @@ void supervisor_show_log(const struct supervised *s)
         }
     }
     mk_buf_done(&log);
+}
+
+void supervisor_show_log(const struct supervised *s)
+{
+    start_show_end_of(s, supervisor_log_path(s));
+    if (start_manager()->error_log != NULL)
+        start_show_end_of(s, start_manager()->error_log(s));
 }

@@ -69,7 +69,8 @@ int supervisor_run(const struct supervised *s, struct mk_fault *reterr);
 /** Starts that in a session of its own, with none of this process's descriptors. MK_EIO. */
 int supervisor_detach(const struct supervised *s, struct mk_fault *reterr);
 
-/** Should a unit be used? A host that runs stays as it was started. */
+/** Should a unit be used? A host that runs stays as it was started. It warns if only the place of
+ * the directory or the program rules a unit out. */
 bool supervisor_wants_unit(const struct supervised *s, bool forbidden);
 bool supervisor_has_unit(const struct supervised *s);
 /** Writes, enables and starts the unit. Repeating it records the program's present path, and leaves
@@ -85,7 +86,7 @@ int supervisor_stop_node(const struct supervised *s, struct mk_fault *reterr);
  * few seconds it shows `progress`, unless that is NULL. */
 bool supervisor_wait(const struct supervised *s, uint32_t timeout_ms, bool is_new,
                      const char *progress);
-/** Shows the last lines of the log as notes. */
+/** Shows the last lines of the log, and of the unit's own errors, as notes. */
 void supervisor_show_log(const struct supervised *s);
 
 /** What a host survives besides a crash. */

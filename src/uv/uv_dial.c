@@ -10,11 +10,13 @@
 #include "base/assert.h"
 #include "env/proxy.h"
 
+#include <internal/local_network.h>
 #include <internal/reach.h>
 #include <internal/os.h>
 #include <mosaik/reach.h>
 #include <errno.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -92,6 +94,38 @@ static void dial_give_up_cb(struct mk_timer *t)
 
 /* --- the race --------------------------------------------------------------------------------- */
 
+/* Private and link-local addresses. */
+static bool dial_is_on_local_network(const struct sockaddr_storage *a)
+{
+    const uint8_t *v4 = (const uint8_t *)&((const struct sockaddr_in *)a)->sin_addr;
+    const uint8_t *v6 = ((const struct sockaddr_in6 *)a)->sin6_addr.s6_addr;
+
+    if (a->ss_family == AF_INET6)
+        return (v6[0] & 0xfe) == 0xfc || (v6[0] == 0xfe && (v6[1] & 0xc0) == 0x80);
+    return v4[0] == 10 || (v4[0] == 172 && (v4[1] & 0xf0) == 16) ||
+           (v4[0] == 192 && v4[1] == 168) || (v4[0] == 169 && v4[1] == 254);
+}
+
+static void dial_explain(const struct attempt *a, int err)
+{
+    struct mk_connect *c = a->dial->owner;
+
+    if (err != EHOSTUNREACH || mk_os_is_linux() || !dial_is_on_local_network(&a->address))
+        return;
+    snprintf(c->why, sizeof c->why,
+             "no route; if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
+    a->dial->env->lacked_local_route = true;
+}
+
+bool mk_loop_lacked_local_route(struct mk_env *loop)
+{
+    struct mk_uv_env *e = mk_uv_env_of(loop);
+    const bool lacked = e->lacked_local_route;
+
+    e->lacked_local_route = false;
+    return lacked;
+}
+
 static void dial_poll_cb(uv_poll_t *p, int status, int events)
 {
     struct attempt *a = mk_container_of(p, struct attempt, poll);
@@ -101,6 +135,7 @@ static void dial_poll_cb(uv_poll_t *p, int status, int events)
 
     (void)events;
     if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &err, &n) != 0 || err != 0 || status != 0) {
+        dial_explain(a, err);
         close(fd);
         dial_after(a->dial, &a->dial->next, 0);
         return;
@@ -118,6 +153,7 @@ static bool dial_connect(struct dial *d, struct attempt *a)
         return false;
     if (connect(a->fd, (struct sockaddr *)&a->address, mk_uv_net_length(&a->address)) != 0 &&
         errno != EINPROGRESS) {
+        dial_explain(a, errno);
         close(a->fd);
         return false;
     }

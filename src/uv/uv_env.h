@@ -129,6 +129,7 @@ struct mk_uv_env {
     unsigned n_spares;
     uint8_t *read_buf;
     const struct mk_unsealer *unsealer; /* NULL: sealed files do not open */
+    bool lacked_local_route;            /* see internal/local_network.h */
 };
 
 static inline struct mk_uv_env *mk_uv_env_of(struct mk_env *e)

@@ -34,8 +34,11 @@ print(*sys.argv[1:], file=open('launchctl.log', 'a'))
 if sys.argv[1] == 'bootstrap':
     if os.path.exists('refuse'):
         sys.exit('Bootstrap failed')
-    subprocess.Popen(plistlib.load(open(sys.argv[3], 'rb'))['ProgramArguments'], cwd='/', start_new_session=True,
-                     stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    plist = plistlib.load(open(sys.argv[3], 'rb'))
+    if os.path.exists('deny'):
+        plist['ProgramArguments'][6] += '.denied'
+    subprocess.Popen(plist['ProgramArguments'], cwd='/', start_new_session=True, stdout=subprocess.DEVNULL,
+                     stderr=open(plist['StandardErrorPath'], 'a'))
 '''
 
 
@@ -149,14 +152,48 @@ def launchd(_):
     assert 'is stopped' in does('society', 'stop', AWKWARD) and not path.exists()
     assert Path('launchctl.log').read_text().splitlines() == [
         'print gui/0', f'bootout {service}', f'enable {service}', f'bootstrap gui/0 {path}', f'bootout {service}']
+    Path('deny').touch()
+    assert 'launchd cannot run' in does('society', 'start', AWKWARD, '--timeout', 2, status=1)
+    assert not path.exists() and not os.path.exists(plist['StandardErrorPath'])
+    os.remove('deny')
     Path('refuse').touch()
     assert 'Bootstrap failed' in does('society', 'start', AWKWARD, status=1) and not path.exists()
     shutil.rmtree(AWKWARD)
     subprocess.run(plist['ProgramArguments'], check=True)  # a failure would be repeated for ever
 
 
+def protected_folder(_):
+    """below Documents, which launchd may not read, the host starts without it and says why"""
+    team = Path.home() / 'documents/team'
+    team.parent.mkdir()
+    does('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}', '-o', team)
+    said = does('society', 'start', team, *WAIT)
+    assert f'launchd may not read files in {Path.home()}/Documents' in said and 'is ready' in said, said
+    does('society', 'stop', team)
+
+
+def local_network(_):
+    """the log and `doctor` name macOS's setting if an address of the local network has no route"""
+    if not shutil.which('ip'):
+        raise Missing('needs iproute2')
+    for name, address in ('near', '127.0.0.1'), ('far', '192.168.77.2'):
+        Path(f'{name}.host').write_text(run('host', 'init', f'{address}:7701', '--name', name, '--dir', name).out)
+    does('key', 'new', 'office.key')
+    does('compose', 'coalition', 'office', '--module', 'atlas', '--key', 'office.key', '--hosts', 'near.host', 'far.host',
+         '-o', 'office.json')
+    script = ('ip link set lo up && ip route add unreachable 192.168.77.0/24 && '
+              '"$0" host start office.json --dir near --no-systemd --timeout 3 >/dev/null; '
+              'read logged; "$0" doctor near --timeout 1; "$0" host stop near')
+    with subprocess.Popen(['unshare', '--net', 'sh', '-c', script, PROGRAM], stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE, text=True) as office:
+        log = Path('near/host.log')
+        until(lambda: log.exists() and 'Local Network' in log.read_text(), 'the warning')
+        said = office.communicate(timeout=PATIENCE)[0]
+    assert 'the host has logged' in said and said.count('Privacy & Security > Local Network') == 2, said
+
+
 def main():
-    cases = [readme, clients, attach, terminal, needs_linux, lock, launchd]
+    cases = [readme, clients, attach, terminal, needs_linux, lock, launchd, protected_folder, local_network]
     if 'PORTABLE_TEST' in os.environ:
         if b'san_init' not in Path(PROGRAM).read_bytes():  # the sanitizers need /proc themselves
             subprocess.run(['mount', '-t', 'tmpfs', 'empty', '/proc'], check=True)

@@ -158,6 +158,25 @@ def deleted(_):
     assert not installed()
 
 
+def wsl(_):
+    """under WSL it promises no start at boot, even with lingering; scripts play systemctl and loginctl"""
+    new('windows')
+    os.mkdir('bin')
+    for name, line in (('loginctl', 'echo Linger=yes'), (
+            'systemctl', f'[ "$2" != start ] || "{PROGRAM}" society start windows --foreground </dev/null >/dev/null 2>&1 &')):
+        Path('bin', name).write_text(f'#!/bin/sh\n{line}\n')
+        Path('bin', name).chmod(0o755)
+    env = dict(os.environ, PATH=f'{os.getcwd()}/bin:{os.defpath}')
+    words = 'society', 'start', 'windows', '--timeout', PATIENCE
+    assert json.loads(run(*words, '--json', env=env).out)['starts_at'] == 'boot'
+    assert json.loads(run(*words, '--json', env=dict(env, WSL_DISTRO_NAME='Debian')).out)['starts_at'] == 'login'
+    os.mkdir('/run/WSL')
+    said = run(*words, env=env).out
+    os.rmdir('/run/WSL')
+    assert run('society', 'stop', 'windows', env=env).status == 0
+    assert 'STOPS soon after you close the last terminal' in said and 'default network' in said, said
+
+
 @contextlib.contextmanager
 def user_manager():
     with subprocess.Popen([SYSTEMD, '--user'], stdin=subprocess.DEVNULL, stdout=sys.stderr) as manager:
@@ -219,7 +238,7 @@ def own_cgroup():
 
 
 def main():
-    cases = [crash, reboot, refusals, full_disk, deleted, unit]
+    cases = [crash, reboot, refusals, full_disk, deleted, wsl, unit]
     if 'START_TEST' in os.environ:
         subprocess.run(['mount', '-t', 'tmpfs', 'run', '/run'], check=True)
         os.mkdir(os.environ['XDG_RUNTIME_DIR'], 0o700)

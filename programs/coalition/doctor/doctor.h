@@ -8,6 +8,7 @@
 #include "membership/membership.h"
 #include "target.h"
 
+#include <internal/local_network.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -25,11 +26,15 @@ enum doctor_check {
     DOCTOR_CAPS,
     DOCTOR_PROPOSALS,
     DOCTOR_CODE,
+    DOCTOR_HOOKS,
     DOCTOR_CHECKS
 };
 enum doctor_verdict { DOCTOR_OK, DOCTOR_SKIPPED, DOCTOR_WARNING, DOCTOR_PROBLEM };
 
 #define DOCTOR_SKEW_S 30 /* a host refuses a ticket that begins further in its future */
+#define DOCTOR_LOCAL_NETWORK_ADVICE                                                               \
+    "if the other machine is on, allow this program or its terminal in " MK_LOCAL_NETWORK_SETTING \
+    ", or start the host in Terminal with --no-systemd"
 
 struct doctor {
     const char *path;
@@ -61,6 +66,7 @@ const char *doctor_path(struct doctor *d, const char *name);
 /* The checks, in the order in which they must run. */
 void doctor_check_files(struct doctor *d);   /* files.c */
 void doctor_check_agent(struct doctor *d);   /* member.c */
+void doctor_check_hooks(struct doctor *d);   /* hooks.c */
 void doctor_check_network(struct doctor *d); /* network.c */
 void doctor_check_tickets(struct doctor *d); /* member.c */
 /** Part of the check of files, for a directory of `up`. */

@@ -17,6 +17,7 @@
 #define DEPTH_MAX 3u /* reaches the log of a member of `up` */
 #define FREE_MIB_LOW 512u
 #define FREE_MIB_FULL 16u
+#define LOG_END_BYTES 4096u
 
 /* --- permissions and space -------------------------------------------------------------------- */
 
@@ -104,6 +105,26 @@ static const char *files_supervision(const struct doctor *d)
     return d->kind == TARGET_SOCIETY ? "; `coalition society start` would keep it running" : "";
 }
 
+/* This command may run in Terminal, which macOS lets reach what it denies to the host. */
+static void files_check_local_network(struct doctor *d)
+{
+    const char *path =
+        mk_files_join(&d->arena, target_directory(d->config), MK_STR(SUPERVISOR_LOG));
+    struct mk_bytes log;
+    struct stat st;
+
+    /* The warning is repeated for as long as it applies. */
+    if (stat(path, &st) != 0 ||
+        (uint64_t)st.st_mtime + MK_LOCAL_NETWORK_LOG_S + DOCTOR_SKEW_S < mk_wall_ms(d->loop) / 1000)
+        return;
+    if (load_kept(&d->arena, path, &log, NULL) == 0 &&
+        strstr(mk_arena_str(&d->arena, mk_bytes_str(log)).p + mk_sub_sat(log.n, LOG_END_BYTES),
+               MK_LOCAL_NETWORK_SETTING) != NULL)
+        doctor_note(
+            d, DOCTOR_REACHABILITY, DOCTOR_WARNING, DOCTOR_LOCAL_NETWORK_ADVICE,
+            "the host has logged that it found no route to an address of the local network");
+}
+
 static void files_check_diverged(struct doctor *d, const char *dir)
 {
     const char *path = backup_join(&d->arena, dir, "diverged");
@@ -160,6 +181,8 @@ static void files_check_node(struct doctor *d, const char *config)
     files_check_diverged(d, dir);
     d->running = supervisor_data_in_use(dir);
     doctor_check_code_files(d);
+    if (d->running)
+        files_check_local_network(d);
     if (!d->running && supervisor_holder(target_directory(config), SUPERVISOR_FAILED) != 0)
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "see @/" SUPERVISOR_LOG,
                     "the node has failed, and is waiting to be restarted");

@@ -177,9 +177,11 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
         next = "check that the machine is awake, and that its firewall or router admits this port";
         break;
     case PROBE_NO_ROUTE:
+        next = strstr(why, MK_LOCAL_NETWORK_SETTING) != NULL
+                   ? DOCTOR_LOCAL_NETWORK_ADVICE
+                   : "check that both machines are online; if your network needs a proxy, set "
+                     "HTTPS_PROXY";
         why = "there is no route to that address";
-        next =
-            "check that both machines are online; if your network needs a proxy, set HTTPS_PROXY";
         break;
     case PROBE_NO_NAME:
         why = "its name cannot be resolved";

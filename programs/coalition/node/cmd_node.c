@@ -19,6 +19,7 @@
 #include "wasm/module.h"
 
 #include <internal/guard.h>
+#include <internal/local_network.h>
 #include <internal/os.h>
 #include <internal/reopen.h>
 #include <mosaik/gitignore.h>
@@ -65,6 +66,7 @@ struct running {
     struct society_replica *replica;
     struct society_node *society; /* NULL: the folder is no society's */
     const char *found_mark;       /* see host_found_mark(); NULL: there is none */
+    uint64_t no_route_ns;         /* when it may next warn of the local network */
     bool stop;
 };
 
@@ -260,6 +262,15 @@ static void node_serve_society(struct running *r)
     mk_buf_done(&news);
 }
 
+static void node_warn_of_local_network(struct running *r)
+{
+    if (!mk_loop_lacked_local_route(r->loop) || mk_now(r->loop) < r->no_route_ns)
+        return;
+    r->no_route_ns = mk_now(r->loop) + MK_LOCAL_NETWORK_LOG_S * MK_S;
+    node_warn(r, "network", "there is no route to a host in the local network",
+              "if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
+}
+
 static void node_run_until_stopped(struct running *r)
 {
     r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
@@ -274,6 +285,7 @@ static void node_run_until_stopped(struct running *r)
         node_proposals_work(r->proposals);
         node_take_code(r);
         node_take_releases(r);
+        node_warn_of_local_network(r);
         if (r->renew_tickets)
             node_request_tickets(r);
         if (node_tickets_changed(r))
