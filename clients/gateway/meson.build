@@ -23,6 +23,7 @@ organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/downloa
 organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c', 'daemon/sessions.c',
   'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
 organisms_src += files('commands/explain.c')
+organisms_src += files('directory/commit_hook.c', 'directory/mandate_edit.c')
 organisms_src += files('calls/lookups.c', 'tools/tasks/hints.c', 'tools/tasks/short_ids.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
 organisms_heavy += {'gateway_private': files('../../test/page/test_private_messages.py')}

@@ -5,6 +5,7 @@
 #include "setup/plan.h"
 
 #include "gateway/data/folder.h"
+#include "gateway/directory/commit_hook.h"
 #include "society/society.h"
 
 #include <mosaik/files.h>
@@ -12,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define CLIENTS_WORKSPACE "${workspaceFolder}"
 #define SERVER "coalition"
 #define SERVER_NAME_MAX                                                       \
     24u /* clients put it before a tool's name, and models take 64 characters \
@@ -24,6 +26,7 @@ struct client {
     const char *name, *title;
     bool in_project, approves, hooks;
     const char *server; /* the entry's name; NULL: there is none to remove */
+    struct setup_entry entry;
 };
 
 static const char *clients_variable(const char *name)
@@ -188,6 +191,19 @@ static void clients_copy_variable(struct client *c, struct setup_file *f, const 
                   table, society_quote(c->arena, c->plan->agent));
 }
 
+/* Releases up to 0.4.0 started Cursor's server with `env -C DIR PROGRAM mcp`, but not every `env`
+ * has that option. */
+static void clients_replace_env(struct client *c, struct setup_file *f, const char *key)
+{
+    const char *name = c->server;
+
+    setup_set(c->plan, f, SETUP_PATH(key, name, "command"), json_string(c->plan->program));
+    setup_set(c->plan, f, SETUP_PATH(key, name, "args", "3"), NULL);
+    setup_set(c->plan, f, SETUP_PATH(key, name, "args", "0"), json_string("mcp"));
+    setup_set(c->plan, f, SETUP_PATH(key, name, "args", "1"), json_string("--directory"));
+    setup_set(c->plan, f, SETUP_PATH(key, name, "args", "2"), json_string(CLIENTS_WORKSPACE));
+}
+
 /* entry is taken. Of an existing one only the program is updated, unless a wrapper starts that. */
 static void clients_server(struct client *c, struct setup_file *f, const char *key, json_t *entry)
 {
@@ -195,6 +211,7 @@ static void clients_server(struct client *c, struct setup_file *f, const char *k
     struct setup_plan *p = c->plan;
 
     c->server = clients_server_name(c, servers);
+    c->entry = (struct setup_entry){f, key, c->server};
     old = json_object_get(servers, c->server);
     if (p->undo) {
         if (old != NULL)
@@ -206,7 +223,10 @@ static void clients_server(struct client *c, struct setup_file *f, const char *k
     } else if (clients_word_is(old, "command", 1, "mcp")) {
         setup_set(p, f, SETUP_PATH(key, c->server, "command", "0"), json_string(p->program));
     } else if (clients_word_is(old, "args", 0, "-C") && clients_word_is(old, "args", 3, "mcp")) {
-        setup_set(p, f, SETUP_PATH(key, c->server, "args", "2"), json_string(p->program));
+        if (web_is(old, "command", "env") && clients_word_is(old, "args", 1, CLIENTS_WORKSPACE))
+            clients_replace_env(c, f, key);
+        else
+            setup_set(p, f, SETUP_PATH(key, c->server, "args", "2"), json_string(p->program));
     }
     if (!p->undo && p->status == 0) {
         clients_copy_variable(c, f, key, "SSL_CERT_FILE", '\0');
@@ -410,6 +430,8 @@ static void clients_claude(struct client *c)
         clients_allow_rule(c, f);
     clients_explain_approval(c, "the rule in permissions.allow");
     clients_hook(c, f, "Stop", true);
+    if (c->in_project)
+        clients_note(c, "Claude Code asks you once to approve the servers in .mcp.json.");
 }
 
 /* An editor need not start a server in the open project, so its settings are always the project's,
@@ -422,8 +444,8 @@ static void clients_cursor(struct client *c)
     c->approves = false;
     clients_refuse_in_paths(c, "${");
     clients_server(c, f, "mcpServers",
-                   json_pack("{s:s,s:s,s:[s,s,s,s,s,s]}", "type", "stdio", "command", "env", "args",
-                             "-C", "${workspaceFolder}", p->program, "mcp", "--home", p->agent));
+                   json_pack("{s:s,s:s,s:[s,s,s,s,s]}", "type", "stdio", "command", p->program,
+                             "args", "mcp", "--directory", CLIENTS_WORKSPACE, "--home", p->agent));
     clients_explain_approval(c, "");
     f = setup_open(p, clients_project_path(c, ".cursor/hooks.json"), &setup_jsonc);
     if (c->hooks && !web_has(f->settings, "version"))
@@ -440,9 +462,27 @@ static void clients_vscode(struct client *c)
 
     c->approves = false;
     clients_refuse_in_paths(c, "${");
-    json_object_set_new(entry, "cwd", json_string("${workspaceFolder}"));
+    json_object_set_new(entry, "cwd", json_string(CLIENTS_WORKSPACE));
     clients_server(c, setup_open(c->plan, path, &setup_jsonc), "servers", entry);
     clients_explain_approval(c, "");
+}
+
+/* The next `git commit -a` would hand this machine's paths to everybody. Scripts may rely on the
+ * change, so it is not refused. */
+static void clients_warn_of_tracked_files(struct client *c)
+{
+    const bool has_user_settings = strcmp(c->name, "cursor") != 0 && strcmp(c->name, "vscode") != 0;
+
+    for (const struct setup_file *f = c->plan->files; f != NULL; f = f->next) {
+        const char *const is_tracked[] = {"--literal-pathspecs", "ls-files", "--error-unmatch",
+                                          f->path, NULL};
+
+        if (f->exists && f->summary.n > 0 && door_hook_git(".", is_tracked, c->arena) != NULL)
+            coa_tool_note(c->plan->tool,
+                          "warning: git tracks %s, and the new settings hold paths of this "
+                          "machine; leave them out of your commits%s",
+                          f->path, has_user_settings ? ", or set up without --project" : "");
+    }
 }
 
 void setup_plan_client(struct setup_plan *p, const char *name)
@@ -466,6 +506,9 @@ void setup_plan_client(struct setup_plan *p, const char *name)
             continue;
         c.title = known[i].title;
         known[i].plan(&c);
+        if (c.in_project && !p->undo && p->status == 0)
+            clients_warn_of_tracked_files(&c);
+        setup_plan_options(p, &c.entry);
         clients_note(&c, c.in_project ? "Scope: this worktree. The settings hold paths of this "
                                         "machine, so do not commit them."
                                       : "Scope: all your projects. For this worktree alone, use "

@@ -1,6 +1,8 @@
 /* plan.c - see the header. */
 #include "setup/plan.h"
+#include "gateway/directory/commit_hook.h"
 #include "prompt.h"
+#include "society/society.h"
 
 #include <internal/output.h>
 #include <mosaik/files.h>
@@ -65,7 +67,7 @@ static void plan_parse(struct setup_plan *p, struct setup_file *f)
                    f->path, line, f->format->name);
 }
 
-static bool plan_is_link(const char *path)
+bool setup_is_link(const char *path)
 {
     struct stat st;
 
@@ -76,10 +78,16 @@ struct setup_file *setup_open(struct setup_plan *p, const char *path,
                               const struct setup_format *format)
 {
     const char *target = realpath(path, mk_arena_take(&p->tool->arena, PATH_MAX));
-    struct setup_file *f = &p->files[p->n_files++];
+    struct setup_file **last = &p->files, *f;
 
-    *f = (struct setup_file){path, target != NULL ? target : path, .mode = 0600, .format = format};
-    if (target == NULL && plan_is_link(path))
+    for (; *last != NULL; last = &(*last)->next) {
+        if (strcmp((*last)->path, path) == 0)
+            return *last;
+    }
+    f = *last = mk_arena_take(&p->tool->arena, sizeof *f);
+    *f = (struct setup_file){NULL, path, target != NULL ? target : path, .mode = 0600,
+                             .format = format};
+    if (target == NULL && setup_is_link(path))
         setup_fail(p, MK_EINVALID, "%s is a broken symbolic link; repair or remove it", path);
     f->exists = p->status == 0 && plan_read(p, &f->before, f->target);
     mk_buf_put(&f->after, f->before.p, f->before.n);
@@ -115,11 +123,30 @@ void setup_set(struct setup_plan *p, struct setup_file *f, const char *const *pa
     json_decref(value);
 }
 
+void setup_git_config(struct setup_plan *p, const char *repository, const char *key,
+                      const char *value)
+{
+    if (p->git_config == NULL)
+        p->git_config = json_array();
+    json_array_append_new(p->git_config,
+                          json_pack("[o,s,o*]", json_string_nocheck(repository), key,
+                                    value != NULL ? json_string_nocheck(value) : NULL));
+}
+
+bool setup_has_changes(const struct setup_plan *p)
+{
+    for (const struct setup_file *f = p->files; f != NULL; f = f->next) {
+        if (f->summary.n > 0)
+            return true;
+    }
+    return json_array_size(p->git_config) > 0;
+}
+
 /* --- writing ---------------------------------------------------------------------------------- */
 
 static bool plan_deletes(struct setup_file *f)
 {
-    return strspn(mk_buf_text(&f->after), "{} \t\r\n") == f->after.n && !plan_is_link(f->path);
+    return strspn(mk_buf_text(&f->after), "{} \t\r\n") == f->after.n && !setup_is_link(f->path);
 }
 
 /* The client may have saved its settings while the user was reading the plan. */
@@ -178,24 +205,46 @@ static void plan_write(struct setup_plan *p, struct setup_file *f)
         setup_fail(p, MK_EIO, "%s: %s", f->path, strerror(errno));
 }
 
+/* Shows one change of git's configuration, or makes it. */
+static void plan_configure(struct setup_plan *p, const json_t *change, bool applies)
+{
+    struct mk_arena *a = &p->tool->arena;
+    const char *repository = json_string_value(json_array_get(change, 0));
+    const char *key = json_string_value(json_array_get(change, 1));
+    const char *value = json_string_value(json_array_get(change, 2));
+    const char *action = value != NULL ? "--replace-all" : "--unset-all";
+    const char *shown =
+        mk_arena_printf(a, "git -C %s config %s%s%s%s", society_quote(a, repository),
+                        value != NULL ? "" : "--unset ", key, value != NULL ? " " : "",
+                        value != NULL ? society_quote(a, value) : "");
+
+    if (!applies)
+        coa_tool_print(p->tool, "Run %s\n", shown);
+    else if (door_hook_git(repository,
+                           (const char *[]){"config", "--local", action, key, value, NULL},
+                           a) == NULL)
+        setup_fail(p, MK_EIO, "the files were changed, but `%s` failed; run it to see why", shown);
+}
+
 static bool plan_show(struct setup_plan *p)
 {
-    bool changes = false;
+    const bool changes = setup_has_changes(p);
 
-    for (struct setup_file *f = p->files; f < p->files + p->n_files; f++) {
+    for (struct setup_file *f = p->files; f != NULL; f = f->next) {
         if (f->summary.n == 0)
             continue;
-        changes = true;
         coa_tool_print(p->tool, "%s %s%s%s\n%s",
                        !f->exists        ? "Create"
                        : plan_deletes(f) ? "Delete"
                                          : "Change",
-                       f->path, plan_is_link(f->path) ? " -> " : "",
-                       plan_is_link(f->path) ? f->target : "", mk_buf_text(&f->summary));
+                       f->path, setup_is_link(f->path) ? " -> " : "",
+                       setup_is_link(f->path) ? f->target : "", mk_buf_text(&f->summary));
     }
+    for (size_t i = 0; i < json_array_size(p->git_config); i++)
+        plan_configure(p, json_array_get(p->git_config, i), /* applies= */ false);
     if (!changes)
         coa_tool_print(p->tool, "Nothing to change: %s is %s set up in %s.", p->agent,
-                       p->undo ? "not" : "already", p->files[0].path);
+                       p->undo ? "not" : "already", p->files->path);
     else if (!p->undo)
         coa_tool_print(p->tool, "%s", mk_buf_text(&p->notes));
     return changes;
@@ -216,27 +265,28 @@ static void plan_confirm(struct setup_plan *p)
 
 int setup_finish(struct setup_plan *p)
 {
-    struct setup_file *const end = p->files + p->n_files;
-
     if (p->status == 0 && plan_show(p) && !coa_tool_has(p->tool, "--dry-run")) {
         plan_confirm(p);
-        for (struct setup_file *f = p->files; f < end; f++) {
+        for (struct setup_file *f = p->files; f != NULL; f = f->next) {
             if (p->status == 0 && f->summary.n > 0)
                 plan_check(p, f);
         }
-        for (struct setup_file *f = p->files; f < end; f++) {
+        for (struct setup_file *f = p->files; f != NULL; f = f->next) {
             if (p->status == 0 && f->summary.n > 0)
                 plan_write(p, f);
         }
+        for (size_t i = 0; p->status == 0 && i < json_array_size(p->git_config); i++)
+            plan_configure(p, json_array_get(p->git_config, i), /* applies= */ true);
         if (p->status == 0)
             coa_tool_print(p->tool, "Done.%s", p->undo ? "" : " Add --undo to remove it again.");
     }
-    for (struct setup_file *f = p->files; f < end; f++) {
+    for (struct setup_file *f = p->files; f != NULL; f = f->next) {
         mk_buf_done(&f->before);
         mk_buf_done(&f->after);
         mk_buf_done(&f->summary);
         json_decref(f->settings);
     }
+    json_decref(p->git_config);
     mk_buf_done(&p->notes);
     return p->status;
 }

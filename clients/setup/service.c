@@ -20,7 +20,8 @@ static bool service_is_plain_text(const char *path)
 
 static int service_setup(struct coa_tool *t)
 {
-    static const char *const not_for_git[] = {"--project", "--name", "--ask", "--no-hook"};
+    static const char *const not_for_git[] = {"--project", "--name",       "--ask",   "--no-hook",
+                                              "--offline", "--no-offline", "--brief", "--no-brief"};
     const char *client = coa_tool_word(t, "CLIENT", 0), *agent = coa_tool_word(t, "HOME", 0);
     struct setup_plan p = {t, society_program(t), setup_resolve(&t->arena, agent),
                            coa_tool_has(t, "--undo")};
@@ -30,6 +31,9 @@ static int service_setup(struct coa_tool *t)
         if (coa_tool_has(t, not_for_git[i]))
             return coa_tool_misuse(t, "%s does not apply to git", not_for_git[i]);
     }
+    if (p.undo && (coa_tool_has(t, "--offline") || coa_tool_has(t, "--no-offline")))
+        return coa_tool_misuse(
+            t, "--undo leaves the mandate alone; set `offline` in %s/mandate.toml", agent);
     if (!p.undo && !door_path_exists(mk_files_join(&t->arena, agent, MK_STR("agent.toml"))))
         return coa_tool_error(t, MK_EINVALID,
                               "%s is not an agent directory; `coalition agent join` creates one",
@@ -56,6 +60,10 @@ static const char *const setup_help[] = {
     "--name: The server's name in the client (default: coalition, or coalition-2 if that is taken)",
     "--ask: Let the client ask before each action",
     "--no-hook: Do not start another turn when one ends with unread news",
+    "--offline: Let the agent read a copy and queue changes while no host answers",
+    "--no-offline: Do not propose that on a terminal, and turn it off",
+    "--brief: Give this client shorter answers",
+    "--no-brief: Do not propose that on a terminal, and turn it off",
     "--undo: Remove this agent's entry, approval and hook",
     "--yes: Apply the changes without asking",
     "--dry-run: Only show the changes",
@@ -63,8 +71,9 @@ static const char *const setup_help[] = {
 
 static const struct coa_command commands[] = {
     {"agent setup",
-     "HOME CLIENT [--project] [--name NAME] [--ask] [--no-hook] [--undo] [--yes | --dry-run]",
-     "Connect a coding agent, or install the git pre-commit hook.\n"
+     "HOME CLIENT [--project] [--name NAME] [--ask] [--no-hook] [--offline | --no-offline] "
+     "[--brief | --no-brief] [--undo] [--yes | --dry-run]",
+     "Connect a coding agent, or set up a git repository with the pre-commit hook.\n"
      "CLIENT is codex, gemini, opencode, claude, cursor, vscode or git.\n"
      "The changes are shown first. Other settings and comments are kept.",
      NULL, service_setup, setup_help, true},

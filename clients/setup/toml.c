@@ -1,8 +1,9 @@
 /* toml.c - splices TOML (edit.h).
  *
- * It adds a table at the end, sets a key under a table's header, and removes either. Values are
- * strings, booleans and arrays of them, which TOML spells as JSON does. The text is only cut into
- * statements here; the parser tells what each one defines, however its keys are spelled. */
+ * It adds a table at the end, sets a key under a table's header, and removes either. It also
+ * appends to an array of strings, and removes one of them. Values are strings, booleans and arrays
+ * of them, which TOML spells as JSON does. The text is only cut into statements here; the parser
+ * tells what each one defines, however its keys are spelled. */
 #include "setup/edit.h"
 
 #include <internal/toml.h>
@@ -182,8 +183,70 @@ static void toml_remove(struct mk_buf *text, const char *const *path)
     *text = kept;
 }
 
+/* The offset of the next token of an array from `at` on. */
+static size_t toml_skip_blank(const char *s, size_t at)
+{
+    for (at += strspn(s + at, " \t\r\n"); s[at] == '#'; at += strspn(s + at, " \t\r\n"))
+        at += strcspn(s + at, "\n");
+    return at;
+}
+
+/* The array begins after `equals`. setup_edit() refuses the result if an item is no string. */
+static void toml_splice_item(struct mk_buf *text, size_t equals, uint64_t index,
+                             const json_t *value)
+{
+    const char *s = mk_buf_text(text);
+    size_t end = toml_skip_blank(s, equals + 1) + 1, at = toml_skip_blank(s, end), comma = 0;
+    struct mk_buf added = {0};
+
+    for (uint64_t i = 0; i < index && (s[at] == '"' || s[at] == '\''); i++) {
+        end = toml_skip_string(s, at);
+        comma = toml_skip_blank(s, end);
+        at = s[comma] == ',' ? toml_skip_blank(s, comma + 1) : comma;
+    }
+    if (value != NULL) {
+        mk_buf_put_str(&added, index > 0 ? ", " : "");
+        mk_json_dump(&added, value, JSON_ENCODE_ANY);
+        setup_replace(text, end, end, mk_buf_text(&added));
+        mk_buf_done(&added);
+    } else if (comma != 0 && (s[at] == '"' || s[at] == '\'')) {
+        const bool adjacent = comma + 1 + strspn(s + comma + 1, " ") == at;
+
+        setup_replace(text, adjacent ? comma + 1 : at, toml_skip_string(s, at), "");
+        setup_replace(text, comma, comma + 1, "");
+    }
+}
+
+/* False: the path does not name an item of an array. */
+static bool toml_edit_item(struct mk_buf *text, const char *const *path, const json_t *value)
+{
+    struct statement header = {0}, x = {.next = setup_bom_size(mk_buf_str(text))};
+    const char *s = mk_buf_text(text);
+    bool found = false;
+    uint64_t index = 0;
+
+    while (!found && x.next < text->n) {
+        const char *const *key = path;
+        json_t *tree, *parent;
+
+        x = toml_statement(s, x.next);
+        header = toml_is_header(&x) ? x : header;
+        parent = tree = toml_defined_by(s, &header, &x);
+        for (; key[1] != NULL; key++)
+            parent = json_object_get(parent, *key);
+        found = x.equals != 0 && json_is_array(parent) &&
+                mk_str_u64(&index, mk_str_of(*key), UINT32_MAX) == 0;
+        json_decref(tree);
+    }
+    if (found)
+        toml_splice_item(text, x.equals, index, value);
+    return found;
+}
+
 static void toml_splice(struct mk_buf *text, const char *const *path, json_t *value)
 {
+    if (toml_edit_item(text, path, value))
+        return;
     if (value == NULL)
         toml_remove(text, path);
     else if (json_is_object(value))

@@ -5,12 +5,14 @@
 #include "credentials/credentials.h"
 #include "gateway/door.h"
 #include "gateway/directory/mandate.h"
+#include "gateway/directory/mandate_edit.h"
 #include "gateway/directory/proxy.h"
 #include "gateway/directory/roots.h"
 #include "fork.h"
 #include "internal.h"
 #include "lookup.h"
 #include "prompt.h"
+#include "supervisor/supervisor.h"
 
 #include <internal/output.h>
 #include <internal/roots.h>
@@ -22,6 +24,7 @@
 #include <unistd.h>
 
 #define EXPECT_DIGITS_MIN 16u
+#define JOIN_MANDATE_MAX (1u << 20)
 #define VARIABLE "COALITION_INVITATION"
 #define PASTED_MIN 128u /* characters; a longer argument that names no file may hold a secret */
 
@@ -38,6 +41,8 @@ struct joining {
     struct society_place place;
     struct mk_key key;
     bool has_key;
+    const char *mandate; /* what a new agent directory gets */
+    bool offline;        /* that mandate allows it */
     const char *warning; /* what the proposed mandate lets the agent do; or NULL */
     uint32_t timeout_ms;
     struct membership_call call;
@@ -83,6 +88,46 @@ static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
         j->warning = "send commands to other organisms; see [[call]]";
     json_decref(mandate);
     return 0;
+}
+
+/* Programs of earlier releases do not expect offline work. So only a flag turns it on, or a person
+ * who is asked anyway; the inviter's mandate cannot. */
+static int join_choose_mandate(struct joining *j, bool asks)
+{
+    struct coa_tool *t = j->t;
+    struct mk_buf text = {0};
+    struct mk_fault fault;
+    int rv;
+
+    j->offline =
+        coa_tool_has(t, "--offline") || (asks && !coa_tool_has(t, "--no-offline") &&
+                                         !coa_tool_has(t, "--yes") && isatty(STDIN_FILENO));
+    mk_buf_put(&text, j->invitation.mandate.p, j->invitation.mandate.n);
+    rv = door_mandate_set_offline(&text, "the proposed mandate", j->offline, &fault);
+    j->mandate = mk_arena_printf(&t->arena, "%s", mk_buf_text(&text));
+    mk_buf_done(&text);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/* An existing directory keeps its mandate, except for what a flag says. */
+static int join_change_mandate(struct joining *j)
+{
+    const char *path = join_file(j, "mandate.toml");
+    const bool on = coa_tool_has(j->t, "--offline");
+    struct mk_buf text = {0};
+    struct mk_fault fault;
+    int rv;
+
+    if (!on && !coa_tool_has(j->t, "--no-offline"))
+        return 0;
+    rv = mk_files_read(j->t->loop, &text, path, 0, JOIN_MANDATE_MAX, &fault);
+    if (rv == 0)
+        rv = door_mandate_set_offline(&text, path, on, &fault);
+    if (rv == 0)
+        rv = mk_files_write(j->t->loop, supervisor_resolve(&j->t->arena, path), MK_FILES_SECRET,
+                            mk_buf_bytes(&text), &fault);
+    mk_buf_done(&text);
+    return coa_tool_fail(j->t, rv, &fault);
 }
 
 static int join_refused(const struct joining *j);
@@ -412,8 +457,10 @@ static void join_show(const struct joining *j)
     else if (j->has_key)
         coa_tool_print(j->t, "The agent keeps its key and %s.\n", join_file(j, "mandate.toml"));
     else
-        coa_tool_print(j->t, "The proposed mandate, which is yours to change in %s:\n\n%.*s",
-                       join_file(j, "mandate.toml"), SOCIETY_STR(x->mandate));
+        coa_tool_print(j->t, "The proposed mandate, which is yours to change in %s:\n\n%s",
+                       join_file(j, "mandate.toml"), j->mandate);
+    if (j->offline)
+        coa_tool_print(j->t, "\n" DOOR_OFFLINE_NOTE);
 }
 
 int society_ask_user(struct coa_tool *t, const char *source, const char *declined)
@@ -449,7 +496,7 @@ static int join_make_key(struct joining *j, struct mk_fault *reterr)
         mk_arena_printf(&t->arena, "Work in the society %.*s.", SOCIETY_STR(join_society(&j->m))),
         .speaks = speaks,
         .judges = judges,
-        .mandate = mk_arena_str(&t->arena, j->invitation.mandate).p,
+        .mandate = j->mandate,
         .closed = true,
         .key = &j->key};
     struct coa_disk_writer w = {t->loop, j->m.folder, reterr};
@@ -536,8 +583,12 @@ static int join_run(struct joining *j, bool host)
         j->invitation.name = membership_job_name(j->invitation.name, &j->key.peer, &t->arena);
     if (status == 0)
         status = own ? join_own(j, &done) : join_ask(j, true);
+    if (status == 0 && !host && !j->has_key)
+        status = join_choose_mandate(j, /* asks= */ !own);
     if (status == 0 && !own)
         status = join_confirm(j);
+    if (status == 0 && !host && j->has_key)
+        status = join_change_mandate(j);
     if (status == 0 && !j->has_key)
         status = coa_tool_fail(t, join_make_key(j, &fault), &fault);
     if (status == 0 && !done)

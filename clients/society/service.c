@@ -165,13 +165,15 @@ static const char *const join_help[] = {
     "--new-key: With a directory, replace the key of the member --name",
     "--keep-key: Join with this key, such as a read replica's, instead of a new one",
     "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
+    "--offline: Let the agent read a copy and queue changes while no host answers",
+    "--no-offline: Do not propose that on a terminal",
     HELP_ACCEPT,
     NULL};
 static const char *const fork_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
                                         "-o: The directory to create", NULL};
 static const char *const follow_help[] = {HELP_ACCEPT, NULL};
 static const char *const archive_help[] = {
-    "--task: Show that task with its text, history and result",
+    "--task: Show that task with its text, history and result; an imported id also works",
     "--missing: List the tasks that left the board under an earlier release, and that no host has",
     "--artifacts: List the attachments that earlier releases archived, with their paths",
     "--mail: Show the messages",
@@ -253,8 +255,8 @@ static const struct coa_command commands[] = {
      "task, state, by, worker, text, result, history, card, stated_by", society_archive_show,
      archive_help, true},
     {"agent join",
-     "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--keep-key FILE] [--entry NAME] [--yes] "
-     "[--expect HEX] [--timeout S]",
+     "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--keep-key FILE] [--entry NAME] "
+     "[--offline | --no-offline] [--yes] [--expect HEX] [--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
     {"agent follow", "HOME FORK [--yes] [--expect HEX] [--timeout S]",

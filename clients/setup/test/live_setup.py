@@ -3,6 +3,7 @@ import json
 import os
 import pty
 import shlex
+import shutil
 import subprocess
 import tomllib
 
@@ -70,7 +71,7 @@ def every_client(team):
         assert 'Nothing to change' in owner.setup(client, agent='./alice/') and owner.files() == one
         owner.setup(client, agent=ODD)
         words = command_of(servers(owner, client)['coalition-2'])
-        assert words[-3:] == ['mcp', '--home', str(team.folder / ODD)], words
+        assert [words[1], *words[-2:]] == ['mcp', '--home', str(team.folder / ODD)], words
         hello = {'jsonrpc': '2.0', 'id': 1, 'method': 'initialize', 'params': {'protocolVersion': '2025-11-25', 'capabilities': {}}}
         answer = subprocess.check_output([word.replace('${workspaceFolder}', str(owner.project)) for word in words], cwd=owner.root,
                                          env=owner.env, input=json.dumps(hello) + '\n', text=True, timeout=PATIENCE)
@@ -244,5 +245,140 @@ def hook_refuses_reserved_files(team):
         owner.commit(cwd=second)
 
 
+def on_terminal(*words, **how):
+    """Answers one question with yes. Returns all that was printed."""
+    keyboard, tty = pty.openpty()
+    os.write(keyboard, b'y\n\x04')
+    ran = subprocess.run([PROGRAM, *map(str, words)], stdin=tty, capture_output=True, text=True, timeout=2 * PATIENCE, **how)
+    os.close(keyboard)
+    os.close(tty)
+    assert ran.returncode == 0 and ran.stderr.count('[y/N]') <= 1, ran
+    return ran.stdout + ran.stderr
+
+
+def join_proposes_offline(team):
+    """`agent join` turns offline work on after its one question or with the flag, but never because the inviter says so"""
+    plain, pushy = '# Mine.\n\n# About folders.\nfolders = []\n', '"off\\u006cine"=true # please\n'
+    for name, proposed, options, expected in (('o1', plain, [], True), ('o2', plain, ['--no-offline'], None),
+                                              ('o3', plain, ['--yes'], None), ('o4', pushy, ['--yes'], False),
+                                              ('o5', '[may]\nsay = "1/h"\n', ['--yes', '--offline'], True)):
+        (team.folder / 'proposed.toml').write_text(proposed)
+        said = on_terminal('agent', 'join', team.invite(name, '--mandate', 'proposed.toml'), *options, '--timeout', PATIENCE,
+                           cwd=team.folder)
+        assert load(team.folder / name / 'mandate.toml').get('offline') is expected and ('Offline: ' in said) == bool(expected), said
+    assert [line.split('  #')[0] for line in (team.folder / 'o1/mandate.toml').read_text().splitlines()] == [
+        '# Mine.', '', 'offline = true', '# About folders.', 'folders = []']
+    team.does('agent', 'join', 'o1', '--name', 'o6', '--timeout', PATIENCE)
+    assert not load(team.folder / 'o6/mandate.toml')['offline']
+    team.does('agent', 'join', 'o1', '--name', 'o6', '--offline', '--timeout', PATIENCE)
+    assert load(team.folder / 'o6/mandate.toml')['offline']
+
+
+def setup_proposes_offline_and_brief(team):
+    """a person gets both, a script only by a flag, and a repeated setup keeps them"""
+    mandate, text = team.folder / 'o3/mandate.toml', '\ufeff# About say.\r\n[may]\r\nsay = "1/h" # rarely\r\n'
+
+    def state():
+        return load(mandate).get('offline'), command_of(servers(owner, client)['coalition']).count('--brief')
+
+    def asked(*options):
+        return on_terminal('agent', 'setup', mandate.parent, client, *options, cwd=owner.project, env=owner.env)
+
+    for client in CLIENTS:
+        owner = Owner(team)
+        mandate.write_bytes(text.encode())
+        asked('--yes')
+        plain = owner.files()
+        assert 'Nothing to change' in asked() and state() == (None, 0)
+        owner.setup(client, '--undo', agent='o3')
+        said = asked()
+        assert state() == (True, 1) and '--no-offline' in said and '--no-brief' in said, said
+        assert 'Nothing to change' in owner.setup(client, agent='o3')
+        assert mandate.read_bytes().decode().split('\r\n', 1)[1] == text[1:]
+        owner.setup(client, '--no-offline', '--no-brief', agent='o3')
+        assert state() == (False, 0) and owner.files() == plain, client
+    owner.setup(client, '--undo', agent='o3')
+    asked('--no-brief')
+    assert state() == (False, 0)
+    owner.setup(client, '--offline', '--brief', agent='o3')
+    assert state() == (True, 1)
+    args = f'args = [\n  "mcp", # serve\n  "--home", \'{mandate.parent}\',\n  "--key={SECRET}"%s, # last\n]\n'
+    toml = owner.write(CLIENTS['codex'][0], '[mcp_servers.coalition]\n' + args % '')
+    assert SECRET not in owner.setup('codex', '--brief', agent='o3') and args % ', "--brief"' in toml.read_text()
+    mandate.write_text('say = ')
+    assert 'mandate.toml:1' in owner.setup('gemini', '--offline', agent='o3', status=2)
+    client = 'gemini'
+    assert 'Offline' not in asked()
+
+
+def cursor_needs_no_env(team):
+    """Cursor's entry of release 0.4.0 is replaced by one without `env -C`, and keeps the user's additions"""
+    owner, home = Owner(team), ['--home', f'{team.folder}/alice', '--timeout', '9']
+    entry = {'type': 'stdio', 'command': 'env', 'args': ['-C', '${workspaceFolder}', '/gone', 'mcp', *home], 'env': {'A': 'b'}}
+    owner.write(CLIENTS['cursor'][0], json.dumps({'mcpServers': {'coalition': entry}}, indent=2))
+    owner.setup('cursor')
+    assert servers(owner, 'cursor') == {'coalition': {**entry, 'command': os.path.realpath(PROGRAM),
+                                                      'args': ['mcp', '--directory', '${workspaceFolder}', *home]}}
+
+
+def tracked_settings(team):
+    """it warns before this machine's paths go into a file that git tracks"""
+    owner = Owner(team)
+    owner.write('project/.mcp.json', '{}')
+    said = owner.agent('setup', 'alice', 'claude', '--project', '--dry-run')
+    assert 'git tracks' not in said and 'approve the servers in .mcp.json' in said, said
+    owner.git('add', '-A')
+    assert f'git tracks {owner.project}/.mcp.json' in owner.setup('claude', '--project')
+
+
+def repository_is_named(team):
+    """it names the repository until the last agent is removed, and never touches a name that the user chose"""
+    owner = Owner(team)
+    config, first = (owner.project / '.git/config').read_text(), owner.git('rev-parse', 'HEAD')[:8]
+    assert 'config coalition.project ' in owner.agent('setup', 'alice', 'git', '--dry-run')
+    assert (owner.project / '.git/config').read_text() == config
+    assert 'the branch and the commit' in owner.setup('git')
+    owner.setup('git', agent=ODD)
+    owner.setup('git', '--undo')
+    assert owner.git('config', 'coalition.project') == f'project@{first}\n'
+    owner.setup('git', '--undo', agent=ODD)
+    assert (owner.project / '.git/config').read_text() == config
+    owner.setup('git')
+    owner.git('config', 'coalition.project', 'payments')
+    for options in ['--undo'], [], ['--undo']:
+        owner.setup('git', *options)
+        assert owner.git('config', '--get-regexp', 'coalition') == 'coalition.project payments\n'
+
+
+def doctor_notices_a_lost_check(team):
+    """`doctor` names each worktree that has lost the check, and the command that it gives repairs that"""
+    def findings():
+        ran = run('doctor', ODD, '--json', cwd=team.folder, env=owner.env)
+        return [f for f in json.loads(ran.out)['findings'] if f['check'] == 'hooks' and f['verdict'] != 'ok']
+
+    def move_program():
+        checks.write_text('/gone' + checks.read_text()[checks.read_text().index(' agent check-commit'):])
+
+    owner = Owner(team)
+    hook, checks = owner.project / '.git/hooks/pre-commit', owner.project / '.git/coalition-pre-commit'
+    owner.setup('git', agent=ODD)
+    second = owner.worktree('second')
+    for damage in (lambda: hook.write_text('#!/bin/sh\n'), hook.unlink, checks.unlink, move_program,
+                   lambda: owner.git('config', 'core.hooksPath', owner.root / 'elsewhere')):
+        damage()
+        main, linked = findings()
+        assert f' {owner.project} ' in main['what'] and f' {second} ' in linked['what'] and main['verdict'] == 'warning', main
+        words = shlex.split(main['next'].split('`', 1)[1].rsplit('`', 1)[0])
+        assert run(*words[1:], '--yes', cwd=second, env=owner.env).status == 0
+    assert not findings()
+    owner.setup('git', '--undo', agent=ODD)
+    assert not findings()
+    owner.setup('git', agent=ODD)
+    shutil.rmtree(owner.project)
+    assert not findings()
+
+
 play_in_team(join_points_to_setup, every_client, other_settings_stay, pasted_entry_is_adopted, approval_and_hook_are_optional,
-             certificates, other_places, bad_input, terminal, existing_hooks_stay, hook_refuses_reserved_files)
+             certificates, other_places, bad_input, terminal, existing_hooks_stay, hook_refuses_reserved_files,
+             join_proposes_offline, setup_proposes_offline_and_brief, cursor_needs_no_env, tracked_settings, repository_is_named,
+             doctor_notices_a_lost_check)

@@ -49,4 +49,4 @@ class Owner:
 
     def files(self):
         return {str(p.relative_to(self.root)): (p.read_bytes(), p.stat().st_mode, p.is_symlink()) for p in self.root.rglob('*')
-                if p.is_file() and ('.git' not in p.parts or 'pre-commit' in p.name)}
+                if p.is_file() and ('.git' not in p.parts or 'hooks' in p.parts or 'coalition' in p.name)}

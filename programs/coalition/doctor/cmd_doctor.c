@@ -12,7 +12,7 @@
 
 static const char *const doctor_checks[DOCTOR_CHECKS] = {
     "files", "permissions", "disk",     "process", "proxy",     "reachability", "committees",
-    "clock", "tickets",     "versions", "caps",    "proposals", "code"};
+    "clock", "tickets",     "versions", "caps",    "proposals", "code",         "hooks"};
 static const char *const doctor_verdicts[] = {"ok", "skipped", "warning", "problem"};
 
 static struct doctor *doctor_running; /* for doctor_take_complaint() */
@@ -107,8 +107,10 @@ static void doctor_examine(struct doctor *d)
     complain_through(doctor_take_complaint);
     doctor_check_files(d);
     doctor_check_program(d);
-    if (d->kind == TARGET_AGENT)
+    if (d->kind == TARGET_AGENT) {
         doctor_check_agent(d);
+        doctor_check_hooks(d);
+    }
     doctor_check_network(d);
     doctor_check_tickets(d);
     if (doctor_is_clear(d, DOCTOR_FILES))
