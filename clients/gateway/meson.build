@@ -13,7 +13,7 @@ organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks
 organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
   'tools/tasks/held_back.c', 'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c', 'tools/tasks/take_next.c',
   'tools/tasks/view.c')
-organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c')
+organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c', 'tools/tasks/source_fields.c')
 organisms_src += files('directory/segment_cache.c', 'tools/tasks/archived.c', 'tools/tasks/bulk_archive.c', 'tools/tasks/older.c',
   'tools/tasks/pieces.c', 'tools/tasks/restore.c', 'tools/tasks/scan.c')
 organisms_heavy += {'gateway_archived': files('../../test/page/test_archived_tasks.py')}

@@ -300,7 +300,7 @@ MK_STRUCT_DECLARE(board_caused, BOARD_CAUSED_TABLE)
     F(S, Claimed, 2, mk_unit, claimed)                                              \
     F(S, Result, 3, mk_unit, result)                                                \
     F(S, Outcome, 4, board_caused, outcome) /* text: the reason or the verdict */   \
-    F(S, Imported, 5, mk_unit, imported)    /* text: the importer's `extra` */
+    F(S, Imported, 5, mk_unit, imported)    /* text: the `extra`; with a nonce, the one before */
 MK_ENUM_DECLARE(board_kind, BOARD_KIND_TABLE)
 /** A value of the map `timeline`, which replaces `history` and has the same keys. */
 #define BOARD_RECORD_TABLE(F, S)                                                             \
@@ -495,12 +495,22 @@ MK_STRUCT_DECLARE(board_import_task, BOARD_IMPORT_TASK_TABLE)
     F(S, board_update, update)          \
     F(S, board_source, source) /* of its note */
 MK_STRUCT_DECLARE(board_import_update, BOARD_IMPORT_UPDATE_TABLE)
+/** Brings an imported task up to date with its source: reopens it, edits it, ends it, and replaces
+ * its `extra`, in that order. Whoever may cancel the task may send it. */
+#define BOARD_IMPORT_REVISION_TABLE(F, S)                                                 \
+    F(S, board_update, update)    /* it needs a nonce; a note is ignored */               \
+    F(S, mk_u32, records)         /* it is refused unless the timeline has so many */     \
+    F(S, board_stage, stage)      /* afterwards: Open, Done or Cancelled */               \
+    F(S, board_long_text, result) /* or the reason, if the stage changes */               \
+    F(S, board_source, source)    /* the id, author and creation time stay as they are */ \
+    F(S, board_long_text, extra)
+MK_STRUCT_DECLARE(board_import_revision, BOARD_IMPORT_REVISION_TABLE)
 #define BOARD_IMPORT_ITEM_V3_TABLE(F, S)   \
     F(S, Task, 0, board_import_task, task) \
     F(S, Update, 1, board_import_update, update)
 #define BOARD_IMPORT_ITEM_TABLE(F, S) \
     BOARD_IMPORT_ITEM_V3_TABLE(F, S)  \
-    F(S, Close, 2, board_close, close) /* revision 5 */
+    F(S, Revise, 2, board_import_revision, revise) /* revision 5 */
 MK_ENUM_DECLARE(board_import_item, BOARD_IMPORT_ITEM_TABLE)
 MK_SEQ_DECLARE(board_import_items, board_import_item) /* up to BOARD_IMPORT_MAX */
 /** Applies the items in order, each by itself. It is refused as a whole only for lack of room, and

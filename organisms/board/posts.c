@@ -191,6 +191,8 @@ static int posts_check_import_room(const struct board_machine *b, struct mk_appl
         const struct board_import_task *x = &items.v[i].u.task;
         struct mk_id id;
 
+        if (items.v[i].tag == board_import_item_Revise)
+            open += board_revision_reopens(b, &items.v[i].u.revise);
         if (items.v[i].tag != board_import_item_Task)
             continue;
         id = posts_id(a, x->create.nonce);
@@ -200,7 +202,7 @@ static int posts_check_import_room(const struct board_machine *b, struct mk_appl
         }
     }
     if (added == 0)
-        return 0;
+        return open > 0 ? board_check_room(b, a, open) : 0;
     if (board_timeline_check_room(b, 0, BOARD_FOR_NOTES, &why) != 0)
         return mk_refuse(a, "%s", why.text);
     return open > 0 && board_check_room(b, a, open) != 0 ? MK_EREFUSED
@@ -234,8 +236,8 @@ static int posts_import_item(struct board_machine *b, struct mk_apply *a,
 {
     if (x->tag == board_import_item_Task)
         return posts_import_task(b, a, &x->u.task, reterr);
-    if (x->tag == board_import_item_Close)
-        return board_close(b, a, &x->u.close, /* imported= */ true, reterr);
+    if (x->tag == board_import_item_Revise)
+        return board_revise(b, a, &x->u.revise, reterr);
     return board_update(b, a, &x->u.update.update,
                         (struct board_opt_source){true, x->u.update.source}, reterr);
 }

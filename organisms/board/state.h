@@ -5,6 +5,7 @@
  *   offers.c     which task that is
  *   closing.c    the one that ends an unclaimed task as done
  *   posts.c      those that add tasks
+ *   revise.c     updating an imported task from its source
  *   edits.c      edits and notes
  *   endings.c    how an attempt or a task ends without a result
  *   results.c    how one ends with a result, and its review
@@ -406,6 +407,13 @@ int board_add_task(struct board_machine *b, struct mk_apply *a, struct mk_id *re
 /** Refuses an Import that revisions 3 and 4 cannot decode, as their releases do. */
 int board_check_early_import(struct mk_apply *a, struct mk_bytes command);
 int board_import(struct board_machine *b, struct mk_apply *a, struct board_import_items items);
+
+/* revise.c */
+/** Returns as board_update(), but a refusal may come after some of the steps. */
+int board_revise(struct board_machine *b, struct mk_apply *a, const struct board_import_revision *x,
+                 struct mk_fault *reterr);
+/** Does it need room for one more unfinished task? */
+bool board_revision_reopens(const struct board_machine *b, const struct board_import_revision *x);
 
 /* edits.c; what has a reterr does not refuse the command, since an Import goes on after an error */
 int board_check_label(struct mk_str worker, struct mk_fault *reterr);

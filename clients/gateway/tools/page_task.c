@@ -4,6 +4,7 @@
 #include "gateway/tools/page.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
+#include "gateway/tools/tasks/source_fields.h"
 #include "gateway/tools/workspace.h"
 #include "membership/roles.h"
 
@@ -187,6 +188,7 @@ static bool task_put_details(struct door_board *v, json_t *io, const struct boar
                 "may_edit", may && v->has_details, "outdated",
                 detail.worked_version > 0 && detail.text_version > detail.worked_version, "source",
                 detail.source.some ? web_json_of(&board_source_type, &detail.source.v) : NULL));
+    json_object_update_new(json_object_get(io, "source"), door_task_source_fields(v, &detail));
     return json_object_set_new(io, "children", task_children(v, &detail)) == 0;
 }
 

@@ -31,7 +31,7 @@ static int setup(void **state)
     return begin(twins_open(&board_service, bed_content));
 }
 
-static int setup_unrevised(void **state)
+static inline int setup_unrevised(void **state)
 {
     (void)state;
     return begin(twins_open_unrevised(&board_service, bed_content));

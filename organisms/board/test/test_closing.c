@@ -1,9 +1,7 @@
 /* test_closing.c - the command Close. board_workload.c checks the invariants after it. */
 #include "bed.h"
 
-#include "base/protocol.h"
 #include "board/archive.h"
-#include "state/state.h"
 
 #define TEXT(s) MK_BYTES(s, sizeof(s) - 1)
 
@@ -105,37 +103,6 @@ static void test_a_repeat_changes_nothing(void **state)
     assert_int_equal(last.task.state.tag, board_state_Open);
 }
 
-static int import(struct board_import_items items)
-{
-    return twins_send(t, author, &board_command_type,
-                      &(struct board_command){board_command_Import, .u.import = {items}});
-}
-
-static void test_an_import_closes_from_revision_5_on(void **state)
-{
-    struct mk_logged e = {mk_logged_Level, .u.level = {mk_state_level(t->plain)}};
-    struct board_import_item items[3];
-    const struct board_import_results *results;
-
-    (void)state;
-    while (e.u.level.protocol++ < MK_PROTOCOL_NEWEST)
-        twins_apply(t, &e);
-    for (uint16_t revision = 1; revision < 5; revision++)
-        twins_apply(t,
-                    &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("board"), revision}});
-    items[0] = items[1] = (struct board_import_item){board_import_item_Close, .u.close = {POST(0)}};
-    items[2] = (struct board_import_item){board_import_item_Close, .u.close = {POST(0)}};
-    expect("", ann, Take, take, items[2].u.close.task, HOUR_MS);
-    expect("command", author, Close, close, items[0].u.close.task);
-    expect("command", author, Import, import, {items, 1});
-    twins_revise(t);
-    assert_int_equal(import((struct board_import_items){items, 3}), 0);
-    results = mk_decode_in(&t->arena, &board_import_results_type, t->outcome.answer);
-    assert_int_equal(results->v[0].tag, board_import_result_Added);
-    assert_int_equal(results->v[1].tag, board_import_result_Present);
-    assert_int_equal(results->v[2].tag, board_import_result_Refused);
-}
-
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -145,8 +112,6 @@ int main(void)
         CASE(test_only_authors_reviewers_editors_and_admins_close),
         CASE(test_running_claims_reviews_and_cancellations_are_respected),
         CASE(test_a_repeat_changes_nothing),
-        cmocka_unit_test_setup_teardown(test_an_import_closes_from_revision_5_on, setup_unrevised,
-                                        teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,6 +40,9 @@ struct page {
     uint64_t seq; /* the maps have all that happened up to this trace */
     bool ended;
     size_t open_max, archived;
+    const struct mk_archive_state *roles; /* if they were asked for, and the board has them */
+    bool has_archive;
+    uint64_t now_ms;
 };
 
 static bool bulk_get(struct page *p, void *ret, unsigned map, const void *key)
@@ -156,10 +159,46 @@ static bool bulk_need_maps(struct door_call *c, struct page *p)
             return false;
         p->maps[maps[i]] = door_present(s);
     }
+    if (web_has(c->arguments, "roles")) {
+        const struct door_surface *admins = door_board_need(&v, BOARD_ADMINS);
+        const struct door_surface *roles = v.has_roles ? door_board_need(&v, BOARD_ROLES) : NULL;
+
+        if (admins == NULL || (v.has_roles && roles == NULL))
+            return false;
+        p->maps[BOARD_ADMINS] = door_present(admins);
+        p->roles = roles != NULL ? door_present(roles) : NULL;
+    }
+    p->has_archive = v.has_archive;
+    p->now_ms = v.copy.now_ms;
     p->seq = v.seq;
     p->open_max = bulk_open_max(&v, &archive);
     p->archived = (size_t)archive.done + archive.cancelled;
     return true;
+}
+
+/* They only tell an import what to attempt; the board enforces them. */
+static void bulk_put_roles(json_t *io, const struct page *p, const struct mk_peer *me)
+{
+    json_t *readers = json_object();
+    struct mk_id cursor = MK_ZERO_ID;
+    struct mk_bytes key, value;
+    bool is_editor = false;
+    struct board_role role;
+    struct mk_peer peer;
+
+    while (p->roles != NULL && mk_archive_each(p->roles, &cursor, &key, &value)) {
+        if (mk_decode(&peer, &mk_peer_type, key, NULL, NULL) != 0 ||
+            mk_decode(&role, &board_role_type, value, NULL, NULL) != 0)
+            continue;
+        if (role.tag == board_role_Reader)
+            json_object_set_new(readers, MK_HEX(&peer), json_true());
+        is_editor |= role.tag == board_role_Editor && mk_peer_eq(&peer, me);
+    }
+    json_object_update_new(
+        io, json_pack("{s:b,s:b,s:o,s:b,s:I}", "admin",
+                      mk_archive_get(p->maps[BOARD_ADMINS], MK_ID_BYTES(me), &value) == 0, "editor",
+                      is_editor, "readers", readers, "takes_revisions", p->has_archive, "now_ms",
+                      (json_int_t)p->now_ms));
 }
 
 static void bulk_export_page(struct door_call *c)
@@ -191,6 +230,8 @@ static void bulk_export_page(struct door_call *c)
                   "deployment", json_id(&mk_archive_head(p.maps[BOARD_DETAILS])->deployment),
                   "peer", json_id(&c->door->key.peer), "names", bulk_names(c->door));
     web_set_number(c->result, "open_max", p.open_max);
+    if (p.ended && web_has(c->arguments, "roles"))
+        bulk_put_roles(c->result, &p, &c->door->key.peer);
     if (!p.ended)
         json_object_set_new(c->result, "next",
                             json_pack("{s:o,s:o,s:i,s:i}", "cursor", json_id(&p.cursor), "task",
@@ -270,8 +311,8 @@ static bool bulk_needs_restore(struct door_call *c)
                      0))
                 break;
             if (i < sent.u.import.items.n &&
-                sent.u.import.items.v[i].tag == board_import_item_Close)
-                door_restore_add(c, &sent.u.import.items.v[i].u.close.task);
+                sent.u.import.items.v[i].tag == board_import_item_Revise)
+                door_restore_add(c, &sent.u.import.items.v[i].u.revise.update.task);
             if (i < sent.u.import.items.n &&
                 sent.u.import.items.v[i].tag == board_import_item_Update)
                 door_restore_add(c, &sent.u.import.items.v[i].u.update.update.task);

@@ -6,6 +6,7 @@
  */
 #include "board/words.h"
 #include "gateway/tools/tasks/archived.h"
+#include "gateway/tools/tasks/source_fields.h"
 
 #include <internal/libc.h>
 
@@ -45,9 +46,16 @@ static unsigned search_in(const struct search *s, unsigned words, struct mk_byte
 static unsigned search_in_record(const struct search *s, unsigned words,
                                  const struct board_record *r)
 {
-    return r->kind.tag != board_kind_Edited && r->kind.tag != board_kind_Imported
-               ? search_in(s, words, r->text)
-               : 0;
+    struct mk_buf fields = {0};
+
+    if (r->kind.tag != board_kind_Imported)
+        return r->kind.tag != board_kind_Edited ? search_in(s, words, r->text) : 0;
+    words = search_in(s, words, r->text);
+    if (words != 0)
+        door_source_fields_put(&fields, r);
+    words = search_in(s, words, mk_buf_bytes(&fields));
+    mk_buf_done(&fields);
+    return words;
 }
 
 static unsigned search_in_detail(const struct search *s, unsigned words,

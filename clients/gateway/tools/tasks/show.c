@@ -4,6 +4,7 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/pages.h"
+#include "gateway/tools/tasks/source_fields.h"
 #include "gateway/tools/tasks/withheld.h"
 #include "gateway/tools/workspace.h"
 
@@ -288,6 +289,8 @@ static void show_put_versions(const struct door_board *v, json_t *io, const stru
                                          "created", door_task_date(d.created_ms), "updated",
                                          door_task_date(d.updated_ms), "source",
                                          door_task_source(v, &d.source)));
+    json_object_update_new(json_object_get(json_object_get(io, "source"), "untrusted"),
+                           door_task_source_fields(v, &d));
     if (!card->result.some || d.worked_version == 0)
         return;
     web_set_number(io, "result_version", d.worked_version);
