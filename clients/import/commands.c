@@ -2,6 +2,7 @@
 #include "import/exporting.h"
 #include "import/plan.h"
 #include "import/reading.h"
+#include "import/report.h"
 
 #include <internal/os.h>
 #include <mosaik/base64.h>
@@ -21,52 +22,9 @@ struct run {
     struct backlog backlog;
     struct import_knowledge known;
     struct import_plan plan;
-    json_t *groups;               /* of the batches, each as their hashes in hex */
-    size_t tasks, notes, refused; /* so far */
+    json_t *groups;                        /* of the batches, each as their hashes in hex */
+    size_t tasks, notes, updated, refused; /* so far */
 };
-
-static const char *commands_counted(struct coa_tool *t, size_t n, const char *noun)
-{
-    return mk_arena_printf(&t->arena, "%zu %s%s", n, noun, n == 1 ? "" : "s");
-}
-
-static const char *commands_summary(const struct run *r)
-{
-    const struct import_plan *p = &r->plan;
-
-    return mk_arena_printf(&r->tool->arena, "%s, %s and %s from %s",
-                           commands_counted(r->tool, p->tasks, "task"),
-                           commands_counted(r->tool, p->notes, "note"),
-                           commands_counted(r->tool, p->links, "link"), p->backlog->format);
-}
-
-static void commands_report(const struct run *r, bool dry_run)
-{
-    const struct import_plan *p = &r->plan;
-    struct coa_tool *t = r->tool;
-    const char *what;
-    json_t *entry;
-
-    if (t->json) {
-        web_print(t,
-                  json_pack("{s:s,s:s,s:b,s:I,s:I,s:I,s:I,s:O}", "format", p->backlog->format,
-                            "source", p->source, "dry_run", dry_run, "tasks", (json_int_t)p->tasks,
-                            "notes", (json_int_t)p->notes, "links", (json_int_t)p->links, "present",
-                            (json_int_t)p->present, "unmapped", p->backlog->unmapped));
-        return;
-    }
-    coa_tool_print(t, "%s %s.", dry_run ? "Would import" : "Imported", commands_summary(r));
-    if (p->present > 0)
-        coa_tool_print(t, "Already on the board: %s.", commands_counted(t, p->present, "task"));
-    if (json_object_size(p->backlog->unmapped) > 0)
-        coa_tool_print(t, "Could not be mapped exactly:");
-    json_object_foreach(p->backlog->unmapped, what, entry)
-    {
-        coa_tool_print(t, "%7zu  %s (first: %s)", (size_t)web_get_number(entry, "count"),
-                       mk_display_text(&t->arena, mk_str_of(what)).p,
-                       mk_display_text(&t->arena, web_get_str(entry, "first")).p);
-    }
-}
 
 /* --- sending ---------------------------------------------------------------------------------- */
 
@@ -80,15 +38,21 @@ static void commands_refusal(struct run *r, const struct board_import_item *item
 {
     struct mk_arena *a = &r->tool->arena;
     const bool is_task = item->tag == board_import_item_Task;
+    const bool is_revision = item->tag == board_import_item_Revise;
+    const struct mk_id *task =
+        is_revision ? &item->u.revise.update.task : &item->u.update.update.task;
     struct mk_str name = is_task ? item->u.task.source.id : MK_STR("");
 
     if (r->refused++ >= REFUSALS_SHOWN)
         return;
     for (const struct import_node *n = r->plan.first; !is_task && n != NULL; n = n->next) {
-        if (mk_id_eq(&n->id, &item->u.update.update.task))
+        if (mk_id_eq(&n->id, task))
             name = mk_str_of(n->name);
     }
-    coa_tool_note(r->tool, "the board refused %s%s: %s", is_task ? "" : "a note or link of ",
+    coa_tool_note(r->tool, "the board refused %s%s: %s",
+                  is_task       ? ""
+                  : is_revision ? "the update of "
+                                : "a note or link of ",
                   mk_display_text(a, name).p, mk_display_text(a, why).p);
 }
 
@@ -152,6 +116,8 @@ static int commands_send_batch(struct run *r, json_t *permit, struct board_impor
             commands_refusal(r, item, results.v[i].u.refused.reason);
         else if (item->tag == board_import_item_Task)
             r->tasks++;
+        else if (item->tag == board_import_item_Revise)
+            r->updated++;
         else
             r->notes += item->u.update.update.note.n > 0;
     }
@@ -179,6 +145,10 @@ static struct mk_id commands_add_group(struct run *r, size_t *io_next)
 /* Has the whole import allowed as one action, and fills in what each batch must show. */
 static int commands_ask(struct run *r, json_t *io_permit)
 {
+    const char *updates = r->plan.updated == 0
+                              ? ""
+                              : mk_arena_printf(&r->tool->arena, ", and update %s",
+                                                import_counted(r->tool, r->plan.updated, "task"));
     struct mk_buf hashes = {0};
     struct mk_id digest;
     int status;
@@ -193,8 +163,8 @@ static int commands_ask(struct run *r, json_t *io_permit)
         json_pack("{s:I,s:I,s:o}", "tasks", (json_int_t)r->plan.tasks, "notes",
                   (json_int_t)r->plan.notes, "digest", json_id(&digest)),
         mk_arena_printf(&r->tool->arena,
-                        "Import %s? Every member can read them, and they cannot be deleted.",
-                        commands_summary(r)));
+                        "Import %s%s? Every member can read them, and they cannot be deleted.",
+                        import_summary(r->tool, &r->plan), updates));
     json_object_set_new(io_permit, "batches", web_json_string(&hashes));
     json_object_set(io_permit, "import", json_object_get(r->session.value, "import"));
     return status;
@@ -216,6 +186,8 @@ static int commands_send(struct run *r, json_t *permit)
     }
     if (status == 0 && r->refused == 0)
         return 0;
+    if (r->plan.updated > 0)
+        coa_tool_note(r->tool, "updated %zu of %zu tasks", r->updated, r->plan.updated);
     coa_tool_note(
         r->tool,
         "imported only %zu of %zu tasks and %zu of %zu notes; the same command adds the rest",
@@ -235,6 +207,11 @@ static int commands_load(struct coa_tool *t, struct backlog *b)
     if (source.n == 0 || source.n > BOARD_SOURCE_MAX || !mk_utf8_valid(source.p, source.n))
         return coa_tool_misuse(t, "--source: expected a name of up to %u bytes", BOARD_SOURCE_MAX);
     status = coa_tool_fail(t, backlog_load(b, path, &fault), &fault);
+    if (status != 0)
+        import_report_failed_load(t, b);
+    else if (backlog_may_be_stale(path))
+        coa_tool_note(t, "warning: beads keeps these issues in a database (Dolt), so this file may "
+                         "be out of date; `bd export` prints the present ones");
     if (status == 0 && b->format == NULL)
         return coa_tool_error(t, MK_EINVALID, "%s has no tasks",
                               strcmp(path, "-") == 0 ? "standard input" : path);
@@ -273,16 +250,21 @@ static int commands_learn(void *arg, const struct import_task *t, struct mk_byte
 
 static int commands_read_board(struct run *r, struct import_snapshot *io)
 {
-    struct import_reading reading = {commands_learn, r, r->backlog.records,
+    struct import_reading reading = {commands_learn, r, r->backlog.records, .roles = true,
                                      .ignore_lost = coa_tool_has(r->tool, "--ignore-lost")};
     int status;
 
-    import_knowledge_init(&r->known, &r->backlog);
+    import_knowledge_init(&r->known, &r->backlog, r->plan.update);
     reading.ids = r->known.wanted;
     status = import_read(&r->session, io, &reading);
+    if (status == 0 && r->plan.update && !io->takes_revisions)
+        return coa_tool_error(r->tool, MK_EREFUSED,
+                              "--update needs a release after 0.4.0 on all hosts and in the "
+                              "gateway; upgrade the hosts, and run `coalition agent stop %s`",
+                              coa_tool_word(r->tool, "HOME", 0));
     if (status == 0 && io->lost > 0)
         coa_tool_note(r->tool, "warning: no host has %s of the archive, which may be added again",
-                      commands_counted(r->tool, io->lost, "task"));
+                      import_counted(r->tool, io->lost, "task"));
     return status;
 }
 
@@ -296,8 +278,12 @@ static int commands_import(struct coa_tool *t)
     int status = import_session_open(&r.session, t);
 
     r.backlog.progress = commands_show_loading;
-    r.plan = (struct import_plan){&r.backlog, &board, &r.known, coa_tool_word(t, "--source", 0),
-                                  .progress = commands_show_planning};
+    r.plan = (struct import_plan){&r.backlog,
+                                  &board,
+                                  &r.known,
+                                  coa_tool_word(t, "--source", 0),
+                                  .progress = commands_show_planning,
+                                  .update = coa_tool_has(t, "--update")};
     if (status == 0)
         status = commands_load(t, &r.backlog);
     if (status == 0)
@@ -309,10 +295,11 @@ static int commands_import(struct coa_tool *t)
     if (status == 0 && !dry_run)
         status = commands_send(&r, permit);
     if (status == 0)
-        commands_report(&r, dry_run);
+        import_report(t, &r.plan, dry_run);
     json_decref(permit);
     json_decref(r.groups);
     json_decref(board.names);
+    json_decref(board.readers);
     import_session_close(&r.session);
     import_plan_done(&r.plan);
     import_knowledge_done(&r.known);
@@ -327,6 +314,7 @@ static int commands_import(struct coa_tool *t)
 
 static const char *const import_help[] = {
     "--dry-run: Show what would be imported, and change nothing",
+    "--update: Also apply what has changed in the source since the last import",
     "--yes: Import without asking for confirmation",
     "--done: Also treat tasks with this status as done",
     "--source: Identify the backlog by this name instead of by its content",
@@ -337,15 +325,18 @@ static const char *const export_help[] = {
 
 static const struct coa_command commands[] = {
     {"agent import",
-     "HOME PATH [--dry-run] [--yes] [--done STATUS...] [--source NAME] [--ignore-lost] [--file "
+     "HOME PATH [--update] [--dry-run] [--yes] [--done STATUS...] [--source NAME] [--ignore-lost] "
+     "[--file "
      "COALITION] "
      "[--timeout S]",
      "Import tasks from beads, Backlog.md, Task Master or GitHub.\n"
      "PATH is a project's folder, a file, or - for standard input. The format is detected.\n"
      "It asks once on the terminal, unless you pass --yes or the mandate has a rate for `import`.\n"
-     "Running it again adds only what the board lacks.",
-     "format, source, dry_run, tasks, notes, links, present, unmapped", commands_import,
-     import_help, true},
+     "Running it again adds only what the board lacks. With --update it also applies the source's\n"
+     "changes, except to fields that were changed on the board too.",
+     "format, source, dry_run, tasks, notes, links, present, unmapped, postponed, export_only, "
+     "skipped; with --update also updated, changes, left, close_commands",
+     commands_import, import_help, true},
     {"agent export", "HOME [-o FILE] [--ignore-lost] [--file COALITION] [--timeout S]",
      "Export all tasks with their history, archived ones too, as beads JSON Lines.\n"
      "It says on standard error what it omits, such as attachments. --json needs -o.",

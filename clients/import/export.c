@@ -4,7 +4,10 @@
  * replaces that. What beads has no field for goes under `coalition`. */
 #include "import/export.h"
 
+#include "board/withholding.h"
+#include "gateway/tools/tasks/source_fields.h"
 #include "gateway/tools/workspace.h"
+#include "import/postponing.h"
 #include "import/texts.h"
 
 #include <internal/libc.h>
@@ -102,33 +105,19 @@ static bool export_lists(const json_t *list, struct mk_str text)
 static struct mk_str export_join(struct line *l, const char *key, struct mk_bytes start,
                                  const struct mk_peer *by, bool mark)
 {
-    const size_t n = strlen(IMPORT_CONTINUED);
-    struct mk_buf text = {0};
-
-    mk_buf_put(&text, start.p, start.n);
-    for (size_t part = 1; text.n >= n && memcmp(text.p + text.n - n, IMPORT_CONTINUED, n) == 0;
-         part++) {
-        const struct board_record *r = import_task_part(l->task, key, part);
-
-        if (r == NULL || !mk_peer_eq(&r->by, by))
-            break;
-        text.n -= n;
-        mk_buf_put(&text, r->text.p, r->text.n);
-        l->used[r - l->task->records] |= mark;
-    }
-    return mk_arena_keep(&l->arena, &text);
+    return import_task_join(l->task, key, start, by, mark ? l->used : NULL, &l->arena);
 }
 
-/* Completes a text from the notes. False: it is not the one that was imported under that name. */
+/* Completes a text from the notes. False: it is not the one that was imported under that name. The
+ * key proves that, so the notes may be those of another member who has updated the task. */
 static bool export_complete(struct line *l, const char *name, struct mk_str *io)
 {
     const char *key = web_get_text(l->task->origin, name);
-    const struct mk_peer *author = &l->task->card.author;
 
-    if (strcmp(import_key(export_join(l, key, mk_str_bytes(*io), author, false), &l->arena), key) !=
+    if (strcmp(import_key(export_join(l, key, mk_str_bytes(*io), NULL, false), &l->arena), key) !=
         0)
         return false;
-    *io = export_join(l, key, mk_str_bytes(*io), author, true);
+    *io = export_join(l, key, mk_str_bytes(*io), NULL, true);
     return true;
 }
 
@@ -257,6 +246,21 @@ static void export_labels(struct line *l)
     }
     json_decref(labels);
     json_decref(tags);
+}
+
+/* After export_state(), which may have replaced the status that postponed it. */
+static void export_postponement(struct line *l)
+{
+    const struct import_task *t = l->task;
+    const uint64_t until_ms = board_postponed_until(t->card.tags);
+
+    if (t->card.stage.tag == board_stage_Done || t->card.stage.tag == board_stage_Cancelled)
+        return;
+    if (until_ms != import_tags_until(json_object_get(t->origin, "tags")) ||
+        !export_is_as_imported(t))
+        import_set_postponed(l->record, until_ms);
+    if (until_ms == UINT64_MAX)
+        json_object_set_new(l->own, "postponed", json_true());
 }
 
 /* The spelling that beads has for a task of another project; lent from a. */
@@ -467,6 +471,7 @@ static json_t *export_source_record(struct line *l)
     if (!export_complete(l, "rest", &text))
         return NULL;
     record = json_loadb(text.p, text.n, JSON_ALLOW_NUL, NULL);
+    json_object_del(record, DOOR_SOURCE_KEY);
     json_object_set_new(record, "title", json_string("?"));
     json_array_foreach(json_object_get(record, "comments"), i, comment)
     {
@@ -532,6 +537,7 @@ void import_export_line(struct mk_buf *out, const struct import_export *x,
     export_text(&l);
     export_fields(&l);
     export_state(&l);
+    export_postponement(&l);
     export_labels(&l);
     export_links(&l);
     export_imported_notes(&l);

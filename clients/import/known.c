@@ -1,18 +1,23 @@
 /* known.c - see known.h. */
 #include "import/known.h"
 
+#include "import/postponing.h"
 #include "import/texts.h"
 
 #include <stdio.h>
 #include <string.h>
 
-void import_knowledge_init(struct import_knowledge *ret, const struct backlog *b)
+void import_knowledge_init(struct import_knowledge *ret, const struct backlog *b, bool for_update)
 {
     const char *name;
     json_t *record;
 
-    *ret = (struct import_knowledge){json_object(), json_object(), json_object(),
-                                     .open = json_object()};
+    *ret = (struct import_knowledge){json_object(),
+                                     json_object(),
+                                     json_object(),
+                                     .open = json_object(),
+                                     .unlisted = json_object(),
+                                     .for_update = for_update};
     json_object_foreach(b->records, name, record)
     {
         const char *task = web_get_text(json_object_get(record, "coalition"), "task");
@@ -28,6 +33,7 @@ void import_knowledge_done(struct import_knowledge *k)
     json_decref(k->by_id);
     json_decref(k->by_name);
     json_decref(k->open);
+    json_decref(k->unlisted);
     mk_buf_done(&k->tasks);
     mk_arena_done(&k->arena);
 }
@@ -64,15 +70,15 @@ bool import_known_has_part(const struct import_known *t, const char *id)
     return t != NULL && strstr(t->parts, line) != NULL;
 }
 
-struct mk_ids import_late_blockers(const json_t *origin, struct mk_arena *a)
+struct mk_ids import_origin_ids(const json_t *origin, const char *key, struct mk_arena *a)
 {
-    const json_t *late = json_object_get(origin, "late");
-    const size_t count = mk_min(json_array_size(late), BOARD_AFTER_MAX);
+    const json_t *list = json_object_get(origin, key);
+    const size_t count = mk_min(json_array_size(list), BOARD_AFTER_MAX);
     struct mk_id *ids = count > 0 ? mk_arena_take(a, count * sizeof *ids) : NULL;
     size_t n = 0;
 
     for (size_t i = 0; i < count; i++)
-        n += mk_id_unhex(&ids[n], web_str(json_array_get(late, i))) == 0;
+        n += mk_id_unhex(&ids[n], web_str(json_array_get(list, i))) == 0;
     return (struct mk_ids){ids, n};
 }
 
@@ -85,8 +91,10 @@ static void known_copy_key(char out[IMPORT_KEY_TEXT], const json_t *origin, cons
 }
 
 /* It keeps its place among its namesakes. */
-static void known_fill(struct import_known *io, const struct import_task *t, struct mk_arena *a)
+static void known_fill(struct import_knowledge *k, struct import_known *io, const struct backlog *b,
+                       const struct import_task *t)
 {
+    struct mk_arena *a = &k->arena;
     const uint64_t late_links = import_nonce("links", "");
     struct mk_buf parts = {0};
 
@@ -99,7 +107,10 @@ static void known_fill(struct import_known *io, const struct import_task *t, str
                                 t->detail.source.v.created_ms,
                                 t->stated_by.some,
                                 mk_arena_str(a, web_get_str(t->origin, "source")).p,
-                                .late = import_late_blockers(t->origin, a)};
+                                .late = import_origin_ids(t->origin, "late", a),
+                                .name_bytes = t->card.name_bytes,
+                                .postponed_until_ms =
+                                    import_tags_until(json_object_get(t->origin, "tags"))};
     known_copy_key(io->title, t->origin, "title");
     known_copy_key(io->digest, t->origin, "digest");
     known_copy_key(io->text, t->origin, "text");
@@ -110,11 +121,18 @@ static void known_fill(struct import_known *io, const struct import_task *t, str
 
         if (t->records[i].nonce == late_links)
             io->late.n = 0;
+        if (t->records[i].kind.tag == board_kind_Note && t->records[i].version == 0)
+            io->erased_ms = mk_max(t->records[i].at_ms, 1);
         if (t->records[i].source.some && id.n > 0 && memchr(id.p, '\n', id.n) == NULL)
             mk_buf_printf(&parts, "\n%.*s\n", (int)id.n, id.p);
     }
     io->parts = parts.n > 0 ? mk_arena_str(a, mk_buf_str(&parts)).p : "";
     mk_buf_done(&parts);
+    if (k->for_update && t->origin != NULL)
+        io->state = import_state_of(t, io->late,
+                                    io->erased_ms > 0 || backlog_lacks(b, BACKLOG_FIELD_URL) ||
+                                        backlog_lacks(b, BACKLOG_FIELD_BODY),
+                                    a);
 }
 
 static bool known_is_older(const struct import_known *x, const struct import_known *y)
@@ -151,15 +169,18 @@ void import_knowledge_add(struct import_knowledge *k, const struct backlog *b,
     if (t->card.stage.tag < board_stage_Done) {
         mk_peer_hex(&t->card.author, hex);
         web_set_number(k->open, hex, web_get_number(k->open, hex) + 1);
+        if (k->for_update && t->origin != NULL && !named)
+            backlog_tally(k->unlisted, web_get_text(t->origin, "source"),
+                          mk_arena_str(&k->arena, name).p);
     }
     mk_id_hex(&t->card.id, hex);
     known = known_at(k, json_object_get(k->by_id, hex));
     if (known != NULL && known->rank <= t->rank)
-        known_fill(known, t, &k->arena);
+        known_fill(k, known, b, t);
     if (known != NULL || t->rank == IMPORT_REPLACED || (!named && !web_has(k->wanted, hex)))
         return;
     known = mk_arena_take(&k->arena, sizeof *known);
-    known_fill(known, t, &k->arena);
+    known_fill(k, known, b, t);
     index = json_integer((json_int_t)json_object_size(k->by_id));
     mk_buf_put(&k->tasks, (const void *)&known, sizeof(struct import_known *));
     json_object_set_new(k->by_id, hex, index);

@@ -5,7 +5,7 @@
 #ifndef IMPORT_KNOWN_H
 #define IMPORT_KNOWN_H
 
-#include "import/snapshot.h"
+#include "import/version.h"
 
 #define IMPORT_KEY_TEXT 17u /* bytes of a key (snapshot.h), with its zero */
 
@@ -22,7 +22,11 @@ struct import_known {
     char title[IMPORT_KEY_TEXT], digest[IMPORT_KEY_TEXT];
     char text[IMPORT_KEY_TEXT], result[IMPORT_KEY_TEXT], rest[IMPORT_KEY_TEXT];
     struct mk_ids late; /* blockers that the import has yet to add */
-    const char *parts;  /* the source ids of its notes, each between two line feeds */
+    uint8_t name_bytes;
+    uint64_t postponed_until_ms;      /* as it was imported */
+    uint64_t erased_ms;               /* when something in it was last erased; 0: never */
+    const struct import_state *state; /* only for an update, and if it has an origin */
+    const char *parts;                /* the source ids of its notes, each between two line feeds */
 };
 
 /** All zero is empty. */
@@ -32,10 +36,12 @@ struct import_knowledge {
     json_t *by_name;     /* by imported id, the index of the oldest */
     struct mk_buf tasks; /* pointers to struct import_known */
     json_t *open;        /* by author in hex, the number of unfinished tasks */
+    json_t *unlisted; /* by source, {count, first} of the unfinished tasks that the backlog lacks */
+    bool for_update;
     struct mk_arena arena;
 };
 
-void import_knowledge_init(struct import_knowledge *ret, const struct backlog *b);
+void import_knowledge_init(struct import_knowledge *ret, const struct backlog *b, bool for_update);
 void import_knowledge_done(struct import_knowledge *k);
 /** Takes note of a task whose origin has been read. */
 void import_knowledge_add(struct import_knowledge *k, const struct backlog *b,
@@ -48,7 +54,7 @@ const struct import_known *import_known_by_name(const struct import_knowledge *k
 bool import_known_has_key(const struct import_known *t, const char *name, const char *key);
 /** Has it a note with that source id? t may be NULL. */
 bool import_known_has_part(const struct import_known *t, const char *id);
-/** The blockers that an origin lists as `late`; lent from a. */
-struct mk_ids import_late_blockers(const json_t *origin, struct mk_arena *a);
+/** The blockers that an origin lists under a key; lent from a. */
+struct mk_ids import_origin_ids(const json_t *origin, const char *key, struct mk_arena *a);
 
 #endif

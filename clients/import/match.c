@@ -47,6 +47,12 @@ static void match_find(const struct import_plan *p, const json_t *votes, struct 
             match_differences(n, t) < (n->present != NULL ? match_differences(n, n->present) : 2))
             n->present = t;
     }
+    /* Another name for the source must not bring back what was erased. */
+    for (const struct import_known *t = import_known_by_name(p->known, n->name);
+         n->present == NULL && t != NULL; t = t->namesake) {
+        if (t->erased_ms > 0 && match_differences(n, t) == 0)
+            n->present = t;
+    }
 }
 
 /* A new name comes from the content, so that two imports at once send the same tasks. */
@@ -66,7 +72,47 @@ static const char *match_source(struct import_plan *p)
     return import_key_of(all, &p->arena);
 }
 
-void import_match(struct import_plan *p)
+/* Where only the titles differ, an update must neither guess that they were corrected, nor add all
+ * tasks again. */
+static int match_check_update(const struct import_plan *p, struct mk_fault *reterr)
+{
+    const struct import_node *doubtful = NULL;
+    const char *source = "";
+
+    for (const struct import_node *n = p->nodes; n < p->nodes + p->n_nodes; n++) {
+        if (n->present != NULL)
+            return 0;
+        for (const struct import_known *t = import_known_by_name(p->known, n->name); t != NULL;
+             t = t->namesake) {
+            if (t->created_ms == n->created_ms || t->created_ms == 0 || n->created_ms == 0) {
+                doubtful = n;
+                source = t->source;
+            }
+        }
+    }
+    if (doubtful == NULL)
+        return 0;
+    return mk_fault(
+        reterr, MK_EINVALID,
+        "an earlier import has ids such as %.60s, but mostly other titles; if it is the "
+        "same backlog add `--source %.100s`, and otherwise leave out --update",
+        doubtful->name, source);
+}
+
+static enum board_stage_tag match_stage(const struct import_plan *p, const struct import_node *n)
+{
+    const enum backlog_status status = backlog_status_of(n->record);
+
+    if (n->present != NULL && (n->present->state == NULL || n->is_own_export))
+        return n->present->stage;
+    if (n->present != NULL && backlog_lacks(p->backlog, BACKLOG_FIELD_STATE))
+        return n->present->state->base.stage.tag;
+    return status == BACKLOG_DONE        ? board_stage_Done
+           : status == BACKLOG_CANCELLED ? board_stage_Cancelled
+                                         : board_stage_Open;
+}
+
+int import_match(struct import_plan *p, struct mk_fault *reterr)
 {
     json_t *votes = json_object();
     struct import_node *const end = p->nodes + p->n_nodes;
@@ -77,22 +123,20 @@ void import_match(struct import_plan *p)
         match_vote(p, votes, n);
     for (struct import_node *n = p->nodes; n < end; n++)
         match_find(p, votes, n);
+    json_decref(votes);
+    if (p->source == NULL && p->update && match_check_update(p, reterr) != 0)
+        return MK_EINVALID;
     if (p->source == NULL)
         p->source = match_source(p);
     for (struct import_node *n = p->nodes; n < end; n++) {
-        const enum backlog_status status = backlog_status_of(n->record);
-
+        n->stage = match_stage(p, n);
         if (n->present != NULL) {
             n->id = n->present->id;
-            n->stage = n->present->stage;
             continue;
         }
         n->nonce = import_nonce(p->source,
                                 mk_arena_printf(&p->arena, "%s %" PRIu64, n->name, n->created_ms));
         n->id = society_posted_id("task|", &p->board->deployment, &p->board->me, n->nonce);
-        n->stage = status == BACKLOG_DONE        ? board_stage_Done
-                   : status == BACKLOG_CANCELLED ? board_stage_Cancelled
-                                                 : board_stage_Open;
     }
-    json_decref(votes);
+    return 0;
 }

@@ -4,8 +4,6 @@
  * those two conflict, as when an epic waits for its own children, a link is added afterwards. */
 #include "import/plan.h"
 
-#include <string.h>
-
 enum walk { WALK_PARENTS, WALK_BLOCKERS, WALK_BOTH };
 
 struct visit {
@@ -34,6 +32,19 @@ static bool order_is_unfinished(const struct import_node *n)
     return n->stage != board_stage_Done && n->stage != board_stage_Cancelled;
 }
 
+/* Why a task does not get this blocker, or NULL. */
+static const char *order_why_no_blocker(const struct import_node *n, const struct import_node *to)
+{
+    if (!order_is_unfinished(n))
+        return NULL;
+    if (to->stage == board_stage_Cancelled ||
+        (n->present == NULL && to->present != NULL && to->present->stage == board_stage_Cancelled &&
+         to->present->state != NULL && to->present->state->base.stage.tag == to->stage))
+        return "blockers that are cancelled";
+    return web_is(to->record, "status", "pinned") ? "blockers that are pinned, and never end"
+                                                  : NULL;
+}
+
 static void order_resolve(struct import_plan *p, struct import_node *n, const json_t *index)
 {
     const json_t *list = json_object_get(n->record, "dependencies");
@@ -42,14 +53,16 @@ static void order_resolve(struct import_plan *p, struct import_node *n, const js
     n->links = mk_arena_take(&p->arena, n->n_links * sizeof *n->links);
     for (size_t i = 0; i < n->n_links; i++) {
         const json_t *d = json_array_get(list, i);
+        const enum backlog_relation relation = backlog_relation_of(d);
         const char *other = web_get_text(d, "depends_on_id");
         struct import_link *l = &n->links[i];
 
-        l->is_parent = backlog_relation_of(d) == BACKLOG_PARENT;
+        if (relation == BACKLOG_RELATED) /* shown.c has those */
+            continue;
+        l->is_parent = relation == BACKLOG_PARENT;
         l->to = &p->nodes[web_get_number(index, other)];
-        if (backlog_relation_of(d) == BACKLOG_RELATED)
-            order_drop(p, n, l, "links that name neither a blocker nor a parent");
-        else if (!web_has(index, other))
+        n->links_outside |= !web_has(index, other);
+        if (!web_has(index, other))
             order_drop(p, n, l, "links to tasks that are not in the source");
         else if (l->to->present != NULL && l->to->present->uncertified)
             order_drop(p, n, l, "links to tasks that have only an uncertified record");
@@ -57,9 +70,76 @@ static void order_resolve(struct import_plan *p, struct import_node *n, const js
             order_drop(p, n, l, "parents after the first");
         else if (l->is_parent)
             n->parent = l->to;
-        else if (l->to->stage == board_stage_Cancelled && order_is_unfinished(n))
-            order_drop(p, n, l, "blockers that are cancelled");
+        else if (relation != BACKLOG_AFTER_CHILDREN && order_why_no_blocker(n, l->to) != NULL)
+            order_drop(p, n, l, order_why_no_blocker(n, l->to));
+        n->awaits_failure |=
+            relation == BACKLOG_FALLBACK && l->to != NULL && order_is_unfinished(l->to);
     }
+}
+
+static void order_list_children(struct import_plan *p)
+{
+    for (size_t i = p->n_nodes; i-- > 0;) {
+        struct import_node *n = &p->nodes[i];
+
+        if (n->parent == NULL)
+            continue;
+        n->parent->has_done_child |= !order_is_unfinished(n);
+        if (order_is_unfinished(n)) {
+            n->open_sibling = n->parent->open_child;
+            n->parent->open_child = n;
+        }
+    }
+}
+
+/* Replaces a link `waits-for` by links to what it waits for in beads: the other's open children. */
+static void order_expand(struct import_plan *p, struct mk_buf *io_implied, struct import_node *n,
+                         size_t i)
+{
+    const json_t *d = json_array_get(json_object_get(n->record, "dependencies"), i);
+    json_t *given = json_object_get(d, "metadata");
+    json_t *terms =
+        json_is_string(given) ? web_parse(mk_str_bytes(web_str(given)), NULL) : json_incref(given);
+    const bool any = web_is(terms, "gate", "any-children");
+    struct import_node *other = n->links[i].to;
+    struct import_node *child =
+        order_is_unfinished(n) && !(any && other->has_done_child) ? other->open_child : NULL;
+
+    if (!json_is_true(json_object_get(terms, "also_blocks")) ||
+        order_why_no_blocker(n, other) != NULL)
+        n->links[i].to = NULL;
+    if (any && child != NULL && child->open_sibling != NULL && n->present == NULL)
+        backlog_count(p->backlog, "tasks that wait for all subtasks of another instead of any",
+                      n->name);
+    /* One more than fits, so that the excess is reported. */
+    for (size_t k = 0; child != NULL && k <= BOARD_AFTER_MAX; child = child->open_sibling) {
+        if (order_why_no_blocker(n, child) != NULL)
+            continue;
+        mk_buf_put(io_implied, &(struct import_link){child, .is_implied = true},
+                   sizeof(struct import_link));
+        k++;
+    }
+    json_decref(terms);
+}
+
+static void order_add_implied(struct import_plan *p, struct import_node *n)
+{
+    const json_t *list = json_object_get(n->record, "dependencies");
+    struct mk_buf implied = {0}, all = {0};
+
+    for (size_t i = 0; i < n->n_links; i++) {
+        if (n->links[i].to != NULL &&
+            backlog_relation_of(json_array_get(list, i)) == BACKLOG_AFTER_CHILDREN)
+            order_expand(p, &implied, n, i);
+    }
+    if (implied.n == 0)
+        return;
+    mk_buf_put(&all, n->links, n->n_links * sizeof *n->links);
+    mk_buf_put(&all, implied.p, implied.n);
+    n->links = mk_arena_copy(&p->arena, all.p, all.n);
+    n->n_links = all.n / sizeof *n->links;
+    mk_buf_done(&implied);
+    mk_buf_done(&all);
 }
 
 /* False: there is no room. */
@@ -86,31 +166,6 @@ static void order_choose_blockers(struct import_plan *p, struct import_node *n, 
                        unfinished ? "unfinished blockers beyond 16 of one task"
                                   : "finished blockers beyond 16 of one task");
     }
-    n->n_own = n->n_after;
-}
-
-/* In beads and Task Master, what blocks a task also blocks its subtasks. On a board it does not. */
-static void order_inherit(struct import_plan *p, struct import_node *n)
-{
-    const json_t *exported = json_object_get(n->record, "coalition");
-    const bool inherits = exported != NULL ? web_has(exported, "inherited_blockers")
-                                           : strcmp(p->backlog->format, "beads") == 0 ||
-                                                 strcmp(p->backlog->format, "Task Master") == 0;
-
-    if (!inherits || n->parent == NULL || !order_is_unfinished(n))
-        return;
-    for (size_t i = 0; i < n->parent->n_after; i++) {
-        struct import_node *b = n->parent->after[i];
-
-        if (!order_is_unfinished(b) || b->parent == n->parent)
-            continue;
-        /* One that is not settled before the parent might close a cycle. */
-        if ((b->rank == 0 || b->rank > n->parent->rank || b->waits_for_later ||
-             !order_add_blocker(n, b)) &&
-            n->present == NULL)
-            backlog_count(p->backlog, "blockers of a parent that its subtask does not wait for",
-                          n->name);
-    }
 }
 
 /* Appends a node, after those of its ancestors that have no place yet. */
@@ -121,9 +176,6 @@ static void order_place(struct order *o, struct import_node *n)
         n = n->parent;
     }
     for (; n != NULL && n->rank == 0; n = o->visits[n - o->plan->nodes].child) {
-        for (size_t i = 0; i < n->n_after; i++)
-            n->waits_for_later |= n->after[i]->rank == 0 || n->after[i]->waits_for_later;
-        order_inherit(o->plan, n);
         n->rank = o->last != NULL ? o->last->rank + 1 : 1;
         *(o->last != NULL ? &o->last->next : &o->plan->first) = n;
         o->last = n;
@@ -181,6 +233,9 @@ void import_order(struct import_plan *p)
         order_resolve(p, &p->nodes[i], index);
     json_decref(index);
     order_walk(p, WALK_PARENTS);
+    order_list_children(p);
+    for (size_t i = 0; i < p->n_nodes; i++)
+        order_add_implied(p, &p->nodes[i]);
     order_walk(p, WALK_BLOCKERS);
     for (size_t i = 0; i < p->n_nodes; i++) {
         order_choose_blockers(p, &p->nodes[i], true);

@@ -2,7 +2,11 @@
  */
 #include "import/plan.h"
 
+#include "gateway/tools/tasks/source_fields.h"
+#include "import/postponing.h"
+#include "import/shown.h"
 #include "import/texts.h"
+#include "import/update.h"
 
 #include <internal/libc.h>
 
@@ -15,12 +19,22 @@
 #define COMMENTS_MAX 768u /* so that the task has room for new notes */
 #define ORIGIN_MAX (BOARD_TEXT_MAX / 2)
 
+/* The part of a long text that continues in notes. */
+struct remainder {
+    const char *key;
+    struct mk_str text;
+    bool is_due; /* the board has, or gets, its start */
+};
+
 /* One record, while it is being mapped. */
 struct mapping {
     struct import_plan *plan;
     const struct import_node *node;
     json_t *origin, *rest;
     struct mk_buf notes; /* of struct board_import_item */
+    struct mk_str whole_text;
+    struct remainder text, result, record;
+    uint64_t postponed_until_ms;
     struct mk_arena arena;
 };
 
@@ -38,8 +52,8 @@ static struct mk_str plan_source_text(const json_t *record, const char *key)
 /* --- texts and notes -------------------------------------------------------------------------- */
 
 /* Adds a text's parts from that number on, except for those that the board has. */
-static void plan_parts(struct mapping *m, const char *key, size_t part, struct mk_str text,
-                       const json_t *comment)
+static void plan_add_parts(struct mapping *m, const char *key, size_t part, struct mk_str text,
+                           const json_t *comment)
 {
     struct mk_arena *a = &m->arena;
 
@@ -60,17 +74,35 @@ static void plan_parts(struct mapping *m, const char *key, size_t part, struct m
     }
 }
 
+/* The same for a text of the source. After an erasure only comments that were written later are
+ * added, since any other text may be an edited copy of what was erased. */
+static void plan_parts(struct mapping *m, const char *key, size_t part, struct mk_str text,
+                       const json_t *comment)
+{
+    const struct import_known *present = m->node->present;
+
+    if (present == NULL || present->erased_ms == 0 ||
+        import_date_ms(comment, "created_at") > present->erased_ms)
+        plan_add_parts(m, key, part, text, comment);
+}
+
 /* Returns the start of a text, which has a field on the board. */
-static struct mk_bytes plan_text(struct mapping *m, const char *name, struct mk_str text,
-                                 size_t max)
+static struct mk_bytes plan_text(struct mapping *m, struct remainder *ret, const char *name,
+                                 struct mk_str text, size_t max)
 {
     const char *key = import_key(text, &m->arena);
     const struct mk_bytes start = import_next_part(&text, max, &m->arena);
 
     json_object_set_new(m->origin, name, json_string(key));
-    if (m->node->present == NULL || import_known_has_key(m->node->present, name, key))
-        plan_parts(m, key, 1, text, NULL);
+    *ret = (struct remainder){
+        key, text, m->node->present == NULL || import_known_has_key(m->node->present, name, key)};
     return start;
+}
+
+static void plan_remainder(struct mapping *m, const struct remainder *r)
+{
+    if (r->is_due)
+        plan_parts(m, r->key, 1, r->text, NULL);
 }
 
 /* A comment is known by its author and text, so a later import finds the new ones wherever they
@@ -141,10 +173,12 @@ static struct board_tags plan_tags(struct mapping *m)
     json_t *list = json_array();
     size_t n = 0;
 
-    if (backlog_status_of(record) == BACKLOG_DEFERRED)
-        plan_tag(tags, &n, MK_STR("deferred"));
+    if (m->postponed_until_ms > 0)
+        plan_tag(tags, &n, import_postponing_tag(m->postponed_until_ms, &m->arena));
     for (size_t i = 0; i < json_array_size(labels); i++) {
-        if (!plan_tag(tags, &n, web_str(json_array_get(labels, i))))
+        const struct mk_str label = web_str(json_array_get(labels, i));
+
+        if (import_tag_until(label) == 0 && !plan_tag(tags, &n, label))
             plan_count(m, "labels beyond 8 of one task, or over 64 bytes");
     }
     if (!web_is(record, "issue_type", "task"))
@@ -167,7 +201,7 @@ static struct mk_opt_peer plan_member(const struct mapping *m, struct mk_str nam
     mk_str_skip(&name, "@");
     json_object_foreach(m->plan->board->names, hex, known)
     {
-        if (strcasecmp(web_str(known).p, name.p) == 0)
+        if (strcasecmp(web_str(known).p, name.p) == 0 && !web_has(m->plan->board->readers, hex))
             member.some = mk_peer_unhex(&member.v, mk_str_of(hex)) == 0;
     }
     if (!member.some)
@@ -180,12 +214,14 @@ static void plan_links(struct mapping *m, struct board_fields *io)
     const struct import_node *n = m->node;
     struct mk_id *after = mk_arena_take(&m->arena, n->n_after * sizeof *after);
 
-    for (size_t i = 0; i < n->n_links; i++)
-        backlog_append(m->origin, "links",
-                       n->links[i].to != NULL ? json_id(&n->links[i].to->id) : json_null());
+    for (size_t i = 0; i < n->n_links; i++) {
+        const struct import_link *l = &n->links[i];
+
+        if (!l->is_implied || l->to != NULL)
+            backlog_append(m->origin, l->is_implied ? "inherited" : "links",
+                           l->to != NULL ? json_id(&l->to->id) : json_null());
+    }
     for (size_t i = 0; i < n->n_after; i++) {
-        if (i >= n->n_own)
-            backlog_append(m->origin, "inherited", json_id(&n->after[i]->id));
         if (n->after[i]->rank > n->rank)
             backlog_append(m->origin, "late", json_id(&n->after[i]->id));
         else
@@ -196,6 +232,19 @@ static void plan_links(struct mapping *m, struct board_fields *io)
         io->parent = (struct mk_opt_id){true, n->parent->id};
 }
 
+static void plan_postponement(struct mapping *m)
+{
+    const struct import_node *n = m->node;
+    const char *why = "";
+
+    m->postponed_until_ms = import_postponed_until(
+        n->record, &why,
+        (struct import_situation){strcmp(m->plan->backlog->format, "beads") == 0,
+                                  n->open_child != NULL, n->awaits_failure});
+    if (m->postponed_until_ms > m->plan->board->now_ms && n->present == NULL)
+        backlog_tally(m->plan->postponed, why, n->name);
+}
+
 static struct board_fields plan_fields(struct mapping *m)
 {
     const json_t *record = m->node->record, *exported = json_object_get(record, "coalition");
@@ -203,14 +252,8 @@ static struct board_fields plan_fields(struct mapping *m)
     struct board_fields f = {.priority = (uint8_t)web_get_number(record, "priority"),
                              .review = json_is_true(json_object_get(exported, "review"))};
 
-    if (status == BACKLOG_DEFERRED) {
-        f.priority = BOARD_PRIORITY_MAX;
-        plan_count(m, "deferred tasks and drafts, imported as open with priority 4");
-    } else if (strcasecmp(web_get_text(record, "status"), "blocked") == 0 &&
-               m->node->n_after == 0) {
-        f.priority = BOARD_PRIORITY_MAX;
-        plan_count(m, "blocked tasks that name no blocker, imported as open with priority 4");
-    } else if (status == BACKLOG_STARTED) {
+    plan_postponement(m);
+    if (status == BACKLOG_STARTED && m->postponed_until_ms < UINT64_MAX) {
         plan_count(m, "tasks in progress or in review, imported as open");
     } else if (status == BACKLOG_UNKNOWN) {
         plan_count(m, mk_arena_printf(
@@ -242,6 +285,22 @@ static const char *plan_digest(const json_t *record, struct mk_str text, struct 
         a);
 }
 
+/* The record without its texts, after the fields that the gateway shows. */
+static struct mk_str plan_rest(struct mapping *m)
+{
+    json_t *counts = m->node->present == NULL ? m->plan->export_only : NULL;
+    struct mk_buf rest = {0};
+    size_t brace;
+
+    mk_buf_put_str(&rest, DOOR_SOURCE_START);
+    web_put(&rest, import_shown_fields(m->node->record, counts));
+    json_object_del(m->rest, DOOR_SOURCE_KEY);
+    brace = rest.n;
+    web_dump(&rest, m->rest, JSON_SORT_KEYS);
+    rest.p[brace] = ','; /* a record always has an id */
+    return mk_arena_keep(&m->arena, &rest);
+}
+
 /* False: the origin is too long. */
 static bool plan_task(struct mapping *m, struct board_import_task *ret)
 {
@@ -249,7 +308,7 @@ static bool plan_task(struct mapping *m, struct board_import_task *ret)
     struct mk_arena *a = &m->arena;
     const struct mk_str text = import_text_of(n->record, a);
     const struct mk_str result = web_get_str(n->record, "close_reason");
-    struct mk_buf extra = {0}, rest = {0};
+    struct mk_buf extra = {0};
     struct mk_bytes start;
 
     *ret = (struct board_import_task){
@@ -264,16 +323,16 @@ static bool plan_task(struct mapping *m, struct board_import_task *ret)
                                      import_key(web_get_str(n->record, "title"), a), "digest",
                                      plan_digest(n->record, text, a), "lengths",
                                      import_text_remove(m->rest)));
-    ret->create.text = plan_text(m, "text", text, BOARD_TEXT_MAX);
+    m->whole_text = text;
+    ret->create.text = plan_text(m, &m->text, "text", text, BOARD_TEXT_MAX);
     if (result.n > 0 && (n->stage == board_stage_Done || n->stage == board_stage_Cancelled)) {
-        ret->result = plan_text(m, "result", result, BOARD_TEXT_MAX);
+        ret->result = plan_text(m, &m->result, "result", result, BOARD_TEXT_MAX);
         json_object_del(m->rest, "close_reason");
     } else if (result.n > 0) {
         plan_count(m, "closing summaries of tasks that are open");
     }
     plan_notes(m);
-    web_dump(&rest, m->rest, JSON_SORT_KEYS);
-    start = plan_text(m, "rest", mk_arena_keep(a, &rest), BOARD_TEXT_MAX - ORIGIN_MAX);
+    start = plan_text(m, &m->record, "rest", plan_rest(m), BOARD_TEXT_MAX - ORIGIN_MAX);
     web_dump(&extra, m->origin, 0);
     mk_buf_put_u8(&extra, '\n');
     mk_buf_put(&extra, start.p, start.n);
@@ -299,7 +358,7 @@ static void plan_late_links(struct mapping *m, struct mk_buf *out)
 {
     const struct import_known *present = m->node->present;
     const struct mk_ids late =
-        present != NULL ? present->late : import_late_blockers(m->origin, &m->arena);
+        present != NULL ? present->late : import_origin_ids(m->origin, "late", &m->arena);
     const struct board_update u = {.task = m->node->id,
                                    .nonce = import_nonce("links", ""),
                                    .set = BOARD_ADD_AFTER,
@@ -311,30 +370,89 @@ static void plan_late_links(struct mapping *m, struct mk_buf *out)
     plan_put(m->plan, out, &(struct board_import_item){board_import_item_Update, .u.update = {u}});
 }
 
+/* Notes on what an update could not apply. Each is added once. */
+static void plan_remarks(struct mapping *m, struct import_outcome o)
+{
+    const json_t *record = m->node->record;
+    const size_t before = m->notes.n;
+    struct mk_buf text = {0};
+    struct mk_str remark;
+
+    if (o.notes_text) {
+        mk_buf_put_str(&text, "The source now has this text:\n\n");
+        mk_buf_put(&text, m->whole_text.p, m->whole_text.n);
+        remark = mk_arena_keep(&m->arena, &text);
+        plan_parts(m, import_key(remark, &m->arena), 0, remark, NULL);
+    }
+    if (m->notes.n > before)
+        backlog_count(m->plan->backlog, "new texts that their tasks got as a note", m->node->name);
+    if (o.notes_end)
+        plan_add_parts(
+            m,
+            import_key_of(json_pack("[s,O]", "closed", json_object_get(record, "closed_at")),
+                          &m->arena),
+            0,
+            MK_STR("This task was closed in its source. It stays open here while somebody works on "
+                   "it; check whether the work is still needed."),
+            NULL);
+}
+
+/* The item for a task that is on the board. False: it needs none. */
+static bool plan_revision(struct mapping *m, struct board_import_item *io)
+{
+    const struct board_import_task task = io->u.task;
+    const struct import_node *n = m->node;
+    struct import_outcome o;
+
+    if (n->present->state == NULL) {
+        if (!web_is(m->origin, "digest", n->present->digest) ||
+            (m->postponed_until_ms != n->present->postponed_until_ms &&
+             n->present->erased_ms == 0 && n->stage < board_stage_Done))
+            backlog_count(m->plan->backlog,
+                          "tasks that differ from their earlier import, not updated (see --update)",
+                          n->name);
+        return false;
+    }
+    o = import_update(m->plan, io, &(struct import_mapped){n, &task, m->whole_text, m->origin},
+                      &m->arena);
+    m->text.is_due |= o.text;
+    m->result.is_due |= o.result;
+    m->record.is_due |= o.rest;
+    if (o.rest)
+        json_decref(import_shown_fields(n->record, m->plan->export_only));
+    plan_remarks(m, o);
+    return o.revised;
+}
+
+/* A revision may name any new task, so it goes to `late`. Its notes follow it, since it is refused
+ * if the task's history has grown. */
 static int plan_record(struct import_plan *p, struct mk_buf *late, const struct import_node *n,
                        struct mk_fault *reterr)
 {
     struct mapping m = {p, n, json_object(), json_deep_copy(n->record)};
     struct board_import_item item = {board_import_item_Task};
+    const bool fits = plan_task(&m, &item.u.task);
+    const bool revised = fits && n->present != NULL && plan_revision(&m, &item);
+    struct mk_buf *out = revised ? late : &p->items;
     int rv = 0;
 
-    if (!plan_task(&m, &item.u.task) || m.notes.n / sizeof item > NOTES_MAX ||
-        mk_validate(&board_import_item_type, &item, NULL) != 0) {
+    plan_remainder(&m, &m.text);
+    plan_remainder(&m, &m.result);
+    plan_remainder(&m, &m.record);
+    if (!fits || m.notes.n / sizeof item > NOTES_MAX ||
+        mk_validate(&board_import_item_type, &item, NULL) != 0)
         rv = mk_fault(reterr, MK_ELIMIT, "%s is too large for one task; split it", n->name);
-    } else if (n->present == NULL) {
-        plan_put(p, &p->items, &item);
+    if (rv == 0 && (n->present == NULL || revised))
+        plan_put(p, out, &item);
+    if (rv == 0 && n->present == NULL) {
         p->tasks++;
-        p->links +=
-            item.u.task.create.fields.after.n - (n->n_after - n->n_own) + (n->parent != NULL);
-    } else if (!web_is(m.origin, "digest", n->present->digest)) {
-        backlog_count(p->backlog,
-                      "tasks that differ from their earlier import, not updated (see --source)",
-                      n->name);
+        p->links += item.u.task.create.fields.after.n + (n->parent != NULL);
     }
     for (size_t i = 0; i < m.notes.n / sizeof item; i++)
-        plan_put(p, &p->items, (const struct board_import_item *)(const void *)m.notes.p + i);
+        plan_put(p, out, (const struct board_import_item *)(const void *)m.notes.p + i);
     p->notes += m.notes.n / sizeof item;
-    plan_late_links(&m, late);
+    if (n->present == NULL || n->present->state == NULL) /* else the merge has added them */
+        plan_late_links(&m, late);
     mk_buf_done(&m.notes);
     mk_arena_done(&m.arena);
     json_decref(m.origin);
@@ -386,6 +504,11 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
     json_t *record;
     int rv;
 
+    p->postponed = json_object();
+    p->export_only = json_object();
+    p->changes = json_object();
+    p->left = json_array();
+    p->close_commands = json_array();
     p->nodes =
         mk_arena_take(&p->arena, (json_object_size(p->backlog->records) + 1) * sizeof *p->nodes);
     json_object_foreach(p->backlog->records, name, record)
@@ -395,8 +518,13 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
         p->n_nodes++;
     }
     mk_sort(p->nodes, p->n_nodes, sizeof *p->nodes, plan_by_age);
-    import_match(p);
-    rv = plan_check_room(p, reterr);
+    rv = import_match(p, reterr);
+    if (rv == 0)
+        rv = plan_check_room(p, reterr);
+    if (rv == 0)
+        json_object_set(p->backlog->unmapped,
+                        "open tasks that the source no longer lists, left open",
+                        json_object_get(p->known->unlisted, p->source));
     if (rv == 0)
         import_order(p);
     for (const struct import_node *n = p->first; rv == 0 && n != NULL; n = n->next) {
@@ -417,6 +545,11 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
 
 void import_plan_done(struct import_plan *p)
 {
+    json_decref(p->postponed);
+    json_decref(p->export_only);
+    json_decref(p->changes);
+    json_decref(p->left);
+    json_decref(p->close_commands);
     mk_buf_done(&p->items);
     mk_arena_done(&p->arena);
 }

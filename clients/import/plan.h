@@ -10,6 +10,7 @@
 struct import_link {
     struct import_node *to; /* NULL: the board gets no link for this dependency */
     bool is_parent;
+    bool is_implied; /* no dependency names it */
 };
 
 /** One record. */
@@ -24,15 +25,18 @@ struct import_node {
     bool is_own_export;                 /* of that very task */
     uint64_t nonce;
     struct mk_id id;
-    enum board_stage_tag stage;
+    enum board_stage_tag stage; /* on the board; for an update, in the source */
 
     /* By import_order(). */
-    struct import_link *links; /* one for each dependency */
+    struct import_link *links; /* one for each dependency, and then the implied ones */
     size_t n_links;
     struct import_node *parent, *after[BOARD_AFTER_MAX];
-    size_t n_after, n_own; /* after n_own come the parent's blockers */
-    size_t rank;           /* in the order of posting, from 1 */
-    bool waits_for_later;  /* for a task of a higher rank, directly or not */
+    size_t n_after;
+    size_t rank;                                   /* in the order of posting, from 1 */
+    struct import_node *open_child, *open_sibling; /* the list of its unfinished children */
+    bool has_done_child;
+    bool awaits_failure; /* as in struct import_situation */
+    bool links_outside;  /* a blocker or parent of it is not in the source */
     struct import_node *next;
 };
 
@@ -42,18 +46,26 @@ struct import_plan {
     const struct import_knowledge *known;
     const char *source;                            /* NULL: recognize it */
     void (*progress)(const struct import_plan *p); /* after each record; may be NULL */
+    bool update;                                   /* `known` must then be for an update */
 
     struct import_node *nodes, *first; /* oldest first; and as a list in the order of posting */
     size_t n_nodes;
     struct mk_buf items; /* of struct mk_bytes, each an encoded board_import_item */
     size_t tasks, notes, links, present;
     size_t open; /* of `tasks`, the unfinished ones */
+    size_t updated;
+    /* For the report (docs/how-to/import.md). */
+    json_t *postponed;      /* {why: {count, first}} */
+    json_t *export_only;    /* {field: count} */
+    json_t *changes;        /* {field: count} */
+    json_t *left;           /* a list of {id, task, field, why} */
+    json_t *close_commands; /* a list of lines for a shell */
     struct mk_arena arena;
 };
 
-/** Fills a plan whose first five members are set; they are borrowed. MK_ELIMIT: one record is
+/** Fills a plan whose first six members are set; they are borrowed. MK_ELIMIT: one record is
  * larger than a task with all its notes can be. MK_EFULL: the open tasks are more than the board
- * takes. Call import_plan_done() in either case. */
+ * takes. MK_EINVALID: an update cannot tell which source it is. Call import_plan_done() anyway. */
 int import_plan_make(struct import_plan *p, struct mk_fault *reterr);
 void import_plan_done(struct import_plan *p);
 /** Are there no items from that one on? */
@@ -63,7 +75,7 @@ struct board_import import_plan_batch(const struct import_plan *p, size_t *io_ne
                                       struct mk_arena *a);
 
 /** Its steps: which records are on the board already; and the links and order of posting. */
-void import_match(struct import_plan *p);
+int import_match(struct import_plan *p, struct mk_fault *reterr);
 void import_order(struct import_plan *p);
 
 #endif

@@ -117,8 +117,9 @@ static int reading_board(struct pass *p)
     struct import_snapshot *b = p->board;
     const int status =
         reading_pages(p, "export_page",
-                      json_pack("{s:b,s:o*}", "reads_archive", true, "count_archived",
-                                p->how->count_archived ? json_true() : NULL));
+                      json_pack("{s:b,s:o*,s:o*}", "reads_archive", true, "count_archived",
+                                p->how->count_archived ? json_true() : NULL, "roles",
+                                p->how->roles ? json_true() : NULL));
     const json_t *last = p->session->value, *archived = json_object_get(last, "archived");
 
     b->archived = web_get_number(archived, "tasks");
@@ -127,6 +128,11 @@ static int reading_board(struct pass *p)
     b->deployment = web_get_id(last, "deployment");
     mk_peer_unhex(&b->me, web_get_str(last, "peer"));
     b->names = json_incref(json_object_get(last, "names"));
+    b->readers = json_incref(json_object_get(last, "readers"));
+    b->is_admin = json_is_true(json_object_get(last, "admin"));
+    b->is_editor = json_is_true(json_object_get(last, "editor"));
+    b->takes_revisions = json_is_true(json_object_get(last, "takes_revisions"));
+    b->now_ms = web_get_number(last, "now_ms");
     return status;
 }
 

@@ -18,11 +18,13 @@ struct import_reading {
      * id in hex one of `ids`. Others may still be visited. */
     json_t *names, *ids;
     bool count_archived; /* also where that costs a further download */
+    bool roles;          /* learn who is an admin, an editor or a reader */
     bool ignore_lost;    /* count the tasks of a segment that no host has, instead of failing */
     bool quiet;          /* show no progress */
 };
 
-/** Fills a snapshot that is all zero; its `names` are given. Returns an exit status. */
+/** Fills a snapshot that is all zero; its `names` and `readers` are given. Returns an exit status.
+ */
 int import_read(struct import_session *s, struct import_snapshot *io,
                 const struct import_reading *r);
 

@@ -3,8 +3,10 @@
 
 #include "board/archive.h"
 #include "gateway/tools/tasks/bulk.h"
+#include "import/texts.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static bool snapshot_next_row(struct door_bulk_row *ret, struct mk_reader *rest, struct mk_arena *a)
 {
@@ -72,4 +74,25 @@ const struct board_record *import_task_part(const struct import_task *t, const c
             found = r;
     }
     return found;
+}
+
+struct mk_str import_task_join(const struct import_task *t, const char *key, struct mk_bytes start,
+                               const struct mk_peer *by, bool *io_used, struct mk_arena *a)
+{
+    const size_t n = strlen(IMPORT_CONTINUED);
+    struct mk_buf text = {0};
+
+    mk_buf_put(&text, start.p, start.n);
+    for (size_t part = 1; text.n >= n && memcmp(text.p + text.n - n, IMPORT_CONTINUED, n) == 0;
+         part++) {
+        const struct board_record *r = import_task_part(t, key, part);
+
+        if (r == NULL || (by != NULL && !mk_peer_eq(&r->by, by)))
+            break;
+        text.n -= n;
+        mk_buf_put(&text, r->text.p, r->text.n);
+        if (io_used != NULL)
+            io_used[r - t->records] = true;
+    }
+    return mk_arena_keep(a, &text);
 }

@@ -7,10 +7,14 @@
  *     title, digest       keys of the title, and of the record without its notes
  *     text, result, rest  keys of the task's text, of its result, and of the second line
  *     lengths             by field, its bytes in the text
- *     notes, comments     keys of the field `notes`, and of each comment (null: it is in the
- * record) stage, priority, assignee, tags     as they were imported links               for each
- * dependency the task's id, or null if the board has no such link inherited, late     blockers that
- * came from the parent; those that an Update adds
+ *     notes, comments     keys of `notes`, and of each comment (null: it is in the record)
+ *     stage, priority, assignee, tags     as they were mapped
+ *     links               for each dependency the task's id, or null if the board has no such link
+ *     inherited, late     blockers that no dependency names; those that an Update adds
+ *     base                after an update, what the next one compares with (version.h)
+ *
+ * The record begins with the fields that the gateway shows (gateway/tools/tasks/source_fields.h).
+ * An update replaces both lines.
  *
  * A key is a short hash. A text over 64 KiB continues in notes whose source id is KEY.1, KEY.2 and
  * so on. Any member can write an origin, so none of this may be assumed of one. */
@@ -43,6 +47,10 @@ struct import_snapshot {
     struct mk_id deployment;
     struct mk_peer me;
     json_t *names;   /* by peer, in hex */
+    json_t *readers; /* the set of those who cannot be assigned a task, in hex; may be NULL */
+    bool is_admin, is_editor;
+    bool takes_revisions; /* its hosts know the item Revise */
+    uint64_t now_ms;
     size_t open_max; /* unfinished tasks of one author; 0: unknown */
     size_t archived; /* tasks that have left the board and were not read, if they were counted */
     bool archived_exact; /* else there may be more */
@@ -57,5 +65,9 @@ void import_task_read_origin(struct import_task *t);
 /** The imported note that has this part of a text, or NULL. */
 const struct board_record *import_task_part(const struct import_task *t, const char *key,
                                             size_t part);
+/** A text with the notes that continue it under that key; lent from a. Only those of `by` count,
+ * unless that is NULL. Marks them in `io_used` by their index, unless that is NULL. */
+struct mk_str import_task_join(const struct import_task *t, const char *key, struct mk_bytes start,
+                               const struct mk_peer *by, bool *io_used, struct mk_arena *a);
 
 #endif

@@ -16,11 +16,27 @@
     (2048u << 20) /* bytes of JSON Lines in UTF-8, which are read in parts \
                    */
 
+/** What `gh issue list` prints only on request. Where it is absent, it is unknown, not empty. */
+enum {
+    BACKLOG_FIELD_BODY = 1,
+    BACKLOG_FIELD_STATE = 2,
+    BACKLOG_FIELD_STATE_REASON = 4,
+    BACKLOG_FIELD_LABELS = 8,
+    BACKLOG_FIELD_ASSIGNEE = 16,
+    BACKLOG_FIELD_PARENT = 32,
+    BACKLOG_FIELD_BLOCKERS = 64,
+    BACKLOG_FIELD_URL = 128,
+};
+
 struct backlog {
-    const char *format; /* "beads", "Backlog.md", "Task Master", "GitHub"; NULL while empty */
-    json_t *records;    /* by id, in the source's order */
-    json_t *unmapped;   /* {what: {count, first}} */
-    json_t *repeats;    /* by id: how many further records had it */
+    const char *format;     /* "beads", "Backlog.md", "Task Master", "GitHub"; NULL while empty */
+    json_t *records;        /* by id, in the source's order */
+    json_t *unmapped;       /* {what: {count, first}} */
+    json_t *repeats;        /* by id: how many further records had it */
+    json_t *skipped;        /* a list of {file, why}: what a folder has besides tasks */
+    json_t *further_errors; /* a list of the messages after the one that backlog_load() gives */
+    json_t *last_status;    /* in the settings of Backlog.md, or NULL */
+    unsigned has;           /* the BACKLOG_FIELD_... that some issue has */
     uint64_t json_bytes, json_values; /* that were read */
     /* backlog_load() calls it between the parts of a long file. May be NULL. */
     void (*progress)(const struct backlog *b);
@@ -35,8 +51,13 @@ int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, cons
 /** Call it after the last file, to resolve the other spellings of ids that the format allows. */
 void backlog_finish(struct backlog *b);
 /** Both, for a file, a tracker's or project's folder, or "-" for standard input. It blocks.
- * Also MK_EINVALID: the path is unreadable, or has no backlog or several. */
+ * Also MK_EINVALID: the path is unreadable, or has no backlog or several, or is a beads project
+ * with a database. */
 int backlog_load(struct backlog *b, const char *path, struct mk_fault *reterr);
+/** Is this the file of a beads project that no longer keeps it up to date? It blocks. */
+bool backlog_may_be_stale(const char *path);
+/** Whether the whole backlog lacks a field: one of BACKLOG_FIELD_... */
+bool backlog_lacks(const struct backlog *b, unsigned field);
 
 /** Would this value be read as one issue of beads? */
 bool backlog_is_record(json_t *value);
@@ -44,6 +65,8 @@ bool backlog_is_record(json_t *value);
 void backlog_append(json_t *o, const char *key, json_t *taken);
 /** Counts something that has no equivalent on a board. `where` is an id or a file's name. */
 void backlog_count(struct backlog *b, const char *what, const char *where);
+/** The same in another object of the shape of `unmapped`. */
+void backlog_tally(json_t *io, const char *what, const char *where);
 
 enum backlog_status {
     BACKLOG_OPEN,
@@ -55,10 +78,18 @@ enum backlog_status {
 };
 /** What a record's status means, in the words of any of the trackers. */
 enum backlog_status backlog_status_of(const json_t *record);
+/** Does the status say "blocked"? backlog_status_of() calls that open. */
+bool backlog_is_marked_blocked(const json_t *record);
 /** Sets `status` as beads spells it. beads cannot cancel, so that also sets `resolution`. */
 void backlog_set_status(json_t *record, enum backlog_status status);
 /** What the type of a dependency means. */
-enum backlog_relation { BACKLOG_BLOCKER, BACKLOG_PARENT, BACKLOG_RELATED };
+enum backlog_relation {
+    BACKLOG_BLOCKER,
+    BACKLOG_PARENT,
+    BACKLOG_FALLBACK,       /* a blocker, after which the task is wanted only if that has failed */
+    BACKLOG_AFTER_CHILDREN, /* it waits for the other's subtasks */
+    BACKLOG_RELATED
+};
 enum backlog_relation backlog_relation_of(const json_t *dependency);
 /** Marks all records with this status as done, and returns their number. */
 size_t backlog_close_all(struct backlog *b, const char *status);

@@ -35,6 +35,51 @@ static bool beads_is_outdated(struct backlog *b, const json_t *issue)
     return age > 0;
 }
 
+/* Scripts that write the file themselves use other names. A field of another shape stays as it is.
+ */
+static void beads_add_blockers(struct backlog_reader *r, json_t *record, const char *key)
+{
+    json_t *list = json_object_get(record, key), *seen, *item;
+    size_t i;
+
+    json_array_foreach(list, i, item)
+    {
+        if (!json_is_integer(item) && mk_str_trim(web_str(item)).n == 0)
+            return;
+    }
+    if (json_array_size(list) == 0)
+        return;
+    seen = json_object();
+    json_array_foreach(json_object_get(record, "dependencies"), i, item)
+    {
+        if (backlog_relation_of(item) == BACKLOG_BLOCKER)
+            json_object_set_new(seen, web_get_text(item, "depends_on_id"), json_true());
+    }
+    json_array_foreach(list, i, item)
+    {
+        json_t *id = backlog_id(r, key, item);
+
+        if (!web_has(seen, web_str(id).p))
+            backlog_link(record, "blocks", json_incref(id));
+        json_object_set_new(seen, web_str(id).p, id);
+    }
+    json_decref(seen);
+    json_object_del(record, key);
+}
+
+static void beads_map_other_names(struct backlog_reader *r, json_t *record)
+{
+    static const char *const blockers[] = {"blockedBy", "blocked_by", "dependsOn", "depends_on"};
+
+    if (web_get_str(record, "body").n > 0 &&
+        backlog_is_blank(json_object_get(record, "description"))) {
+        json_object_del(record, "description");
+        backlog_rename(record, "body", "description");
+    }
+    for (size_t i = 0; i < MK_COUNT(blockers); i++)
+        beads_add_blockers(r, record, blockers[i]);
+}
+
 bool backlog_is_record(json_t *value)
 {
     struct backlog b = backlog_new();
@@ -81,5 +126,6 @@ void backlog_read_beads(struct backlog_reader *r, json_t *issue)
         backlog_rename(comment, "body", "text");
         backlog_rename(comment, "content", "text");
     }
+    beads_map_other_names(r, record);
     backlog_add(r, "beads", record);
 }

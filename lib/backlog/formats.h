@@ -23,6 +23,11 @@ struct backlog_reader {
 /** backlog_read() of a part of a file. It advances *io_lines, the number of lines before it. */
 int backlog_read_part(struct backlog *b, const char *name, struct mk_bytes part, const char *status,
                       size_t *io_lines, struct mk_fault *reterr);
+/** backlog_load() of a file, and of a folder, without backlog_finish(). */
+int backlog_load_file(struct backlog *b, const char *path, const char *status,
+                      struct mk_fault *reterr);
+int backlog_load_folder(struct backlog *b, const char *project, struct mk_fault *reterr);
+bool backlog_is_folder(const char *path);
 void backlog_fail_at(struct backlog_reader *r, size_t line, const char *what);
 /** Fails with "`field` must be `expected`", at the current record's line. */
 void backlog_expected(struct backlog_reader *r, const char *field, const char *expected);

@@ -86,6 +86,29 @@ static void github_status(struct backlog_reader *r, json_t *record)
         backlog_set_status(record, BACKLOG_CANCELLED);
 }
 
+static void github_note_fields(struct backlog *b, const json_t *issue)
+{
+    static const struct {
+        const char *key;
+        unsigned bit;
+    } fields[] = {{"body", BACKLOG_FIELD_BODY},
+                  {"state", BACKLOG_FIELD_STATE},
+                  {"closed", BACKLOG_FIELD_STATE},
+                  {"closedAt", BACKLOG_FIELD_STATE},
+                  {"stateReason", BACKLOG_FIELD_STATE_REASON},
+                  {"state_reason", BACKLOG_FIELD_STATE_REASON},
+                  {"labels", BACKLOG_FIELD_LABELS},
+                  {"assignees", BACKLOG_FIELD_ASSIGNEE},
+                  {"parent", BACKLOG_FIELD_PARENT},
+                  {"blockedBy", BACKLOG_FIELD_BLOCKERS},
+                  {"url", BACKLOG_FIELD_URL}};
+
+    for (size_t i = 0; i < MK_COUNT(fields); i++) {
+        if (json_object_get(issue, fields[i].key) != NULL)
+            b->has |= fields[i].bit;
+    }
+}
+
 void backlog_read_github(struct backlog_reader *r, json_t *issue)
 {
     static const char *const names[][2] = {{"id", "github_id"},
@@ -103,6 +126,7 @@ void backlog_read_github(struct backlog_reader *r, json_t *issue)
     const json_t *blockers = github_nodes(r, issue, "blockedBy");
     json_t *record = json_copy(issue);
 
+    github_note_fields(r->backlog, issue);
     backlog_string(r, issue, "body");
     for (size_t i = 0; i < MK_COUNT(names); i++)
         backlog_rename(record, names[i][0], names[i][1]);

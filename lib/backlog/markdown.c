@@ -213,6 +213,18 @@ static void markdown_fields(struct backlog_reader *r, json_t *record)
     json_decref(parents);
 }
 
+/* In Backlog.md the last column means done. One that says that the work was not done, such as
+ * "Won't do" or "Blocked", keeps its meaning. */
+static void markdown_apply_last_status(const struct backlog *b, json_t *record)
+{
+    const enum backlog_status status = backlog_status_of(record);
+    const struct mk_str last = web_str(b->last_status);
+
+    if (last.n > 0 && strcasecmp(web_get_text(record, "source_status"), last.p) == 0 &&
+        (status == BACKLOG_UNKNOWN || status == BACKLOG_STARTED))
+        backlog_set_status(record, BACKLOG_DONE);
+}
+
 void backlog_read_markdown(struct backlog_reader *r, const char *status)
 {
     struct mk_str body = mk_str_trim(r->text), yaml;
@@ -229,6 +241,7 @@ void backlog_read_markdown(struct backlog_reader *r, const char *status)
     markdown_fields(r, record);
     markdown_body(r, record, body);
     backlog_translate_status(record);
+    markdown_apply_last_status(r->backlog, record);
     if (status != NULL && !web_is(record, "status", "closed")) {
         json_object_set_new(record, "status", json_string(status));
         backlog_translate_status(record);

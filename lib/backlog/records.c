@@ -10,7 +10,8 @@
 
 struct backlog backlog_new(void)
 {
-    return (struct backlog){NULL, json_object(), json_object(), json_object()};
+    return (struct backlog){NULL,          json_object(), json_object(),
+                            json_object(), json_array(),  json_array()};
 }
 
 void backlog_done(struct backlog *b)
@@ -18,16 +19,29 @@ void backlog_done(struct backlog *b)
     json_decref(b->records);
     json_decref(b->unmapped);
     json_decref(b->repeats);
+    json_decref(b->skipped);
+    json_decref(b->further_errors);
+    json_decref(b->last_status);
 }
 
-void backlog_count(struct backlog *b, const char *what, const char *where)
+bool backlog_lacks(const struct backlog *b, unsigned field)
 {
-    json_t *entry = json_object_get(b->unmapped, what);
+    return b->format != NULL && strcmp(b->format, "GitHub") == 0 && (b->has & field) == 0;
+}
+
+void backlog_tally(json_t *io, const char *what, const char *where)
+{
+    json_t *entry = json_object_get(io, what);
 
     if (entry != NULL)
         web_set_number(entry, "count", web_get_number(entry, "count") + 1);
     else
-        json_object_set_new(b->unmapped, what, json_pack("{s:i,s:s}", "count", 1, "first", where));
+        json_object_set_new(io, what, json_pack("{s:i,s:s}", "count", 1, "first", where));
+}
+
+void backlog_count(struct backlog *b, const char *what, const char *where)
+{
+    backlog_tally(b->unmapped, what, where);
 }
 
 /* --- fields ----------------------------------------------------------------------------------- */
@@ -125,11 +139,20 @@ enum backlog_status backlog_status_of(const json_t *record)
                                                                                : status;
 }
 
+bool backlog_is_marked_blocked(const json_t *record)
+{
+    return strcasecmp(web_get_text(record, "status"), "blocked") == 0 ||
+           (web_is(record, "status", "open") &&
+            strcasecmp(web_get_text(record, "source_status"), "blocked") == 0);
+}
+
 enum backlog_relation backlog_relation_of(const json_t *dependency)
 {
     static const char *const words[BACKLOG_RELATED] = {[BACKLOG_BLOCKER] =
                                                            " blocks blockedby dependson ",
-                                                       [BACKLOG_PARENT] = " parentchild parent "};
+                                                       [BACKLOG_PARENT] = " parentchild parent ",
+                                                       [BACKLOG_FALLBACK] = " conditionalblocks ",
+                                                       [BACKLOG_AFTER_CHILDREN] = " waitsfor "};
 
     return records_look_up(words, BACKLOG_RELATED, web_get_text(dependency, "type"));
 }

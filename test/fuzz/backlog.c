@@ -1,6 +1,7 @@
 /* backlog.c - other trackers' files, and the `extra` that any member can give an imported task. */
 #include "targets.h"
 
+#include "gateway/tools/tasks/source_fields.h"
 #include "import/export.h"
 #include "import/plan.h"
 #include "import/texts.h"
@@ -91,6 +92,13 @@ bool fuzz_backlog_extra(const uint8_t *p, size_t n)
     struct mk_buf out = {0};
 
     import_task_read_origin(&task);
+    json_decref(door_source_fields_of(&record));
+    if (task.origin != NULL) {
+        const struct import_state *state =
+            import_state_of(&task, (struct mk_ids){0}, true, &board.arena);
+
+        FUZZ_CHECK(mk_validate(&import_version_type, &state->base, NULL) == 0);
+    }
     /* A fuzzer would never find the hashes that a member simply computes. */
     json_object_set_new(task.origin, "rest", json_string(import_key(task.rest, &board.arena)));
     json_object_set_new(task.origin, "text",
@@ -115,6 +123,8 @@ void fuzz_make_backlog_extra(struct fuzz_random *r, struct mk_buf *out)
     fuzz_put_json(
         r, out,
         "{'source':'a','lengths':[5,4,0,0],'tags':['a'],'links':[null],'comments':[$8],"
-        "'stage':0,'priority':2}\n{'id':'a','status':'open','priority':1,'labels':['a','b'],"
+        "'stage':0,'priority':2}\n{'!shown':{'external_ref':'https://"
+        "a','links':[$4]},'id':'a','status':'open',"
+        "'priority':1,'labels':['a','b'],"
         "'comments':[{}],'dependencies':[{'depends_on_id':'b'}],'coalition':{'earlier':[]}}");
 }

@@ -4,7 +4,6 @@ import base64
 import contextlib
 import json
 import os
-import pathlib
 import pty
 import random
 import signal
@@ -13,52 +12,12 @@ import subprocess
 import sys
 
 from door_bed import door_pid
-from program import PROGRAM, ROOT, run
+from import_bed import VECTORS, added, do, exported, imported, issue, saved, unmapped
+from program import PROGRAM, run
 from tap import PATIENCE, Missing, play, until
 from team_bed import running_team
 
 from coalition.agent import hash_of
-
-VECTORS = pathlib.Path(os.environ.get('MK_VECTORS', f'{ROOT}/../shared/vectors'), 'open/backlogs').resolve()
-
-
-def issue(name, *blockers, parent=None, **fields):
-    links = [(parent, 'parent-child')] * bool(parent) + [(b, 'blocks') for b in blockers]
-    if links:
-        fields['dependencies'] = [{'depends_on_id': other, 'type': kind} for other, kind in links]
-    return {'id': name, 'title': f'Do {name}', 'status': 'open', 'priority': 2, **fields}
-
-
-def saved(team, records):
-    path = team.folder / 'issues.jsonl'
-    path.write_text(''.join(json.dumps(r) + '\n' for r in records))
-    return path
-
-
-def imported(team, what, *options, agent='alice'):
-    path = saved(team, what) if isinstance(what, list) else what
-    ran = run('agent', 'import', agent, path, '--json', *options, cwd=team.folder)
-    assert ran.status == 0, ran
-    return json.loads(ran.out)
-
-
-def exported(team, report=None):
-    """By id: all tasks, or those of one import's source."""
-    team.does('agent', 'export', 'alice', '-o', 'export.jsonl')
-    records = [json.loads(line) for line in (team.folder / 'export.jsonl').read_bytes().splitlines()]
-    return {r['id']: r for r in records if report is None or r['coalition'].get('source') == report['source']}
-
-
-def do(team, *words, agent='alice'):
-    return team.ask('agent', 'do', agent, *words, '--timeout', PATIENCE)
-
-
-def added(report):
-    return report['tasks'], report['notes'], report['links']
-
-
-def unmapped(report, words):
-    return sum(entry['count'] for what, entry in report['unmapped'].items() if words in what)
 
 
 def contains(whole, part):
@@ -109,11 +68,12 @@ def a_backlog_becomes_work_and_comes_back_whole(team, other):
     assert added(imported(team, records, '--dry-run')) == (7, 3, 4) and not exported(team)
     report = imported(team, records)
     assert added(report) == (7, 3, 4), report
-    for words in 'cancelled', 'not in the source', 'in progress', 'labels', 'not members', 'deferred':
+    for words in 'cancelled', 'not in the source', 'not members':
         assert unmapped(report, words) == 1, (words, report)
+    assert unmapped(report, 'labels') == 2 and list(report['postponed']) == ['in progress', 'deferred or drafts'], report
     export = exported(team)
     assert_kept(records, export)
-    states = ['done', 'ready', 'blocked', 'blocked', 'cancelled', 'ready', 'ready']
+    states = ['done', 'ready', 'blocked', 'ready', 'cancelled', 'ready', 'ready']
     assert [r['coalition']['state'] for r in export.values()] == states
     assert [r['coalition']['state'] for r in assert_moves(export, other).values()] == states
     text = team.does('agent', 'export', 'alice')
@@ -337,7 +297,7 @@ def an_import_resumes_after_it_and_its_gateway_were_killed(team, _):
 
 def a_corrected_title_is_the_same_task_and_a_blocked_one_is_reported(team, _):
     record = issue('q-1', status='blocked', created_at='2026-03-04T05:06:07Z')
-    assert unmapped(imported(team, [record]), 'name no blocker') == 1
+    assert imported(team, [record])['postponed']['marked as blocked']['count'] == 1
     assert added(imported(team, [{**record, 'title': 'Corrected'}])) == (0, 0, 0)
 
 
