@@ -18,6 +18,7 @@ struct mk_burst_commit {
     struct mk_bytes payload;
     bool marker;
     bool omitted; /* the burst was too large to keep this payload; read it again later */
+    bool erased;  /* it has no payload, and never will */
 };
 
 /** Consecutive verified commits, of which the last is the certified head. */

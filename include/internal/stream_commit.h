@@ -4,7 +4,8 @@
 
 #include <mosaik/machine.h>
 
-/** The hash of the commit that added an item. MK_ENOTFOUND as for mk_stream_get(). */
+/** The hash of the commit that added an item. It may be erased. MK_ENOTFOUND: it is not
+ * committed yet, or is outside the declared retention. */
 int mk_stream_commit(const struct mk_surfaces *s, unsigned surface, uint64_t index,
                      struct mk_id *ret);
 

@@ -107,12 +107,14 @@ const struct mk_archive_status *mk_archive_status(const struct mk_archive *a);
 /** The size of the roster that signed one of its certificates. */
 unsigned mk_archive_members(const struct mk_archive *a, const struct mk_certificate *c);
 
-/** An item of a stream; either result may be NULL. false: it is not held. */
+/** An item of a stream; either result may be NULL. false: it is not held. The payload of an
+ * erased item (erasure.h) is empty. */
 bool mk_archive_item(const struct mk_archive *a, uint64_t index, struct mk_bytes *ret_payload,
                      struct mk_id *ret_commit);
 /** The pointer that cites an item that is held. Its clock is the item's `seq`, else its index. */
 struct mk_evidence_pointer mk_archive_pointer(const struct mk_archive *a, uint64_t index);
-/** Proves the items first to last, which are held, by the oldest certificate that covers them. */
+/** Proves the items first to last, which are held and not erased, by the oldest certificate that
+ * covers them. */
 void mk_archive_prove_items(const struct mk_archive *a, struct mk_answer_proof *ret, uint64_t first,
                             uint64_t last, struct mk_arena *arena);
 

@@ -29,7 +29,8 @@ struct mk_feed_cursor {
 struct mk_feed_cbs {
     /** A certified item, in order. Lent. */
     void (*item)(struct mk_feed *f, uint64_t index, struct mk_bytes item);
-    /** Reports items that are no longer retained; none is skipped silently. May be NULL. */
+    /** Reports items that are no longer retained, or erased; none is skipped silently. May be
+     * NULL. */
     void (*gap)(struct mk_feed *f, uint64_t first, uint64_t last);
     void (*ended)(struct mk_feed *f, int status, const struct mk_fault *fault);
 };

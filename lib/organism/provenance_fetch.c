@@ -160,7 +160,7 @@ static bool fetch_is_wanted(const struct provenance_fetch *f, const struct mk_bu
     if (c->marker || b->first + at > f->origin.version)
         return false;
     if (f->origin.surface.kind == MK_SURFACE_STREAM)
-        return b->first + at == f->origin.version && !c->omitted;
+        return b->first + at == f->origin.version && !c->omitted && !c->erased;
     return mk_id_eq(&c->link.payload, &f->wanted) &&
            mk_id_eq(&b->shared.certificate.head.deployment, &f->origin.deployment);
 }

@@ -40,14 +40,16 @@ bool span_burst_exhibit(const struct mk_burst *b, struct mk_exhibit *ret, uint64
     ret->before = *backlog_hash(b, index - 1);
     ret->marker = c->marker;
     ret->payload = c->payload;
-    return !c->omitted && !backlog_carries(c) && c->payload.n <= MK_EVIDENCE_PAYLOAD_MAX &&
+    return !c->omitted && !c->erased && !backlog_carries(c) &&
+           c->payload.n <= MK_EVIDENCE_PAYLOAD_MAX &&
            mk_evidence_clock(cited, index, c->marker, c->payload, &ret->pointer.clock) == 0;
 }
 
 uint64_t span_burst_next(const struct mk_burst *b, uint64_t index)
 {
     while (index <= backlog_last(b) &&
-           (backlog_at(b, index)->payload.n > ITEM_BYTES || backlog_carries(backlog_at(b, index))))
+           (backlog_at(b, index)->payload.n > ITEM_BYTES || backlog_at(b, index)->erased ||
+            backlog_carries(backlog_at(b, index))))
         index++;
     return index;
 }
@@ -62,7 +64,7 @@ static struct span_items backlog_items(const struct mk_burst *b, uint64_t first,
         const struct mk_burst_commit *c = backlog_at(b, first + n);
 
         bytes += c->payload.n;
-        if (c->omitted || backlog_carries(c) || (n > 0 && bytes > RUN_BYTES))
+        if (c->omitted || c->erased || backlog_carries(c) || (n > 0 && bytes > RUN_BYTES))
             break;
         v[n] = c->payload;
     }

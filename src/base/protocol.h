@@ -23,7 +23,7 @@
  *      credit grows, and snapshots have a conversation of their own; Handover
  *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
  *   6  results are compared before they are signed; unlisted members; reserved seats;
- *      Ballot: a quorum skips an input whose rule does not finish */
+ *      Ballot: a quorum skips an input whose rule does not finish; erased commits */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -47,6 +47,7 @@
 #define MK_PROTOCOL_RESULTS 6u
 #define MK_PROTOCOL_SKIPS 6u
 #define MK_PROTOCOL_ROOM 6u
+#define MK_PROTOCOL_ERASURE 6u
 
 struct mk_protocols {
     uint16_t oldest, newest;

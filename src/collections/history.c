@@ -158,22 +158,57 @@ static bool history_is_over(struct mk_history *h, size_t payload)
     return true;
 }
 
+/* Takes p's payload. */
+static void history_add(struct mk_history *h, struct mk_past p)
+{
+    /* A marker displaces nothing, since a successor may go on from the commits before it. */
+    while (h->n > 0 && (p.marker ? h->n >= MK_RETAIN_COMMITS_MAX : history_is_over(h, p.n_payload)))
+        history_drop_oldest(h);
+    history_slide_window(h, p.n_payload);
+    if (h->n == h->cap)
+        history_grow(h);
+    p.at_ms = history_clock_ms(h);
+    *history_slot(h, h->n) = p;
+    h->n++;
+    h->bytes += p.n_payload;
+}
+
 void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_bytes payload,
                      bool marker)
 {
-    /* A marker displaces nothing, since a successor may go on from the commits before it. */
-    while (h->n > 0 && (marker ? h->n >= MK_RETAIN_COMMITS_MAX : history_is_over(h, payload.n)))
+    history_add(h, (struct mk_past){.hash = *hash,
+                                    .payload = mk_memdup(payload.p, payload.n),
+                                    .n_payload = (uint32_t)payload.n,
+                                    .marker = marker});
+}
+
+void mk_history_push_erased(struct mk_history *h, const struct mk_id *hash,
+                            const struct mk_id *payload_hash, size_t size)
+{
+    history_add(h, (struct mk_past){.hash = *hash,
+                                    .payload = mk_memdup(payload_hash, sizeof *payload_hash),
+                                    .n_payload = (uint32_t)size,
+                                    .erased = true});
+}
+
+void mk_history_erase(struct mk_history *h, size_t i)
+{
+    struct mk_past *p = history_slot(h, i);
+    struct mk_id payload_hash;
+
+    MK_ASSERT(i < h->n);
+    if (p->erased || p->marker)
+        return;
+    payload_hash = mk_hash(MK_BYTES(p->payload, p->n_payload));
+    history_bury(h, p->payload);
+    p->payload = mk_memdup(&payload_hash, sizeof payload_hash);
+    p->erased = true;
+}
+
+void mk_history_drop(struct mk_history *h, size_t n)
+{
+    for (; n > 0; n--)
         history_drop_oldest(h);
-    history_slide_window(h, payload.n);
-    if (h->n == h->cap)
-        history_grow(h);
-    *history_slot(h, h->n) = (struct mk_past){.hash = *hash,
-                                              .payload = mk_memdup(payload.p, payload.n),
-                                              .n_payload = (uint32_t)payload.n,
-                                              .marker = marker,
-                                              .at_ms = history_clock_ms(h)};
-    h->n++;
-    h->bytes += payload.n;
 }
 
 const struct mk_past *mk_history_at(const struct mk_history *h, size_t i)

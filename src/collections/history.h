@@ -14,6 +14,7 @@ struct mk_past {
     struct mk_id hash; /* of the commit */
     uint8_t *payload;
     uint32_t n_payload;
+    bool erased;    /* payload is only its hash; n_payload stays, so that no window moves */
     bool marker;    /* its digest is the retirement marker's */
     uint64_t at_ms; /* machine time when it came here, at the latest */
 };
@@ -54,6 +55,13 @@ void mk_history_free(struct mk_history *h);
 /** Copies the payload. Drops the oldest where a limit is passed, but never the one pushed. */
 void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_bytes payload,
                      bool marker);
+/** The same for a commit whose payload, of that hash and size, is erased. */
+void mk_history_push_erased(struct mk_history *h, const struct mk_id *hash,
+                            const struct mk_id *payload_hash, size_t size);
+/** Replaces the payload of the i-th by its hash, unless it is a marker. */
+void mk_history_erase(struct mk_history *h, size_t i);
+/** Drops the oldest n. */
+void mk_history_drop(struct mk_history *h, size_t n);
 /** Lowers the declared window. Call mk_history_keep() afterwards. */
 void mk_history_narrow(struct mk_history *h, size_t commits_max, size_t bytes_max);
 /** More is to be kept than declared: the greater of each counts. */

@@ -25,6 +25,7 @@
 
 #define SNAPSHOT_ITEM_MAX (MK_PAYLOAD_MAX + MK_KEY_MAX + 256u) /* no item has more bytes */
 #define CARRY_STEP 4096u
+#define SNAPSHOT_ERASED 2u /* in the place of a commit's marker byte; its size and hash follow */
 
 /* --- freezing -------------------------------------------------------------------------- */
 
@@ -121,6 +122,13 @@ static void snapshot_put_numbers(const struct frozen *z, struct mk_buf *out)
     mk_put_varint(out, z->map.count);
 }
 
+static void snapshot_put_commit(struct mk_buf *out, const struct mk_past *p)
+{
+    mk_buf_put_u8(out, p->erased ? SNAPSHOT_ERASED : p->marker);
+    mk_put_varint(out, p->n_payload);
+    mk_buf_put(out, p->payload, p->erased ? sizeof(struct mk_id) : p->n_payload);
+}
+
 /* The next item of the surface; false: it has no more. */
 static bool snapshot_read_one(struct mk_surfaces_frozen *f, struct frozen *z, struct mk_buf *out)
 {
@@ -148,10 +156,7 @@ static bool snapshot_read_one(struct mk_surfaces_frozen *f, struct frozen *z, st
     case FROZEN_HISTORY:
         if (f->past == z->history.n)
             return false;
-        mk_buf_put_u8(out, z->history.v[f->past].marker);
-        snapshot_put_slice(
-            out, MK_BYTES(z->history.v[f->past].payload, z->history.v[f->past].n_payload));
-        f->past++;
+        snapshot_put_commit(out, &z->history.v[f->past++]);
         return true;
     }
     return false;
@@ -332,6 +337,23 @@ static const char *snapshot_fill_past(struct mk_surfaces_filler *f, struct mk_su
     return n == 0 ? snapshot_surface_ends(f, s) : NULL;
 }
 
+static const char *snapshot_fill_erased(struct mk_surfaces_filler *f, struct mk_surface *s,
+                                        struct mk_reader *r)
+{
+    const uint8_t kind = mk_read_u8(r);
+    const uint64_t size = mk_read_varint(r);
+    const struct mk_id payload_hash = snapshot_read_id(r);
+
+    MK_ASSERT(kind == SNAPSHOT_ERASED);
+    if (r->failed)
+        return NULL;
+    if (size > MK_PAYLOAD_MAX || f->retired)
+        return "an erased commit is over its limit, or follows a marker";
+    f->hash = mk_commit_hash(&f->hash, s->index - f->left + 1, &s->schema, &payload_hash);
+    mk_history_push_erased(s->history, &f->hash, &payload_hash, (size_t)size);
+    return --f->left == 0 ? snapshot_surface_ends(f, s) : NULL;
+}
+
 static const char *snapshot_fill_commit(struct mk_surfaces_filler *f, struct mk_surface *s,
                                         struct mk_reader *r)
 {
@@ -364,7 +386,8 @@ static const char *snapshot_fill_item(struct mk_surfaces_filler *f, struct mk_re
     case FILL_PAST:
         return snapshot_fill_past(f, &f->s->v[f->i], r);
     case FILL_COMMITS:
-        return snapshot_fill_commit(f, &f->s->v[f->i], r);
+        return r->p[0] == SNAPSHOT_ERASED ? snapshot_fill_erased(f, &f->s->v[f->i], r)
+                                          : snapshot_fill_commit(f, &f->s->v[f->i], r);
     case FILL_DONE:
         return "bytes after its end";
     }

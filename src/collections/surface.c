@@ -187,6 +187,7 @@ void mk_surfaces_done(struct mk_surfaces *s)
         mk_versions_free(s->v[i].versions);
         mk_trie_done(&s->v[i].map);
         mk_history_free(s->v[i].history);
+        mk_erasures_done(&s->v[i].erasures);
     }
     mk_free(s->v);
     *s = (struct mk_surfaces){.n = 0};
@@ -252,20 +253,23 @@ void mk_surface_retained(const struct mk_surfaces *s, unsigned surface, struct m
                                 .cut = x->history->cut};
 }
 
+/* What is kept beyond the declared window differs between members. */
+static int surface_visible_commit(const struct mk_surface *x, uint64_t index, struct mk_commit *ret)
+{
+    return index > x->index || index + x->history->n_window <= x->index
+               ? MK_ENOTFOUND
+               : mk_surface_commit_at(x, index, ret);
+}
+
 int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
                   struct mk_bytes *ret_item)
 {
-    const struct mk_surface *x = surface_at(s, surface);
     struct mk_commit c;
-    int rv;
 
-    if (index > x->index || index + x->history->n_window <= x->index)
-        return MK_ENOTFOUND; /* what is kept beyond the declared window differs between members */
-    rv = mk_surface_commit_at(x, index, &c);
-
-    if (rv == 0)
-        *ret_item = c.payload;
-    return rv;
+    if (surface_visible_commit(surface_at(s, surface), index, &c) != 0 || c.erased != NULL)
+        return MK_ENOTFOUND;
+    *ret_item = c.payload;
+    return 0;
 }
 
 struct mk_surface_usage mk_surface_usage(const struct mk_surfaces *s, unsigned surface)
@@ -281,9 +285,12 @@ struct mk_surface_usage mk_surface_usage(const struct mk_surfaces *s, unsigned s
 int mk_stream_commit(const struct mk_surfaces *s, unsigned surface, uint64_t index,
                      struct mk_id *ret)
 {
-    const int rv = mk_stream_get(s, surface, index, &(struct mk_bytes){0});
+    struct mk_commit c;
+    const int rv = surface_visible_commit(surface_at(s, surface), index, &c);
 
-    return rv != 0 ? rv : mk_surface_hash_at(surface_at(s, surface), index, ret);
+    if (rv == 0)
+        *ret = c.hash;
+    return rv;
 }
 
 /* --- commits ------------------------------------------------------------------------ */
@@ -378,6 +385,12 @@ int mk_surface_map_op(struct mk_surface *s, const struct mk_map_op *op, bool *re
     return 0;
 }
 
+static struct mk_id surface_state(struct mk_surface *s)
+{
+    return mk_surface_keyed(s->spec->kind) ? mk_trie_root(&s->map)
+                                           : mk_erasures_certified(&s->erasures, s->index);
+}
+
 void mk_surface_head(struct mk_surface *s, struct mk_head *ret, const struct mk_id *deployment,
                      uint64_t epoch, uint64_t time_ms)
 {
@@ -386,7 +399,7 @@ void mk_surface_head(struct mk_surface *s, struct mk_head *ret, const struct mk_
                             .surface = s->id,
                             .index = s->index,
                             .commit = s->commit,
-                            .state = mk_trie_root(&s->map), /* ZERO for a stream */
+                            .state = surface_state(s),
                             .time_ms = time_ms};
 }
 
@@ -405,7 +418,9 @@ int mk_surface_commit_at(const struct mk_surface *s, uint64_t index, struct mk_c
     *ret = (struct mk_commit){.index = index,
                               .hash = p->hash,
                               .digest = p->marker ? mk_marker_digest() : s->schema,
-                              .payload = MK_BYTES(p->payload, p->n_payload)};
+                              .payload = MK_BYTES(p->payload, p->erased ? 0 : p->n_payload),
+                              .erased = p->erased ? (const void *)p->payload : NULL,
+                              .size = p->n_payload};
     return 0;
 }
 
@@ -447,6 +462,7 @@ struct mk_id mk_surfaces_hash_whole(struct mk_surfaces *s)
 
         mk_hasher_put_u64le(&h, s->v[i].history->n_window);
         mk_hasher_put(&h, versions.b, sizeof versions.b);
+        mk_surface_hash_erased(&s->v[i], &h);
     }
     return mk_hasher_end(&h);
 }

@@ -4,6 +4,7 @@
 #ifndef COLLECTIONS_SURFACE_H
 #define COLLECTIONS_SURFACE_H
 
+#include "collections/erasures.h"
 #include "collections/view.h"
 #include <mosaik/machine.h>
 #include <mosaik/retention.h>
@@ -16,6 +17,9 @@ struct mk_commit {
     struct mk_id hash;       /* commit hash */
     struct mk_id digest;     /* schema digest folded (a marker's differs) */
     struct mk_bytes payload; /* lent: stream item, or pc(MapOp) */
+    /* Not NULL: the payload is erased and empty. This was its hash (lent), and that its size. */
+    const struct mk_id *erased;
+    size_t size;
 };
 
 struct mk_surface {
@@ -31,6 +35,7 @@ struct mk_surface {
     struct mk_versions *versions; /* their hash, as far as it was computed; private */
     /* History: a ring of commits, oldest first; private. */
     struct mk_history *history;
+    struct mk_erasures erasures;
     /* For heads: index and machine time at the last head that was signed here. */
     uint64_t head_index;
     uint64_t head_time_ms;
@@ -46,6 +51,7 @@ struct mk_surfaces {
     /* How many of the last ones belong to a revision that is not in force. They are empty, and are
      * in no snapshot and no hash, since members of an earlier build do not have them. */
     unsigned dormant;
+    uint64_t erased_at; /* the last log entry that erased something; 0: none has */
 };
 
 static inline unsigned mk_surfaces_live(const struct mk_surfaces *s)
@@ -113,6 +119,25 @@ int mk_surface_hash_at(const struct mk_surface *s, uint64_t index, struct mk_id 
 /** Index of the oldest retained commit; index + 1 when none is. */
 uint64_t mk_surface_oldest(const struct mk_surface *s);
 
+/* surface_erase.c */
+struct mk_id mk_commit_payload_hash(const struct mk_commit *c);
+/** One commit whose payload, of that hash and size, is erased. */
+void mk_surface_commit_erased(struct mk_surface *s, const struct mk_id *payload_hash, size_t size);
+/** Erases the payload of a commit if it is retained, and lists nothing. */
+void mk_surface_erase_payload(struct mk_surface *s, uint64_t index);
+/** Erases a stream's item, and lists it for the heads above `at`. */
+void mk_surface_erase_item(struct mk_surface *s, uint64_t index, uint64_t at);
+/** Erases a collection's changes up to that index, but for an Insert at the index itself. */
+void mk_surface_erase_past(struct mk_surface *s, uint64_t index);
+/** Adds which commits of the declared window are erased; nothing if none is. */
+void mk_surface_hash_erased(const struct mk_surface *s, struct mk_hasher *io);
+/** After a restore. No hash covers the commits before the window, so those up to the last one that
+ * came as erased, although the state does not say so, are dropped. */
+void mk_surface_drop_unaccounted(struct mk_surface *s);
+/** erased_at and all lists of erasures, and back into restored surfaces. false: malformed. */
+void mk_surfaces_snapshot_erasures(const struct mk_surfaces *s, struct mk_buf *out);
+bool mk_surfaces_restore_erasures(struct mk_surfaces *s, struct mk_bytes bytes);
+
 /** The digest of the retirement marker's schema. */
 struct mk_id mk_marker_digest(void);
 
@@ -145,8 +170,9 @@ int mk_surfaces_fill_end(struct mk_surfaces_filler *f, struct mk_fault *reterr);
 void mk_surfaces_fill_free(struct mk_surfaces_filler *f); /* given up; NULL is fine */
 /** H over all surfaces' (index, commit, state root): replicas must agree at every log index. */
 struct mk_id mk_surfaces_hash(struct mk_surfaces *s);
-/** H over that and all else of them that a machine can read: the keys' versions, and how many
- * commits it sees. Walks every key of versioned surfaces, unless that was done (versions.h). */
+/** H over that and all else of them that a machine can read: the keys' versions, how many
+ * commits it sees, and which are erased. Walks every key of versioned surfaces, unless that was
+ * done (versions.h). */
 struct mk_id mk_surfaces_hash_whole(struct mk_surfaces *s);
 
 #endif

@@ -601,6 +601,7 @@ void mk_snap_take_stop(struct mk_group *g); /* forgets the one that is being tak
 #define MK_SNAP_WANTS_MAX 64u /* chunks that a member has asked for and not been sent */
 void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_snap_want *w);
 void mk_snap_give_stop(struct mk_member *m);
+void mk_snap_give_stop_below(struct mk_group *g, uint64_t index); /* giving any older snapshot */
 /** A conversation "snapshot": 0, or the close code that refuses it. */
 unsigned mk_snap_give_accept(struct mk_group *g, struct mk_conv *c, char detail[MK_REASON_MAX]);
 void mk_snap_give_close(struct mk_member *m); /* that conversation, if there is one */

@@ -2,12 +2,12 @@ mosaik_src += files('byzantine/intake.c', 'byzantine/seals.c', 'byzantine/sighti
 mosaik_src += files('certificates/conflicts.c', 'certificates/heads.c', 'certificates/marks.c',
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/results.c',
   'certificates/testimony.c', 'certificates/withheld.c')
-mosaik_src += files('member/code.c', 'member/described.c', 'member/headroom.c')
+mosaik_src += files('member/code.c', 'member/described.c', 'member/headroom.c', 'member/purge.c')
 mosaik_src += files('leader/censorship.c', 'leader/neglect.c', 'leader/reports.c', 'leader/slow_disk.c')
 mosaik_src += files('member/group.c', 'member/level.c', 'member/life.c', 'member/revise.c', 'member/status.c',
   'member/stored.c', 'member/time.c', 'member/trace.c', 'member/trusted.c', 'member/turn.c',
   'member/warning.c', 'member/written.c', 'member/full_disk.c', 'member/undecided.c')
-mosaik_src += files('readers/replica.c', 'readers/serve.c', 'readers/serve_older.c', 'readers/serve_reader.c')
+mosaik_src += files('readers/replica.c', 'readers/serve.c', 'readers/serve_erased.c', 'readers/serve_older.c', 'readers/serve_reader.c')
 mosaik_src += files('recovery/mend.c', 'recovery/recover.c', 'recovery/rejoin.c', 'recovery/rollback.c')
 mosaik_src += files('recovery/diverged.c', 'recovery/restored.c', 'roster/ended.c')
 mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_agree.c',

@@ -599,6 +599,18 @@ struct mk_headroom_part {
     uint64_t vote_ns; /* no vote before */
 };
 
+/** Removing erased data from the disk. */
+struct mk_purge_part {
+    enum { MK_PURGING_NOTHING, MK_PURGING_SNAPSHOT, MK_PURGING_LOG, MK_PURGING_FILES } stage;
+    uint64_t target;   /* the entry whose erasure this round completes */
+    uint64_t snapshot; /* the index of the first one without the erased data */
+    uint64_t began_ns; /* 0: the round has not begun yet */
+    uint64_t files_ns; /* it waits for the files that had lost their names by then */
+    uint64_t due_ns, pause_ns;
+    int error;
+    struct mk_store_wait wait;
+};
+
 /** Snapshots sent to others. */
 struct mk_snap_give_part {
     uint64_t bytes;
@@ -763,6 +775,7 @@ struct mk_group {
     struct mk_snap_fetch_part snap_fetch;
     struct mk_full_disk_part full_disk;
     struct mk_headroom_part headroom;
+    struct mk_purge_part purge;
     struct mk_mend_part mend;
     struct mk_rollback_part rollback;
     struct mk_warning_part warning;

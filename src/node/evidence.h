@@ -13,6 +13,10 @@ void mk_exhibit_certify(struct mk_exhibit *e, struct mk_bond *b, const struct mk
                         struct mk_arena *arena);
 struct mk_chain_link mk_exhibit_link(const struct mk_surface_spec *spec, struct mk_bytes payload,
                                      bool marker);
+/** The same of the commit that f delivers, which may be erased. */
+struct mk_chain_link mk_delivered_link(const struct mk_follow *f,
+                                       const struct mk_surface_spec *spec, struct mk_bytes payload,
+                                       bool marker);
 /** Puts the statements that lead from `pinned` to the record's signer before a chain, if they are
  * known and the result has at most `most` entries (handovers.c). Lent from chain and arena. */
 struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const struct mk_peer *pinned,

@@ -174,34 +174,61 @@ static const struct mk_id *chain_last_hash(const struct mk_chain *c)
     return c->n > c->n_verified ? &c->v[c->first + c->n - 1].hash : &c->base_commit;
 }
 
-int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker, struct mk_fault *reterr)
+/* Fills in the rest of p. */
+static int chain_add(struct mk_chain *c, struct mk_chain_commit p, struct mk_bytes payload,
+                     const struct mk_id *payload_hash, struct mk_fault *reterr)
 {
-    struct mk_id payload_hash = mk_hash(payload);
-    uint64_t index = mk_chain_last(c) + 1;
-    const bool omitted = c->omits && !marker && c->bytes + payload.n > MK_CHAIN_KEPT_MAX;
-    struct mk_id before, hash;
-
     MK_ASSERT(c->based);
-    if (payload.n > MK_PAYLOAD_MAX)
-        return mk_fault(reterr, MK_ELIMIT, "commit %llu is over the limit",
-                        (unsigned long long)index);
-    if (omitted)
-        payload = MK_BYTES(payload_hash.b, sizeof payload_hash.b);
-    if (c->bytes + payload.n > MK_CHAIN_PENDING_MAX)
+    if (p.omitted)
+        payload = MK_ID_BYTES(payload_hash);
+    if (c->bytes + payload.n > MK_CHAIN_PENDING_MAX || (p.erased && c->n >= MK_RETAIN_COMMITS_MAX))
         return mk_fault(reterr, MK_ELIMIT, "more than %u bytes of commits and no certificate",
                         MK_CHAIN_PENDING_MAX);
-    before = *chain_last_hash(c);
-    hash = mk_commit_hash(&before, index, marker ? &c->marker_digest : &c->schema, &payload_hash);
+    p.index = mk_chain_last(c) + 1;
+    p.before = *chain_last_hash(c);
+    p.hash =
+        mk_commit_hash(&p.before, p.index, p.marker ? &c->marker_digest : &c->schema, payload_hash);
+    p.payload = mk_memdup(payload.p, payload.n);
+    p.n_payload = (uint32_t)payload.n;
     chain_make_room(c);
-    c->v[c->first + c->n++] = (struct mk_chain_commit){.index = index,
-                                                       .before = before,
-                                                       .hash = hash,
-                                                       .payload = mk_memdup(payload.p, payload.n),
-                                                       .n_payload = (uint32_t)payload.n,
-                                                       .marker = marker,
-                                                       .omitted = omitted};
+    c->v[c->first + c->n++] = p;
     c->bytes += payload.n;
     return 0;
+}
+
+int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker, struct mk_fault *reterr)
+{
+    const struct mk_id payload_hash = mk_hash(payload);
+    const bool omitted = c->omits && !marker && c->bytes + payload.n > MK_CHAIN_KEPT_MAX;
+
+    if (payload.n > MK_PAYLOAD_MAX)
+        return mk_fault(reterr, MK_ELIMIT, "commit %llu is over the limit",
+                        (unsigned long long)mk_chain_last(c) + 1);
+    return chain_add(c, (struct mk_chain_commit){.marker = marker, .omitted = omitted}, payload,
+                     &payload_hash, reterr);
+}
+
+int mk_chain_push_erased(struct mk_chain *c, const struct mk_id *payload_hash,
+                         struct mk_fault *reterr)
+{
+    return chain_add(c, (struct mk_chain_commit){.omitted = true, .erased = true},
+                     MK_BYTES(NULL, 0), payload_hash, reterr);
+}
+
+void mk_chain_erase(struct mk_chain *c, size_t i)
+{
+    struct mk_chain_commit *p = &c->v[c->first + i];
+
+    MK_ASSERT(i < c->n);
+    if (!p->omitted) {
+        const struct mk_id payload_hash = mk_hash(MK_BYTES(p->payload, p->n_payload));
+
+        c->bytes = c->bytes - p->n_payload + sizeof payload_hash;
+        mk_free(p->payload);
+        p->payload = mk_memdup(&payload_hash, sizeof payload_hash);
+        p->n_payload = sizeof payload_hash;
+    }
+    p->omitted = p->erased = true;
 }
 
 bool mk_chain_pass(struct mk_chain *c, const struct mk_chain *from)

@@ -24,6 +24,7 @@ struct mk_chain_commit {
     uint32_t n_payload;
     bool marker;
     bool omitted; /* payload holds only its hash */
+    bool erased;  /* ... and no member has more */
 };
 
 struct mk_chain {
@@ -63,6 +64,11 @@ int mk_chain_items(struct mk_chain *c, const struct mk_snap_item *v, size_t n,
                    struct mk_fault *reterr);
 int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker,
                   struct mk_fault *reterr);
+/** A commit that the member says is erased. The caller verifies that. */
+int mk_chain_push_erased(struct mk_chain *c, const struct mk_id *payload_hash,
+                         struct mk_fault *reterr);
+/** Erases the payload of the i-th commit that was not taken yet. */
+void mk_chain_erase(struct mk_chain *c, size_t i);
 /** Copies the verified commits that were not taken from `from` yet, without hashing them again.
  * False: they do not continue c. */
 bool mk_chain_pass(struct mk_chain *c, const struct mk_chain *from);

@@ -100,13 +100,14 @@ int mk_client_query(struct mk_client *c, struct mk_call *call, struct mk_bytes q
 /* --- following a surface -------------------------------------------------------------------- */
 
 struct mk_follow;
+struct mk_erasures;
 
 /** Why a member is dropped whose history lacks the commit that the follower has. */
 #define MK_FOLLOW_DIVERGES "it continues at another commit than the one that was asked for"
 
-/** In the order of one delivery: certified, gap, snapshot, commit...; the state of the follow
- * (map, certificate) is already that of the certificate in all of them. A callback may close or
- * pause the follow. */
+/** In the order of one delivery: certified, gap, snapshot, erased, commit...; the state of the
+ * follow (map, certificate) is already that of the certificate in all of them. A callback may close
+ * or pause the follow. */
 struct mk_follow_cbs {
     /** A newer certificate was accepted, and what it covers was held against it. Before any of that
      * is shown, so that the owner can first keep the reader's memory durably. May be NULL. */
@@ -124,6 +125,9 @@ struct mk_follow_cbs {
      * MK_EUNREACHABLE when every member refused or lied. Nothing follows; the owner ends it with
      * mk_follow_close(), here or later, or, of those last two, tries mk_follow_again() later. */
     void (*failed)(struct mk_follow *f, int status, const struct mk_fault *fault);
+    /** Commits that the owner may hold were erased: see mk_follow_erasures() of a stream, and
+     * mk_follow_past_erased() of a map, where this comes after the commits. May be NULL. */
+    void (*erased)(struct mk_follow *f);
 };
 
 struct mk_follow_options {
@@ -153,6 +157,14 @@ const struct mk_id *mk_follow_before(const struct mk_follow *f);
 /** While a commit is delivered to a thorough follower: is the payload's hash in its place? That
  * happens beyond MK_CHAIN_KEPT_MAX bytes under one certificate. */
 bool mk_follow_omitted(const struct mk_follow *f);
+/** While a stream's commit is delivered to any follower: is it erased? Then it is omitted too. */
+bool mk_follow_is_erased(const struct mk_follow *f);
+/** While a commit is delivered: the hash of its payload, omitted or not. */
+struct mk_id mk_follow_payload_hash(const struct mk_follow *f, struct mk_bytes payload);
+/** A stream's erasures, of which the first *ret_n are certified; lent. NULL: they are not known. */
+const struct mk_erasures *mk_follow_erasures(const struct mk_follow *f, size_t *ret_n);
+/** The map's states below this index hold erased values, as its member says; 0: none do. */
+uint64_t mk_follow_past_erased(const struct mk_follow *f);
 /** Behind which commit the next one will be delivered; false: nothing is verified yet. */
 bool mk_follow_position(const struct mk_follow *f, uint64_t *ret_index, struct mk_id *ret_commit);
 /** Pauses delivery: credit is not given back, the member's queue for us stays bounded. */

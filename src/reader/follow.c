@@ -153,15 +153,20 @@ void mk_follow_deliver(struct mk_follow *f)
         if (f->cbs->snapshot != NULL && !follow_snapshot_is_outdated(f))
             f->cbs->snapshot(f, f->certificate.head.index - f->chain.n_verified);
     }
+    if (f->state != FOLLOW_FAILED && !f->paused)
+        mk_follow_tell_erasures(f);
     while (f->state != FOLLOW_FAILED && !f->paused && mk_chain_take(&f->chain, &c)) {
         f->before = c.before;
         f->delivered = c.hash;
         f->omitted = c.omitted;
+        f->erased.delivered = c.erased;
         f->cbs->commit(f, c.index, MK_BYTES(c.payload, c.n_payload), c.marker);
         if (c.marker && f->state != FOLLOW_FAILED)
             follow_retired(f, MK_BYTES(c.payload, c.n_payload));
         mk_free(c.payload);
     }
+    if (f->state != FOLLOW_FAILED && !f->paused)
+        mk_follow_tell_past_erased(f);
 }
 
 /* Commits verified by way of a snapshot are reported as the snapshot, not one by one. The exception
@@ -236,7 +241,7 @@ bool mk_follow_verify(struct mk_follow *f)
         return false;
     }
     new = !follow_is_known(f, c);
-    if (!new && !f->chain.fresh)
+    if ((!new && !f->chain.fresh) || !mk_follow_erased_are_certified(f, &c->head))
         return false;
     rv = mk_chain_certify(&f->chain, &c->head, &fresh, &fault);
     if (rv != 0) {
@@ -378,6 +383,7 @@ void mk_follow_close(struct mk_follow *f)
     mk_timer_stop(&f->timer);
     mk_rooting_stop(&f->rooting);
     mk_chain_done(&f->chain);
+    mk_erasures_done(&f->erased.list);
     mk_arena_done(&f->arena);
     if (f->depth == 0)
         mk_free(f);

@@ -6,6 +6,7 @@
  *   follow_partial.c  how a follower of one key or a prefix gets its first entries
  *   follow_gap.c      what a thorough follower tries before it accepts a gap
  *   follow_stored.c   continuing from a stored copy
+ *   follow_erased.c   verifying and reporting erasures
  *   follow_share.c    one subscription for the followers of a bond */
 #ifndef READER_FOLLOW_INT_H
 #define READER_FOLLOW_INT_H
@@ -31,6 +32,14 @@ struct follow_gap {
     struct mk_peer best;
     uint64_t best_next;         /* the lowest commit that any of them offered */
     uint64_t ask_after, margin; /* of a map: where the present member is asked to begin */
+};
+
+struct follow_erased {
+    struct mk_erasures list;  /* of a stream, as the member has sent it */
+    struct mk_id told;        /* the root up to which the owner knows it */
+    uint64_t past, told_past; /* of a map */
+    bool any;                 /* a commit has come as erased */
+    bool delivered;           /* the commit that is delivered is */
 };
 
 struct mk_follow {
@@ -73,6 +82,7 @@ struct mk_follow {
     uint64_t snap_left; /* items to come */
     size_t owed;        /* credit not given back while paused */
     struct follow_gap gap;
+    struct follow_erased erased;
     struct mk_from_after remembered; /* the head to check; index 0: none */
     bool probing;                    /* the member in use was asked for that */
     struct mk_chooser chooser;
@@ -119,6 +129,16 @@ bool mk_follow_accept(struct mk_follow *f, const struct mk_certificate *c);
 /* follow_gap.c */
 /** True: the welcome skips commits, and the follower has asked again, here or elsewhere. */
 bool mk_follow_avoids_gap(struct mk_follow *f, const struct mk_welcome *w);
+
+/* follow_erased.c */
+void mk_follow_on_erased(struct mk_follow *f, const struct mk_erased_record *r);
+void mk_follow_on_erasures(struct mk_follow *f, const struct mk_erasure_list *l);
+void mk_follow_on_past_erased(struct mk_follow *f, uint64_t index);
+/** Does that head certify each erasure that the member claims among the commits up to it? */
+bool mk_follow_erased_are_certified(const struct mk_follow *f, const struct mk_head *head);
+/** These call the owner, if there is news. */
+void mk_follow_tell_erasures(struct mk_follow *f);
+void mk_follow_tell_past_erased(struct mk_follow *f);
 
 /* follow_stored.c */
 /** True: the welcome shows a restored map to be useless, and the follower has asked again. */

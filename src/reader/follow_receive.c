@@ -220,6 +220,15 @@ static void follow_dispatch(struct mk_follow *f, const struct mk_surface_message
     case mk_surface_message_Gone:
         mk_follow_partial_answer(f, m);
         return;
+    case mk_surface_message_Erased:
+        mk_follow_on_erased(f, &m->u.erased);
+        return;
+    case mk_surface_message_Erasures:
+        mk_follow_on_erasures(f, &m->u.erasures);
+        return;
+    case mk_surface_message_PastErased:
+        mk_follow_on_past_erased(f, m->u.past_erased);
+        return;
     case mk_surface_message_FoundRange:
         mk_follow_reject_liar(f, "an unsolicited answer");
         return;

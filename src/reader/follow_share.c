@@ -95,6 +95,7 @@ void mk_follow_deliver_all(struct mk_follow *f)
     struct mk_list due, *at;
 
     mk_list_each_of (struct mk_follow, subscriber, &f->subscribers, shared) {
+        subscriber->erased.past = f->erased.past;
         if (!mk_chain_pass(&subscriber->chain, &f->chain))
             share_leave(subscriber);
     }

@@ -12,11 +12,12 @@ bool mk_from_is_probe(const struct mk_from *from);
 bool mk_welcome_is_far(const struct mk_welcome *w);
 
 MK_SEQ_DECLARE(mk_stored_entries, mk_snap_item)
-#define MK_STORED_COPY_TABLE(F, S)                                                 \
-    F(S, mk_certificate, certificate)                                              \
-    F(S, mk_bool, whole)             /* no older item of a stream was to be had */ \
-    F(S, mk_id, before)              /* the commit before a stream's first item */ \
-    F(S, mk_stored_entries, entries) /* of a stream: its last items, with no keys */
+#define MK_STORED_COPY_TABLE(F, S)                                     \
+    F(S, mk_certificate, certificate)                                  \
+    F(S, mk_bool, whole) /* no older item of a stream was to be had */ \
+    F(S, mk_id, before)  /* the commit before a stream's first item */ \
+    F(S, mk_stored_entries,                                            \
+      entries) /* of a stream: its last items; only an erased one has a key, its hash */
 MK_STRUCT_DECLARE(mk_stored_copy, MK_STORED_COPY_TABLE)
 
 /** Gives a new follower of a whole map the entries of a copy whose certificate the caller has

@@ -1,6 +1,7 @@
 /* wire.c - the descriptors of the messages of wire.h. The limits are what a receiver accepts;
  * a sender cuts batches and proofs so that no message passes MK_NET_MESSAGE_MAX. */
 #include "reader/wire.h"
+#include "collections/erasures.h"
 #include "reader/carried.h"
 
 #include <mosaik/ticket.h>
@@ -36,6 +37,9 @@ MK_STRUCT_DEFINE(mk_snap_begin, "SnapBegin", MK_SNAP_BEGIN_TABLE)
 MK_STRUCT_DEFINE(mk_found, "Found", MK_FOUND_TABLE)
 MK_STRUCT_DEFINE(mk_found_range, "FoundRange", MK_FOUND_RANGE_TABLE)
 MK_STRUCT_DEFINE(mk_gone, "Gone", MK_GONE_TABLE)
+MK_STRUCT_DEFINE(mk_erased_record, "Erased", MK_ERASED_RECORD_TABLE)
+MK_SEQ_DEFINE(mk_erased_indices, mk_u64, MK_ERASURES_MAX, 0)
+MK_STRUCT_DEFINE(mk_erasure_list, "Erasures", MK_ERASURE_LIST_TABLE)
 MK_ENUM_DEFINE(mk_surface_message, "SurfaceMessage", MK_SURFACE_MESSAGE_TABLE)
 
 MK_STRUCT_DEFINE(mk_carried_question, "CarriedQuestion", MK_CARRIED_QUESTION_TABLE)

@@ -216,6 +216,19 @@ MK_STRUCT_DECLARE(mk_found_range, MK_FOUND_RANGE_TABLE)
     F(S, mk_certificate, certificate)
 MK_STRUCT_DECLARE(mk_gone, MK_GONE_TABLE)
 
+/* From protocol 6 on (spec/erasure.md). In the place of Records: a stream's erased commit. */
+#define MK_ERASED_RECORD_TABLE(F, S) \
+    F(S, mk_u64, index)              \
+    F(S, mk_id, payload) /* its hash */
+MK_STRUCT_DECLARE(mk_erased_record, MK_ERASED_RECORD_TABLE)
+/* The erasures that lead from the root `before` to the one in the next certificate. */
+MK_SEQ_DECLARE(mk_erased_indices, mk_u64)
+#define MK_ERASURE_LIST_TABLE(F, S) \
+    F(S, mk_id, before)             \
+    F(S, mk_erased_indices, indices)
+MK_STRUCT_DECLARE(mk_erasure_list, MK_ERASURE_LIST_TABLE)
+
+/* PastErased: a collection's states below that index hold erased values. */
 #define MK_SURFACE_MESSAGE_TABLE(F, S)                     \
     F(S, Welcome, 0, mk_welcome, welcome)                  \
     F(S, SnapBegin, 1, mk_snap_begin, snap_begin)          \
@@ -226,7 +239,10 @@ MK_STRUCT_DECLARE(mk_gone, MK_GONE_TABLE)
     F(S, Found, 6, mk_found, found)                        \
     F(S, RosterChange, 7, mk_roster_change, roster_change) \
     F(S, Gone, 8, mk_gone, gone)                           \
-    F(S, FoundRange, 9, mk_found_range, found_range)
+    F(S, FoundRange, 9, mk_found_range, found_range)       \
+    F(S, Erased, 10, mk_erased_record, erased)             \
+    F(S, Erasures, 11, mk_erasure_list, erasures)          \
+    F(S, PastErased, 12, mk_u64, past_erased)
 MK_ENUM_DECLARE(mk_surface_message, MK_SURFACE_MESSAGE_TABLE)
 
 #endif

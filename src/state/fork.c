@@ -35,8 +35,15 @@ static void fork_move_surface(struct mk_surface *to, struct mk_surface *from)
     mk_view_rebuild(&to->view);
     to->versions_from = from->versions_from;
     to->index = mk_surface_oldest(from) - 1;
-    while (to->index < fork_last_index(from) && mk_surface_commit_at(from, to->index + 1, &c) == 0)
-        mk_surface_commit(to, &c.digest, c.payload);
+    while (to->index < fork_last_index(from) &&
+           mk_surface_commit_at(from, to->index + 1, &c) == 0) {
+        if (c.erased != NULL)
+            mk_surface_commit_erased(to, c.erased, c.size);
+        else
+            mk_surface_commit(to, &c.digest, c.payload);
+    }
+    to->erasures = from->erasures;
+    from->erasures = (struct mk_erasures){.highest = 0};
     MK_ASSERT(to->index == fork_last_index(from));
 }
 
@@ -49,6 +56,7 @@ static void fork_surfaces(struct mk_state *s, uint64_t emptied)
     mk_surfaces_retain(&s->surfaces, &s->retain, &s->time_ms);
     s->surfaces.versioned = old.versioned;
     s->surfaces.dormant = old.dormant;
+    s->surfaces.erased_at = old.erased_at;
     for (unsigned i = 0; i < mk_surfaces_live(&old); i++) {
         if ((emptied >> i & 1) == 0)
             fork_move_surface(&s->surfaces.v[i], &old.v[i]);

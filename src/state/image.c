@@ -39,9 +39,11 @@
 #define IMAGE_ROOM (1u << 23)
 /* Set there once the machine has called mk_apply_save_memory(). */
 #define IMAGE_LEAN (1u << 24)
+/* Set there once something was erased. The erasures follow the votes. */
+#define IMAGE_ERASED (1u << 25)
 #define IMAGE_FLAGS                                                                          \
     ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED | \
-     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN)
+     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -58,6 +60,15 @@ static void image_put_magic(const struct mk_state *s, struct mk_buf *out)
         mk_buf_put_str(out, s->level > 1 ? IMAGE_MAGIC_LEVEL : IMAGE_MAGIC);
 }
 
+static void image_put_erasures(const struct mk_state *s, struct mk_buf *out)
+{
+    struct mk_buf part = {0};
+
+    mk_surfaces_snapshot_erasures(&s->surfaces, &part);
+    image_put_part(out, mk_buf_bytes(&part));
+    mk_buf_done(&part);
+}
+
 static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
 {
     bool sealed = mk_state_tolerates_liars(s);
@@ -70,6 +81,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0) |
                                   (s->room_votes.n > 0 ? IMAGE_ROOM : 0) |
                                   (s->surfaces.lean ? IMAGE_LEAN : 0) |
+                                  (s->surfaces.erased_at != 0 ? IMAGE_ERASED : 0) |
                                   (mk_tally_is_empty(&s->tally) ? 0 : IMAGE_TALLY));
     mk_revisions_snapshot(s, out);
     if (sealed) {
@@ -99,6 +111,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
         image_put_part(out, mk_buf_bytes(&s->retirement.fixed));
     if (s->room_votes.n > 0)
         image_put_part(out, mk_buf_bytes(&s->room_votes));
+    if (s->surfaces.erased_at != 0)
+        image_put_erasures(s, out);
     mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_buf_put_u64le(out, s->surfaces.v[i].head_index);
@@ -503,6 +517,7 @@ bool mk_filling_voids(const struct mk_filling *f, uint64_t index)
 }
 
 struct heads {
+    struct mk_surfaces *surfaces; /* that were filled; they get the erasures at once */
     unsigned n;
     uint64_t index[MK_SURFACES_MAX], time_ms[MK_SURFACES_MAX];
 };
@@ -575,6 +590,10 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
         return MK_EMALFORMED;
     if (((flags & IMAGE_ROOM) != 0 && (votes = image_get_part(in)).n == 0) ||
         !mk_headroom_restore(s, votes))
+        return MK_EMALFORMED;
+    if ((flags & IMAGE_ERASED) != 0 &&
+        (s->level < MK_PROTOCOL_ERASURE ||
+         !mk_surfaces_restore_erasures(heads->surfaces, image_get_part(in))))
         return MK_EMALFORMED;
     heads->n = mk_revision_surfaces(s->machine);
     if (mk_read_u64le(in) != heads->n)
@@ -670,7 +689,7 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_source
     struct mk_source *in = f->first.n == f->whole ? &kept : again;
     struct mk_surfaces_filler *filler = f->filler;
     struct mk_surfaces old = s->surfaces;
-    struct first x = {s, f->have_first && image_is_leveled(f->first.p)};
+    struct first x = {s, f->have_first && image_is_leveled(f->first.p), {&f->surfaces}};
     int rv;
 
     f->filler = NULL;
@@ -690,6 +709,7 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_source
     for (unsigned i = 0; i < x.heads.n; i++) {
         s->surfaces.v[i].head_index = x.heads.index[i];
         s->surfaces.v[i].head_time_ms = x.heads.time_ms[i];
+        mk_surface_drop_unaccounted(&s->surfaces.v[i]);
     }
     mk_points_complete(s);
     mk_runs_restored(s);

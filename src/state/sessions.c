@@ -141,6 +141,14 @@ static void sessions_set_outcome(struct mk_sessions *s, struct mk_session *x,
     x->n = (uint32_t)outcome.n;
 }
 
+void mk_sessions_replace(struct mk_sessions *s, struct mk_bytes needle, struct mk_bytes outcome)
+{
+    mk_list_each_of (struct mk_session, x, &s->order, order) {
+        if (x->n >= needle.n && memmem(x->outcome, x->n, needle.p, needle.n) != NULL)
+            sessions_set_outcome(s, x, outcome);
+    }
+}
+
 static struct mk_session_peer *sessions_find_owner(const struct mk_sessions *s,
                                                    const struct mk_peer *peer)
 {

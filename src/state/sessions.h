@@ -91,6 +91,8 @@ bool mk_sessions_never_applied(const struct mk_sessions *s, const struct mk_peer
 struct mk_session *mk_sessions_keep(struct mk_sessions *s, const struct mk_peer *peer,
                                     uint64_t session, uint64_t number, uint64_t now_ms,
                                     struct mk_bytes outcome);
+/** Every kept answer that contains the needle becomes `outcome`. */
+void mk_sessions_replace(struct mk_sessions *s, struct mk_bytes needle, struct mk_bytes outcome);
 /** NULL: it is not kept. */
 struct mk_session *mk_sessions_find(const struct mk_sessions *s, const struct mk_peer *peer,
                                     uint64_t session);

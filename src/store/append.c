@@ -150,6 +150,7 @@ static void append_rotated(struct mk_store *s)
         slot->use = MK_SLOT_SPARE;
         slot->n_extents = 0;
     }
+    mk_purge_spares(s);
     mk_slot_trim(s);
     mk_slot_tell_behind(s);
 }

@@ -267,6 +267,39 @@ void mk_frame_encrypt(struct mk_buf *b, const uint8_t key[MK_FRAME_KEY], struct 
     *b = out;
 }
 
+/* Of the run or index at p; returns its bytes on disk. */
+static size_t frame_reseal_run(uint8_t *p, const uint8_t *header, const uint8_t key[MK_FRAME_KEY],
+                               struct mk_env *e)
+{
+    const size_t front = frame_get_le(p, 4) == WRAP_MAGIC ? WRAP_MORE : 0;
+    uint8_t *run = p + front;
+    const size_t n = frame_get_le(run + 4, 4), padded = frame_padded(MK_RUN_HEADER + n);
+    const struct mk_id sum =
+        frame_run_sum(key, frame_get_le(header + 8, 8), frame_get_le(header + 16, 8), run, n);
+    struct mk_buf box = {0};
+
+    memcpy(run + 16, sum.b, 16);
+    if (front > 0) {
+        mk_box_put(e, &box, MK_BYTES(NULL, 0), MK_BYTES(run, padded));
+        MK_ASSERT(WRAP_FRONT + box.n == front + padded);
+        memcpy(p + WRAP_FRONT, box.p, box.n);
+        mk_buf_done(&box);
+    }
+    return front + padded;
+}
+
+void mk_frames_reseal(uint8_t *slot, size_t n, const uint8_t key[MK_FRAME_KEY], struct mk_env *e)
+{
+    for (size_t at = 0; at < n;) {
+        const uint8_t *header = slot + at;
+        const size_t end = at + MK_FRAME_HEADER + frame_get_le(header + 4, 4);
+
+        for (at += MK_FRAME_HEADER; at < end;)
+            at += frame_reseal_run(slot + at, header, key, e);
+        MK_ASSERT(at == end && end <= n);
+    }
+}
+
 /* --- reading ------------------------------------------------------------------------------- */
 
 /* It goes by no header, since those may be damaged. */

@@ -69,6 +69,8 @@ void mk_frame_encrypt(struct mk_buf *b, const uint8_t key[MK_FRAME_KEY], struct 
 /** Decrypts in place every intact wrap in a slot's bytes, if e encrypts. Call it once, before the
  * functions below: to them a run that is still encrypted is a damaged one. */
 void mk_frames_decrypt(uint8_t *slot, size_t n, const struct mk_env *e);
+/** The reverse, for whole frames whose records were changed in place: new checks, and new wraps. */
+void mk_frames_reseal(uint8_t *slot, size_t n, const uint8_t key[MK_FRAME_KEY], struct mk_env *e);
 /** The format of what begins like a frame, as its magic's last digit says ('2' is this one's); 0:
  * it does not. */
 char mk_frame_format(struct mk_bytes file);

@@ -136,3 +136,16 @@ bool mk_record_take(struct mk_record *ret, struct mk_bytes *b)
     *b = r.b;
     return true;
 }
+
+bool mk_record_blank(uint8_t *base, const struct mk_record *r)
+{
+    uint8_t *bytes = base + (r->bytes.p - base);
+    bool changed = r->kind == MK_REC_ENTRY && r->type != 0;
+
+    if (changed) /* the length stands between the two */
+        *(bytes - sizeof(uint32_t) - 1) = 0;
+    for (size_t i = 0; i < r->bytes.n && !changed; i++)
+        changed = bytes[i] != 0;
+    memset(bytes, 0, r->bytes.n);
+    return changed;
+}

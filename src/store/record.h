@@ -49,5 +49,8 @@ struct mk_record {
 void mk_record_put(struct mk_buf *out, const struct mk_record *r);
 /** Takes the next record off *b. False when *b is empty (then b->n is 0) or bad. */
 bool mk_record_take(struct mk_record *ret, struct mk_bytes *b);
+/** Zeroes the bytes of a fact or an entry that was taken from the buffer `base`. An entry gets the
+ * type 0, which no live one has. False: it was blank already. */
+bool mk_record_blank(uint8_t *base, const struct mk_record *r);
 
 #endif /* STORE_RECORD_H */

@@ -387,6 +387,15 @@ static void recover_judge_losses(struct recovery *r)
     }
 }
 
+/* A copy of a running log may join an old tail with a slot that was purged since (purge.c). */
+static bool recover_has_blank(const struct mk_store_group *g)
+{
+    for (size_t i = 0; i < g->n_kept; i++)
+        if (g->kept[i].type == 0)
+            return true;
+    return false;
+}
+
 /* Every entry between first and last was found. */
 static int recover_check_extents(struct recovery *r)
 {
@@ -395,7 +404,8 @@ static int recover_check_extents(struct recovery *r)
 
         if (g->damage[0] != 0)
             continue;
-        if (g->last + 1 - g->first != g->n_kept || (g->n_kept > 0 && g->kept_first != g->first))
+        if (g->last + 1 - g->first != g->n_kept || (g->n_kept > 0 && g->kept_first != g->first) ||
+            recover_has_blank(g))
             return mk_fault(r->reterr, MK_ECORRUPT,
                             "log: entries %" PRIu64 " to %" PRIu64 " of a group are not all there",
                             g->first, g->last);

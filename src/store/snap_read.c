@@ -242,6 +242,7 @@ struct sweep {
     bool unfinished, other; /* unfinished ones of ours go; all other indices go */
     bool parts;             /* only what is fetched, of other indices than keep */
     uint64_t keep;
+    int status; /* of a removal that failed */
 };
 
 /* "<16 hex digits>.<ext>" */
@@ -290,7 +291,8 @@ static void snap_sweep_cb(void *arg, const char *name)
     if (!snap_parse_name(name, &index, &kind) || !snap_is_obsolete(sw, index, kind))
         return;
     snprintf(path, sizeof path, "%s/%s", sw->dir, name);
-    (void)mk_unlink(sw->s->env, path); /* found again at the next opening */
+    if (mk_unlink(sw->s->env, path) != 0) /* found again at the next opening */
+        sw->status = MK_EIO;
 }
 
 void mk_snap_sweep(struct mk_store *s, const struct mk_id *group, uint64_t below)
@@ -300,6 +302,19 @@ void mk_snap_sweep(struct mk_store *s, const struct mk_id *group, uint64_t below
 
     mk_snap_path(dir, group, 0, NULL);
     (void)mk_dir_list(s->env, dir, snap_sweep_cb, &sw);
+}
+
+int mk_snap_purge(struct mk_store_group *g, uint64_t below)
+{
+    char dir[128];
+    struct sweep sw = {.s = g->store, .dir = dir, .below = below};
+    int rv;
+
+    mk_snap_path(dir, &g->id, 0, NULL);
+    rv = mk_dir_list(g->store->env, dir, snap_sweep_cb, &sw);
+    if (rv == 0)
+        rv = sw.status;
+    return rv == 0 ? mk_dir_sync(g->store->env, dir) : rv;
 }
 
 void mk_snap_sweep_parts(struct mk_store *s, const struct mk_id *group, uint64_t keep)

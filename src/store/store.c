@@ -18,6 +18,7 @@ static void store_free(struct mk_store *s)
     if (s->prep_file != NULL)
         mk_file_close(s->prep_file);
     mk_free(s->zeros);
+    mk_purge_done(s);
     mk_append_done(s);
     mk_slots_done(s);
     mk_stored_done(&s->state);
@@ -76,6 +77,7 @@ int mk_store_open(struct mk_env *e, struct mk_store **ret, const struct mk_store
     s->segment_bytes = o->segment_bytes == 0 ? SEGMENT_BYTES : o->segment_bytes;
     s->next_file = 1;
     mk_append_init(s);
+    mk_purge_init(s);
     rv = mk_recover(s, reterr);
     for (size_t i = 0; i < s->state.n; i++)
         s->state.groups[i]->store = s;
@@ -100,7 +102,7 @@ void mk_store_closed(struct mk_store *s)
     void (*cb)(void *arg) = s->close_cb;
     void *arg = s->close_arg;
 
-    if (s->writing || s->preparing)
+    if (s->writing || s->preparing || s->purge.writing)
         return;
     store_free(s);
     if (cb != NULL)
@@ -117,10 +119,11 @@ void mk_store_close(struct mk_store *s, void (*cb)(void *arg), void *arg)
     mk_timer_stop(&s->retry_timer);
     mk_room_close(s);
     mk_scrub_close(s);
+    mk_purge_stop(s);
     s->close_cb = cb;
     s->close_arg = arg;
     if (mk_env_is_dead(s->env)) /* nothing calls back any more */
-        s->writing = s->preparing = false;
+        s->writing = s->preparing = s->purge.writing = false;
     mk_store_closed(s);
 }
 

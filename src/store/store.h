@@ -198,6 +198,10 @@ struct mk_store_wait {
 void mk_store_wait(struct mk_store *s, struct mk_store_wait *w, uint64_t lsn);
 /** cb is not called any more. Safe on a zeroed or finished one. */
 void mk_store_wait_cancel(struct mk_store_wait *w);
+/** Removes from the log's files all entries that no group keeps now, and all replaced facts. w is
+ * used as above. Its status is 0 once that is durable; MK_ENOSPACE, MK_ECORRUPT or MK_EIO mean that
+ * it has to be asked for again. The store stays usable meanwhile. */
+void mk_store_purge(struct mk_store *s, struct mk_store_wait *w);
 /** The highest lsn known durable. */
 uint64_t mk_store_durable(const struct mk_store *s);
 /** Bytes gathered and not yet durable: the owner's back-pressure. */
@@ -255,6 +259,9 @@ void mk_snap_cancel(struct mk_snap_writer *w);
 
 /** Deletes a finished file that was never referenced. */
 void mk_snap_remove(struct mk_store_group *g, uint64_t index);
+
+/** Durably deletes the files below that index, whose reference is durable. MK_EIO. */
+int mk_snap_purge(struct mk_store_group *g, uint64_t below);
 
 struct mk_snap_reader;
 

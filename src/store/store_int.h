@@ -9,6 +9,7 @@
  *   append.c   from calls to records, batches, waits
  *   store.c    opening, closing, what was recovered
  *   scrub.c    reading what nobody reads
+ *   purge.c    removing dead entries from the files
  *   snap.c     writing snapshot files      snap_read.c  reading and removing them
  *
  * A slot's life:
@@ -63,6 +64,26 @@ struct mk_room {
     bool needs_slot;               /* the batch does not fit into the current one */
 };
 
+/** The entries first .. end - 1 of one group. */
+struct mk_purge_kept {
+    uint64_t first, end;
+};
+
+struct mk_purge {
+    enum { MK_PURGE_IDLE, MK_PURGE_PREPARES, MK_PURGE_ROTATES, MK_PURGE_REWRITES } stage;
+    struct mk_list waiting, served; /* struct mk_store_wait: for the next round, for this one */
+    struct mk_timer timer;
+    struct mk_store_wait rotation;
+    int status;                 /* a spare could not be deleted */
+    struct mk_purge_kept *kept; /* by group number */
+    size_t n_kept;
+    uint64_t segment; /* the newest that is not rewritten yet */
+    struct mk_buf content;
+    struct mk_file *file;
+    struct mk_write_sync write;
+    bool writing;
+};
+
 struct mk_store {
     struct mk_env *env;
     bool read_only, closing;
@@ -114,6 +135,7 @@ struct mk_store {
     struct mk_room room;
     bool rotate_now; /* the current slot is damaged */
     struct mk_scrub *scrub;
+    struct mk_purge purge;
 
     void (*close_cb)(void *arg);
     void *close_arg;
@@ -197,6 +219,13 @@ int mk_snap_clean(struct mk_store *s);
 void mk_snap_sweep(struct mk_store *s, const struct mk_id *group, uint64_t below);
 /** Removes what was fetched in part, but for that of the index. */
 void mk_snap_sweep_parts(struct mk_store *s, const struct mk_id *group, uint64_t keep);
+
+/* purge.c */
+void mk_purge_init(struct mk_store *s);
+/** During a purge: deletes the spares that were used before. */
+void mk_purge_spares(struct mk_store *s);
+void mk_purge_stop(struct mk_store *s); /* no wait is called any more */
+void mk_purge_done(struct mk_store *s);
 
 /* scrub.c */
 void mk_scrub_open(struct mk_store *s);

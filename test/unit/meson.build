@@ -18,6 +18,7 @@ unit_tests = {
   'encryption': [],
   'store_crash': ['store_bed.c'],
   'store_damage': ['store_bed.c'],
+  'store_purge': ['store_bed.c'],
   'store_snapshots': ['store_bed.c'],
   'skips': [],
   'state': [],
@@ -49,6 +50,7 @@ unit_tests = {
   'follow': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_copies': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_held': ['reader_bed.c', 'reader_bed_client.c'],
+  'follow_erased': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_forged': ['reader_bed.c', 'reader_bed_client.c'],
   'emulator': [],
   'gate': ['gate_bed.c'],
@@ -133,7 +135,7 @@ foreach name, extra : unit_tests
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], timeout: 300,
     suite: ['unit'] + unit_stages.get(name, []), priority: name in long_units ? 1 : 0)
 endforeach
-foreach name : ['store', 'store_crash', 'store_damage', 'store_snapshots']
+foreach name : ['store', 'store_crash', 'store_damage', 'store_purge', 'store_snapshots']
   test(name + '_encrypted', unit_exes[name], protocol: 'tap', timeout: 300, suite: ['unit', 'heavy'],
        env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_STORE_ENCRYPTED=1'])
 endforeach

@@ -85,6 +85,22 @@ static void status_print_damage(const json_t *c)
                number_of(c, "damages"), number_of(c, "mended"), shown_at(c, "damage"));
 }
 
+static void status_print_erasure(const json_t *c)
+{
+    const json_t *e = json_object_get(c, "erasure");
+    const char *error = shown_at(e, "error");
+
+    if (e == NULL)
+        return;
+    if (!flag_at(e, "pending"))
+        printf("    erasure at entry %lld: removed from this disk\n", number_of(e, "entry"));
+    else
+        printf("    erasure at entry %lld: still on this disk%s%s\n", number_of(e, "entry"),
+               error[0] != '\0' ? "; the last attempt failed: " : "", error);
+    if (flag_at(e, "set_aside"))
+        printf("    the folder damaged or diverged may still hold erased data; delete it\n");
+}
+
 static void status_print_cap(const json_t *cap)
 {
     const json_t *holder;
@@ -231,6 +247,7 @@ static void status_print_component(const json_t *c, const json_t *all)
     status_print_skips(c);
     status_print_files(c);
     status_print_damage(c);
+    status_print_erasure(c);
     status_print_bonds(c);
     status_print_paths(c);
 }

@@ -142,7 +142,7 @@ static bool testimony_link(const struct mk_group *g, const struct mk_surface *s,
         return testimony_entry_hash(g, index, &ret->payload);
     if (mk_surface_commit_at(s, index, &c) != 0)
         return false;
-    *ret = (struct mk_chain_link){c.digest, mk_hash(c.payload)};
+    *ret = (struct mk_chain_link){c.digest, mk_commit_payload_hash(&c)};
     return true;
 }
 

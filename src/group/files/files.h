@@ -24,6 +24,9 @@ int mk_filestore_check_roster(struct mk_filestore *s, const struct mk_roster *ne
 /** Has it still to fetch what it lacked when it started? Files that come later do not count, or a
  * busy member would never be ready for long. s may be NULL. */
 bool mk_filestore_is_catching_up(struct mk_filestore *s);
+/** 0: the files that had lost their names by then are durably gone. MK_EINUSE: not yet; MK_EIO.
+ * s may be NULL. */
+int mk_filestore_purged(struct mk_filestore *s, uint64_t before_ns);
 /** A warning for the log that was not given yet; false: there is none. s may be NULL. */
 bool mk_filestore_news(struct mk_filestore *s, struct mk_fault *ret);
 

@@ -45,6 +45,19 @@ static void upkeep_delete(struct mk_filestore *s, enum mk_file_queue queue, uint
     }
 }
 
+int mk_filestore_purged(struct mk_filestore *s, uint64_t before_ns)
+{
+    const struct mk_file_entry *f = s != NULL ? mk_file_first(s, MK_FILES_UNNAMED) : NULL;
+    int rv;
+
+    if (s == NULL)
+        return 0;
+    if (f != NULL && f->since_ns <= before_ns)
+        return MK_EINUSE;
+    rv = mk_dir_sync(s->env, mk_file_folder(&s->g->deployment).text);
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
 /* A verified file goes to the end of its queue, so a pass ends at the first that came after it
  * began. */
 static void upkeep_scrub(struct mk_filestore *s)

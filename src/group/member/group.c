@@ -12,6 +12,7 @@
 #include "group/readers/serve.h"
 #include "group/signed.h"
 #include "group/member/written.h"
+#include "group/member/purge.h"
 #include "group/skips/doubts.h"
 #include "state/retirement.h"
 #include "tickets/copy.h"
@@ -405,6 +406,7 @@ static void group_close_parts(struct mk_group *g)
     mk_carry_stop(g);
     mk_snap_take_stop(g);
     mk_snap_fetch_stop(g);
+    mk_purge_close(g);
     mk_lineage_close(g);
     mk_peers_close(g);
     mk_reseat_close(g);

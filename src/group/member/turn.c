@@ -15,6 +15,7 @@
 #include "group/roster/reserved.h"
 #include "group/member/full_disk.h"
 #include "group/member/headroom.h"
+#include "group/member/purge.h"
 #include "group/leader/leader_checks.h"
 #include "group/removal/removal.h"
 #include "group/replication/catch_up.h"
@@ -77,6 +78,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
         at = mk_min(at, mk_revise_time_deadline(g));
     }
     at = mk_min(at, mk_headroom_deadline(g));
+    at = mk_min(at, mk_purge_deadline(g));
     at = mk_min(at, mk_placement_deadline(g));
     at = mk_min(at, mk_censorship_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
@@ -126,6 +128,7 @@ static void turn_run_founded(struct mk_group *g)
         return;
     mk_catch_up_turn(g);
     mk_headroom_turn(g);
+    mk_purge_turn(g);
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);
     mk_operate_turn(g);

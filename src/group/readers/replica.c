@@ -189,8 +189,32 @@ static void replica_on_commit(struct mk_follow *f, uint64_t index, struct mk_byt
     }
     if (marker)
         digest = mk_schema_digest(&mk_retirement_marker_type);
-    mk_surface_commit(s, &digest, payload);
+    if (mk_follow_is_erased(f)) {
+        const struct mk_id payload_hash = mk_follow_payload_hash(f, payload);
+
+        mk_surface_commit_erased(s, &payload_hash, 0);
+    } else {
+        mk_surface_commit(s, &digest, payload);
+    }
     replica_take_map(p);
+}
+
+static void replica_on_erased(struct mk_follow *f)
+{
+    struct part *p = mk_follow_owner(f);
+    struct mk_surface *s = &p->of->surfaces.v[p->i];
+    size_t n = 0;
+    const struct mk_erasures *e = mk_follow_erasures(f, &n);
+
+    if (e == NULL)
+        mk_surface_erase_past(s, mk_min(mk_follow_past_erased(f), s->index));
+    else
+        mk_erasures_continue(&s->erasures, &e->before);
+    for (size_t i = 0; e != NULL && i < n; i++) {
+        mk_erasures_push(&s->erasures, mk_erasures_at(e, i)->index, 0);
+        mk_surface_erase_payload(s, mk_erasures_at(e, i)->index);
+    }
+    replica_part_changed(p);
 }
 
 static void replica_again_cb(struct mk_timer *t)
@@ -219,7 +243,8 @@ static const struct mk_follow_cbs follow_cbs = {.certified = replica_on_certifie
                                                 .gap = replica_on_gap,
                                                 .snapshot = replica_on_snapshot,
                                                 .commit = replica_on_commit,
-                                                .failed = replica_on_failed};
+                                                .failed = replica_on_failed,
+                                                .erased = replica_on_erased};
 
 static void replica_publish(struct mk_replica *r, struct part *p)
 {

@@ -70,7 +70,9 @@ struct mk_serve_reader {
     struct mk_trie_walk *snap_at; /* what comes next of it */
     bool any_sent;                /* a certificate went out: */
     uint64_t sent_index, sent_ms, sent_epoch;
-    struct mk_asked *asked; /* [MK_SERVE_LOOKUPS_MAX]; NULL until the first look-up */
+    struct mk_id sent_erasures; /* the root of those that went out, of a stream */
+    uint64_t sent_past;         /* the last PastErased, of a map */
+    struct mk_asked *asked;     /* [MK_SERVE_LOOKUPS_MAX]; NULL until the first look-up */
     unsigned n_asked;
     struct mk_arena tickets_mem;
     struct mk_bearer bearer;
@@ -111,6 +113,16 @@ bool mk_serve_older_holds_commits(struct mk_serve_reader *r, const struct mk_sur
 bool mk_serve_older_holds_gap(struct mk_serve_reader *r, const struct mk_surface *s);
 /** Tells the reader and the host why, and frees the reader. */
 void mk_serve_older_refuse(struct mk_serve_reader *r, const struct mk_surface *s);
+
+/* serve_erased.c; these need a certificate */
+/** The first commit that this reader can be sent. */
+uint64_t mk_serve_oldest(const struct mk_serve_reader *r, const struct mk_surface *s);
+/** Is one of its next commits erased, and the certificate of that erasure still to come? */
+bool mk_serve_awaits_erasure(const struct mk_serve_reader *r, const struct mk_surface *s);
+/** The message about erasures that it lacks, lent from arena; false: there is none. */
+bool mk_serve_erasure_news(const struct mk_serve_reader *r, const struct mk_surface *s,
+                           struct mk_surface_message *ret, struct mk_arena *arena);
+void mk_serve_erasure_sent(struct mk_serve_reader *r, const struct mk_surface_message *m);
 
 extern const struct mk_conv_cbs mk_serve_reader_cbs;
 

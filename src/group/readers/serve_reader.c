@@ -180,7 +180,7 @@ static bool reader_plan_welcome(const struct mk_serve_reader *r, const struct mk
     const struct mk_head *head = &reader_served_of(r)->certificate.head;
 
     *w = (struct mk_welcome){.index = head->index,
-                             .oldest = mk_surface_oldest(s),
+                             .oldest = mk_serve_oldest(r, s),
                              .epoch = r->serve->host->epoch(r->serve->host),
                              .follows = true};
     switch ((enum mk_from_tag)r->from.tag) {
@@ -220,7 +220,8 @@ static size_t reader_step_start(struct mk_serve_reader *r, const struct mk_surfa
     struct mk_served *v = reader_served_of(r);
     size_t sent;
 
-    if (!v->certified || mk_serve_older_holds_gap(r, s))
+    if (!v->certified || v->certificate.head.index < s->erasures.past ||
+        mk_serve_older_holds_gap(r, s))
         return 0;
     if (!reader_plan_welcome(r, s, &m.u.welcome))
         return reader_show_position(r);
@@ -293,6 +294,8 @@ static void reader_encode_commits(struct mk_encoded *e, const struct mk_surface 
         int rv = mk_surface_commit_at(s, first + n, &c);
 
         MK_ASSERT(rv == 0);
+        if (c.erased != NULL)
+            break;
         records[n].marker = !mk_id_eq(&c.digest, &s->schema);
         records[n].payload = c.payload;
         bytes += c.payload.n;
@@ -305,12 +308,37 @@ static void reader_encode_commits(struct mk_encoded *e, const struct mk_surface 
     e->n = n;
 }
 
+static size_t reader_send_erased(struct mk_serve_reader *r, const struct mk_commit *c)
+{
+    const size_t sent =
+        reader_send_message(r, &(struct mk_surface_message){mk_surface_message_Erased,
+                                                            .u.erased = {c->index, *c->erased}});
+
+    r->next += sent > 0;
+    return sent;
+}
+
+static size_t reader_send_erasure_news(struct mk_serve_reader *r, const struct mk_surface *s)
+{
+    struct mk_arena arena = {0};
+    struct mk_surface_message m;
+    const size_t sent = mk_serve_erasure_news(r, s, &m, &arena) ? reader_send_message(r, &m) : 0;
+
+    if (sent > 0)
+        mk_serve_erasure_sent(r, &m);
+    mk_arena_done(&arena);
+    return sent;
+}
+
 static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_surface *s,
                                   uint64_t last)
 {
     struct mk_encoded *e = &reader_served_of(r)->encoded;
+    struct mk_commit next;
     size_t sent;
 
+    if (mk_surface_commit_at(s, r->next, &next) == 0 && next.erased != NULL)
+        return reader_send_erased(r, &next);
     if (e->n == 0 || e->first != r->next)
         reader_encode_commits(e, s, r->next, last);
     sent = reader_send_encoded(r, &e->records);
@@ -325,18 +353,22 @@ static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surf
 {
     struct mk_served *v = reader_served_of(r);
     const struct mk_head *head = &v->certificate.head;
+    size_t sent;
 
     if (!v->certified || !reader_follows(r))
         return 0;
     if (r->epoch < head->epoch)
         return reader_send_roster_change(r, head->epoch);
-    if (r->next < mk_surface_oldest(s)) {
+    if (r->next < mk_serve_oldest(r, s)) {
         r->serve->stats.fell_behind++;
         mk_serve_reader_restart(r);
         return reader_step_start(r, s);
     }
-    if (mk_serve_older_holds_commits(r, s, head->index))
+    if (mk_serve_older_holds_commits(r, s, head->index) || mk_serve_awaits_erasure(r, s))
         return 0;
+    sent = reader_send_erasure_news(r, s);
+    if (sent > 0 || r->blocked)
+        return sent;
     if (r->next <= head->index)
         return reader_send_commits(r, s, head->index);
     return reader_send_certificate(r);

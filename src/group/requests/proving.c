@@ -99,7 +99,7 @@ static void proving_put_links(const struct mk_surface *s, uint64_t after, uint64
         struct mk_id payload = {{0}}, digest = {{0}};
 
         if (mk_surface_commit_at(s, i, &commit) == 0) {
-            payload = mk_hash(commit.payload);
+            payload = mk_commit_payload_hash(&commit);
             digest = commit.digest;
         }
         mk_buf_put(out, digest.b, sizeof digest.b);

@@ -86,6 +86,13 @@ void mk_snap_give_stop(struct mk_member *m)
     mk_free(x);
 }
 
+void mk_snap_give_stop_below(struct mk_group *g, uint64_t index)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->giving != NULL && g->members.v[i]->giving->index < index)
+            mk_snap_give_stop(g->members.v[i]);
+}
+
 bool mk_snap_gives(const struct mk_group *g)
 {
     for (unsigned i = 0; i < g->members.n; i++)

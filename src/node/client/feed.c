@@ -9,6 +9,7 @@
  * reported with the next item, so a cursor saved earlier lies before the loss, and a feed that
  * resumes there reports it again. */
 #include "node/feed.h"
+#include "collections/erasures.h"
 #include "node/client/carried.h"
 
 #include <stdio.h>
@@ -154,6 +155,40 @@ static void feed_place(struct mk_feed *f, const struct mk_feed_cursor *at)
     f->placed = true;
 }
 
+static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
+{
+    struct mk_feed *f = mk_follow_owner(fo);
+
+    f->lost += to - from + 1;
+    if (f->cbs.gap != NULL)
+        f->cbs.gap(f, from, to);
+}
+
+/* Items that wait in the queue become losses before the next one. */
+static void feed_follow_erased(struct mk_follow *fo)
+{
+    struct mk_feed *f = mk_follow_owner(fo);
+    size_t n;
+    const struct mk_erasures *e = mk_follow_erasures(fo, &n);
+    uint64_t lost = 0;
+
+    mk_list_each_of (struct queued, q, &f->queue, node) {
+        bool erased = false;
+
+        for (size_t i = 0; i < n && !erased; i++)
+            erased = mk_erasures_at(e, i)->index == q->here.index;
+        q->lost += lost;
+        lost = 0;
+        if (!erased || !mk_bond_continues(f->bond, &q->here.deployment))
+            continue;
+        lost = q->lost + 1;
+        mk_list_del(&q->node);
+        mk_free(q);
+        f->queued--;
+    }
+    f->lost += lost;
+}
+
 static void feed_follow_commit(struct mk_follow *fo, uint64_t index, struct mk_bytes payload,
                                bool marker)
 {
@@ -165,6 +200,10 @@ static void feed_follow_commit(struct mk_follow *fo, uint64_t index, struct mk_b
         return;
     f->reached = here;
     f->has_reached = true;
+    if (mk_follow_is_erased(fo)) {
+        feed_follow_gap(fo, index, index);
+        return;
+    }
     f->came++;
     mk_signal_raise(&f->signal, &payload);
     if (f->blocking) {
@@ -190,15 +229,6 @@ static void feed_follow_certified(struct mk_follow *fo, const struct mk_certific
     feed_place(f, &begin);
     f->reached = begin;
     f->has_reached = true;
-}
-
-static void feed_follow_gap(struct mk_follow *fo, uint64_t from, uint64_t to)
-{
-    struct mk_feed *f = mk_follow_owner(fo);
-
-    f->lost += to - from + 1;
-    if (f->cbs.gap != NULL)
-        f->cbs.gap(f, from, to);
 }
 
 static bool feed_resumes_here(const struct mk_feed *f)
@@ -230,7 +260,8 @@ static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk
 static const struct mk_follow_cbs follow_cbs = {.commit = feed_follow_commit,
                                                 .certified = feed_follow_certified,
                                                 .gap = feed_follow_gap,
-                                                .failed = feed_follow_failed};
+                                                .failed = feed_follow_failed,
+                                                .erased = feed_follow_erased};
 
 /** A deployment that began empty starts at index 1, so there is nothing to resume after. */
 static struct mk_follow_options feed_starting_point(const struct mk_feed *f)

@@ -79,7 +79,7 @@ static void replay_walk_commits(struct walked *w, const struct mk_surface *s)
         mk_buf_clear(&w->links);
     }
     while (at < s->index && mk_surface_commit_at(s, ++at, &c) == 0)
-        mk_buf_put(&w->links, &(struct mk_chain_link){c.digest, mk_hash(c.payload)},
+        mk_buf_put(&w->links, &(struct mk_chain_link){c.digest, mk_commit_payload_hash(&c)},
                    sizeof(struct mk_chain_link));
 }
 

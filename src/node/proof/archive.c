@@ -49,7 +49,7 @@ static void archive_begin_at(struct mk_archive *a, uint64_t index)
     a->status.last = a->checkpoint = index - 1;
 }
 
-static void archive_drop_state(struct mk_archive_state *s)
+void mk_archive_state_drop(struct mk_archive_state *s)
 {
     mk_free(s->certificate);
     mk_trie_done(&s->map);
@@ -61,7 +61,7 @@ static void archive_clear(struct mk_archive *a)
 {
     archive_begin_at(a, 1);
     for (unsigned i = 0; i < MK_ARCHIVE_STATES_MAX; i++)
-        archive_drop_state(&a->states[i]);
+        mk_archive_state_drop(&a->states[i]);
     mk_follow_close(a->follow);
     mk_follow_close(a->loader);
     mk_archive_run_done(&a->run);
@@ -143,18 +143,48 @@ static void archive_certified(struct mk_follow *f, const struct mk_certificate *
     mk_archive_disk_schedule(a);
 }
 
-struct mk_archive_item *mk_archive_item_new(const struct mk_archive *a, const struct mk_id *before,
-                                            uint64_t index, struct mk_bytes payload)
+static struct mk_archive_item *archive_item_new(const struct mk_archive *a,
+                                                const struct mk_id *before, uint64_t index,
+                                                struct mk_id payload_hash, struct mk_bytes payload)
 {
     struct mk_archive_item *item = mk_alloc(sizeof *item + payload.n);
 
     item->before = *before;
-    item->link = (struct mk_chain_link){a->schema, mk_hash(payload)};
+    item->link = (struct mk_chain_link){a->schema, payload_hash};
     item->commit = mk_commit_hash(before, index, &a->schema, &item->link.payload);
     item->n = payload.n;
     if (payload.n > 0)
         memcpy(item->payload, payload.p, payload.n);
     return item;
+}
+
+struct mk_archive_item *mk_archive_item_new(const struct mk_archive *a, const struct mk_id *before,
+                                            uint64_t index, struct mk_bytes payload)
+{
+    return archive_item_new(a, before, index, mk_hash(payload), payload);
+}
+
+struct mk_archive_item *mk_archive_item_new_erased(const struct mk_archive *a,
+                                                   const struct mk_id *before, uint64_t index,
+                                                   const struct mk_id *payload_hash)
+{
+    struct mk_archive_item *item =
+        archive_item_new(a, before, index, *payload_hash, MK_BYTES(NULL, 0));
+
+    item->erased = true;
+    return item;
+}
+
+struct mk_archive_item *mk_archive_item_delivered(const struct mk_archive *a,
+                                                  const struct mk_follow *f, uint64_t index,
+                                                  struct mk_bytes payload)
+{
+    struct mk_id hash;
+
+    if (!mk_follow_is_erased(f))
+        return mk_archive_item_new(a, mk_follow_before(f), index, payload);
+    hash = mk_follow_payload_hash(f, payload);
+    return mk_archive_item_new_erased(a, mk_follow_before(f), index, &hash);
 }
 
 static void archive_append(struct mk_archive *a, uint64_t index, struct mk_bytes payload,
@@ -172,8 +202,8 @@ static void archive_append(struct mk_archive *a, uint64_t index, struct mk_bytes
         a->covered = 1;
     }
     a->items[index % MK_ARCHIVE_ITEMS_MAX] =
-        mk_archive_item_new(a, mk_follow_before(a->follow), index, payload);
-    a->bytes += payload.n;
+        mk_archive_item_delivered(a, a->follow, index, payload);
+    a->bytes += a->items[index % MK_ARCHIVE_ITEMS_MAX]->n;
     a->status.last = index;
 }
 
@@ -229,10 +259,20 @@ static void archive_failed(struct mk_follow *f, int status, const struct mk_faul
         mk_archive_fail(a, status, fault);
 }
 
+/* What the loader of a stream brings is looked at once the archive shows it. */
+static void archive_erased(struct mk_follow *f)
+{
+    struct mk_archive *a = mk_follow_owner(f);
+
+    if (f == a->follow)
+        mk_archive_erase(a);
+}
+
 const struct mk_follow_cbs mk_archive_follow_cbs = {.certified = archive_certified,
                                                     .gap = archive_gap,
                                                     .commit = archive_commit,
-                                                    .failed = archive_failed};
+                                                    .failed = archive_failed,
+                                                    .erased = archive_erased};
 
 void mk_archive_restart(struct mk_archive *a)
 {
@@ -419,7 +459,7 @@ struct mk_archive_state *mk_archive_state_of(struct mk_archive *a, const struct 
     if (s == NULL) {
         a->latest = (a->latest + 1) % MK_ARCHIVE_STATES_MAX;
         s = &a->states[a->latest];
-        archive_drop_state(s);
+        mk_archive_state_drop(s);
         s->partial = mk_surface_keyed(a->spec->kind);
     }
     if (s->certificate == NULL || s->certificate->head.time_ms != c->head.time_ms ||

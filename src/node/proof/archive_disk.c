@@ -74,6 +74,29 @@ static bool disk_read(struct mk_archive *a, struct mk_stored_copy *ret, struct m
     return false;
 }
 
+bool mk_archive_disk_head(const struct mk_archive *a, struct mk_head *ret)
+{
+    uint8_t front[sizeof DISK_MAGIC + 2 * sizeof *ret]; /* the certificate comes first */
+    struct mk_reader in = {front, 0, false};
+    struct mk_bytes state;
+    struct mk_file *f;
+
+    if (!a->disk.enabled ||
+        mk_file_open(a->bond->network->env, &f, disk_path_of(a, "").text, MK_OPEN_READ) != 0)
+        return false;
+    (void)mk_file_read(f, front, sizeof front, 0, &in.n);
+    mk_file_close(f);
+    (void)mk_read_bytes(&in, strlen(DISK_MAGIC) + sizeof ret->deployment);
+    (void)mk_read_varint(&in);
+    (void)mk_read_bytes(&in, sizeof ret->surface);
+    *ret = (struct mk_head){.index = mk_read_varint(&in)};
+    (void)mk_read_bytes(&in, sizeof ret->commit);
+    state = mk_read_bytes(&in, sizeof ret->state);
+    if (!in.failed)
+        memcpy(ret->state.b, state.p, state.n);
+    return true;
+}
+
 static void disk_note(struct mk_archive *a, const struct mk_head *head, uint64_t first,
                       size_t bytes)
 {
@@ -110,8 +133,12 @@ static bool disk_make_run(struct mk_archive *a, const struct mk_stored_copy *cop
         return false;
     a->run.first = head->index + 1 - copy->entries.n;
     for (size_t i = 0; i < copy->entries.n; i++) {
+        const struct mk_snap_item *stored = &copy->entries.v[i];
         struct mk_archive_item *item =
-            mk_archive_item_new(a, &commit, a->run.first + i, copy->entries.v[i].value);
+            stored->key.n == sizeof(struct mk_id)
+                ? mk_archive_item_new_erased(a, &commit, a->run.first + i,
+                                             (const void *)stored->key.p)
+                : mk_archive_item_new(a, &commit, a->run.first + i, stored->value);
 
         commit = item->commit;
         mk_buf_put(&a->run.items, (const void *)&item, sizeof(struct mk_archive_item *));
@@ -151,6 +178,11 @@ static void disk_put_entry(void *arg, struct mk_bytes key, struct mk_bytes was, 
     mk_buf_put(arg, &(struct mk_snap_item){key, is}, sizeof(struct mk_snap_item));
 }
 
+static struct mk_bytes disk_key_of(const struct mk_archive_item *item)
+{
+    return item->erased ? MK_ID_BYTES(&item->link.payload) : MK_BYTES(NULL, 0);
+}
+
 static void disk_encode(const struct mk_archive *a, struct mk_buf *out)
 {
     struct mk_stored_copy copy = {.certificate = *a->newest, .whole = mk_archive_covers(a, 1)};
@@ -162,7 +194,8 @@ static void disk_encode(const struct mk_archive *a, struct mk_buf *out)
     } else {
         copy.before = a->items[a->status.first % MK_ARCHIVE_ITEMS_MAX]->before;
         for (uint64_t i = a->status.first; mk_archive_item(a, i, &payload, NULL); i++)
-            disk_put_entry(&entries, MK_BYTES(NULL, 0), MK_BYTES(NULL, 0), payload);
+            disk_put_entry(&entries, disk_key_of(a->items[i % MK_ARCHIVE_ITEMS_MAX]),
+                           MK_BYTES(NULL, 0), payload);
     }
     copy.entries = (struct mk_stored_entries){(const void *)entries.p,
                                               entries.n / sizeof(struct mk_snap_item)};
@@ -242,6 +275,20 @@ void mk_archive_disk_store(struct mk_archive *a)
 static void disk_timer_cb(struct mk_timer *t)
 {
     mk_archive_disk_store(mk_container_of(t, struct mk_archive, disk.timer));
+}
+
+void mk_archive_disk_replace(struct mk_archive *a)
+{
+    struct mk_env *e = a->bond->network->env;
+
+    if (!a->disk.enabled)
+        return;
+    mk_archive_disk_drop(a);
+    mk_unlink(e, disk_path_of(a, ".new").text);
+    (void)mk_dir_sync(e, MK_COPIES_FOLDER);
+    a->disk.due = true;
+    a->disk.timer.cb = disk_timer_cb;
+    mk_timer_start(e, &a->disk.timer, mk_now(e) + DISK_FIRST_NS);
 }
 
 void mk_archive_disk_schedule(struct mk_archive *a)

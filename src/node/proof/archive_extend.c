@@ -110,6 +110,7 @@ static void extend_finish(struct mk_archive *a)
     const bool whole = a->run.whole;
 
     mk_archive_run_prepend(a);
+    mk_archive_erase(a);
     a->covered = whole || a->status.first > a->loading ? 1 : mk_min(a->covered, a->loading);
     mk_follow_close(a->loader);
     a->loader = NULL;
@@ -135,8 +136,7 @@ void mk_archive_loader_certified(struct mk_archive *a)
 
 void mk_archive_loader_commit(struct mk_archive *a, uint64_t index, struct mk_bytes payload)
 {
-    struct mk_archive_item *item =
-        mk_archive_item_new(a, mk_follow_before(a->loader), index, payload);
+    struct mk_archive_item *item = mk_archive_item_delivered(a, a->loader, index, payload);
 
     if (index != a->run.first + extend_count(&a->run)) {
         mk_archive_run_done(&a->run);

@@ -3,6 +3,7 @@
  *   archive.c         following a surface, and proving its pages
  *   archive_lookup.c  the entries of a partial map
  *   archive_extend.c  fetching a stream's older items, or the rest of a map
+ *   archive_erase.c   dropping what was erased
  *   archive_disk.c    the stored copy */
 #ifndef NODE_PROOF_ARCHIVE_INT_H
 #define NODE_PROOF_ARCHIVE_INT_H
@@ -18,6 +19,7 @@ struct mk_archive_item {
     struct mk_id before, commit;
     struct mk_chain_link link;
     struct mk_certificate *checkpoint; /* of this very commit, or NULL */
+    bool erased;
     size_t n;
     uint8_t payload[];
 };
@@ -82,6 +84,7 @@ struct mk_archive {
     struct mk_archive_run run;
     struct mk_archive_lookups lookups;
     struct mk_archive_disk disk;
+    uint64_t erasures;
 };
 
 /* archive.c */
@@ -94,6 +97,15 @@ void mk_archive_set_newest(struct mk_archive *a, const struct mk_certificate *c)
 /** Given. */
 struct mk_archive_item *mk_archive_item_new(const struct mk_archive *a, const struct mk_id *before,
                                             uint64_t index, struct mk_bytes payload);
+/** The same from the hash of its payload. */
+struct mk_archive_item *mk_archive_item_new_erased(const struct mk_archive *a,
+                                                   const struct mk_id *before, uint64_t index,
+                                                   const struct mk_id *payload_hash);
+/** Either, for the commit that f delivers. */
+struct mk_archive_item *mk_archive_item_delivered(const struct mk_archive *a,
+                                                  const struct mk_follow *f, uint64_t index,
+                                                  struct mk_bytes payload);
+void mk_archive_state_drop(struct mk_archive_state *s);
 /** The state of that certificate. A new one is partial, and displaces the oldest. */
 struct mk_archive_state *mk_archive_state_of(struct mk_archive *a, const struct mk_certificate *c);
 
@@ -121,7 +133,15 @@ void mk_archive_run_done(struct mk_archive_run *r);
 void mk_archive_loader_certified(struct mk_archive *a);
 void mk_archive_loader_commit(struct mk_archive *a, uint64_t index, struct mk_bytes payload);
 
+/* archive_erase.c */
+/** Drops all that the follower knows to be erased, here and in the stored copy. */
+void mk_archive_erase(struct mk_archive *a);
+
 /* archive_disk.c */
+/** The index and state of the stored copy's head, unverified; false: there is no such file. */
+bool mk_archive_disk_head(const struct mk_archive *a, struct mk_head *ret);
+/** Deletes the file at once, and writes a new one soon. */
+void mk_archive_disk_replace(struct mk_archive *a);
 /** Gives a new follower of a map the stored entries, if there are any. */
 void mk_archive_disk_restore_map(struct mk_archive *a, struct mk_follow *f);
 /** Fills a->run, if the stored items reach back to `from`. */

@@ -24,6 +24,7 @@ struct gathered {
     bool marker;
     struct mk_buf payload; /* empty when it is too large to be evidence */
     bool large;
+    bool erased;
 };
 
 struct mk_evidence_feed {
@@ -141,6 +142,15 @@ struct mk_chain_link mk_exhibit_link(const struct mk_surface_spec *spec, struct 
                                   .payload = mk_hash(payload)};
 }
 
+struct mk_chain_link mk_delivered_link(const struct mk_follow *f,
+                                       const struct mk_surface_spec *spec, struct mk_bytes payload,
+                                       bool marker)
+{
+    return mk_follow_is_erased(f)
+               ? (struct mk_chain_link){mk_surface_schema(spec), mk_follow_payload_hash(f, payload)}
+               : mk_exhibit_link(spec, payload, marker);
+}
+
 static void feed_hand_over(struct mk_evidence_feed *g, const struct mk_certificate *c)
 {
     struct mk_arena arena = {0};
@@ -153,8 +163,11 @@ static void feed_hand_over(struct mk_evidence_feed *g, const struct mk_certifica
         if (!x->marker)
             g->reached = (struct mk_feed_cursor){
                 .deployment = c->head.deployment, .index = x->index, .commit = x->hash};
-        if (x->large || mk_evidence_clock(g->surface, x->index, x->marker,
-                                          mk_buf_bytes(&x->payload), &e.pointer.clock) != 0)
+        if (x->erased && g->cbs.gap != NULL)
+            g->cbs.gap(g, x->index, x->index);
+        if (x->large || x->erased ||
+            mk_evidence_clock(g->surface, x->index, x->marker, mk_buf_bytes(&x->payload),
+                              &e.pointer.clock) != 0)
             continue;
         e.pointer.commit = x->hash;
         e.index = x->index;
@@ -207,10 +220,11 @@ static void feed_keep(struct mk_evidence_feed *g, uint64_t index, struct mk_byte
                            .before = *mk_follow_before(g->follow),
                            .hash = *mk_follow_hash(g->follow),
                            .marker = marker,
-                           .large = payload.n > g->payload_max};
+                           .large = payload.n > g->payload_max,
+                           .erased = mk_follow_is_erased(g->follow)};
     if (!x->large)
         mk_buf_put(&x->payload, payload.p, payload.n);
-    g->links[g->n++] = mk_exhibit_link(g->surface->spec, payload, marker);
+    g->links[g->n++] = mk_delivered_link(g->follow, g->surface->spec, payload, marker);
 }
 
 /* The follower delivers up to the certified head without a break, so the length is known. */
@@ -234,21 +248,19 @@ static void feed_extend_burst(struct mk_evidence_feed *g, uint64_t index, struct
                               bool marker)
 {
     struct mk_burst_commit x = {*mk_follow_hash(g->follow),
-                                {g->schema},
+                                {g->schema, mk_follow_payload_hash(g->follow, payload)},
                                 .marker = marker,
-                                .omitted = mk_follow_omitted(g->follow)};
+                                .erased = mk_follow_is_erased(g->follow)};
     struct mk_burst *b;
 
     if (g->burst == NULL)
         feed_begin_burst(g, index);
     b = g->burst;
     MK_ASSERT(index == b->first + b->n && index <= b->shared.certificate.head.index);
-    if (x.omitted) {
-        memcpy(x.link.payload.b, payload.p, sizeof x.link.payload.b);
-    } else {
-        x.link.payload = mk_hash(payload);
+    if (mk_follow_omitted(g->follow))
+        x.omitted = !x.erased;
+    else
         x.payload = mk_arena_bytes(&b->arena, payload);
-    }
     if (marker)
         x.link.digest = mk_schema_digest(&mk_retirement_marker_type);
     b->v[b->n++] = x;

@@ -56,13 +56,13 @@ static void page_commit(struct mk_follow *f, uint64_t index, struct mk_bytes pay
 {
     struct page *p = mk_follow_owner(f);
     const struct mk_certificate *c = mk_follow_certificate(f);
-    struct mk_chain_link link = mk_exhibit_link(p->surface->spec, payload, marker);
+    struct mk_chain_link link = mk_delivered_link(f, p->surface->spec, payload, marker);
     int rv = 0;
 
     if (index < p->first)
         return;
     if (index == p->first)
-        rv = page_begin(p, payload, marker);
+        rv = mk_follow_is_erased(f) ? MK_ENOTFOUND : page_begin(p, payload, marker);
     else if (p->exhibit.index == 0 || index != p->first + 1 + p->links.n / sizeof link)
         rv = MK_ENOTFOUND;
     else

@@ -84,15 +84,16 @@ static void excerpt_commit(struct mk_follow *f, uint64_t index, struct mk_bytes 
 {
     struct gathering *g = mk_follow_owner(f);
     const struct mk_certificate *c = mk_follow_certificate(f);
-    struct mk_excerpt_link link = {marker, mk_hash(payload)};
+    struct mk_excerpt_link link = {marker, mk_follow_payload_hash(f, payload)};
+    const bool erased = mk_follow_is_erased(f);
 
     /* Nothing follows a marker, so the follower then reports the retirement. */
-    if (c->head.index - index >= MK_EXCERPT_LINKS_MAX || (marker && g->links.n == 0))
+    if (c->head.index - index >= MK_EXCERPT_LINKS_MAX || ((marker || erased) && g->links.n == 0))
         return;
     if (g->links.n == 0)
         g->before = *mk_follow_before(f);
     mk_buf_put(&g->links, &link, sizeof link);
-    g->bytes += payload.n;
+    g->bytes += erased ? MK_EXCERPT_BYTES_MAX + 1 : payload.n; /* the items end before it */
     if (!marker && g->bytes <= MK_EXCERPT_BYTES_MAX &&
         g->links.n <= MK_EXCERPT_ITEMS_MAX * sizeof link) {
         struct mk_bytes item = mk_arena_bytes(&g->payloads, payload);

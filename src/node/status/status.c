@@ -6,6 +6,7 @@
 #include "group/member/clocks.h"
 #include "group/member/full_disk.h"
 #include "group/member/headroom.h"
+#include "group/member/purge.h"
 #include "group/certificates/conflicts.h"
 #include "group/roster/handover.h"
 #include "node/proposals/parts.h"
@@ -297,6 +298,19 @@ static void status_put_trust(json_t *o, const struct mk_host *h)
     json_object_set_new(o, "silent", json_boolean(silent));
 }
 
+static void status_put_erasure(json_t *io, const struct mk_host *h)
+{
+    struct mk_purge_status st;
+
+    mk_purge_status(h->group, &st);
+    if (st.entry != 0)
+        json_object_set_new(io, "erasure",
+                            json_pack("{s:I, s:b, s:s, s:b}", "entry", (json_int_t)st.entry,
+                                      "pending", st.pending, "error",
+                                      st.error != 0 ? mk_strerror(st.error) : "", "set_aside",
+                                      st.set_aside));
+}
+
 static json_t *status_component_of(const struct mk_host *h)
 {
     const enum mk_disk_room room = mk_full_disk_room(h->group);
@@ -338,6 +352,7 @@ static json_t *status_component_of(const struct mk_host *h)
     if (obeyed.some)
         json_object_set_new(o, "operator", json_id(&obeyed.v));
     mk_host_put_carry(o, h);
+    status_put_erasure(o, h);
     mk_json_u64(o, "leased", st.leased);
     mk_json_u64(o, "commits", st.commits);
     mk_json_u64(o, "certificates", st.certificates);
