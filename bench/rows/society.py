@@ -66,3 +66,13 @@ def rows_claims(b: Bench) -> None:
         rounds = b.alternate(lambda: b.run('claims_bench', board.run, 'board'),
                              lambda: b.run('claims_bench', plain.run, 'map'))
     b.compare('board: claims/s of 50 agents, against compare-and-set on the same map', rounds, 'rate', '>= 0.6')
+
+
+def rows_withheld(b: Bench) -> None:
+    content = '[content]\ntype = "board"\nopen = 16384'
+    with Up(b, organism(b, 'stopped', content)) as stopped, Up(b, organism(b, 'plain', content)) as plain:
+        b.run('withheld_bench', stopped.run, 'stopped')
+        b.run('withheld_bench', plain.run, 'plain')
+        rounds = b.alternate(lambda: b.run('withheld_bench', stopped.run, 'claim'),
+                             lambda: b.run('withheld_bench', plain.run, 'claim'))
+    b.compare('board: us of a claim past 16,000 withheld tasks, against as many ready ones', rounds, 'us', '<= 1.5')

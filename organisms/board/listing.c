@@ -506,6 +506,19 @@ bool board_filter_by_word(struct board_filter *io, struct mk_str word, const str
     return io->stages != 0;
 }
 
+bool board_filter_reads_details(const struct board_filter *f)
+{
+    return f->parent != NULL || f->assignee != NULL || f->priority_below != 0 || f->since_ms != 0;
+}
+
+bool board_filter_passes_detail(const struct board_filter *f, const struct board_detail *d)
+{
+    return (f->parent == NULL || (d->parent.some && mk_id_eq(&d->parent.v, f->parent))) &&
+           (f->assignee == NULL || (d->assignee.some && mk_peer_eq(&d->assignee.v, f->assignee))) &&
+           (f->priority_below == 0 || d->priority < f->priority_below) &&
+           d->updated_ms >= f->since_ms;
+}
+
 bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
                          const struct board_card *card)
 {
@@ -516,12 +529,10 @@ bool board_filter_passes(const struct board_copy *c, const struct board_filter *
         (f->worker != NULL && !board_is_worker(card, f->worker)) ||
         !board_has_listed_tag(card, f->tag))
         return false;
-    if (f->parent == NULL && f->assignee == NULL && !labelled)
+    if (!board_filter_reads_details(f) && !labelled)
         return true;
     detail = board_copy_detail(c, &card->id);
-    return (f->parent == NULL || (detail.parent.some && mk_id_eq(&detail.parent.v, f->parent))) &&
-           (f->assignee == NULL ||
-            (detail.assignee.some && mk_peer_eq(&detail.assignee.v, f->assignee))) &&
+    return board_filter_passes_detail(f, &detail) &&
            (!labelled || board_label_matches(&detail.worker, mk_str_of(f->label)) ||
             (f->shares_label != NULL && f->shares_label(f->shares_arg, detail.worker.v)));
 }
@@ -529,7 +540,7 @@ bool board_filter_passes(const struct board_copy *c, const struct board_filter *
 /* Does `tallies` count the done tasks that it lets through? */
 static bool listing_is_tallied(const struct board_filter *f)
 {
-    return f->tag.n == 0 && f->worker == NULL && f->parent == NULL && f->assignee == NULL;
+    return f->tag.n == 0 && f->worker == NULL && !board_filter_reads_details(f);
 }
 
 /* A place in the backlog. As text it is "POSTED", or "POSTED.PRIORITY" unless that is the default.

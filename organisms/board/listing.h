@@ -148,7 +148,12 @@ struct board_filter {
     const void *shares_arg;
     bool whole_archive; /* as `query`: a search covers all archived tasks, not only the recent ones
                          */
+    unsigned priority_below; /* 0: any priority */
+    uint64_t since_ms;       /* the earliest `updated_ms` */
 };
+/** Does the filter ask for a parent, an assignee, a priority or a time; and has a task those? */
+bool board_filter_reads_details(const struct board_filter *f);
+bool board_filter_passes_detail(const struct board_filter *f, const struct board_detail *d);
 /** Does the filter let the task through, but for its stages? */
 bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
                          const struct board_card *card);

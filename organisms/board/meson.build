@@ -9,6 +9,7 @@ organisms_tests += {'board_revise': files('test/test_revise.c')}
 organisms_tests += {'board_words': files('test/test_words.c')}
 organisms_bench += {'claims': files('bench/claims.c', '../../lib/span/bench/client.c')}
 organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/client.c')}
+organisms_bench += {'withheld': files('bench/withheld.c', '../../lib/span/bench/client.c')}
 organisms_heavy += {'board': files('test/live_board.py')}
 organisms_src += files('checklist.c', 'operate.c', 'roles.c')
 organisms_src += files('adopt.c', 'index.c', 'restore.c', 'sealing.c', 'segments.c')

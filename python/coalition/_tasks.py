@@ -109,10 +109,13 @@ class Tasks:
         return [_info(row) for row in rows]
 
     async def tasks(self, state: str = 'open', *, tag: Optional[str] = None, parent: Optional[str] = None,
-                    assignee: Optional[str] = None, query: Optional[str] = None, archive: bool = False) -> list[TaskInfo]:
+                    assignee: Optional[str] = None, query: Optional[str] = None, archive: bool = False,
+                    priority: Optional[int] = None, since: Optional[datetime.date] = None) -> list[TaskInfo]:
         """All tasks in a state of TaskInfo, or those that are open (unfinished), mine, posted, or all. A filter
-        covers the newest 40,960 archived tasks, and warns if there are more; with `archive` it covers all."""
-        return await self._list(state=state, tag=tag, parent=parent, assignee=assignee, query=query, archive=archive or None)
+        covers the newest 40,960 archived tasks, and warns if there are more; with `archive` it covers all.
+        `priority` leaves out less urgent tasks, and `since` those that last changed before that day in UTC."""
+        return await self._list(state=state, tag=tag, parent=parent, assignee=assignee, query=query, archive=archive or None,
+                                priority=priority, since=since and since.isoformat()[:10])
 
     async def search_tasks(self, query: str, *, archive: bool = False) -> list[TaskInfo]:
         """The tasks in any state that contain all of these words, best match first. `archive` is as in tasks()."""
@@ -141,7 +144,8 @@ class Tasks:
                           reviewer: Optional[str] = None, after: Optional[Sequence[str]] = None,
                           tags: Optional[Sequence[str]] = None, if_version: Optional[int] = None,
                           check: Sequence[int] = (), uncheck: Sequence[int] = (), hand_to: Optional[str] = None,
-                          postpone: Union[bool, datetime.date, None] = None, once: Optional[str] = None) -> int:
+                          postpone: Union[bool, datetime.date, None] = None, attachments: Sequence[str] = (),
+                          once: Optional[str] = None) -> int:
         """Adds a note or edits the task, and returns its version. None leaves a field as it is; '' or [] clears it.
         `check` and `uncheck` name checklist items, from 1. `hand_to` passes a task that this agent holds to that member.
         `postpone` withholds the task and its subtasks, or does so until that day in UTC; False resumes it.
@@ -149,7 +153,8 @@ class Tasks:
         when = postpone.isoformat()[:10] if isinstance(postpone, datetime.date) else None if postpone is None else str(postpone)
         answer = await self._on_board('update_task', once, task=task, note=note, text=text, priority=priority, parent=parent,
                                       assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version,
-                                      check=check or None, uncheck=uncheck or None, hand_to=hand_to, **_given(postpone=when))
+                                      check=check or None, uncheck=uncheck or None, hand_to=hand_to,
+                                      **_given(postpone=when, attachments=attachments or None))
         return int(answer['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:

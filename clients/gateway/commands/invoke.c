@@ -270,6 +270,8 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
         if (!web_has(v->arguments, name))
             return invoke_option(v, name, word, io_list);
     }
+    if (strcmp(v->name, "take_task") == 0 && !web_has(v->arguments, "task"))
+        return invoke_option(v, "task", word, io_list);
     return coa_tool_error(
         v->tool, MK_EINVALID,
         "%s: one argument too many; %s, or see `coalition agent do %s %s --help`", word,

@@ -225,11 +225,13 @@ static void relay_run(struct relay *r)
     }
 }
 
-static json_t *relay_hello(const struct door_options *o, const char *kind)
+static json_t *relay_hello(struct coa_tool *t, const struct door_options *o, const char *kind)
 {
     json_t *hello = door_setup_of(o);
 
     json_object_set_new(hello, "kind", json_string(kind));
+    if (coa_tool_has(t, "--brief"))
+        json_object_set_new(hello, "brief", json_true());
     return hello;
 }
 
@@ -237,7 +239,7 @@ int door_relay_stdio(struct coa_tool *t, const struct door_options *o)
 {
     static const struct mk_input_spec spec = {.kind = MK_INPUT_FD, .line_max = RPC_MESSAGE_MAX};
     struct relay r = {
-        {relay_received}, t, {relay_line, relay_input_end}, relay_hello(o, "mcp"), json_array(),
+        {relay_received}, t, {relay_line, relay_input_end}, relay_hello(t, o, "mcp"), json_array(),
         json_object()};
     int status = door_link_join(&r.link, t, r.hello);
     struct mk_fault fault;
@@ -299,7 +301,7 @@ static int relay_listen(struct door_link *l, struct coa_tool *t, json_t *words,
 
 int door_relay_http(struct coa_tool *t, const struct door_options *o, const char *const *options)
 {
-    json_t *hello = relay_hello(o, "http"), *words = relay_words(t, options);
+    json_t *hello = relay_hello(t, o, "http"), *words = relay_words(t, options);
     const char *address = coa_tool_word(t, "--listen", 0);
     struct door_link link = {0};
     int status = 0;

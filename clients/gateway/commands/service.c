@@ -393,6 +393,7 @@ static const char *const mcp_help[] = {
     "--expect: Exit with status 1 unless the coalition has this fingerprint",
     HELP_WORKER,
     "--directory: Take the git worktree from this directory (default: the current one)",
+    "--brief: Leave out of answers what a model does not need for its work",
     "--listen: Serve HTTP on this loopback address instead of standard input",
     "--token: The file with the bearer token; created if it is missing",
     "--issuer: Admit JWTs that are signed by this JWK or JWK set, a file or a URL",
@@ -448,7 +449,7 @@ static const char *const trial_help[] = {
 static const struct coa_command commands[] = {
     {"mcp",
      "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--worker NAME] "
-     "[--directory DIR] [--listen ADDR] "
+     "[--directory DIR] [--brief] [--listen ADDR] "
      "[--token FILE | --issuer JWK] [--auth-server URL] [--audience TEXT...] "
      "[--url URL] [--origin URL...] " USAGE_REACH,
      "Serve an agent's tools to MCP clients, and tasks to A2A clients.", NULL, service_mcp,

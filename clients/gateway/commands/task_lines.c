@@ -82,17 +82,20 @@ static void lines_put_row(struct mk_buf *out, const json_t *row, size_t who_widt
     struct mk_buf line = {0}, who = {0};
 
     lines_put_who(&who, row);
-    mk_buf_printf(&line, "%s  P%u  %-9s  %-*s%s", web_get_text(row, "task"),
+    mk_buf_printf(&line, "%s  P%u  %-9s  %-*s%s%s%s", web_get_text(row, "task"),
                   web_has(row, "priority") ? (unsigned)web_get_number(row, "priority")
                                            : BOARD_PRIORITY_DEFAULT,
                   web_get_text(row, "state"), who_width > 0 ? (int)who_width + 2 : 0,
-                  mk_buf_text(&who), web_get_text(words, "title"));
+                  mk_buf_text(&who), web_get_text(words, "source_id"),
+                  web_has(words, "source_id") ? ": " : "", web_get_text(words, "title"));
     if (web_has(row, "open_children"))
         mk_buf_printf(&line, "  open subtasks: %u", (unsigned)web_get_number(row, "open_children"));
     if (web_has(row, "withheld"))
         mk_buf_printf(&line, "  (%s)", web_get_text(row, "withheld"));
     lines_put_list(&line, "  waits for: ", json_object_get(row, "waits_for"));
     lines_put_list(&line, "  tags: ", json_object_get(words, "tags"));
+    if (web_has(row, "date"))
+        mk_buf_printf(&line, "  %s", web_get_text(row, "date"));
     lines_put_cut(out, mk_buf_bytes(&line), columns);
     mk_buf_done(&line);
     mk_buf_done(&who);

@@ -139,6 +139,7 @@ static void sessions_hello(struct door_session *s, json_t *hello)
     if (sessions_is_worker(s))
         door_worker_note(s->share->door, s->client.worker, 1);
     s->timeout_ms = (uint32_t)web_get_number(hello, "timeout_ms");
+    s->client.brief = json_is_true(json_object_get(hello, "brief"));
     s->client.questions = web_get_number(hello, "questions");
     door_channel_send(
         &s->channel, "welcome",
@@ -304,6 +305,7 @@ static void sessions_listen(struct door_session *s, json_t *words)
     s->printed = json_array();
     if (door_http_open(&s->http, s->share->door, &s->tool, &s->timeout_ms) != 0)
         return;
+    door_http_set_brief(s->http, s->client.brief);
     door_http_set_worker(s->http, s->client.worker, s->client.worker_named);
     door_channel_send(
         &s->channel, "listening",

@@ -1,7 +1,9 @@
 /* schema.c - tools.json, made into the entries of tools/list (schema.h). */
 #include "gateway/data/schema.h"
 
-#define LISTED_MAX 1000u /* a higher bound of a number is told only when a call passes it */
+/* Higher bounds are told only when a call passes them. */
+#define LISTED_MAX 1000u
+#define LISTED_LENGTH_MAX 16384u
 
 extern const char *const door_files[][2];
 
@@ -52,7 +54,8 @@ static json_t *schema_listed_rule(const json_t *rule, bool required)
                      web_is(rule, "type", "boolean") ||
                      (web_is(rule, "type", "string") && !web_has(rule, "enum"));
 
-    if (web_has(listed, "minLength")) /* of `once`, whose length a model need not mind */
+    if (web_has(listed, "minLength") || /* of `once`, whose length a model need not mind */
+        web_get_number(listed, "maxLength") > LISTED_LENGTH_MAX)
         json_object_del(listed, "maxLength");
     json_object_del(listed, "clearable"); /* ours: [] is a value */
     json_object_del(listed, "minLength");

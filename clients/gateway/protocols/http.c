@@ -33,7 +33,7 @@ struct server {
     struct mk_http_server http;
     struct door *door;
     const char *url, *auth_server, *worker;
-    bool worker_named;
+    bool worker_named, brief;
     struct mk_id token;       /* its hash */
     struct door_oauth *oauth; /* instead of the token */
     struct mk_list visits, downloads;
@@ -390,12 +390,27 @@ static struct mk_str http_worker(const struct server *s, const struct mk_http_me
     return named.n > 0 || s->worker == NULL ? named : mk_str_of(s->worker);
 }
 
+/* "?brief" needs no value. */
+static bool http_wants_brief(const struct server *s, const struct mk_http_message *m)
+{
+    struct mk_str query = m->target;
+
+    for (mk_str_cut(&query, '?'); query.n > 0;) {
+        struct mk_str value = mk_str_cut(&query, '&');
+
+        if (mk_str_is(mk_str_cut(&value, '='), "brief"))
+            return !mk_str_is(value, "0") && !mk_str_is(value, "false");
+    }
+    return s->brief;
+}
+
 static void http_private(struct server *s, struct door_reply *r, const struct mk_http_message *m,
                          struct mk_str path)
 {
     struct door_client who = {.door = s->door,
                               .send = http_send,
                               .http = true,
+                              .brief = http_wants_brief(s, m),
                               .url = s->url,
                               .timeout_ms = s->timeout_ms,
                               .shared_load = s->load,
@@ -573,6 +588,11 @@ int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
     return 0;
 }
 
+void door_http_set_brief(struct door_http *h, bool brief)
+{
+    h->server.brief = brief;
+}
+
 void door_http_set_worker(struct door_http *h, const char *label, bool named)
 {
     h->server.worker = label;
@@ -598,8 +618,10 @@ int door_serve_http(struct door *d, struct coa_tool *t)
     struct door_http *h = NULL;
     int status = door_http_open(&h, d, t, NULL);
 
-    if (status == 0)
+    if (status == 0) {
+        door_http_set_brief(h, coa_tool_has(t, "--brief"));
         mk_loop_run(d->loop);
+    }
     door_http_close(h);
     return status;
 }

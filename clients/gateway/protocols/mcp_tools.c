@@ -136,10 +136,21 @@ static void tools_ask_legacy(struct door_exchange *x, const char *question)
 
 /* --- calls ------------------------------------------------------------------------------------ */
 
+/* The tool's name without its prefix; "" where that is missing. */
+static const char *tools_name(const struct door_exchange *x)
+{
+    struct mk_str name = web_get_str(x->params, "name");
+
+    return mk_str_skip(&name, DOOR_TOOL_PREFIX) ? name.p : "";
+}
+
 static void tools_reply(struct door_exchange *x, const struct door_answer *a)
 {
-    json_t *value = a->value;
-    json_t *result = json_pack("{s:[{s:s,s:o}],s:O}", "content", "type", "text", "text",
+    json_t *value =
+        x->client->brief
+            ? door_mcp_brief(tools_name(x), json_object_get(x->params, "arguments"), a->value)
+            : json_incref(a->value);
+    json_t *result = json_pack("{s:[{s:s,s:o}],s:o}", "content", "type", "text", "text",
                                door_mcp_text(value), "structuredContent", value);
 
     if (json_object_get(value, "error") != NULL)
@@ -182,14 +193,6 @@ static void tools_waiting(struct door_request *r)
                       json_pack("{s:s,s:{s:O,s:i,s:s}}", "method", "notifications/progress",
                                 "params", "progressToken", token, "progress", (int)++x->progress,
                                 "message", message));
-}
-
-/* The tool's name without its prefix; "" where that is missing. */
-static const char *tools_name(const struct door_exchange *x)
-{
-    struct mk_str name = web_get_str(x->params, "name");
-
-    return mk_str_skip(&name, DOOR_TOOL_PREFIX) ? name.p : "";
 }
 
 enum consent { CONSENT_NOT_ASKED, CONSENT_GIVEN, CONSENT_UNAVAILABLE };

@@ -44,6 +44,7 @@ struct door_client {
     void (*send)(struct door_client *client, json_t *message, unsigned status);
     char caller[MK_ID_HEX]; /* whom a consent is bound to */
     bool http, read_only;
+    bool brief;               /* it has asked for door_mcp_brief() */
     bool greeted, can_elicit; /* by `initialize` */
     uint64_t questions;       /* asked so far */
     struct mk_list exchanges;
@@ -128,6 +129,8 @@ void door_mcp_reply(struct door_exchange *x, json_t *result, int ttl_ms);
 json_t *door_mcp_proof(const struct door_answer *a);
 /** A value as the text of a result; given. */
 json_t *door_mcp_text(const json_t *value);
+/** The short form of that tool's answer, which is borrowed; given. */
+json_t *door_mcp_brief(const char *tool, const json_t *arguments, json_t *answer);
 /** Can a client of these capabilities show a form to a person? */
 bool door_mcp_can_elicit(const json_t *capabilities);
 /** The `requestState` by which this caller may confirm this call until then; given. */
@@ -162,6 +165,8 @@ int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
                    const uint32_t *timeout_ms);
 /** The label (borrowed) of requests that name no worker. */
 void door_http_set_worker(struct door_http *h, const char *label, bool named);
+/** Makes all answers brief, not only those at /mcp?brief. */
+void door_http_set_brief(struct door_http *h, bool brief);
 uint16_t door_http_port(const struct door_http *h);
 /** NULL is fine. */
 void door_http_close(struct door_http *h);

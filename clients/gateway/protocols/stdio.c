@@ -62,6 +62,7 @@ int door_serve_stdio(struct door *d, struct coa_tool *t)
     struct mk_fault fault;
     int rv = mk_input_open(d->loop, &s.input, &spec, &fault);
 
+    s.client.brief = coa_tool_has(t, "--brief");
     mk_list_init(&s.client.exchanges);
     if (rv == 0)
         mk_loop_run(d->loop);

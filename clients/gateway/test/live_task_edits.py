@@ -13,6 +13,7 @@ import re
 import subprocess
 import sys
 
+from door_bed import Door, WebDoor
 from program import PROGRAM
 from tap import PATIENCE, play, until
 from team_bed import running_team
@@ -299,11 +300,65 @@ def inherited(team, _, bob):
         boss.tool('review_task', task=task, verdict='accept')
 
 
+def lists(team, ann, bob):
+    """lists have imported ids, dates and titles of 80 letters, and filter by priority and date; an imported id is the first hit"""
+    with team.door('boss') as boss:
+        clear(boss)
+    (team.folder / 'issues.jsonl').write_text('{"id": "app-3", "title": "Old", "status": "open", "created_at": "2020-02-03T04:05:06Z"}\n')
+    team.does('agent', 'import', 'boss', 'issues.jsonl', '--yes')
+    urgent, russian = post(ann, 'Follow up on app-3', priority=1), post(ann, 'я' * 100 + '\nText')
+    whole = post(ann, '日本' * 30 + '\nText')
+    rows = {row['task']: row for row in bob.tool('tasks')['items']}
+    old = listed(bob, query='APP-3')[0]
+    assert (rows[old]['untrusted']['source_id'], rows[old]['date']) == ('app-3', '2020-02-03')
+    assert (rows[russian]['untrusted']['title'], rows[whole]['untrusted']['title']) == ('я' * 79 + '…', '日本' * 30)
+    assert listed(bob, priority=1) == [urgent] == listed(bob, priority=1, query='app-3')
+    assert len(listed(bob, since=rows[old]['date'])) == 4 and listed(bob, since='2999-01-01', state='all') == []
+    bob.fails('argument', 'tasks', since='yesterday')
+    assert team.ask('agent', 'do', 'bob', 'take_task', 'app-3')['task'] == old
+
+
+def attachments(team, ann, bob):
+    """a note takes attachments, which have no deadline in a society"""
+    (team.folder / 'bob/outbox').mkdir(exist_ok=True)
+    (team.folder / 'bob/outbox/log.txt').write_text('It fails')
+    attached, task = bob.tool('attach', path=str(team.folder / 'bob/outbox/log.txt')), post(ann, 'Needs a log')
+    assert attached['no_deadline'] and bob.tool('update_task', task=task, attachments=[attached['artifact']])['note_added']
+    assert ann.tool('tasks', task=task)['history'][0]['attachments'] == [attached['artifact']]
+
+
+def is_part(part, whole):
+    if isinstance(part, dict):
+        return all(key in whole and is_part(value, whole[key]) for key, value in part.items())
+    if isinstance(whole, dict):  # a row's texts in one line
+        return whole['title'] in part
+    if isinstance(part, list):
+        return all(any(is_part(item, other) for other in whole) for item in part)
+    return part == whole
+
+
+def brief(team, ann, bob):
+    """a brief connection gets a part of each answer, with all that others wrote; other connections get all keys"""
+    task, home = post(ann, 'EVIL text', tags=['EVIL tag'], review=True, parent=post(ann, 'EVIL epic')), str(team.folder / 'bob')
+    ann.tool('update_task', task=task, note='EVIL note')
+    with Door(None, '--home', home, '--brief') as short, WebDoor(None, '--home', home, token=str(team.folder / 'token')) as web:
+        taken = short.tool('take_task', task=task, once='brief')
+        assert json.dumps(taken).count('EVIL') == 4 and 'ref' not in taken and 'ref' in bob.tool('take_task', task=task, once='brief')
+        assert short.tool('finish_task', task=task, result='EVIL result')['state'] == 'review'
+        for tool, arguments in ('tasks', {'task': task}), ('tasks', {'state': 'review'}), ('tasks', {'query': 'evil'}), ('overview', {}):
+            part, whole = ({**door.tool(tool, **arguments), 'news': 0} for door in (short, bob))
+            assert is_part(part, whole) and part != whole and str(part).count('EVIL') == str(whole).count('EVIL'), (part, whole)
+        assert 'minutes_left' not in short.tool('tasks', task=task)
+        for path, has_id in ('/mcp', True), ('/mcp?brief', False), ('/mcp?worker=w&brief=1', False), ('/mcp?brief=false', True):
+            assert ('id' in json.load(web.open(path, web.calling('tasks', {'task': task})))['result']['structuredContent']) == has_id
+
+
 with running_team() as society, contextlib.ExitStack() as stack:
     for name in 'ann', 'bob':
         society.join(name)
         mandate = society.folder / name / 'mandate.toml'
         mandate.write_text(mandate.read_text().replace('120/h', '999/h'))
     doors = [stack.enter_context(society.door(name)) for name in ('ann', 'bob')]
-    failed = play([edits, choosing, order, holder, handing_over, long_texts, search, mandates, python, commands, inherited], society, *doors, go_on=True)
+    failed = play([edits, choosing, order, holder, handing_over, long_texts, search, mandates, python, commands, inherited, lists,
+                   attachments, brief], society, *doors, go_on=True)
 sys.exit(1 if failed else 0)

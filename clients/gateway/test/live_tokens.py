@@ -4,6 +4,7 @@
   live_tokens.py PROGRAM
 """
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -13,18 +14,24 @@ from frame import main, write
 from live_bed import ROOT, ask
 from service_bed import coalition_of, organism
 from stock import node_env
-from tap import note
+from tap import Missing, note
 from team_bed import running_team
 
 TOOLS = json.loads(pathlib.Path(ROOT, 'clients/gateway/tools.json').read_text())
 NAMES = {*TOOLS['tools'], *TOOLS['later_tools']}
 TEAM = [f'{ROOT}/examples/team/{name}.toml' for name in ('board', 'memory', 'workspace', 'names')]
 COUNT = '''const { Tiktoken } = require('js-tiktoken/lite');
-console.log(new Tiktoken(require('js-tiktoken/ranks/o200k_base')).encode(require('fs').readFileSync(0, 'utf8')).length);'''
+const encoding = new Tiktoken(require('js-tiktoken/ranks/o200k_base'));
+console.log(JSON.stringify(JSON.parse(require('fs').readFileSync(0, 'utf8')).map(text => encoding.encode(text).length)));'''
+BACKLOGS = 'beads-otzar.jsonl', 'taskmaster-testcraft.json', 'backlog-md'
+
+
+def tokens_of_each(texts):
+    return json.loads(subprocess.check_output(['node', '-e', COUNT], input=json.dumps(texts).encode(), env=node_env('mcp')))
 
 
 def tokens(text):
-    return int(subprocess.check_output(['node', '-e', COUNT], input=text.encode(), env=node_env('mcp')))
+    return tokens_of_each([text])[0]
 
 
 def home(folder, name, *speaks):
@@ -82,5 +89,67 @@ def society(_):
     assert 'update_task' in tools and for_tools <= 2800 and hits.count('parse_header') == 10 and for_hits <= 600
 
 
+def long_task(door):
+    """The shortest task whose text, result and notes alone have 1,050 tokens, and that number."""
+    pages = [door.tool('tasks', state='all')]
+    while pages[-1]['more']:
+        pages.append(door.tool('tasks', state='all', after=pages[-1]['next']))
+    tasks = [door.tool('tasks', task=row['task']) for page in pages for row in page['items']]
+    texts = {task['task']: ' '.join([task['untrusted']['text'], task['untrusted'].get('result', ''),
+                                     *(entry.get('untrusted', '') for entry in task.get('history', ()))]) for task in tasks}
+    long = [task for task, text in texts.items() if 3000 < len(text) < 7000]
+    return min((n, task) for n, task in zip(tokens_of_each([texts[task] for task in long]), long) if n >= 1050)
+
+
+def do_ten_jobs(door, long):
+    """Returns the texts of the calls and answers, by job."""
+    jobs = {}
+
+    def do(job, tool, **arguments):
+        result = door.call(tool, arguments)['result']
+        assert not result.get('isError'), result
+        jobs.setdefault(job, []).extend([f'coalition_{tool} {json.dumps(arguments)}', result['content'][0]['text']])
+        return result['structuredContent']
+
+    assert 'take_task' in do('get oriented', 'overview')['you']['may']
+    assert len(do('list 25 tasks', 'tasks', state='ready')['items']) == 25
+    assert 'text' in do('read one task', 'tasks', task=long)['untrusted']
+    assert len(do('search', 'tasks', query='error handling')['items']) == 10
+    epic = do('plan', 'post_task', text='Export reports as CSV\n\nCustomers want to open the monthly report in a spreadsheet.')['task']
+    first = do('plan', 'post_task', text='Write the CSV encoder', parent=epic)['task']
+    second = do('plan', 'post_task', text='Add the export button', parent=epic, after=[first])['task']
+    assert do('claim', 'take_task', task=first)['untrusted'] == 'Write the CSV encoder'
+    do('add a note', 'update_task', task=first, note='Fields with commas need quotes.')
+    do('change a priority', 'update_task', task=second, priority=1)
+    assert do('finish', 'finish_task', task=first, result='Added the encoder, with tests.')['state'] == 'done'
+    assert do('close', 'review_task', task=second, verdict='close', text='The button exists already.')['state'] == 'done'
+    return jobs
+
+
+def ten_jobs(_):
+    """with --brief, ten everyday jobs on 299 real tasks take at most 3,300 tokens"""
+    node_env('mcp')
+    backlogs = pathlib.Path(os.environ['MK_VECTORS'], 'open/backlogs').absolute()
+    if not all((backlogs / name).exists() for name in BACKLOGS):
+        raise Missing('needs vectors/open/backlogs')
+    with running_team() as team:
+        team.does('agent', 'join', 'team', '--name', 'ann')
+        for name in 'bob', 'cy':
+            team.join(name)
+        for name in BACKLOGS:
+            team.does('agent', 'import', 'ann', backlogs / name, '--yes')
+        with team.door('bob') as full, Door(None, '--home', str(team.folder / 'cy'), '--brief') as brief:
+            length, long = long_task(full)
+            note(f'the task that is read has {length} tokens of text')
+            totals = {}
+            for name, door in ('brief', brief), ('full', full):
+                jobs = do_ten_jobs(door, long)
+                counts = iter(tokens_of_each([text for texts in jobs.values() for text in texts]))
+                costs = {job: sum(next(counts) for _ in texts) for job, texts in jobs.items()}
+                totals[name] = sum(costs.values())
+                note(f'{name}: {totals[name]} tokens, {costs}')
+    assert totals['brief'] <= 3300
+
+
 if __name__ == '__main__':
-    main(all_tools, ten_of_a_hundred, society)
+    main(all_tools, ten_of_a_hundred, society, ten_jobs)

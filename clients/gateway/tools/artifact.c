@@ -284,6 +284,9 @@ static void artifact_answer(struct door_call *c, const struct workspace_copy *co
 
     c->result = json_pack("{s:o,s:I,s:I}", "artifact", artifact_shown(&copy->artifact), "bytes",
                           (json_int_t)kept->bytes, "hours_left", (json_int_t)((minutes + 30) / 60));
+    /* Released clients need a number there, and the workspace writes "never" as a century. */
+    if (minutes > (uint64_t)50 * 365 * 24 * 60)
+        json_object_set_new(c->result, "no_deadline", json_true());
 }
 
 /* Ends the call once that version or a later one has the copy whole, or no longer has it. */

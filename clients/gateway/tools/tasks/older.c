@@ -173,7 +173,7 @@ static int older_fill(struct door_board *v, struct board_page *io, struct older_
 int door_page_add_archive(struct door_board *v, struct board_page *io, const struct board_filter *f,
                           const struct door_task_test *test)
 {
-    const bool tallied = f->tag.n == 0 && f->parent == NULL && f->assignee == NULL && test == NULL;
+    const bool tallied = f->tag.n == 0 && !board_filter_reads_details(f) && test == NULL;
     struct board_archive_tally all, own;
     const int waits = door_archived_tally(v, &all, NULL) | door_archived_tally(v, &own, f->author);
     const size_t listed = (size_t)((f->stages & BOARD_STAGE(Done)) != 0 ? own.done : 0) +

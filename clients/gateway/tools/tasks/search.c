@@ -131,12 +131,24 @@ static int search_by_rank(const void *x, const void *y)
     return search_by_task(x, y);
 }
 
+static bool search_names_source(const struct search *s, const struct board_detail *d)
+{
+    for (unsigned i = 0; d->source.some && i < s->n; i++)
+        if (board_words_equal(d->source.v.id,
+                              (struct mk_str){(const char *)s->words[i].forms[0], s->words[i].n}))
+            return true;
+    return false;
+}
+
 static void search_rank(const struct search *s, struct hit *io, const struct board_card *card,
-                        enum board_stage_tag stage)
+                        const struct board_detail *detail, enum board_stage_tag stage)
 {
     const bool in_title = search_in(s, s->all, mk_str_bytes(card->title)) == s->all;
 
-    io->rank = (in_title ? 0u : 2u) + (stage >= board_stage_Done);
+    io->rank = (search_names_source(s, detail) ? 0u
+                : in_title                     ? 2u
+                                               : 4u) +
+               (stage >= board_stage_Done);
     io->posted = card->posted;
     io->stage = stage;
 }
@@ -153,9 +165,10 @@ static bool search_admit(const struct search *s, struct board_copy copy,
     if (board_copy_find(&copy, &card, &io->task, sizeof io->task) == 0 &&
         board_filter_passes(&copy, f, card)) {
         const enum board_stage_tag stage = board_copy_stage(&copy, card);
+        const struct board_detail detail = board_copy_detail(&copy, &card->id);
 
         io_counts[stage]++;
-        search_rank(s, io, card, stage);
+        search_rank(s, io, card, &detail, stage);
         admitted = (f->stages & 1u << stage) != 0;
     }
     mk_arena_done(&arena);
@@ -218,7 +231,7 @@ static bool search_visit_archived(void *arg, const struct door_scanned *scanned)
         search_has_all(s, &r)) {
         struct hit hit = {r.card.id};
 
-        search_rank(s, &hit, &r.card, r.card.stage.tag);
+        search_rank(s, &hit, &r.card, &r.detail, r.card.stage.tag);
         x->counts[hit.stage]++;
         if ((x->filter->stages & 1u << hit.stage) != 0) {
             mk_buf_put(&x->hits, &hit, sizeof hit);

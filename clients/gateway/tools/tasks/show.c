@@ -374,6 +374,19 @@ static void show_one(struct door_board *v, const struct board_card *card)
     json_decref(page);
 }
 
+static bool show_read_bounds(const struct door_board *v, struct board_filter *io)
+{
+    struct door_call *c = v->call;
+    const struct mk_str since = mk_str_trim(web_get_str(c->arguments, "since"));
+
+    if (web_has(c->arguments, "priority"))
+        io->priority_below = (unsigned)web_get_number(c->arguments, "priority") + 1;
+    if (since.n > 0 && !board_parse_day(&io->since_ms, since))
+        return door_fail(c, "argument", "since: a valid date as YYYY-MM-DD");
+    return (io->priority_below == 0 && since.n == 0) ||
+           door_board_need_details(v, "priority, since");
+}
+
 /* The filter borrows from the call. */
 static bool show_read_filter(struct door_board *v, struct board_filter *ret)
 {
@@ -403,7 +416,47 @@ static bool show_read_filter(struct door_board *v, struct board_filter *ret)
     board_filter_by_word(
         ret, state.n > 0 ? state : mk_str_of(query.n > 0 || parent->some ? "all" : "open"),
         &c->door->key.peer);
-    return true;
+    return show_read_bounds(v, ret);
+}
+
+/* The day on which a task was posted, here or in its source; given. NULL: it is unknown, or today.
+ */
+static json_t *show_day(const struct door_board *v, const struct board_detail *d)
+{
+    const uint64_t ms =
+        d->source.some && d->source.v.created_ms > 0 ? d->source.v.created_ms : d->created_ms;
+    char text[MK_DATE_TEXT];
+
+    return ms > 0 && ms / COA_DAY_MS != v->copy.now_ms / COA_DAY_MS
+               ? json_sprintf("%.10s", mk_date_text(ms / COA_SECOND_MS, text))
+               : NULL;
+}
+
+/* Given. NULL: the call waits for titles, which is not worth more than half its time. */
+static json_t *show_rows(struct door_board *v, const struct board_page *page, bool as_hits)
+{
+    json_t *rows = json_array();
+    bool has_titles = true;
+
+    for (size_t i = 0; i < page->n; i++) {
+        const struct board_card *card = page->cards[i];
+        const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+        json_t *row = as_hits ? show_hit(v, card) : door_task_row(v, card);
+        struct mk_str title;
+
+        has_titles &= door_task_long_title(v, &title, card);
+        json_object_update_new(
+            json_object_get(row, "untrusted"),
+            json_pack("{s:o,s:o*}", "title", door_task_words(v, mk_str_bytes(title)), "source_id",
+                      detail.source.some ? show_if_any(v, detail.source.v.id) : NULL));
+        if (!as_hits)
+            json_object_set_new(row, "date", show_day(v, &detail));
+        json_array_append_new(rows, row);
+    }
+    if (v->call->result == NULL && (has_titles || !door_before(v->call, v->call->timeout_ms / 2)))
+        return rows;
+    json_decref(rows);
+    return NULL;
 }
 
 static void show_list(struct door_board *v)
@@ -415,14 +468,13 @@ static void show_list(struct door_board *v)
 
     if (!show_read_filter(v, &f) || !door_board_list(v, &page, &f))
         return;
+    rows = show_rows(v, &page, f.query.n > 0 && !c->raw);
+    if (rows == NULL)
+        return;
     counts = json_object();
-    rows = json_array();
     for (unsigned i = 0; i < BOARD_STAGES; i++)
         if (page.counts[i] > 0 && (i != board_stage_Done || page.counts_done))
             web_set_number(counts, board_stage_names[i], page.counts[i]);
-    for (size_t i = 0; i < page.n; i++)
-        json_array_append_new(rows, f.query.n > 0 && !c->raw ? show_hit(v, page.cards[i])
-                                                             : door_task_row(v, page.cards[i]));
     c->result =
         json_pack("{s:o,s:I,s:o,s:s*,s:b}", "counts", counts, "total", (json_int_t)page.total,
                   "items", rows, "next", page.next, "more", page.next != NULL);

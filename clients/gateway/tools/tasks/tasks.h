@@ -10,6 +10,7 @@
  *   withheld.h postponed tasks, and the subtasks of stopped epics
  *   show.c     rows, and the tool `tasks`
  *   texts.c    a task's text and result
+ *   titles.c   longer titles than the cards have
  *   history.c  its timeline, and the messages that cite it
  *   pages.c    both in pages
  *   search.c   `query`
@@ -120,6 +121,9 @@ const char *door_task_state(const struct door_board *v, const struct board_card 
 /** {task, state, by, worker?, waits_for?, stuck?, minutes_left?, last?, attempts_left?,
  * untrusted: {title, tags?}}; given. */
 json_t *door_task_row(const struct door_board *v, const struct board_card *card);
+/** The card's title, or up to 80 characters of the text if that has few; lent for the step. False:
+ * the text is on its way, and *ret is the card's. It does not raise `pending`. */
+bool door_task_long_title(struct door_board *v, struct mk_str *ret, const struct board_card *card);
 /** The rows of what the agent holds or has handed in for review; given. */
 json_t *door_tasks_held(const struct door_board *v);
 /** Appends the rows of what concerns the agent and came after the trace *io_seq, oldest first, and

@@ -9,6 +9,12 @@
 
 #include <string.h>
 
+static bool update_has_note(const json_t *arguments)
+{
+    return web_get_str(arguments, "note").n > 0 ||
+           json_array_size(json_object_get(arguments, "attachments")) > 0;
+}
+
 /* False: the command has failed, or is still to be sent. */
 static bool update_await(struct door_board *v)
 {
@@ -25,7 +31,7 @@ static bool update_await(struct door_board *v)
     if (r == NULL && c->resumed)
         door_act_found_unapplied(c);
     /* An edit that changes nothing leaves no record. */
-    if (r == NULL && (web_get_str(c->arguments, "note").n > 0 || !door_tasks_answered(v, &answer)))
+    if (r == NULL && (update_has_note(c->arguments) || !door_tasks_answered(v, &answer)))
         return false;
     door_tasks_succeed(v, door_task_state(v, card), r != NULL ? r->seq : card->posted);
     door_withheld_mark(v, c->result, card);
@@ -35,7 +41,7 @@ static bool update_await(struct door_board *v)
                         door_task_changed(r != NULL && r->kind.tag == board_kind_Edited
                                               ? r->kind.u.edited.changed
                                               : 0));
-    if (web_get_str(c->arguments, "note").n > 0)
+    if (update_has_note(c->arguments))
         json_object_set_new(c->result, "note_added", json_true());
     return true;
 }
@@ -116,6 +122,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
                                  (uint32_t)web_get_number(c->arguments, "if_version")};
     if (!door_tasks_bytes(c, &ret->text, "text", BOARD_TEXT_MAX) ||
         !door_tasks_bytes(c, &ret->note, "note", BOARD_TEXT_MAX) ||
+        !door_tasks_attachments(c, &ret->attachments) ||
         !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
         !update_read_checklist(v, ret, card) || !door_withheld_read_postpone(v, ret, card))
         return false;
@@ -125,7 +132,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
     if (ret->fields.after.n > 0 && door_tasks_holds(v, card) &&
         !mk_peer_eq(&card->author, &c->door->key.peer))
         ret->set ^= BOARD_SET_AFTER | BOARD_ADD_AFTER;
-    return ret->set != 0 || ret->note.n > 0 ||
+    return ret->set != 0 || update_has_note(c->arguments) ||
            door_fail(c, "argument", "update_task: pass a note, or a field to change");
 }
 
