@@ -24,6 +24,9 @@ organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c'
   'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
 organisms_src += files('commands/explain.c')
 organisms_src += files('directory/commit_hook.c', 'directory/mandate_edit.c')
+organisms_src += files('calls/last_copy.c', 'calls/outage.c', 'directory/kept.c', 'tools/answers.c', 'tools/copies.c', 'tools/offline.c',
+  'tools/tasks/cited.c', 'tools/tasks/heads.c')
+organisms_live += {'gateway_offline_reads': files('test/live_offline_reads.py')}
 organisms_src += files('calls/lookups.c', 'tools/tasks/hints.c', 'tools/tasks/short_ids.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
 organisms_heavy += {'gateway_private': files('../../test/page/test_private_messages.py')}

@@ -321,7 +321,8 @@ static const char *const import_help[] = {
     HELP_REACH,
     NULL};
 static const char *const export_help[] = {
-    "-o: Create or replace this file, instead of writing to standard output", HELP_REACH, NULL};
+    "-o: Create or replace this file, instead of writing to standard output",
+    "--offline: If the hosts do not answer, export the last verified copy", HELP_REACH, NULL};
 
 static const struct coa_command commands[] = {
     {"agent import",
@@ -337,7 +338,7 @@ static const struct coa_command commands[] = {
      "format, source, dry_run, tasks, notes, links, present, unmapped, postponed, export_only, "
      "skipped; with --update also updated, changes, left, close_commands",
      commands_import, import_help, true},
-    {"agent export", "HOME [-o FILE] [--ignore-lost] [--file COALITION] [--timeout S]",
+    {"agent export", "HOME [-o FILE] [--offline] [--ignore-lost] [--file COALITION] [--timeout S]",
      "Export all tasks with their history, archived ones too, as beads JSON Lines.\n"
      "It says on standard error what it omits, such as attachments. --json needs -o.",
      "tasks, omitted", import_run_export, export_help, true},

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #define OUTPUT_BYTES (256u << 10) /* that are written at once */
+#define EXPORT_PATIENCE_MS 5000u  /* for hosts to which there is no connection */
 
 struct exporting {
     struct import_session session;
@@ -148,6 +149,9 @@ int import_run_export(struct coa_tool *t)
     int status = import_session_open(&x.session, t);
     json_t *omitted;
 
+    x.session.patience_ms =
+        coa_tool_has(t, "--timeout") ? x.session.timeout_ms : EXPORT_PATIENCE_MS;
+    x.session.from_copy = coa_tool_has(t, "--offline");
     if (status == 0 && t->json && strcmp(path, "-") == 0)
         status =
             coa_tool_misuse(t, "--json prints a summary, so name a file for the tasks with -o");
@@ -161,8 +165,14 @@ int import_run_export(struct coa_tool *t)
     omitted = import_omitted(&x.omissions, &board);
     if (status == 0)
         import_omitted_explain(t, omitted);
+    if (status == 0 && x.session.used_copy)
+        coa_tool_note(t, "the hosts do not answer; this is the verified copy of %llu min ago",
+                      (unsigned long long)(x.session.age_s + 59) / 60);
     if (status == 0 && t->json)
-        web_print(t, json_pack("{s:I,s:O}", "tasks", (json_int_t)x.export.n, "omitted", omitted));
+        web_print(
+            t, json_pack("{s:I,s:O,s:o*,s:o*}", "tasks", (json_int_t)x.export.n, "omitted", omitted,
+                         "offline", x.session.used_copy ? json_true() : NULL, "age_s",
+                         x.session.used_copy ? json_integer((json_int_t)x.session.age_s) : NULL));
     json_decref(omitted);
     json_decref(board.names);
     if (x.spool != NULL)

@@ -45,6 +45,11 @@ static bool session_is_unanswered(const struct import_session *s)
            session_failed_with(s, "unreachable") || session_failed_with(s, "unknown");
 }
 
+static bool session_has_given_up(const struct import_session *s)
+{
+    return s->patience_ms > 0 && web_has(json_object_get(s->value, "error"), "hosts_away");
+}
+
 static int session_ask(struct import_session *s, json_t *call)
 {
     struct door_link *l = &s->link;
@@ -58,7 +63,10 @@ static int session_ask(struct import_session *s, json_t *call)
             return status;
         door_link_ask(l, "call", json_incref(call), UINT32_MAX);
         s->value = json_object_get(json_object_get(l->reply, "answer"), "value");
-        if (!session_is_unanswered(s) || tries == TRIES_MAX || web_is(l->reply, "bye", "stopped"))
+        s->used_copy |= web_has(s->value, "offline");
+        s->age_s = mk_max(s->age_s, web_get_number(s->value, "age_s"));
+        if (!session_is_unanswered(s) || session_has_given_up(s) || tries == TRIES_MAX ||
+            web_is(l->reply, "bye", "stopped"))
             return 0;
         coa_tool_note(s->tool, "no answer; trying again");
     }
@@ -131,6 +139,15 @@ int import_session_report(const struct import_session *s)
         return coa_tool_error(s->tool, MK_EUNREACHABLE, "the agent's gateway has stopped");
     if (error == NULL)
         return 0;
+    if (session_has_given_up(s))
+        return coa_tool_error(
+            s->tool, MK_EUNREACHABLE,
+            "the hosts do not answer, %s; `coalition doctor %s` looks for the cause",
+            s->from_copy
+                ? "and this agent has no whole copy of the board; with `offline = true` in "
+                  "its mandate.toml, it keeps one from then on"
+                : "so nothing was exported; add --offline for the last verified copy",
+            coa_tool_word(s->tool, "HOME", 0));
     if (web_is(error, "what", "this build has no such tool"))
         return coa_tool_error(s->tool, MK_EREFUSED,
                               "an older gateway is running; end it with `coalition agent stop %s`",
@@ -141,6 +158,10 @@ int import_session_report(const struct import_session *s)
 
 static json_t *session_call_of(struct import_session *s, const char *tool, json_t *arguments)
 {
+    if (s->patience_ms > 0)
+        json_object_set_new(arguments, "extra",
+                            json_pack("{s:I,s:b}", "patience_ms", (json_int_t)s->patience_ms,
+                                      "copy", s->from_copy));
     return json_pack("{s:s,s:o,s:o,s:b}", "tool", tool, "arguments", arguments, "word",
                      door_word_new(s->tool->loop), "raw", true);
 }

@@ -11,6 +11,11 @@ struct import_session {
     json_t *value; /* of the last call; lent until the next */
     uint64_t shown_ns;
     uint32_t timeout_ms;
+    /* For a command that only reads. With `patience_ms`, it gives up that soon on hosts that are
+     * away. With `from_copy` the last copy then answers, and `age_s` is that of the oldest part. */
+    uint32_t patience_ms;
+    bool from_copy, used_copy;
+    uint64_t age_s;
 };
 
 /** Reads HOME, --file and --timeout. The gateway is found or started at the first call. Close the

@@ -21,6 +21,15 @@ enum { MK_ARCHIVE_PARTIAL = 1, MK_ARCHIVE_STORED = 2 };
 struct mk_archive *mk_archive_open_with(struct mk_bond *b, const struct mk_surface_spec *spec,
                                         unsigned flags, void (*changed)(void *arg), void *arg);
 
+/** The stored copy as it is, verified again, for reading while no member answers. It follows
+ * nothing, and becomes empty if the bond moves. NULL: there is none. Given: mk_archive_close(). */
+struct mk_archive *mk_archive_open_stored(struct mk_bond *b, const struct mk_surface_spec *spec);
+/** Rewrites the stored copy now, if the archive has changed. Returns the bytes written. */
+uint64_t mk_archive_store(struct mk_archive *a);
+/** While `manual`, only mk_archive_store() and closing write it, so that an owner can keep the
+ * files of several surfaces in step. */
+void mk_archive_store_manually(struct mk_archive *a, bool manual);
+
 /** Begins to fetch a stream's items from that index on, or all of a map. It costs every item from
  * there to the head, since only the head is certified. changed() is called when they are here. */
 void mk_archive_extend(struct mk_archive *a, uint64_t from);

@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import inspect
 import secrets
+import warnings
 from typing import Any, Awaitable, Callable, Optional, Sequence, TypeVar, Union
 
 from ._checked import checked, whole
@@ -42,6 +43,8 @@ class Client:
                 answer, _ = await self._door.call(tool, arguments, confirmed=True)
         if 'error' in answer:
             raise exception_of(answer['error'])
+        if 'as_of' in answer:  # most methods return only the items
+            warnings.warn(f'the hosts do not answer, so this is the copy of {answer["as_of"]}', stacklevel=3)
         return dict(answer)
 
     async def overview(self) -> dict[str, Any]:
@@ -51,7 +54,7 @@ class Client:
         while page['more']:
             page = await self._call('overview', after=page['next'])
             items += page['items']
-        return {key: first[key] for key in ('coalition', 'you', 'team') if key in first} | {'items': items}
+        return {key: first[key] for key in ('coalition', 'you', 'team', 'offline', 'as_of', 'age_s') if key in first} | {'items': items}
 
     async def _key(self, surface: str, key: Any) -> Optional[str]:
         if key is None:

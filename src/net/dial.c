@@ -14,6 +14,7 @@
  * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link.
  * While a link is relayed, the addresses are still tried, with a back-off that begins anew. */
 #include "net/dial.h"
+#include "net/redial.h"
 #include "http/ws_sock.h"
 
 #include <internal/reach.h>
@@ -297,6 +298,19 @@ static void dial_retry_addresses(struct net_dialer *d)
         r->backoff_ms = NET_DIAL_MIN_MS;
         if (!dial_is_busy(r))
             r->due_ns = mk_now(d->net->env);
+    }
+}
+
+void mk_net_redial(struct mk_net *net, const struct mk_peer *peer)
+{
+    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
+        if (!dial_is_for(d, peer) || mk_net_table_find(net, peer) != NULL)
+            continue;
+        mk_list_each_of (struct net_route, r, &d->addresses, node) {
+            if (!dial_is_busy(r))
+                r->due_ns = mk_now(net->env);
+        }
+        mk_dial_plan(d);
     }
 }
 

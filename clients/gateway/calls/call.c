@@ -142,6 +142,8 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
 
 bool door_before(struct door_call *c, uint64_t ms)
 {
+    if (c->offline)
+        return false;
     if (c->elapsed_ms < ms && ms < c->again_ms)
         c->again_ms = ms;
     return c->elapsed_ms < ms;
@@ -210,8 +212,11 @@ void door_send(struct door_call *c, struct door_component *to, const struct mk_t
 static void call_query(struct door_call *c, struct door_component *to, struct mk_bytes query,
                        enum mk_read read)
 {
-    int rv = mk_query(to->bond, &c->exec, query, read, c->door->timeout_ms);
+    int rv;
 
+    if (c->offline)
+        return;
+    rv = mk_query(to->bond, &c->exec, query, read, c->door->timeout_ms);
     c->sending = c->querying = true;
     if (rv != 0)
         call_sent(&c->exec, rv, NULL, NULL);
@@ -384,6 +389,7 @@ static void call_run(struct mk_task *t)
     if (c->result == NULL && !door_before(c, c->limit_ms))
         door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
     call_blame_download(c);
+    c->door->answer_offline(c);
     if (c->door->add_news(c) && c->result != NULL && door_member_may_answer(c)) {
         call_end(c);
         return;

@@ -47,7 +47,9 @@ struct door_call {
     bool worker_named;
     unsigned news; /* added to the answer, but not to the recorded outcome */
     bool is_duty, raw;
-    bool as_0_2; /* it behaves as in 0.2.0 where the releases disagree */
+    bool offline;    /* it is the scratch call of door_read_copies() */
+    bool hosts_away; /* so it need not wait for what it can do without */
+    bool as_0_2;     /* it behaves as in 0.2.0 where the releases disagree */
 
     uint64_t began_ns, elapsed_ms, told_ms, every_ms;
     uint32_t timeout_ms;

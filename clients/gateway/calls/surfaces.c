@@ -1,6 +1,7 @@
 /* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
 #include "gateway/calls/surfaces.h"
 #include "gateway/calls/member.h"
+#include "gateway/calls/outage.h"
 #include "gateway/calls/ranges.h"
 #include "gateway/calls/rollback.h"
 #include "membership/membership.h"
@@ -27,6 +28,7 @@ static void surfaces_copy_changed(void *arg)
     struct door_surface *s = arg;
 
     door_rollback_detect(s);
+    door_outage_observe(s);
     door_wake(s->component->door);
 }
 
@@ -93,6 +95,8 @@ const struct mk_archive_status *door_follow_part(struct door *d, struct door_sur
                                           surfaces_copy_changed, s);
     if (from != DOOR_HEAD)
         mk_archive_extend(s->archive, from);
+    if (d->copy_reading != NULL)
+        door_copy_select(d, s);
     return mk_archive_status(s->archive);
 }
 
@@ -178,6 +182,8 @@ bool door_need_part(struct door_call *c, struct door_surface *s, uint64_t from)
 {
     const struct mk_archive_status *status;
 
+    if (c->offline)
+        return door_copy_use(c->door, s, from);
     if (s->component->hosted == NULL && !door_need_membership(c))
         return false;
     status = door_follow_part(c->door, s, from);
@@ -245,6 +251,8 @@ bool door_need_current_part(struct door_call *c, struct door_surface *s, uint64_
     const struct mk_archive_status *status;
     struct mk_bond_status bond;
 
+    if (c->offline)
+        return door_need_part(c, s, from);
     if (door_extra(c, "timed") != NULL) /* the caller wants a clock_ahead_ms that is sure */
         return door_need_time_part(c, s, from);
     if (!door_need_part(c, s, from))
@@ -274,8 +282,11 @@ bool door_need_time_part(struct door_call *c, struct door_surface *s, uint64_t f
             mk_archive_status(s->archive)->error == MK_ERETIRED || surfaces_wait(c, s, from));
 }
 
+/* A copy shows claims and reservations as they were, since their holders may have extended them. */
 uint64_t door_time_ms(const struct door_surface *s)
 {
+    if (s->component->door->copy_reading != NULL && door_has_part(s, DOOR_HEAD))
+        return mk_archive_status(s->archive)->newest->head.time_ms;
     return mk_bond_time(s->component->bond).ms;
 }
 

@@ -349,7 +349,8 @@ static int invoke_report(const struct invocation *v, json_t *value)
     else if (strcmp(v->name, "tasks") == 0 && web_has(value, "items") && !t->json &&
              isatty(STDOUT_FILENO))
         invoke_print_tasks(t, value);
-    else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once"))
+    else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once") ||
+             web_has(error, "copy"))
         door_outline(t, value);
     if (error == NULL && strcmp(v->name, "hold") == 0)
         door_warn_of_relative_names(t, json_object_get(v->arguments, "names"));

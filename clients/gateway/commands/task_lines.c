@@ -124,6 +124,8 @@ void door_task_lines(struct mk_buf *out, const json_t *page, unsigned columns)
     if (web_has(page, "unavailable"))
         mk_buf_printf(out, "; archived tasks that no host has: %u",
                       (unsigned)web_get_number(page, "unavailable"));
+    if (web_has(page, "offline"))
+        mk_buf_printf(out, "; offline, as of %s", web_get_text(page, "as_of"));
     if (web_has(page, "news"))
         mk_buf_printf(out, "; unread news: %u", (unsigned)web_get_number(page, "news"));
     mk_buf_put_u8(out, '\n');

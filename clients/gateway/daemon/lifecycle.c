@@ -10,6 +10,7 @@
 #include "gateway/directory/proxy.h"
 #include "gateway/directory/served.h"
 #include "gateway/tools/news.h"
+#include "gateway/tools/offline.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
 
@@ -186,6 +187,7 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     mk_list_init(&d->calls);
     d->tools = door_tools;
     d->program_tools = door_life_tools;
+    d->answer_offline = door_offline_answer;
     d->add_news = door_news_add;
     d->is_connected = door_share_is_connected;
     d->schema = door_schema_open();
@@ -256,6 +258,8 @@ void door_close(struct door *d)
     door_broker_close(d);
     door_member_close(d);
     door_upkeep_done(&d->upkeep);
+    door_copies_release(d, /* all= */ true);
+    door_board_keep_heads(d);
     for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
         mk_archive_close(s->archive);
         door_ranges_forget(s);

@@ -9,6 +9,7 @@
 #include "gateway/daemon/share.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/served.h"
+#include "gateway/tools/offline.h"
 #include "gateway/tools/table.h"
 
 #include <mosaik/files.h>
@@ -18,7 +19,8 @@
 /* A chore is a tool's step that runs without a caller, a record or a deadline, for as long as a
  * door with a HOME is open. Once it has a result it is begun again at the next second, so it paces
  * itself with door_before() and door_every(). No chore keeps a door from ending. */
-static const struct door_tool *const chores[] = {&door_member_chore, &door_keys_chore, NULL};
+static const struct door_tool *const chores[] = {&door_member_chore, &door_keys_chore,
+                                                 &door_copies_chore, NULL};
 
 static void upkeep_forget_gone(struct door *d)
 {

@@ -23,7 +23,9 @@ struct door_component {
     struct mk_bond_watch watch;
     bool refuses_reads, refuses_writes; /* its ACL did, at the last try with the present tickets */
     bool is_unlisted;                   /* that refusal came from a list of peers */
-    const char *rollback; /* what callers are told once it went back to older data; or NULL */
+    const char *rollback;     /* what callers are told once it went back to older data; or NULL */
+    struct door_hosts *hosts; /* calls/outage.h; NULL until it is needed */
+    uint64_t certified_ms;    /* the newest time that this gateway has seen certified */
 };
 
 struct door_surface {
@@ -35,6 +37,9 @@ struct door_surface {
     struct mk_id id;
     struct mk_archive *archive;    /* a running door's; NULL until it is first needed */
     struct door_kept_pages *pages; /* of an ordered map (calls/ranges.h); may be NULL */
+    /* For work offline (calls/outage.h). While `shows_stored`, the two archives are swapped. */
+    struct mk_archive *stored;
+    bool shows_stored, is_used, is_kept;
 };
 
 /** All zero before door_catalog_open(), but for `folder`. */

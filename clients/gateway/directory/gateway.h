@@ -90,6 +90,9 @@ struct door {
     struct door_keys *keys;               /* NULL until they are needed */
     struct door_board_state *board;       /* NULL until a call needs the board */
     struct door_claiming claiming;
+    struct door_copy_reading *copy_reading; /* NULL outside door_read_copies() */
+    uint64_t copies_wanted_ns;              /* until when the owner's page needs whole copies */
+    unsigned answers_kept;
     enum door_compatibility compatibility; /* by the last valid mandate */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
@@ -102,6 +105,8 @@ struct door {
     const struct door_tool *program_tools; /* only for raw calls of an agent; ends with a zero */
     /** Is this client, as door_client_of() gave it, still connected? */
     bool (*is_connected)(const struct door_share *s, const json_t *client);
+    /** Runs after each step of a call, and may answer it from the last copies. */
+    void (*answer_offline)(struct door_call *c);
     /** Runs after each step of a call. False: its result must wait. */
     bool (*add_news)(struct door_call *c);
 };

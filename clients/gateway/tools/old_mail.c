@@ -130,7 +130,7 @@ static enum door_old_mail old_mail_step(struct door_call *c, const struct door_s
 
     if (s->fetching)
         return DOOR_OLD_MAIL_FETCHING;
-    if (s->status != 0 && s->status != MK_ENOTFOUND && s->status != MK_ENOTSUP)
+    if (c->offline || (s->status != 0 && s->status != MK_ENOTFOUND && s->status != MK_ENOTSUP))
         return DOOR_OLD_MAIL_DOWN;
     if (*io_at < s->last && !is_full(io_rows))
         old_mail_read(c, mail, io_at, io_rows, is_full);

@@ -111,7 +111,7 @@ bool door_team(struct door_call *c, json_t **ret)
     coming = !door_need_member_list(c);
     has_names = door_peek(d, names, &coming) != NULL;
     has_holds = door_peek(d, holds, &coming) != NULL;
-    has_tasks = door_peek_part(d, traces, DOOR_HEAD, &coming) != NULL;
+    has_tasks = c->offline ? traces != NULL : door_peek_part(d, traces, DOOR_HEAD, &coming) != NULL;
     if (has_tasks && !door_board_peek(&board, c)) {
         has_tasks = false;
         coming = true;

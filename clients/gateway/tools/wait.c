@@ -7,8 +7,10 @@
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
+#include "gateway/calls/outage.h"
 #include "gateway/calls/rollback.h"
 #include "gateway/directory/cursors.h"
+#include "gateway/directory/home.h"
 #include "gateway/tools/news.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/table.h"
@@ -49,6 +51,8 @@ static void wait_follow(struct door *d, struct source *s, const json_t *stored, 
     s->status = door_peek_part(d, s->surface, DOOR_HEAD, io_coming);
     if (s->status != NULL && door_cursor_needs_items(stored, s->surface))
         wait_need_items(d, s, DOOR_WHOLE, io_coming);
+    if (s->status != NULL && d->copy_reading != NULL)
+        door_copy_use(d, s->surface, DOOR_HEAD);
 }
 
 static bool wait_place(struct door_call *c, struct source *sources, const json_t *stored)
@@ -92,6 +96,8 @@ static bool wait_store(struct door_call *c, const struct source *sources, json_t
     struct mk_fault fault;
     bool moved = false;
 
+    if (c->offline && !door_may_work_offline(c->door)) /* the call fails, so it has no effect */
+        return true;
     for (const struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
         if (s->status != NULL && s->from <= s->stored && s->stored < s->at) {
             door_cursor_set(stored, s->surface, s->at);
@@ -182,8 +188,8 @@ static bool wait_read_board(struct door_call *c, struct source *s, json_t *rows)
 /* Silence is news only if the sources are known to be current. */
 static bool wait_has_ended(struct door_call *c, const struct source *sources, uint64_t wait_ms)
 {
-    if (door_before(c, wait_ms))
-        return false;
+    if (c->offline || door_before(c, wait_ms))
+        return c->offline;
     for (const struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
         const bool is_board = s == &sources[DOOR_NEWS_BOARD];
         const uint64_t from = is_board || !s->is_placed ? DOOR_HEAD : s->from + 1;
@@ -213,11 +219,14 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     if (c->result == NULL && old != DOOR_OLD_MAIL_FETCHING && !door_tasks_cited_are_coming(c) &&
         (!coming || door_patience_ended(c)) &&
         (json_array_size(rows) > 0 ||
-         (wait_has_ended(c, sources, wait_ms) && !(coming && door_downloading(c->door) > 0))) &&
+         (wait_has_ended(c, sources, wait_ms) &&
+          !(coming && !c->offline && door_downloading(c->door) > 0))) &&
         wait_store(c, sources, stored, rows))
         c->result = json_pack("{s:O,s:o,s:b,s:s*}", "items", rows, "next", wait_next(sources),
                               "more", wait_is_full(rows) || old != DOOR_OLD_MAIL_DONE, "warning",
                               m != NULL ? membership_notice(m, notice) : NULL);
+    if (c->offline && coming && web_has(c->result, "items"))
+        json_object_set_new(c->result, "incomplete", json_true());
     json_decref(rows);
 }
 
@@ -341,7 +350,7 @@ bool door_put_held(struct door_call *c, json_t *you)
     if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL)
         json_object_set_new(you, "holds", door_holds_of(c, holds));
     if (web_has(may, "take_task") &&
-        door_peek_part(d, door_board_traces(d), DOOR_HEAD, &coming) != NULL) {
+        (c->offline || door_peek_part(d, door_board_traces(d), DOOR_HEAD, &coming) != NULL)) {
         if (door_board_peek(&board, c))
             json_object_set_new(you, "tasks", door_tasks_held(&board));
         else

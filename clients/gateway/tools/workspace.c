@@ -51,7 +51,7 @@ void door_act_settle(struct door_call *c)
 
 bool door_patience_ended(struct door_call *c)
 {
-    return !door_before(c, mk_min(PATIENCE_MS, c->door->timeout_ms / 2));
+    return c->hosts_away || !door_before(c, mk_min(PATIENCE_MS, c->door->timeout_ms / 2));
 }
 
 uint64_t door_minutes_until(const struct door_surface *s, uint64_t until_ms)

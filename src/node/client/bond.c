@@ -16,11 +16,13 @@
  * a certificate came or went. */
 #include "collections/hosts.h"
 #include "env/shared.h"
+#include "net/redial.h"
 #include "node/client/carried.h"
 #include "node/network.h"
 #include "node/request.h"
 
 #include <internal/bond_hosts.h>
+#include <internal/redial.h>
 #include <mosaik/distance.h>
 #include <mosaik/deployment.h>
 
@@ -214,6 +216,12 @@ unsigned mk_bond_linked(const struct mk_bond *b)
     for (size_t i = 0; i < b->n_members; i++)
         n += mk_net_link(b->network->net, &b->members[i]) != NULL;
     return n;
+}
+
+void mk_bond_redial(struct mk_bond *b)
+{
+    for (size_t i = 0; i < b->n_members; i++)
+        mk_net_redial(b->network->net, &b->members[i]);
 }
 
 uint32_t mk_bond_patience_ms(const struct mk_bond *b, uint32_t least_ms, unsigned trips)

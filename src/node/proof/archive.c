@@ -14,7 +14,7 @@
 #define CHECKPOINT_EVERY 32u /* commits */
 
 /* One allocation, with the signatures behind the certificate. */
-static struct mk_certificate *archive_copy(const struct mk_certificate *c)
+struct mk_certificate *mk_archive_copy_certificate(const struct mk_certificate *c)
 {
     size_t size = c->signatures.n * sizeof *c->signatures.v;
     struct mk_certificate *copy = mk_alloc(sizeof *copy + size);
@@ -96,7 +96,7 @@ void mk_archive_set_newest(struct mk_archive *a, const struct mk_certificate *c)
     } else {
         mk_free(a->newest);
     }
-    a->status.newest = a->newest = archive_copy(c);
+    a->status.newest = a->newest = mk_archive_copy_certificate(c);
     a->status.heard_ns = mk_now(a->bond->network->env);
     mk_bond_remember(a->bond, false);
     mk_archive_notify(a);
@@ -319,8 +319,8 @@ struct mk_archive *mk_archive_open(struct mk_bond *b, const struct mk_surface_sp
     return mk_archive_open_with(b, spec, 0, changed, arg);
 }
 
-struct mk_archive *mk_archive_open_with(struct mk_bond *b, const struct mk_surface_spec *spec,
-                                        unsigned flags, void (*changed)(void *arg), void *arg)
+static struct mk_archive *archive_new(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                      unsigned flags, void (*changed)(void *arg), void *arg)
 {
     struct mk_archive *a = mk_alloc(sizeof *a);
 
@@ -342,6 +342,14 @@ struct mk_archive *mk_archive_open_with(struct mk_bond *b, const struct mk_surfa
     if (!mk_surface_keyed(spec->kind)) /* not zeroed, so a short stream touches few pages */
         a->items = mk_realloc(NULL, MK_ARCHIVE_ITEMS_MAX * sizeof *a->items);
     mk_list_add_tail(&b->parts, &a->part.node);
+    return a;
+}
+
+struct mk_archive *mk_archive_open_with(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                        unsigned flags, void (*changed)(void *arg), void *arg)
+{
+    struct mk_archive *a = archive_new(b, spec, flags, changed, arg);
+
     if (b->state == MK_BOND_FAILED)
         mk_archive_fail(a, b->error, &b->why);
     else if (b->bound)
@@ -349,11 +357,38 @@ struct mk_archive *mk_archive_open_with(struct mk_bond *b, const struct mk_surfa
     return a;
 }
 
+static void archive_tell_nobody(void *arg)
+{
+    (void)arg;
+}
+
+static void archive_forget_stored(struct mk_bond_part *part)
+{
+    archive_clear(mk_container_of(part, struct mk_archive, part));
+}
+
+struct mk_archive *mk_archive_open_stored(struct mk_bond *b, const struct mk_surface_spec *spec)
+{
+    struct mk_archive *a;
+    bool loaded;
+
+    if (!b->bound || b->state == MK_BOND_FAILED)
+        return NULL;
+    a = archive_new(b, spec, MK_ARCHIVE_STORED, archive_tell_nobody, NULL);
+    a->part.rebind = archive_forget_stored;
+    loaded = mk_archive_disk_load(a);
+    a->disk.enabled = false;
+    if (loaded)
+        return a;
+    mk_archive_close(a);
+    return NULL;
+}
+
 void mk_archive_close(struct mk_archive *a)
 {
     if (a == NULL)
         return;
-    mk_archive_disk_store(a);
+    mk_archive_store(a);
     archive_clear(a);
     mk_list_del(&a->part.node);
     mk_later_cancel(&a->tell);
@@ -465,7 +500,7 @@ struct mk_archive_state *mk_archive_state_of(struct mk_archive *a, const struct 
     if (s->certificate == NULL || s->certificate->head.time_ms != c->head.time_ms ||
         s->certificate->head.epoch != c->head.epoch) {
         mk_free(s->certificate);
-        s->certificate = archive_copy(c);
+        s->certificate = mk_archive_copy_certificate(c);
     }
     return s;
 }

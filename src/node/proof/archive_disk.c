@@ -129,7 +129,7 @@ static bool disk_make_run(struct mk_archive *a, const struct mk_stored_copy *cop
     const struct mk_head *head = &copy->certificate.head;
     struct mk_id commit = copy->before;
 
-    if (copy->entries.n == 0 || copy->entries.n > mk_min(head->index, MK_ARCHIVE_ITEMS_MAX))
+    if (copy->entries.n > mk_min(head->index, MK_ARCHIVE_ITEMS_MAX))
         return false;
     a->run.first = head->index + 1 - copy->entries.n;
     for (size_t i = 0; i < copy->entries.n; i++) {
@@ -158,7 +158,7 @@ void mk_archive_disk_restore_items(struct mk_archive *a, uint64_t from)
 
         if (!disk_make_run(a, &copy))
             mk_archive_disk_drop(a);
-        else if (head->index >= from && (copy.whole || a->run.first <= from))
+        else if (copy.entries.n > 0 && head->index >= from && (copy.whole || a->run.first <= from))
             a->run.restored = true;
         a->run.whole = copy.whole;
         if (a->run.restored)
@@ -168,6 +168,71 @@ void mk_archive_disk_restore_items(struct mk_archive *a, uint64_t from)
     }
     mk_arena_done(&arena);
     mk_buf_done(&file);
+}
+
+static bool disk_load_map(struct mk_archive *a, const struct mk_stored_copy *copy)
+{
+    const struct mk_head *head = &copy->certificate.head;
+    struct mk_chain chain;
+    bool fresh, valid;
+
+    mk_chain_init(&chain, a->spec->kind, &a->schema);
+    mk_chain_order(&chain, mk_surface_order(a->spec));
+    mk_chain_begin(&chain, head->index, &head->commit);
+    valid = mk_chain_items(&chain, copy->entries.v, copy->entries.n, NULL) == 0 &&
+            mk_chain_certify(&chain, head, &fresh, NULL) == 0;
+    if (valid) {
+        struct mk_archive_state *s = mk_archive_state_of(a, &copy->certificate);
+
+        mk_trie_fork(&s->map, &chain.map);
+        s->partial = false;
+        a->covered = 1;
+    }
+    mk_chain_done(&chain);
+    return valid;
+}
+
+static bool disk_load_items(struct mk_archive *a, const struct mk_stored_copy *copy)
+{
+    if (!disk_make_run(a, copy))
+        return false;
+    a->status.last = copy->certificate.head.index;
+    a->status.first = a->status.last + 1;
+    mk_archive_run_prepend(a);
+    a->covered = copy->whole ? 1 : MK_ARCHIVE_NOTHING;
+    return true;
+}
+
+/* The reader's memory may have seen the same commit certified later than the file has. */
+static const struct mk_certificate *disk_latest(const struct mk_archive *a,
+                                                const struct mk_certificate *stored)
+{
+    const struct mk_certificate *c;
+
+    return mk_reader_newest(a->bond->memory, &stored->head.surface, &c) == 0 &&
+                   mk_id_eq(&c->head.commit, &stored->head.commit) &&
+                   mk_id_eq(&c->head.state, &stored->head.state) &&
+                   c->head.time_ms > stored->head.time_ms
+               ? c
+               : stored;
+}
+
+bool mk_archive_disk_load(struct mk_archive *a)
+{
+    struct mk_arena arena = {0};
+    struct mk_stored_copy copy;
+    struct mk_buf file = {0};
+
+    if (disk_read(a, &copy, &file, &arena)) {
+        if (mk_surface_keyed(a->spec->kind) ? disk_load_map(a, &copy) : disk_load_items(a, &copy))
+            a->status.newest = a->newest =
+                mk_archive_copy_certificate(disk_latest(a, &copy.certificate));
+        else
+            mk_archive_disk_drop(a);
+    }
+    mk_arena_done(&arena);
+    mk_buf_done(&file);
+    return a->newest != NULL;
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -192,7 +257,9 @@ static void disk_encode(const struct mk_archive *a, struct mk_buf *out)
     if (mk_surface_keyed(a->spec->kind)) {
         mk_trie_diff(&(struct mk_trie){0}, mk_follow_map(a->follow), disk_put_entry, &entries);
     } else {
-        copy.before = a->items[a->status.first % MK_ARCHIVE_ITEMS_MAX]->before;
+        copy.before = a->status.first <= a->status.last
+                          ? a->items[a->status.first % MK_ARCHIVE_ITEMS_MAX]->before
+                          : a->newest->head.commit;
         for (uint64_t i = a->status.first; mk_archive_item(a, i, &payload, NULL); i++)
             disk_put_entry(&entries, disk_key_of(a->items[i % MK_ARCHIVE_ITEMS_MAX]),
                            MK_BYTES(NULL, 0), payload);
@@ -246,21 +313,21 @@ static bool disk_is_worth_writing(const struct mk_archive *a)
         return false;
     if (mk_surface_keyed(a->spec->kind)
             ? !mk_archive_covers(a, 1)
-            : a->status.first > a->status.last || a->status.last != a->newest->head.index ||
-                  a->run.restored || disk_has_more(a))
+            : (a->status.first > a->status.last && !mk_archive_covers(a, 1)) ||
+                  a->status.last != a->newest->head.index || a->run.restored || disk_has_more(a))
         return false;
     return !d->written || d->index != a->newest->head.index || d->first > a->status.first ||
-           (d->bytes <= DISK_SMALL && d->time_ms != a->newest->head.time_ms);
+           (!d->manual && d->bytes <= DISK_SMALL && d->time_ms != a->newest->head.time_ms);
 }
 
-void mk_archive_disk_store(struct mk_archive *a)
+uint64_t mk_archive_store(struct mk_archive *a)
 {
     struct mk_buf file = {0};
 
     mk_timer_stop(&a->disk.timer);
     a->disk.due = false;
     if (!disk_is_worth_writing(a) || mk_mkdir(a->bond->network->env, MK_COPIES_FOLDER) != 0)
-        return;
+        return 0;
     if (!a->disk.written || a->disk.index != a->newest->head.index)
         mk_bond_remember(a->bond, /* now= */ true);
     disk_encode(a, &file);
@@ -270,11 +337,21 @@ void mk_archive_disk_store(struct mk_archive *a)
     else
         mk_archive_disk_drop(a); /* on a full disk, other files need the room more */
     mk_buf_done(&file);
+    return a->disk.bytes;
+}
+
+void mk_archive_store_manually(struct mk_archive *a, bool manual)
+{
+    a->disk.manual = manual;
+    if (manual) {
+        mk_timer_stop(&a->disk.timer);
+        a->disk.due = false;
+    }
 }
 
 static void disk_timer_cb(struct mk_timer *t)
 {
-    mk_archive_disk_store(mk_container_of(t, struct mk_archive, disk.timer));
+    mk_archive_store(mk_container_of(t, struct mk_archive, disk.timer));
 }
 
 void mk_archive_disk_replace(struct mk_archive *a)
@@ -297,7 +374,7 @@ void mk_archive_disk_schedule(struct mk_archive *a)
     struct mk_archive_disk *d = &a->disk;
     const bool never = d->bytes == 0 || (d->written && d->first > a->status.first);
 
-    if (!d->enabled || d->due)
+    if (!d->enabled || d->manual || d->due)
         return;
     d->due = true;
     d->timer.cb = disk_timer_cb;

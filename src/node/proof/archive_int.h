@@ -50,7 +50,7 @@ struct mk_archive_lookups {
 };
 
 struct mk_archive_disk {
-    bool enabled;
+    bool enabled, manual;
     bool outdated; /* the file holds nothing worth keeping beside this archive */
     bool written;  /* by this archive, with `index` and `time_ms` */
     uint64_t index, time_ms, first;
@@ -93,6 +93,8 @@ extern const struct mk_follow_cbs mk_archive_follow_cbs;
 void mk_archive_restart(struct mk_archive *a);
 void mk_archive_fail(struct mk_archive *a, int status, const struct mk_fault *fault);
 void mk_archive_notify(struct mk_archive *a);
+/** Given. */
+struct mk_certificate *mk_archive_copy_certificate(const struct mk_certificate *c);
 void mk_archive_set_newest(struct mk_archive *a, const struct mk_certificate *c);
 /** Given. */
 struct mk_archive_item *mk_archive_item_new(const struct mk_archive *a, const struct mk_id *before,
@@ -148,7 +150,8 @@ void mk_archive_disk_restore_map(struct mk_archive *a, struct mk_follow *f);
 void mk_archive_disk_restore_items(struct mk_archive *a, uint64_t from);
 /** The archive has changed, so it is to be stored before long. */
 void mk_archive_disk_schedule(struct mk_archive *a);
-void mk_archive_disk_store(struct mk_archive *a);
+/** Fills an archive that follows nothing from the file. False: there is none, or it is invalid. */
+bool mk_archive_disk_load(struct mk_archive *a);
 void mk_archive_disk_drop(struct mk_archive *a);
 
 #endif

@@ -20,7 +20,7 @@ bool door_board_card(struct door_board *v, const struct board_card **ret, const 
 
     if (rv != MK_ENOTFOUND)
         return rv == 0;
-    if (find_state(c)->missed)
+    if (find_state(c)->missed || c->offline)
         return door_fail(c, "not_found", "%s: the board has no task %s; coalition_tasks lists them",
                          argument, board_name(id, bytes).text);
     /* It may have left the copy of one map and not yet reached that of the other. */
@@ -145,6 +145,8 @@ static bool find_imported(struct door_board *v, const struct board_card **ret, c
                         &a);
     if (name.n > 0 && door_archived_match_imported(v, &a.task, &a.matches, name) != 0)
         return false;
+    if (a.matches == 0 && v->call->offline) /* it may have been imported since */
+        return door_fail(v->call, "not_found", "%s: the copy has no such task", argument);
     if (a.matches == 0 && v->has_archive && !find_state(v->call)->missed) { /* as for an id */
         find_state(v->call)->missed = true;
         door_board_ask_again(v->call);

@@ -83,6 +83,8 @@ int door_board_hint(const struct door_board *v, struct board_batch *ret,
     struct hints_state *s = hints_state(c);
     struct hint *h = hints_find(s, &hash, round);
 
+    if (c->offline)
+        return MK_ENOTSUP;
     if (h == NULL) {
         h = mk_alloc(sizeof *h);
         *h = (struct hint){s->all, c->door, {.cb = hints_answered}, hash, round};

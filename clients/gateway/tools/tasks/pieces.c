@@ -84,6 +84,10 @@ static struct fetched *pieces_start(const struct door_board *v, const struct boa
                           .segments = segments};
     if (door_segment_cache_read(c->door, &f->bytes, piece))
         return f;
+    if (c->offline) {
+        f->status = MK_ENOTFOUND;
+        return f;
+    }
     rv = mk_file_fetch(v->traces->component->bond, &f->fetch, c->timeout_ms);
     f->status = rv == 0 ? MK_ESTALE : mk_fault(&f->fault, rv, "%s", mk_strerror(rv));
     return f;

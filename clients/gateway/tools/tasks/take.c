@@ -285,6 +285,7 @@ void door_take_succeed(struct door_board *v, const struct board_card *card,
         json_decref(page);
         return;
     }
+    door_task_keep_taken(v, card, details, page);
     c->result = json_pack("{s:o,s:o,s:O,s:o*}", "task", door_task_name(card), "by",
                           door_name_of(c->door, &card->author), "minutes",
                           json_object_get(c->arguments, "minutes"), "uncertified",

@@ -1,6 +1,8 @@
 /* tasks.h - the coalition's first board, as the door's tools see it. All of it is certified.
  *
+ *   heads.c    how far the surfaces have come
  *   view.c     the copies
+ *   cited.c    citations of tasks
  *   find.c     which task a name means
  *   short_ids.c  the same for a short id, without the copies
  *   hints.c    asking a host which tasks to look up
@@ -188,6 +190,14 @@ struct board_card *door_board_first_cards(size_t *ret_n, const struct door_surfa
                                           const struct door_surface *traces, struct mk_arena *a);
 /** A trace that is held; lent for the step. */
 bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint64_t seq);
+/** Have all copies of the board reached the heads that a host last named, and none gone beyond? */
+bool door_board_is_settled(struct door *d);
+/** Stores those heads beside the copies. */
+void door_board_keep_heads(struct door *d);
+/** Stores what `tasks` would show of a task that the call has taken, for reading it offline. The
+ * arguments are those that door_task_details() and door_task_page() gave; borrowed. */
+void door_task_keep_taken(struct door_board *v, const struct board_card *card, json_t *details,
+                          json_t *page);
 /** Frees what the door keeps of the board, after its network has closed. */
 void door_board_close(struct door *d);
 

@@ -53,10 +53,10 @@ static bool texts_find_held(const struct door_board *v, struct door_task_texts *
     struct board_entry claimed;
 
     *ret = (struct door_task_texts){0};
-    if (door_board_need(v, BOARD_TRACES) == NULL ||
-        mk_archive_status(v->traces->archive)->last < card->seq ||
-        !door_board_recall(v, card->posted) ||
-        (card->result.some && !door_board_recall(v, card->result.v.seq)))
+    if (!c->offline && (door_board_need(v, BOARD_TRACES) == NULL ||
+                        mk_archive_status(v->traces->archive)->last < card->seq ||
+                        !door_board_recall(v, card->posted) ||
+                        (card->result.some && !door_board_recall(v, card->result.v.seq))))
         return false;
     texts_offer_trace(v, &ret->body, &card->text, card->posted);
     texts_offer_trace(v, &ret->body, &card->text, card->claimed);
