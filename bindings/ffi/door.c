@@ -13,8 +13,7 @@ struct mkf_door {
     struct door *door;
     struct mk_list calls;
     struct mk_buf answers;
-    char worker[DOOR_WORKER_BYTES];
-    bool worker_named;
+    struct door_connection connection; /* open once it has a worker */
 };
 
 struct call {
@@ -43,8 +42,8 @@ int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, con
 
 int mkf_door_set_worker(struct mkf_door *d, const char *name, const char *folder, char *err)
 {
-    d->worker_named = name != NULL;
-    return door_worker_resolve(d->door, d->worker, name, folder, mkf_fault(err));
+    door_connection_close(&d->connection);
+    return door_connection_open(&d->connection, d->door, name, folder, 0, mkf_fault(err));
 }
 
 static void door_forget(struct call *c)
@@ -65,6 +64,7 @@ void mkf_door_cancel(struct mkf_door *d, uint64_t id)
 void mkf_door_close(struct mkf_door *d, const char *program)
 {
     mkf_door_cancel(d, 0);
+    door_connection_close(&d->connection);
     door_close_and_hand_over(d->door, program);
     mk_buf_done(&d->answers);
     mk_free(d);
@@ -98,8 +98,7 @@ void mkf_door_call(struct mkf_door *d, uint64_t id, const char *tool, const char
         (struct call){.request = {door_answered, .raw = true, .confirmed = confirmed, .word = word},
                       .owner = d,
                       .id = id};
-    memcpy(c->request.worker, d->worker, sizeof d->worker);
-    c->request.worker_named = d->worker_named;
+    c->request.connection = d->connection.door != NULL ? &d->connection : NULL;
     mk_list_add_tail(&d->calls, &c->node);
     door_call(d->door, &c->request, tool, parsed);
     json_decref(parsed);

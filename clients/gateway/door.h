@@ -5,6 +5,7 @@
 #ifndef DOOR_DOOR_H
 #define DOOR_DOOR_H
 
+#include "gateway/calls/connection.h"
 #include "gateway/calls/request.h"
 #include "gateway/daemon/lifecycle.h"
 #include "gateway/directory/home.h"

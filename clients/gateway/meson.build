@@ -40,10 +40,14 @@ organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outli
 organisms_src += files('directory/served.c', 'calls/scope.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
 organisms_src += files('data/git_urls.c', 'directory/checkout.c', 'directory/git.c', 'directory/repository.c')
+organisms_src += files('calls/connection.c', 'calls/moves.c', 'calls/site.c', 'directory/repositories.c', 'protocols/mcp_roots.c',
+  'tools/tasks/checkout.c')
 organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
 organisms_heavy += {'gateway_news': files('test/live_news.py')}
 organisms_heavy += {'gateway_checkouts': files('test/live_checkouts.py')}
 organisms_heavy += {'gateway_workers': files('test/live_workers.py')}
+organisms_live += {'gateway_git': files('test/live_git.py')}
+organisms_tests += {'gateway_repository': files('test/test_repository.c')}
 organisms_heavy += {'gateway_share': files('test/live_share.py')}
 organisms_generated += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])

@@ -82,7 +82,8 @@ bool board_has_any_tag(const struct board_card *card, struct board_tags tags)
 {
     for (size_t i = 0; i < tags.n; i++)
         for (size_t k = 0; k < card->tags.n; k++)
-            if (board_words_equal(tags.v[i], card->tags.v[k]))
+            if (board_words_equal(tags.v[i], card->tags.v[k]) ||
+                board_same_repository(tags.v[i], card->tags.v[k]))
                 return true;
     return tags.n == 0;
 }
@@ -534,7 +535,7 @@ bool board_filter_passes(const struct board_copy *c, const struct board_filter *
     detail = board_copy_detail(c, &card->id);
     return board_filter_passes_detail(f, &detail) &&
            (!labelled || board_label_matches(&detail.worker, mk_str_of(f->label)) ||
-            (f->shares_label != NULL && f->shares_label(f->shares_arg, detail.worker.v)));
+            (f->shares_label != NULL && f->shares_label(f->shares_arg, card, detail.worker.v)));
 }
 
 /* Does `tallies` count the done tasks that it lets through? */

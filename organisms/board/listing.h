@@ -144,7 +144,7 @@ struct board_filter {
     const char *label;   /* of `worker` */
     struct mk_str query; /* for door_board_list(); the functions here ignore it */
     /* Do claims under this other label count as the worker's too? NULL: none does. */
-    bool (*shares_label)(const void *arg, struct mk_str label);
+    bool (*shares_label)(const void *arg, const struct board_card *card, struct mk_str label);
     const void *shares_arg;
     bool whole_archive; /* as `query`: a search covers all archived tasks, not only the recent ones
                          */

@@ -16,6 +16,12 @@
 #include <string.h>
 #include <utf8proc.h>
 
+/* A tag's hash, which for a repository leaves out the commit. */
+struct offers_tag {
+    uint64_t hash;
+    uint32_t commit;
+};
+
 /* A pass usually reads only the first fields. */
 struct board_offer {
     uint64_t posted, until_ms, strength;
@@ -23,7 +29,7 @@ struct board_offer {
     uint8_t stage; /* Cancelled: the task has ended, and its row will be dropped */
     uint8_t priority, n_tags;
     bool has_children, tried, assigned, reviewed, names_repository;
-    uint64_t tags[BOARD_TAGS_MAX];
+    struct offers_tag tags[BOARD_TAGS_MAX];
     uint64_t at_ms, created_ms, updated_ms, postponed_ms;
     struct mk_id id;
     struct mk_opt_id parent;
@@ -75,6 +81,18 @@ static uint64_t offers_tag_hash(struct mk_str tag)
     }
     hash = mk_hash(MK_BYTES(folded, tag.n));
     return mk_read_u64le(&(struct mk_reader){hash.b, sizeof hash.b});
+}
+
+static struct offers_tag offers_tag_of(struct mk_str tag)
+{
+    const struct board_repository r = board_repository_of(tag);
+
+    return (struct offers_tag){offers_tag_hash(r.name.n > 0 ? r.name : tag), r.commit};
+}
+
+static bool offers_tags_match(struct offers_tag x, struct offers_tag y)
+{
+    return x.commit != 0 && y.commit != 0 ? x.commit == y.commit : x.hash == y.hash;
 }
 
 /* --- withheld tasks --------------------------------------------------------------------------- */
@@ -214,7 +232,7 @@ static struct board_offer offers_row(const struct board_card *card, const struct
                             .reviewer = *board_reviewer_of(card, d)};
 
     for (size_t i = 0; i < card->tags.n; i++)
-        o.tags[i] = offers_tag_hash(card->tags.v[i]);
+        o.tags[i] = offers_tag_of(card->tags.v[i]);
     return o;
 }
 
@@ -326,7 +344,7 @@ struct offers_search {
     const struct board_machine *board;
     const struct mk_surfaces *surfaces;
     const struct board_match *match;
-    uint64_t tags[BOARD_TAGS_MAX], repository;
+    struct offers_tag tags[BOARD_TAGS_MAX], repository;
     struct board_removed removed[BOARD_REMOVED_MAX]; /* sorted by peer */
 };
 
@@ -341,9 +359,9 @@ static void offers_begin(struct offers_search *ret, const struct board_machine *
     ret->board = b;
     ret->surfaces = s;
     ret->match = match;
-    ret->repository = offers_tag_hash(match->repository);
+    ret->repository = offers_tag_of(match->repository);
     for (size_t i = 0; i < match->tags.n; i++)
-        ret->tags[i] = offers_tag_hash(match->tags.v[i]);
+        ret->tags[i] = offers_tag_of(match->tags.v[i]);
     for (size_t i = 0; i < match->removed.n; i++)
         ret->removed[i] = match->removed.v[i];
     mk_sort(ret->removed, match->removed.n, sizeof *ret->removed, offers_by_peer);
@@ -415,7 +433,7 @@ static bool offers_has_tag(const struct offers_search *q, const struct board_off
 {
     for (size_t i = 0; i < q->match->tags.n; i++)
         for (size_t k = 0; k < o->n_tags; k++)
-            if (q->tags[i] == o->tags[k])
+            if (offers_tags_match(q->tags[i], o->tags[k]))
                 return true;
     return q->match->tags.n == 0;
 }
@@ -425,7 +443,7 @@ static bool offers_is_elsewhere(const struct offers_search *q, const struct boar
     if (!o->names_repository || q->match->repository.n == 0)
         return false;
     for (size_t k = 0; k < o->n_tags; k++)
-        if (o->tags[k] == q->repository)
+        if (offers_tags_match(o->tags[k], q->repository))
             return false;
     return true;
 }

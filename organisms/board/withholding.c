@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define WITHHOLDING_DAYS_TO_1970 719468u /* from the first of March of the year 0 */
+#define WITHHOLDING_COMMIT 8u            /* hex digits in the tag of a repository */
 
 /* --- tags ------------------------------------------------------------------------------------- */
 
@@ -89,10 +90,39 @@ bool board_names_repository(struct board_tags tags)
     return false;
 }
 
+struct board_repository board_repository_of(struct mk_str tag)
+{
+    struct mk_str rest = tag;
+    struct board_repository r = {tag};
+
+    if (!withholding_skip(&rest, BOARD_REPOSITORY))
+        return (struct board_repository){0};
+    if (rest.n <= WITHHOLDING_COMMIT || rest.p[rest.n - WITHHOLDING_COMMIT - 1] != '@')
+        return r;
+    for (size_t i = tag.n - WITHHOLDING_COMMIT; i < tag.n; i++) {
+        const char c = tag.p[i];
+
+        if ((c < '0' || c > '9') && (c < 'a' || c > 'f'))
+            return (struct board_repository){tag};
+        r.commit = r.commit << 4 | (uint32_t)(c <= '9' ? c - '0' : c - 'a' + 10);
+    }
+    r.name.n -= WITHHOLDING_COMMIT + 1;
+    return r;
+}
+
+bool board_same_repository(struct mk_str x, struct mk_str y)
+{
+    const struct board_repository a = board_repository_of(x), b = board_repository_of(y);
+
+    if (a.commit != 0 && b.commit != 0)
+        return a.commit == b.commit;
+    return a.name.n > 0 && board_words_equal(a.name, b.name);
+}
+
 bool board_is_for_repository(struct board_tags tags, struct mk_str tag)
 {
     for (size_t i = 0; i < tags.n; i++)
-        if (board_words_equal(tags.v[i], tag))
+        if (board_words_equal(tags.v[i], tag) || board_same_repository(tags.v[i], tag))
             return true;
     return tag.n == 0 || !board_names_repository(tags);
 }

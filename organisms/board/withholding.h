@@ -11,7 +11,7 @@
 /* --- tags, which match in any case of their ASCII letters ------------------------------------- */
 
 #define BOARD_DEFERRED "deferred" /* alone, or followed by ":YYYY-MM-DD" */
-#define BOARD_REPOSITORY "repo:"  /* followed by a name */
+#define BOARD_REPOSITORY "repo:"  /* followed by a name, and perhaps by "@" and 8 hex digits */
 
 /** Reads "YYYY-MM-DD" as the unix time at which that day begins in UTC. False: no such day. */
 bool board_parse_day(uint64_t *ret_ms, struct mk_str text);
@@ -23,7 +23,15 @@ bool board_tag_has_bad_date(struct mk_str tag);
  * with a malformed one. */
 uint64_t board_postponed_until(struct board_tags tags);
 bool board_names_repository(struct board_tags tags);
-/** False if the tags name repositories, but none with this tag. An empty tag excludes nothing. */
+struct board_repository {
+    struct mk_str name; /* the tag without its commit; empty if it names no repository */
+    uint32_t commit;    /* how the hash of the first commit begins; 0: the tag does not say */
+};
+struct board_repository board_repository_of(struct mk_str tag);
+/** Do both tags name one repository? Their commits decide if both have one, since a fork may have
+ * another name. */
+bool board_same_repository(struct mk_str x, struct mk_str y);
+/** False if the tags name repositories, but not that of this tag. An empty tag excludes nothing. */
 bool board_is_for_repository(struct board_tags tags, struct mk_str tag);
 
 /* --- the rule --------------------------------------------------------------------------------- */

@@ -109,7 +109,7 @@ static const struct workspace_command *machine_decode(const struct mk_machine *m
 {
     static const uint32_t last[] = {workspace_command_EndHolds, workspace_command_Forget,
                                     workspace_command_ChangeMembers,
-                                    workspace_command_ImportEntries, workspace_command_Adopt};
+                                    workspace_command_ImportEntries, workspace_command_ReleaseEach};
     struct workspace_command c;
     struct mk_fault fault;
 
@@ -135,9 +135,14 @@ static int machine_dispatch(struct mk_machine *m, struct mk_apply *a, struct mk_
         return mk_refuse(a, "role: this key is a reader, and cannot change the workspace");
     switch ((enum workspace_command_tag)c->tag) {
     case workspace_command_Take:
-        return machine_answer(a, WORKSPACE_HOLDS, workspace_take(w, a, &c->u.take));
+        return machine_answer(a, WORKSPACE_HOLDS,
+                              workspace_take(w, a, &(struct workspace_take_in){c->u.take}));
+    case workspace_command_TakeIn:
+        return machine_answer(a, WORKSPACE_HOLDS, workspace_take(w, a, &c->u.take_in));
     case workspace_command_Release:
-        return machine_answer(a, WORKSPACE_HOLDS, workspace_release(a, &c->u.release));
+        return machine_answer(a, WORKSPACE_HOLDS, workspace_release(w, a, &c->u.release));
+    case workspace_command_ReleaseEach:
+        return machine_answer(a, WORKSPACE_HOLDS, workspace_release_each(w, a, &c->u.release_each));
     case workspace_command_Post:
         return workspace_post(w, a, &c->u.post);
     case workspace_command_Begin:
@@ -230,7 +235,7 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
 static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
                          struct mk_caps *io)
 {
-    mk_caps_put(io, workspace_holds_cap(s));
+    mk_caps_put(io, workspace_holds_cap(workspace_machine_of(m), s));
     mk_caps_put(io, workspace_mail_cap(workspace_machine_of(m)));
     mk_caps_put(io, workspace_artifacts_cap(workspace_machine_of(m), s));
     mk_caps_put(io, workspace_bytes_cap(workspace_machine_of(m)));

@@ -114,9 +114,13 @@ struct workspace_entries workspace_entries_of(struct mk_apply *a, unsigned surfa
 /** Schedules an expiry pass for that time, if it is in the future. */
 void workspace_wake_at(struct workspace_machine *w, const struct mk_apply *a, uint64_t ms);
 
-struct mk_cap workspace_holds_cap(const struct mk_surfaces *s);
-int workspace_take(struct workspace_machine *w, struct mk_apply *a, const struct workspace_take *c);
-int workspace_release(struct mk_apply *a, const struct workspace_release *c);
+struct mk_cap workspace_holds_cap(const struct workspace_machine *w, const struct mk_surfaces *s);
+int workspace_take(struct workspace_machine *w, struct mk_apply *a,
+                   const struct workspace_take_in *c);
+int workspace_release(const struct workspace_machine *w, struct mk_apply *a,
+                      const struct workspace_release *c);
+int workspace_release_each(const struct workspace_machine *w, struct mk_apply *a,
+                           const struct workspace_release_each *c);
 /** Ends those that are due, and all of the key `evicted`, which may be NULL. */
 void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a,
                             const struct mk_peer *evicted);

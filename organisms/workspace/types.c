@@ -8,12 +8,21 @@ MK_SEQ_DEFINE(workspace_attachments, mk_id, WORKSPACE_ATTACHMENTS_MAX, 0)
 MK_BLOB_DEFINE(workspace_data, WORKSPACE_CHUNK)
 MK_STRUCT_DEFINE(workspace_hold, "WorkspaceHold", WORKSPACE_HOLD_TABLE)
 MK_STRUCT_DEFINE(workspace_lapse, "WorkspaceLapse", WORKSPACE_LAPSE_TABLE)
+MK_TEXT_DEFINE(workspace_project, WORKSPACE_PROJECT_MAX, 0)
+MK_SEQ_DEFINE(workspace_roots, mk_u32, WORKSPACE_ROOTS_MAX, 0)
+MK_STRUCT_DEFINE(workspace_repository, "WorkspaceRepository", WORKSPACE_REPOSITORY_TABLE)
+MK_STRUCT_DEFINE(workspace_hold_key, "WorkspaceHoldKey", WORKSPACE_HOLD_KEY_TABLE)
+MK_SEQ_DEFINE(workspace_hold_keys, workspace_hold_key, WORKSPACE_HOLDS_OF_KEY, 0)
+MK_STRUCT_DEFINE(workspace_repository_hold, "WorkspaceRepositoryHold",
+                 WORKSPACE_REPOSITORY_HOLD_TABLE)
 MK_STRUCT_DEFINE(workspace_letter, "WorkspaceLetter", WORKSPACE_LETTER_TABLE)
 MK_STRUCT_DEFINE(workspace_copy, "WorkspaceCopy", WORKSPACE_COPY_TABLE)
 MK_STRUCT_DEFINE(workspace_artifact, "WorkspaceArtifact", WORKSPACE_ARTIFACT_TABLE)
 MK_STRUCT_DEFINE(workspace_place, "WorkspacePlace", WORKSPACE_PLACE_TABLE)
 MK_STRUCT_DEFINE(workspace_take, "WorkspaceTake", WORKSPACE_TAKE_TABLE)
 MK_STRUCT_DEFINE(workspace_release, "WorkspaceRelease", WORKSPACE_RELEASE_TABLE)
+MK_STRUCT_DEFINE(workspace_take_in, "WorkspaceTakeIn", WORKSPACE_TAKE_IN_TABLE)
+MK_STRUCT_DEFINE(workspace_release_each, "WorkspaceReleaseEach", WORKSPACE_RELEASE_EACH_TABLE)
 MK_STRUCT_DEFINE(workspace_begin, "WorkspaceBegin", WORKSPACE_BEGIN_TABLE)
 MK_STRUCT_DEFINE(workspace_put, "WorkspacePut", WORKSPACE_PUT_TABLE)
 MK_STRUCT_DEFINE(workspace_which, "WorkspaceWhich", WORKSPACE_WHICH_TABLE)
@@ -56,6 +65,9 @@ const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES] = {
     [WORKSPACE_MAIL_ARCHIVE] = {MK_SURFACE_MAP, "mail_archive", &mk_u64_type,
                                 &workspace_segment_type, .retain_bytes = RETAIN_BYTES,
                                 .since = WORKSPACE_FILES_SINCE},
+    [WORKSPACE_REPOSITORY_HOLDS] = {MK_SURFACE_MAP, "repository_holds", &workspace_hold_key_type,
+                                    &workspace_repository_hold_type, .retain_bytes = RETAIN_BYTES,
+                                    .since = WORKSPACE_REPOSITORIES_SINCE},
 };
 
 uint32_t workspace_chunks(uint32_t bytes)

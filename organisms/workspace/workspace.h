@@ -49,6 +49,32 @@ MK_STRUCT_DECLARE(workspace_hold, WORKSPACE_HOLD_TABLE)
     F(S, workspace_hold, hold)
 MK_STRUCT_DECLARE(workspace_lapse, WORKSPACE_LAPSE_TABLE)
 
+#define WORKSPACE_REPOSITORIES_SINCE 4u
+#define WORKSPACE_PROJECT_MAX 64u /* bytes of a repository's name */
+#define WORKSPACE_ROOTS_MAX 4u
+MK_TEXT_DECLARE(workspace_project)
+MK_SEQ_DECLARE(workspace_roots, mk_u32)
+/** A git repository. It is unknown if both are empty. */
+#define WORKSPACE_REPOSITORY_TABLE(F, S)                    \
+    F(S, workspace_project, name) /* that its team chose */ \
+    F(S, workspace_roots, roots)  /* how the hashes of its first commits begin */
+MK_STRUCT_DECLARE(workspace_repository, WORKSPACE_REPOSITORY_TABLE)
+#define WORKSPACE_HOLD_KEY_TABLE(F, S) \
+    F(S, workspace_name, name)         \
+    F(S, mk_u64, fence)
+MK_STRUCT_DECLARE(workspace_hold_key, WORKSPACE_HOLD_KEY_TABLE)
+MK_SEQ_DECLARE(workspace_hold_keys, workspace_hold_key)
+#define WORKSPACE_REPOSITORY_HOLD_TABLE(F, S) \
+    F(S, workspace_hold, hold)                \
+    F(S, workspace_repository, repository)
+MK_STRUCT_DECLARE(workspace_repository_hold, WORKSPACE_REPOSITORY_HOLD_TABLE)
+
+bool workspace_repository_is_known(const struct workspace_repository *r);
+/** Are they certain to be two? Names decide if both have one. Otherwise both need roots, and none
+ * in common. */
+bool workspace_repositories_differ(const struct workspace_repository *x,
+                                   const struct workspace_repository *y);
+
 /** Signed by its author with WORKSPACE_LETTER_TAG, for one deployment (mk_sign_value()). */
 #define WORKSPACE_LETTER_TABLE(F, S)                             \
     F(S, mk_peer, author)                                        \
@@ -123,6 +149,7 @@ enum {
     WORKSPACE_FILES,
     WORKSPACE_PENDING,
     WORKSPACE_MAIL_ARCHIVE,
+    WORKSPACE_REPOSITORY_HOLDS,
     WORKSPACE_SURFACES
 };
 extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
@@ -136,6 +163,13 @@ extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
 MK_STRUCT_DECLARE(workspace_take, WORKSPACE_TAKE_TABLE)
 #define WORKSPACE_RELEASE_TABLE(F, S) F(S, workspace_names, names) /* "**": all of the sender's */
 MK_STRUCT_DECLARE(workspace_release, WORKSPACE_RELEASE_TABLE)
+#define WORKSPACE_TAKE_IN_TABLE(F, S)      \
+    F(S, workspace_take, take)             \
+    F(S, workspace_repository, repository) \
+    F(S, mk_bool, only_here) /* holds in other repositories are no conflict */
+MK_STRUCT_DECLARE(workspace_take_in, WORKSPACE_TAKE_IN_TABLE)
+#define WORKSPACE_RELEASE_EACH_TABLE(F, S) F(S, workspace_hold_keys, holds)
+MK_STRUCT_DECLARE(workspace_release_each, WORKSPACE_RELEASE_EACH_TABLE)
 #define WORKSPACE_BEGIN_TABLE(F, S) \
     F(S, mk_id, artifact)           \
     F(S, mk_u32, bytes)             \
@@ -185,25 +219,28 @@ MK_STRUCT_DECLARE(workspace_adopt, WORKSPACE_ADOPT_TABLE)
 
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
-#define WORKSPACE_COMMAND_TABLE(F, S)                                             \
-    F(S, Take, 0, workspace_take, take)                                           \
-    F(S, Release, 1, workspace_release, release)                                  \
-    F(S, Post, 2, workspace_letter, post)                                         \
-    F(S, Begin, 3, workspace_begin, begin)                                        \
-    F(S, Put, 4, workspace_put, put)                                              \
-    F(S, Finish, 5, workspace_which, finish)                                      \
-    F(S, Drop, 6, workspace_which, drop)                                          \
-    F(S, Evict, 7, workspace_whose, evict)                                        \
-    F(S, EndHolds, 8, workspace_whose, end_holds)                                 \
-    F(S, Retain, 9, mk_unit, retain) /* this and the next came with revision 1 */ \
-    F(S, Forget, 10, workspace_forget, forget)                                    \
-    F(S, ImportMembers, 11, workspace_import, import_members)                     \
-    F(S, ChangeMembers, 12, workspace_change, change_members)                     \
-    F(S, ImportEntries, 13, workspace_import_entries, import_entries,             \
-      .since = MEMBERSHIP_DETAILS_SINCE)                                          \
-    F(S, Declare, 14, workspace_begin, declare, .since = WORKSPACE_FILES_SINCE)   \
-    F(S, Have, 15, workspace_have, have, .since = WORKSPACE_FILES_SINCE)          \
-    F(S, Adopt, 16, workspace_adopt, adopt, .since = WORKSPACE_FILES_SINCE)
+#define WORKSPACE_COMMAND_TABLE(F, S)                                                   \
+    F(S, Take, 0, workspace_take, take)                                                 \
+    F(S, Release, 1, workspace_release, release)                                        \
+    F(S, Post, 2, workspace_letter, post)                                               \
+    F(S, Begin, 3, workspace_begin, begin)                                              \
+    F(S, Put, 4, workspace_put, put)                                                    \
+    F(S, Finish, 5, workspace_which, finish)                                            \
+    F(S, Drop, 6, workspace_which, drop)                                                \
+    F(S, Evict, 7, workspace_whose, evict)                                              \
+    F(S, EndHolds, 8, workspace_whose, end_holds)                                       \
+    F(S, Retain, 9, mk_unit, retain) /* this and the next came with revision 1 */       \
+    F(S, Forget, 10, workspace_forget, forget)                                          \
+    F(S, ImportMembers, 11, workspace_import, import_members)                           \
+    F(S, ChangeMembers, 12, workspace_change, change_members)                           \
+    F(S, ImportEntries, 13, workspace_import_entries, import_entries,                   \
+      .since = MEMBERSHIP_DETAILS_SINCE)                                                \
+    F(S, Declare, 14, workspace_begin, declare, .since = WORKSPACE_FILES_SINCE)         \
+    F(S, Have, 15, workspace_have, have, .since = WORKSPACE_FILES_SINCE)                \
+    F(S, Adopt, 16, workspace_adopt, adopt, .since = WORKSPACE_FILES_SINCE)             \
+    F(S, TakeIn, 17, workspace_take_in, take_in, .since = WORKSPACE_REPOSITORIES_SINCE) \
+    F(S, ReleaseEach, 18, workspace_release_each, release_each,                         \
+      .since = WORKSPACE_REPOSITORIES_SINCE)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

@@ -12,6 +12,8 @@
 #include "gateway/calls/acts.h"
 #include "gateway/calls/approvals.h"
 #include "gateway/calls/call.h"
+#include "gateway/calls/moves.h"
+#include "gateway/calls/site.h"
 #include "gateway/directory/home.h"
 
 #include <mosaik/crypto.h>
@@ -106,7 +108,7 @@ static void acts_start_duty(struct door *d, json_t *record)
         return;
     c = door_call_new(d, tool);
     c->is_duty = true;
-    snprintf(c->worker, sizeof c->worker, "%s", web_get_text(record, "worker"));
+    snprintf(c->worker, sizeof c->worker, "%s", web_str(door_record_worker(record)).p);
     c->limit_ms = UINT64_MAX;
     c->record = json_incref(record);
 }
@@ -162,6 +164,7 @@ static bool acts_repeat(struct door_call *c, json_t *record)
                door_fail(c, "unknown", "the first call is still under way");
     c->record = json_incref(record);
     c->resumed = true;
+    door_site_resume(c);
     return true;
 }
 
@@ -194,6 +197,7 @@ static bool acts_ask(struct door_call *c, const struct door_found *about)
     json_t *ref = about != NULL
                       ? door_ref(about->surface->name, about->ref.index, &about->pointer.commit)
                       : NULL;
+    json_t *shown = json_copy(c->arguments);
     uint64_t cost = c->microusd;
     struct mk_buf text = {0};
 
@@ -203,7 +207,9 @@ static bool acts_ask(struct door_call *c, const struct door_found *about)
         mk_buf_printf(&text, ", for up to %" PRIu64 " micro-dollars ($%" PRIu64 ".%06" PRIu64 ")",
                       cost, cost / MICRO, cost % MICRO);
     mk_buf_put_str(&text, ". Allow this once?");
-    door_put_arguments(&text, c->arguments);
+    json_object_del(shown, DOOR_CHECKOUT);
+    door_put_arguments(&text, shown);
+    json_decref(shown);
     c->question = web_json_string(&text);
     json_decref(ref);
     return door_fail(c, "consent", "%s: no person has allowed it", c->tool->name);
@@ -230,6 +236,7 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
     if (!c->as_0_2 || web_has(c->arguments, "caller"))
         json_object_set_new(c->record, "caller", json_string(web_get_text(c->arguments, "caller")));
     json_object_set_new(c->record, "worker", json_string(door_worker(c)));
+    door_site_record(c);
     acts_sweep(c->door);
     acts_keep(c->door, c->record);
     acts_count(c->door, c->record);

@@ -1,6 +1,7 @@
 /* approvals.c - see approvals.h. */
 #include "gateway/calls/approvals.h"
 #include "gateway/calls/acts.h"
+#include "gateway/calls/site.h"
 #include "gateway/directory/home.h"
 
 #include <mosaik/crypto.h>
@@ -247,7 +248,8 @@ static json_t *approvals_shown(json_t *arguments)
 
     json_object_foreach(arguments, name, value)
     {
-        if (strcmp(name, "once") != 0 && strcmp(name, "caller") != 0)
+        if (strcmp(name, "once") != 0 && strcmp(name, "caller") != 0 &&
+            strcmp(name, DOOR_CHECKOUT) != 0)
             json_object_set_new(shown, name, door_shown(value, OPEN_BYTES_MAX, "not shown"));
     }
     return shown;

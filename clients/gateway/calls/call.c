@@ -2,7 +2,7 @@
 #include "gateway/calls/call.h"
 #include "gateway/calls/acts.h"
 #include "gateway/calls/member.h"
-#include "gateway/calls/scope.h"
+#include "gateway/calls/site.h"
 #include "gateway/calls/surfaces.h"
 #include "gateway/directory/home.h"
 
@@ -384,6 +384,10 @@ static void call_run(struct mk_task *t)
         c->began_ns = now;
     c->elapsed_ms = (now - c->began_ns) / MK_MS;
     c->again_ms = c->elapsed_ms + TICK_MS;
+    if (door_site_waits(c)) {
+        mk_timer_start(c->door->loop, &c->timer, c->began_ns + c->again_ms * MK_MS);
+        return;
+    }
     if (c->result == NULL && !c->sending)
         call_step(c);
     if (c->result == NULL && !door_before(c, c->limit_ms))
@@ -452,20 +456,12 @@ static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk
         return offered;
     if (extra != NULL)
         json_object_del(offered, "extra");
+    json_object_del(offered, DOOR_WORKTREE); /* also the tools take it that do not list it */
     checked = door_schema_check(schema, offered, raw, reterr);
     if (checked != NULL && extra != NULL)
         json_object_set(checked, "extra", extra);
     json_decref(offered);
     return checked;
-}
-
-static void call_set_worker(struct door_call *c, const struct door_request *r)
-{
-    c->worker_named = r->worker_named;
-    if (door_scope_rules(c) != DOOR_WORKERS_0_3)
-        memcpy(c->worker, r->worker, sizeof c->worker);
-    if (c->tool != NULL && c->tool->acquires && (!r->from_shell || r->worker_named))
-        door_worker_note_client(c->door, c->worker);
 }
 
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments)
@@ -475,7 +471,6 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
 
     c->request = r;
     c->raw = r->raw;
-    call_set_worker(c, r);
     c->as_0_2 = d->compatibility == DOOR_AS_0_2 ||
                 (d->compatibility == DOOR_AS_0_2_INFERRED && !r->from_shell);
     r->call = c;
@@ -488,8 +483,7 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
         door_fail(c, "not_found", "this build has no such tool");
     else if (c->arguments == NULL)
         door_fail(c, "argument", "%s", fault.text);
-    else if (c->tool->target != NULL)
-        door_once_scope(c);
+    door_site_begin(c, arguments);
 }
 
 void door_cancel(struct door_request *r)

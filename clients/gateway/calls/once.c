@@ -4,7 +4,9 @@
  * Over HTTP each token, or each subject of a JWT, has words of its own. A model still cannot know
  * which words it used in an earlier conversation, so a repeat says that it is one. */
 #include "gateway/calls/acts.h"
+#include "gateway/calls/connection.h"
 #include "gateway/calls/scope.h"
+#include "gateway/calls/site.h"
 
 #include <mosaik/crypto.h>
 
@@ -43,6 +45,7 @@ json_t *door_once_digest(json_t *arguments, const char *kept)
     json_object_foreach(arguments, name, value)
     {
         if (!(json_is_array(value) && json_array_size(value) == 0) && !json_is_false(value) &&
+            strcmp(name, DOOR_CHECKOUT) != 0 &&
             !(strcmp(name, "wait_s") == 0 && json_integer_value(value) == 0))
             json_object_set(said, name, value);
     }
@@ -105,6 +108,16 @@ static void once_narrow_to_worker(struct door_call *c, const char *worker)
         once_narrow(c, mk_tagged("door-worker", &label, 1));
 }
 
+static bool once_are_equal(json_t *x, json_t *y)
+{
+    json_t *of_x = door_once_digest(x, NULL), *of_y = door_once_digest(y, NULL);
+    const bool equal = json_equal(of_x, of_y);
+
+    json_decref(of_x);
+    json_decref(of_y);
+    return equal;
+}
+
 /* Has this call been made in its present scope? One that is under way may have no record yet. */
 static bool once_was_made(const struct door_call *c)
 {
@@ -114,10 +127,21 @@ static bool once_was_made(const struct door_call *c)
         return door_once_is_same(record, c->arguments);
     mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
         if (other != c && other->tool == c->tool && other->result == NULL &&
-            json_equal(other->arguments, c->arguments))
+            once_are_equal(other->arguments, c->arguments))
             return true;
     }
     return false;
+}
+
+/* The client may have followed its roots since the first call. */
+static bool once_has_moved(struct door_call *c)
+{
+    const struct door_connection *k = door_site_connection(c);
+    const json_t *record = once_record(c);
+
+    return k != NULL && k->id != 0 && k->roots != NULL && !door_site_is_pinned(c) &&
+           web_get_number(record, "connection") == k->id &&
+           (!web_has(record, "pinned") || web_has(record, "moved_to"));
 }
 
 /* Moves the call into that worker's scope if it repeats a call made there. */
@@ -128,7 +152,8 @@ static bool once_join(struct door_call *c, json_t *unscoped, const char *worker)
 
     c->arguments = json_copy(unscoped);
     once_narrow_to_worker(c, worker);
-    repeats = once_was_made(c) && door_scope_may_repeat(c, worker);
+    repeats = once_was_made(c) &&
+              (once_has_moved(c) || (!c->word_given && door_scope_may_repeat(c, worker)));
     json_decref(repeats ? own : c->arguments);
     if (!repeats)
         c->arguments = own;
@@ -154,11 +179,14 @@ static void once_find_first_attempt(struct door_call *c, json_t *unscoped)
 static void once_scope_by_worker(struct door_call *c)
 {
     const json_t *record = once_record(c);
+    const struct door_connection *k = door_site_connection(c);
     json_t *unscoped = json_copy(c->arguments);
 
     if (record == NULL || (web_has(record, "worker") && !web_is(record, "worker", door_worker(c))))
         once_narrow_to_worker(c, door_worker(c));
-    if (door_scope_rules(c) == DOOR_WORKERS_MIXED && !c->word_given && once_record(c) == NULL)
+    if (((door_scope_rules(c) == DOOR_WORKERS_MIXED && !c->word_given) ||
+         (k != NULL && k->roots != NULL)) &&
+        once_record(c) == NULL)
         once_find_first_attempt(c, unscoped);
     json_decref(unscoped);
 }

@@ -34,7 +34,9 @@ struct door_request {
     const int *pid;                 /* of the process that makes a raw call; NULL: this one */
     char worker[DOOR_WORKER_BYTES]; /* the label of the agent's worker that calls; may be empty */
     bool worker_named;              /* the user chose that label */
-    struct door_call *call;         /* private; NULL while none is in flight */
+    /* Of a caller on this machine. It has the worker then, in place of the two above. */
+    struct door_connection *connection;
+    struct door_call *call; /* private; NULL while none is in flight */
 };
 /** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments);

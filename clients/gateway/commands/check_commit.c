@@ -5,7 +5,8 @@
 #include "gateway/commands/commands.h"
 #include "gateway/commands/task_lines.h"
 #include "gateway/daemon/share.h"
-#include "workspace/workspace.h"
+#include "gateway/directory/checkout.h"
+#include "gateway/tools/reservations.h"
 
 #include <mosaik/loop.h>
 #include <mosaik/process.h>
@@ -95,30 +96,60 @@ static json_t *check_commit_ask(struct coa_tool *t, const struct door_options *o
     return items;
 }
 
-static const json_t *check_commit_find(const json_t *reservations, const char *path)
+static const json_t *check_commit_find(const json_t *reservations, struct mk_str path)
 {
-    for (size_t i = 0; i < json_array_size(reservations); i++) {
-        if (workspace_name_covers(web_get_str(json_array_get(reservations, i), "name"),
-                                  mk_str_of(path)))
-            return json_array_get(reservations, i);
+    const json_t *found = NULL;
+    struct mk_arena a = {0};
+    const struct mk_str composed = door_name_composed(&a, path);
+
+    for (size_t i = 0; found == NULL && i < json_array_size(reservations); i++) {
+        const struct mk_str name = web_get_str(json_array_get(reservations, i), "name");
+
+        if (workspace_name_covers(name, path) ||
+            workspace_name_covers(door_name_composed(&a, name), composed))
+            found = json_array_get(reservations, i);
     }
-    return NULL;
+    mk_arena_done(&a);
+    return found;
+}
+
+static void check_commit_explain_own(struct coa_tool *t, const char *root)
+{
+    struct mk_buf quoted = {0};
+
+    web_put(&quoted, json_text(mk_str_of(root)));
+    coa_tool_note(t,
+                  "That worker belongs to your agent, and may be your own MCP server, if it "
+                  "started in another "
+                  "directory. If you reserved the files yourself, pass worktree=%s in your calls "
+                  "from now on. "
+                  "First take your task again with it, which moves the task's files here; without "
+                  "a task, release them "
+                  "and reserve them with it. If you named that worker, set " DOOR_WORKER_VARIABLE
+                  " for git too.",
+                  mk_buf_text(&quoted));
+    mk_buf_done(&quoted);
 }
 
 /* The reserved name is another member's text, and a model reads this. So only the path is shown.
  * The label is one of this agent's own, since the workspace keeps none. */
 static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t *reservations)
 {
+    struct door_checkout checkout = {".", .prefix = ""};
+    bool same_agent = false;
     size_t conflicts = 0;
     const char *path;
     json_t *value;
 
+    door_checkout_find(t->loop, &checkout, ".", &t->arena);
     json_object_foreach(staged, path, value)
     {
-        const json_t *r = check_commit_find(reservations, path);
+        const json_t *r = check_commit_find(
+            reservations, mk_str_of(mk_arena_printf(&t->arena, "%s%s", checkout.prefix, path)));
         const char *label = web_get_text(r, "worker_label");
         struct mk_buf quoted = {0}, marks = {0};
 
+        same_agent |= web_has(r, "same_agent");
         if (r == NULL || ++conflicts > SHOWN_MAX)
             continue;
         web_put(&quoted, json_text(mk_str_of(path)));
@@ -131,6 +162,8 @@ static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t 
     }
     if (conflicts == 0)
         return 0;
+    if (same_agent)
+        check_commit_explain_own(t, checkout.root);
     return coa_tool_error(t, MK_EREFUSED,
                           "another worker has reserved %zu of the staged files; unstage them with "
                           "`git restore --staged`, wait, or ask that worker",

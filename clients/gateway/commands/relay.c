@@ -21,10 +21,11 @@ struct relay {
     struct coa_tool *tool;
     struct mk_input input;
     json_t *hello;
-    json_t *open;    /* [{request, repeats}] */
-    json_t *session; /* what a door must hear again: `initialize`, and subscriptions by URI */
-    json_t *held;    /* a message that came while there was no door */
-    bool ended;      /* the input */
+    json_t *open;     /* [{request, repeats}] */
+    json_t *session;  /* what a door must hear again: `initialize`, and subscriptions by URI */
+    json_t *held;     /* a message that came while there was no door */
+    bool initialized; /* the client has said so, and may be asked for its roots */
+    bool ended;       /* the input */
 };
 
 /* Calls fn with a message, or with each one of a batch. */
@@ -64,6 +65,7 @@ static void relay_note_sent(struct relay *r, json_t *message)
 
     if (web_is(message, "method", "notifications/cancelled"))
         relay_settle(r, json_object_get(params, "requestId"));
+    r->initialized |= web_is(message, "method", MCP_INITIALIZED);
     if (!web_has(message, "method") || !(json_is_string(id) || json_is_number(id)))
         return;
     if (web_is(message, "method", "tools/call"))
@@ -169,6 +171,9 @@ static void relay_replay(struct relay *r)
         json_object_set_new(copy, "id", json_string(REPLAY_ID));
         door_channel_send(&r->link.channel, "mcp", copy);
     }
+    if (r->initialized)
+        door_channel_send(&r->link.channel, "mcp",
+                          json_pack("{s:s,s:s}", "jsonrpc", "2.0", "method", MCP_INITIALIZED));
     relay_give_up(r, REPEATS_MAX, "The gateway exited each time that it received this request");
     for (size_t i = 0; i < json_array_size(r->open); i++) {
         json_t *entry = json_array_get(r->open, i);
@@ -241,9 +246,11 @@ int door_relay_stdio(struct coa_tool *t, const struct door_options *o)
     struct relay r = {
         {relay_received}, t, {relay_line, relay_input_end}, relay_hello(t, o, "mcp"), json_array(),
         json_object()};
-    int status = door_link_join(&r.link, t, r.hello);
     struct mk_fault fault;
+    int status;
 
+    web_set_number(r.hello, "connection", door_connection_id(t->loop));
+    status = door_link_join(&r.link, t, r.hello);
     coa_tool_catch_interrupt(t);
     if (status == 0)
         status = coa_tool_fail(t, mk_input_open(t->loop, &r.input, &spec, &fault), &fault);

@@ -96,7 +96,10 @@ static int service_mcp(struct coa_tool *t)
         return status;
     mk_loop_stop_on_signal(d->loop);
     door_worker_note(d, "", !http); /* without a socket there is no other worker */
-    status = http ? door_serve_http(d, t) : door_serve_stdio(d, t);
+    status =
+        http ? door_serve_http(d, t)
+             : door_serve_stdio(
+                   d, t, door_path_absolute(&t->arena, o.directory != NULL ? o.directory : "."));
     door_close(d);
     return status;
 }

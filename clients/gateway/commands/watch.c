@@ -6,8 +6,10 @@
 #include "gateway/commands/watch.h"
 #include "gateway/daemon/lifecycle.h"
 #include "gateway/daemon/share.h"
+#include "gateway/directory/checkout.h"
 #include "gateway/directory/cursors.h"
 #include "gateway/directory/home.h"
+#include "gateway/directory/repository.h"
 #include "gateway/directory/state.h"
 
 #include <internal/os.h>
@@ -269,12 +271,33 @@ static int watch_exec(struct watch *w, const char *command)
     return ran && status == WATCH_NONE ? WATCH_NEWS : status;
 }
 
+/* An agent may have entered a worktree without telling its MCP server, whose worker has the news
+ * then. False: this is no linked worktree of an opted-in repository. */
+static bool watch_try_main_checkout(struct watch *w)
+{
+    struct coa_tool *t = w->tool;
+    struct door_checkout here;
+
+    if (web_has(w->hello, "worker") || !door_checkout_find(t->loop, &here, ".", &t->arena) ||
+        strcmp(here.git, here.common) == 0 || door_project_tag(t->loop, ".", &t->arena) == NULL)
+        return false;
+    json_object_set_new(w->hello, "directory", door_setup_pack(here.common));
+    door_link_close(&w->link);
+    json_decref(w->after);
+    w->after = NULL;
+    w->state_path = NULL;
+    return true;
+}
+
 static int watch_hook(struct watch *w, const char *client)
 {
     struct coa_tool *t = w->tool;
+    int status = watch_wait(w);
     json_t *prompt;
 
-    if (watch_wait(w) != WATCH_NEWS) {
+    if (status == WATCH_REFUSED && web_has(w->summary, "worker") && watch_try_main_checkout(w))
+        status = watch_wait(w);
+    if (status != WATCH_NEWS) {
         web_print(t, json_object());
         return 0;
     }

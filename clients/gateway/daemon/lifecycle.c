@@ -8,6 +8,7 @@
 #include "gateway/directory/floor.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/proxy.h"
+#include "gateway/directory/repositories.h"
 #include "gateway/directory/served.h"
 #include "gateway/tools/news.h"
 #include "gateway/tools/offline.h"
@@ -271,6 +272,7 @@ void door_close(struct door *d)
         mk_network_close(d->net);
     mk_list_each_of (struct door_call, call, &d->calls, node)
         door_call_free(call);
+    door_repositories_free(d->workers.repositories);
     if (d->loop != NULL)
         mk_loop_turn(d->loop, 0); /* sends the farewells */
     mk_loop_free(d->loop);

@@ -5,7 +5,7 @@
  *     {stop: {}}                             {bye: "stopped"}, and the end of its process
  *     {yield: {}}                            the same with "replaced", if only clients keep it
  *     {hello: a setup, with protocol, kind,  {welcome: {secrets, note?}}
- *             build?, network?, proxy?, questions?}
+ *             build?, network?, proxy?, questions?, connection?}
  *   and after that
  *     {mcp: a message, or null for rubbish}  {mcp: a message}, also unasked
  *     {end: {}}, for the end of MCP's input  {bye: "done"}, once all calls are answered
@@ -110,10 +110,19 @@ static void sessions_yield(struct door_session *s, json_t *unused)
                       "`agent run` takes over");
 }
 
-/* Such a client is there for as long as its worker. Listeners, pages and hooks are not. */
-static bool sessions_is_worker(const struct door_session *s)
+/* Only an MCP server is there for as long as its worker. Listeners, pages and hooks are not. One of
+ * an earlier release has no id of its own. */
+static int sessions_connect(struct door_session *s, const json_t *hello, struct mk_fault *reterr)
 {
-    return s->kind != NULL && strcmp(s->kind, "mcp") == 0;
+    const json_t *folder =
+        json_object_get(hello, web_has(hello, "directory") ? "directory" : "folder");
+    uint64_t id = 0;
+
+    if (web_is(hello, "kind", "mcp") && !web_get_u64(&id, hello, "connection"))
+        id = door_connection_id(s->share->door->loop);
+    return door_connection_open(&s->connection, s->share->door,
+                                door_setup_unpack(json_object_get(hello, "worker"), &s->tool.arena),
+                                door_setup_unpack(folder, &s->tool.arena), id, reterr);
 }
 
 static void sessions_hello(struct door_session *s, json_t *hello)
@@ -123,21 +132,15 @@ static void sessions_hello(struct door_session *s, json_t *hello)
     int rv = door_share_admit(s->share, &note, hello, &fault);
 
     if (rv == 0)
-        rv = door_worker_resolve(
-            s->share->door, s->client.worker,
-            door_setup_unpack(json_object_get(hello, "worker"), &s->tool.arena),
-            door_setup_unpack(
-                json_object_get(hello, web_has(hello, "directory") ? "directory" : "folder"),
-                &s->tool.arena),
-            &fault);
+        rv = sessions_connect(s, hello, &fault);
     if (rv != 0 && rv != MK_ECLOSED)
         sessions_refuse(s, rv, fault.text);
     if (rv != 0)
         return;
-    s->client.worker_named = json_is_string(json_object_get(hello, "worker"));
+    s->client.connection = &s->connection;
+    memcpy(s->client.worker, s->connection.worker, sizeof s->client.worker);
+    s->client.worker_named = s->connection.named;
     s->kind = mk_arena_printf(&s->tool.arena, "%.16s", web_get_text(hello, "kind"));
-    if (sessions_is_worker(s))
-        door_worker_note(s->share->door, s->client.worker, 1);
     s->timeout_ms = (uint32_t)web_get_number(hello, "timeout_ms");
     s->client.brief = json_is_true(json_object_get(hello, "brief"));
     s->client.questions = web_get_number(hello, "questions");
@@ -233,15 +236,15 @@ static void sessions_call(struct door_session *s, json_t *asked)
                               .word = web_get_text(asked, "word"),
                               .timeout_ms = &s->timeout_ms,
                               .pid = &s->pid};
-    memcpy(c->request.worker, s->client.worker, sizeof c->request.worker);
     if (strcmp(s->kind, "command") == 0)
         door_worker_note(s->share->door, s->client.worker, 0);
     c->request.from_shell = !c->request.raw;
     c->request.unattended = json_is_true(json_object_get(asked, "unattended"));
-    c->request.worker_named = s->client.worker_named;
     if (json_is_true(json_object_get(asked, "by_owner"))) {
         memcpy(c->request.worker, DOOR_OWNER_WORKER, sizeof DOOR_OWNER_WORKER);
         c->request.worker_named = true;
+    } else {
+        c->request.connection = &s->connection;
     }
     mk_list_add_tail(&s->calls, &c->node);
     door_call(s->share->door, &c->request, web_get_text(asked, "tool"),
@@ -373,10 +376,7 @@ void door_session_close(struct door_session *s)
 {
     if (s->kind != NULL)
         s->share->used_ns = mk_now(s->share->door->loop);
-    if (sessions_is_worker(s))
-        door_worker_note(s->share->door, s->client.worker, -1);
-    if (sessions_is_worker(s) && !s->client.worker_named)
-        door_worker_cursors_moved(s->share->door, s->client.worker);
+    door_connection_close(&s->connection);
     door_http_close(s->http);
     door_rpc_drop_all(&s->client);
     sessions_cancel(s, NULL);

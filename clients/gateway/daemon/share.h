@@ -11,6 +11,7 @@
 #ifndef DOOR_SHARE_H
 #define DOOR_SHARE_H
 
+#include "gateway/calls/connection.h"
 #include "gateway/daemon/channel.h"
 #include "gateway/daemon/lifecycle.h"
 #include "gateway/protocols/rpc.h"
@@ -62,6 +63,7 @@ struct door_session {
     int pid;
     const char *kind; /* NULL before its hello */
     uint32_t timeout_ms;
+    struct door_connection connection; /* open after its hello */
     struct door_client client;
     bool input_ended;
     struct mk_list calls;

@@ -2,6 +2,8 @@
  * and prints lines of a key and a text. */
 #include "gateway/directory/git.h"
 
+#include <signal.h>
+
 #define GIT_LINE_MAX 1024u
 #define GIT_DEADLINE_NS (120 * MK_S) /* enough to walk millions of commits */
 
@@ -19,12 +21,14 @@
     "g() { git -C \"$folder\" -c core.fsmonitor= -c core.hooksPath=/dev/null \"$@\"; }\n"        \
     "say() { printf '%s %s\\n' \"$1\" \"${2%%$nl*}\"; }\n"
 
+static const char git_setting[] =
+    GIT_PRELUDE "say project \"$(g config --local --includes --get coalition.project)\"\n"
+                "say remote \"$(g config --get remote.origin.url)\"\n";
+
 /* The roots are those of the main branch, so a worktree on an orphan branch agrees with the others.
  * The root of the first parents leads, since merging another history leaves it in place. In a
  * shallow clone, a commit may only seem to have no parents. */
-static const char git_identity[] = GIT_PRELUDE
-    "say project \"$(g config --get coalition.project)\"\n"
-    "say remote \"$(g config --get remote.origin.url)\"\n"
+static const char git_history[] = GIT_PRELUDE
     "for ref in refs/remotes/origin/main refs/heads/main refs/remotes/origin/master "
     "refs/heads/master refs/remotes/origin/HEAD main-worktree/HEAD HEAD; do\n"
     "  tip=$(g rev-parse -q --verify \"$ref^{commit}\") && break\n"
@@ -81,8 +85,6 @@ static void git_line(struct mk_process *p, struct mk_str line, int status)
     if (json_object_getn(g->facts, key.p, key.n) == NULL)
         json_object_setn_new(g->facts, key.p, key.n, json_array());
     json_array_append_new(json_object_getn(g->facts, key.p, key.n), json_text(line));
-    if (g->changed != NULL)
-        g->changed(g);
 }
 
 static void git_stop(struct door_git *g)
@@ -98,8 +100,8 @@ static void git_ended(struct mk_process *p, int status)
 
     (void)status;
     git_stop(g);
-    if (g->changed != NULL)
-        g->changed(g);
+    if (g->ended != NULL)
+        g->ended(g);
 }
 
 static void git_overdue(struct mk_timer *t)
@@ -107,16 +109,30 @@ static void git_overdue(struct mk_timer *t)
     git_ended(&mk_container_of(t, struct door_git, deadline)->process, MK_ETIMEDOUT);
 }
 
+static bool git_has_run; /* then SIGCHLD's handler may be the loop's */
+
+bool door_git_is_harmless(void)
+{
+    struct sigaction now;
+
+    return git_has_run || sigaction(SIGCHLD, NULL, &now) != 0 || now.sa_handler == SIG_DFL ||
+           now.sa_handler == SIG_IGN;
+}
+
 void door_git_ask(struct door_git *g, struct mk_env *loop, enum door_git_question question,
                   const char *folder, const char *known)
 {
+    static const char *const scripts[] = {[DOOR_GIT_SETTING] = git_setting,
+                                          [DOOR_GIT_HISTORY] = git_history,
+                                          [DOOR_GIT_STATE] = git_state};
+
+    git_has_run = true;
     door_git_close(g);
     g->facts = json_object();
     g->process = (struct mk_process){git_line, git_ended};
     g->deadline.cb = git_overdue;
     g->running =
-        mk_process_open(loop, &g->process, question == DOOR_GIT_IDENTITY ? git_identity : git_state,
-                        '\n', GIT_LINE_MAX, NULL) == 0 &&
+        mk_process_open(loop, &g->process, scripts[question], '\n', GIT_LINE_MAX, NULL) == 0 &&
         mk_process_write(&g->process, mk_str_of(folder)) == 0 &&
         mk_process_write(&g->process, mk_str_of(known != NULL ? known : "")) == 0;
     if (g->running)

@@ -13,17 +13,18 @@
 #include <mosaik/world.h>
 
 enum door_git_question {
-    /* `project`, which comes first and may be empty; `remote`; and, unless the history is empty or
-     * cut off, `tip` with each `root`. In place of the roots comes `same`, if those of the commit
-     * `known` still hold. */
-    DOOR_GIT_IDENTITY,
+    /* `project`, from the repository's own configuration, and origin's URL as `remote`. */
+    DOOR_GIT_SETTING,
+    /* `tip` and each `root`, unless the history is empty or cut off. In place of the roots comes
+     * `same`, if those of the commit `known` still hold. */
+    DOOR_GIT_HISTORY,
     /* `branch`, `commit`, `remote`, and `pushed` and `uncommitted`, which are "yes" or "no". */
     DOOR_GIT_STATE,
 };
 
-/** All zero but for `changed` at first. It stays in place until door_git_close(). */
+/** All zero but for `ended` at first. It stays in place until door_git_close(). */
 struct door_git {
-    void (*changed)(struct door_git *g); /* a fact has come, or git has ended; may be NULL */
+    void (*ended)(struct door_git *g); /* may be NULL */
     json_t *facts;
     bool running;
     struct mk_process process;
@@ -35,6 +36,9 @@ void door_git_ask(struct door_git *g, struct mk_env *loop, enum door_git_questio
                   const char *folder, const char *known);
 /** Ends git if it runs, and frees the facts. No callback follows. */
 void door_git_close(struct door_git *g);
+/** False: the gateway is part of a program that waits for its own children by SIGCHLD, whose
+ * handler a question would replace. */
+bool door_git_is_harmless(void);
 /** The first text of that key, or ""; lent. */
 struct mk_str door_git_fact(const json_t *facts, const char *key);
 

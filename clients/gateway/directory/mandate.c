@@ -64,6 +64,7 @@ MK_SEQ_DEFINE(door_allowed_calls, door_allowed_call, SCOPES_MAX, 0)
     F(S, door_folders, folders)  \
     F(S, mk_text, compatibility) \
     F(S, mk_bool, offline)       \
+    F(S, mk_bool, git_results)   \
     F(S, door_may, may)          \
     F(S, door_spend, spend)      \
     F(S, door_allowed_calls, call)
@@ -174,7 +175,8 @@ static json_t *mandate_folders(const struct door_mandate *m)
 static int mandate_check_top_level(struct coa_tree *table, struct mk_fault *reterr)
 {
     static const char *const misplaced[] = {"may.compatibility", "spend.compatibility",
-                                            "may.offline", "spend.offline"};
+                                            "may.offline",       "spend.offline",
+                                            "may.git_results",   "spend.git_results"};
 
     for (size_t i = 0; i < MK_COUNT(misplaced); i++) {
         struct coa_tree *key = coa_tree_at(table, misplaced[i]);
@@ -246,7 +248,7 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
 
 json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr)
 {
-    static const struct door_mandate defaults = {.until = INT64_MAX};
+    static const struct door_mandate defaults = {.until = INT64_MAX, .git_results = true};
     static const struct coa_form form = {&door_mandate_type, &defaults, .shorten = mandate_shorten,
                                          .check = mandate_check};
     struct mk_arena arena = {0};
@@ -263,6 +265,8 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
                             json_stringn(m.compatibility.p, m.compatibility.n));
     if (mandate != NULL && m.offline)
         json_object_set_new(mandate, "offline", json_true());
+    if (mandate != NULL && !m.git_results)
+        json_object_set_new(mandate, "git_results", json_false());
     if (mandate != NULL && m.call.n > 0)
         mandate_put_calls(mandate, &m.call, &arena);
     mk_arena_done(&arena);

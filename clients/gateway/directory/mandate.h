@@ -10,9 +10,9 @@
 #define DOOR_INBOX "inbox"
 
 /** {until, may: {tool: "confirm 5/h", write: {surface: rate}}, folders, per_act, per_day,
- * confirm_over, compatibility?, offline?, calls?: [{role, name, rate, layout}]} of a file's text;
- * given. The rates of calls are also in may.call, by "ROLE NAME". NULL: reterr has the place and
- * the rule. */
+ * confirm_over, compatibility?, offline?, git_results?, calls?: [{role, name, rate, layout}]} of a
+ * file's text; given. The rates of calls are also in may.call, by "ROLE NAME". NULL: reterr has the
+ * place and the rule. */
 json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr);
 bool door_mandate_is_rate(struct mk_str text);
 bool door_mandate_offers(const json_t *mandate, const char *tool);

@@ -11,8 +11,9 @@
 #include <string.h>
 
 #define REPOSITORY_DIGITS 8u
-#define REPOSITORY_NAME_MAX 50u /* bytes that leave room in a tag for "repo:", '@' and the digits \
-                                 */
+#define REPOSITORY_NAME_MAX                                               \
+    50u /* bytes that leave room in a tag for "repo:", '@' and the digits \
+         */
 
 static bool repository_is_hash(const char *text)
 {
@@ -90,60 +91,72 @@ static bool repository_has_ended(void *g)
     return !((const struct door_git *)g)->running;
 }
 
-/* The history is walked only if the value needs it. */
-static bool repository_has_tag(void *arg)
+/* Given. */
+static json_t *repository_ask(struct mk_env *loop, enum door_git_question question,
+                              const char *root)
 {
-    const struct door_git *g = arg;
+    struct door_git git = {0};
+    json_t *facts;
 
-    return !g->running || (web_has(g->facts, "project") &&
-                           !door_project_lacks_commit(door_git_fact(g->facts, "project")));
+    door_git_ask(&git, loop, question, root, NULL);
+    mk_loop_run_until(loop, repository_has_ended, &git, UINT32_MAX);
+    facts = json_incref(git.facts);
+    door_git_close(&git);
+    return facts;
 }
 
 /* Clones agree on the remote's name more often than on their folders'. */
-static const char *repository_propose(const struct door_checkout *c, const json_t *facts,
-                                      struct mk_arena *a)
+static const char *repository_propose(struct mk_env *loop, const struct door_checkout *c,
+                                      struct mk_str remote, struct mk_arena *a)
 {
-    struct mk_str name = door_remote_name(a, door_git_fact(facts, "remote"));
+    json_t *history = repository_ask(loop, DOOR_GIT_HISTORY, c->root);
+    struct mk_str name = door_remote_name(a, remote);
+    const char *value;
 
     if (name.n == 0)
         name = door_remote_name(a, mk_str_of(c->common));
-    return mk_arena_printf(a, "%s@%.*s", repository_name(a, name, REPOSITORY_NAME_MAX),
-                           (int)REPOSITORY_DIGITS, door_git_fact(facts, "root").p);
+    value = mk_arena_printf(a, "%s@%.*s", repository_name(a, name, REPOSITORY_NAME_MAX),
+                            (int)REPOSITORY_DIGITS, door_git_fact(history, "root").p);
+    json_decref(history);
+    return value;
 }
 
 int door_project_find(struct mk_env *loop, struct door_project *ret, const char *folder,
                       struct mk_arena *a, struct mk_fault *reterr)
 {
     struct door_checkout checkout;
-    struct door_git git = {0};
     struct mk_str set;
+    json_t *setting;
 
     if (!door_checkout_find(loop, &checkout, folder, a))
         return mk_fault(reterr, MK_EINVALID, "%s is in no git repository", folder);
-    door_git_ask(&git, loop, DOOR_GIT_IDENTITY, checkout.root, NULL);
-    mk_loop_run_until(loop, repository_has_ended, &git, UINT32_MAX);
-    set = mk_arena_str(a, mk_str_trim(door_git_fact(git.facts, "project")));
+    setting = repository_ask(loop, DOOR_GIT_SETTING, checkout.root);
+    set = mk_arena_str(a, mk_str_trim(door_git_fact(setting, "project")));
     *ret = (struct door_project){
-        checkout.root, set.n > 0 ? set.p : repository_propose(&checkout, git.facts, a), set.n > 0};
-    door_git_close(&git);
+        checkout.root,
+        set.n > 0 ? set.p
+                  : repository_propose(loop, &checkout, door_git_fact(setting, "remote"), a),
+        set.n > 0};
+    json_decref(setting);
     return 0;
 }
 
 const char *door_project_tag(struct mk_env *loop, const char *folder, struct mk_arena *a)
 {
     struct door_checkout checkout;
-    struct door_git git = {0};
-    json_t *repository;
+    json_t *setting, *history = NULL, *repository;
     const char *tag;
 
     if (!door_checkout_find(loop, &checkout, folder, a))
         return NULL;
-    door_git_ask(&git, loop, DOOR_GIT_IDENTITY, checkout.root, NULL);
-    mk_loop_run_until(loop, repository_has_tag, &git, UINT32_MAX);
+    setting = repository_ask(loop, DOOR_GIT_SETTING, checkout.root);
+    if (door_project_lacks_commit(door_git_fact(setting, "project")))
+        history = repository_ask(loop, DOOR_GIT_HISTORY, checkout.root);
     repository =
-        door_repository_of(door_git_fact(git.facts, "project"), json_object_get(git.facts, "root"));
+        door_repository_of(door_git_fact(setting, "project"), json_object_get(history, "root"));
     tag = web_has(repository, "tag") ? mk_arena_str(a, web_get_str(repository, "tag")).p : NULL;
     json_decref(repository);
-    door_git_close(&git);
+    json_decref(history);
+    json_decref(setting);
     return tag;
 }

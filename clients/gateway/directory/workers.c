@@ -48,6 +48,7 @@ void door_workers_done(struct door_workers *w)
     json_decref(w->worktrees);
     json_decref(w->presence);
     json_decref(w->reservations);
+    json_decref(w->moves);
 }
 
 /* What a directory keeps when it is renamed; given. Inodes are reused, so it is NULL on a file

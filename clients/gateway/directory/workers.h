@@ -37,10 +37,14 @@ static inline bool door_place_is_clone(enum door_place place)
 /** All zero at first. */
 struct door_workers {
     enum door_worker_rules rules;
-    json_t *worktrees;         /* workers.json */
-    json_t *presence;          /* by label: {connections, seen_ms} */
-    json_t *reservations;      /* the index of tools/reservations.c */
-    size_t reservations_limit; /* the size at which that is rebuilt */
+    json_t *worktrees;            /* workers.json */
+    json_t *presence;             /* by label: {connections, seen_ms} */
+    json_t *reservations;         /* the index of tools/reservations.c */
+    size_t reservations_limit;    /* the size at which that is rebuilt */
+    json_t *moves;                /* the index of calls/moves.c */
+    uint64_t repository_holds_ns; /* when the hosts were first asked for that map; or 0 */
+    struct door_connection *connections;
+    struct door_repositories *repositories; /* NULL until they are needed */
 };
 /** Reads workers.json. */
 void door_workers_open(struct door *d);

@@ -107,6 +107,7 @@ static void mcp_initialize(struct door_exchange *x)
     x->client->greeted = true;
     x->client->batches = asked.n > 0 && mcp_has_batches(asked);
     x->client->can_elicit = door_mcp_can_elicit(json_object_get(x->params, "capabilities"));
+    x->client->has_roots = web_has(json_object_get(x->params, "capabilities"), "roots");
     json_object_set_new(result, "protocolVersion",
                         json_string(mcp_is_legacy(asked) ? asked.p : legacy[0]));
     json_object_set_new(result, "serverInfo", mcp_server_info());
@@ -218,11 +219,12 @@ void door_mcp_cancel(struct door_client *client, const json_t *id)
     }
 }
 
-/* Of all notifications and responses, only a cancellation and a person's answer matter. */
+/* Of all notifications and responses, only a cancellation, a person's answer and roots matter. */
 static void mcp_notice(struct door_client *client, json_t *message)
 {
     json_t *cancelled = json_object_get(json_object_get(message, "params"), "requestId");
 
+    door_mcp_notice_roots(client, message);
     if (web_is(message, "method", "notifications/cancelled"))
         (client->cancels != NULL ? client->cancels : door_mcp_cancel)(client, cancelled);
     mk_list_each_of (struct door_exchange, x, &client->exchanges, node) {

@@ -212,7 +212,8 @@ static void tools_start(struct door_exchange *x, enum consent consent)
                                        .trace = strlen(trace) == TRACEPARENT_BYTES ? trace : NULL};
     memcpy(x->request.worker, x->client->worker, sizeof x->request.worker);
     x->request.worker_named = x->client->worker_named;
-    if (!x->client->read_only)
+    x->request.connection = x->client->connection;
+    if (!x->client->read_only && x->client->connection == NULL)
         door_worker_note(x->client->door, x->client->worker, 0);
     door_call(x->client->door, &x->request, tools_name(x), json_object_get(x->params, "arguments"));
     /* Its first step comes later, so a call that is turned away here has done nothing. */

@@ -57,6 +57,9 @@ struct door_client {
     const uint32_t *timeout_ms; /* NULL: the door's */
     char worker[DOOR_WORKER_BYTES];
     bool worker_named;
+    struct door_connection *connection; /* NULL over HTTP */
+    bool has_roots;                     /* by `initialize` */
+    uint64_t roots_question;            /* the id of the last roots/list; or 0 */
 };
 
 /** A request, from its arrival to its response. */
@@ -108,6 +111,7 @@ void door_rpc_send(struct door_client *client, json_t *members);
 /* --- the protocols ---------------------------------------------------------------------------- */
 
 #define MCP_META "io.modelcontextprotocol/"
+#define MCP_INITIALIZED "notifications/initialized"
 #define MCP_TOOLS_CHANGED "notifications/tools/list_changed"
 #define MCP_RESOURCES_CHANGED "notifications/resources/list_changed"
 #define DOOR_WORD_KEY "coalition/once" /* in a call's `_meta`: door_request.word */
@@ -139,6 +143,11 @@ json_t *door_consent_state(const struct mk_id *key, const char *caller, const js
 bool door_consent_holds(const struct mk_id *key, const char *caller, const json_t *params,
                         uint64_t now_ms);
 
+/** Sends roots/list if the client offers it. */
+void door_mcp_ask_roots(struct door_client *client);
+/** For each notification and response of a client. */
+void door_mcp_notice_roots(struct door_client *client, const json_t *message);
+
 /* MCP's methods, in mcp_tools.c and mcp_resources.c. */
 void door_mcp_list_tools(struct door_exchange *x);
 void door_mcp_call_tool(struct door_exchange *x);
@@ -152,7 +161,7 @@ void door_mcp_unsubscribe(struct door_exchange *x);
 
 /* --- the transports: each runs the loop until it is stopped, and returns an exit status ------ */
 
-int door_serve_stdio(struct door *d, struct coa_tool *t);
+int door_serve_stdio(struct door *d, struct coa_tool *t, const char *folder);
 int door_serve_http(struct door *d, struct coa_tool *t);
 
 /** A parameter of a request's query, not decoded; lent as m is. Empty without it. */

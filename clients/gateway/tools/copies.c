@@ -6,6 +6,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/offline.h"
+#include "gateway/tools/reservations.h"
 #include "gateway/tools/tasks/tasks.h"
 #include "gateway/tools/workspace.h"
 
@@ -63,6 +64,7 @@ static void copies_follow_all(struct door_call *c, bool retry)
     }
     for (size_t i = 0; i < MK_COUNT(workspace); i++)
         copies_follow(d, door_workspace(d, workspace[i]), retry);
+    copies_follow(d, door_repository_holds(c, &(bool){false}), retry);
     copies_follow(d, door_surface_named(&d->catalog, MK_STR(DOOR_MEMORY)), retry);
     door_need_names(c); /* these copies are small, and save themselves */
 }

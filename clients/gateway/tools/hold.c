@@ -2,8 +2,11 @@
  *
  * A hold states its end, so it needs no renewal and outlives the door. The record keeps that end,
  * which makes a resumed call the same command. */
+#include "gateway/calls/connection.h"
+#include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
+#include "gateway/calls/site.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/tasks/claims.h"
@@ -11,6 +14,7 @@
 #include <mosaik/values.h>
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #define AGAIN_MS 500u /* after a conflict that the copy does not show */
 #define HOLD_ANEW "You do not hold them. Call again with a new `once`, or with none."
@@ -22,19 +26,67 @@ struct hold_state {
 };
 DOOR_CALL_STATE(hold_state, NULL)
 
+static bool hold_next_in_repository(const struct door_call *c, const struct door_surface *placed,
+                                    struct door_held *io)
+{
+    struct workspace_repository_hold value;
+    struct workspace_hold_key key;
+    struct mk_bytes key_bytes, value_bytes;
+    struct mk_arena a = {0};
+    const struct workspace_repository own = door_reservations_repository(c, &a);
+    bool found = false;
+
+    while (!found && mk_archive_each(door_present(placed), &io->cursor, &key_bytes, &value_bytes))
+        found = mk_decode(&key, &workspace_hold_key_type, key_bytes, NULL, NULL) == 0 &&
+                mk_decode(&value, &workspace_repository_hold_type, value_bytes, &a, NULL) == 0 &&
+                workspace_repository_is_known(&value.repository);
+    if (found) {
+        const struct workspace_repository *r = &value.repository;
+
+        io->name = key.name;
+        io->hold = value.hold;
+        io->is_elsewhere = workspace_repositories_differ(&own, r);
+        if (r->name.n > 0)
+            (void)snprintf(io->repository, sizeof io->repository, "%.*s", (int)r->name.n,
+                           r->name.p);
+        else
+            (void)snprintf(io->repository, sizeof io->repository, "%08" PRIx32, r->roots.v[0]);
+    }
+    mk_arena_done(&a);
+    return found;
+}
+
+static bool hold_has_repository(const struct door_surface *placed, const struct door_held *h)
+{
+    struct mk_arena a = {0};
+    const struct workspace_hold_key key = {h->name, h->hold.fence};
+    struct mk_bytes value;
+    const bool has = mk_archive_get(door_present(placed),
+                                    mk_encode_in(&a, &workspace_hold_key_type, &key), &value) == 0;
+
+    mk_arena_done(&a);
+    return has;
+}
+
 bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io)
 {
+    const struct door_surface *placed = door_workspace(c->door, WORKSPACE_REPOSITORY_HOLDS);
+    const bool has_copy = placed != NULL && door_has_part(placed, DOOR_WHOLE) &&
+                          mk_archive_status(placed->archive)->error == 0;
+    bool found = !io->in_holds && has_copy && hold_next_in_repository(c, placed, io);
     struct mk_bytes key, value;
 
-    while (mk_archive_each(door_present(s), &io->cursor, &key, &value)) {
-        if (mk_decode(&io->name, &workspace_name_type, key, NULL, NULL) == 0 &&
-            mk_decode(&io->hold, &workspace_hold_type, value, NULL, NULL) == 0) {
-            io->is_own = door_reservation_is_own(c, io->name, &io->hold);
-            io->record = door_reservation_record(c->door, io->name, &io->hold);
-            return true;
-        }
+    if (!found && !io->in_holds)
+        *io = (struct door_held){.in_holds = true};
+    while (!found && mk_archive_each(door_present(s), &io->cursor, &key, &value))
+        found = mk_decode(&io->name, &workspace_name_type, key, NULL, NULL) == 0 &&
+                mk_decode(&io->hold, &workspace_hold_type, value, NULL, NULL) == 0 &&
+                !(has_copy && hold_has_repository(placed, io));
+    if (found) {
+        io->is_own = door_reservation_is_own(c, io->name, &io->hold);
+        io->record = door_reservation_record(c->door, io->name, &io->hold);
     }
-    return false;
+    return found;
 }
 
 json_t *door_holds_of(struct door_call *c, const struct door_surface *holds)
@@ -67,28 +119,68 @@ static bool hold_names(struct door_call *c, struct workspace_names *ret)
     return true;
 }
 
-/* Of the holds in the way, the one that ends last. One of the agent's other workers comes first,
- * since the workspace would not refuse that. */
-static bool hold_find_conflict(const struct door_call *c, const struct door_surface *s,
-                               struct workspace_names names,
-                               bool (*overlap)(struct mk_str, struct mk_str), struct door_held *ret,
-                               size_t *ret_which)
+/* The fence of the worker's hold of that name in its repository; 0: it has none. */
+static uint64_t hold_own_fence(const struct door_call *c, const struct door_surface *s,
+                               struct mk_str name)
 {
-    *ret = (struct door_held){0};
     for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
-        const bool precedes = (h.record != NULL) == (ret->record != NULL)
-                                  ? h.hold.until_ms > ret->hold.until_ms
-                                  : h.record != NULL;
+        if (h.is_own && !h.is_elsewhere && mk_str_eq(h.name, name))
+            return h.hold.fence;
+    }
+    return 0;
+}
 
-        for (size_t i = 0; i < names.n && !h.is_own && precedes; i++) {
-            if (overlap(names.v[i], h.name)) {
-                *ret = h;
-                *ret_which = i;
-                break;
-            }
+struct hold_conflict {
+    struct door_held with;
+    struct mk_str wanted;
+    /* The workspace would not refuse it: the holder is another of the agent's workers, or has the
+     * name in another form of Unicode. */
+    bool is_local;
+};
+
+/* Of the holds in the way, the one that ends last. A local one comes first. */
+static bool hold_find_conflict(struct door_call *c, const struct door_surface *s,
+                               struct workspace_names names,
+                               bool (*overlap)(struct mk_str, struct mk_str),
+                               struct hold_conflict *ret)
+{
+    *ret = (struct hold_conflict){0};
+    for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
+        const struct mk_str composed = door_name_composed(&c->arena, h.name);
+
+        if (h.is_own || (h.is_elsewhere && door_site_tag(c).n > 0))
+            continue;
+        for (size_t i = 0; i < names.n; i++) {
+            const struct mk_str wanted = door_name_composed(&c->arena, names.v[i]);
+            const bool as_written = overlap(names.v[i], h.name);
+            const bool is_local = h.record != NULL || !as_written;
+
+            if (!as_written && ((mk_str_eq(wanted, names.v[i]) && mk_str_eq(composed, h.name)) ||
+                                h.hold.until_ms <= door_time_ms(s) || !overlap(wanted, composed)))
+                continue;
+            if ((is_local == ret->is_local ? h.hold.until_ms > ret->with.hold.until_ms
+                                           : is_local) &&
+                !(h.is_elsewhere && hold_own_fence(c, s, names.v[i]) != 0))
+                *ret = (struct hold_conflict){h, names.v[i], is_local};
         }
     }
-    return ret->hold.until_ms > 0;
+    return ret->with.hold.until_ms > 0;
+}
+
+static const char *hold_advice(struct door_call *c, const struct door_held *by)
+{
+    if (door_site_is_pinned(c) && !web_has(by->record, "pinned") && by->record != NULL &&
+        web_get_number(by->record, "connection") == door_site_connection(c)->id)
+        return "Your client has reserved it without `worktree`. If that was you, take your task "
+               "again with `worktree`, which moves its files; or first release it without "
+               "`worktree`.";
+    if (door_site_tag(c).n > 0 && door_repository_holds(c, &(bool){false}) == NULL)
+        return "Do not edit it yet. The holder may be in another repository, but the hosts can "
+               "tell "
+               "only once all are upgraded. A new call with wait_s waits until it is free.";
+    return "Do not edit it yet. A new call with wait_s waits until it is free; or do other work, "
+           "or "
+           "write to the holder.";
 }
 
 static void hold_refuse(struct door_call *c, const struct door_surface *s,
@@ -97,7 +189,7 @@ static void hold_refuse(struct door_call *c, const struct door_surface *s,
     const struct mk_head *head = mk_archive_head(door_present(s));
     const uint64_t minutes = mk_max(1, door_minutes_until(s, by->hold.until_ms));
     json_t *holder = door_name_of(c->door, &by->hold.holder);
-    const char *label = web_get_text(by->record, "worker");
+    const char *label = web_str(door_record_worker(by->record)).p;
     json_t *name = json_stringn(by->name.p, by->name.n);
 
     door_act_settle(c);
@@ -105,8 +197,7 @@ static void hold_refuse(struct door_call *c, const struct door_surface *s,
               "names: %s%s%s holds what overlaps %.*s for %" PRIu64 " min more; you got none",
               json_string_value(holder), label[0] != '\0' ? "/" : "", label, (int)wanted.n,
               wanted.p, minutes);
-    door_advise(c, "Do not edit it yet. A new call with wait_s waits until it is free; or do other "
-                   "work, or write to the holder.");
+    door_advise(c, hold_advice(c, by));
     json_object_update_new(json_object_get(c->result, "error"),
                            json_pack("{s:o,s:I,s:I,s:o,s:o}", "held_by", holder, "minutes_left",
                                      (json_int_t)minutes, "until_ms", (json_int_t)by->hold.until_ms,
@@ -114,7 +205,7 @@ static void hold_refuse(struct door_call *c, const struct door_surface *s,
                                      "untrusted", door_shown(name, WORKSPACE_NAME_MAX, "")));
     door_mark(c->door, json_object_get(c->result, "error"), "held_by", &by->hold.holder);
     json_object_set(json_object_get(c->result, "error"), "worker_label",
-                    json_object_get(by->record, "worker"));
+                    door_record_worker(by->record));
     json_decref(name);
 }
 
@@ -122,22 +213,18 @@ static void hold_conclude(struct door_call *c, const struct door_surface *s,
                           struct workspace_names names, bool takes)
 {
     const struct mk_head *head = mk_archive_head(door_present(s));
-    struct workspace_hold hold;
-    struct mk_bytes value;
     uint64_t fence = 0;
 
     for (size_t i = 0; takes && i < names.n; i++) {
-        struct mk_bytes key = mk_encode_in(&c->arena, &workspace_name_type, &names.v[i]);
+        const uint64_t own = hold_own_fence(c, s, names.v[i]);
 
-        if (mk_archive_get(door_present(s), key, &value) != 0 ||
-            mk_decode(&hold, &workspace_hold_type, value, NULL, NULL) != 0 ||
-            !door_reservation_is_own(c, names.v[i], &hold)) {
+        if (own == 0) {
             door_act_settle(c);
             door_fail(c, "stale", "names: the hold has ended already");
             door_advise(c, HOLD_ANEW);
             return;
         }
-        fence = mk_max(fence, hold.fence);
+        fence = mk_max(fence, own);
     }
     c->result =
         json_pack("{s:o,s:o*,s:o}", "ref", door_ref(s->name, head->index, &head->commit), "fence",
@@ -153,12 +240,13 @@ static bool hold_names_have(struct workspace_names names, struct mk_str name)
     return false;
 }
 
-/* The names to release without ending what another worker has. Programs without workers reserve in
- * one place and release in another, so for them the exact name counts. */
-static struct workspace_names hold_releasable(struct door_call *c, const struct door_surface *s,
-                                              struct workspace_names names)
+/* It must not end what another worker has, or what this one has in another repository. Programs
+ * without workers reserve in one place and release in another, so for them the exact name counts.
+ */
+static void hold_release(struct door_call *c, struct door_surface *s, struct workspace_names names)
 {
-    struct mk_str *own = mk_arena_take(&c->arena, WORKSPACE_NAMES_MAX * sizeof *own);
+    struct door_held *own = mk_arena_take(&c->arena, WORKSPACE_NAMES_MAX * sizeof *own);
+    struct workspace_command command = {workspace_command_Release, .u.release = {names}};
     const bool all = hold_names_have(names, MK_STR("**"));
     bool spares = false;
     size_t n = 0;
@@ -167,23 +255,18 @@ static struct workspace_names hold_releasable(struct door_call *c, const struct 
         if (!mk_peer_eq(&h.hold.holder, &c->door->key.peer) ||
             (!all && !hold_names_have(names, h.name)))
             continue;
-        if (!h.is_own && (all || !door_scope_may_end(c, web_get_str(h.record, "worker"))))
+        if ((!h.is_own && (all || !door_scope_may_end(c, web_str(door_record_worker(h.record))))) ||
+            (!all && h.is_elsewhere && door_site_tag(c).n > 0))
             spares = true;
         else if (n++ < WORKSPACE_NAMES_MAX)
-            own[n - 1] = h.name;
+            own[n - 1] = h;
     }
     hold_state(c)->partial = spares && n > WORKSPACE_NAMES_MAX;
-    return spares ? (struct workspace_names){own, mk_min(n, WORKSPACE_NAMES_MAX)} : names;
-}
-
-static void hold_release(struct door_call *c, struct door_surface *s, struct workspace_names names)
-{
-    const struct workspace_command command = {workspace_command_Release,
-                                              .u.release = {hold_releasable(c, s, names)}};
-
+    if (spares)
+        command = door_reservations_release(own, mk_min(n, WORKSPACE_NAMES_MAX), &c->arena);
     if (!door_act_begin(c, json_object(), NULL))
         return;
-    if (command.u.release.names.n > 0)
+    if (!spares || n > 0)
         door_send(c, s->component, &workspace_command_type, &command);
     else
         hold_conclude(c, s, names, /* takes= */ false);
@@ -210,12 +293,43 @@ static json_t *hold_note(struct door_call *c, struct workspace_take take)
                      hold_ends_with_task(c) ? json_true() : NULL);
 }
 
+/* A record is found by name and end, so two workers that have one name in different repositories
+ * need different ends. */
+static uint64_t hold_distinct_end(struct door_call *c, struct workspace_names names,
+                                  uint64_t until_ms)
+{
+    struct workspace_hold hold = {c->door->key.peer, until_ms};
+
+    for (size_t i = 0; i < names.n;) {
+        const json_t *other = door_reservation_record(c->door, names.v[i++], &hold);
+
+        if (other != NULL && !mk_str_is(web_str(door_record_worker(other)), door_worker(c))) {
+            hold.until_ms++;
+            i = 0;
+        }
+    }
+    return hold.until_ms;
+}
+
+static struct workspace_command hold_command(struct door_call *c, struct workspace_take take)
+{
+    const struct workspace_take_in in = {take, door_reservations_repository(c, &c->arena),
+                                         door_site_tag(c).n > 0};
+
+    if (workspace_repository_is_known(&in.repository) &&
+        door_repository_holds(c, &(bool){false}) != NULL)
+        return (struct workspace_command){workspace_command_TakeIn, .u.take_in = in};
+    return (struct workspace_command){workspace_command_Take, .u.take = take};
+}
+
 static void hold_take(struct door_call *c, struct door_surface *s, struct workspace_names names,
                       uint64_t ms)
 {
     /* The minutes count from the try that succeeds, however long the call has waited. */
-    const struct workspace_take take = {names, c->resumed ? web_get_number(c->record, "until_ms")
-                                                          : door_time_ms(s) + ms};
+    const struct workspace_take take = {
+        names, c->resumed ? web_get_number(c->record, "until_ms")
+                          : hold_distinct_end(c, names, door_time_ms(s) + ms)};
+    const struct workspace_command command = hold_command(c, take);
 
     if (take.until_ms <= door_time_ms(s)) {
         door_act_settle(c);
@@ -223,8 +337,7 @@ static void hold_take(struct door_call *c, struct door_surface *s, struct worksp
         door_advise(c, HOLD_ANEW);
     } else if (door_act_begin(c, hold_note(c, take), NULL)) {
         door_reservations_note(c->door, c->record);
-        door_send(c, s->component, &workspace_command_type,
-                  &(struct workspace_command){workspace_command_Take, .u.take = take});
+        door_send(c, s->component, &workspace_command_type, &command);
     }
 }
 
@@ -241,14 +354,14 @@ static void hold_step(struct door_call *c)
                             : web_get_number(c->arguments, "minutes") * DOOR_MINUTE_MS;
     const uint64_t wait_ms = COA_SECOND_MS * web_get_number(c->arguments, "wait_s");
     const bool waits = door_before(c, wait_ms), named = door_need_names(c);
+    const bool current = door_reservations_are_current(c);
     struct workspace_names names;
-    struct door_held conflict;
+    struct hold_conflict conflict;
     uint64_t version;
-    size_t which = 0;
     bool taken;
 
     c->limit_ms = wait_ms + c->door->timeout_ms;
-    if (!hold_names(c, &names) || !door_need_time(c, s))
+    if (!hold_names(c, &names) || !door_need_time(c, s) || !current)
         return;
     if (c->sent && c->status != MK_ESTALE) {
         if (!door_workspace_shows(c, s, &version))
@@ -265,14 +378,14 @@ static void hold_step(struct door_call *c)
         return;
     }
     /* A workspace before revision 2 refuses more names. */
-    taken = hold_find_conflict(c, s, names, workspace_names_conflict, &conflict, &which) ||
-            (c->sent && !waits &&
-             hold_find_conflict(c, s, names, workspace_names_overlap, &conflict, &which));
-    if (taken && waits && (conflict.record != NULL || conflict.hold.until_ms > door_time_ms(s)))
+    taken =
+        hold_find_conflict(c, s, names, workspace_names_conflict, &conflict) ||
+        (c->sent && !waits && hold_find_conflict(c, s, names, workspace_names_overlap, &conflict));
+    if (taken && waits && (conflict.is_local || conflict.with.hold.until_ms > door_time_ms(s)))
         return;
-    if (taken && !waits && (c->sent || conflict.record != NULL)) {
+    if (taken && !waits && (c->sent || conflict.is_local)) {
         if (named)
-            hold_refuse(c, s, &conflict, names.v[which]);
+            hold_refuse(c, s, &conflict.with, conflict.wanted);
     } else if (!c->sent || !door_before(c, hold_state(c)->again_ms)) {
         hold_state(c)->again_ms = c->elapsed_ms + AGAIN_MS;
         hold_take(c, s, names, ms);
@@ -285,6 +398,7 @@ static bool hold_refresh(struct door_call *c, json_t *io)
     bool coming = false;
 
     json_object_del(io, "holds");
+    door_repository_holds(c, &coming);
     if (door_peek(c->door, holds, &coming) != NULL)
         json_object_set_new(io, "holds", door_holds_of(c, holds));
     return !coming || door_patience_ended(c);

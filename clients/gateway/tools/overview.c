@@ -72,6 +72,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
         {&board_surfaces_v5[BOARD_TRANSFERS], "changed authors of archived tasks", "tasks"},
         {&board_surfaces_v5[BOARD_CLAIMS], "outcomes of recent claims", "tasks"},
         {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
+        {&workspace_surfaces[WORKSPACE_REPOSITORY_HOLDS], "reservations by repository", "hold"},
         {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},
         {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},
         {&workspace_surfaces[WORKSPACE_ARTIFACTS], "attached files", "fetch"},

@@ -2,8 +2,10 @@
  * (page.h). */
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/member.h"
+#include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/page.h"
+#include "gateway/tools/reservations.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/workspace.h"
@@ -319,9 +321,12 @@ static json_t *data_holds(struct door_call *c, const struct door_surface *s)
 
         if (h.hold.until_ms <= door_time_ms(s) || ++total > DOOR_PAGE_LIST_MAX)
             continue;
-        row = json_pack("{s:s%,s:o,s:I}", "name", h.name.p, h.name.n, "by",
-                        door_page_worker(c->door, &h.hold.holder, web_get_str(h.record, "worker")),
-                        "until_ms", (json_int_t)h.hold.until_ms);
+        row = json_pack(
+            "{s:s%,s:o,s:I}", "name", h.name.p, h.name.n, "by",
+            door_page_worker(c->door, &h.hold.holder, web_str(door_record_worker(h.record))),
+            "until_ms", (json_int_t)h.hold.until_ms);
+        if (h.repository[0] != '\0')
+            json_object_set_new(row, "repository", json_string(h.repository));
         json_array_append_new(list, door_mark(c->door, row, "by", &h.hold.holder));
     }
     return door_page_list(list, total);
@@ -391,6 +396,7 @@ static void data_view(struct door_call *c)
     struct door_board v;
     json_t *view;
 
+    door_repository_holds(c, &coming);
     door_peek(c->door, door_board_traces(c->door), &coming);
     if (!door_board_view(&v, c) || (coming && !door_patience_ended(c)))
         return;

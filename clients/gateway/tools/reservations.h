@@ -18,6 +18,21 @@ bool door_reservation_is_own(const struct door_call *c, struct mk_str name,
 /** May the call's worker have a reservation that it made during a task? */
 bool door_reservations_any_for_task(const struct door_call *c);
 
+/** Follows the map `repository_holds`, whose copy door_holds_next() uses. NULL: that is not here.
+ * *io_coming is then set, unless the hosts seem to be too old for it. */
+struct door_surface *door_repository_holds(struct door_call *c, bool *io_coming);
+/** The call's repository; lent from a. */
+struct workspace_repository door_reservations_repository(const struct door_call *c,
+                                                         struct mk_arena *a);
+/** The command that gives back these reservations of the agent, and no other; lent from a. */
+struct workspace_command door_reservations_release(const struct door_held *v, size_t n,
+                                                   struct mk_arena *a);
+/** A name or path in Unicode's composed form, which macOS may have decomposed; lent from a or name.
+ */
+struct mk_str door_name_composed(struct mk_arena *a, struct mk_str name);
+
+/** Has the copy of `repository_holds` all that this gateway has written, if there is one? */
+bool door_reservations_are_current(struct door_call *c);
 /** Must the call wait before it relies on the copy of `holds`, since that lacks a command which is
  * under way for another worker, or for the end of a task? */
 bool door_reservations_are_changing(const struct door_call *c, const struct door_surface *holds);

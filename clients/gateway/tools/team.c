@@ -2,6 +2,7 @@
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
+#include "gateway/tools/reservations.h"
 #include "gateway/tools/workspace.h"
 #include "gateway/tools/tasks/tasks.h"
 
@@ -111,6 +112,7 @@ bool door_team(struct door_call *c, json_t **ret)
     coming = !door_need_member_list(c);
     has_names = door_peek(d, names, &coming) != NULL;
     has_holds = door_peek(d, holds, &coming) != NULL;
+    door_repository_holds(c, &coming);
     has_tasks = c->offline ? traces != NULL : door_peek_part(d, traces, DOOR_HEAD, &coming) != NULL;
     if (has_tasks && !door_board_peek(&board, c)) {
         has_tasks = false;

@@ -347,6 +347,8 @@ bool door_put_held(struct door_call *c, json_t *you)
     struct door_board board;
     bool coming = false;
 
+    if (web_has(may, "hold"))
+        door_repository_holds(c, &coming);
     if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL)
         json_object_set_new(you, "holds", door_holds_of(c, holds));
     if (web_has(may, "take_task") &&

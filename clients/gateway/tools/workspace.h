@@ -43,10 +43,14 @@ struct door_held {
     struct mk_id cursor;
     struct mk_str name;
     struct workspace_hold hold;
-    bool is_own;          /* of the call's worker */
-    const json_t *record; /* door_reservation_record() */
+    bool is_own;                                /* of the call's worker */
+    const json_t *record;                       /* door_reservation_record() */
+    char repository[WORKSPACE_PROJECT_MAX + 1]; /* its name or first commit; "" if it is unknown */
+    bool is_elsewhere;                          /* that is certain not to be the call's */
+    bool in_holds;                              /* the cursor has passed `repository_holds` */
 };
-/** Steps through the copy of `holds`, which may have some that have run out. *io begins all zero.
+/** Steps through the copies of `holds` and `repository_holds`, which may have some that have run
+ * out. *io begins all zero.
  */
 bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io);
 /** [{name, minutes_left, fence}] of the agent, from the copy of `holds`; given. */

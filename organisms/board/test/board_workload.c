@@ -198,9 +198,15 @@ static struct mk_bytes any_text(struct workload *w)
 
 static struct board_tags any_tags(struct workload *w)
 {
-    const struct mk_str all[] = {MK_STR("c"),      MK_STR("é"),     MK_STR("É"),
-                                 MK_STR("C"),      MK_STR("c+"),    MK_STR("deferred"),
-                                 MK_STR("repo:a"), MK_STR("Repo:B")};
+    const struct mk_str all[] = {MK_STR("c"),
+                                 MK_STR("é"),
+                                 MK_STR("É"),
+                                 MK_STR("C"),
+                                 MK_STR("c+"),
+                                 MK_STR("deferred"),
+                                 MK_STR("repo:a@0000000a"),
+                                 MK_STR("Repo:B"),
+                                 MK_STR("repo:b@0000000b")};
     const struct mk_str *v = mk_arena_copy(&w->arena, all, sizeof all);
 
     return (struct board_tags){v + choose(w, 7), choose(w, 5) / 2};
@@ -364,7 +370,7 @@ static struct board_match any_match(struct workload *w)
     return (struct board_match){any_tags(w),
                                 {r, choose(w, 2)},
                                 {&r->peer, 1},
-                                choose(w, 2) == 0 ? MK_STR("repo:b") : MK_STR("")};
+                                choose(w, 2) == 0 ? MK_STR("repo:b@0000000a") : MK_STR("")};
 }
 
 /* Asking changes nothing, so it can follow every step, for every key. */

@@ -211,6 +211,10 @@ void door_tasks_refuse(const struct door_board *v, const struct board_card *card
                            door_task_is_mine(v, card)
                        ? "You hold it. End that with coalition_finish_task."
                        : next[board_stage_at(card, v->copy.now_ms)]);
+    if (card->stage.tag == board_stage_Held && board_is_worker(card, &c->door->key.peer) &&
+        !door_task_is_mine(v, card))
+        door_advise(c, "Another worker of your agent has it. If that is you, pass its `worktree`. "
+                       "Otherwise leave it; coalition_take_task without `task` finds a free one.");
     if (card->stage.tag == board_stage_Blocked && card->stuck != 0)
         door_advise(c, "A task that it waits for has failed or was cancelled. Its author can "
                        "reopen that, or change `after` with coalition_update_task.");

@@ -1,6 +1,8 @@
 /* claims.c - see claims.h. */
 #include "gateway/tools/tasks/claims.h"
 
+#include "gateway/calls/connection.h"
+#include "gateway/calls/moves.h"
 #include "gateway/tools/reservations.h"
 
 #include <string.h>
@@ -25,6 +27,7 @@ void door_claim_watch(const struct door_board *v, const struct board_card *card,
     web_set_number(record, "due", mk_wall_ms(v->call->door->loop) + v->terms->longest_claim);
     web_set_number(record, "fence", card->fence);
     web_set_number(record, "extend_ms", extend_ms);
+    door_moves_renew(v->call);
 }
 
 bool door_claim_is_watched(const json_t *record)
@@ -68,26 +71,27 @@ bool door_claim_is_ending(const struct door *d, const struct mk_id *task)
 static bool claims_release_files(struct door_call *c)
 {
     struct door_surface *s = door_workspace(c->door, WORKSPACE_HOLDS);
-    struct mk_str names[WORKSPACE_NAMES_MAX];
+    struct door_held files[WORKSPACE_NAMES_MAX];
+    struct workspace_command command;
     bool coming = false;
     uint64_t index;
     size_t n = 0;
 
-    if (door_peek(c->door, s, &coming) == NULL || door_reservations_are_changing(c, s))
+    if (door_peek(c->door, s, &coming) == NULL || !door_reservations_are_current(c) ||
+        door_reservations_are_changing(c, s))
         return false;
     if (c->sent_to == s->component &&
         (c->status == 0 ? !door_workspace_shows(c, s, &index)
                         : door_before(c, claims_state(c)->release_ms)))
         return false;
-    for (struct door_held h = {0}; n < MK_COUNT(names) && door_holds_next(c, s, &h);) {
+    for (struct door_held h = {0}; n < MK_COUNT(files) && door_holds_next(c, s, &h);) {
         if (h.is_own && web_has(h.record, "for_task"))
-            names[n++] = h.name;
+            files[n++] = h;
     }
     claims_state(c)->release_ms = c->elapsed_ms + RETRY_MS;
+    command = door_reservations_release(files, n, &c->arena);
     if (n > 0)
-        door_send(
-            c, s->component, &workspace_command_type,
-            &(struct workspace_command){workspace_command_Release, .u.release = {{names, n}}});
+        door_send(c, s->component, &workspace_command_type, &command);
     return n == 0;
 }
 
@@ -98,6 +102,8 @@ static uint64_t claims_absence_ms(const struct door_call *c)
 
     if (json_is_integer(client))
         return c->door->is_connected(c->door->share, client) ? 0 : UINT64_MAX;
+    if (web_has(c->record, "pinned") && door_connection_is_open(c->door, c->record))
+        return 0;
     return door_worker_absence_ms(c->door, door_worker(c));
 }
 

@@ -1,7 +1,9 @@
 /* finish.c - the tool `finish_task`. */
+#include "gateway/calls/moves.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/checkout.h"
 #include "gateway/tools/tasks/claims.h"
 
 static bool tasks_hands_in(const json_t *arguments)
@@ -67,7 +69,9 @@ static bool finish_is_allowed(const struct door_board *v, const struct board_car
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
 
     return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer) &&
-           (!detail.worker.some || door_scope_may_end(v->call, detail.worker.v));
+           (!detail.worker.some ||
+            door_scope_may_end(v->call, door_moves_claimant(v->call->door, &card->id, card->fence,
+                                                            detail.worker.v)));
 }
 
 static void finish_warn_if_outdated(const struct door_board *v, const struct mk_id *task)
@@ -82,14 +86,19 @@ static void finish_warn_if_outdated(const struct door_board *v, const struct mk_
                                          "add a note if your result does not cover it."));
 }
 
+static struct mk_bytes finish_result(const struct door_board *v)
+{
+    return mk_str_bytes(
+        door_result_text(v->call, v->has_details ? BOARD_TEXT_MAX : BOARD_BODY_MAX));
+}
+
 /* Since the first call, the agent may have handed in another result under another `once`. */
 static bool finish_is_of_another_call(const struct door_board *v, const struct board_trace *trace)
 {
     struct door_call *c = v->call;
-    const struct mk_bytes result = mk_str_bytes(web_get_str(c->arguments, "result"));
 
     return c->resumed && v->has_details && tasks_hands_in(c->arguments) &&
-           !mk_bytes_eq(trace->body, board_excerpt(result, &c->arena));
+           !mk_bytes_eq(trace->body, board_excerpt(finish_result(v), &c->arena));
 }
 
 static void tasks_finish(struct door_call *c)
@@ -133,11 +142,14 @@ static void tasks_finish(struct door_call *c)
                                                           : "a reason over 1024 bytes")) ||
         !door_cites_with_tasks(c, &s.cites, door_tasks_posting(&v, card)))
         return;
+    door_moves_adopt(c, &card->id, card->fence);
     if (!finish_is_allowed(&v, card)) {
         if (door_board_confirm(c))
             door_tasks_refuse(&v, card, "you do not hold it");
         return;
     }
+    if (tasks_hands_in(c->arguments))
+        s.result = finish_result(&v);
     s.task = card->id;
     s.fence = card->fence;
     command = tasks_ending(&v, &s);

@@ -4,6 +4,7 @@
  * Nobody is told of their own action. */
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
+#include "gateway/calls/site.h"
 #include "gateway/tools/tasks/hints.h"
 #include "gateway/tools/tasks/withheld.h"
 
@@ -55,7 +56,7 @@ static bool news_ended_by_me(struct news *n, const struct board_card *card,
     if (!card->last.some || !mk_peer_eq(&card->last.v.by, n->me))
         return false;
     if (door_task_was_returned(card))
-        return door_task_label_is_own(n->view, &detail->former);
+        return door_task_label_is_own(n->view, card, &detail->former);
     /* A verdict of its owner, or of another worker of its key, is news to the one that held it. */
     for (uint32_t i = news_is_me(n, &card->former) ? detail->records : 0; i > 0; i--) {
         const struct board_record *r = door_task_record(n->view, &card->id, i - 1);
@@ -74,7 +75,9 @@ static const char *news_of_offer(const struct news *n, const struct board_card *
     if (!board_is_offered(detail, n->me) || (!detail->assignee.some && n->view->skips_ready) ||
         door_task_is_held_back(n->view, card) || door_task_stage(n->view, card) != board_stage_Open)
         return NULL;
-    return detail->assignee.some ? "assigned" : "ready";
+    if (detail->assignee.some)
+        return "assigned";
+    return board_is_for_repository(card->tags, door_site_tag(n->view->call)) ? "ready" : NULL;
 }
 
 /* A result that was reviewed has an earlier trace than the task's end. */
@@ -94,9 +97,9 @@ static const char *news_of_state(struct news *n, const struct board_card *card,
 {
     const bool author = mk_peer_eq(&card->author, n->me);
     const bool worker =
-        news_is_me(n, &card->worker) && door_task_label_is_own(n->view, &detail->worker);
+        news_is_me(n, &card->worker) && door_task_label_is_own(n->view, card, &detail->worker);
     const bool was_mine =
-        news_is_me(n, &card->former) && door_task_label_is_own(n->view, &detail->former);
+        news_is_me(n, &card->former) && door_task_label_is_own(n->view, card, &detail->former);
     const bool ended_by_me = news_ended_by_me(n, card, detail);
     const bool lost = ended_by_me && news_last_is(card, board_cause_Lapsed);
     const bool redo = was_mine && news_last_is(card, board_cause_Redo);
@@ -156,7 +159,7 @@ static void news_gather_records(struct news *n, const struct board_card *card,
                                 const struct board_detail *detail)
 {
     const bool holds =
-        news_is_me(n, &card->worker) && door_task_label_is_own(n->view, &detail->worker);
+        news_is_me(n, &card->worker) && door_task_label_is_own(n->view, card, &detail->worker);
     const bool named = news_is_me(n, &detail->assignee) || news_is_me(n, &detail->reviewer);
     const bool author = mk_peer_eq(&card->author, n->me);
     /* The holder was shown all that came before its claim. */

@@ -1,6 +1,7 @@
 /* post.c - the tool `post_task`. */
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/checkout.h"
 #include "kit/numbers.h"
 
 #include <mosaik/refusal.h>
@@ -41,7 +42,8 @@ static bool tasks_plan(struct door_board *v, struct board_command *ret)
     if (!door_tasks_bytes(c, &p.text, "text", BOARD_TEXT_MAX) ||
         !door_tasks_attachments(c, &p.attachments) || !door_cites_with_tasks(c, &p.cites, NULL) ||
         (post_has_links(c->arguments) && !door_tasks_light_view(v, c)) ||
-        !door_tasks_fields(v, &p.fields, &(uint16_t){0}))
+        !door_tasks_fields(v, &p.fields, &(uint16_t){0}) ||
+        !door_tasks_tag_repository(v, &p.fields))
         return false;
     if (!v->has_details && (!post_is_plain(&p) || mk_str_is(p.worker, BOARD_OWNER_LABEL)) &&
         !door_tasks_light_view(v, c))
@@ -74,6 +76,7 @@ static void tasks_posted(struct door_call *c)
         if (v.pending == pending)
             c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref", ref, "id",
                                   MK_HEX(&card->id));
+        door_tasks_warn_if_untagged(c, card);
     } else if (web_is(json_object_get(c->result, "error"), "code", "not_found")) {
         const struct mk_id id = web_get_id(c->record, "task"); /* posted, and archived since */
 

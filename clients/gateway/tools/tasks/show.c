@@ -1,4 +1,5 @@
 /* show.c - how tasks are shown: rows, and the tool `tasks` (tasks.h). */
+#include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
@@ -77,9 +78,12 @@ struct mk_str door_task_label(const struct door_board *v)
     return mk_str_of(door_worker(v->call));
 }
 
-bool door_task_label_is_own(const struct door_board *v, const struct board_opt_label *claim)
+bool door_task_label_is_own(const struct door_board *v, const struct board_card *card,
+                            const struct board_opt_label *claim)
 {
-    return !claim->some || door_scope_includes(v->call, claim->v);
+    return !claim->some ||
+           door_scope_includes(
+               v->call, door_moves_claimant(v->call->door, &card->id, card->fence, claim->v));
 }
 
 bool door_task_is_mine(const struct door_board *v, const struct board_card *card)
@@ -89,7 +93,7 @@ bool door_task_is_mine(const struct door_board *v, const struct board_card *card
     if (!board_is_worker(card, &v->call->door->key.peer))
         return false;
     detail = board_copy_detail(&v->copy, &card->id);
-    return door_task_label_is_own(v, &detail.worker);
+    return door_task_label_is_own(v, card, &detail.worker);
 }
 
 struct mk_str door_task_label_for(const struct door_board *v, const struct board_card *card)
@@ -258,9 +262,11 @@ json_t *door_tasks_held(const struct door_board *v)
     return rows;
 }
 
-static bool show_shares_label(const void *call, struct mk_str label)
+static bool show_shares_label(const void *arg, const struct board_card *card, struct mk_str label)
 {
-    return door_scope_includes(call, label);
+    const struct door_call *c = arg;
+
+    return door_scope_includes(c, door_moves_claimant(c->door, &card->id, card->fence, label));
 }
 
 /* --- one task --------------------------------------------------------------------------------- */

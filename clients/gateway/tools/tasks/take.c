@@ -1,8 +1,10 @@
 /* take.c - the tool `take_task`, and renewing its claim. */
 #include "gateway/tools/tasks/take.h"
 
+#include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
+#include "gateway/calls/site.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/claims.h"
 #include "gateway/tools/tasks/pages.h"
@@ -116,7 +118,11 @@ static void tasks_refuse_claim(const struct door_board *v, const struct board_ca
 
 bool door_take_match(struct door_call *c, struct board_match *io)
 {
-    return door_tasks_tags(c, &io->tags);
+    if (!door_tasks_tags(c, &io->tags))
+        return false;
+    if (!board_names_repository(io->tags))
+        io->repository = door_site_tag(c);
+    return true;
 }
 
 static const char *tasks_count_if_any(struct door_call *c, uint32_t n, const char *what)
@@ -138,6 +144,10 @@ void door_take_fail_none(struct door_call *c, const struct board_counts *n)
     door_advise(c, web_get_number(c->arguments, "wait_s") > 0
                        ? "None became ready in that time. Call again, or call coalition_wait."
                        : "With wait_s this call waits for one.");
+    if (n->elsewhere > 0)
+        door_advise(c,
+                    "The ready tasks belong to other repositories. To work in one of those, pass "
+                    "its path as `worktree`. With wait_s this call waits for one of yours.");
 }
 
 static void tasks_none_is_ready(struct door_board *v, const struct board_match *match)
@@ -427,6 +437,7 @@ static void tasks_take(struct door_call *c)
         return;
     if (card->stage.tag != board_stage_Open && !door_board_confirm(c))
         return;
+    door_moves_adopt(c, &card->id, card->fence);
     if (!c->resumed && !tasks_may_extend(c) &&
         (tasks_is_skipped(c, card) ||
          (door_tasks_holds(&v, card) && board_stage_at(card, v.copy.now_ms) == board_stage_Held)))

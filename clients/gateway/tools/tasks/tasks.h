@@ -237,8 +237,9 @@ struct mk_str door_task_label(const struct door_board *v);
 bool door_task_is_mine(const struct door_board *v, const struct board_card *card);
 /** The label for a command about this card: that of its claim, if the calling worker holds it. */
 struct mk_str door_task_label_for(const struct door_board *v, const struct board_card *card);
-/** board_label_matches() for the calling worker. */
-bool door_task_label_is_own(const struct door_board *v, const struct board_opt_label *claim);
+/** board_label_matches() for the calling worker, to which the card's claim may have moved. */
+bool door_task_label_is_own(const struct door_board *v, const struct board_card *card,
+                            const struct board_opt_label *claim);
 /** Did its last attempt end without a result? */
 bool door_task_was_returned(const struct board_card *card);
 /** By the tags of board_cause. */

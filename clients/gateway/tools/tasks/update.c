@@ -1,8 +1,10 @@
 /* update.c - the tool `update_task`. The update is done when the timeline has a record of its
  * nonce. */
 #include "board/checklist.h"
+#include "gateway/calls/moves.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/checkout.h"
 #include "gateway/tools/tasks/withheld.h"
 
 #include <mosaik/refusal.h>
@@ -118,6 +120,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
 {
     struct door_call *c = v->call;
 
+    door_moves_adopt(c, &card->id, card->fence);
     *ret = (struct board_update){card->id, door_task_label_for(v, card), door_tasks_nonce(v),
                                  (uint32_t)web_get_number(c->arguments, "if_version")};
     if (!door_tasks_bytes(c, &ret->text, "text", BOARD_TEXT_MAX) ||
@@ -126,6 +129,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
         !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
         !update_read_checklist(v, ret, card) || !door_withheld_read_postpone(v, ret, card))
         return false;
+    door_tasks_keep_repository(c, &ret->fields.tags, card);
     if (web_has(c->arguments, "text"))
         ret->set |= BOARD_SET_TEXT;
     /* A holder names what it has found, not the finished blockers that it may not remove. */
