@@ -103,9 +103,9 @@ bool board_adopt_commit(struct board_machine *b, struct mk_apply *a,
         if (adopt_place_of(a, &all, i) == NULL)
             adopt_enter(b, a, &filing, &all.v[i], all.bytes[i]);
         else /* another host's segment was stored first */
-            board_filing_skip(&filing);
+            board_filing_skip(&filing, &all.v[i].card.id);
     }
-    added = board_filing_end(&filing, a);
+    added = board_filing_end(&filing, b, a);
     board_archive_repeat_transfers(a, filing.segment.authors);
     for (size_t i = 0; i < all.n; i++)
         adopt_confirm(b, a, adopt_place_of(a, &all, i), &all.v[i], &sealed->host.v);
@@ -150,7 +150,7 @@ int board_adopt(struct board_machine *b, struct mk_apply *a, const struct board_
 
         if (place != NULL)
             adopt_confirm(b, a, place, &all.v[i], host);
-        else
+        else if (!board_has_erasure(mk_apply_surfaces(a), &all.v[i].card.id))
             board_segment_put(&unknown, &all.v[i]);
     }
     if (unknown.n > 0)

@@ -12,7 +12,8 @@
  *   3. Fetch `size` bytes at `offset` of that file, and pass them to board_archived_decode().
  *   4. Bring the record up to date with board_archived_update().
  * To list all tasks, read the segments from 0 up to the tally's `segments`, with
- * board_segment_next(), and skip the records that are superseded.
+ * board_segment_next(), and skip the records that are superseded. An erasure turns those into
+ * zeros.
  *
  * A task is on the board or has a current record, never both. One command moves it, so read the
  * maps at or after the heads of one query HeadsV5.
@@ -193,7 +194,8 @@ enum {
     BOARD_ARCHIVE_TALLIES, /* the map `archived` */
     BOARD_CHILDREN,
     BOARD_TRANSFERS,
-    BOARD_CLAIMS, /* claim.h */
+    BOARD_CLAIMS,   /* claim.h */
+    BOARD_ERASURES, /* erasure.h */
     BOARD_SURFACES_V5
 };
 extern const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5];
@@ -209,7 +211,8 @@ extern const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5];
     F(S, mk_u64, archived)         \
     F(S, mk_u64, children)         \
     F(S, mk_u64, transfers)        \
-    F(S, mk_u64, claims)
+    F(S, mk_u64, claims)           \
+    F(S, mk_u64, erasures)
 MK_STRUCT_DECLARE(board_heads_v5, BOARD_HEADS_V5_TABLE)
 
 /* --- commands --------------------------------------------------------------------------------- */

@@ -98,15 +98,16 @@ struct board_filing {
     struct mk_peer authors[BOARD_SEGMENT_TASKS];
     struct board_archive_tally tallies[BOARD_SEGMENT_TASKS]; /* of those */
     uint32_t stated[BOARD_SEGMENT_TASKS];
+    struct mk_opt_id skipped[BOARD_SEGMENT_TASKS]; /* by position, the task */
 };
 void board_filing_begin(struct board_filing *ret, const struct mk_apply *a,
                         const struct board_sealed *sealed);
 /** `bytes` is the record's encoding within the sealed segment. */
 void board_filing_add(struct board_filing *f, struct mk_apply *a, const struct board_archived *r,
                       struct mk_bytes bytes, unsigned name_bytes, enum board_standing_tag standing);
-void board_filing_skip(struct board_filing *f);
+void board_filing_skip(struct board_filing *f, const struct mk_id *task);
 /** Publishes the segment. False: no record was added, so it is dropped. */
-bool board_filing_end(struct board_filing *f, struct mk_apply *a);
+bool board_filing_end(struct board_filing *f, struct board_machine *b, struct mk_apply *a);
 
 /** Takes a restored task's record out of the index and the counts. */
 void board_index_withdraw(struct mk_apply *a, const struct board_place *place,
@@ -143,6 +144,11 @@ void board_seal_surplus(struct board_machine *b, struct mk_apply *a);
 /** host is NULL for the board's own records. */
 void board_seal(struct board_machine *b, struct mk_apply *a, struct mk_bytes segment,
                 const struct mk_peer *host);
+/** Takes a task's records out of the sealed segments. Those that wait are sealed again. */
+void board_unseal(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
+/** The encoded record of a task on the board; lent from the arena. */
+struct mk_bytes board_record_encode(const struct board_machine *b, const struct mk_surfaces *s,
+                                    const struct mk_id *task, struct mk_arena *arena);
 int board_note_stored(struct board_machine *b, struct mk_apply *a, struct board_batch sealed);
 
 /* --- restore.c -------------------------------------------------------------------------------- */
@@ -153,6 +159,8 @@ int board_parts_join(struct board_machine *b, struct mk_apply *a, struct mk_byte
                      const struct board_part *part);
 void board_parts_drop(struct board_machine *b, const struct mk_apply *a,
                       const struct mk_id *subject);
+/** The same of all senders. */
+void board_parts_drop_all(struct board_machine *b, const struct mk_id *subject);
 void board_parts_expire(struct board_machine *b);
 int board_restore(struct board_machine *b, struct mk_apply *a, const struct board_part *part);
 

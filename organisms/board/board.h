@@ -585,6 +585,42 @@ MK_STRUCT_DECLARE(board_match, BOARD_MATCH_TABLE)
     F(S, board_match, match)
 MK_STRUCT_DECLARE(board_claim_next, BOARD_CLAIM_NEXT_TABLE)
 
+/** Where a task has a text, and what a cut's `index` then is (erasure.h). */
+#define BOARD_SLOT_KIND_TABLE(F, S)                                                             \
+    F(S, Text, 0, mk_unit, text)     /* 0 */                                                    \
+    F(S, Entry, 1, mk_unit, entry)   /* in the timeline */                                      \
+    F(S, Tag, 2, mk_unit, label)     /* among all that it has had */                            \
+    F(S, Source, 3, mk_unit, source) /* author, assignee, status: its own, then each entry's */ \
+    F(S, Result, 4, mk_unit, result) /* its trace; these three if the timeline lacks them */    \
+    F(S, Reason, 5, mk_unit, reason) /* the trace of the card's `last` */                       \
+    F(S, Advice, 6, mk_unit, advice) /* 0; the card's `redo` */                                 \
+    F(S, Trace, 7, mk_unit, trace)   /* its seq; a body that repeats none of the above */
+MK_ENUM_DECLARE(board_slot_kind, BOARD_SLOT_KIND_TABLE)
+#define BOARD_CUT_TABLE(F, S)   \
+    F(S, board_slot_kind, kind) \
+    F(S, mk_u64, index)         \
+    F(S, mk_u32, offset)        \
+    F(S, mk_u32, length) /* 0: all of the text */
+MK_STRUCT_DECLARE(board_cut, BOARD_CUT_TABLE)
+#define BOARD_CUTS_MAX 8192u
+MK_SEQ_DECLARE(board_cuts, board_cut)
+/** Erases those of the named texts that the sender may erase, and answers pc(BoardErased). */
+#define BOARD_ERASE_TABLE(F, S)                                               \
+    F(S, mk_id, task)                                                         \
+    F(S, board_label, worker)                                                 \
+    F(S, mk_u32, version)     /* of the task, for which the cuts were made */ \
+    F(S, board_cuts, cuts)    /* by kind, index and offset */                 \
+    F(S, mk_u32, records)     /* in its timeline at that time */              \
+    F(S, mk_bool, everything) /* also all of each text that has no cut */
+MK_STRUCT_DECLARE(board_erase, BOARD_ERASE_TABLE)
+/** A member has computed a segment without its erased records, or has also stored that. */
+#define BOARD_REWRITTEN_TABLE(F, S) \
+    F(S, mk_u32, segment)           \
+    F(S, mk_u64, job)               \
+    F(S, mk_id, hash)               \
+    F(S, mk_bool, stored)
+MK_STRUCT_DECLARE(board_rewritten, BOARD_REWRITTEN_TABLE)
+
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
 #define BOARD_COMMAND_TABLE(F, S)                                                               \
     F(S, Post, 0, board_post, post)                                                             \
@@ -619,7 +655,9 @@ MK_STRUCT_DECLARE(board_claim_next, BOARD_CLAIM_NEXT_TABLE)
     F(S, Stored, 29, board_stored, stored)                                                      \
     F(S, Adopt, 30, board_part, adopt)                                                          \
     F(S, ClaimNext, 31, board_claim_next, claim_next)                                           \
-    F(S, Close, 32, board_close, close)
+    F(S, Close, 32, board_close, close)                                                         \
+    F(S, Erase, 33, board_erase, erase)                                                         \
+    F(S, Rewritten, 34, board_rewritten, rewritten)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */

@@ -10,7 +10,7 @@ struct board_detail *board_detail_of(const struct board_machine *b, const struct
 
 /* --- who may do what -------------------------------------------------------------------------- */
 
-static bool details_sender_is_admin(const struct board_machine *b, const struct mk_apply *a)
+bool board_sender_is_admin(const struct board_machine *b, const struct mk_apply *a)
 {
     struct mk_bytes value;
 
@@ -29,7 +29,7 @@ bool board_may_manage(const struct board_machine *b, const struct mk_apply *a,
     const bool works_on_it =
         e->task.state.tag == board_state_Held && mk_peer_eq(&e->task.state.u.held.by, sender);
 
-    return mk_peer_eq(&e->task.author, sender) || details_sender_is_admin(b, a) ||
+    return mk_peer_eq(&e->task.author, sender) || board_sender_is_admin(b, a) ||
            (detail != NULL && detail->reviewer.some && mk_peer_eq(&detail->reviewer.v, sender) &&
             !works_on_it);
 }

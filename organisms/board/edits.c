@@ -180,6 +180,9 @@ static int edits_check(const struct board_machine *b, struct mk_apply *a,
     if (retexts && board_has_ended(b, &u->task))
         return mk_fault(reterr, MK_EREFUSED,
                         "done: this task has ended; reopen it before changing its text");
+    if (imported && retexts && board_has_erasure(mk_apply_surfaces(a), &u->task))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "erased: a text of this task was erased, so no import changes its text");
     if (board_timeline_check_room(b, detail->records,
                                   edits_has_note(u) || retexts ? BOARD_FOR_NOTES : BOARD_FOR_WORK,
                                   reterr) != 0)

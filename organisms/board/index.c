@@ -311,13 +311,14 @@ void board_filing_add(struct board_filing *f, struct mk_apply *a, const struct b
     }
 }
 
-void board_filing_skip(struct board_filing *f)
+void board_filing_skip(struct board_filing *f, const struct mk_id *task)
 {
     MK_ASSERT(f->segment.records < BOARD_SEGMENT_TASKS);
+    f->skipped[f->segment.records] = (struct mk_opt_id){true, *task};
     index_mark_superseded(&f->segment, f->segment.records++);
 }
 
-bool board_filing_end(struct board_filing *f, struct mk_apply *a)
+bool board_filing_end(struct board_filing *f, struct board_machine *b, struct mk_apply *a)
 {
     struct board_archive_tally all = {.segments = 1};
 
@@ -329,6 +330,9 @@ bool board_filing_end(struct board_filing *f, struct mk_apply *a)
         all.cancelled += f->tallies[i].cancelled;
         all.stated += f->tallies[i].stated;
     }
+    for (unsigned i = 0; i < f->segment.records; i++)
+        if (f->skipped[i].some)
+            board_leftover_add(b, &f->skipped[i].v, f->number, i);
     f->segment.done = (uint16_t)all.done;
     f->segment.cancelled = (uint16_t)all.cancelled;
     if (f->sealed->host.some)

@@ -94,6 +94,7 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     if (board_has_history(b))
         society_retention_advance(&b->keeping.retention, b->progress.now_ms);
     board_timeline_advance(b, a, before, jumped);
+    board_erasing_advance(b, a, before, jumped);
     if (board_has_details(b))
         machine_block_abandoned(b, a);
     board_offers_announce_dates(b, a);
@@ -113,8 +114,9 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
                                  ? mk_max(b->offers.due_ms, b->progress.now_ms + BOARD_STEP_MS)
                                  : UINT64_MAX;
 
-    return b->progress.wake_ms > b->progress.now_ms ? b->progress.wake_ms
-                                                    : mk_min(date_ms, board_sweep_due(b));
+    return b->progress.wake_ms > b->progress.now_ms
+               ? b->progress.wake_ms
+               : mk_min(mk_min(date_ms, board_erasing_due(b)), board_sweep_due(b));
 }
 
 /* --- queries ---------------------------------------------------------------------------------- */
@@ -417,8 +419,10 @@ static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
     const struct board_machine *b = board_machine_of(m);
     const struct coa_table *tables[] = REVISION_3_TABLES(b);
 
-    if (board_has_archive(b))
+    if (board_has_archive(b)) {
         board_archive_save(&b->archive, out);
+        board_erasing_save(&b->erasing, out);
+    }
     board_claims_save(b, out);
     for (size_t i = 0; board_has_details(b) && i < MK_COUNT(tables); i++)
         coa_table_save(tables[i], out);
@@ -437,8 +441,11 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
     int rv;
 
     board_archive_clear(&b->archive);
-    if (board_has_archive(b))
+    board_erasing_clear(&b->erasing);
+    if (board_has_archive(b)) {
         board_archive_load(&b->archive, &in);
+        board_erasing_load(&b->erasing, &in);
+    }
     board_claims_load(b, &in);
     for (size_t i = 0; i < MK_COUNT(tables); i++) {
         coa_table_clear(tables[i]);
@@ -464,6 +471,7 @@ static void machine_free(struct mk_machine *m)
         coa_table_clear(tables[i]);
     board_claims_reset(board_machine_of(m));
     board_archive_clear(&board_machine_of(m)->archive);
+    board_erasing_clear(&board_machine_of(m)->erasing);
     society_machine_free(m);
 }
 
@@ -513,6 +521,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
     b->recent = b->ended = (struct coa_table){&mk_id_type, sizeof(struct mk_id)};
     board_claims_reset(b);
     board_archive_init(&b->archive);
+    board_erasing_init(&b->erasing);
     *ret = &b->base.machine;
     return 0;
 }

@@ -67,6 +67,16 @@ void board_parts_drop(struct board_machine *b, const struct mk_apply *a,
         coa_table_range(&b->archive.staged, &first, COA_KEY_SIZE(board_staged, subject)));
 }
 
+void board_parts_drop_all(struct board_machine *b, const struct mk_id *subject)
+{
+    for (size_t i = b->archive.staged.n; i > 0; i--) {
+        const struct board_staged *row = coa_table_at(&b->archive.staged, i - 1);
+
+        if (mk_id_eq(&row->subject, subject))
+            coa_table_remove(&b->archive.staged, row);
+    }
+}
+
 void board_parts_expire(struct board_machine *b)
 {
     const struct board_staged *row;
@@ -166,6 +176,7 @@ static void restore_task(struct board_machine *b, struct mk_apply *a,
     const struct board_children children = board_children_take(b, a, &place->task);
 
     board_index_withdraw(a, place, r);
+    board_leftover_add(b, &place->task, place->segment, place->position);
     board_archived_update(r, place->segment,
                           board_key_changes_of(mk_apply_surfaces(a), mk_apply_arena(a)), &children);
     r->card.name_bytes = place->name_bytes;

@@ -268,8 +268,9 @@ static struct mk_bytes rules_body_to_repeat(const struct board_machine *b,
     bool far = origin == NULL || b->totals.traced - origin->traced > REPEAT_BYTES ||
                society_next_seq(a, BOARD_TRACES) - e->posted > REPEAT_TRACES;
 
-    if (board_has_details(b) && board_detail_of(b, &e->id)->text_version > 1)
-        return e->body; /* Posted has another text */
+    if (board_has_details(b) && (board_detail_of(b, &e->id)->text_version > 1 ||
+                                 board_has_erasure(mk_apply_surfaces(a), &e->id)))
+        return e->body; /* Posted has another text, or none */
     return board_is_revised(b) && far ? e->body : MK_BYTES(NULL, 0);
 }
 
@@ -499,6 +500,8 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Restore:
     case board_command_Stored:
     case board_command_Adopt:
+    case board_command_Erase:
+    case board_command_Rewritten:
     case board_command_ClaimNext:
     case board_command_Close:
         break; /* the callers have handled these */
@@ -673,6 +676,10 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
         board_offers_forget_ancestors(b);
     if (c->tag == board_command_Stored)
         return board_note_stored(b, a, c->u.stored.sealed);
+    if (c->tag == board_command_Erase)
+        return board_erase(b, a, &c->u.erase);
+    if (c->tag == board_command_Rewritten)
+        return board_note_rewritten(b, a, &c->u.rewritten);
     if (c->tag == board_command_Adopt)
         return board_adopt(b, a, &c->u.adopt);
     if (c->tag == board_command_CancelAll)

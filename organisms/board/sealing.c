@@ -8,6 +8,8 @@
 #include <internal/filestore.h>
 #include <mosaik/distrust.h>
 
+#include <string.h>
+
 MK_STRUCT_DEFINE(board_queued, "BoardQueued", BOARD_QUEUED_TABLE)
 MK_BLOB_DEFINE(board_segment_bytes, BOARD_SEGMENT_MAX)
 MK_STRUCT_DEFINE(board_sealed, "BoardSealed", BOARD_SEALED_TABLE)
@@ -161,9 +163,8 @@ static bool sealing_read(const struct mk_surfaces *s, void *ret, unsigned surfac
            mk_decode(ret, spec->value, value, arena, NULL) == 0;
 }
 
-/* The encoded record of an ended task; lent from the arena. */
-static struct mk_bytes sealing_record_of(const struct board_machine *b, const struct mk_surfaces *s,
-                                         const struct mk_id *task, struct mk_arena *arena)
+struct mk_bytes board_record_encode(const struct board_machine *b, const struct mk_surfaces *s,
+                                    const struct mk_id *task, struct mk_arena *arena)
 {
     const struct board_origin *origin = coa_table_find(&b->origins, task);
     const struct board_kept *result = coa_table_find(&b->results, task);
@@ -269,7 +270,7 @@ static bool sealing_append(const struct board_machine *b, const struct mk_apply 
                            struct mk_buf *segment, const struct mk_id *task)
 {
     struct mk_arena arena = {0};
-    const struct mk_bytes record = sealing_record_of(b, mk_apply_surfaces(a), task, &arena);
+    const struct mk_bytes record = board_record_encode(b, mk_apply_surfaces(a), task, &arena);
     const bool fits = segment->n + record.n + sizeof(uint64_t) <= BOARD_SEGMENT_MAX &&
                       board_archived_decode(&(struct board_archived){0}, record, &arena, NULL) == 0;
 
@@ -331,18 +332,18 @@ static void sealing_remove_task(struct board_machine *b, struct mk_apply *a,
                                 struct board_filing *filing, struct mk_bytes record)
 {
     struct mk_arena arena = {0};
-    struct board_archived r;
+    struct board_archived r = {0};
     const bool ended =
         board_archived_decode(&r, record, &arena, NULL) == 0 && board_has_ended(b, &r.card.id);
 
     if (ended &&
-        mk_bytes_eq(record, sealing_record_of(b, mk_apply_surfaces(a), &r.card.id, &arena))) {
+        mk_bytes_eq(record, board_record_encode(b, mk_apply_surfaces(a), &r.card.id, &arena))) {
         board_filing_add(filing, a, &r, record, r.card.name_bytes, board_standing_Certified);
         board_queue_remove(b, &r.card.id);
         board_forget_task(b, a, r.card.stage.tag == board_stage_Done ? &b->done : &b->cancelled,
                           board_find(b, &r.card.id));
     } else {
-        board_filing_skip(filing);
+        board_filing_skip(filing, &r.card.id);
         if (ended)
             board_queue_add(b, a, &r.card.id);
     }
@@ -359,7 +360,7 @@ static bool sealing_remove_tasks(struct board_machine *b, struct mk_apply *a,
     board_filing_begin(&filing, a, sealed);
     while (board_segment_next(&rest, &record))
         sealing_remove_task(b, a, &filing, record);
-    return board_filing_end(&filing, a);
+    return board_filing_end(&filing, b, a);
 }
 
 static void sealing_trim_stored(struct board_archive *x)
@@ -378,12 +379,9 @@ static void sealing_trim_stored(struct board_archive *x)
     }
 }
 
-static void sealing_commit(struct board_machine *b, struct mk_apply *a, struct board_sealed *sealed)
+static void sealing_end_wait(struct board_archive *x, struct mk_apply *a,
+                             const struct board_sealed *sealed)
 {
-    struct board_archive *x = &b->archive;
-
-    sealed->stored =
-        sealed->host.some ? board_adopt_commit(b, a, sealed) : sealing_remove_tasks(b, a, sealed);
     mk_apply_set(a, BOARD_SEALED, &sealed->key, NULL);
     for (size_t i = x->receipts.n; i > 0; i--) {
         const struct board_touch *receipt = coa_table_at(&x->receipts, i - 1);
@@ -391,6 +389,51 @@ static void sealing_commit(struct board_machine *b, struct mk_apply *a, struct b
         if (mk_id_eq(&receipt->task, &sealed->key))
             coa_table_remove(&x->receipts, receipt);
     }
+}
+
+/* Appends the records of all other tasks. */
+static void sealing_copy_without(struct mk_buf *out, struct mk_bytes segment,
+                                 const struct mk_id *task)
+{
+    struct mk_reader rest = {segment.p, segment.n};
+    struct mk_bytes record;
+
+    while (board_segment_next(&rest, &record)) {
+        if (memcmp(record.p, task, sizeof *task) != 0) { /* a record begins with its task's id */
+            mk_put_varint(out, record.n);
+            mk_buf_put(out, record.p, record.n);
+        }
+    }
+}
+
+void board_unseal(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)
+{
+    struct board_archive *x = &b->archive;
+    const struct board_sealed *next;
+
+    for (const struct board_sealed *s = coa_table_oldest(&x->sealed); s != NULL; s = next) {
+        struct mk_buf others = {0};
+
+        next = coa_table_newer(s);
+        sealing_copy_without(&others, s->bytes, task);
+        if (others.n < s->bytes.n) {
+            if (!s->stored)
+                sealing_end_wait(x, a, s);
+            if (!s->stored && others.n > 0)
+                board_seal(b, a, mk_buf_bytes(&others), s->host.some ? &s->host.v : NULL);
+            coa_table_remove(&x->sealed, s);
+        }
+        mk_buf_done(&others);
+    }
+}
+
+static void sealing_commit(struct board_machine *b, struct mk_apply *a, struct board_sealed *sealed)
+{
+    struct board_archive *x = &b->archive;
+
+    sealed->stored =
+        sealed->host.some ? board_adopt_commit(b, a, sealed) : sealing_remove_tasks(b, a, sealed);
+    sealing_end_wait(x, a, sealed);
     if (!sealed->stored)
         coa_table_remove(&x->sealed, sealed);
     sealing_trim_stored(x);

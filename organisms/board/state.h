@@ -20,6 +20,7 @@
  *   hints.c      which tasks a reader should look up
  *   history.c    what revision 2 kept of that
  *   archiving.h  lists the files of the archive
+ *   erasing.h    lists those of erasure
  *   machine.c    time, queries, snapshots
  *
  * What is marked "revision 1" stays empty until that is in force (docs/reference/revisions.md). */
@@ -28,6 +29,7 @@
 
 #include "board/archiving.h"
 #include "board/claim.h"
+#include "board/erasing.h"
 #include "board/withholding.h"
 #include "kit/endorse.h"
 #include "span/observer.h"
@@ -141,6 +143,7 @@ struct board_machine {
     struct board_offers offers; /* derived from `cards` and `details` */
 
     struct board_archive archive; /* revision 5 */
+    struct board_erasing erasing;
 
     /* Not state. The rules work on excerpts; while they apply a Conclude, the timeline finds the
      * whole of it here. */
@@ -452,6 +455,7 @@ int board_operate(struct board_machine *b, struct mk_apply *a, const struct boar
 /* details.c */
 /** NULL: there is no such task, or revision 3 is not in force. */
 struct board_detail *board_detail_of(const struct board_machine *b, const struct mk_id *task);
+bool board_sender_is_admin(const struct board_machine *b, const struct mk_apply *a);
 /** May the sender edit, review, cancel and reopen the task? */
 bool board_may_manage(const struct board_machine *b, const struct mk_apply *a,
                       const struct board_entry *e);
@@ -520,6 +524,9 @@ int board_timeline_check_room(const struct board_machine *b, uint32_t records, e
 /** Appends a record, after setting its seq, time and version. The caller has checked the room. */
 void board_timeline_add(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                         struct board_record record);
+/** The same for a note that passes board_record_is_erasure(). */
+void board_timeline_add_erasure(struct board_machine *b, struct mk_apply *a,
+                                const struct mk_id *task, struct board_record record);
 /** These three do nothing without room, or before revision 3. A result comes before its trace. */
 void board_timeline_add_claim(struct board_machine *b, struct mk_apply *a,
                               const struct mk_id *task);

@@ -80,19 +80,34 @@ static void timeline_append(struct board_machine *b, struct mk_apply *a,
         detail->result = detail->records;
 }
 
-void board_timeline_add(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
-                        struct board_record record)
+static void timeline_add_now(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                             struct board_record record)
 {
     struct board_detail *detail = board_detail_of(b, task);
 
     record.seq = mk_max(record.seq, mk_surface_index(mk_apply_surfaces(a), BOARD_TRACES));
     record.at_ms = detail->updated_ms = b->progress.now_ms;
-    record.version =
-        record.kind.tag == board_kind_Result ? detail->worked_version : detail->version;
     timeline_append(b, a, detail, &record);
     coa_table_put(&b->recent, task);
     if (board_has_ended(b, task))
         coa_table_ensure(&b->ended, task);
+}
+
+void board_timeline_add(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                        struct board_record record)
+{
+    const struct board_detail *detail = board_detail_of(b, task);
+
+    record.version =
+        record.kind.tag == board_kind_Result ? detail->worked_version : detail->version;
+    timeline_add_now(b, a, task, record);
+}
+
+void board_timeline_add_erasure(struct board_machine *b, struct mk_apply *a,
+                                const struct mk_id *task, struct board_record record)
+{
+    MK_ASSERT(board_record_is_erasure(&record));
+    timeline_add_now(b, a, task, record);
 }
 
 /* Adds the record of a step that happens whether or not there is room. */

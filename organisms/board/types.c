@@ -2,6 +2,7 @@
 #include "board/archive.h"
 
 #include "board/claim.h"
+#include "board/erasure.h"
 #include "kit/numbers.h"
 
 #include <mosaik/text.h>
@@ -166,6 +167,7 @@ const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5] = {
     ARCHIVE_MAP("transfers", mk_u32, board_key_change),
     {MK_SURFACE_MAP, "claims", &board_claim_key_type, &board_receipt_type, .retain_commits = 2048,
      .since = 5},
+    ARCHIVE_MAP("erasures", mk_id, board_erasure),
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)

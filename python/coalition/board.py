@@ -42,7 +42,7 @@ _HEADS = type_of('BoardHeads{revision:u16,tasks:u64,traces:u64,backlog:u64,finis
 _HEADS_V3 = type_of('BoardHeadsV3{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64,history:u64,'
                     'details:u64,texts:u64,timeline:u64,admins:u64}')
 _HEADS_V5 = type_of('BoardHeadsV5{%s,roles:u64,segments:u64,sealed:u64,index:u64,sources:u64,archived:u64,children:u64,'
-                    'transfers:u64,claims:u64}' % _HEADS_V3.name.removeprefix('BoardHeadsV3')[1:-1])
+                    'transfers:u64,claims:u64,erasures:u64}' % _HEADS_V3.name.removeprefix('BoardHeadsV3')[1:-1])
 _CUT = b'\n[The text is cut here. A newer coalition gateway shows all of it.]'
 _OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,Expired=3,Cancelled=4,Redo=5,Accepted=6),'
                    'by:peer,reason:str}')

@@ -71,6 +71,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
         {&board_surfaces_v5[BOARD_CHILDREN], "counts of archived subtasks", "tasks"},
         {&board_surfaces_v5[BOARD_TRANSFERS], "changed authors of archived tasks", "tasks"},
         {&board_surfaces_v5[BOARD_CLAIMS], "outcomes of recent claims", "tasks"},
+        {&board_surfaces_v5[BOARD_ERASURES], "tasks with erased texts", "tasks"},
         {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
         {&workspace_surfaces[WORKSPACE_REPOSITORY_HOLDS], "reservations by repository", "hold"},
         {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},

@@ -9,6 +9,8 @@
 #include "kit/numbers.h"
 #include "state/state.h"
 
+#include <mosaik/erasure.h>
+
 #include <string.h>
 
 #define TASKS 8u
@@ -128,7 +130,7 @@ static uint64_t check_history(struct workload *w, struct task x)
     MK_ASSERT(text != NULL && is_hash_of(w, &x.card->text, *text));
     bytes = mk_sub_sat(text->n, BOARD_BODY_MAX);
     for (; (record = get(w, BOARD_TIMELINE, &key)) != NULL; key.index++) {
-        version += record->kind.tag == board_kind_Edited;
+        version += record->kind.tag == board_kind_Edited || board_record_is_erasure(record);
         MK_ASSERT(record->at_ms >= at_ms && record->version <= version);
         if (key.index + 1 == x.detail->result)
             MK_ASSERT(x.card->result.some && is_hash_of(w, &x.card->result.v.hash, record->text));
@@ -161,6 +163,19 @@ static void check_done_list(struct workload *w, const struct mk_peer *author)
     }
 }
 
+/* Released readers get a task's texts by this query, and verify them against its card. */
+static void check_queried_texts(struct workload *w, struct task x)
+{
+    const struct board_query query = {board_query_Texts, .u.texts = {x.card->id}};
+    const struct board_texts *texts;
+    struct mk_buf answer = {0};
+
+    twins_query(w->t, mk_encode_in(&w->arena, &board_query_type, &query), &answer);
+    texts = mk_decode_in(&w->arena, &board_texts_type, mk_arena_keep_bytes(&w->arena, &answer));
+    MK_ASSERT(is_hash_of(w, &x.card->text, texts->body));
+    MK_ASSERT(!x.card->result.some || is_hash_of(w, &x.card->result.v.hash, texts->result));
+}
+
 static void check(struct workload *w)
 {
     const struct board_machine *b = board_machine_of(mk_state_machine(w->t->plain));
@@ -173,6 +188,7 @@ static void check(struct workload *w)
         check_blockers(w, *x);
         check_no_cycle(w, *x, 0);
         check_family(w, *x);
+        check_queried_texts(w, *x);
         bytes += check_history(w, *x);
         blocked += x->card->stage.tag == board_stage_Blocked;
     }
@@ -415,6 +431,62 @@ static bool claim_next(struct workload *w, const struct mk_key *by)
     return true;
 }
 
+/* --- erasing ---------------------------------------------------------------------------------- */
+
+static bool is_empty_or_erased(struct mk_bytes text)
+{
+    return text.n == 0 || mk_bytes_eq(text, mk_str_bytes(MK_STR(BOARD_ERASED)));
+}
+
+static void check_all_is_erased(struct workload *w, struct task x)
+{
+    const struct mk_surfaces *s = twins_surfaces(w->t);
+    const struct board_outcome *outcome = get(w, BOARD_OUTCOMES, &x.card->id);
+    const struct board_record *r;
+    struct mk_bytes item;
+
+    MK_ASSERT(is_empty_or_erased(board_text_of(s, &x.card->id)) && x.card->tags.n == 0);
+    MK_ASSERT(is_empty_or_erased(mk_str_bytes(x.card->title)) &&
+              is_empty_or_erased(mk_str_bytes(x.card->redo)));
+    MK_ASSERT(!x.card->last.some || is_empty_or_erased(mk_str_bytes(x.card->last.v.reason)));
+    MK_ASSERT(outcome == NULL || is_empty_or_erased(mk_str_bytes(outcome->reason)));
+    for (struct board_note_key key = {x.card->id}; (r = get(w, BOARD_TIMELINE, &key)) != NULL;
+         key.index++)
+        MK_ASSERT(board_record_is_erasure(r) || is_empty_or_erased(r->text));
+    for (uint64_t i = 1; i <= mk_surface_index(s, BOARD_TRACES); i++) {
+        const struct board_trace *trace = mk_stream_get(s, BOARD_TRACES, i, &item) == 0
+                                              ? mk_decode_in(&w->arena, &board_trace_type, item)
+                                              : NULL;
+
+        MK_ASSERT(trace == NULL || !mk_id_eq(&trace->task, &x.card->id) ||
+                  is_empty_or_erased(trace->body));
+    }
+}
+
+static bool erase(struct workload *w, unsigned task, const struct mk_key *by)
+{
+    const struct board_detail *detail = w->tasks[task].detail;
+    const struct board_cut cut = {
+        {choose(w, 3) == 0 ? choose(w, board_slot_kind_Trace + 1) : choose(w, 2)},
+        choose(w, 4),
+        choose(w, 2),
+        choose(w, 3)};
+    const bool everything = choose(w, 2) == 0;
+    const struct board_command c = {
+        board_command_Erase,
+        .u.erase = {w->ids[task], .version = detail != NULL ? detail->version : 0,
+                    .cuts = {&cut, !everything}, .everything = everything}};
+    struct board_erased answer;
+
+    if (twins_send(w->t, choose(w, 3) == 0 ? &w->t->operator_ : by, &board_command_type, &c) != 0)
+        return false;
+    mk_decode(&answer, &board_erased_type, w->t->outcome.answer, NULL, NULL);
+    look(w);
+    if (everything && answer.denied == 0 && w->tasks[task].card != NULL)
+        check_all_is_erased(w, w->tasks[task]);
+    return true;
+}
+
 /* --- running ---------------------------------------------------------------------------------- */
 
 static void step(struct workload *w, unsigned io_accepted[BOARD_COMMANDS])
@@ -431,6 +503,10 @@ static void step(struct workload *w, unsigned io_accepted[BOARD_COMMANDS])
     }
     if (kind == 2 && mk_state_machine(w->t->plain)->revision >= 5 && choose(w, 2) == 0) {
         io_accepted[board_command_ClaimNext] += claim_next(w, &w->t->members[task % KEYS]);
+        return;
+    }
+    if (kind % 8 == 4 && mk_state_machine(w->t->plain)->revision >= 5 && choose(w, 2) == 0) {
+        io_accepted[board_command_Erase] += erase(w, task, by);
         return;
     }
     /* Earlier revisions do not block the dependants of a forgotten task that is posted again. */

@@ -4,7 +4,7 @@
 
 #include "board/board.h"
 
-#define BOARD_COMMANDS (board_command_Close + 1)
+#define BOARD_COMMANDS (board_command_Rewritten + 1)
 
 /** Turns the bytes into commands of all revisions on a few tasks, with an upgrade among them.
  * Aborts if an invariant fails after any of them. Counts the accepted commands by their tags. */

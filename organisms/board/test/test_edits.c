@@ -602,6 +602,7 @@ static void test_invariants_hold_under_seeded_work(void **state)
     }
     for (unsigned tag = board_command_Retain; tag < BOARD_COMMANDS; tag++)
         assert_true(accepted[tag] >= 10 || tag == board_command_Extend ||
+                    tag == board_command_Rewritten ||
                     (tag >= board_command_Restore && tag <= board_command_Adopt));
 }
 
