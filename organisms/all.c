@@ -25,6 +25,7 @@
     ADD(feed)          \
     ADD(fleet)         \
     ADD(import)        \
+    ADD(erase)         \
     ADD(intents)       \
     ADD(lattice)       \
     ADD(ledger)        \

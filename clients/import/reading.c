@@ -16,6 +16,7 @@ struct pass {
     uint32_t missing;   /* its records that have not come yet */
     json_t *segments;   /* the set of those that matter among the first `located` */
     uint64_t located;
+    uint64_t erasures; /* when the reading began */
 };
 
 static int reading_visit(struct pass *p)
@@ -104,6 +105,7 @@ static int reading_locate(struct pass *p)
     struct import_session *s = p->session;
     int status = import_session_call(s, "locate_archived", json_object(), NULL);
 
+    p->erasures = web_get_number(s->value, "erasures");
     if (status != 0 || p->how->names == NULL ||
         names > web_get_number(s->value, "tasks") / TASKS_PER_LOOKUP)
         return status;
@@ -179,6 +181,18 @@ static int reading_archive(struct pass *p)
     return status;
 }
 
+/* What was read may have the erased text, or lack a task whose old record was overwritten. */
+static int reading_check_erasures(struct pass *p)
+{
+    struct import_session *s = p->session;
+    const int status = import_session_call(s, "locate_archived", json_object(), NULL);
+
+    if (status != 0 || s->used_copy || web_get_number(s->value, "erasures") == p->erasures)
+        return status;
+    return coa_tool_error(s->tool, MK_ESTALE,
+                          "a text was erased while the board was read; run this again");
+}
+
 int import_read(struct import_session *s, struct import_snapshot *io,
                 const struct import_reading *r)
 {
@@ -189,6 +203,8 @@ int import_read(struct import_session *s, struct import_snapshot *io,
         status = reading_board(&p);
     if (status == 0)
         status = reading_archive(&p);
+    if (status == 0)
+        status = reading_check_erasures(&p);
     json_decref(p.segments);
     mk_buf_done(&p.rows);
     return status;

@@ -1,7 +1,7 @@
 /* reading.h - reads a board's tasks through the gateway, one at a time.
  *
  * The board's maps come first, and then its archive, with the superseded records too. A task that
- * the first pass misses had a record at that moment, and segments are never changed or removed. So
+ * the first pass misses had a record at that moment, and only an erasure changes a segment. So
  * no task is missed while tasks are archived and restored, but one may come twice (import_rank). */
 #ifndef IMPORT_READING_H
 #define IMPORT_READING_H

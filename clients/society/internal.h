@@ -133,7 +133,7 @@ struct society_node {
     struct mk_timer timer;
     bool due, ready;
     struct mk_buf news;
-    struct mk_fault troubles[8];
+    struct mk_fault troubles[9];
     struct society_keeper keeper;
     struct membership_proposals proposals;
     struct mk_arena seats_arena; /* of those, or of the renewer's consents */

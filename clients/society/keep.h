@@ -9,6 +9,7 @@
 #ifndef SOCIETY_KEEP_H
 #define SOCIETY_KEEP_H
 
+#include "keep_erasures.h"
 #include "keep_tasks.h"
 #include "old_files.h"
 #include "old_notes.h"
@@ -29,6 +30,7 @@ struct society_keeper {
     struct society_old_files old_files;
     struct society_old_notes notes;
     struct society_task_keeper segments;
+    struct society_erasure_keeper erasures;
 
     /* While the old rules apply. */
     uint64_t copy_due_ns;

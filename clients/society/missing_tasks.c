@@ -7,6 +7,7 @@
 #include "gateway/data/text.h"
 
 #include <internal/libc.h>
+#include <mosaik/erasure.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 #include <mosaik/values.h>
@@ -71,11 +72,15 @@ static void missing_in_stream(struct missing *m)
 {
     struct mk_bytes item;
 
-    for (uint64_t i = m->last_trace;
-         i > 0 && mk_stream_get(m->local->board.surfaces, BOARD_TRACES, i, &item) == 0; i--) {
+    for (uint64_t i = m->last_trace; i > 0; i--) {
         struct mk_arena a = {0};
-        const struct board_trace *trace = mk_decode_in(&a, &board_trace_type, item);
+        const struct board_trace *trace;
 
+        if (mk_stream_is_erased(m->local->board.surfaces, BOARD_TRACES, i))
+            continue;
+        if (mk_stream_get(m->local->board.surfaces, BOARD_TRACES, i, &item) != 0)
+            break;
+        trace = mk_decode_in(&a, &board_trace_type, item);
         if (trace != NULL)
             missing_note(m, &trace->task);
         mk_arena_done(&a);

@@ -15,7 +15,8 @@ enum trouble {
     OF_KEEPING,
     OF_FILES,
     OF_NAMES,
-    OF_NOTES
+    OF_NOTES,
+    OF_ERASURES
 };
 
 void society_tell(struct society_node *s, const char *fmt, ...)
@@ -168,6 +169,7 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
     ready = mk_node_ready(s->o.node, NULL);
     if (ready && !s->ready)
         society_view_import(s, NULL);
+    node_trouble(s, OF_ERASURES, society_keep_erasures(s, &fault) != 0 ? fault.text : NULL);
     if (ready)
         node_trouble(s, OF_KEEPING, society_keep_work(s, &fault) != 0 ? fault.text : NULL);
     if (ready)
@@ -195,6 +197,7 @@ void society_node_close(struct society_node *s)
     membership_renewer_done(&s->renewer);
     society_old_notes_close(s);
     society_keep_tasks_close(s);
+    society_keep_erasures_close(s);
     society_view_close(s);
     if (s->applications != NULL)
         mk_issuer_signer_close(s->applications);

@@ -5,6 +5,7 @@
 #include "old_tasks.h"
 
 #include "board/archiving.h"
+#include "board/erasing.h"
 #include "internal.h"
 
 #include <mosaik/loop.h>
@@ -89,7 +90,8 @@ static bool old_tasks_is_news(const struct society_local *l, const struct mk_pee
 
     if (card == NULL)
         card = society_local_get(&l->board, BOARD_BACKLOG, &r->card.id, a);
-    if (card != NULL && card->posted == r->card.posted)
+    if ((card != NULL && card->posted == r->card.posted) ||
+        board_has_erasure(l->board.surfaces, &r->card.id))
         return false;
     return place == NULL ||
            (place->standing.tag == board_standing_Stated &&
@@ -117,7 +119,7 @@ static int old_tasks_read(struct society_node *s, const struct society_local *l,
         board_segment_put(segment, &r);
     mk_buf_done(&file);
     mk_arena_done(&a);
-    return rv;
+    return rv == MK_ENOTFOUND ? 0 : rv; /* an erasure has removed it */
 }
 
 static int old_tasks_send(struct society_node *s, struct mk_bytes segment, struct mk_fault *reterr)

@@ -205,6 +205,23 @@ void door_approvals_tick(struct door *d)
     }
 }
 
+/* It saves even without a change, since an earlier call may have changed only the memory. */
+int door_approvals_edit(struct door *d, bool (*edit)(const void *arg, json_t *io_request),
+                        const void *arg, struct mk_fault *reterr)
+{
+    struct door_approvals *a = approvals_of(d);
+    const char *id;
+    json_t *record;
+
+    json_object_foreach(a->records, id, record)
+    {
+        edit(arg, record);
+    }
+    if (a->records != NULL && (json_object_size(a->records) == 0 || approvals_save(d)))
+        return 0;
+    return mk_fault(reterr, MK_EIO, "%s", a->fault.text);
+}
+
 void door_approvals_close(struct door *d)
 {
     if (d->approvals == NULL)

@@ -11,6 +11,7 @@
 #include "gateway/directory/served.h"
 #include "gateway/tools/offline.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/erase.h"
 
 #include <mosaik/files.h>
 
@@ -20,7 +21,7 @@
  * door with a HOME is open. Once it has a result it is begun again at the next second, so it paces
  * itself with door_before() and door_every(). No chore keeps a door from ending. */
 static const struct door_tool *const chores[] = {&door_member_chore, &door_keys_chore,
-                                                 &door_copies_chore, NULL};
+                                                 &door_copies_chore, &door_erasures_chore, NULL};
 
 static void upkeep_forget_gone(struct door *d)
 {

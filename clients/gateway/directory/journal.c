@@ -201,6 +201,60 @@ void door_journal_rotate(struct door_journal *j, json_t *kept)
     mk_buf_done(&old);
 }
 
+/* Appends the edited lines. False: none has changed. */
+static bool journal_edit_lines(struct mk_buf *out, struct mk_str lines,
+                               bool (*edit)(const void *arg, json_t *io_line), const void *arg)
+{
+    bool changed = false;
+
+    while (lines.n > 0) {
+        const struct mk_str text = mk_str_cut(&lines, '\n');
+        json_t *line = door_parse(mk_str_bytes(text));
+
+        if (json_is_object(line) && edit(arg, line)) {
+            web_dump(out, line, 0);
+            changed = true;
+        } else {
+            mk_buf_put(out, text.p, text.n);
+        }
+        mk_buf_put_u8(out, '\n');
+        json_decref(line);
+    }
+    return changed;
+}
+
+static int journal_edit_file(struct door_journal *j, const char *path,
+                             bool (*edit)(const void *arg, json_t *io_line), const void *arg,
+                             struct mk_fault *reterr)
+{
+    struct mk_buf before = {0}, after = {0};
+    int rv = mk_files_read(j->loop, &before, path, 0, SIZE_MAX / 2, reterr);
+
+    if (rv == 0 && journal_edit_lines(&after, mk_buf_str(&before), edit, arg))
+        rv = mk_files_write(j->loop, path, MK_FILES_SECRET, mk_buf_bytes(&after), reterr);
+    mk_buf_done(&before);
+    mk_buf_done(&after);
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
+int door_journal_edit(struct door_journal *j, bool (*edit)(const void *arg, json_t *io_line),
+                      const void *arg, struct mk_fault *reterr)
+{
+    struct mk_buf old = {0};
+    int rv = j->deferred.n > 0 || j->torn ? journal_write_deferred(j, reterr) : 0;
+
+    if (rv != 0)
+        return rv;
+    rv = journal_edit_file(j, j->path, edit, arg, reterr);
+    j->renamed |= rv != 0;
+    journal_reopen(j, NULL); /* even a write that failed may have replaced the file */
+    mk_buf_printf(&old, "%s.1", j->path);
+    if (rv == 0)
+        rv = journal_edit_file(j, mk_buf_text(&old), edit, arg, reterr);
+    mk_buf_done(&old);
+    return rv;
+}
+
 void door_journal_close(struct door_journal *j)
 {
     door_journal_flush(j);

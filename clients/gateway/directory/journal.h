@@ -36,6 +36,10 @@ void door_journal_flush(struct door_journal *j);
 /** Keeps the file as PATH.1, in place of an earlier one, and begins it again with the values of the
  * object `kept`. At any moment PATH is either the old file or the whole new one. */
 void door_journal_rotate(struct door_journal *j, json_t *kept);
+/** Passes each line of the file and of PATH.1 to edit(), which returns whether it has changed it.
+ * Each file is replaced as a whole, if anything has changed. */
+int door_journal_edit(struct door_journal *j, bool (*edit)(const void *arg, json_t *io_line),
+                      const void *arg, struct mk_fault *reterr);
 void door_journal_close(struct door_journal *j);
 
 #endif

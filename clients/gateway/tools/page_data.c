@@ -45,7 +45,7 @@ static json_t *data_title(const struct door_board *v, const struct board_card *c
     size_t n;
 
     if (v->traces->archive != NULL && board_copy_detail(&v->copy, &card->id).text_version <= 1 &&
-        door_board_trace(v, &trace, card->posted) && card->title.n > 0 &&
+        door_board_trace(v, &trace, card->posted) && trace.body.n > 0 && card->title.n > 0 &&
         mk_utf8_valid(trace.body.p, trace.body.n))
         rest = mk_str_trim(mk_bytes_str(trace.body));
     line = mk_str_trim(mk_str_cut(&rest, '\n'));

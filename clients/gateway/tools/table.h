@@ -15,6 +15,9 @@
     X(bid)             \
     X(decline)         \
     X(detach)          \
+    X(erase)           \
+    X(erase_status)    \
+    X(erase_traces)    \
     X(export_page)     \
     X(export_segment)  \
     X(fetch)           \

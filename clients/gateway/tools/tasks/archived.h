@@ -78,6 +78,7 @@ int door_fetch_segment(const struct door_board *v, struct mk_bytes *ret,
                        const struct board_segment *s, uint32_t number, uint32_t segments);
 /** Frees what the second has lent. */
 void door_release_segment(const struct door_board *v, const struct board_segment *s);
+bool door_is_fetching_segment(struct door_call *c);
 /** The call has made progress, so its timeout starts again. */
 void door_archived_progress(struct door_call *c);
 

@@ -120,7 +120,8 @@ static bool bulk_count_archived(struct door_call *c, json_t **ret, const struct 
         return !((coming || held != NULL) && door_before(c, c->timeout_ms * 3ULL / 4));
     gone = json_object();
     for (uint64_t i = p->seq; i > 0 && door_board_trace(&v, &trace, i); i--) {
-        if (mk_archive_get(p->maps[BOARD_DETAILS], MK_ID_BYTES(&trace.task), &value) != 0)
+        if (!mk_archive_is_erased(v.traces->archive, i) &&
+            mk_archive_get(p->maps[BOARD_DETAILS], MK_ID_BYTES(&trace.task), &value) != 0)
             json_object_set_new(gone, MK_HEX(&trace.task), json_true());
     }
     *ret = json_pack("{s:I,s:b}", "tasks", (json_int_t)json_object_size(gone), "exact",

@@ -4,11 +4,13 @@
  *   export_page      {next?, reads_archive?, count_archived?, roles?}
  *                    -> {rows, next?, deployment, peer, names, open_max?, archived?}
  *                    rows is base64 of pc(door_bulk_rows): each task of the board, and then its
- *                    records. A task that is archived meanwhile lacks its last ones. With `roles`,
- * the last page has {admin, editor, readers, takes_revisions, now_ms} too. export_segment {segment,
- * next?} -> {rows, next?, lost?} the same of one segment; lost counts its tasks if no host has it
- *   locate_archived  {names?, ids?} -> {segments, tasks, found}
+ *                    records. A task that is archived meanwhile lacks its last ones.
+ *                    With `roles`, the last has {admin, editor, readers, takes_revisions, now_ms}.
+ *   export_segment   {segment, next?} -> {rows, next?, lost?}
+ *                    the same of one segment; lost counts its tasks if no host has it
+ *   locate_archived  {names?, ids?} -> {segments, tasks, found, erasures}
  *                    the archive's size, and the segments that may have these imported ids and ids
+ *                    `erasures` grows with each erased text
  *   import           {tasks, notes, digest} -> {import}
  *                    the one action that the mandate counts; digest is H(batches)
  *   import_batch     {import, batches, group?, command} -> {results}

@@ -1,4 +1,5 @@
 /* bulk_archive.c - the calls of bulk.h that read the archive. */
+#include "board/erasure.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/bulk.h"
@@ -70,6 +71,11 @@ static int segment_page_fill(const struct door_board *v, struct segment_page *p,
 
         if (x.position < p->position)
             continue;
+        if (board_record_is_blank(x.bytes)) {
+            p->position++;
+            p->row = 0;
+            continue;
+        }
         if (!door_scanned_decode(&r, &x, &v->call->arena))
             return MK_EMALFORMED;
         if (s->hosts.n > 0 && r.detail.source.v.id.n == 0 && segment_page_rename(v, &r) != 0)
@@ -141,14 +147,29 @@ static bool bulk_locate_all(const struct door_board *v, struct mk_buf *io_places
     return !waits;
 }
 
+static bool bulk_count_erasures(const struct door_board *v, uint64_t *ret)
+{
+    const bool needed = v->has_archive && !v->call->offline;
+    const struct door_surface *map = needed ? door_board_need(v, BOARD_ERASURES) : NULL;
+    struct mk_id cursor = MK_ZERO_ID;
+    struct mk_bytes key, value;
+    struct board_erasure e;
+
+    while (map != NULL && mk_archive_each(door_present(map), &cursor, &key, &value))
+        if (mk_decode(&e, &board_erasure_type, value, NULL, NULL) == 0)
+            *ret = mk_max(*ret, e.number);
+    return map != NULL || !needed;
+}
+
 static void bulk_locate_archived(struct door_call *c)
 {
     struct board_archive_tally all;
     struct mk_buf places = {0};
+    uint64_t erasures = 0;
     struct door_board v;
 
     if (door_board_view(&v, c) && door_archived_tally(&v, &all, NULL) == 0 &&
-        bulk_locate_all(&v, &places)) {
+        bulk_count_erasures(&v, &erasures) && bulk_locate_all(&v, &places)) {
         const struct board_place *found = (const void *)places.p;
         json_t *segments = json_array();
 
@@ -156,6 +177,7 @@ static void bulk_locate_archived(struct door_call *c)
             json_array_append_new(segments, json_sprintf("%u", found[i].segment));
         c->result = json_pack("{s:I,s:I,s:o}", "segments", (json_int_t)all.segments, "tasks",
                               (json_int_t)all.done + all.cancelled, "found", segments);
+        web_set_number(c->result, "erasures", erasures);
     }
     mk_buf_done(&places);
 }

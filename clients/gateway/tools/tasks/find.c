@@ -189,6 +189,8 @@ bool door_board_find(struct door_board *v, const struct board_card **ret, const 
         return false;
     if (ref.index > 0 && ref.index < mk_archive_status(v->traces->archive)->first)
         return find_former(v, ret, argument, ref.index);
+    if (mk_archive_is_erased(v->traces->archive, ref.index))
+        return find_former(v, ret, argument, ref.index);
     return door_find(v->call, &found, argument, text) && door_board_trace(v, &trace, ref.index) &&
            door_board_card(v, ret, argument, &trace.task, sizeof trace.task);
 }

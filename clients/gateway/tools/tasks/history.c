@@ -1,4 +1,5 @@
 /* history.c - what happened to a task: its timeline, and the messages that cite it. */
+#include "board/erasure.h"
 #include "gateway/data/envelope.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/workspace.h"
@@ -93,7 +94,7 @@ static const char *history_cause(const struct door_board *v, const struct board_
 {
     switch ((enum board_kind_tag)r->kind.tag) {
     case board_kind_Note:
-        return "note";
+        return board_record_is_erasure(r) ? "erased" : "note";
     case board_kind_Edited:
         return "edited";
     case board_kind_Claimed:
@@ -125,6 +126,8 @@ static struct door_task_entry history_entry(const struct door_board *v,
                   door_attachments_shown((struct mk_ids){r->attachments.v, r->attachments.n}),
                   "source", door_task_source(v, &r->source));
     door_mark(v->call->door, e.row, "by", &r->by);
+    if (v->call->raw)
+        web_set_number(e.row, "entry", i + 1);
     if (r->kind.tag == board_kind_Edited || r->kind.tag == board_kind_Result)
         web_set_number(e.row, "version", r->version);
     if (r->kind.tag == board_kind_Edited)

@@ -137,6 +137,14 @@ int door_fetch_segment(const struct door_board *v, struct mk_bytes *ret,
         segments);
 }
 
+bool door_is_fetching_segment(struct door_call *c)
+{
+    for (const struct fetched *f = pieces_state(c)->first; f != NULL; f = f->next)
+        if (f->status == MK_ESTALE)
+            return true;
+    return false;
+}
+
 void door_release_segment(const struct door_board *v, const struct board_segment *s)
 {
     struct fetched **at = pieces_find(v->call, &s->file.hash);

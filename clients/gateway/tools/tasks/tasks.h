@@ -188,7 +188,7 @@ bool door_board_confirm(struct door_call *c);
 /** The cards of all tasks, done ones too; lent from a. */
 struct board_card *door_board_first_cards(size_t *ret_n, const struct door_surface *tasks,
                                           const struct door_surface *traces, struct mk_arena *a);
-/** A trace that is held; lent for the step. */
+/** A trace that is held; lent for the step. An erased one is an empty mark of the zero task. */
 bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint64_t seq);
 /** Have all copies of the board reached the heads that a host last named, and none gone beyond? */
 bool door_board_is_settled(struct door *d);

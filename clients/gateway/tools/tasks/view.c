@@ -355,6 +355,10 @@ bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint6
 {
     struct mk_bytes item;
 
+    if (v->traces->archive != NULL && mk_archive_is_erased(v->traces->archive, seq)) {
+        *ret = (struct board_trace){seq, .event.tag = board_event_Marked};
+        return true;
+    }
     return v->traces->archive != NULL && mk_archive_item(v->traces->archive, seq, &item, NULL) &&
            mk_decode(ret, &board_trace_type, item, &v->call->arena, NULL) == 0;
 }

@@ -1,0 +1,322 @@
+/* command.c - `agent erase`. docs/how-to/erase.md is its manual. */
+#include "erase/finding.h"
+#include "prompt.h"
+
+#include <coalition/service.h>
+
+#include <stdio.h>
+#include <unistd.h>
+
+#define ERASE_ROUNDS_MAX 3u /* of searching, while others change the tasks */
+#define ERASE_POLL_MS 250u
+
+struct erasing {
+    struct coa_tool *tool;
+    struct import_session session;
+    json_t *findings; /* as in finding.h */
+    uint64_t erased, denied;
+    bool stale; /* another search is needed, usually since a task has changed */
+};
+
+static const char *erasing_plural(uint64_t n)
+{
+    return n == 1 ? "" : "s";
+}
+
+/* --- showing and asking ----------------------------------------------------------------------- */
+
+static size_t erasing_count(const json_t *findings)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < json_array_size(findings); i++)
+        n += json_array_size(json_object_get(json_array_get(findings, i), "texts"));
+    return n;
+}
+
+static void erasing_show(const struct erasing *x)
+{
+    struct coa_tool *t = x->tool;
+    json_t *finding, *text;
+    size_t i, k;
+
+    json_array_foreach(x->findings, i, finding)
+    {
+        json_array_foreach(json_object_get(finding, "texts"), k, text)
+        {
+            const char *size =
+                web_has(text, "bytes")
+                    ? mk_arena_printf(&t->arena, ", %llu bytes",
+                                      (unsigned long long)web_get_number(text, "bytes"))
+                    : "";
+
+            (t->json ? coa_tool_note : coa_tool_print)(
+                t, "%s: %s, by %s%s%s%s", web_get_text(finding, "subject"),
+                web_get_text(text, "what"), web_get_text(text, "by"),
+                web_has(text, "at") ? " at " : "", web_get_text(text, "at"), size);
+        }
+    }
+}
+
+/* Standard input may have had the secret, so the answer then comes from the terminal that shows the
+ * question. */
+static int erasing_confirm(struct coa_tool *t, const char *question)
+{
+    const char *shown_on = ttyname(STDERR_FILENO);
+    FILE *terminal = isatty(STDIN_FILENO) ? stdin : NULL;
+    bool agreed;
+
+    if (coa_tool_has(t, "--yes"))
+        return 0;
+    if (terminal == NULL && shown_on != NULL)
+        terminal = fopen(shown_on, "re"); /* tidy: ok, a person answers there */
+    if (terminal == NULL)
+        return coa_tool_error(t, MK_EREFUSED,
+                              "nothing was erased: confirm it in a terminal, or add --yes");
+    (void)fflush(stdout);
+    agreed = coa_prompt_ask(terminal, question);
+    if (terminal != stdin)
+        (void)fclose(terminal);
+    return agreed ? 0 : coa_tool_error(t, MK_EREFUSED, "nothing was erased");
+}
+
+/* --- erasing ---------------------------------------------------------------------------------- */
+
+/* A refusal for one task does not keep the secret in the others. */
+static int erasing_send_all(struct erasing *x)
+{
+    struct import_session *s = &x->session;
+    json_t *finding;
+    size_t i;
+
+    x->stale = false;
+    x->denied = 0;
+    json_array_foreach(x->findings, i, finding)
+    {
+        const char *subject = web_get_text(finding, "subject");
+        int status = import_session_try(s, web_get_text(finding, "tool"),
+                                        json_incref(json_object_get(finding, "arguments")));
+        const json_t *error = json_object_get(s->value, "error");
+        const uint64_t denied = web_get_number(s->value, "denied");
+
+        if (status != 0)
+            return status;
+        x->erased += web_get_number(s->value, "erased");
+        x->denied += denied;
+        x->stale |= web_has(finding, "more");
+        if (denied > 0)
+            coa_tool_note(x->tool, "%s: others wrote %llu of its texts, which remain", subject,
+                          (unsigned long long)denied);
+        if (web_is(error, "code", "stale")) {
+            x->stale = true;
+        } else if (web_is(error, "code", "refused")) {
+            coa_tool_note(x->tool, "%s: %s", subject, import_session_refusal(s));
+            x->denied += json_array_size(json_object_get(finding, "texts"));
+        } else if ((status = import_session_report(s)) != 0) {
+            return status;
+        }
+    }
+    return 0;
+}
+
+static int erasing_search(struct erasing *x, const struct erase_secret *secret)
+{
+    json_array_clear(x->findings);
+    return erase_find_in_tasks(&x->session, x->findings, secret);
+}
+
+static int erasing_run_containing(struct erasing *x)
+{
+    struct coa_tool *t = x->tool;
+    struct erase_secret secret = {0};
+    int status = erase_secret_read(&secret, t);
+    size_t n;
+
+    if (status == 0)
+        status = erasing_search(x, &secret);
+    n = erasing_count(x->findings);
+    if (status == 0 && n == 0)
+        coa_tool_note(t, "No text contains it. The search is exact, and skips attachments.");
+    if (status == 0 && n > 0) {
+        erasing_show(x);
+        status = erasing_confirm(
+            t, mk_arena_printf(&t->arena, "Erase it from %zu text%s? This cannot be undone.", n,
+                               erasing_plural(n)));
+    }
+    for (unsigned round = 1; status == 0; round++) {
+        status = erasing_send_all(x);
+        if (status != 0 || !x->stale || round == ERASE_ROUNDS_MAX)
+            break;
+        status = erasing_search(x, &secret);
+    }
+    erase_secret_done(&secret);
+    return status;
+}
+
+/* The arguments of the gateway's tool `erase`; given. */
+static int erasing_arguments(struct coa_tool *t, json_t **ret)
+{
+    json_t *entries = json_array();
+    int status = 0;
+
+    for (unsigned i = 0; status == 0 && i < coa_tool_count(t, "--entry"); i++) {
+        uint32_t entry = 0;
+
+        status = coa_tool_value(t, "--entry", i, &mk_u32_type, &entry);
+        json_array_append_new(entries, json_integer(entry));
+    }
+    *ret = json_pack("{s:o,s:b,s:b,s:b,s:o}", "task", mk_json_string(coa_tool_word(t, "TASK", 0)),
+                     "text", coa_tool_has(t, "--text"), "result", coa_tool_has(t, "--result"),
+                     "all", coa_tool_has(t, "--all"), "entries", entries);
+    return status;
+}
+
+static bool erasing_chooses_texts(struct coa_tool *t)
+{
+    return coa_tool_has(t, "--text") || coa_tool_has(t, "--result") || coa_tool_has(t, "--all") ||
+           coa_tool_has(t, "--entry");
+}
+
+static int erasing_run_named(struct erasing *x)
+{
+    struct import_session *s = &x->session;
+    struct coa_tool *t = x->tool;
+    json_t *arguments, *listing;
+    int status = erasing_arguments(t, &arguments);
+    size_t n;
+
+    listing = json_copy(arguments);
+    json_object_set_new(listing, "list", json_true());
+    if (status == 0)
+        status = import_session_call(s, "erase", json_incref(listing), NULL);
+    if (status == 0)
+        json_array_append_new(x->findings, json_pack("{s:O,s:O,s:s,s:O}", "subject",
+                                                     json_object_get(s->value, "task"), "texts",
+                                                     json_object_get(s->value, "texts"), "tool",
+                                                     "erase", "arguments", arguments));
+    json_decref(listing);
+    json_decref(arguments);
+    if (status != 0)
+        return status;
+    erasing_show(x);
+    n = erasing_count(x->findings);
+    if (!erasing_chooses_texts(t) || (n == 0 && !coa_tool_has(t, "--all"))) {
+        coa_tool_note(t, "%s",
+                      n > 0
+                          ? "Nothing was erased. Choose with --text, --result, --entry N or --all."
+                          : "No such text is left to erase.");
+        return 0;
+    }
+    status =
+        erasing_confirm(t, mk_arena_printf(&t->arena, "Erase %zu text%s? This cannot be undone.", n,
+                                           erasing_plural(n)));
+    return status != 0 ? status : erasing_send_all(x);
+}
+
+/* --- the report ------------------------------------------------------------------------------- */
+
+/* Returns how many segments of the archive still wait for the hosts when the time is up. */
+static uint64_t erasing_await_segments(struct erasing *x)
+{
+    struct import_session *s = &x->session;
+    uint64_t segments = 0;
+
+    for (uint32_t waited_ms = 0; waited_ms <= s->timeout_ms; waited_ms += ERASE_POLL_MS) {
+        if (import_session_try(s, "erase_status", json_object()) != 0 ||
+            !web_has(s->value, "segments"))
+            break;
+        segments = web_get_number(s->value, "segments");
+        if (segments == 0 || !coa_tool_pause(x->tool, ERASE_POLL_MS))
+            break;
+    }
+    return segments;
+}
+
+static int erasing_report(struct erasing *x, int status)
+{
+    struct coa_tool *t = x->tool;
+    const uint64_t segments = x->erased > 0 && status == 0 ? erasing_await_segments(x) : 0;
+    json_t *finding;
+    size_t i;
+
+    json_array_foreach(x->findings, i, finding)
+    {
+        json_object_del(finding, "tool");
+        json_object_del(finding, "arguments");
+    }
+    if (t->json && status == 0)
+        web_print(t, json_pack("{s:O,s:I,s:I,s:I}", "found", x->findings, "erased",
+                               (json_int_t)x->erased, "remaining", (json_int_t)x->denied,
+                               "segments", (json_int_t)segments));
+    if (x->erased > 0)
+        (t->json ? coa_tool_note : coa_tool_print)(
+            t,
+            "Erased %llu text%s. Running hosts and gateways remove their copies within a minute, "
+            "and others when they next connect.\n"
+            "Revoke any secret that was in it. Backups, earlier exports and forks, what people and "
+            "models have read, and machines that stay off, run 0.4.0 or were removed still have "
+            "it.",
+            (unsigned long long)x->erased, erasing_plural(x->erased));
+    if (segments > 0)
+        coa_tool_note(t,
+                      "warning: the hosts have not yet replaced %llu file%s of the archive. That "
+                      "needs a majority of them, with free disk space; see their logs",
+                      (unsigned long long)segments, erasing_plural(segments));
+    if (status == 0 && x->stale)
+        return coa_tool_error(
+            t, MK_ESTALE,
+            "some of it remains, as when others keep changing a task; run this again");
+    if (status == 0 && x->denied > 0)
+        return coa_tool_error(t, MK_EREFUSED,
+                              "%llu text%s could not be erased; ask the writer or an admin",
+                              (unsigned long long)x->denied, erasing_plural(x->denied));
+    return status;
+}
+
+static int erasing_run(struct coa_tool *t)
+{
+    const bool containing = coa_tool_has(t, "--containing");
+    struct erasing x = {t};
+    int status;
+
+    /* The word is not repeated, since it may be the secret. */
+    if (containing && (coa_tool_has(t, "TASK") || erasing_chooses_texts(t)))
+        return coa_tool_misuse(t, "--containing takes no value and no task. It reads the secret "
+                                  "from a prompt or standard input");
+    if (!containing && !coa_tool_has(t, "TASK"))
+        return coa_tool_misuse(t, "name a task, or use --containing");
+    x.findings = json_array();
+    status = import_session_open(&x.session, t);
+    if (status == 0)
+        status = containing ? erasing_run_containing(&x) : erasing_run_named(&x);
+    status = erasing_report(&x, status);
+    import_session_close(&x.session);
+    json_decref(x.findings);
+    return status;
+}
+
+static const char *const erasing_help[] = {
+    "--containing: Erase a secret wherever it is; it is read from a prompt or standard input",
+    "--text: Erase the task's present text and title",
+    "--result: Erase the task's present result",
+    "--entry: Erase this entry of the task's history",
+    "--all: Erase all of the task's texts and tags",
+    "--yes: Erase without asking for confirmation",
+    "--file: The coalition's file (default: HOME/coalition.toml)",
+    "--timeout: How long each request waits for the board (default: 30s)",
+    NULL};
+
+static const struct coa_command erasing_commands[] = {
+    {"agent erase",
+     "HOME [TASK] [--containing] [--text] [--result] [--entry N...] [--all] [--yes] [--file "
+     "COALITION] [--timeout S]",
+     "Erase a text, such as a pasted secret, for all members.\n"
+     "You can erase what you wrote, and an admin any text. The history shows who erased it.\n"
+     "With only a TASK, it lists that task's texts.",
+     "found, erased, remaining, segments", erasing_run, erasing_help, true},
+    {0}};
+
+const struct coa_service erase_service = {
+    .about = "Erases texts of a board.",
+    .commands = erasing_commands,
+};

@@ -1,0 +1,19 @@
+/* finding.h - finds the texts that contain a secret.
+ *
+ * The search runs in the command's process, on what an export reads. A finding is a JSON object:
+ *
+ *     subject    such as a task's short id
+ *     texts      [{what, by}], which never quote a text
+ *     tool, arguments    the gateway's call that erases them; it answers {erased, denied}
+ *     more       if present, that call leaves some of them for another search */
+#ifndef ERASE_FINDING_H
+#define ERASE_FINDING_H
+
+#include "erase/secret.h"
+#include "import/session.h"
+
+/** Appends the findings among all tasks, archived ones too. Returns an exit status. */
+int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
+                        const struct erase_secret *secret);
+
+#endif

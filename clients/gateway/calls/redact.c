@@ -1,0 +1,111 @@
+/* redact.c - see redact.h. */
+#include "gateway/calls/redact.h"
+
+#include "board/listing.h"
+#include "gateway/calls/approvals.h"
+
+#define REDACTED "[erased; read the task again]"
+#define REDACT_KEY_DIGITS ((size_t)2 * BOARD_NAME_BYTES)
+
+void door_redact_add(json_t *io_tasks, const struct mk_id *task, bool text)
+{
+    char hex[MK_ID_HEX];
+
+    if (!json_is_true(json_object_getn(io_tasks, mk_id_hex(task, hex), REDACT_KEY_DIGITS)))
+        json_object_setn_new(io_tasks, hex, REDACT_KEY_DIGITS, json_boolean(text));
+}
+
+/* The member of `tasks` for a short or whole id, or NULL. */
+static const json_t *redact_find(const json_t *tasks, struct mk_str name)
+{
+    char hex[MK_ID_HEX];
+    unsigned bytes;
+    struct mk_id id;
+
+    if (!board_name_parse(&id, &bytes, mk_str_trim(name)))
+        return NULL;
+    return json_object_getn(tasks, mk_id_hex(&id, hex), REDACT_KEY_DIGITS);
+}
+
+bool door_redact_is_outdated_edit(const json_t *tasks, const char *tool, const json_t *arguments)
+{
+    return mk_str_is(mk_str_of(tool), "update_task") && web_has(arguments, "text") &&
+           json_is_true(redact_find(tasks, web_get_str(arguments, "task")));
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the JSON parser limits the depth */
+static bool redact_mentions(const json_t *tasks, json_t *value)
+{
+    bool found = json_is_string(value) && redact_find(tasks, web_str(value)) != NULL;
+
+    for (size_t i = 0; !found && i < json_array_size(value); i++)
+        found = redact_mentions(tasks, json_array_get(value, i));
+    for (void *at = json_object_iter(value); !found && at != NULL;
+         at = json_object_iter_next(value, at))
+        found = redact_mentions(tasks, json_object_iter_value(at));
+    return found;
+}
+
+/* A copy with the same shape, since a caller may still hold the answer; given. */
+/* NOLINTNEXTLINE(misc-no-recursion): as above */
+static json_t *redact_copy(json_t *value, bool untrusted)
+{
+    json_t *copy, *member;
+    const char *key;
+
+    if (untrusted && (json_is_string(value) || web_has(value, "hex")))
+        return json_string(REDACTED);
+    copy = json_copy(value);
+    for (size_t i = 0; i < json_array_size(value); i++)
+        json_array_set_new(copy, i, redact_copy(json_array_get(value, i), untrusted));
+    json_object_foreach(value, key, member)
+    {
+        json_object_set_new(
+            copy, key, redact_copy(member, untrusted || mk_str_is(mk_str_of(key), "untrusted")));
+    }
+    return copy;
+}
+
+/* True: the answer under that key has changed. */
+static bool redact_answer(const json_t *tasks, json_t *io, const char *key)
+{
+    json_t *answer = json_object_get(io, key), *copy;
+    bool changed;
+
+    if (answer == NULL || !redact_mentions(tasks, io))
+        return false;
+    copy = redact_copy(answer, /* untrusted= */ false);
+    changed = !json_equal(copy, answer);
+    json_object_set_new(io, key, copy);
+    return changed;
+}
+
+static bool redact_action(const void *tasks, json_t *io)
+{
+    return redact_answer(tasks, io, "outcome");
+}
+
+static bool redact_approval(const void *tasks, json_t *io)
+{
+    if (!web_is(io, "state", "waiting") ||
+        !door_redact_is_outdated_edit(tasks, web_get_text(io, "tool"),
+                                      json_object_get(io, "arguments")))
+        return redact_answer(tasks, io, "result");
+    json_object_set_new(io, "state", json_string("expired"));
+    json_object_del(io, "arguments");
+    return true;
+}
+
+int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr)
+{
+    const char *key;
+    json_t *record;
+    int rv;
+
+    json_object_foreach(d->home.acts, key, record)
+    {
+        redact_action(tasks, record);
+    }
+    rv = door_journal_edit(&d->home.acts_file, redact_action, tasks, reterr);
+    return rv != 0 ? rv : door_approvals_edit(d, redact_approval, tasks, reterr);
+}

@@ -1,0 +1,19 @@
+/* redact.h - removes the texts of erased tasks from the answers that the gateway has stored.
+ *
+ * The gateway never learns which bytes were erased. So an answer that mentions such a task loses
+ * everything under `untrusted`, which is where answers keep others' texts. */
+#ifndef DOOR_CALLS_REDACT_H
+#define DOOR_CALLS_REDACT_H
+
+#include "gateway/calls/call.h"
+
+/** Adds a task to `tasks`, which starts as an empty object. `text`: a version of its text was
+ * erased, and not only a note or the like. */
+void door_redact_add(json_t *io_tasks, const struct mk_id *task, bool text);
+/** Is this a pending edit that may bring the erased text of one of these tasks back? */
+bool door_redact_is_outdated_edit(const json_t *tasks, const char *tool, const json_t *arguments);
+/** Redacts the actions' journals and the approvals, in memory and on disk. After an error, call it
+ * again. */
+int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr);
+
+#endif
