@@ -175,6 +175,20 @@ def board_follows_0_2(h, d):
     return h.world is Board and any(step.caller and step.caller.via == 'mcp' for step in (h.step, *(turn.step for turn in h.earlier)))
 
 
+# --- 0.4.0 handed out the subtasks of blocked and cancelled epics
+
+def subtask_is_withheld(h, _):
+    old, new = (result['effects'].get('tasks', {}) for result in (h.old, h.new))
+    return any(row['state'] == 'ready' and new.get(task, {}).get('withheld', '').startswith('epic ') for task, row in old.items())
+
+
+def subtask_is_resumed(h, d):
+    if h.step.name != 'wait' or d.path != 'answer.items':
+        return False
+    others = [row for row in d.new if not ('parent' in row and row['news'] in ('ready', 'assigned'))]
+    return len(d.new) > len(d.old) and len(others) <= len(d.old)
+
+
 # --- results of 0.1.0 and 0.2.0
 
 def usage_is_checked_first(h, d):
@@ -193,6 +207,9 @@ CORRECTIONS = [
                "An addition: a claim's trace had no body, and now repeats the text of a task that was posted long before.", changes_state=False),
     Correction('time limit', ((0, 3),), time_limit_is_lifted,
                'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.', changes_state=False),
+    Correction('stopped epic', ((0, 4),), subtask_is_withheld, 'Agents did the subtasks of an epic that was blocked or cancelled.'),
+    Correction('resumed subtask', ((0, 4),), subtask_is_resumed,
+               'An addition: the subtasks of an epic that is unblocked or reopened are news.', changes_state=False),
     Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files and news.", '0.3'),
     Correction('own keys', ((0, 3),), key_is_separate, 'Agents in several checkouts could not use the same idempotency key.', '0.3'),
     Correction('own news', ((0, 3),), checkout_has_own_news, "A checkout missed the news that another one had read.", '0.3', False),

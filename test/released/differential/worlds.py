@@ -152,7 +152,8 @@ class Society(WithAgents):
     def effects(self):
         tasks = self.names.normalize(self.observe('tasks', state='all'))
         holds, notes = ([row['untrusted'] for row in self.observe('read', surface=name, limit=50)] for name in ('workspace:holds', 'memory:notes'))
-        return {'tasks': Table({row['task']: {key: row.get(key) for key in ('state', 'by', 'worker')} for row in tasks}),
+        return {'tasks': Table({row['task']: {key: row.get(key) for key in ('state', 'by', 'worker')} |
+                                {key: row[key] for key in row.keys() & {'withheld'}} for row in tasks}),
                 'holds': Table({row['key']: self.names.normalize(row['value']['holder']) for row in holds if row['value']['until_ms'] > self.wall_ms()}),
                 'notes': Table({row['key']: row['value'] for row in notes})}
 
