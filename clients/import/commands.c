@@ -1,4 +1,6 @@
 /* commands.c - `agent import` and `agent export`. docs/how-to/import.md is their manual. */
+#include "gateway/directory/checkout.h"
+#include "gateway/directory/repository.h"
 #include "import/exporting.h"
 #include "import/plan.h"
 #include "import/reading.h"
@@ -268,6 +270,16 @@ static int commands_read_board(struct run *r, struct import_snapshot *io)
     return status;
 }
 
+/* That of the source, or of the current directory if the source is outside git. */
+static const char *commands_repository(struct coa_tool *t)
+{
+    const char *path = coa_tool_word(t, "PATH", 0);
+    struct door_checkout checkout;
+
+    return door_project_tag(
+        t->loop, door_checkout_find(t->loop, &checkout, path, &t->arena) ? path : ".", &t->arena);
+}
+
 static int commands_import(struct coa_tool *t)
 {
     const bool dry_run = coa_tool_has(t, "--dry-run");
@@ -283,7 +295,8 @@ static int commands_import(struct coa_tool *t)
                                   &r.known,
                                   coa_tool_word(t, "--source", 0),
                                   .progress = commands_show_planning,
-                                  .update = coa_tool_has(t, "--update")};
+                                  .update = coa_tool_has(t, "--update"),
+                                  .repository = commands_repository(t)};
     if (status == 0)
         status = commands_load(t, &r.backlog);
     if (status == 0)

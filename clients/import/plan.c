@@ -2,6 +2,7 @@
  */
 #include "import/plan.h"
 
+#include "board/withholding.h"
 #include "gateway/tools/tasks/source_fields.h"
 #include "import/postponing.h"
 #include "import/shown.h"
@@ -166,6 +167,15 @@ static bool plan_tag(struct mk_str *tags, size_t *io_n, struct mk_str tag)
     return true;
 }
 
+static bool plan_names_repository(const json_t *labels)
+{
+    for (size_t i = 0; i < json_array_size(labels); i++) {
+        if (board_repository_of(web_str(json_array_get(labels, i))).name.n > 0)
+            return true;
+    }
+    return false;
+}
+
 static struct board_tags plan_tags(struct mapping *m)
 {
     const json_t *record = m->node->record, *labels = json_object_get(record, "labels");
@@ -175,6 +185,8 @@ static struct board_tags plan_tags(struct mapping *m)
 
     if (m->postponed_until_ms > 0)
         plan_tag(tags, &n, import_postponing_tag(m->postponed_until_ms, &m->arena));
+    if (m->plan->repository != NULL && !plan_names_repository(labels))
+        plan_tag(tags, &n, mk_str_of(m->plan->repository));
     for (size_t i = 0; i < json_array_size(labels); i++) {
         const struct mk_str label = web_str(json_array_get(labels, i));
 

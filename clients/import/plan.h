@@ -47,6 +47,7 @@ struct import_plan {
     const char *source;                            /* NULL: recognize it */
     void (*progress)(const struct import_plan *p); /* after each record; may be NULL */
     bool update;                                   /* `known` must then be for an update */
+    const char *repository; /* the tag of new tasks that name none; may be NULL */
 
     struct import_node *nodes, *first; /* oldest first; and as a list in the order of posting */
     size_t n_nodes;
@@ -63,7 +64,7 @@ struct import_plan {
     struct mk_arena arena;
 };
 
-/** Fills a plan whose first six members are set; they are borrowed. MK_ELIMIT: one record is
+/** Fills a plan whose first seven members are set; they are borrowed. MK_ELIMIT: one record is
  * larger than a task with all its notes can be. MK_EFULL: the open tasks are more than the board
  * takes. MK_EINVALID: an update cannot tell which source it is. Call import_plan_done() anyway. */
 int import_plan_make(struct import_plan *p, struct mk_fault *reterr);

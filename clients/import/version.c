@@ -1,6 +1,7 @@
 /* version.c - see version.h. */
 #include "import/version.h"
 
+#include "board/withholding.h"
 #include "gateway/tools/tasks/source_fields.h"
 #include "import/known.h"
 #include "import/postponing.h"
@@ -36,7 +37,7 @@ struct import_version import_version_of(struct mk_str text, enum board_stage_tag
         const uint64_t until_ms = import_tag_until(f->tags.v[i]);
 
         v.postponed_until_ms = mk_max(v.postponed_until_ms, until_ms);
-        if (until_ms == 0)
+        if (until_ms == 0 && board_repository_of(f->tags.v[i]).name.n == 0)
             tags[v.tags.n++] = import_hash(f->tags.v[i]);
     }
     return v;

@@ -19,7 +19,7 @@ MK_SEQ_DECLARE(import_hashes, mk_u64) /* up to BOARD_TAGS_MAX */
     F(S, mk_opt_id, parent)                                       \
     F(S, mk_opt_peer, assignee)                                   \
     F(S, board_after, after)                                      \
-    F(S, import_hashes, tags) /* except those that postpone it */ \
+    F(S, import_hashes, tags) /* except `deferred` and `repo:` */ \
     F(S, mk_u64, updated_ms)  /* in the source; 0: unknown */
 MK_STRUCT_DECLARE(import_version, IMPORT_VERSION_TABLE)
 

@@ -193,6 +193,18 @@ def tags(team):
         team.ann.value('review_task', task=task, verdict='cancel')
 
 
+def imports(team):
+    """imported tasks get the tag, unless they have one, and keep it through an update from elsewhere"""
+    def load(folder, labels, *options):
+        (folder / 'issues.jsonl').write_text(''.join(json.dumps({'id': id, 'title': 'Imported', 'status': 'closed', 'labels': tags}) + '\n'
+                                                     for id, tags in (('x-1', labels), ('x-2', ['repo:api']))))
+        team.does('agent', 'import', 'ann', folder / 'issues.jsonl', '--source', 'x', '--yes', '--timeout', PATIENCE, *options)
+        (folder / 'issues.jsonl').unlink()
+        return [shown(team, id)['tags'] for id in ('x-1', 'x-2')]
+    assert load(team.web, ['bug']) == [[team.tag, 'bug'], ['repo:api']]
+    assert load(team.folder, ['easy'], '--update') == [[team.tag, 'easy'], ['repo:api']]
+
+
 def finish(team, client, result='Done', **arguments):
     task = client.start()
     client.tool('finish_task', task=task, result=result, **arguments)
@@ -367,7 +379,7 @@ def main(folder):
         team.ask('agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
         team.join('bob')
         team.ann = team.stack.enter_context(Client(team, 'ann', team.api))
-        return play([identity, twice, spellings, tags, results, subagents, moving, roots, programs, hanging, remote], team, go_on=True)
+        return play([identity, twice, spellings, tags, imports, results, subagents, moving, roots, programs, hanging, remote], team, go_on=True)
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
