@@ -42,7 +42,7 @@ struct door_workers {
     json_t *reservations;         /* the index of tools/reservations.c */
     size_t reservations_limit;    /* the size at which that is rebuilt */
     json_t *moves;                /* the index of calls/moves.c */
-    uint64_t repository_holds_ns; /* when the hosts were first asked for that map; or 0 */
+    uint64_t repository_holds_ns; /* since when that map is waited for; or 0 */
     struct door_connection *connections;
     struct door_repositories *repositories; /* NULL until they are needed */
 };

@@ -15,6 +15,7 @@
 #include <utf8proc.h>
 
 #define INDEX_SPARE 4096u /* entries of expired records */
+#define RESERVATIONS_PATIENCE_MS 1500u
 #define RESERVATIONS_RETRY_NS \
     (60 * MK_S)                   /* until hosts that lack `repository_holds` are asked again */
 #define RESERVATIONS_EXPANSION 4u /* characters that one decomposes into, at most */
@@ -100,27 +101,31 @@ bool door_reservations_any_for_task(const struct door_call *c)
                    reservations_key(mk_str_of(door_worker(c)), 0).text);
 }
 
-/* Only the first answer is waited for, since older hosts give none while one of them is down. */
+/* Older hosts give no answer while one of them is down. So it is waited for only for a while after
+ * `holds` has come. */
 struct door_surface *door_repository_holds(struct door_call *c, bool *io_coming)
 {
     struct door *d = c->door;
     struct door_surface *s = door_workspace(d, WORKSPACE_REPOSITORY_HOLDS);
-    uint64_t *asked_ns = &d->workers.repository_holds_ns, asked_ms;
+    uint64_t *since_ns = &d->workers.repository_holds_ns, left_ms;
     bool coming = false;
 
-    if (*asked_ns == 0)
-        *asked_ns = mk_now(d->loop);
-    if (!c->offline && s != NULL && s->archive != NULL &&
-        mk_archive_status(s->archive)->error != 0 &&
-        mk_now(d->loop) - *asked_ns > RESERVATIONS_RETRY_NS) {
+    if (s == NULL)
+        return NULL;
+    if (c->offline)
+        return door_peek(d, s, &coming) != NULL ? s : NULL;
+    if (*since_ns == 0 || !door_has_part(door_workspace(d, WORKSPACE_HOLDS), DOOR_WHOLE))
+        *since_ns = mk_now(d->loop);
+    if (s->archive != NULL && mk_archive_status(s->archive)->error != 0 &&
+        mk_now(d->loop) - *since_ns > RESERVATIONS_RETRY_NS) {
         mk_archive_close(s->archive);
         s->archive = NULL;
-        *asked_ns = mk_now(d->loop);
+        *since_ns = mk_now(d->loop);
     }
     if (door_peek(d, s, &coming) != NULL)
         return mk_archive_status(s->archive)->error == 0 ? s : NULL;
-    asked_ms = (mk_now(d->loop) - *asked_ns) / MK_MS;
-    *io_coming |= coming && !c->offline && asked_ms < d->timeout_ms / 2 && !door_patience_ended(c);
+    left_ms = mk_sub_sat(RESERVATIONS_PATIENCE_MS, (mk_now(d->loop) - *since_ns) / MK_MS);
+    *io_coming |= coming && door_before(c, c->elapsed_ms + left_ms);
     return NULL;
 }
 
