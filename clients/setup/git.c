@@ -59,41 +59,38 @@ static void git_set_project(struct setup_plan *p, const struct door_project *pro
 
 /* A submodule shares the setting of its superproject, whose own setup may still need it. The
  * gateway completes a value that ends with @. */
-static void git_unset_project(struct setup_plan *p, const struct door_project *project,
-                              const char *common)
+static void git_unset_project(struct setup_plan *p, const char *root, const char *common)
 {
     struct mk_arena *a = &p->tool->arena;
-    const char *written = door_hook_git(
-        project->root, (const char *[]){"config", "--local", GIT_PROJECT_WRITTEN, NULL}, a);
+    const char *written =
+        door_hook_git(root, (const char *[]){"config", "--local", GIT_PROJECT_WRITTEN, NULL}, a);
     const char *value =
-        door_hook_git(project->root, (const char *[]){"config", "--local", GIT_PROJECT, NULL}, a);
+        door_hook_git(root, (const char *[]){"config", "--local", GIT_PROJECT, NULL}, a);
     struct door_hooks outer;
 
-    if (written == NULL || !door_hooks_find(&outer, project->root, a) ||
+    if (written == NULL || !door_hooks_find(&outer, root, a) ||
         (strcmp(outer.common, common) != 0 &&
          door_path_exists(mk_files_join(a, outer.common, MK_STR(DOOR_HOOK_CHECKS)))))
         return;
     if (value != NULL && (strcmp(value, written) == 0 ||
                           (written[0] != '\0' && written[strlen(written) - 1] == '@' &&
                            mk_str_starts(mk_str_of(value), written))))
-        setup_git_config(p, project->root, GIT_PROJECT, NULL);
-    setup_git_config(p, project->root, GIT_PROJECT_WRITTEN, NULL);
+        setup_git_config(p, root, GIT_PROJECT, NULL);
+    setup_git_config(p, root, GIT_PROJECT_WRITTEN, NULL);
 }
 
 /* A bare repository has no worktree to name, but can have the hook. */
 static void git_plan_project(struct setup_plan *p, const char *common)
 {
     struct door_project project;
-    struct mk_fault fault;
+    const bool found = door_project_find(p->tool->loop, &project, ".", &p->tool->arena, NULL) == 0;
 
-    if (door_project_find(p->tool->loop, &project, ".", &p->tool->arena, &fault) != 0) {
-        if (!p->undo)
-            coa_tool_note(p->tool, "warning: " GIT_PROJECT " is not set: %s", fault.text);
-    } else if (p->undo) {
-        git_unset_project(p, &project, common);
-    } else {
+    if (p->undo)
+        git_unset_project(p, found ? project.root : common, common);
+    else if (found)
         git_set_project(p, &project);
-    }
+    else
+        coa_tool_note(p->tool, "warning: to also set " GIT_PROJECT ", repeat this in a worktree");
 }
 
 void setup_plan_git(struct setup_plan *p)
@@ -116,7 +113,9 @@ void setup_plan_git(struct setup_plan *p)
     mk_buf_put_str(&p->notes,
                    "A commit is then refused if another worker has reserved one of its files.\n"
                    "If the society cannot be reached, the hook only warns. `git commit "
-                   "--no-verify` skips it.\n");
+                   "--no-verify` skips it.\n"
+                   "Any other hook, and husky's init.sh, only keep the check in place beside a "
+                   "hook manager.\n");
     if (p->status == 0 && (!p->undo || checks->after.n == 0)) { /* else another agent needs them */
         setup_plan_hooks(p, &h);
         git_plan_project(p, h.common);

@@ -2,6 +2,7 @@
  * consents and mandates. An input is accepted if it holds the arguments of a read. */
 #include "targets.h"
 
+#include "gateway/directory/mandate_edit.h"
 #include "gateway/protocols/card.h"
 #include "gateway/protocols/rpc.h"
 
@@ -51,6 +52,24 @@ void fuzz_make_door(struct fuzz_random *r, struct mk_buf *out)
                   index, limit);
 }
 
+/* Turning offline work on or off changes nothing else. */
+static void door_check_offline_edit(struct mk_bytes original, const json_t *mandate, bool on)
+{
+    json_t *expected = json_deep_copy(mandate), *edited;
+    struct mk_buf text = {0};
+
+    mk_buf_put(&text, original.p, original.n);
+    FUZZ_CHECK(door_mandate_set_offline(&text, "m", on, NULL) == 0);
+    edited = door_mandate_read("m", mk_buf_bytes(&text), NULL);
+    json_object_del(expected, "offline");
+    if (on)
+        json_object_set_new(expected, "offline", json_true());
+    FUZZ_CHECK(json_equal(edited, expected));
+    json_decref(edited);
+    json_decref(expected);
+    mk_buf_done(&text);
+}
+
 /* An act that a mandate allows is one that it offers, and within its limits. */
 bool fuzz_mandate(const uint8_t *p, size_t n)
 {
@@ -70,6 +89,8 @@ bool fuzz_mandate(const uint8_t *p, size_t n)
             FUZZ_CHECK(door_mandate_offers(mandate, tools[i]) &&
                        i <= door_mandate_left(mandate, &past, deed.at_ms));
     }
+    door_check_offline_edit(MK_BYTES(p, n), mandate, true);
+    door_check_offline_edit(MK_BYTES(p, n), mandate, false);
     json_decref(mandate);
     door_deeds_done(&past);
     return true;
@@ -78,6 +99,9 @@ bool fuzz_mandate(const uint8_t *p, size_t n)
 void fuzz_make_mandate(struct fuzz_random *r, struct mk_buf *out)
 {
     static const char *const lines[] = {
+        "# A comment.\n",
+        "\r\n",
+        "'offline' = true # why\n",
         "until = 2027-01-31T02:00:00+02:00\n",
         "folders = [\"outbox\", \"/srv\"]\n",
         "spend = { per_act = \"0.05\", per_day = 900000, confirm_over = 0 }\n",

@@ -348,6 +348,12 @@ def repository_is_named(team):
     for options in ['--undo'], [], ['--undo']:
         owner.setup('git', *options)
         assert owner.git('config', '--get-regexp', 'coalition') == 'coalition.project payments\n'
+    bare = owner.root / 'bare.git'
+    owner.git('clone', '-q', '--bare', '.', bare)
+    owner.git('worktree', 'add', '-q', '../linked', cwd=bare)
+    owner.setup('git', cwd=owner.root / 'linked')
+    owner.setup('git', '--undo', cwd=bare)
+    assert 'coalition.' not in owner.git('config', '--list', cwd=bare)
 
 
 def doctor_notices_a_lost_check(team):
