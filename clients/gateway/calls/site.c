@@ -65,6 +65,11 @@ const struct door_connection *door_site_connection(const struct door_call *c)
     return c->request != NULL ? c->request->connection : NULL;
 }
 
+const char *door_site_folder(struct door_call *c)
+{
+    return mk_buf_text(&site_state(c)->folder);
+}
+
 bool door_site_is_pinned(struct door_call *c)
 {
     return site_state(c)->pinned;

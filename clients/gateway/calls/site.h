@@ -20,6 +20,8 @@ bool door_site_waits(struct door_call *c);
 
 /** NULL: the caller is remote or gone, or is the gateway itself. */
 const struct door_connection *door_site_connection(const struct door_call *c);
+/** The folder where the caller works; "" if that is unknown. It is lent for the call. */
+const char *door_site_folder(struct door_call *c);
 /** Has the call named its worktree? */
 bool door_site_is_pinned(struct door_call *c);
 /** The `repo:` tag of the call's repository. It is empty unless that is opted in. */

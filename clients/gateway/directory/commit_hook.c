@@ -10,10 +10,20 @@
 
 #define COMMIT_HOOK_FILE_MAX (1u << 20)
 #define COMMIT_HOOK_WORDS_MAX 16u
-/* A gateway that a hook started has inherited that repository's variables. */
+/* Variables such as GIT_DIR describe the repository of the working directory. */
 #define COMMIT_HOOK_GIT                                                             \
     "[ \"$0\" = . ] || unset GIT_DIR GIT_WORK_TREE GIT_COMMON_DIR GIT_INDEX_FILE; " \
     "exec git -C \"$0\" \"$@\" 2>/dev/null"
+
+struct door_hooks door_hooks_at(const char *common, const char *folder, struct mk_arena *a)
+{
+    struct door_hooks h = {supervisor_resolve(a, common), supervisor_resolve(a, folder)};
+    const char *name = strrchr(h.folder, '/');
+
+    if (name != NULL && strcmp(name, "/_") == 0)
+        h.husky = mk_arena_str(a, (struct mk_str){h.folder, (size_t)(name - h.folder)}).p;
+    return h;
+}
 
 const char *door_hook_git(const char *in, const char *const *words, struct mk_arena *a)
 {
@@ -38,15 +48,10 @@ bool door_hooks_find(struct door_hooks *ret, const char *in, struct mk_arena *a)
         in, (const char *[]){"rev-parse", "--git-common-dir", "--git-path", "hooks", NULL}, a);
     struct mk_str rest = mk_str_of(output != NULL ? output : "");
     const struct mk_str common = mk_str_cut(&rest, '\n'), folder = mk_str_cut(&rest, '\n');
-    const char *name;
 
     if (folder.n == 0 || rest.n > 0)
         return false;
-    *ret = (struct door_hooks){supervisor_resolve(a, mk_files_join(a, in, common)),
-                               supervisor_resolve(a, mk_files_join(a, in, folder))};
-    name = strrchr(ret->folder, '/');
-    if (name != NULL && strcmp(name, "/_") == 0)
-        ret->husky = mk_arena_str(a, (struct mk_str){ret->folder, (size_t)(name - ret->folder)}).p;
+    *ret = door_hooks_at(mk_files_join(a, in, common), mk_files_join(a, in, folder), a);
     return true;
 }
 
@@ -203,21 +208,24 @@ static bool commit_hook_is_called(struct mk_env *loop, const struct door_hooks *
     return restored && door_hook_has(loop, hook, DOOR_HOOK_BY_LEFTHOOK);
 }
 
-const char *door_hook_trouble(struct mk_env *loop, const char *agent, const char *worktree,
+bool door_hook_was_set_up(struct mk_env *loop, const char *agent, const char *common,
+                          struct mk_arena *a)
+{
+    return commit_hook_program(loop, common, supervisor_resolve(a, agent), a) != NULL ||
+           commit_hook_is_listed(loop, agent, supervisor_resolve(a, common));
+}
+
+const char *door_hook_trouble(struct mk_env *loop, const char *agent, const struct door_hooks *h,
                               struct mk_arena *a)
 {
-    struct door_hooks h;
-    const char *program;
+    const char *program = commit_hook_program(loop, h->common, supervisor_resolve(a, agent), a);
 
-    if (!door_hooks_find(&h, worktree, a))
-        return NULL;
-    program = commit_hook_program(loop, h.common, supervisor_resolve(a, agent), a);
     if (program == NULL)
-        return commit_hook_is_listed(loop, agent, h.common)
+        return commit_hook_is_listed(loop, agent, h->common)
                    ? "the repository has no check for this agent directory any more"
                    : NULL;
     if (program[0] == '/' && access(program, X_OK) != 0)
         return "the program that the hook runs was moved or removed";
-    return commit_hook_is_called(loop, &h, a) ? NULL
-                                              : "the pre-commit hook was replaced or disabled";
+    return commit_hook_is_called(loop, h, a) ? NULL
+                                             : "the pre-commit hook was replaced or disabled";
 }

@@ -21,13 +21,19 @@ struct door_hooks {
     const char *husky;  /* its parent if it is husky's generated folder `_`; else NULL */
 };
 
-/** Runs git with these words, which end with NULL, and waits for it. Variables such as GIT_DIR
+/** The two paths are those that git names. */
+struct door_hooks door_hooks_at(const char *common, const char *folder, struct mk_arena *a);
+
+/* These three block until git has answered, so they are for commands. */
+
+/** Runs git with these words, which end with NULL. Variables such as GIT_DIR
  * count only if `in` is ".". Returns the output without its last newline; NULL: git failed. */
 const char *door_hook_git(const char *in, const char *const *words, struct mk_arena *a);
 /** False: git finds no repository at `in`. */
 bool door_hooks_find(struct door_hooks *ret, const char *in, struct mk_arena *a);
 /** The roots of the existing worktrees of a git directory, as a list; given. */
 json_t *door_hook_worktrees(const char *common, struct mk_arena *a);
+
 /** The user's file that husky runs before each hook; NULL without a home directory. */
 const char *door_hook_husky_init(struct mk_arena *a);
 /** Is this a readable file that contains the words? */
@@ -35,9 +41,12 @@ bool door_hook_has(struct mk_env *loop, const char *path, const char *words);
 
 /** The git directories in DOOR_HOOK_REPOSITORIES, as a list; given. */
 json_t *door_hook_repositories(struct mk_env *loop, const char *agent);
-/** Why a commit in this worktree would not be checked for the agent. NULL if it would, or if the
+/** Does the agent directory list this git directory, or does that have a check for the agent? */
+bool door_hook_was_set_up(struct mk_env *loop, const char *agent, const char *common,
+                          struct mk_arena *a);
+/** Why a commit with these hooks would not be checked for the agent. NULL if it would, or if the
  * agent was never set up in that repository. */
-const char *door_hook_trouble(struct mk_env *loop, const char *agent, const char *worktree,
+const char *door_hook_trouble(struct mk_env *loop, const char *agent, const struct door_hooks *h,
                               struct mk_arena *a);
 
 #endif

@@ -75,6 +75,9 @@ static const char git_state[] = GIT_PRELUDE
     "--ignore-submodules=dirty) || exit\n"
     "if [ -n \"$changes\" ]; then say uncommitted yes; else say uncommitted no; fi\n";
 
+static const char git_hooks[] =
+    GIT_PRELUDE "say hooks \"$(git -C \"$folder\" rev-parse --git-path hooks)\"\n";
+
 static void git_line(struct mk_process *p, struct mk_str line, int status)
 {
     struct door_git *g = mk_container_of(p, struct door_git, process);
@@ -124,7 +127,8 @@ void door_git_ask(struct door_git *g, struct mk_env *loop, enum door_git_questio
 {
     static const char *const scripts[] = {[DOOR_GIT_SETTING] = git_setting,
                                           [DOOR_GIT_HISTORY] = git_history,
-                                          [DOOR_GIT_STATE] = git_state};
+                                          [DOOR_GIT_STATE] = git_state,
+                                          [DOOR_GIT_HOOKS] = git_hooks};
 
     git_has_run = true;
     door_git_close(g);

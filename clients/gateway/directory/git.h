@@ -20,6 +20,8 @@ enum door_git_question {
     DOOR_GIT_HISTORY,
     /* `branch`, `commit`, `remote`, and `pushed` and `uncommitted`, which are "yes" or "no". */
     DOOR_GIT_STATE,
+    /* `hooks`, the folder of the hooks, which may be relative. */
+    DOOR_GIT_HOOKS,
 };
 
 /** All zero but for `ended` at first. It stays in place until door_git_close(). */

@@ -7,6 +7,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
+#include "gateway/tools/hook_warning.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/tasks/claims.h"
@@ -229,6 +230,7 @@ static void hold_conclude(struct door_call *c, const struct door_surface *s,
     c->result =
         json_pack("{s:o,s:o*,s:o}", "ref", door_ref(s->name, head->index, &head->commit), "fence",
                   takes ? json_integer((json_int_t)fence) : NULL, "holds", door_holds_of(c, s));
+    door_hook_warning_add(c);
 }
 
 static bool hold_names_have(struct workspace_names names, struct mk_str name)
@@ -355,13 +357,14 @@ static void hold_step(struct door_call *c)
     const uint64_t wait_ms = COA_SECOND_MS * web_get_number(c->arguments, "wait_s");
     const bool waits = door_before(c, wait_ms), named = door_need_names(c);
     const bool current = door_reservations_are_current(c);
+    const bool knows_hook = ms == 0 || door_hook_warning_is_ready(c);
     struct workspace_names names;
     struct hold_conflict conflict;
     uint64_t version;
     bool taken;
 
     c->limit_ms = wait_ms + c->door->timeout_ms;
-    if (!hold_names(c, &names) || !door_need_time(c, s) || !current)
+    if (!hold_names(c, &names) || !door_need_time(c, s) || !current || !knows_hook)
         return;
     if (c->sent && c->status != MK_ESTALE) {
         if (!door_workspace_shows(c, s, &version))

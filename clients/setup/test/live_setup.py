@@ -50,6 +50,12 @@ def command_of(entry):
     return [entry['command'], *entry['args']] if 'args' in entry else entry['command']
 
 
+def greets(owner, words):
+    hello = {'jsonrpc': '2.0', 'id': 1, 'method': 'initialize', 'params': {'protocolVersion': '2025-11-25', 'capabilities': {}}}
+    return subprocess.check_output([word.replace('${workspaceFolder}', str(owner.project)) for word in words], cwd=owner.root,
+                                   env=owner.env, input=json.dumps(hello) + '\n', text=True, timeout=PATIENCE)
+
+
 def join_points_to_setup(team):
     """`agent join` names `agent setup` on standard error, and its output still ends with the entry"""
     ran = run('agent', 'join', team.invite('alice'), '--yes', '--timeout', PATIENCE, cwd=team.folder)
@@ -72,9 +78,7 @@ def every_client(team):
         owner.setup(client, agent=ODD)
         words = command_of(servers(owner, client)['coalition-2'])
         assert [words[1], *words[-2:]] == ['mcp', '--home', str(team.folder / ODD)], words
-        hello = {'jsonrpc': '2.0', 'id': 1, 'method': 'initialize', 'params': {'protocolVersion': '2025-11-25', 'capabilities': {}}}
-        answer = subprocess.check_output([word.replace('${workspaceFolder}', str(owner.project)) for word in words], cwd=owner.root,
-                                         env=owner.env, input=json.dumps(hello) + '\n', text=True, timeout=PATIENCE)
+        answer = greets(owner, words)
         assert 'serverInfo' in answer, answer
         owner.setup(client, '--undo', agent=ODD)
         assert owner.files() == one, client
@@ -292,6 +296,7 @@ def setup_proposes_offline_and_brief(team):
         assert 'Nothing to change' in asked() and state() == (None, 0)
         owner.setup(client, '--undo', agent='o3')
         said = asked()
+        assert 'serverInfo' in greets(owner, command_of(servers(owner, client)['coalition']))
         assert state() == (True, 1) and '--no-offline' in said and '--no-brief' in said, said
         assert 'Nothing to change' in owner.setup(client, agent='o3')
         assert mandate.read_bytes().decode().split('\r\n', 1)[1] == text[1:]
@@ -357,10 +362,13 @@ def repository_is_named(team):
 
 
 def doctor_notices_a_lost_check(team):
-    """`doctor` names each worktree that has lost the check, and the command that it gives repairs that"""
+    """`doctor` names each worktree that has lost the check, and its command repairs that; `hold` tells the agent"""
     def findings():
         ran = run('doctor', ODD, '--json', cwd=team.folder, env=owner.env)
         return [f for f in json.loads(ran.out)['findings'] if f['check'] == 'hooks' and f['verdict'] != 'ok']
+
+    def warning():
+        return json.loads(owner.agent('do', ODD, 'hold', 'own.c', '--json', '--timeout', PATIENCE, cwd=second)).get('warning')
 
     def move_program():
         checks.write_text('/gone' + checks.read_text()[checks.read_text().index(' agent check-commit'):])
@@ -373,12 +381,13 @@ def doctor_notices_a_lost_check(team):
                    lambda: owner.git('config', 'core.hooksPath', owner.root / 'elsewhere')):
         damage()
         main, linked = findings()
+        assert main['what'].rsplit(': ', 1)[1] in warning()
         assert f' {owner.project} ' in main['what'] and f' {second} ' in linked['what'] and main['verdict'] == 'warning', main
         words = shlex.split(main['next'].split('`', 1)[1].rsplit('`', 1)[0])
         assert run(*words[1:], '--yes', cwd=second, env=owner.env).status == 0
-    assert not findings()
+    assert not findings() and not warning()
     owner.setup('git', '--undo', agent=ODD)
-    assert not findings()
+    assert not findings() and not warning()
     owner.setup('git', agent=ODD)
     shutil.rmtree(owner.project)
     assert not findings()

@@ -9,7 +9,10 @@ static void hooks_check_repository(struct doctor *d, const char *common)
 
     for (size_t i = 0; i < json_array_size(roots); i++) {
         const char *root = json_string_value(json_array_get(roots, i));
-        const char *trouble = door_hook_trouble(d->loop, d->path, root, &d->arena);
+        struct door_hooks h;
+        const char *trouble = door_hooks_find(&h, root, &d->arena)
+                                  ? door_hook_trouble(d->loop, d->path, &h, &d->arena)
+                                  : NULL;
 
         if (trouble != NULL)
             doctor_note(d, DOCTOR_HOOKS, DOCTOR_WARNING,
