@@ -353,6 +353,20 @@ def brief(team, ann, bob):
             assert ('id' in json.load(web.open(path, web.calling('tasks', {'task': task})))['result']['structuredContent']) == has_id
 
 
+def titles_without_hosts(team, ann, bob):
+    """a list from the last copy has the short form of a title whose text it lacks"""
+    with team.door('boss') as boss:
+        clear(boss)
+    team.join('eve')
+    with team.door('eve', timeout=2) as eve:
+        until(lambda: 'items' in eve.value('tasks'), 'the copy')
+        task = post(ann, 'ж' * 100, tags=['offline'])
+        until(lambda: eve.value('tasks', tag='other').get('counts') == {}, 'the change')
+        team.founder.stop()
+        rows = eve.fails('unreachable', 'tasks', tag='offline')['copy']['items']
+    assert [(row['task'], row['untrusted']['title']) for row in rows] == [(task, 'ж' * 38 + '…')], rows
+
+
 with running_team() as society, contextlib.ExitStack() as stack:
     for name in 'ann', 'bob':
         society.join(name)
@@ -360,5 +374,5 @@ with running_team() as society, contextlib.ExitStack() as stack:
         mandate.write_text(mandate.read_text().replace('120/h', '999/h'))
     doors = [stack.enter_context(society.door(name)) for name in ('ann', 'bob')]
     failed = play([edits, choosing, order, holder, handing_over, long_texts, search, mandates, python, commands, inherited, lists,
-                   attachments, brief], society, *doors, go_on=True)
+                   attachments, brief, titles_without_hosts], society, *doors, go_on=True)
 sys.exit(1 if failed else 0)
