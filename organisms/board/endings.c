@@ -204,6 +204,15 @@ struct board_entry *board_reopen(struct board_machine *b, struct mk_apply *a, st
     return e;
 }
 
+/* Nobody is meant to claim it yet. Under a cancelled epic nobody ever is, as if it were stuck. */
+static bool endings_is_for_later(const struct board_machine *b, const struct mk_apply *a,
+                                 const struct mk_id *task)
+{
+    const struct board_withholding w = board_offers_withholding(b, mk_apply_surfaces(a), task);
+
+    return w.until_ms != 0 && w.stop != BOARD_STOP_CANCELLED;
+}
+
 void board_expire(struct board_machine *b, struct mk_apply *a)
 {
     for (unsigned n = 0; n < BOARD_BATCH_MAX && board_timers_run(b); n++) {
@@ -213,7 +222,9 @@ void board_expire(struct board_machine *b, struct mk_apply *a)
         if (oldest == NULL || b->totals.running_ms - oldest->at_ms < b->terms.expire)
             return;
         e = board_find(b, &oldest->task);
-        if (board_claimable(&e->task, b->progress.now_ms) || board_card_of(b, &e->id)->stuck != 0)
+        if ((board_claimable(&e->task, b->progress.now_ms) &&
+             !endings_is_for_later(b, a, &e->id)) ||
+            board_card_of(b, &e->id)->stuck != 0)
             endings_park(
                 b, a, e,
                 &(struct board_outcome){.cause.tag = board_cause_Expired, .by = e->task.author});

@@ -149,7 +149,7 @@ static void machine_next(const struct board_machine *b, const struct mk_surfaces
 
         if (!board_claimable(&e->task, b->progress.now_ms) ||
             (detail != NULL && !board_is_offered(detail, agent)) ||
-            board_offers_withholds(b, s, &e->id) ||
+            board_offers_withholding(b, s, &e->id).until_ms != 0 ||
             (tags.n > 0 &&
              !(board_is_revised(b) && board_has_any_tag(board_card_of(b, &e->id), tags))))
             continue;

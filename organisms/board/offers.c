@@ -157,14 +157,19 @@ static bool offers_is_withheld(const struct board_machine *b, const struct mk_su
     return o->withheld_ms > b->progress.now_ms;
 }
 
-bool board_offers_withholds(const struct board_machine *b, const struct mk_surfaces *s,
-                            const struct mk_id *task)
+struct board_withholding board_offers_withholding(const struct board_machine *b,
+                                                  const struct mk_surfaces *s,
+                                                  const struct mk_id *task)
 {
-    return b->offers.memo != NULL &&
-           offers_is_withheld(b, s,
-                              &(struct board_offer){.postponed_ms = board_postponed_until(
-                                                        board_card_of(b, task)->tags),
-                                                    .parent = board_detail_of(b, task)->parent});
+    struct board_offers_memo *memo = b->offers.memo;
+    struct board_withholding w;
+
+    if (memo == NULL)
+        return (struct board_withholding){0};
+    memo->surfaces = s;
+    w = board_withholding_of(&memo->family, board_postponed_until(board_card_of(b, task)->tags),
+                             &board_detail_of(b, task)->parent);
+    return w.until_ms > b->progress.now_ms ? w : (struct board_withholding){0};
 }
 
 /* Does the task have a date that is still to come, or has passed since the task last changed? */

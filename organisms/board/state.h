@@ -251,9 +251,10 @@ void board_offers_clear(struct board_machine *b);
 void board_offers_rebuild(struct board_machine *b);
 /** Call this when the archive's index may have changed. */
 void board_offers_forget_ancestors(struct board_machine *b);
-/** Is that unfinished task withheld now? Before revision 5 none is. */
-bool board_offers_withholds(const struct board_machine *b, const struct mk_surfaces *s,
-                            const struct mk_id *task);
+/** Why that unfinished task is withheld now. until_ms is 0 if it is not, as before revision 5. */
+struct board_withholding board_offers_withholding(const struct board_machine *b,
+                                                  const struct mk_surfaces *s,
+                                                  const struct mk_id *task);
 /** Leaves a trace of each task whose date has passed, so that waiting readers look again. */
 void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a);
 /** The matching task that board_copy_pick() prefers, or NULL. */

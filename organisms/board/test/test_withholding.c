@@ -55,7 +55,8 @@ static int copy_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_
 /* The board and a reader must agree. */
 static bool is_withheld(struct mk_id task)
 {
-    const bool on_board = board_offers_withholds(board(), twins_surfaces(bed.t), &task);
+    const bool on_board =
+        board_offers_withholding(board(), twins_surfaces(bed.t), &task).until_ms != 0;
     struct board_copy copy = {NULL, 0, bed.t->now_ms, copy_get, bed.t, &bed.t->arena};
 
     copy.family = board_copy_family(&copy);
@@ -143,6 +144,25 @@ static void test_an_archived_epic_that_was_cancelled_stops_its_subtasks(void **s
     assert_true(is_withheld(stopped));
     accepted(Conclude, conclude, cancelled, .cause = {true, {board_cause_Redo}});
     assert_false(is_withheld(stopped));
+}
+
+static void test_a_postponed_task_does_not_expire(void **state)
+{
+    struct mk_id wanted, epic, subtask;
+    struct mk_str tag;
+
+    assert_int_equal(teardown(state), 0);
+    bed.t = twins_open(&board_service, SMALL_BOARD); /* with time limits */
+    twins_advance(bed.t, 1000);
+    tag = deferred_for(60);
+    wanted = POST(0);
+    epic = POST(.tags = {&tag, 1});
+    subtask = POST(.parent = {true, epic});
+    for (unsigned day = 0; day < 32; day++)
+        twins_advance(bed.t, COA_DAY_MS);
+    assert_int_equal(board_card_of(board(), &wanted)->stage.tag, board_stage_Failed);
+    assert_int_equal(board_card_of(board(), &epic)->stage.tag, board_stage_Open);
+    assert_int_equal(board_card_of(board(), &subtask)->stage.tag, board_stage_Open);
 }
 
 static void test_tasks_of_other_repositories_are_passed_over(void **state)
@@ -333,6 +353,7 @@ int main(void)
         cmocka_unit_test(test_dates),
         CASE(test_a_date_that_passes_leaves_one_trace),
         CASE(test_an_archived_epic_that_was_cancelled_stops_its_subtasks),
+        CASE(test_a_postponed_task_does_not_expire),
         CASE(test_tasks_of_other_repositories_are_passed_over),
         cmocka_unit_test(test_the_deepest_tree_is_read_once),
         CASE(test_the_rule_agrees_with_the_model),
