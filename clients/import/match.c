@@ -55,6 +55,27 @@ static void match_find(const struct import_plan *p, const json_t *votes, struct 
     }
 }
 
+/* Backlog.md gives an archived task's id to the next one. The archived record is then called ID~2,
+ * but its task still has the plain id. */
+static void match_find_renumbered(struct import_plan *p, const json_t *votes, struct import_node *n)
+{
+    const char *mark = strrchr(n->name, '~');
+    const struct import_known *t =
+        mark == NULL ? NULL
+                     : import_known_by_name(p->known, mk_arena_printf(&p->arena, "%.*s",
+                                                                      (int)(mark - n->name), n->name));
+
+    for (; t != NULL && n->present == NULL; t = t->namesake) {
+        const json_t *sum = json_object_get(votes, t->source);
+        bool is_free = sum != NULL && json_integer_value(sum) >= 0 && match_differences(n, t) == 0;
+
+        for (size_t i = 0; is_free && i < p->n_nodes; i++)
+            is_free = p->nodes[i].present != t;
+        if (is_free)
+            n->present = t;
+    }
+}
+
 /* A new name comes from the content, so that two imports at once send the same tasks. */
 static const char *match_source(struct import_plan *p)
 {
@@ -123,6 +144,8 @@ int import_match(struct import_plan *p, struct mk_fault *reterr)
         match_vote(p, votes, n);
     for (struct import_node *n = p->nodes; n < end; n++)
         match_find(p, votes, n);
+    for (struct import_node *n = p->nodes; n < end; n++)
+        match_find_renumbered(p, votes, n);
     json_decref(votes);
     if (p->source == NULL && p->update && match_check_update(p, reterr) != 0)
         return MK_EINVALID;

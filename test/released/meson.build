@@ -10,8 +10,8 @@ test('released_checks', python,
      depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'],
      is_parallel: false, timeout: 600)
 # They build each release from git, which takes minutes.
-foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_hosts', 'upgrade_members', 'upgrade_roster',
-                'upgrade_tasks', 'upgrade_trust']
+foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_hosts', 'upgrade_import', 'upgrade_members',
+                'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach

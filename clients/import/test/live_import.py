@@ -181,6 +181,44 @@ def a_project_folder_is_checked_before_anything_is_written(team, _):
     assert 'name one of them' in team.does('agent', 'import', 'alice', 'project', status=2)
 
 
+def write_files(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(text if isinstance(text, bytes) else text.encode())
+
+
+def the_settings_of_backlog_md_are_read_and_stray_files_named(team, _):
+    def task(name, status):
+        return f'---\nid: {name}\ntitle: A\nstatus: {status}\npriority: high\n---\n'
+
+    project = team.folder / 'configured'
+    strays = {'tasks/plan-1.md': '# A plan', 'tasks/empty-1.md': '', 'tasks/doc-1.md': '---\ndate: 2026\n---\n', 'tasks/a.png': b'\x89PNG',
+              'drafts/latin-1.md': b'# Gr\xfc\xdfe', 'tasks/folder-1.md/x': ''}
+    write_files(project, {'backlog.config.yml': 'project_name: A: B\nbacklog_directory: "docs/work"\nstatuses:\n  - To Do\n  - Fertig\nx: 1\n'})
+    write_files(project / 'docs/work', {'tasks/s-1.md': task('s-1', 'fertig'), 'archive/tasks/s-2.md': task('s-2', 'Fertig'),
+                                        'drafts/s-3.md': task('s-3', 'To Do'), 'tasks/s-4.md': task('s-4', 'Blocked'), **strays})
+    os.mkfifo(project / 'docs/work/tasks/pipe-1.md')
+    report = imported(team, project)
+    causes = {os.path.basename(entry['file']): entry['why'] for entry in report['skipped']}
+    assert len(causes) == 7 and len(set(causes.values())) == 6 and 'front matter' in causes['plan-1.md'], causes
+    tasks = [do(team, 'tasks', '--task', f's-{i}') for i in range(1, 5)]
+    assert [(t.get('withheld', t['state']), t['priority']) for t in tasks] == [('done', 1)] * 2 + [('postponed', 1)] * 2, tasks
+    write_files(project / 'docs/work', {f'tasks/bad-{i}.md': f'---\nid: b-{i}\ntitle: a: b\n---\n' for i in range(3)})
+    said = team.does('agent', 'import', 'alice', project, status=2)
+    assert all(f'bad-{i}.md:3: invalid YAML' in said for i in range(3)), said
+    write_files(project, {'backlog.config.yml': 'backlog_directory: ../project/backlog\n'})
+    assert 'inside the project' in team.does('agent', 'import', 'alice', project, status=2)
+
+
+def a_beads_file_beside_a_database_is_not_taken_in_silence(team, _):
+    project = team.folder / 'beads'
+    write_files(project, {'.beads/issues.jsonl': json.dumps(issue('t-1')), '.beads/metadata.json': '{"database": "beads.db"}'})
+    assert 'Dolt' not in team.does('agent', 'import', 'alice', project, '--dry-run')
+    write_files(project, {'.beads/metadata.json': '{"database": "dolt", "backend": "dolt"}'})
+    for path, status in (project, 2), (project / '.beads', 2), (project / '.beads/issues.jsonl', 0):
+        assert 'bd export' in team.does('agent', 'import', 'alice', path, '--dry-run', status=status)
+
+
 def answered_on_a_terminal(team, path, answer):
     """The backlog comes through standard input, as from `gh issue list |`."""
     master, slave = pty.openpty()
@@ -328,6 +366,7 @@ def main():
                      dates_may_be_respelled_and_ids_used_again,
                      a_corrected_title_is_the_same_task_and_a_blocked_one_is_reported,
                      a_project_folder_is_checked_before_anything_is_written, only_the_owner_can_allow_an_import,
+                     the_settings_of_backlog_md_are_read_and_stray_files_named, a_beads_file_beside_a_database_is_not_taken_in_silence,
                      consent_covers_only_the_batches_that_were_announced, long_texts_and_tangled_links_lose_nothing,
                      real_backlogs_survive_also_as_windows_saves_them,
                      an_import_resumes_after_it_and_its_gateway_were_killed, the_export_says_what_it_omits], team, other)

@@ -6,12 +6,13 @@ import pathlib
 import re
 import subprocess
 import sys
+import tempfile
 import textwrap
 
 from import_bed import added, do, exported, imported, issue, saved, unmapped
 from program import PROGRAM, ROOT, run
 from tap import PATIENCE, play, until
-from team_bed import running_team
+from team_bed import Team, running_team
 
 CREATED = '2026-01-02T03:04:05Z'
 APP = 'https://github.example/team/app'
@@ -120,6 +121,14 @@ def an_older_or_partial_source_destroys_nothing(team):
     assert updated(team, path, '--source', source)['changes'] == {'title': 1}
 
 
+def an_id_that_is_used_again_is_another_task(team):
+    first = imported(team, [dated('i-1'), dated('i-2')])
+    records = [dated('i-1'), issue('i-2', title='Another', created_at='2026-03-03T00:00:00Z'), dated('i-2', status='archived')]
+    report = updated(team, records)
+    assert report['tasks'] == 1 and report['changes'] == {'cancelled': 1}, report
+    assert updated(team, records)['updated'] == imported(team, records)['tasks'] == 0 and len(exported(team, first)) == 3
+
+
 def an_update_resumes_after_it_was_killed(team):
     imported(team, [dated(f'e-{i}') for i in range(400)])
     path = saved(team, [dated(f'e-{i}', status='closed', priority=1, comments=[{'text': 'Once'}]) for i in range(400)])
@@ -199,6 +208,25 @@ def the_manuals_ci_step_closes_what_a_pull_request_names(team):
     assert task(team, posted)['untrusted']['result'] == f'Merged in {APP}/pull/7'
 
 
+def archived_tasks_are_updated_and_reopened(_):
+    with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
+        team = Team(pathlib.Path(folder), board='results_mib = 1\n')  # which keeps 33 ended tasks
+        with team.stack:
+            team.founder.says('ready')
+            team.join('alice')
+            records = [dated(f'h-{i}', status='closed') for i in range(60)]
+            imported(team, records, '--yes')
+            until(lambda: all('archived' in task(team, f'h-{i}') for i in range(3)), 'the archive')
+            assert updated(team, records)['updated'] == 0
+            records[:3] = dated('h-0', title='Back'), dated('h-1', status='closed', priority=0), dated('h-2', status='closed', title='Late')
+            report = updated(team, records)
+            assert report['changes'] == {'reopened': 1, 'title': 1, 'priority': 1} and report['notes'] == 1, report
+            back = task(team, 'h-0')
+            assert (back['state'], back['untrusted']['text'], task(team, 'h-1')['priority']) == ('ready', 'Back', 0), back
+            again = updated(team, records)
+            assert again['updated'] == again['notes'] == 0, again
+
+
 def main():
     with running_team() as team:
         team.join('alice')
@@ -208,9 +236,9 @@ def main():
         path.write_text(path.read_text().replace('[may]', '[may]\nimport = "99/d"'))
         return play([what_changed_only_in_the_source_is_applied, changes_on_the_board_stay_and_conflicts_are_reported,
                      an_editor_updates_all_but_the_text_and_a_member_nothing, an_older_or_partial_source_destroys_nothing,
-                     other_fields_are_shown_searched_or_named, postponements_survive_the_export,
+                     an_id_that_is_used_again_is_another_task, other_fields_are_shown_searched_or_named, postponements_survive_the_export,
                      finished_tasks_give_commands_that_close_their_issues, the_manuals_ci_step_closes_what_a_pull_request_names,
-                     an_update_resumes_after_it_was_killed], team)
+                     an_update_resumes_after_it_was_killed, archived_tasks_are_updated_and_reopened], team)
 
 
 if __name__ == '__main__':

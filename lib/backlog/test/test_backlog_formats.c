@@ -63,6 +63,22 @@ static void test_beads(void **state)
     backlog_done(&b);
 }
 
+static void test_beads_fields_under_other_names(void **state)
+{
+    struct backlog b = backlog_new();
+
+    (void)state;
+    add(&b, "{'id':'a','title':'A','status':'open','body':'Words','dependencies':['b'],"
+            "'blockedBy':['b',7,7],'depends_on':{'x':1}}\n"
+            "{'id':'b','title':'B','description':'Own','body':'Other'}");
+    expect(&b, "a", "description", "'Words'");
+    expect(&b, "a", "dependencies", "[" LINK("b", "blocks") "," LINK("7", "blocks") "]");
+    expect(&b, "a", "depends_on", "{'x':1}");
+    expect(&b, "b", "description", "'Own'");
+    expect(&b, "b", "body", "'Other'");
+    backlog_done(&b);
+}
+
 static void test_task_master(void **state)
 {
     struct backlog b = backlog_new();
@@ -263,6 +279,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_beads),
+        cmocka_unit_test(test_beads_fields_under_other_names),
         cmocka_unit_test(test_task_master),
         cmocka_unit_test(test_github),
         cmocka_unit_test(test_backlog_md),
