@@ -242,14 +242,15 @@ static int folder_find_configured(struct folder *f, const char **io, const char 
 /* --- beads ------------------------------------------------------------------------------------ */
 
 /* Does this .beads folder keep its issues elsewhere than in its JSON Lines? Releases that used
- * SQLite rewrote that file after each change, and later ones do so only on request. */
+ * SQLite rewrote that file after each change, and later ones do so only on request. Damaged
+ * metadata may mean either, so it counts as a database. */
 static bool folder_has_database(struct folder *f, const char *beads)
 {
     const struct mk_str text = folder_start_of(folder_join(f, beads, "metadata.json"), &f->arena);
     json_t *metadata = text.n > 0 ? web_parse(mk_str_bytes(text), NULL) : NULL;
     const bool is_sqlite = web_is(metadata, "backend", "sqlite");
     const bool has_database =
-        (text.n > 0 && strstr(text.p, "dolt") != NULL) ||
+        (text.p != NULL && (metadata == NULL || strstr(text.p, "dolt") != NULL)) ||
         (web_get_str(metadata, "backend").n > 0 && web_has(metadata, "database")) ||
         folder_has(f, beads, "embeddeddolt") || folder_has(f, beads, "dolt") ||
         folder_has(f, beads, "redirect");

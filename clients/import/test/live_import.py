@@ -214,6 +214,8 @@ def a_beads_file_beside_a_database_is_not_taken_in_silence(team, _):
     project = team.folder / 'beads'
     write_files(project, {'.beads/issues.jsonl': json.dumps(issue('t-1')), '.beads/metadata.json': '{"database": "beads.db"}'})
     assert 'Dolt' not in team.does('agent', 'import', 'alice', project, '--dry-run')
+    write_files(project, {'.beads/metadata.json': ''})
+    assert 'bd export' in team.does('agent', 'import', 'alice', project, status=2)
     write_files(project, {'.beads/metadata.json': '{"database": "dolt", "backend": "dolt"}'})
     for path, status in (project, 2), (project / '.beads', 2), (project / '.beads/issues.jsonl', 0):
         assert 'bd export' in team.does('agent', 'import', 'alice', path, '--dry-run', status=status)
