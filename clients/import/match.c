@@ -61,9 +61,10 @@ static void match_find_renumbered(struct import_plan *p, const json_t *votes, st
 {
     const char *mark = strrchr(n->name, '~');
     const struct import_known *t =
-        mark == NULL ? NULL
-                     : import_known_by_name(p->known, mk_arena_printf(&p->arena, "%.*s",
-                                                                      (int)(mark - n->name), n->name));
+        mark == NULL
+            ? NULL
+            : import_known_by_name(
+                  p->known, mk_arena_printf(&p->arena, "%.*s", (int)(mark - n->name), n->name));
 
     for (; t != NULL && n->present == NULL; t = t->namesake) {
         const json_t *sum = json_object_get(votes, t->source);

@@ -87,9 +87,11 @@ static bool update_is_issue_address(const char *url)
 static void update_offer_closing(struct import_plan *p, const struct import_node *n)
 {
     const struct mk_str url = web_get_str(n->record, "external_ref");
-    const char *number = n->name + strlen("gh-"), *tail = strrchr(url.p, '/');
-    const bool is_own_issue = tail != NULL && strcmp(tail + 1, number) == 0 && tail - url.p > 7 &&
-                              memcmp(tail - 7, "/issues", 7) == 0;
+    struct mk_str number = mk_str_of(n->name);
+    const bool is_issue = mk_str_skip(&number, "gh-");
+    const char *ending = mk_arena_printf(&p->arena, "/issues/%s", number.p);
+    const bool is_own_issue =
+        is_issue && url.n > strlen(ending) && strcmp(url.p + url.n - strlen(ending), ending) == 0;
 
     /* A number alone would close that issue of whichever repository the shell is in. */
     if (is_own_issue && update_is_issue_address(url.p))

@@ -7,7 +7,8 @@
 #define DOOR_TOOLS_TASKS_SOURCE_FIELDS_H
 
 #include "board/board.h"
-#include "web/json.h"
+
+#include <internal/json.h>
 
 #define DOOR_SOURCE_KEY "!shown"
 #define DOOR_SOURCE_START "{\"" DOOR_SOURCE_KEY "\":"
