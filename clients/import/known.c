@@ -1,6 +1,7 @@
 /* known.c - see known.h. */
 #include "import/known.h"
 
+#include "board/erasure.h"
 #include "import/postponing.h"
 #include "import/texts.h"
 
@@ -121,7 +122,7 @@ static void known_fill(struct import_knowledge *k, struct import_known *io, cons
 
         if (t->records[i].nonce == late_links)
             io->late.n = 0;
-        if (t->records[i].kind.tag == board_kind_Note && t->records[i].version == 0)
+        if (board_record_is_erasure(&t->records[i]))
             io->erased_ms = mk_max(t->records[i].at_ms, 1);
         if (t->records[i].source.some && id.n > 0 && memchr(id.p, '\n', id.n) == NULL)
             mk_buf_printf(&parts, "\n%.*s\n", (int)id.n, id.p);

@@ -129,6 +129,27 @@ def an_id_that_is_used_again_is_another_task(team):
     assert updated(team, records)['updated'] == imported(team, records)['tasks'] == 0 and len(exported(team, first)) == 3
 
 
+def no_import_brings_back_what_was_erased(team):
+    secret = 'tok_5f3a9c1e77'
+
+    def records(words, **fields):
+        said = f'{words} {secret}'
+        return [dated('j-1', description=said, notes=said, external_ref=f'https://a.example/{said}', labels=[said],
+                      comments=[{'text': said, 'created_at': CREATED}, {'text': words, 'created_at': '2099-01-01'}], **fields)]
+
+    imported(team, records('first'))
+    assert updated(team, records('second'))['changes'] == {'text': 1, 'tags': 1}
+    team.does('agent', 'erase', 'alice', 'j-1', '--all', '--yes', '--timeout', PATIENCE)
+    for options in (), ('--source', 'another'):
+        assert imported(team, records('third'), *options)['tasks'] == 0
+    report = updated(team, records('fourth', priority=0, status='closed', close_reason=secret))
+    assert report['changes'] == {'closed': 1, 'priority': 1} and left(report) == {('j-1', 'text')}, report
+    assert updated(team, records('fifth', priority=0))['changes'] == {'reopened': 1}
+    shown = json.dumps([task(team, 'j-1'), exported(team), do(team, 'read', 'board:timeline', '--key', json.dumps(
+        {'task': task(team, 'j-1')['id'], 'index': 0}))])
+    assert secret not in shown and 'fifth' in shown
+
+
 def an_update_resumes_after_it_was_killed(team):
     imported(team, [dated(f'e-{i}') for i in range(400)])
     path = saved(team, [dated(f'e-{i}', status='closed', priority=1, comments=[{'text': 'Once'}]) for i in range(400)])
@@ -238,7 +259,7 @@ def main():
                      an_editor_updates_all_but_the_text_and_a_member_nothing, an_older_or_partial_source_destroys_nothing,
                      an_id_that_is_used_again_is_another_task, other_fields_are_shown_searched_or_named, postponements_survive_the_export,
                      finished_tasks_give_commands_that_close_their_issues, the_manuals_ci_step_closes_what_a_pull_request_names,
-                     an_update_resumes_after_it_was_killed, archived_tasks_are_updated_and_reopened], team)
+                     no_import_brings_back_what_was_erased, an_update_resumes_after_it_was_killed, archived_tasks_are_updated_and_reopened], team)
 
 
 if __name__ == '__main__':
