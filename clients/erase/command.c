@@ -3,6 +3,7 @@
 #include "prompt.h"
 
 #include <coalition/service.h>
+#include <internal/output.h>
 
 #include <stdio.h>
 #include <unistd.h>
@@ -252,11 +253,15 @@ static int erasing_report(struct erasing *x, int status)
         (t->json ? coa_tool_note : coa_tool_print)(
             t,
             "Erased %llu text%s. Running hosts and gateways remove their copies within a minute, "
-            "and others when they next connect.\n"
+            "and others when they next connect. `coalition status %s` shows which hosts have "
+            "finished.\n"
             "Revoke any secret that was in it. Backups, earlier exports and forks, what people and "
             "models have read, and machines that stay off, run 0.4.0 or were removed still have "
             "it.",
-            (unsigned long long)x->erased, erasing_plural(x->erased));
+            (unsigned long long)x->erased, erasing_plural(x->erased),
+            coa_tool_word_or(
+                t, "--file",
+                mk_files_join(&t->arena, coa_tool_word(t, "HOME", 0), MK_STR("coalition.toml"))));
     if (segments > 0)
         coa_tool_note(t,
                       "warning: the hosts have not yet replaced %llu file%s of the archive. That "

@@ -4,6 +4,8 @@
 #include "board/board.h"
 #include "web/json.h"
 
+#include <internal/output.h>
+
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>

@@ -16,7 +16,7 @@ organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/ta
 organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c', 'tools/tasks/source_fields.c')
 organisms_src += files('directory/segment_cache.c', 'tools/tasks/archived.c', 'tools/tasks/bulk_archive.c', 'tools/tasks/older.c',
   'tools/tasks/pieces.c', 'tools/tasks/restore.c', 'tools/tasks/scan.c')
-organisms_src += files('calls/redact.c', 'tools/tasks/erase.c', 'tools/tasks/erased.c')
+organisms_src += files('tools/tasks/erase.c', 'tools/tasks/erased.c', 'tools/tasks/redact.c')
 organisms_heavy += {'gateway_archived': files('../../test/page/test_archived_tasks.py')}
 organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c', 'protocols/oauth.c',
   'protocols/mcp.c', 'protocols/mcp_resources.c', 'protocols/mcp_tools.c', 'protocols/reply.c', 'protocols/rpc.c',

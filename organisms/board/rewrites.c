@@ -8,6 +8,7 @@
 
 #include <mosaik/crypto.h>
 #include <mosaik/distrust.h>
+#include <mosaik/erasure.h>
 
 #include <string.h>
 
@@ -139,6 +140,7 @@ static void rewrites_finish(struct board_erasing *x, struct mk_apply *a,
                             const struct board_rewrite *job, struct board_segment *segment)
 {
     mk_apply_set(a, BOARD_SEGMENTS, &job->segment, segment);
+    mk_map_erase_history(a, BOARD_SEGMENTS); /* so that a member's status waits for the old file */
     rewrites_drop_proposals(x, a, &job->key);
     for (size_t i = 0; i < job->tasks.n; i++) {
         struct board_erasure *e = mk_apply_get(a, BOARD_ERASURES, &job->tasks.v[i]);

@@ -140,10 +140,23 @@ def for_agents(s):
     assert do('update_task', certified, '--note', 'Late')['note_added']
 
 
+def erased(s):
+    """a gateway of the release shows a task whose text was erased, and goes on working"""
+    def old(*words):
+        return must(s.old, 'agent', 'do', 'ann', *words, '--json', *WAIT).decode()
+
+    task = json.loads(must(NEW, 'agent', 'do', 'ann', 'post_task', 'Use sk-51d2e8b6', '--json', *WAIT))['task']
+    subprocess.run([NEW, 'agent', 'erase', 'ann', '--containing', '--yes', *WAIT], input=b'sk-51d2e8b6', capture_output=True, check=True)
+    must(NEW, 'agent', 'stop', 'ann')
+    for shown in old('tasks', '--task', task), old('take_task', '--task', task):
+        assert 'Use [erased]' in shown and 'sk-51d2e8b6' not in shown, shown
+    assert json.loads(old('finish_task', task, '--result', 'Done'))['state'] == 'done'
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.chdir(folder):
     society = Society()
     try:
-        failed = play([founded, one_old_host, adopted, recovered, for_agents], society)
+        failed = play([founded, one_old_host, adopted, recovered, for_agents, erased], society)
     finally:
         if Path('ann').exists():
             subprocess.run([society.old, 'agent', 'stop', 'ann'], capture_output=True)

@@ -9,6 +9,7 @@ import os
 import pathlib
 import pty
 import select
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -21,6 +22,7 @@ SECRET = 'sk-live-7f3a9c51d2e8"b604'  # JSON escapes the quote
 TRACE = SECRET[:20].encode()
 FORMS = [TRACE, TRACE.hex().encode(), *(base64.b64encode(TRACE[i:])[:20] for i in range(3))]
 RUNNING = ('team', 'carol-host', 'dave-host', 'ann', 'bob', 'eve')
+STATED = 'ab' * 32
 HOSTS = {}
 
 
@@ -92,16 +94,26 @@ def pasted(team):
     team.old = until(lambda: (task := do(team, 'ann', 'tasks', '--task', 'bd-0')).get('archived') and task, 'the archive')
     for name in 'ann', 'eve', 'zoe':
         assert len(do(team, name, 'tasks', '--query', SECRET[:12])['items']) == 2
+    mandate = team.folder / 'zoe/mandate.toml'
+    mandate.write_text('[may]\nupdate_task = "confirm 9/h"\n')
+    assert 'waits for the owner' in team.does('agent', 'do', 'zoe', 'update_task', team.task, '--text', f'{SECRET} again', status=1)
     team.does('agent', 'stop', 'zoe')
+    shutil.copy(team.folder / 'eve/acts.jsonl', team.folder / 'eve/acts.jsonl.1')  # as after a rotation
+    record = until(lambda: team.ask('society', 'archive', 'team', '--task', team.old['id']), "the host's record")
     for host in RUNNING[:3]:  # what a host writes after 4 MiB of traces, and what one of 0.4.0 wrote
         rows = [{'seq': i, 'task': task, 'event': 'Posted', 'by': 'bob', 'text': text, 'index': i}
                 for i, task, text in ((1, '0' * 64, 'An unrelated task'), (2, team.old['id'], SECRET))]
-        for file, lines in (f'traces/{2:012}.jsonl', rows), (f'tasks/{team.old["id"]}.json', rows[1:]):
+        for file, lines in (f'traces/{2:012}.jsonl', rows), (f'tasks/{team.old["id"]}.json', [record]):
             path = team.folder / host / 'archive' / file
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(''.join(json.dumps(row, separators=(',', ':')) + '\n' for row in lines))
+    HOSTS['dave'].stop()  # it alone has another such file, which the board adopts as its statement
+    stated = json.dumps(record).replace(team.old['id'], STATED).replace('"bd-0"', '"old-1"')
+    (team.folder / f'dave-host/archive/tasks/{STATED}.json').write_text(stated + '\n')
+    HOSTS['dave'].start()
+    until(lambda: 'stated by host dave' in team.does('society', 'archive', 'team'), 'the statement')
     found = leaks(team, *RUNNING, 'zoe')
-    for place in 'team/state/log', 'dave-host/state/files', 'eve/acts.jsonl', 'ann/state/segments', 'zoe/state/copies':
+    for place in 'team/state/log', 'dave-host/state/files', 'eve/acts.jsonl', 'ann/state/segments', 'zoe/state/copies', 'zoe/approvals':
         assert any(path.startswith(place) for path in found), (place, found)
 
 
@@ -119,10 +131,10 @@ def guarded(team):
 
 
 def erased(team):
-    """its writer erases it but for another's result, which an admin erases at a hidden prompt"""
+    """its writer erases it but for another's result and a host's statement, which an admin erases at a hidden prompt"""
     HOSTS['dave'].stop()
     said = erase_secret(team, 'bob', '--yes', status=1)
-    assert 'Erased 6 texts' in said and '1 text could not be erased' in said and 'Revoke' in said, said
+    assert 'Erased 6 texts' in said and '4 texts could not be erased' in said and 'Revoke' in said, said
     ours, theirs = pty.openpty()
     screen = b''
     with subprocess.Popen([PROGRAM, 'agent', 'erase', 'ann', '--containing', '--timeout', str(PATIENCE)], cwd=team.folder,
@@ -153,7 +165,10 @@ def gone(team):
     assert leaks(team, 'dave-host') and leaks(team, 'zoe')
     HOSTS['dave'].start()
     team.does('agent', 'run', 'zoe', '--background')
-    await_clean(team, 'dave-host', 'zoe')
+    until(lambda: team.does('status', 'bob/coalition.toml').count('removed from this disk') == 3, "the hosts' status")
+    assert leaks(team, 'dave-host') == []
+    await_clean(team, 'zoe')
+    assert [item['state'] for item in team.ask('agent', 'approvals', 'zoe', '--all')['items']] == ['expired']
 
 
 def others_verify(team):

@@ -4,7 +4,7 @@
  * that was off catches up. Each step can be repeated, and the file is written last. */
 #include "gateway/calls/log.h"
 #include "gateway/calls/member.h"
-#include "gateway/calls/redact.h"
+#include "gateway/tools/tasks/redact.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/kept.h"
 #include "gateway/directory/state.h"

@@ -2,8 +2,8 @@
  *
  * The gateway never learns which bytes were erased. So an answer that mentions such a task loses
  * everything under `untrusted`, which is where answers keep others' texts. */
-#ifndef DOOR_CALLS_REDACT_H
-#define DOOR_CALLS_REDACT_H
+#ifndef DOOR_TOOLS_TASKS_REDACT_H
+#define DOOR_TOOLS_TASKS_REDACT_H
 
 #include "gateway/calls/call.h"
 

@@ -1,5 +1,5 @@
 /* redact.c - see redact.h. */
-#include "gateway/calls/redact.h"
+#include "gateway/tools/tasks/redact.h"
 
 #include "board/listing.h"
 #include "gateway/calls/approvals.h"
