@@ -7,8 +7,7 @@
 #define DOOR_TOOLS_TASKS_SOURCE_FIELDS_H
 
 #include "board/board.h"
-
-#include <internal/json.h>
+#include "gateway/calls/call.h"
 
 #define DOOR_SOURCE_KEY "!shown"
 #define DOOR_SOURCE_START "{\"" DOOR_SOURCE_KEY "\":"
