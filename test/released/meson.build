@@ -30,6 +30,8 @@ foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b6
   test('released_upgrade_' + name, python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire, commit],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
+test('released_upgrade_repositories', python, args: [apart, files('test_upgrade_repositories.py'), coalition_exe],
+     protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
 test('released_upgrade_private', python, args: [apart, files('test_upgrade_private.py'), coalition_exe],
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
 if get_option('b_sanitize') == 'none' # a sanitizer must be the first preloaded library

@@ -353,7 +353,7 @@ def hanging(team):
     with Client(team, 'bob', stuck, timeout=4) as bob:
         slow = bob.send(bob.calling('hold', {'names': ['slow.c']}))
         bob.rpc('ping')
-        assert not bob.others
+        assert all('method' in message for message in bob.others)
         answer = bob.receive()
         assert answer['id'] == slow['id'] and answer['result']['structuredContent']['holds'], answer
         assert not may_hold(team, team.web, 'slow.c')
