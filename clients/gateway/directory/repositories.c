@@ -53,7 +53,7 @@ static void repositories_store(struct repositories_entry *e, json_t *facts)
 
     if (json_object_del(facts, "same") == 0)
         json_object_set(facts, "root", json_object_get(earlier, "root"));
-    if (!web_has(facts, "tip") || json_equal(facts, earlier))
+    if (!web_has(facts, "tip") || !web_has(facts, "root") || json_equal(facts, earlier))
         return;
     json_object_del(stored, e->key);
     if (json_object_size(stored) >= REPOSITORIES_STORED_MAX)
@@ -99,8 +99,9 @@ static struct door_repositories *repositories_of(struct door *d, struct mk_arena
     if (all != NULL)
         return all;
     all = d->workers.repositories = mk_alloc(sizeof *all);
-    *all = (struct door_repositories){d, .stored = door_state_load(d->loop, repositories_path(d, a)),
-                                      .task.cb = repositories_wake};
+    *all =
+        (struct door_repositories){d, .stored = door_state_load(d->loop, repositories_path(d, a)),
+                                   .task.cb = repositories_wake};
     mk_list_init(&all->entries);
     return all;
 }
@@ -158,15 +159,16 @@ static uint64_t repositories_probe(struct repositories_probe *p, const struct mk
 {
     const struct repositories_entry *e = p->entry;
     struct mk_env *loop = e->all->door->loop;
+    const json_t *stored = json_object_get(e->all->stored, e->key);
     const bool of_history = p == &e->history;
-    const bool outdated = !mk_id_eq(stamp, &p->stamp) ||
-                          (of_history && !p->git.running && !web_has(p->facts, "root") &&
-                           p->asked_ns < q->asked_ns);
+    const bool outdated =
+        !mk_id_eq(stamp, &p->stamp) ||
+        (of_history && !p->git.running && !web_has(p->facts, "root") && p->asked_ns < q->asked_ns);
 
     if (outdated || (!p->git.running && mk_now(loop) - p->asked_ns > REPOSITORIES_FRESH_NS)) {
         door_git_ask(&p->git, loop, of_history ? DOOR_GIT_HISTORY : DOOR_GIT_SETTING,
                      q->checkout->root,
-                     door_git_fact(json_object_get(e->all->stored, e->key), "tip").p);
+                     web_has(stored, "root") ? door_git_fact(stored, "tip").p : NULL);
         p->stamp = *stamp;
         p->asked_ns = mk_now(loop);
         p->outdated = outdated;
