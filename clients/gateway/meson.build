@@ -53,11 +53,12 @@ organisms_heavy += {'gateway_share': files('test/live_share.py')}
 organisms_generated += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
-organisms_src += files('tools/page_mail.c', 'tools/page_task.c')
+organisms_src += files('tools/page_filter.c', 'tools/page_mail.c', 'tools/page_notes.c', 'tools/page_task.c')
 # The owners' page shares two files with the operators'.
 organisms_generated += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',
                'page/api.js', 'page/editor.js', 'page/forms.js', 'page/markdown.js', 'page/needs.js',
+               'page/address.js', 'page/board.js', 'page/code.js', 'page/erase.js', 'page/filters.js', 'page/notes.js', 'page/queue.js',
                'page/team.js', '../../src/node/monitor/page/dom.js', '../../src/node/monitor/page/icon.svg'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_page_files', meson.current_source_dir(), '@INPUT@'])
 organisms_tests += {'gateway': files('test/test_door.c')}
@@ -76,6 +77,7 @@ organisms_heavy += {'gateway_downloads': files('test/live_downloads.py')}
 organisms_live += {'gateway_full_disk': files('test/live_full_disk.py')}
 organisms_heavy += {'gateway_frameworks': files('test/live_frameworks.py'), 'gateway_tokens': files('test/live_tokens.py')}
 organisms_heavy += {'gateway_page': files('../../test/page/test_owners.py'),
+                    'gateway_page_backlog': files('../../test/page/test_owner_backlog.py'),
                     'gateway_page_actions': files('../../test/page/test_owner_actions.py')}
 organisms_vectors += files('test/vectors.c')
 organisms_live += {'gateway_approvals': files('../../test/page/test_approvals.py'),

@@ -51,6 +51,18 @@ static size_t checklist_next(struct mk_bytes text, size_t *io)
     return 0;
 }
 
+struct board_checklist board_checklist_count(struct mk_bytes text)
+{
+    struct board_checklist items = {0};
+    size_t line = 0, mark;
+
+    while ((mark = checklist_next(text, &line)) != 0) {
+        items.checked += text.p[mark] != ' ';
+        items.total++;
+    }
+    return items;
+}
+
 size_t board_checklist_find(struct mk_bytes text, uint64_t item)
 {
     size_t line = 0, mark = 0;

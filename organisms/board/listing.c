@@ -509,15 +509,17 @@ bool board_filter_by_word(struct board_filter *io, struct mk_str word, const str
 
 bool board_filter_reads_details(const struct board_filter *f)
 {
-    return f->parent != NULL || f->assignee != NULL || f->priority_below != 0 || f->since_ms != 0;
+    return f->parent != NULL || f->assignee != NULL || f->priority_below != 0 || f->since_ms != 0 ||
+           f->passes != NULL;
 }
 
-bool board_filter_passes_detail(const struct board_filter *f, const struct board_detail *d)
+bool board_filter_passes_detail(const struct board_filter *f, const struct board_card *card,
+                                const struct board_detail *d)
 {
     return (f->parent == NULL || (d->parent.some && mk_id_eq(&d->parent.v, f->parent))) &&
            (f->assignee == NULL || (d->assignee.some && mk_peer_eq(&d->assignee.v, f->assignee))) &&
            (f->priority_below == 0 || d->priority < f->priority_below) &&
-           d->updated_ms >= f->since_ms;
+           d->updated_ms >= f->since_ms && (f->passes == NULL || f->passes(f->passes_arg, card, d));
 }
 
 bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
@@ -533,7 +535,7 @@ bool board_filter_passes(const struct board_copy *c, const struct board_filter *
     if (!board_filter_reads_details(f) && !labelled)
         return true;
     detail = board_copy_detail(c, &card->id);
-    return board_filter_passes_detail(f, &detail) &&
+    return board_filter_passes_detail(f, card, &detail) &&
            (!labelled || board_label_matches(&detail.worker, mk_str_of(f->label)) ||
             (f->shares_label != NULL && f->shares_label(f->shares_arg, card, detail.worker.v)));
 }

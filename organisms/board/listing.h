@@ -150,10 +150,14 @@ struct board_filter {
                          */
     unsigned priority_below; /* 0: any priority */
     uint64_t since_ms;       /* the earliest `updated_ms` */
+    /* Any further condition; may be NULL. */
+    bool (*passes)(const void *arg, const struct board_card *card, const struct board_detail *d);
+    const void *passes_arg;
 };
 /** Does the filter ask for a parent, an assignee, a priority or a time; and has a task those? */
 bool board_filter_reads_details(const struct board_filter *f);
-bool board_filter_passes_detail(const struct board_filter *f, const struct board_detail *d);
+bool board_filter_passes_detail(const struct board_filter *f, const struct board_card *card,
+                                const struct board_detail *d);
 /** Does the filter let the task through, but for its stages? */
 bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
                          const struct board_card *card);

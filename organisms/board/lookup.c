@@ -76,7 +76,8 @@ bool board_archived_open(struct board_archived *ret, struct mk_bytes bytes,
 bool board_archived_passes(const struct board_filter *f, const struct board_archived *r)
 {
     return f->worker == NULL && (f->author == NULL || mk_peer_eq(f->author, &r->card.author)) &&
-           board_has_listed_tag(&r->card, f->tag) && board_filter_passes_detail(f, &r->detail);
+           board_has_listed_tag(&r->card, f->tag) &&
+           board_filter_passes_detail(f, &r->card, &r->detail);
 }
 
 size_t board_segment_wanted(const struct board_segment *s, uint32_t number,

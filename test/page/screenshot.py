@@ -19,7 +19,7 @@ def work(team):
 
     lexer = post('Write the lexer', 'parser')
     cache = post('Cache compiled queries between requests', 'speed', '--review')
-    parser = post('Parse expressions with error recovery', 'parser', '--priority', 1, '--after', lexer)
+    parser = post('Parse expressions with error recovery\n\n- [x] Operators\n- [x] Calls\n- [ ] Recovery', 'parser', '--priority', 1, '--after', lexer)
     crash = post('Fix the crash on an empty query', 'bug', '--priority', 0)
     post('Draft the release notes for 2.0', 'docs', '--assignee', 'alice')
     post('Fuzz the parser', 'parser', '--after', parser)
@@ -34,11 +34,11 @@ def work(team):
     team.does('agent', 'do', 'alice', 'post_task', 'Remove the deprecated 1.x syntax', status=1)
 
 
-os.environ.update(node_env('operations'))
+os.environ.update(node_env('operations'), COALITION_WORKER='')
 with running_team() as society, chromium(None) as browser:
     join_alice_and(society, 'bob')
     work(society)
     browser('open', Page(society, 'alice', '--write').url)
     browser('sees', '#needs', 'Needs you 2')
     browser('sees', '#team', 'src/parser.*The lexer is merged')
-    browser('picture', os.path.abspath(sys.argv[2]), 1200, 764)
+    browser('picture', os.path.abspath(sys.argv[2]), 1320, 800)

@@ -167,7 +167,7 @@ def search(s, do):
         s.bob.tool('update_task', task=s.epic, note=f'Note {i}')
     do('sees', '.history', 'Note 21')
     do('tap', 'Older entries')
-    do('sees', '.history', 'Note 0.*Note 1$')
+    do('sees', '.history', 'Note 0.*Note 1Erase…$')
     for i in range(10):
         s.bob.tool('say', text=f'Message {i}', to='alice')
     do('key', 'Escape')

@@ -149,7 +149,7 @@ def keyboard(s):
     s.do('open', s.url)
     s.do('reload')
     s.do('sees', '#status', 'Live')
-    stops = [s.do('key', 'Tab') for _ in range(s.do('count', 'nav a') + 2)]
+    stops = [s.do('key', 'Tab') for _ in range(s.do('count', 'nav a, #menus select') + 2)]
     assert stops[-1]['name'] == s.tasks['cache'] and all(stop['outline'] == 'solid' for stop in stops), stops
     s.do('key', 'Enter')
     s.do('sees', '#task:focus', 'An LRU')
@@ -244,7 +244,7 @@ def hosts(s):
 
 
 def silence(s):
-    """it says that the hosts are silent and keeps its data, tells of a removal, and ends with `agent stop`"""
+    """it says that the hosts are silent and answers from its copy, tells of a removal, and ends with `agent stop`"""
     s.do('open', s.url)
     s.do('sees', '#backlog', 'Port module')
     s.team.founder.stop()
@@ -253,7 +253,7 @@ def silence(s):
     s.do('sees', '#states', f'Ready {READY + 4}')
     s.do('audit', 'owners-silent')
     s.do('tap', 'few 120')
-    s.do('sees', '#backlog', 'as soon as they can be read')
+    s.do('sees', '#states', 'All tasks 120')
     assert 'items certified: 1' in s.team.does(*s.command)
     s.team.founder.start()
     s.second.start()

@@ -26,6 +26,7 @@ static const struct route {
     bool raw, writes;
 } routes[] = {{"page_view", true},
               {"page_task", true},
+              {"page_notes", true},
               {"approvals", true},
               {"verify"},
               {"read"},
@@ -34,6 +35,9 @@ static const struct route {
               {"update_task", .writes = true},
               {"review_task", .writes = true},
               {"say", .writes = true},
+              {"write", .writes = true},
+              {"erase", true, true},
+              {"queue_drop", true, true},
               {"approve", true, true},
               {"decline", true, true},
               {"page_read", true, true}};

@@ -24,6 +24,6 @@ export function explain({code, what, untrusted, final}) {
   if (code === 'unreachable' || code === 'starting') return ['No answer', 'The society\'s hosts are not responding.'];
   if (final) return ['No answer', 'The outcome cannot be learned. Check whether it happened before you send it again.'];
   if (code === 'unknown') return ['No answer', 'The outcome is unknown. It is safe to send this again unchanged.'];
-  const text = untrusted ? `Refused: ${untrusted}` : what;
+  const text = typeof untrusted === 'string' ? `Refused: ${untrusted}` : what;
   return ['Not available', `${text[0].toUpperCase()}${text.slice(1).replace(/\.?$/, '.')}`];
 }

@@ -1,15 +1,15 @@
-// The filters and the list of tasks. Counts are the gateway's, never those of the rows that are here.
+// The list of tasks. Counts are the gateway's, never those of the rows that are here.
+import {isFiltered, link, place, toList} from './address.js';
 import {h} from './dom.js';
+import {sum, summary} from './filters.js';
 import {access} from './forms.js';
-import {
-  STATES, clock, count, dot, link, member, memberOf, number, place, plural, priority, rest, tags, title, until, words,
-} from './parts.js';
+import {STATES, clock, count, dot, identity, marks, member, memberOf, number, plural, title, until, words} from './parts.js';
 
 const EMPTY = {
   review: 'No result awaits review.',
   held: 'Nobody is working on a task.',
   ready: 'No task waits for a worker.',
-  blocked: 'No task waits for another.',
+  blocked: 'No task is postponed or waits for another.',
   failed: 'No task has failed.',
   done: 'No task is done yet.',
   cancelled: 'No task was cancelled.',
@@ -20,32 +20,20 @@ const CAUSES = {
 };
 const FATES = {failed: 'has failed', cancelled: 'was cancelled', forgotten: 'is no longer kept'};
 
-const sum = (counts) => Object.values(counts).reduce((a, b) => a + b, 0);
-export const isFiltered = ({tag, query, parent} = place()) => Boolean(tag || query || parent);
-const toList = (changes) => ({after: '', task: '', ...changes});
-
-export function filters({counts, tags: frequent}) {
-  const {state = '', tag} = place();
-  const byState = (key, label, n) => h('li', {},
-    link(toList({state: key}), {'aria-current': key === state}, dot(key), h('span', {}, label), ' ', count(n)));
-  const byTag = (item) => h('li', {'data-key': item.tag},
-    link(toList({tag: item.tag === tag ? '' : item.tag}), {'aria-current': item.tag === tag},
-      h('bdi', {}, item.tag), ' ', count(item.count)));
-  return [
-    h('ul', {id: 'states'}, byState('', 'All tasks', sum(counts)),
-      Object.entries(STATES).map(([key, label]) => byState(key, label, counts[key]))),
-    frequent.total > 0 && h('div', {},
-      h('h2', {}, 'Tags of open tasks'), h('ul', {id: 'tags'}, frequent.items.map(byTag)), rest(frequent)),
-  ];
-}
-
 export function outcome({last}) {
   const who = last.cause === 'expired' ? ['Expired, since nobody took it'] : [`${CAUSES[last.cause] ?? 'Updated by'} `, member(last, 'by')];
   return [...who, ...last.untrusted ? [': ', h('bdi', {}, words(last.untrusted))] : []];
 }
 
+// The gateway's reason has no text of others: "postponed until 2027-01-05", "epic t-1234abcd is blocked".
+function withholding({withheld, parent}) {
+  const [, epic, reason] = /^epic (\S+) is (.*)$/.exec(withheld) ?? [];
+  if (!epic) return [withheld.replace('postponed', 'Postponed')];
+  return ['Withheld: its epic ', epic === parent?.task ? h('bdi', {class: 'quoted'}, title(parent)) : epic, ` is ${reason}`];
+}
+
 function obstacle({after}) {
-  const first = after.find((task) => task.stuck) ?? after[0];
+  const first = after.find((task) => task.stuck) ?? after.find((task) => task.state !== 'done');
   if (!first) return ['Waits for other tasks'];
   return [first.stuck ? h('strong', {class: 'stuck'}, 'Stuck: ') : 'Waits for ',
     h('bdi', {class: 'quoted'}, first.title || first.task),
@@ -61,12 +49,12 @@ export function standing(task, now) {
     case 'held': return [member(task, 'worker'), ` is working on it ${until(task.until_ms, now)}`];
     case 'review': return [member(task, 'worker'), ' submitted a result; ', task.reviewer ? member(task, 'reviewer') : member(task, 'by', memberOf(task.by)),
       task.until_ms - now > NO_DEADLINE_MS ? ' has yet to review it' : ` can review it until ${clock(task.until_ms, now)}`];
-    case 'done': return task.worker ? ['Done by ', member(task, 'worker')] : ['Done'];
-    case 'blocked': return obstacle(task);
+    case 'done': return task.worker && (task.was_taken || !task.source) ? ['Done by ', member(task, 'worker')] : ['Done'];
+    case 'blocked': return task.withheld ? withholding(task) : obstacle(task);
     default:
       if (task.last) return outcome(task);
       return task.redo ? ['Changes requested: ', h('bdi', {}, words(task.redo.untrusted))] :
-        ['Posted by ', member(task, 'by')];
+        [task.source ? 'Imported by ' : 'Posted by ', member(task, 'by')];
   }
 }
 
@@ -76,12 +64,10 @@ export const row = (task, now, id = task.task) => h('li', {'data-key': task.task
     h('span', {class: 'what'},
       h('bdi', {class: 'title'}, title(task)), h('span', {class: 'standing'}, standing(task, now),
         Boolean(task.assignee) && ['ready', 'blocked'].includes(task.state) && [' · assigned to ', member(task, 'assignee')],
-        Boolean(task.parent) && [' · part of ', h('bdi', {class: 'quoted'}, title(task.parent))])),
-    h('span', {class: 'marks'}, task.files > 0 && h('span', {class: 'hint'}, plural(task.files, 'file')),
-      tags(task), priority(task)),
-    h('code', {}, task.task)));
+        Boolean(task.parent) && !task.withheld?.includes(task.parent.task) && [' · part of ', h('bdi', {class: 'quoted'}, title(task.parent))])),
+    marks(task), identity(task, now)));
 
-function pager({next}) {
+export function pager({next}) {
   const trail = place().after?.split(',') ?? [];
   return (trail.length > 0 || Boolean(next)) && h('div', {class: 'pager'},
     trail.length > 0 && link({after: trail.slice(0, -1).join()}, {'data-key': 'back'}, 'Previous page'),
@@ -108,23 +94,22 @@ const welcome = () => h('div', {class: 'card empty'},
   h('p', {}, `${access.write ? 'Choose “New task”, ask' : 'Ask'} your agent to post one, or use a terminal:`),
   h('code', {class: 'command'}, 'coalition agent do AGENT_DIR post_task \'Write the tests\''));
 
+export const notices = (view) => [
+  summary(view),
+  view.left_out > 0 && h('p', {class: 'filter', 'data-key': 'left-out'},
+    `The ${number(view.left_out)} oldest archived tasks were not searched. `,
+    link(toList({archive: 'all'}), {}, 'Search them too')),
+  view.unavailable > 0 && h('p', {class: 'problem', 'data-key': 'unavailable'},
+    `${plural(view.unavailable, 'archived task')} cannot be shown: no host that answers has the file.`),
+];
+
 export function backlog(view) {
-  const {state, tag, query, parent} = place();
+  const {state} = place();
   const inNeeds = (key) => key === 'review' && !isFiltered() && view.counts.review === view.reviews.items.length;
   const shown = Object.keys(STATES).filter((key) =>
     view.groups[key] && (key === state || (view.counts[key] > 0 && !inNeeds(key))));
   return [
-    isFiltered() && h('p', {class: 'filter', 'data-key': 'filter', role: 'status'},
-      plural(view.counts[state] ?? sum(view.counts), 'task'),
-      Boolean(query) && [' matching ', h('bdi', {class: 'quoted'}, query)],
-      Boolean(tag) && [' with the tag ', h('bdi', {class: 'tag'}, tag)],
-      Boolean(parent) && [' under ', link({task: parent}, {}, parent)], ' · ',
-      link(toList({tag: '', query: '', parent: '', archive: ''}), {}, 'Clear filters')),
-    view.left_out > 0 && h('p', {class: 'filter', 'data-key': 'left-out'},
-      `The ${number(view.left_out)} oldest archived tasks were not searched. `,
-      link(toList({archive: 'all'}), {}, 'Search them too')),
-    view.unavailable > 0 && h('p', {class: 'problem', 'data-key': 'unavailable'},
-      `${plural(view.unavailable, 'archived task')} cannot be shown: no host that answers has the file.`),
+    notices(view),
     view.matches?.items.length > 0 && h('div', {class: 'group', 'data-key': 'matches'},
       h('ul', {class: 'card'}, view.matches.items.map((task) => row(task, view.now_ms))), pager(view.matches)),
     ...shown.map((key) => group(key, view)),

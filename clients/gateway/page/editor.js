@@ -1,7 +1,8 @@
-// The forms that post, edit, comment on and review a task.
+// The forms that post, edit, postpone, comment on and review a task.
+import {href, link} from './address.js';
 import {h} from './dom.js';
-import {button, buttons, choice, field, form} from './forms.js';
-import {DEFAULT_PRIORITY, PRIORITIES, href, link, unfolded} from './parts.js';
+import {button, buttons, choice, discardButton, field, form} from './forms.js';
+import {DEFAULT_PRIORITY, PRIORITIES, isPostponed, toggle, unfolded} from './parts.js';
 
 const NOBODY = 'none'; // clears a field; an empty argument would leave it unchanged
 
@@ -53,7 +54,29 @@ export function editTask(task, society) {
       args: {task: task.task, ...toArguments(values, NOBODY), ...'text' in values && {if_version: version}}};
   };
   return form(key, {action, version: task.version}, fields(task, society),
-    buttons(button('Save', 'save', 'primary'), h('button', {type: 'button', class: 'secondary', 'data-discard': key}, 'Discard')));
+    buttons(button('Save', 'save', 'primary'), discardButton(key)));
+}
+
+const postponeKey = (task) => `${task.task} postpone`;
+const isWaiting = ({state}) => ['ready', 'blocked'].includes(state);
+
+export function postponeButtons(task) {
+  const resume = () => ({tool: 'update_task', args: {task: task.task, postpone: 'no'}});
+  const postponed = isPostponed(task) && task.withheld;
+  return isWaiting(task) && !unfolded.has(postponeKey(task)) && [
+    toggle(postponeKey(task), postponed ? 'Change the date' : 'Postpone', '', 'secondary edit'),
+    Boolean(postponed) && form(`${task.task} resume`, {action: resume}, button('Resume', 'resume', 'secondary edit')),
+  ];
+}
+
+export function postponeForm(task) {
+  const key = postponeKey(task);
+  const tomorrow = new Date(Date.now() + 86400000).toISOString().slice(0, 10);
+  const action = ({until}) => ({tool: 'update_task', args: {task: task.task, postpone: until || 'yes'}, done: () => unfolded.delete(key)});
+  return isWaiting(task) && unfolded.has(key) && form(key, {action},
+    field('Until (UTC); leave it empty for no date', 'input', {name: 'until', type: 'date', min: tomorrow, max: '9999-12-31'}),
+    h('p', {class: 'hint'}, 'Agents are offered neither this task nor its subtasks meanwhile.'),
+    buttons(discardButton(key), button('Postpone', 'postpone', 'primary')));
 }
 
 // One text serves as a comment, or as the reason for a verdict.
@@ -61,7 +84,7 @@ export function respond({task, state, may_review: mayReview, may_triage: isEdito
   const mayTriage = mayReview || isEditor;
   const ended = hasEnded({state});
   const action = ({text = ''}, verdict) => {
-    if (verdict !== 'accept' && !text.trim()) return {problem: `Write a ${verdict === 'note' ? 'comment' : 'reason'} first.`};
+    if (!['accept', 'close'].includes(verdict) && !text.trim()) return {problem: `Write a ${verdict === 'note' ? 'comment' : 'reason'} first.`};
     return verdict === 'note' ? {tool: 'update_task', args: {task, note: text}} :
       {tool: 'review_task', args: {task, verdict, text}};
   };
@@ -69,6 +92,7 @@ export function respond({task, state, may_review: mayReview, may_triage: isEdito
     field(mayTriage ? 'Comment or reason' : 'Comment', 'textarea', {name: 'text', rows: 3}),
     buttons(button('Comment', 'note'),
       mayTriage && !ended && button('Cancel task', 'cancel'),
+      mayTriage && ['ready', 'blocked', 'failed'].includes(state) && button('Mark done', 'close'),
       mayTriage && ended && button('Reopen', 'redo'),
       mayReview && state === 'review' && [button('Request changes', 'redo'), button('Accept', 'accept', 'primary')]));
 }

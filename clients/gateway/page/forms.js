@@ -39,7 +39,7 @@ export function setField(control, value) {
 }
 
 // action(values, button, version) gets the fields that were changed, and the version at the first change.
-// It returns {tool, args, done?} or {problem}.
+// It returns {tool, args, done?, stale?} or {problem}. `stale` is what to say if somebody else was first.
 export function form(key, {action, version = 0}, ...children) {
   actions.set(key, action);
   return access.write && h('form', {'data-key': key, 'data-version': version, 'aria-busy': busy.has(key)}, ...children,
@@ -51,6 +51,7 @@ export const field = (label, tag, {initial = '', ...attributes}, ...children) =>
 export const choice = (label, name, initial, options) => field(label, 'select', {name, initial},
   options.map(([value, text]) => h('option', {value, 'data-key': value}, text)));
 export const button = (label, value, kind = 'secondary') => h('button', {class: kind, value, 'data-key': value}, label);
+export const discardButton = (key, label = 'Discard') => h('button', {type: 'button', class: 'secondary', 'data-discard': key}, label);
 export const buttons = (...children) => h('div', {class: 'buttons'}, ...children);
 
 // Call it after each rendering.
@@ -63,14 +64,16 @@ export function fillFields() {
   }
 }
 
-async function send(key, draft, {tool, args, done}) {
+async function send(key, draft, {tool, args, done, stale}) {
   const sent = JSON.stringify([tool, args]);
   if (draft.sent !== sent) Object.assign(draft, {sent, once: crypto.randomUUID()});
   store();
   const answer = await ask(tool, {...args, once: draft.once}, AbortSignal.timeout(2 * TIMEOUT_MS));
   if (answer.error) {
     if (FINAL.includes(answer.error.code) || answer.error.final) delete draft.sent;
-    notices.set(key, explain(answer.error)[1].replaceAll('`', ''));
+    const lost = stale && answer.error.code === 'stale';
+    if (lost) draft.version = answer.error.version; // the owner has now been told of it
+    notices.set(key, lost ? stale : explain(answer.error)[1].replaceAll('`', ''));
     store();
   } else {
     discard(key);

@@ -1,9 +1,10 @@
 // "Needs you": changed keys, actions to approve, results to review, and unread messages.
+import {link} from './address.js';
 import {explain} from './api.js';
 import {row} from './backlog.js';
 import {h} from './dom.js';
 import {access, button, buttons, form} from './forms.js';
-import {clock, count, link, marked, name, number, plural} from './parts.js';
+import {clock, count, marked, name, number, plural} from './parts.js';
 import {message} from './team.js';
 
 const OUTCOME_MS = 5 * 60000; // for which a decision stays on the page

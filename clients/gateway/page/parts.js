@@ -1,4 +1,4 @@
-// What the views share: the place in the address, and how states, names, times and files look.
+// What the views share: how states, names, times and files look.
 import {h, hint} from './dom.js';
 import {markdown} from './markdown.js';
 
@@ -9,14 +9,6 @@ export const STATES = {
 
 export const PRIORITIES = ['Critical', 'High', 'Normal', 'Low', 'Someday'];
 export const DEFAULT_PRIORITY = 2;
-
-// The address holds state, tag, query, parent, archive, after (the cursors of the pages so far), task, history,
-// mail and read.
-export const place = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
-export const href = (changes) =>
-  `#${new URLSearchParams(Object.entries({...place(), ...'task' in changes && {history: ''}, ...changes})
-    .filter(([, value]) => value))}`;
-export const link = (changes, attributes, ...children) => h('a', {href: href(changes), ...attributes}, ...children);
 
 // What the reader has unfolded, and what came of downloads; both by the key of the button.
 export const unfolded = new Set();
@@ -46,7 +38,19 @@ export const title = (task) => task.title || 'Untitled task';
 export const dot = (state) => h('span', {class: `dot ${state}`, 'aria-hidden': 'true'});
 export const pill = (state) => h('span', {class: `pill ${state}`}, STATES[state] ?? 'No longer kept');
 export const count = (n) => h('span', {class: 'count'}, number(n));
-export const tags = (task) => (task.untrusted.tags ?? []).map((tag) => h('bdi', {class: 'tag'}, words(tag)));
+export const isPostponed = (task) => (task.untrusted.tags ?? []).some((tag) => /^deferred(:|$)/i.test(words(tag)));
+export function tags(task) {
+  const isSaid = (tag) => task.withheld?.startsWith('postponed') && /^deferred(:|$)/i.test(tag);
+  return (task.untrusted.tags ?? []).map(words).filter((tag) => !isSaid(tag)).map((tag) => {
+    const repository = /^repo:(.+?)(@[0-9a-f]{8})?$/i.exec(tag)?.[1];
+    return h('bdi', repository ? {class: 'tag repository', title: 'Repository'} : {class: 'tag'}, repository ?? tag);
+  });
+}
+export const progress = ({checklist}) => Boolean(checklist) &&
+  h('span', {class: `checklist ${checklist.checked === checklist.total ? 'done' : ''}`, title: 'Checklist'},
+    h('progress', {max: checklist.total, value: checklist.checked, 'aria-hidden': 'true'}), `${checklist.checked}/${checklist.total}`);
+export const marks = (task) => h('span', {class: 'marks'},
+  task.files > 0 && h('span', {class: 'hint'}, plural(task.files, 'file')), progress(task), tags(task), priority(task));
 export const rest = ({items, total}) => total > items.length && hint(`And ${number(total - items.length)} more.`);
 
 export function avatar(text) {
@@ -66,9 +70,22 @@ export function clock(ms, now) {
   if (new Date(ms).getFullYear() !== new Date(now).getFullYear()) day.year = 'numeric';
   return new Date(ms).toLocaleString(undefined, {...day, hour: 'numeric', minute: '2-digit'});
 }
+export const day = (ms, now) => new Date(ms).toLocaleDateString(undefined,
+  {month: 'short', day: 'numeric', ...new Date(ms).getFullYear() !== new Date(now).getFullYear() && {year: 'numeric'}});
+
+// A row's ids, and the day on which the task was posted or ended, here or in its source.
+export function identity(task, now) {
+  const source = task.source?.untrusted ?? {};
+  const ended = ['done', 'cancelled'].includes(task.state);
+  const date = ended ? !task.was_taken && source.closed || task.updated : source.created ?? task.created;
+  return h('span', {class: 'identity'},
+    Boolean(source.id) && h('code', {class: 'imported'}, h('bdi', {}, words(source.id))), h('code', {}, task.task),
+    Boolean(date) && h('time', {datetime: date, title: ended ? 'Ended' : 'Posted'}, day(Date.parse(date), now)));
+}
+
 export const until = (ms, now) => `until ${clock(ms, now)} (${span(ms - now)})`;
 
-function size(bytes) {
+export function size(bytes) {
   if (bytes < 1024) return plural(bytes, 'byte');
   return bytes < 1024 ** 2 ? `${(bytes / 1024).toFixed(1)} KiB` : `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }
@@ -77,10 +94,10 @@ export const toggle = (key, closed, open, kind = 'link') =>
   h('button', {class: kind, 'data-unfold': key, 'aria-expanded': unfolded.has(key)}, unfolded.has(key) ? open : closed);
 
 // A long text shows its beginning until it is unfolded.
-export function prose(key, value, characters, lines) {
+export function prose(key, value, characters, lines, issues) {
   const text = words(value);
   const long = text.length > characters || text.split('\n').length > lines;
-  const rendered = !unfolded.has('source') && markdown(text);
+  const rendered = !unfolded.has('source') && markdown(text, issues);
   return h('div', {},
     h('div', {class: `${rendered ? 'markdown' : 'prose'} ${long && !unfolded.has(key) ? 'folded' : ''}`, dir: 'auto'},
       rendered || text),

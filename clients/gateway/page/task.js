@@ -1,12 +1,16 @@
 // One task: its text, its links to other tasks, its history, and its result with the proof.
+import {UNFILTERED, link, place} from './address.js';
 import {outcome, standing} from './backlog.js';
+import {codeFacts, external, issuesOf, splitResult} from './code.js';
 import {h, hint} from './dom.js';
-import {editKey, editTask, respond} from './editor.js';
+import {editKey, editTask, postponeButtons, postponeForm, respond} from './editor.js';
+import {ERASED, eraser} from './erase.js';
 import {access, hasDraft} from './forms.js';
 import {
-  DEFAULT_PRIORITY, PRIORITIES, clock, download, files, link, listed, member, number, pill, place, prose, rest, tags, title,
-  toggle, unfolded, words,
+  DEFAULT_PRIORITY, PRIORITIES, clock, day, download, files, listed, member, memberOf, number, pill, progress, prose, rest, tags,
+  title, toggle, unfolded, words,
 } from './parts.js';
+import {changes, queuedFor} from './queue.js';
 
 const CHARACTERS = 1200;
 const LINES = 24;
@@ -14,6 +18,7 @@ const EVENTS = {
   note: 'commented', edited: 'edited the task', result: 'submitted a result', redo: 'requested changes',
   accepted: 'accepted the result', cancelled: 'cancelled the task', given_back: 'released the task',
   failed: 'reported a failure', lapsed: 'let the claim expire', claimed: 'took the task', imported: 'imported the task',
+  erased: 'erased a text',
 };
 
 const part = (heading, ...children) => h('div', {class: 'part', 'data-key': heading}, h('h3', {}, heading), ...children);
@@ -21,8 +26,16 @@ const mentions = (list) => h('ul', {class: 'mentions'}, list.map((task) => h('li
   task.state === 'forgotten' ? h('code', {}, task.task) : link({task: task.task}, {}, h('bdi', {}, title(task))),
   pill(task.state))));
 const quoted = (word) => /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll('\'', '\'\\\'\'')}'`;
-const text = (key, value) => value === undefined ? hint('The board no longer keeps this text.') :
-  value === '' ? hint('The text is empty.') : prose(key, value, CHARACTERS, LINES);
+
+function text(task, key, value) {
+  if (value === undefined) return hint('The board no longer keeps this text.');
+  if (value === ERASED) return hint('This text was erased.');
+  return value === '' ? hint('The text is empty.') : prose(`${task.task} ${key}`, value, CHARACTERS, LINES, issuesOf(task));
+}
+
+// This only chooses the buttons; the board decides.
+const mayErase = (task, value, by, you) => task.erasable && Boolean(value) && value !== ERASED &&
+  (task.may_erase_all || (Boolean(by) && memberOf(by) === you));
 
 function witnesses({signers, members, majority}) {
   if (members === 1) return [`Certified by ${signers[0]}, the only host`, 'That host could forge this.'];
@@ -49,31 +62,58 @@ function bodyOf(task) {
   return first?.trim() === task.title ? others.join('\n').replace(/^[\r\n]+/, '') : task.text;
 }
 
-export const taskTexts = (task) => [bodyOf(task), task.result, ...task.history?.items.map((item) => item.text) ?? []];
+export const taskTexts = (task) => [bodyOf(task), splitResult(task.result).text, ...task.history?.items.map((item) => item.text) ?? []];
 
-function description(task) {
+function description(task, you) {
   const body = bodyOf(task);
-  return (body !== '' || task.attachments.length > 0) && part('Description',
-    body !== '' && text(`${task.task} text`, body),
-    task.uncertified && !task.stated_by && hint('This text comes from one host, and is not certified.'), files(task.attachments));
+  const erase = mayErase(task, task.text, task.by, you) && eraser(task.task, 'the title and description', {text: true});
+  if (body === '' && task.attachments.length === 0) return erase && h('div', {'data-key': 'Description'}, erase);
+  return part('Description', body !== '' && text(task, 'text', body),
+    task.uncertified && !task.stated_by && hint('This text comes from one host, and is not certified.'), files(task.attachments), erase);
 }
 
-function facts(task) {
-  const fact = (label, value) => h('div', {}, h('dt', {}, label), h('dd', {}, value));
+function result(task, you) {
+  const {text: said, git} = splitResult(task.result);
+  return Boolean(task.proof || (task.stated_by && task.result)) && part('Result',
+    (said !== '' || !git) && text(task, 'result', said), Boolean(git) && codeFacts(git), files(task.result_attachments),
+    task.outdated && h('p', {class: 'problem'}, 'The task\'s text was edited after this work began.'),
+    mayErase(task, task.result, task.worker, you) && eraser(task.task, 'the result', {result: true}));
+}
+
+const fact = (label, value) => h('div', {}, h('dt', {}, label), h('dd', {}, value));
+
+function sourceFacts({id, author, url, external_ref: reference, milestone, due, references = [], links = []}) {
+  const plain = (value) => h('bdi', {}, words(value));
+  const lines = (list) => list.map((item) => h('div', {}, external(words(item), plain(item))));
+  return [
+    fact('Imported', plain([id, author].filter(Boolean).join(', by '))),
+    Boolean(url) && fact('Issue', external(url, plain(url.replace(/^https:\/\//, '')))),
+    Boolean(reference) && fact('Reference', plain(reference)),
+    Boolean(milestone) && fact('Milestone', plain(milestone)),
+    Boolean(due) && fact('Due', plain(due)),
+    references.length > 0 && fact('References', lines(references)),
+    links.length > 0 && fact('Links', lines(links)),
+  ];
+}
+
+function facts(task, now) {
   const {priority = DEFAULT_PRIORITY} = task;
+  const posted = Number(task.source?.created_ms) || Date.parse(task.created);
   return h('dl', {'data-key': 'facts'},
     fact('Priority', `P${priority} ${PRIORITIES[priority]}`),
     fact('Author', member(task, 'by')),
     fact('Assignee', task.assignee ? member(task, 'assignee') : 'Anyone'),
     Boolean(task.reviewer) && fact('Reviewer', member(task, 'reviewer')),
     Boolean(task.parent) && fact('Parent', link({task: task.parent.task}, {}, h('bdi', {}, title(task.parent)))),
-    Boolean(task.source) && fact('Imported', h('bdi', {}, [task.source.id, task.source.author].filter(Boolean).join(', by '))),
+    Boolean(task.source) && sourceFacts(task.source),
+    posted > 0 && fact('Posted', day(posted, now)),
+    Boolean(task.checklist) && fact('Checklist', progress(task)),
     tags(task).length > 0 && fact('Tags', h('span', {class: 'marks'}, tags(task))));
 }
 
 const subtasks = ({task, children: {items, total}}) => total > 0 && part('Subtasks', mentions(items),
   total > items.length &&
-    link({parent: task, task: '', state: '', tag: '', query: '', after: ''}, {}, `Show all ${number(total)} subtasks`));
+    link({...UNFILTERED, parent: task, view: '', task: '', state: '', after: ''}, {}, `Show all ${number(total)} subtasks`));
 
 function change(field, {from, to}) {
   const show = (value) => field === 'priority' ? `P${value}` : [value ?? []].flat().join(', ') || 'none';
@@ -81,22 +121,24 @@ function change(field, {from, to}) {
     `${field === 'after' ? 'dependencies' : field} from ${show(from[field])} to ${show(to[field])}`;
 }
 
-function entry(item, task, now) {
+function entry(item, task, now, you) {
   const key = `${task.task} entry ${item.index}`;
   const time = Number(item.source?.created_ms) || item.at_ms;
   const edited = item.kind === 'edited';
   const hidden = edited ? !unfolded.has(`${key} old`) : item.kind === 'result' && item.text === task.result;
-  return h('li', {'data-key': item.index},
+  return h('li', {'data-key': item.index, class: item.kind === 'erased' ? 'erasure' : undefined},
     h('p', {class: 'sender'}, h('span', {}, member(item, 'by'), ` ${EVENTS[item.kind] ?? item.kind}`,
       Boolean(item.source?.author) && [' (imported; by ', h('bdi', {}, item.source.author), ')']),
     time > 0 && h('span', {class: 'hint'}, clock(time, now))),
     edited && h('p', {}, `Changed ${item.changed.map((field) => change(field, item)).join('; ')}.`),
     edited && Boolean(item.text) && toggle(`${key} old`, 'Show the earlier text', 'Hide the earlier text'),
-    !hidden && [Boolean(item.text) && text(key, item.text), files(item.files)]);
+    !hidden && [Boolean(item.text) && text(task, `entry ${item.index}`, item.text), files(item.files),
+      item.kind !== 'erased' && mayErase(task, item.text, edited ? task.by : item.by, you) &&
+        eraser(task.task, edited ? 'this earlier text' : `the text of entry ${item.index + 1}`, {entries: [item.index + 1]})]);
 }
 
 // A board before revision 3 keeps only the last event.
-function history(task, now) {
+function history(task, now, you) {
   if (!task.history) {
     return Boolean(task.redo || task.last) && part('History', Boolean(task.last) && h('p', {}, outcome(task)),
       Boolean(task.redo) && h('p', {class: 'prose', dir: 'auto'}, `Changes requested: ${words(task.redo.untrusted)}`));
@@ -104,18 +146,22 @@ function history(task, now) {
   const {items, older} = task.history;
   return items.length > 0 && part('History',
     Boolean(older) && link({history: older}, {'data-key': 'on'}, 'Older entries'),
-    h('ul', {class: 'history'}, items.map((item) => entry(item, task, now))),
+    h('ul', {class: 'history'}, items.map((item) => entry(item, task, now, you))),
     Boolean(place().history) && link({history: ''}, {'data-key': 'back'}, 'Newest entries'));
 }
 
-export function taskView(task, {now_ms: now, society}) {
+export function taskView(task, view) {
+  const {now_ms: now, society} = view;
+  const queued = queuedFor(view, task.task ?? place().task);
   const head = (...children) => h('div', {class: 'head'}, ...children,
     link({task: ''}, {class: 'close', 'aria-keyshortcuts': 'Escape'}, 'Close'));
   if (task.error) {
+    if (queued.length > 0) return [head(), part('Not yet on the board', changes(queued))];
     if (task.error.what?.includes('archive')) return [head(), h('p', {class: 'empty'}, task.error.what)];
     return [head(), h('p', {class: 'empty'}, ['not_found', 'argument'].includes(task.error.code) ?
       'The board has no such task. It may have ended too long ago.' : 'This task cannot be read at the moment.')];
   }
+  const mayChange = access.write && (task.may_edit || task.may_triage);
   const editing = access.write && (unfolded.has(editKey(task)) || hasDraft(editKey(task)));
   return h('article', {'data-key': task.task},
     head(pill(task.state), h('code', {}, task.task)),
@@ -123,16 +169,17 @@ export function taskView(task, {now_ms: now, society}) {
     h('p', {class: 'standing'}, standing(task, now)),
     Boolean(task.stated_by) && h('p', {class: 'problem'}, 'This task comes from the old archive of the host ',
       h('bdi', {}, words(task.stated_by)), '. It is not certified, and cannot be changed.'),
-    editing ? editTask(task, society) : facts(task),
-    h('p', {class: 'pager', 'data-key': 'tools'},
-      access.write && (task.may_edit || task.may_triage) && !editing && toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'),
+    editing ? editTask(task, society) : facts(task, now),
+    h('div', {class: 'tools', 'data-key': 'tools'},
+      mayChange && !editing && [toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'), postponeButtons(task)],
       toggle('source', 'View source', 'View formatted')),
-    description(task),
+    mayChange && !editing && postponeForm(task),
+    queued.length > 0 && part('Not yet on the board', changes(queued)),
+    description(task, society.you),
     subtasks(task),
     task.after.length > 0 && part('Depends on', mentions(task.after)),
     task.dependents.total > 0 && part('Needed by', mentions(task.dependents.items), rest(task.dependents)),
-    Boolean(task.proof || (task.stated_by && task.result)) && part('Result', text(`${task.task} result`, task.result), files(task.result_attachments),
-      task.outdated && h('p', {class: 'problem'}, 'The task\'s text was edited after this work began.')),
-    task.state === 'review' ? [respond(task), history(task, now)] : [history(task, now), respond(task)],
+    result(task, society.you),
+    task.state === 'review' ? [respond(task), history(task, now, society.you)] : [history(task, now, society.you), respond(task)],
     Boolean(task.proof) && part('Proof of the result', proof(task)));
 }

@@ -1,7 +1,8 @@
 // The members and their workers, the file reservations, and the messages.
+import {link, place} from './address.js';
 import {h, hint} from './dom.js';
 import {access, button, buttons, choice, field, form} from './forms.js';
-import {avatar, clock, count, files, link, listed, marked, member, memberOf, place, prose, rest, title, until} from './parts.js';
+import {avatar, clock, count, files, listed, marked, member, memberOf, prose, rest, title, until} from './parts.js';
 
 const panel = (id, heading, total, ...children) => h('section', {id, 'aria-label': heading},
   h('h2', {}, heading, ' ', total !== undefined && count(total)), ...children);
@@ -20,13 +21,17 @@ function members({society, claims, now_ms: now}) {
       own.length === 0 && claims.total === claims.items.length && hint('Has no task')));
   };
   return panel('members', 'Members', names.length, h('ul', {}, names.map(person)),
-    claims.total > claims.items.length && link({state: 'held', after: '', tag: '', task: ''}, {}, 'All tasks in progress'),
+    claims.total > claims.items.length && link({view: '', state: 'held', after: '', tag: '', task: ''}, {}, 'All tasks in progress'),
     society.hosts.length > 0 && hint(`Hosted by ${listed(society.hosts)}. Former members stay in this list.`));
 }
 
 function reservations({holds: all, now_ms: now}) {
-  const reservation = (item) => h('li', {'data-key': item.name},
-    h('code', {}, h('bdi', {}, item.name)), h('p', {class: 'hint'}, member(item, 'by'), ` ${until(item.until_ms, now)}`));
+  // A repository without a name has its first commit, which is worth showing only to tell two apart.
+  const several = new Set(all?.items.map((item) => item.repository).filter(Boolean)).size > 1;
+  const isNamed = ({repository}) => Boolean(repository) && (several || !/^[0-9a-f]{8,}$/.test(repository));
+  const reservation = (item) => h('li', {'data-key': `${item.repository ?? ''} ${item.name}`},
+    h('code', {}, h('bdi', {}, item.name)), isNamed(item) && [' ', h('bdi', {class: 'tag repository'}, item.repository)],
+    h('p', {class: 'hint'}, member(item, 'by'), ` ${until(item.until_ms, now)}`));
   return panel('holds', 'File reservations', all?.total, !all ? unavailable() :
     all.total === 0 ? hint('No file is reserved. Agents reserve the paths that they are about to edit.') :
       [h('ul', {}, all.items.toSorted((a, b) => a.name.localeCompare(b.name)).map(reservation)), rest(all)]);

@@ -23,7 +23,7 @@ static const char *answers_name(struct door_call *c, const char *kind, const jso
     unsigned bytes;
 
     json_object_del(key, "wait_s");
-    json_object_del(key, "worktree");
+    json_object_del(key, "checkout");
     if (web_has(key, "task")) {
         const struct mk_str name = mk_str_trim(web_get_str(arguments, "task"));
 

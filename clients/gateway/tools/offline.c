@@ -21,6 +21,7 @@ enum offline_kind {
     OFFLINE_WAIT,
     OFFLINE_OVERVIEW,
     OFFLINE_PAGE,
+    OFFLINE_PAGE_NOTES,
     OFFLINE_EXPORT
 };
 
@@ -68,6 +69,9 @@ static struct offline_read offline_classify(struct door_call *c)
 
     if (c->tool == &door_read)
         return (struct offline_read){c, offline_surface_to_read(c), OFFLINE_READ};
+    if (c->tool == &door_page_notes)
+        return (struct offline_read){c, door_surface_named(&c->door->catalog, MK_STR(DOOR_MEMORY)),
+                                     OFFLINE_PAGE_NOTES};
     if (c->tool->target != NULL)
         return (struct offline_read){c, c->tool->target(c->door), OFFLINE_NEVER};
     if (c->tool == &door_overview && web_has(c->arguments, "after"))
@@ -83,7 +87,8 @@ static struct offline_read offline_classify(struct door_call *c)
 
 static bool offline_is_allowed(const struct offline_read *r)
 {
-    return r->kind == OFFLINE_PAGE || json_is_true(door_extra(r->call, "copy")) ||
+    return r->kind == OFFLINE_PAGE || r->kind == OFFLINE_PAGE_NOTES ||
+           json_is_true(door_extra(r->call, "copy")) ||
            (r->kind != OFFLINE_EXPORT && door_may_work_offline(r->call->door));
 }
 
@@ -190,7 +195,7 @@ static void offline_conclude(struct offline_read *r, bool allowed)
 
 /* --- the three ways in which a step ends ------------------------------------------------------ */
 
-/* These three can succeed without a host, from what is in memory. */
+/* For the tools that can succeed without a host, from what is in memory. */
 static void offline_check_success(struct offline_read *r)
 {
     struct door_call *c = r->call;
@@ -230,7 +235,8 @@ static void offline_succeeded(struct offline_read *r)
 {
     struct door_call *c = r->call;
 
-    if (r->kind == OFFLINE_READ || r->kind == OFFLINE_WAIT || r->kind == OFFLINE_OVERVIEW) {
+    if (r->kind == OFFLINE_READ || r->kind == OFFLINE_PAGE_NOTES || r->kind == OFFLINE_WAIT ||
+        r->kind == OFFLINE_OVERVIEW) {
         offline_check_success(r);
     } else if (r->kind != OFFLINE_NEVER) { /* a host has answered its query */
         door_note_presence(c->door, r->surface);

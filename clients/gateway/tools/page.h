@@ -1,8 +1,10 @@
 /* page.h - what the tools of the owner's page share. Every list that is cut comes with its total.
  *
- *   page_data.c  `page_view`: the backlog, the results to review, the members and their
- * reservations page_task.c  `page_task`: one task with its history and proof page_mail.c  messages,
- * and `page_read`, which marks them as read
+ *   page_data.c    `page_view`: the backlog, the results to review, members and reservations
+ *   page_filter.c  its filters
+ *   page_task.c    `page_task`: one task with its history and proof
+ *   page_notes.c   `page_notes`: the shared notes
+ *   page_mail.c    messages, and `page_read`, which marks them as read
  *
  * All results are given. */
 #ifndef DOOR_TOOLS_PAGE_H
@@ -21,6 +23,10 @@ json_t *door_page_worker(struct door *d, const struct mk_peer *peer, struct mk_s
 json_t *door_page_mention(const struct door_board *v, const struct board_card *card);
 /** It mentions the blockers whose bits are set in `after`. NULL: the call must wait. */
 json_t *door_page_row(const struct door_board *v, const struct board_card *card, unsigned after);
+/** Adds the arguments `assignee`, `unassigned`, `priority` and `repository`; lent for the step. */
+void door_page_read_filter(struct door_call *c, struct board_filter *io);
+/** Sets `tags` and `repositories` to the most frequent ones of unfinished tasks. */
+void door_page_put_choices(const struct door_board *v, json_t *io);
 /** A surface of the workspace. NULL: there is none, or its copy is not here. */
 struct door_surface *door_page_peek(struct door_call *c, unsigned surface, bool *io_coming);
 /** A file that is no longer kept has only its id. artifacts may be NULL. */

@@ -1,9 +1,12 @@
-/* page_data.c - the tool `page_view` of {state?, tag?, query?, parent?, after?, mail?, read?}
- * (page.h). */
+/* page_data.c - the tool `page_view` of {state?, tag?, query?, parent?, after?, rows?, mail?,
+ * read?} and the filters of page_filter.c (page.h). Without a state it gives the first `rows` of
+ * each. */
+#include "board/checklist.h"
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
+#include "gateway/directory/home.h"
 #include "gateway/tools/page.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/table.h"
@@ -15,7 +18,6 @@
 #define FEW_ROWS 5u
 #define PAGE_ROWS 50u
 #define REVIEWS_MAX 10u
-#define TAGS_MAX 24u
 #define TITLE_BYTES 160u
 
 json_t *door_page_list(json_t *items, size_t total)
@@ -104,6 +106,22 @@ static json_t *data_worker(const struct door_board *v, const struct board_card *
     return door_page_worker(v->call->door, &card->worker.v, label.some ? label.v : MK_STR(""));
 }
 
+/* No row waits for its text, since the page has all texts copied. NULL: it has no checklist. */
+static json_t *data_checklist(const struct door_board *v, const struct board_card *card)
+{
+    struct door_board *view = v->copy.arg;
+    const unsigned pending = v->pending;
+    struct board_checklist items = {0};
+    struct mk_bytes text;
+
+    if (board_copy_read(&v->copy, &text, BOARD_TEXTS, &card->id) == 0)
+        items = board_checklist_count(text);
+    view->pending = pending;
+    return items.total > 0 ? json_pack("{s:I,s:I}", "checked", (json_int_t)items.checked, "total",
+                                       (json_int_t)items.total)
+                           : NULL;
+}
+
 json_t *door_page_row(const struct door_board *v, const struct board_card *card, unsigned after)
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
@@ -126,6 +144,8 @@ json_t *door_page_row(const struct door_board *v, const struct board_card *card,
     json_object_del(row, "parent");
     if (parent != NULL)
         json_object_set_new(row, "parent", door_page_mention(v, parent));
+    json_object_set_new(row, "was_taken", json_boolean(card->claimed != 0));
+    json_object_set_new(row, "checklist", data_checklist(v, card));
     web_set_number(row, "until_ms", card->until_ms);
     web_set_number(row, "files", card->attachments.n + card->result.v.attachments.n);
     return row;
@@ -187,6 +207,7 @@ static bool data_put_backlog(struct door_board *v, json_t *io)
     if (!door_board_task_argument(v, &parent, "parent"))
         return false;
     f.parent = parent.some ? &parent.v : NULL;
+    door_page_read_filter(v->call, &f);
     if (f.query.n > 0)
         return data_put_matches(v, io, f);
     for (unsigned i = 0; i < BOARD_STAGES; i++) {
@@ -196,7 +217,8 @@ static bool data_put_backlog(struct door_board *v, json_t *io)
 
         f.stages = 1u << stage;
         f.after = chosen ? web_get_str(arguments, "after") : MK_STR("");
-        f.limit = chosen ? PAGE_ROWS : FEW_ROWS;
+        f.limit = chosen ? PAGE_ROWS
+                         : mk_min(PAGE_ROWS, mk_max(FEW_ROWS, web_get_number(arguments, "rows")));
         if (!door_board_list(v, &page, &f) ||
             ((all || chosen) &&
              json_object_set_new(groups, board_stage_names[stage], data_group(v, &page)) != 0))
@@ -228,40 +250,6 @@ static json_t *data_reviews(const struct door_board *v)
     list = data_group(v, &page);
     web_set_number(list, "total", page.total);
     return list;
-}
-
-/* The most frequent tags of unfinished tasks. */
-static json_t *data_tags(const struct door_board *v)
-{
-    json_t *counts = json_object(), *list = json_array(), *count;
-    const char *tag;
-    size_t total;
-
-    for (size_t i = 0; i < v->copy.n; i++) {
-        const struct board_card *card = &v->copy.cards[i];
-
-        for (size_t k = 0; card->stage.tag < board_stage_Done && k < card->tags.n; k++) {
-            tag = mk_arena_str(&v->call->arena, card->tags.v[k]).p;
-            web_set_number(counts, tag, web_get_number(counts, tag) + 1);
-        }
-    }
-    total = json_object_size(counts);
-    while (json_object_size(counts) > 0 && json_array_size(list) < TAGS_MAX) {
-        const char *best = NULL;
-        json_int_t most = 0;
-
-        json_object_foreach(counts, tag, count)
-        {
-            if (json_integer_value(count) > most) {
-                most = json_integer_value(count);
-                best = tag;
-            }
-        }
-        json_array_append_new(list, json_pack("{s:s,s:I}", "tag", best, "count", most));
-        json_object_del(counts, best);
-    }
-    json_decref(counts);
-    return door_page_list(list, total);
 }
 
 static json_t *data_claims(const struct door_board *v)
@@ -406,10 +394,12 @@ static void data_view(struct door_call *c)
         json_decref(view);
         return;
     }
-    json_object_update_new(view, json_pack("{s:o,s:I,s:o,s:o,s:o*}", "society", data_society(&v),
-                                           "now_ms", (json_int_t)v.copy.now_ms, "tags",
-                                           data_tags(&v), "claims", data_claims(&v), "holds",
-                                           holds != NULL ? data_holds(c, holds) : NULL));
+    json_object_update_new(view,
+                           json_pack("{s:o,s:I,s:b,s:o,s:o*}", "society", data_society(&v),
+                                     "now_ms", (json_int_t)v.copy.now_ms, "queues",
+                                     door_may_work_offline(c->door), "claims", data_claims(&v),
+                                     "holds", holds != NULL ? data_holds(c, holds) : NULL));
+    door_page_put_choices(&v, view);
     json_object_set_new(view, "key_changes", door_key_changes(c->door));
     if (mail != NULL)
         door_page_put_mail(c, view, mail, artifacts);
@@ -417,4 +407,3 @@ static void data_view(struct door_call *c)
 }
 
 const struct door_tool door_page_view = {"page_view", data_view};
-/** Of {task}: its texts, files and dependencies, and the call that proves its result. */

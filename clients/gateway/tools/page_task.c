@@ -1,4 +1,5 @@
 /* page_task.c - the tool `page_task` of {task, history?}: one task on the owner's page (page.h). */
+#include "board/erasure.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/page.h"
@@ -100,6 +101,7 @@ static json_t *task_entry(const struct door_board *v, const struct door_surface 
     json_t *entry = json_pack(
         "{s:I,s:s,s:o,s:I,s:o*,s:o}", "index", (json_int_t)index, "kind",
         r->kind.tag == board_kind_Outcome ? door_task_causes[r->kind.u.outcome.cause.tag]
+        : board_record_is_erasure(r)      ? "erased"
                                           : kinds[r->kind.tag],
         "by", door_page_worker(v->call->door, &r->by, r->worker), "at_ms", (json_int_t)r->at_ms,
         "text", r->kind.tag != board_kind_Imported ? door_body(r->text) : NULL, "files",
@@ -168,6 +170,7 @@ static bool task_put_details(struct door_board *v, json_t *io, const struct boar
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
     const struct mk_peer *me = &v->call->door->key.peer;
     const membership_role_d role = task_own_role(v->call->door);
+    bool is_admin = false;
     bool may = mk_peer_eq(&card->author, me) ||
                (mk_peer_eq(board_reviewer_of(card, &detail), me) && !board_is_worker(card, me));
 
@@ -178,9 +181,11 @@ static bool task_put_details(struct door_board *v, json_t *io, const struct boar
         if (admins == NULL ||
             json_object_set_new(io, "history", task_history(v, artifacts, &detail)) != 0)
             return false;
-        may |= mk_archive_get(door_present(admins), MK_BYTES(me, sizeof *me), &unused) == 0;
+        is_admin = mk_archive_get(door_present(admins), MK_BYTES(me, sizeof *me), &unused) == 0;
     }
-    may = may && role != membership_role_Reader;
+    json_object_update_new(
+        io, json_pack("{s:b,s:b}", "erasable", v->has_archive, "may_erase_all", is_admin));
+    may = (may || is_admin) && role != membership_role_Reader;
     json_object_set_new(io, "may_triage", json_boolean(role == membership_role_Editor));
     json_object_update_new(
         io, json_pack(
@@ -229,6 +234,4 @@ static void task_step(struct door_call *c)
     c->result = task;
 }
 
-/** Of {state?, tag?, after?, mail?}: counts, a page of tasks, members, holds, and the letters up to
- * the index `mail`. Without a state it gives the first few tasks of each. */
 const struct door_tool door_page_task = {"page_task", task_step};

@@ -31,6 +31,7 @@
     X(news)            \
     X(organism_call)   \
     X(overview)        \
+    X(page_notes)      \
     X(page_read)       \
     X(page_task)       \
     X(page_view)       \

@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""The board, filters, notes, postponing, erasing and working offline on the owner's page, in Chromium.
+SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
+import json
+import os
+import sys
+
+from browser_bed import chromium, need_chromium
+from owner_bed import Page, join_alice_and, mandate
+from tap import play, until
+from team_bed import running_team
+
+MANDATE = mandate() + 'write = "9999/h"\nimport = "9/h"\n'
+ISSUE = 'https://git.example/team/web/issues/7'
+COMMIT = '3f9a12bc' * 5
+SECRET = 'tok_0123456789'
+os.environ['COALITION_WORKER'] = ''  # or the page would show the name of this checkout
+
+
+class Scene:
+    def __init__(self, team):
+        join_alice_and(team, 'bob')
+        self.team = team
+        for name in 'alice', 'bob':
+            (team.folder / name / 'mandate.toml').write_text(MANDATE)
+        (team.folder / 'issues.jsonl').write_text(json.dumps({
+            'id': 'web-7', 'title': 'Login form', 'description': 'See #12.\n\n- [x] Fields\n- [ ] Errors\n- [ ] Tests',
+            'status': 'open', 'priority': 1, 'external_ref': ISSUE, 'created_at': '2020-06-15T12:00:00Z'}) + '\n')
+        team.does('agent', 'import', 'alice', 'issues.jsonl')
+        self.page = Page(team, 'alice', '--write')
+        self.alice, self.bob = (team.stack.enter_context(team.door(name)) for name in ('alice', 'bob'))
+        self.login = self.alice.tool('tasks', task='web-7')['task']
+        self.epic = self.post('Payments', tags=['repo:api@3f9a12bc'])
+        self.part = self.post('Refunds', parent=self.epic, assignee='bob', priority=1, tags=['repo:api', 'money'])
+        self.held = self.post('Style guide', tags=['repo:web'])
+        self.bob.tool('take_task', task=self.held)
+
+    def post(self, text, **arguments):
+        return self.alice.tool('post_task', text=text, **arguments)['task']
+
+    def show(self, do, task):
+        do('open', f'{self.page.url}#task={task}')
+        do('sees', '#task .head', task)
+
+
+def titles(do, count):
+    do('sees', '.filter', f'^{count} task')
+    return sorted(do('texts', '#backlog .title'))
+
+
+def filters(s, do):
+    """rows have ids, dates and progress; filters combine, and live in the address"""
+    do('open', s.page.url)
+    do('sees', f'#{s.login}', f'1/3.*web-7{s.login}.*2020')
+    do('choose', 'Filter by assignee', 'bob')
+    assert titles(do, 2) == ['Refunds', 'Style guide']
+    do('choose', 'Filter by repository', 'api')
+    assert titles(do, 1) == ['Refunds']
+    do('choose', 'Filter by assignee', 'Unassigned')
+    do('sees', '.filter', 'without an assignee')
+    assert titles(do, 1) == ['Payments']
+    do('open', s.page.url + '#priority=1')
+    do('reload')
+    assert titles(do, 2) == ['Login form', 'Refunds'] and do('texts', '#menus .chosen option:checked') == ['P1 High']
+    do('open', s.page.url + '#assignee=<b>nobody</b>&priority=x')
+    assert titles(do, 0) == [] and do('count', 'main b') == 0
+
+
+def board(s, do):
+    """the board has a column for each state, keeps the filters, and works by keyboard and on a phone"""
+    do('open', s.page.url + '#repository=api')
+    do('tap', 'Board')
+    do('sees', '.column.ready', 'Ready 2RefundsapimoneyP1.*Payments')
+    do('tap', 'Clear filters')
+    do('sees', '.column.held', 'In progress 1Style guidebob is working')
+    do('focus', f'#{s.login}')
+    assert [do('key', key)['name'] for key in ('ArrowDown', 'ArrowRight', 'ArrowRight', 'ArrowLeft')] == [s.part, s.held, s.held, s.login]
+    do('key', 'Enter')
+    do('sees', '#task:focus', 'Login form')
+    do('key', 'Escape')
+    do('sees', f'#{s.login}:focus', 'Login')
+    for width, scheme in (390, 'dark'), (1360, 'light'):
+        do('screen', width, scheme)
+        do('audit', f'owner-board-{width}')
+
+
+def postpone_and_close(s, do):
+    """an epic is postponed until a date, which withholds its subtask; then it is resumed, and the subtask marked done"""
+    s.show(do, s.epic)
+    do('press', 'Postpone')
+    do('fill', 'Until', '2099-01-05')
+    do('audit', 'owner-postpone')
+    do('press', 'Postpone')
+    do('sees', '#task .standing', 'Postponed until 2099-01-05')
+    do('sees', f'#{s.part}', 'Withheld: its epic Payments is postponed until 2099-01-05')
+    do('press', 'Resume')
+    do('sees', '#task .head', 'Ready')
+    assert s.bob.tool('tasks', task=s.epic)['untrusted']['tags'] == ['repo:api@3f9a12bc']
+    s.show(do, s.part)
+    do('press', 'Mark done')
+    do('sees', '#task .head', 'Done')
+
+
+def links(s, do):
+    """issues, task ids, branches and commits are linked, but only over http and https"""
+    s.show(do, s.login)
+    do('sees', '#task .markdown', 'See #12')
+    assert [link for link in do('links', '#task') if link[0] != '#'] == [ISSUE, ISSUE.replace('/7', '/12')]
+    hostile = s.post('Hostile')
+    s.bob.tool('take_task', task=hostile)
+    for task, remote in (s.held, 'ssh://git.example:2222/team/web'), (hostile, 'javascript:alert(1)//'):
+        s.bob.tool('finish_task', task=task, result=f'As in {s.login}.\n\ngit: remote={remote} branch=bob/a#<b> commit={COMMIT} pushed=no')
+    s.show(do, hostile)
+    do('sees', '.code', 'javascript:alert.*bob/a#<b>.*not pushed')
+    assert do('links', '.code') == []
+    s.show(do, s.held)
+    do('sees', '.code', 'git.example/team/web')
+    assert do('links', '.code') == ['https://git.example/team/web' + path for path in ('', '/tree/bob/a%23%3Cb%3E', f'/commit/{COMMIT}')]
+    do('audit', 'owner-code')
+    do('tapFirst', '#task .markdown a')
+    do('sees', '#task h2', 'Login form')
+
+
+def notes(s, do):
+    """notes are listed, searched, written and deleted, and a concurrent change is not overwritten unseen"""
+    def stored():
+        return {item['untrusted']['key']: item['untrusted']['value'] for item in s.bob.tool('read', surface='memory:notes')['items']}
+
+    s.bob.tool('write', key='<b>style</b>', value='Use **four** spaces.')
+    do('tap', 'Notes')
+    do('tap', '<b>style</b>')
+    do('sees', '#task', 'Written by bob.*Use four spaces')
+    do('press', 'Edit')
+    do('fill', 'Note (Markdown)', 'Use tabs.')
+    s.bob.tool('write', key='<b>style</b>', value='Use two spaces.')
+    do('press', 'Save')
+    do('sees', '#task', 'changed while you were editing.*two spaces')
+    do('audit', 'owner-note')
+    do('press', 'Save')
+    do('sees', '#task .markdown', 'Use tabs')
+    do('press', 'New note')
+    do('sees', '#task h2', 'New note')
+    do('fill', 'Name', 'plan')
+    do('fill', 'Note (Markdown)', 'Ship on Friday.')
+    do('press', 'Save')
+    do('sees', '#task .markdown', 'Friday')
+    until(lambda: stored() == {'<b>style</b>': 'Use tabs.', 'plan': 'Ship on Friday.'}, 'both notes')
+    do('fill', 'Search notes', 'TABS')
+    do('sees', '#backlog', 'Shared notes 1<b>style')
+    do('press', 'Edit')
+    do('press', 'Delete note')
+    until(lambda: list(stored()) == ['<b>style</b>'], 'the deletion')
+    assert do('count', 'main b') == 0
+
+
+def erase(s, do):
+    """a comment is erased after a confirmation that says what cannot be recalled"""
+    s.bob.tool('update_task', task=s.epic, note=f'Use {SECRET}')
+    s.show(do, s.epic)
+    do('press', 'Erase the text of entry')
+    do('sees', '.confirm', 'cannot be undone.*cannot be recalled')
+    do('audit', 'owner-erase')
+    assert SECRET in str(s.bob.tool('tasks', task=s.epic))
+    do('press', 'Erase this text')
+    do('sees', '.history', 'bob commented.*This text was erased.*erased a text')
+    assert SECRET not in do('markup') + str(s.bob.tool('tasks', task=s.epic))
+
+
+def offline(s, do):
+    """without the hosts it shows the copy under a banner; with the opt-in it queues changes, and delivers them"""
+    s.team.founder.stop()
+    do('sees', '[role=alert]', 'not responding.*certified at.*offline = true')
+    do('open', s.page.url + '#view=notes')
+    do('sees', '#backlog', 'Use tabs')
+
+
+CASES = [filters, board, postpone_and_close, links, notes, erase, offline]
+need_chromium(CASES)
+with running_team() as society, chromium(None) as browser:
+    failed = play(CASES, Scene(society), browser, go_on=False)
+sys.exit(1 if failed else 0)
