@@ -54,6 +54,9 @@ organisms_generated += custom_target(output: 'door_files.c', input: 'tools.json'
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
 organisms_src += files('tools/page_filter.c', 'tools/page_mail.c', 'tools/page_notes.c', 'tools/page_task.c')
+organisms_src += files('calls/stored.c', 'commands/queue.c', 'directory/queue_files.c', 'tools/queue/admission.c',
+  'tools/queue/arrival.c', 'tools/queue/delivery.c', 'tools/queue/intake.c', 'tools/queue/report.c')
+organisms_heavy += {'gateway_queue': files('test/live_queue.py'), 'gateway_queue_seeded': files('test/live_queue_seeded.py')}
 # The owners' page shares two files with the operators'.
 organisms_generated += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',

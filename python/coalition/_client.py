@@ -11,6 +11,7 @@ from ._checked import checked, whole
 from ._door import Door, Setup, exception_of
 from ._library import Unreachable
 from ._policy import Item, _items
+from ._queued import ref_of
 from ._wallet import Wallet
 from .layout import type_of
 
@@ -78,7 +79,7 @@ class Client:
                                        after=surface + after if after == OLDEST else after, wait_s=wait, prefix=prefix))
 
     async def _act(self, tool: str, once: Optional[str], **arguments: Any) -> str:
-        return str((await self._call(tool, once=secrets.token_hex(16) if once is None else once, **arguments))['ref'])
+        return ref_of(await self._call(tool, once=secrets.token_hex(16) if once is None else once, **arguments))
 
 
 async def _first(waits: Sequence[Awaitable[Any]]) -> None:

@@ -10,6 +10,7 @@ from typing import Any, AsyncIterator, Mapping, Optional, Sequence, Union
 
 from ._library import MosaikError, NotFound
 from ._members import Member, member_in
+from ._queued import ref_of
 
 _PRIORITY = 2  # the default; 0 is the most urgent
 _WAIT_S = 50  # the most that one call allows
@@ -96,7 +97,7 @@ class Tasks:
         return {'ref': answer.get('task'), **answer}  # where the trace is kept no more
 
     async def _trace(self, tool: str, once: Optional[str], **arguments: Any) -> str:
-        return str((await self._on_board(tool, once, **arguments))['ref'])
+        return ref_of(await self._on_board(tool, once, **arguments))
 
     async def _list(self, **arguments: Any) -> list[TaskInfo]:
         page = await self._call('tasks', **_given(**arguments))
@@ -146,7 +147,8 @@ class Tasks:
                           check: Sequence[int] = (), uncheck: Sequence[int] = (), hand_to: Optional[str] = None,
                           postpone: Union[bool, datetime.date, None] = None, attachments: Sequence[str] = (),
                           once: Optional[str] = None) -> int:
-        """Adds a note or edits the task, and returns its version. None leaves a field as it is; '' or [] clears it.
+        """Adds a note or edits the task, and returns its version, or 0 if the change was queued.
+        None leaves a field as it is; '' or [] clears it.
         `check` and `uncheck` name checklist items, from 1. `hand_to` passes a task that this agent holds to that member.
         `postpone` withholds the task and its subtasks, or does so until that day in UTC; False resumes it.
         Stale: its version is not `if_version`."""
@@ -155,7 +157,7 @@ class Tasks:
                                       assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version,
                                       check=check or None, uncheck=uncheck or None, hand_to=hand_to,
                                       **_given(postpone=when, attachments=attachments or None))
-        return int(answer['version'])
+        return 0 if answer.get('queued') else int(answer['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:
         """Accepts the result of a task that this agent posted or reviews. The mandate must allow `review_task`."""
@@ -222,9 +224,9 @@ class Task:
     withheld: Optional[str] = None  # why it would not have been handed out
 
     async def _finish(self, once: Optional[str], **arguments: Any) -> str:
-        ref = await self.agent._trace('finish_task', once, task=self.id or self.ref, **arguments)
+        ref: str = await self.agent._trace('finish_task', once, task=self.id or self.ref, **arguments)
         self.finished = True
-        return str(ref)
+        return ref
 
     async def extend(self, minutes: int = 10) -> None:
         """Keeps the task for at least so long from now, and refreshes `text`. Stale: it has gone to another."""

@@ -19,14 +19,15 @@ from ._client import _WAIT_S, OLDEST, Client, Purse, _Cursor, _first
 from ._door import Forbidden, Setup
 from ._members import Member
 from ._policy import Item, Policy, Successor, _items
+from ._queued import Queued
 from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
 from ._wallet import Wallet
 from .agent import Path
 from .layout import type_of
 
-__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'Member', 'News', 'NoteVersion', 'Policy', 'Purse', 'Successor', 'Task',
-           'TaskInfo', 'HistoryEntry', 'Wallet', 'live']
+__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'Member', 'News', 'NoteVersion', 'Policy', 'Purse', 'Queued', 'Successor',
+           'Task', 'TaskInfo', 'HistoryEntry', 'Wallet', 'live']
 _SHOWN_MAX = 1000  # characters of a value that a person sees who must confirm it
 
 

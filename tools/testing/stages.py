@@ -10,7 +10,7 @@ RELEASES = 'ecab3b9', '22289b03', 'f1e0b37b', '12b695db'
 
 # What `make test` samples and what `make nightly` plays, unless the environment says otherwise.
 SAMPLE = {'SIM_SEEDS': '24', 'SWEEP_STRIDE': '7', 'FUZZ_ROUNDS': '50'}
-FULL = {'SIM_SEEDS': '1000', 'TXN_SEEDS': '200', 'LIVE_KILLS': '20', 'LEASE_ROUNDS': '30', 'QUOTE_BITS': '9'}
+FULL = {'SIM_SEEDS': '1000', 'TXN_SEEDS': '200', 'OFFLINE_SEEDS': '1-8', 'LIVE_KILLS': '20', 'LEASE_ROUNDS': '30', 'QUOTE_BITS': '9'}
 # ASan's usual quarantine of 256 MiB is too much for tests that start a hundred processes.
 SANITIZER_ENV = {
     'ASAN_OPTIONS': 'detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1'

@@ -15,6 +15,7 @@
 #include "gateway/calls/moves.h"
 #include "gateway/calls/site.h"
 #include "gateway/directory/home.h"
+#include "gateway/directory/queue_files.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
@@ -174,7 +175,7 @@ bool door_act_admit(struct door_call *c)
     char key[MK_ID_HEX];
     json_t *record;
 
-    if (c->record != NULL)
+    if (c->record != NULL || c->delivery != NULL)
         return true;
     if (c->repeated != NULL) {
         door_once_repeat(c);
@@ -243,8 +244,12 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
     return true;
 }
 
-/* Takes back a record that never reached the journal. */
-static void acts_drop_record(struct door_call *c)
+bool door_act_open(struct door_call *c)
+{
+    return acts_open_record(c, NULL);
+}
+
+void door_act_drop(struct door_call *c)
 {
     const struct door_deed deed = acts_deed(c->record);
     char key[MK_ID_HEX];
@@ -269,14 +274,39 @@ static bool acts_store_note(struct door_call *c, json_t *note, bool is_new)
     if (stored)
         json_object_update(c->record, note);
     else if (is_new)
-        acts_drop_record(c);
+        door_act_drop(c);
+    return stored || door_fail_storage(c, fault.text);
+}
+
+/* A queued change was allowed and counted when it was queued. Its entry keeps the lowest `from` of
+ * all attempts, since any of them may be the one that arrives. */
+static bool acts_begin_delivery(struct door_call *c, json_t *note)
+{
+    json_t *before = json_incref(json_object_get(c->delivery, "record")), *kept;
+    struct door *d = c->door;
+    struct mk_fault fault;
+    bool stored;
+
+    if (c->record == NULL)
+        c->record = json_object();
+    json_object_update(c->record, note);
+    kept = json_deep_copy(c->record);
+    if (before != NULL && web_get_number(before, "from") < web_get_number(kept, "from"))
+        web_set_number(kept, "from", web_get_number(before, "from"));
+    json_object_set_new(c->delivery, "record", kept);
+    stored = door_queue_save(d->loop, d->home.path, &d->key, c->delivery, &fault) == 0;
+    if (!stored && json_object_set(c->delivery, "record", before) != 0)
+        json_object_del(c->delivery, "record");
+    json_decref(before);
     return stored || door_fail_storage(c, fault.text);
 }
 
 bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about)
 {
     const bool is_new = c->record == NULL;
-    const bool begun = (!is_new || acts_open_record(c, about)) && acts_store_note(c, note, is_new);
+    const bool begun = c->delivery != NULL ? acts_begin_delivery(c, note)
+                                           : (!is_new || acts_open_record(c, about)) &&
+                                                 acts_store_note(c, note, is_new);
 
     json_decref(note);
     return begun;
@@ -418,6 +448,28 @@ void door_act_end(struct door_call *c)
     acts_start_duty(d, record);
     json_decref(record);
     door_wake(d);
+}
+
+void door_act_conclude(struct door *d, json_t *act, json_t *outcome)
+{
+    const struct door_deed deed = acts_deed(act);
+    char key[MK_ID_HEX];
+    const json_t *earlier =
+        json_object_get(d->home.acts, door_once_key(key, web_get_text(act, "tool"), act));
+    json_t *record;
+
+    if (acts_expired(act, mk_wall_ms(d->loop)) || web_get_number(earlier, "at") > deed.at_ms)
+        return;
+    if (web_get_number(earlier, "at") == deed.at_ms &&
+        !web_has(json_object_get(earlier, "outcome"), "error"))
+        door_deeds_remove(&d->home.deeds, &deed);
+    record = json_deep_copy(act);
+    json_object_set(record, "outcome", outcome);
+    acts_keep(d, record);
+    acts_count(d, record);
+    door_journal_append_or_defer(&d->home.acts_file, record);
+    json_decref(record);
+    acts_rotate(d);
 }
 
 /* --- opening ---------------------------------------------------------------------------------- */

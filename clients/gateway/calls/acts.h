@@ -12,6 +12,12 @@ void door_act_end(struct door_call *c);
  * the members of note (taken), from which a later call can tell what became of it. about is a ref
  * for the person who is asked, or NULL. */
 bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about);
+/** For a change that is queued instead of sent: applies the mandate and sets c->record, which
+ * reaches the journal when the call ends. door_act_drop() takes that back before. */
+bool door_act_open(struct door_call *c);
+void door_act_drop(struct door_call *c);
+/** Replaces the outcome of a queued change, whose record was `act`. Both are borrowed. */
+void door_act_conclude(struct door *d, json_t *act, json_t *outcome);
 /** Would door_act_begin() need a person's confirmation? */
 bool door_act_needs_consent(struct door_call *c);
 /** The act is proven to have had no effect, and its commands can have none later. The call goes on
@@ -39,6 +45,8 @@ const char *door_once_key(char out[MK_ID_HEX], const char *tool, const json_t *w
  */
 json_t *door_once_digest(json_t *arguments, const char *kept);
 bool door_once_is_same(const json_t *record, json_t *arguments);
+/** {repeated, first_at_ms, first_ago_s} for a repeat of that record; given. */
+json_t *door_once_mark_repeated(const struct door *d, const json_t *record);
 /** Ends a call with the outcome of c->repeated, and with what has become of that since. */
 void door_once_repeat(struct door_call *c);
 

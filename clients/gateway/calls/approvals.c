@@ -2,6 +2,7 @@
 #include "gateway/calls/approvals.h"
 #include "gateway/calls/acts.h"
 #include "gateway/calls/site.h"
+#include "gateway/calls/stored.h"
 #include "gateway/directory/home.h"
 
 #include <mosaik/crypto.h>
@@ -135,8 +136,7 @@ static void approvals_answered(struct door_request *r, const struct door_answer 
 
     if (web_has(error, "final"))
         approvals_set_state(run->door, run->record, "unknown", NULL);
-    else if (!web_is(error, "code", "unknown") && !web_is(error, "code", "unreachable") &&
-             !web_is(error, "code", "starting") && !web_has(error, "retry_s"))
+    else if (!door_error_is_temporary(error))
         approvals_set_state(run->door, run->record, error != NULL ? "failed" : "done",
                             answer->value);
     run->pause_ms = mk_min(2 * run->pause_ms + 500, RETRY_MAX_MS);
@@ -157,12 +157,10 @@ static struct approval_run *approvals_run_of(struct door *d, json_t *record)
     return fresh;
 }
 
-/* The stored arguments are already checked and scoped, so they do not pass door_call() again. */
 static void approvals_run(struct door *d, json_t *record)
 {
     const struct door_tool *tool = door_tool_named(d, web_get_text(record, "tool"));
     struct approval_run *run = approvals_run_of(d, record);
-    struct door_call *c;
 
     if (run->request.call != NULL || mk_now(d->loop) < run->retry_ns)
         return;
@@ -170,19 +168,8 @@ static void approvals_run(struct door *d, json_t *record)
         approvals_set_state(d, record, "unknown", NULL);
         return;
     }
-    c = door_call_new(d, tool);
-    run->request =
-        (struct door_request){.done = approvals_answered,
-                              .confirmed = true,
-                              .from_shell = json_is_true(json_object_get(record, "from_shell")),
-                              .call = c};
-    (void)snprintf(run->request.worker, sizeof run->request.worker, "%s",
-                   web_get_text(record, "worker"));
-    memcpy(c->worker, run->request.worker, sizeof c->worker);
-    c->worker_named = web_has(record, "worker_named");
-    c->request = &run->request;
-    c->arguments = json_deep_copy(json_object_get(record, "arguments"));
-    c->as_0_2 = json_is_true(json_object_get(record, "as_0_2"));
+    run->request.done = approvals_answered;
+    door_call_start_stored(d, &run->request, tool, record);
 }
 
 void door_approvals_tick(struct door *d)
@@ -311,13 +298,10 @@ static const char *approvals_add(struct door_call *c, json_t *records)
         id = mk_arena_printf(&c->arena, "a-%08x", number);
     } while (web_has(records, id));
     json_object_set_new(records, id,
-                        json_pack("{s:s,s:s,s:O,s:s,s:I,s:I,s:b,s:b}", "state", "waiting", "tool",
-                                  c->tool->name, "arguments", c->arguments, "worker",
-                                  door_worker(c), "asked_ms", (json_int_t)mk_wall_ms(c->door->loop),
-                                  "microusd", (json_int_t)c->microusd, "as_0_2", c->as_0_2,
-                                  "from_shell", c->request->from_shell));
-    if (c->worker_named)
-        json_object_set_new(json_object_get(records, id), "worker_named", json_true());
+                        json_pack("{s:s,s:I,s:I}", "state", "waiting", "asked_ms",
+                                  (json_int_t)mk_wall_ms(c->door->loop), "microusd",
+                                  (json_int_t)c->microusd));
+    json_object_update_new(json_object_get(records, id), door_call_store(c));
     if (approvals_save(c->door))
         return id;
     json_object_del(records, id);

@@ -294,6 +294,7 @@ void door_call_free(struct door_call *c)
     json_decref(c->record);
     json_decref(c->question);
     json_decref(c->repeated);
+    json_decref(c->delivery);
     mk_buf_done(&c->answer);
     mk_buf_done(&c->commits);
     call_free_states(c);
@@ -327,7 +328,7 @@ static void call_end(struct door_call *c)
 {
     struct door_request *r = c->request;
 
-    if (c->record != NULL)
+    if (c->record != NULL && c->delivery == NULL)
         door_act_end(c);
     if (r != NULL) {
         c->request = NULL;
@@ -350,9 +351,10 @@ static void call_step(struct door_call *c)
     c->unapplied = false;
     if (c->is_duty)
         c->tool->duty(c);
-    else if (c->tool->target == NULL ||
-             (c->tool->only_reads != NULL && c->tool->only_reads(c->arguments)) ||
-             door_act_admit(c))
+    else if (c->door->before_step(c) &&
+             (c->tool->target == NULL ||
+              (c->tool->only_reads != NULL && c->tool->only_reads(c->arguments)) ||
+              door_act_admit(c)))
         c->tool->step(c);
     c->door->timeout_ms = usual_ms;
     mk_arena_done(&c->arena);
@@ -393,7 +395,12 @@ static void call_run(struct mk_task *t)
     if (c->result == NULL && !door_before(c, c->limit_ms))
         door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
     call_blame_download(c);
-    c->door->answer_offline(c);
+    if (!c->answered_locally)
+        c->door->answer_offline(c);
+    if (c->result != NULL) {
+        c->door->after_step(c);
+        mk_arena_done(&c->arena);
+    }
     if (c->door->add_news(c) && c->result != NULL && door_member_may_answer(c)) {
         call_end(c);
         return;

@@ -47,9 +47,10 @@ struct door_call {
     bool worker_named;
     unsigned news; /* added to the answer, but not to the recorded outcome */
     bool is_duty, raw;
-    bool offline;    /* it is the scratch call of door_read_copies() */
-    bool hosts_away; /* so it need not wait for what it can do without */
-    bool as_0_2;     /* it behaves as in 0.2.0 where the releases disagree */
+    bool offline;          /* it is the scratch call of door_read_copies() */
+    bool hosts_away;       /* so it need not wait for what it can do without */
+    bool answered_locally; /* its result says nothing about the hosts, and is not kept as a copy */
+    bool as_0_2;           /* it behaves as in 0.2.0 where the releases disagree */
 
     uint64_t began_ns, elapsed_ms, told_ms, every_ms;
     uint32_t timeout_ms;
@@ -67,6 +68,7 @@ struct door_call {
     bool resumed;            /* an earlier call began it, and may have been committed */
     bool unapplied;          /* this step has shown that no earlier call had an effect */
     bool unstored;           /* it ended with door_fail_storage() */
+    json_t *delivery;        /* the entry of the queue that it delivers, which keeps its record */
     json_t *question;        /* for a person */
     const json_t *abandoned; /* its record, once it has ended with a command in flight */
     struct mk_exec exec;

@@ -14,7 +14,8 @@
 #include <string.h>
 
 #define ASK_MS 60000u
-#define SKEW_S 30u /* by which verifiers accept a ticket early */
+#define FRESH_MS 2000u /* for which an answer of the issuer counts as current */
+#define SKEW_S 30u     /* by which verifiers accept a ticket early */
 #define REASON_CHARACTERS 200u
 #define EXPIRED "the tickets have run out, and the society's hosts do not renew them"
 
@@ -25,7 +26,7 @@ struct member_inquiry {
 };
 
 struct member_state {
-    struct member_inquiry renewal, refusal, role, shown;
+    struct member_inquiry renewal, refusal, role, shown, standing;
     bool refused; /* by an ACL, and the issuer has yet to say why */
     bool retried;
 };
@@ -159,6 +160,22 @@ bool door_member_has_renewed(struct door_call *c)
 
     return d->member == NULL || !member_is_in(d) || !member_should_renew(d) ||
            member_has_asked(c, &member_state(c)->renewal);
+}
+
+bool door_member_has_confirmed(struct door_call *c)
+{
+    struct membership_renewer *r = c->door->member != NULL ? &c->door->member->renewer : NULL;
+    struct member_inquiry *q = &member_state(c)->standing;
+
+    if (r == NULL)
+        return true;
+    if (q->since_ms == 0)
+        q->since_ms = mk_wall_ms(c->door->loop) - (r->reached ? FRESH_MS : 0);
+    membership_renewer_poll(r, q->since_ms);
+    if (r->answered_ms < q->since_ms)
+        return false;
+    return r->reached || !member_is_in(c->door) ||
+           door_fail(c, "unreachable", "the society's hosts do not answer");
 }
 
 const char *door_member_expiry(const struct door *d)

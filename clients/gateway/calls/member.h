@@ -25,6 +25,8 @@ extern const struct door_tool door_member_chore;
 bool door_need_membership(struct door_call *c);
 /** Only the waiting: false while the issuer is being asked for tickets that are valid now. */
 bool door_member_has_renewed(struct door_call *c);
+/** Has the issuer just said whether the agent is a member? The call fails if it is silent. */
+bool door_member_has_confirmed(struct door_call *c);
 /** What to say of an ACL's refusal if the tickets have expired; else NULL. */
 const char *door_member_expiry(const struct door *d);
 /** Adds to the call's error which connection to a host failed, and why. Returns false. */

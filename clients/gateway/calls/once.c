@@ -210,11 +210,17 @@ void door_once_scope(struct door_call *c)
         json_object_del(c->arguments, "caller");
 }
 
+json_t *door_once_mark_repeated(const struct door *d, const json_t *record)
+{
+    const uint64_t at_ms = web_get_number(record, "at"), now_ms = mk_wall_ms(d->loop);
+
+    return json_pack("{s:b,s:I,s:I}", "repeated", true, "first_at_ms", (json_int_t)at_ms,
+                     "first_ago_s", (json_int_t)(mk_sub_sat(now_ms, at_ms) / 1000));
+}
+
 void door_once_repeat(struct door_call *c)
 {
-    const uint64_t at_ms = web_get_number(c->repeated, "at"), now_ms = mk_wall_ms(c->door->loop);
-    json_t *answer = json_pack("{s:b,s:I,s:I}", "repeated", true, "first_at_ms", (json_int_t)at_ms,
-                               "first_ago_s", (json_int_t)(mk_sub_sat(now_ms, at_ms) / 1000));
+    json_t *answer = door_once_mark_repeated(c->door, c->repeated);
     bool whole = true;
 
     json_object_update(answer, json_object_get(c->repeated, "outcome"));

@@ -21,10 +21,11 @@ struct door_request {
     void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
-    bool for_model;    /* its answer reaches an MCP client as it is */
-    bool public_only;  /* `fetch` must not decrypt: the file goes to an outside caller */
-    bool unattended;   /* nobody can confirm: an action that needs it is kept for the owner */
-    const char *trace; /* a W3C traceparent for the journal; may be NULL */
+    bool for_model;     /* its answer reaches an MCP client as it is */
+    bool public_only;   /* `fetch` must not decrypt: the file goes to an outside caller */
+    bool unattended;    /* nobody can confirm: an action that needs it is kept for the owner */
+    bool needs_outcome; /* its change is never queued */
+    const char *trace;  /* a W3C traceparent for the journal; may be NULL */
     uint64_t progress, total; /* bytes of an artifact, for waiting(); else 0 */
     uint64_t downloaded;      /* for waiting(): bytes so far of the copies that are being fetched */
     const char *caller;       /* whose `once` it is; NULL: the HOME's owner's */

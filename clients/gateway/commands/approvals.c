@@ -11,8 +11,7 @@ const char *const door_approvals_help[] = {
     "--all: Also list recent requests that no longer wait",
     "--file: The coalition file (default: coalition.toml in the agent directory)", NULL};
 
-/* *ret is given. */
-static int approvals_call(struct coa_tool *t, json_t **ret, const char *tool, const char *id)
+int door_call_as_owner(struct coa_tool *t, json_t **ret, const char *tool, json_t *arguments)
 {
     static const char *const none[] = {NULL};
     json_t *hello = door_setup_of(
@@ -26,8 +25,7 @@ static int approvals_call(struct coa_tool *t, json_t **ret, const char *tool, co
     status = door_link_join(&link, t, hello);
     if (status == 0)
         door_link_ask(&link, "call",
-                      json_pack("{s:s,s:{s:o},s:b}", "tool", tool, "arguments", "approval",
-                                mk_json_string(id), "raw", true),
+                      json_pack("{s:s,s:O,s:b}", "tool", tool, "arguments", arguments, "raw", true),
                       UINT32_MAX);
     value = json_object_get(json_object_get(link.reply, "answer"), "value");
     if (status == 0 && value == NULL)
@@ -40,7 +38,13 @@ static int approvals_call(struct coa_tool *t, json_t **ret, const char *tool, co
         *ret = json_incref(value);
     door_link_close(&link);
     json_decref(hello);
+    json_decref(arguments);
     return status;
+}
+
+static int approvals_call(struct coa_tool *t, json_t **ret, const char *tool, const char *id)
+{
+    return door_call_as_owner(t, ret, tool, json_pack("{s:o}", "approval", mk_json_string(id)));
 }
 
 static void approvals_print(struct coa_tool *t, json_t *item)

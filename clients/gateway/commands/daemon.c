@@ -5,6 +5,7 @@
 #include "gateway/calls/log.h"
 #include "gateway/calls/surfaces.h"
 #include "gateway/commands/commands.h"
+#include "gateway/commands/queue.h"
 #include "gateway/daemon/share.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/pins.h"
@@ -197,6 +198,7 @@ int door_daemon_status(struct coa_tool *t)
     daemon_add_notice(status != NULL ? status : none, t->loop, home);
     daemon_add_key_changes(status != NULL ? status : none, t, home);
     daemon_add_books(status != NULL ? status : none, t, home);
+    door_queue_add_status(status != NULL ? status : none, t, home);
     if (rv == 0 || rv == MK_ENOTFOUND)
         door_outline(t, status != NULL ? status : none);
     door_link_close(&link);

@@ -117,6 +117,8 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     } else {
         explain_own_advice(&text, error, home);
     }
+    if (web_has(error, "not_queued"))
+        mk_buf_printf(&text, " (%s)", web_get_text(error, "not_queued"));
     return coa_tool_error(t, err, "%s: %s", web_get_text(error, "code"),
                           mk_arena_keep(&t->arena, &text).p);
 }

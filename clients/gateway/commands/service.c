@@ -4,6 +4,7 @@
 #include "gateway/commands/approvals.h"
 #include "gateway/commands/commands.h"
 #include "gateway/commands/keys.h"
+#include "gateway/commands/queue.h"
 #include "gateway/commands/watch.h"
 #include "gateway/daemon/share.h"
 #include "gateway/data/folder.h"
@@ -485,6 +486,9 @@ static const struct coa_command commands[] = {
      "approval, state, by, tool", door_command_approve, door_approvals_help + 1, true},
     {"agent decline", "HOME ID [--file COALITION]", "Decline a waiting action.",
      "approval, state, by, tool", door_command_decline, door_approvals_help + 1, true},
+    {"agent queue", "HOME [--drop ID] [--retry ID] [--file COALITION]",
+     "List, drop or retry the changes that were queued offline.", "items", door_command_queue,
+     door_queue_help, true},
     {"agent keys", "HOME",
      "Show the agent's public key, and the keys it has pinned.\n"
      "A name is pinned to the first key that has had it since this agent joined.",

@@ -12,6 +12,7 @@
 #include "gateway/directory/served.h"
 #include "gateway/tools/news.h"
 #include "gateway/tools/offline.h"
+#include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
 
@@ -189,6 +190,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     d->tools = door_tools;
     d->program_tools = door_life_tools;
     d->answer_offline = door_offline_answer;
+    d->before_step = door_queue_before_step;
+    d->after_step = door_queue_after_step;
     d->add_news = door_news_add;
     d->is_connected = door_share_is_connected;
     d->schema = door_schema_open();
@@ -235,6 +238,7 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         door_digest_home(d);
     if (o->home != NULL && !o->offline) {
         door_share_open(d, o);
+        door_queue_open(d);
         door_upkeep_start(d);
     }
     *ret = d;
@@ -273,6 +277,7 @@ void door_close(struct door *d)
     mk_list_each_of (struct door_call, call, &d->calls, node)
         door_call_free(call);
     door_repositories_free(d->workers.repositories);
+    door_queue_close(d);
     if (d->loop != NULL)
         mk_loop_turn(d->loop, 0); /* sends the farewells */
     mk_loop_free(d->loop);

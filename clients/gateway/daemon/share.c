@@ -4,6 +4,7 @@
 #include "gateway/calls/tickets.h"
 #include "gateway/daemon/upkeep.h"
 #include "gateway/directory/home.h"
+#include "gateway/tools/queue/queue.h"
 
 #include <internal/os.h>
 #include <mosaik/files.h>
@@ -138,6 +139,8 @@ json_t *door_share_duties(const struct door_share *s)
             json_array_append_new(
                 all, json_pack("{s:s,s:I}", "tool", c->tool->name, "until_ms", (json_int_t)due));
     }
+    if (door_queue_count(door_queue_entries(s->door)).open > 0)
+        json_array_append_new(all, json_pack("{s:s}", "tool", "queue"));
     return all;
 }
 

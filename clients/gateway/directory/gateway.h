@@ -86,6 +86,7 @@ struct door {
     void *log_arg;
     struct door_broker *broker;           /* NULL: a guest, or the coalition has none */
     struct door_approvals *approvals;     /* NULL until they are needed */
+    struct door_queue *queue;             /* NULL: a guest, or offline */
     struct door_member_list *member_list; /* NULL until a call needs it */
     struct door_keys *keys;               /* NULL until they are needed */
     struct door_board_state *board;       /* NULL until a call needs the board */
@@ -107,6 +108,10 @@ struct door {
     bool (*is_connected)(const struct door_share *s, const json_t *client);
     /** Runs after each step of a call, and may answer it from the last copies. */
     void (*answer_offline)(struct door_call *c);
+    /** Runs before each step of a call. False: the tool's step does not run. */
+    bool (*before_step)(struct door_call *c);
+    /** Runs once a call has a result, which it may replace. */
+    void (*after_step)(struct door_call *c);
     /** Runs after each step of a call. False: its result must wait. */
     bool (*add_news)(struct door_call *c);
 };

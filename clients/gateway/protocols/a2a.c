@@ -54,6 +54,7 @@ static void a2a_call(struct door_exchange *x, const struct door_tool *tool, json
                      a2a_done *done)
 {
     x->request.done = done;
+    x->request.needs_outcome = true;
     door_call(x->client->door, &x->request, tool->name, arguments);
     json_decref(arguments);
 }

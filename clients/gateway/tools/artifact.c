@@ -220,6 +220,19 @@ bool door_attachments(struct door_call *c, struct mk_ids *ret)
     return true;
 }
 
+bool door_attachments_are_ids(struct door_call *c)
+{
+    const json_t *given = json_object_get(c->arguments, "attachments");
+    struct mk_id id;
+
+    for (size_t i = 0; i < json_array_size(given); i++) {
+        if (!artifact_parse(c, &id, "attachments", json_array_get(given, i)) ||
+            !door_private_check_attachment(c, &id))
+            return false;
+    }
+    return true;
+}
+
 /* --- attach ----------------------------------------------------------------------------------- */
 
 static void artifact_send(struct door_call *c, enum stage stage, struct workspace_command command)

@@ -7,6 +7,7 @@
 #include "gateway/calls/approvals.h"
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/rollback.h"
+#include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
 #include "gateway/tools/workspace.h"
@@ -52,13 +53,14 @@ static bool news_is_due(struct door_call *c)
     return true;
 }
 
-/* Outcomes of approvals and key changes are in no stream, so they have no index. Given. */
+/* Approvals, queued changes and key changes are in no stream, so they have no index. Given. */
 static json_t *news_unindexed(struct door_call *c)
 {
     json_t *rows = json_array();
 
     door_key_changes_news(c, rows, DOOR_NEWS_MAX);
     door_approvals_news(c, rows, DOOR_NEWS_MAX);
+    door_queue_news(c, rows, DOOR_NEWS_MAX);
     return rows;
 }
 
@@ -110,7 +112,7 @@ void door_news_delivered(struct door_call *c, const json_t *rows)
         const json_t *row = json_array_get(rows, i);
 
         if (!web_is(row, "news", "ready") && !web_is(row, "news", "approval") &&
-            !web_is(row, "news", "key_changed"))
+            !web_is(row, "news", "key_changed") && !web_has(row, "change"))
             s->count = mk_sub_sat(s->count, 1);
     }
     mk_later(c->door->loop, &counter->task);
@@ -171,6 +173,7 @@ static json_t *news_peek_unindexed(struct door_call *c, json_t *io_rows, const j
     for (size_t i = 0; i < json_array_size(unread); i++) {
         json_t *row = json_array_get(unread, i);
         json_t *id = web_has(row, "approval") ? json_incref(json_object_get(row, "approval"))
+                     : web_has(row, "change") ? json_incref(json_object_get(row, "change"))
                                               : json_sprintf("%s %s", web_get_text(row, "name"),
                                                              web_get_text(row, "at"));
 

@@ -67,7 +67,7 @@ static struct door_surface *speak_target(const struct door_call *c)
     return shadow != NULL ? door_surface_like(&c->door->catalog, shadow, &own->spec) : NULL;
 }
 
-static struct mk_id speak_digest(struct mk_bytes word)
+struct mk_id door_speech_digest(struct mk_bytes word)
 {
     struct mk_reader r = {word.p, word.n};
 
@@ -102,7 +102,7 @@ static bool speak_was_said(struct door_call *c, const struct door_surface *s)
     for (uint64_t i = mk_archive_status(s->archive)->last;
          i > web_get_number(c->record, "from") && mk_archive_item(s->archive, i, &word, NULL);
          i--) {
-        struct mk_id digest = speak_digest(word);
+        struct mk_id digest = door_speech_digest(word);
 
         if (mk_id_eq(&digest, &wanted)) {
             speak_conclude(c, s, i);
@@ -181,7 +181,7 @@ static void speak_send_encoded(struct door_call *c, enum voice_stream stream, st
     while (voice_stream_of(content->speaks.v[speak.surface]) != stream)
         speak.surface++;
     speak.payload = word;
-    digest = speak_digest(speak.payload);
+    digest = door_speech_digest(speak.payload);
     note = json_pack("{s:o,s:I}", "word", web_json_hex(MK_ID_BYTES(&digest)), "from",
                      (json_int_t)from);
     json_object_update(note, speak_state(c)->note);
@@ -259,9 +259,10 @@ static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act
         return door_fail(c, "argument",
                          "attachments: they need a workspace, and `mail` in mandate.toml");
     if (mail != NULL)
-        note = json_pack("{s:{s:I,s:s*,s:o*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail),
-                         "to", to->some ? MK_HEX(&to->v) : NULL, "private",
-                         is_private ? json_true() : NULL);
+        note = json_pack(
+            "{s:{s:I,s:I,s:s*,s:o*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail), "after",
+            (json_int_t)mk_archive_status(mail->archive)->newest->head.index, "to",
+            to->some ? MK_HEX(&to->v) : NULL, "private", is_private ? json_true() : NULL);
     else if (is_own && act->to.some)
         note = json_pack("{s:I}", "due", (json_int_t)(mk_wall_ms(c->door->loop) + UNMAILED_MS));
     json_decref(speak_state(c)->note);

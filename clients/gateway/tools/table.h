@@ -37,6 +37,8 @@
     X(page_view)       \
     X(post_task)       \
     X(purse)           \
+    X(queue_drop)      \
+    X(queue_retry)     \
     X(read)            \
     X(reserved)        \
     X(review_task)     \

@@ -12,6 +12,7 @@
 #include "gateway/directory/cursors.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/news.h"
+#include "gateway/tools/queue/queue.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
@@ -108,6 +109,7 @@ static bool wait_store(struct door_call *c, const struct source *sources, json_t
         door_cursors_save(c->door->loop, c->door->home.path, door_worker(c), stored, &fault) != 0)
         return door_fail_storage(c, fault.text);
     door_approvals_delivered(c->door, rows);
+    door_queue_news_delivered(c->door, rows);
     door_key_changes_delivered(c, rows);
     if (moved && !c->worker_named)
         door_worker_cursors_moved(c->door, door_worker(c));
@@ -211,6 +213,7 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     c->limit_ms = mk_max(c->limit_ms, wait_ms);
     door_key_changes_news(c, rows, ROWS_MAX);
     door_approvals_news(c, rows, ROWS_MAX - json_array_size(rows));
+    door_queue_news(c, rows, ROWS_MAX - json_array_size(rows));
     for (unsigned i = 0; i < DOOR_NEWS_BOARD; i++)
         wait_need_items(c->door, &sources[i], sources[i].from + 1, &coming);
     wait_read(c, &sources[DOOR_NEWS_LAPSES], rows, wait_is_full, wait_lapse_row);

@@ -77,8 +77,11 @@ const struct mk_id *door_mail_deployment(const struct door_surface *mail);
 struct mk_id door_mail_owners_thread(const struct mk_peer *author);
 bool door_mail_is_owners(const struct mk_peer *author, const struct voice_act *act);
 /** The step of `say` once its act is item `index` of `acts`. It posts the letter that the record
- * describes: {sent_ms, to?, private?}. */
+ * describes: {sent_ms, after: the newest index of `mail` before it, to?, private?}. */
 void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64_t index);
+/** The `word` of a record: the hash of an item of the agent's stream without its `seq` (speak.c).
+ */
+struct mk_id door_speech_digest(struct mk_bytes word);
 /** Did its author sign the letter, and is item `index` of `mail` its first copy? */
 bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,
                           const struct workspace_letter *letter);
@@ -111,6 +114,8 @@ bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
 /** The ids of the argument `attachments`, lent for the step. Where the coalition has a workspace,
  * each must be whole in it. */
 bool door_attachments(struct door_call *c, struct mk_ids *ret);
+/** The checks of those that need no host. */
+bool door_attachments_are_ids(struct door_call *c);
 /** ["blake3:…"]; given. NULL if there are none. */
 json_t *door_attachments_shown(struct mk_ids ids);
 

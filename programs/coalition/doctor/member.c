@@ -2,6 +2,7 @@
 #include "doctor.h"
 #include "gateway/daemon/share.h"
 #include "gateway/directory/mandate.h"
+#include "gateway/directory/queue_files.h"
 #include "generations.h"
 #include "society/contacts.h"
 
@@ -87,6 +88,28 @@ static void member_check_gateway(struct doctor *d)
     door_link_close(&link);
 }
 
+static void member_check_queue(struct doctor *d)
+{
+    json_t *entries = door_queue_load(d->loop, d->path, NULL);
+    const struct door_queue_counts counts = door_queue_count(entries);
+    char date[MK_DATE_TEXT];
+
+    json_decref(entries);
+    if (counts.undelivered > 0)
+        doctor_note(d, DOCTOR_FILES, DOCTOR_WARNING, "coalition agent queue @",
+                    "queued changes that could not be delivered: %zu", counts.undelivered);
+    if (counts.open == 0)
+        return;
+    mk_date_text(counts.oldest_ms / 1000, date);
+    if (!d->running)
+        doctor_note(d, DOCTOR_FILES, DOCTOR_WARNING, "coalition agent do @ overview",
+                    "queued changes that wait for a gateway to start: %zu, since %s", counts.open,
+                    date);
+    else if (mk_wall_ms(d->loop) > counts.oldest_ms + DOOR_DAY_MS)
+        doctor_note(d, DOCTOR_FILES, DOCTOR_WARNING, "coalition agent queue @",
+                    "queued changes that wait for the hosts: %zu, since %s", counts.open, date);
+}
+
 void doctor_check_agent(struct doctor *d)
 {
     struct coa_organism_file description;
@@ -99,6 +122,7 @@ void doctor_check_agent(struct doctor *d)
         coa_organism_file_done(&description);
     member_check_mandate(d);
     member_check_gateway(d);
+    member_check_queue(d);
     if (!target_has(d->path, MEMBERSHIP_COALITION))
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_SKIPPED,
                     "run `coalition agent join INVITATION -o @`, or `coalition doctor FILE`",

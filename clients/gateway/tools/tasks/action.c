@@ -163,10 +163,15 @@ const struct door_found *door_tasks_posting(const struct door_board *v,
 uint64_t door_tasks_nonce(const struct door_board *v)
 {
     const struct door_call *c = v->call;
-    const struct mk_id secret = door_act_secret(
-        c->door, c->arguments,
-        c->record != NULL ? web_get_number(c->record, "from") : door_tasks_head(v)->index);
+    struct mk_id secret;
+    uint64_t nonce;
 
+    if (c->delivery != NULL &&
+        mk_str_u64(&nonce, web_get_str(c->delivery, "nonce"), UINT64_MAX) == 0)
+        return nonce;
+    secret = door_act_secret(c->door, c->arguments,
+                             c->record != NULL ? web_get_number(c->record, "from")
+                                               : door_tasks_head(v)->index);
     return mk_read_u64le(&(struct mk_reader){secret.b, sizeof secret.b});
 }
 
@@ -177,7 +182,10 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
     const struct mk_bytes encoded = mk_encode_in(&c->arena, &board_command_type, command);
     json_t *note;
 
-    if (!door_archived_may_change(v, id))
+    /* A command that no host could have received would still leave the outcome unknown. */
+    if (!door_archived_may_change(v, id) ||
+        (c->record == NULL && v->traces->component->hosted == NULL &&
+         !door_need_bond(c, v->traces->component)))
         return;
     note = json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
                      card != NULL ? door_task_name(card) : NULL, "from",

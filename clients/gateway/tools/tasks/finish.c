@@ -64,12 +64,14 @@ static struct board_command tasks_ending(const struct door_board *v, const struc
                                   .u.fail = {s->task, s->fence, reason}};
 }
 
+/* A queued result stays valid if the claim follows its agent into another worktree. */
 static bool finish_is_allowed(const struct door_board *v, const struct board_card *card)
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
 
     return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer) &&
            (!detail.worker.some ||
+            (v->call->delivery != NULL && door_scope_may_end(v->call, detail.worker.v)) ||
             door_scope_may_end(v->call, door_moves_claimant(v->call->door, &card->id, card->fence,
                                                             detail.worker.v)));
 }

@@ -1,0 +1,356 @@
+#!/usr/bin/env python3
+"""Changes that are queued while the host is away. Speaks TAP."""
+import asyncio
+import contextlib
+import json
+import os
+import pty
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from clocks import DAY, clock_variables, set_clock
+from door_bed import PERSON
+from program import PROGRAM, run
+from queue_bed import client, crash_gateway, drained, entries, files_with, news, set_mandate
+from tap import PATIENCE, play, until
+from team_bed import running_team
+
+from coalition import aio
+
+
+@contextlib.contextmanager
+def outage(team):
+    """Yields an impatient client of Bob's. His gateway crashes before the host returns."""
+    team.founder.stop()
+    try:
+        with client(team, 'bob', 1) as bob:
+            yield bob
+    finally:
+        crash_gateway(team, 'bob')
+        team.founder.start()
+        team.founder.says('ready')
+
+
+def deliver(team):
+    """Starts Bob's gateway, and leaves it without a client."""
+    run('agent', 'do', 'bob', 'overview', '--timeout', PATIENCE, cwd=team.folder)
+    drained(team, 'bob')
+
+
+def queued(door, tool, **arguments):
+    answer = door.tool(tool, **arguments)
+    assert answer['queued'] is True, answer
+    return answer
+
+
+def post(door, text, **more):
+    return door.tool('post_task', text=text, **more)['task']
+
+
+def history(task):
+    return [(row['cause'], row.get('untrusted')) for row in ann.tool('tasks', task=task).get('history', [])]
+
+
+def titles(text):
+    return [row['untrusted']['title'] for row in ann.tool('tasks', state='all')['items']].count(text)
+
+
+def messages():
+    return [row['untrusted'] for row in news(ann) if row['news'] == 'mail']
+
+
+def told(team, *options):
+    with client(team, 'bob', PATIENCE, *options) as bob:
+        return {row['change']: row for row in news(bob) if 'change' in row}
+
+
+def listed(team):
+    return {row['change']: row for row in team.ask('agent', 'queue', 'bob')['items']}
+
+
+def retry(team, change):
+    keyboard, terminal = pty.openpty()
+    os.write(keyboard, b'y\n')
+    ran = subprocess.run([PROGRAM, 'agent', 'queue', 'bob', '--retry', change], cwd=team.folder, stdin=terminal,
+                         capture_output=True, text=True, timeout=PATIENCE)
+    os.close(keyboard)
+    os.close(terminal)
+    assert ran.returncode == 0, ran
+
+
+def opt_in(team):
+    """without the setting nothing is queued, the error names it, and a post that reached no host is not unknown"""
+    set_mandate(team, 'bob', offline=False)
+    with client(team, 'bob', PATIENCE) as bob:
+        post(bob, 'Online')
+    with outage(team) as bob:
+        bob.fails('unreachable', 'tasks')
+        assert '`offline = true`' in bob.fails('unreachable', 'post_task', text='Lost')['not_queued']
+        assert '`offline = true`' in team.does('agent', 'do', 'bob', 'post_task', 'Lost', '--timeout', 1, status=3)
+    assert not entries(team, 'bob')
+    set_mandate(team, 'bob')
+
+
+def arrives(team):
+    """posts, notes, edits, results and messages arrive once and in order after a crash, and leave the disk"""
+    held = post(ann, 'Held\n- [ ] one')
+    with client(team, 'bob', PATIENCE) as bob:
+        bob.tool('take_task', task=held, minutes=60)
+        bob.tool('tasks')
+    with outage(team) as bob:
+        epic = queued(bob, 'post_task', text='Epic', once='epic')
+        again = queued(bob, 'post_task', text='Epic', once='epic')
+        assert again['repeated'] and again['change'] == epic['change'], again
+        bob.fails('argument', 'post_task', text='Other', once='epic')
+        child = queued(bob, 'post_task', text='Child', parent=epic['task'])['task']
+        queued(bob, 'update_task', task=child, priority=1, if_version=1)
+        queued(bob, 'update_task', task=child, text='Renamed', if_version=1)
+        queued(bob, 'update_task', task=held, note='Halfway', check=[1])
+        queued(bob, 'finish_task', task=held, result='Finished')
+        queued(bob, 'say', text='Public', cites=[epic['task']])
+        queued(bob, 'say', text='The password is swordfish', to='ann', private=True)
+        for tool, arguments in (('update_task', {'task': held}), ('say', {'text': 'x', 'private': True}), ('say', {'text': 'x', 'to': 'nobody'}),
+                                ('post_task', {'text': 'x', 'cites': ['nonsense']}), ('post_task', {'text': 'é' * 40000})):
+            bob.fails('argument', tool, **arguments)
+        for tool, arguments in (('take_task', {}), ('hold', {'names': ['a']}), ('review_task', {'task': held, 'verdict': 'cancel'})):
+            assert 'never queued' in bob.fails('unreachable', tool, **arguments)['not_queued']
+        shown = bob.tool('tasks', task=child)
+        assert (shown['state'], shown['untrusted']['text'], shown['parent']) == ('queued', 'Child', epic['id']), shown
+        assert bob.tool('overview')['you']['queue']['total'] == 8
+        assert [row['tool'] for row in bob.tool('tasks', task=held)['queue']['items']] == ['update_task', 'finish_task']
+        page = bob.tool('tasks')
+        assert page['queued_posts']['total'] == 2 and [row.get('queued_changes') for row in page['items'] if row['task'] == held] == [2]
+        assert 'swordfish' in str(bob.tool('tasks', task=list(listed(team))[-1]))
+        assert team.ask('agent', 'status', 'bob')['queue']['queued'] == 8
+        assert not files_with(team.folder / 'bob', 'swordfish') and 'swordfish' in team.does('agent', 'queue', 'bob')
+        assert {path.stat().st_mode & 0o777 for path in entries(team, 'bob')} == {0o600}
+    assert 'wait for a gateway' in run('doctor', 'bob', cwd=team.folder).out
+    with client(team, 'bob', PATIENCE) as bob:
+        assert bob.tool('take_task', task=child)['untrusted'] == 'Renamed', 'a claim waits for the queue'
+        assert not entries(team, 'bob')
+        again = bob.tool('post_task', text='Epic', once='epic')
+        assert again['repeated'] and 'queued' not in again and again['id'] == epic['id'], again
+        bob.tool('finish_task', task=child, result='Done')
+    assert titles('Epic') == 1 and ann.tool('tasks', task=child)['parent'] == epic['task']
+    assert [cause for cause, _ in history(held)] == ['edited', 'note'], history(held)
+    assert ann.tool('tasks', task=held)['untrusted'] == {'text': 'Held\n- [x] one', 'result': 'Finished'}
+    assert not files_with(team.folder / 'bob', 'swordfish')
+    assert messages() == ['Public', 'The password is swordfish'] and not told(team)
+
+
+def conflicts(team):
+    """a conflict becomes a note, what cannot be delivered stays readable, and only its worker is told"""
+    with client(team, 'bob', PATIENCE) as bob:
+        edited = post(bob, 'Edited', reviewer='ann')
+        cancelled, lost = post(ann, 'Cancelled'), post(ann, 'Lost')
+        bob.tool('take_task', task=cancelled, minutes=60)
+        bob.tool('take_task', task=lost, minutes=60)
+    with outage(team) as bob:
+        edit = queued(bob, 'update_task', task=edited, text='By Bob', priority=0)['change']
+        second = queued(bob, 'update_task', task=edited, tags=['late'], if_version=2)['change']
+        queued(bob, 'update_task', task=edited, note='A note never conflicts')
+        result = queued(bob, 'finish_task', task=cancelled, result='Too late')['change']
+        large = queued(bob, 'finish_task', task=lost, result='é' * 32768)['change']
+        orphan = queued(bob, 'post_task', text='Orphan', parent='t-00000000')
+        dependant = queued(bob, 'update_task', task=orphan['task'], note='On the orphan')['change']
+        queued(bob, 'post_task', text='After the conflicts')
+    ann.tool('update_task', task=edited, text='By Ann')
+    ann.tool('review_task', task=cancelled, verdict='cancel')
+    for verdict in 'cancel', 'redo':
+        ann.tool('review_task', task=lost, verdict=verdict)
+    ann.tool('take_task', task=lost)
+    deliver(team)
+    task = ann.tool('tasks', task=edited)
+    assert (task['untrusted']['text'], task['version']) == ('By Ann', 2), task
+    notes = [text for cause, text in history(edited) if cause == 'note']
+    assert len(notes) == 3 and 'priority: 0' in notes[0] and notes[0].endswith('By Bob') and 'late' in notes[1], notes
+    assert history(cancelled)[-1][1].endswith('Too late') and titles('After the conflicts') == 1
+    assert ann.tool('tasks', task=lost)['worker'] == 'ann'
+    assert not told(team, '--worker', 'other')
+    assert edited in team.does('agent', 'watch', 'bob', '--timeout', PATIENCE, '--json')
+    assert {change: row['news'] for change, row in told(team).items()} == {
+        edit: 'conflict', second: 'conflict', result: 'conflict', large: 'conflict', orphan['change']: 'undelivered',
+        dependant: 'undelivered'}
+    assert not told(team) and not files_with(team.folder / 'bob/queue', 'Too late')
+    kept = listed(team)
+    assert list(kept) == [large, orphan['change'], dependant] and kept[large]['untrusted']['result'] == 'é' * 32768
+    assert 'could not be delivered: 3' in run('doctor', 'bob', cwd=team.folder).out
+    with client(team, 'bob', PATIENCE) as bob:
+        assert bob.tool('tasks', task=dependant)['untrusted']['note'] == 'On the orphan'
+    team.does('agent', 'queue', 'bob', '--drop', 'all')
+    assert not entries(team, 'bob')
+
+
+def unseen_edit(team):
+    """an edit conflicts with one that came before it was queued, but after the gateway's last copy"""
+    with client(team, 'bob', PATIENCE) as bob:
+        task = post(bob, 'Seen', reviewer='ann')
+        bob.tool('tasks', task=task)
+    team.does('agent', 'stop', 'bob')
+    ann.tool('update_task', task=task, text='Unseen')
+    with outage(team) as bob:
+        change = queued(bob, 'update_task', task=task, text='Outdated')['change']
+    deliver(team)
+    assert told(team)[change]['news'] == 'conflict' and titles('Unseen') == 1
+
+
+def erased(team):
+    """an edit of a text that has been erased since does not become a note"""
+    with client(team, 'bob', PATIENCE) as bob:
+        task = post(bob, 'Deploy with hunter2')
+        bob.tool('tasks', task=task)
+    with outage(team) as bob:
+        change = queued(bob, 'update_task', task=task, text='Deploy soon with hunter2')['change']
+    team.does('agent', 'erase', 'ann', task, '--all', '--yes', '--timeout', PATIENCE)
+    deliver(team)
+    assert told(team)[change]['news'] == 'undelivered' and 'hunter2' not in str(ann.tool('tasks', task=task))
+    team.does('agent', 'queue', 'bob', '--drop', 'all')
+
+
+def mandate(team):
+    """the mandate is charged when queueing, `confirm` needs its person, and a dropped change is never sent"""
+    team.join('cat')
+    set_mandate(team, 'cat', post_task='2/h', say='confirm 9/h')
+    with outage(team), client(team, 'cat', 1) as cat:
+        dropped = queued(cat, 'post_task', text='Dropped')['change']
+        answer = json.loads(team.does('agent', 'do', 'cat', 'post_task', 'Kept', '--json'))
+        assert answer['queued'] is True, answer
+        cat.fails('mandate', 'post_task', text='Third')
+        assert 'inputRequests' in cat.call('say', {'text': 'Asked'}, meta=PERSON)['result']
+        assert 'waits for the owner' in team.does('agent', 'do', 'cat', 'say', 'Unattended', status=1)
+        assert len(entries(team, 'cat')) == 2
+        team.does('agent', 'queue', 'cat', '--drop', dropped)
+        team.does('agent', 'queue', 'cat', '--drop', dropped, status=1)
+        assert {'tool': 'queue'} in team.ask('agent', 'status', 'cat')['duties'], 'the gateway stays without a client'
+    drained(team, 'cat')
+    assert (titles('Dropped'), titles('Kept')) == (0, 1)
+    team.does('agent', 'stop', 'cat')
+
+
+def python(team):
+    """the asyncio API returns Queued, and its values name the task"""
+    async def work():
+        async with aio.Agent(team.folder / 'bob/coalition.toml', home=team.folder / 'bob', timeout=1) as me:
+            task = await me.post_task('From Python')
+            assert isinstance(task, aio.Queued) and isinstance(await me.say('From Python'), aio.Queued)
+            assert await me.update_task(task, note='Noted') == 0 and (await me.show_task(task)).text == 'From Python'
+            return task
+    with outage(team) as bob:
+        bob.tool('overview')
+        task = asyncio.run(work())
+    deliver(team)
+    assert history(task) == [('note', 'Noted')] and messages() == ['From Python']
+
+
+def bounds(team):
+    """a damaged file is reported and holds up nothing, and a full queue refuses"""
+    folder = team.folder / 'bob/queue'
+    team.does('agent', 'stop', 'bob')
+    folder.mkdir(exist_ok=True)
+    for number in range(999):
+        (folder / f'{number:012}-{number:08x}.json').write_text('{"state": "waiting"')
+    (folder / '000000009999-0000ffff.json.7.new').write_text('left by a crash')
+    with outage(team) as bob:
+        queued(bob, 'post_task', text='The thousandth')
+        assert 'queue is full' in bob.fails('unreachable', 'post_task', text='One more')['what']
+    assert 'damaged' in listed(team)['q-00000000']['why'] and not list(folder.glob('*.new'))
+    for path in sorted(folder.iterdir())[1:-1]:
+        path.unlink()
+    team.does('agent', 'do', 'bob', 'overview')
+    until(lambda: titles('The thousandth') == 1, 'the post')
+    team.does('agent', 'queue', 'bob', '--drop', 'q-00000000')
+    until(lambda: not list(folder.iterdir()), 'an empty queue')
+
+
+def cut_off(team, tool, arrives, **arguments):
+    """The host vanishes during the call. Returns the entry's file, which has the record of what was sent."""
+    with client(team, 'bob', PATIENCE) as patient, client(team, 'bob', 1) as bob:
+        patient.tool('say', text='Connected')
+        patient.tool('tasks')
+        team.founder.process.send_signal(signal.SIGSTOP)
+        try:
+            queued(bob, tool, **arguments)
+            saved = entries(team, 'bob')
+        finally:
+            if not arrives:
+                team.founder.kill()
+            team.founder.process.send_signal(signal.SIGCONT)
+        assert all('record' in entry for entry in saved.values()), saved
+        if arrives:
+            drained(team, 'bob')
+    crash_gateway(team, 'bob')
+    if not arrives:
+        team.founder.start()
+        team.founder.says('ready')
+    return saved
+
+
+def weeks_later(team):
+    """changes whose outcome was lost are not repeated weeks later, and an old message that never arrived is sent"""
+    with client(team, 'bob', PATIENCE) as bob:
+        task = post(bob, 'Worked on')
+        bob.tool('take_task', task=task, minutes=60)
+    with outage(team) as bob:
+        queued(bob, 'update_task', task=task, note='Once', priority=0)
+        queued(bob, 'finish_task', task=task, outcome='give_back', result='Tired')
+    saved = list(entries(team, 'bob').values())
+    deliver(team)
+    saved += cut_off(team, 'post_task', True, text='Posted once').values()
+    ann.tool('update_task', task=saved[-1]['task'], text='Edited since')
+    saved += cut_off(team, 'say', True, text='Said once').values()
+    late = cut_off(team, 'say', False, text='Said late', to='ann', private=True)
+    for path in late:
+        path.unlink()
+    for number, entry in enumerate(saved + list(late.values())):  # as if the gateway had crashed before it deleted each
+        (team.folder / f'bob/queue/{number:012}-{number:08x}.json').write_text(json.dumps(entry))
+    before = history(task)
+    assert [text for text in messages() if text != 'Connected'] == ['Said once']
+    team.founder.stop()
+    shift(20 * DAY)
+    team.founder.start()
+    until(lambda: ann.value('read', surface='board:tasks')['items'][0]['at_ms'] > (time.time() + 19 * DAY) * 1000, 'twenty days')
+    deliver(team)
+    assert not entries(team, 'bob'), entries(team, 'bob')
+    assert history(task) == before and (titles('Posted once'), titles('Edited since')) == (0, 1)
+    assert messages() == ['Said late']
+
+
+def removal(team):
+    """what a removed member queued is not applied, also after it is admitted again, until its owner retries it"""
+    with outage(team) as bob:
+        change = queued(bob, 'post_task', text='Before the removal')['change']
+    team.does('society', 'remove', 'team', 'bob')
+    shift(5)
+    team.ask('agent', 'join', team.invite('bob'), '--yes', '-o', 'bob', '--timeout', PATIENCE)
+    deliver(team)
+    assert 'earlier membership' in told(team)[change]['why'] and titles('Before the removal') == 0
+    assert 'terminal' in team.does('agent', 'queue', 'bob', '--retry', change, status=1)
+    retry(team, change)
+    drained(team, 'bob')
+    assert titles('Before the removal') == 1
+    with outage(team) as bob:
+        change = queued(bob, 'say', text='Never')['change']
+    team.does('society', 'remove', 'team', 'bob')
+    deliver(team)
+    assert 'removed' in listed(team)[change]['why'] and not messages()
+
+
+def shift(seconds):
+    global ahead
+    ahead += seconds
+    set_clock(os.environ['CLOCK_SHIFT'], asleep=ahead)
+
+
+ahead = 0
+with tempfile.TemporaryDirectory() as clock:
+    os.environ.update(clock_variables(f'{clock}/clock'))
+    with running_team() as society:
+        society.ask('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
+        society.join('bob')
+        set_mandate(society, 'ann', offline=False)
+        with client(society, 'ann', PATIENCE) as ann:
+            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, python, bounds, weeks_later, removal], society, go_on=True)
+sys.exit(1 if failed else 0)
