@@ -37,6 +37,9 @@ void mk_erase_answers(struct mk_apply *a, struct mk_bytes needle);
 
 /** Is that item within the declared retention, and erased? mk_stream_get() does not find it. */
 bool mk_stream_is_erased(const struct mk_surfaces *s, unsigned surface, uint64_t index);
+/** The bytes that an item counts against retention, also once it is erased. 0: it is not retained.
+ */
+size_t mk_stream_item_size(const struct mk_surfaces *s, unsigned surface, uint64_t index);
 
 #ifdef __cplusplus
 }

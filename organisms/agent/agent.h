@@ -51,6 +51,9 @@ MK_STRUCT_DECLARE(agent_content, AGENT_CONTENT_TABLE)
     F(S, mk_peer, peer)                              \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(agent_speak, AGENT_SPEAK_TABLE)
+/** Added to `surface`, from protocol 6 on: the item also erases the one of its stream that it cites
+ * first. */
+#define AGENT_ERASES 0x80u
 /** Fills in peer and signature. */
 void agent_speak_sign(struct agent_speak *s, const struct mk_id *deployment,
                       const struct mk_key *key);

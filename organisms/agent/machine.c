@@ -2,6 +2,10 @@
  * stream, and within its constitution. */
 #include "agent/agent.h"
 
+#include <internal/stream_commit.h>
+#include <mosaik/crypto.h>
+#include <mosaik/erasure.h>
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -84,37 +88,63 @@ static int machine_check_word(const struct machine *m, struct mk_apply *a,
     return 0;
 }
 
+static void machine_erase_cited(const struct machine *m, struct mk_apply *a,
+                                const struct agent_speak *s)
+{
+    const struct mk_type *type = m->surfaces[s->surface].value;
+    const struct voice_cites cites =
+        voice_cites_of(type, mk_decode_in(mk_apply_arena(a), type, s->payload));
+    uint64_t index = mk_surface_index(mk_apply_surfaces(a), s->surface);
+    struct mk_id commit;
+
+    for (; cites.n > 0 && mk_stream_commit(mk_apply_surfaces(a), s->surface, index, &commit) == 0;
+         index--) {
+        if (mk_id_eq(&commit, &cites.v[0].commit)) {
+            mk_stream_erase(a, s->surface, index);
+            return;
+        }
+    }
+}
+
 static void machine_vote(struct machine *m, struct mk_apply *a, const struct agent_speak *s,
-                         size_t place)
+                         size_t place, bool erases)
 {
     const struct mk_peers *peers = &mk_apply_roster(a)->peers;
     struct vote *votes = m->votes[s->surface];
     size_t alike = 0;
 
-    votes[place] = (struct vote){s->peer, mk_hash(s->payload)};
+    votes[place] = (struct vote){s->peer, erases ? mk_tagged("agent-erases", &s->payload, 1)
+                                                 : mk_hash(s->payload)};
     for (size_t i = 0; i < peers->n; i++)
         alike += mk_peer_eq(&votes[i].peer, &peers->v[i]) &&
                  mk_id_eq(&votes[i].word, &votes[place].word);
-    if (2 * alike > peers->n)
-        mk_stream_append(a, s->surface, s->payload);
+    if (2 * alike <= peers->n)
+        return;
+    if (erases)
+        machine_erase_cited(m, a, s);
+    mk_stream_append(a, s->surface, s->payload);
 }
 
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     struct machine *m = MACHINE_OF(base);
-    const struct agent_speak *s = mk_apply_command(a, &agent_speak_type, command);
+    const struct agent_speak *sent = mk_apply_command(a, &agent_speak_type, command);
+    struct agent_speak s;
     size_t place = 0;
     int rv;
 
-    if (s == NULL)
+    if (sent == NULL)
         return MK_EREFUSED;
-    if (s->surface >= m->ops.n_surfaces)
+    s = *sent;
+    if (mk_can_erase(a))
+        s.surface &= (uint8_t)~AGENT_ERASES;
+    if (s.surface >= m->ops.n_surfaces)
         return mk_refuse(a, "surface: the agent speaks on %u", m->ops.n_surfaces);
-    rv = machine_find_signer(a, &place, s);
+    rv = machine_find_signer(a, &place, sent);
     if (rv == 0)
-        rv = machine_check_word(m, a, s);
+        rv = machine_check_word(m, a, &s);
     if (rv == 0)
-        machine_vote(m, a, s, place);
+        machine_vote(m, a, &s, place, /* erases= */ s.surface != sent->surface);
     return rv;
 }
 

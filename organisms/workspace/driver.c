@@ -1,6 +1,7 @@
 /* driver.c - a member's part in storing files. It writes those whose bytes are in its state, which
  * are whole artifacts in chunks and segments of mail, and reports each pending file that it has.
- * Both follow from the map `pending`, so a restart at any step only repeats work. */
+ * It also computes the files that replace segments with erased messages. All of that follows from
+ * the maps, so a restart at any step only repeats work. */
 #include "workspace/state.h"
 
 #include <mosaik/distrust.h>
@@ -24,6 +25,10 @@ struct workspace_driver {
     int error;                  /* of the last write */
     struct workspace_copy copy; /* that is being written */
     struct mk_buf segment;
+
+    uint64_t searched;   /* the version of `mail_archive` in which no segment waits for a rewrite */
+    uint64_t propose_ns; /* when it looks again, unless that map changes */
+    uint64_t proposed;   /* its version then */
 };
 
 static void driver_look_at(struct workspace_driver *d, uint64_t at_ns)
@@ -57,6 +62,26 @@ static bool driver_read_chunks(struct mk_file_source *source, uint8_t *out, uint
     return offset == end;
 }
 
+/* False: this member lacks the segment's file. The file store fetches it, or reports that. */
+static bool driver_rewrite(struct mk_filestore *store, struct mk_buf *out,
+                           const struct workspace_segment *segment, struct workspace_rewrite job)
+{
+    const struct mk_file_id id = {segment->file, segment->bytes};
+    struct mk_buf file = {0};
+    struct mk_id hash;
+    bool whole = job.count <= segment->erasing.n;
+
+    while (whole && file.n < id.size)
+        whole = mk_filestore_read(store, &file, &id, file.n,
+                                  mk_min(id.size - file.n, MK_FILE_PIECE_MAX)) == 0;
+    hash = mk_hash(mk_buf_bytes(&file));
+    whole = whole && mk_id_eq(&hash, &id.hash) &&
+            workspace_segment_rewrite(out, mk_buf_bytes(&file), job.first,
+                                      (struct workspace_targets){segment->erasing.v, job.count});
+    mk_buf_done(&file);
+    return whole;
+}
+
 static void driver_written_cb(struct mk_file_add *x, int status)
 {
     struct workspace_driver *d = mk_container_of(x, struct workspace_driver, add);
@@ -88,6 +113,12 @@ static void driver_write(struct workspace_driver *d, struct mk_filestore *store,
         mk_buf_clear(&d->segment);
         if (segment == NULL ||
             !workspace_segment_encode(&d->segment, s, p->source.u.mail.first, segment->last))
+            return;
+        d->add.source = (struct mk_file_source){mk_buf_bytes(&d->segment)};
+    } else if (p->source.tag == workspace_source_Rewrite) {
+        segment = workspace_get(s, WORKSPACE_MAIL_ARCHIVE, &p->source.u.rewrite.first, arena);
+        mk_buf_clear(&d->segment);
+        if (segment == NULL || !driver_rewrite(store, &d->segment, segment, p->source.u.rewrite))
             return;
         d->add.source = (struct mk_file_source){mk_buf_bytes(&d->segment)};
     }
@@ -128,7 +159,62 @@ static void driver_report(struct workspace_driver *d, struct workspace_reports r
     d->reporting = mk_host_execute_value(d->host, &d->exec, &workspace_command_type, &c) == 0;
 }
 
+static void driver_propose(struct workspace_driver *d, struct mk_filestore *store, uint64_t first,
+                           const struct workspace_segment *segment)
+{
+    const struct workspace_rewrite job = {first, (uint32_t)segment->erasing.n};
+    struct mk_buf file = {0};
+
+    if (driver_rewrite(store, &file, segment, job)) {
+        const struct workspace_command c = {
+            workspace_command_Rewritten,
+            .u.rewritten = {job, segment->file, mk_hash(mk_buf_bytes(&file)), (uint32_t)file.n}};
+
+        d->exec = (struct mk_exec){driver_reported_cb};
+        d->reporting = mk_host_execute_value(d->host, &d->exec, &workspace_command_type, &c) == 0;
+    }
+    mk_buf_done(&file);
+}
+
 /* --- looking for work ------------------------------------------------------------------------- */
+
+static bool driver_may_have_rewrites(const struct workspace_driver *d)
+{
+    const struct mk_surfaces *s = mk_host_surfaces(d->host);
+
+    return mk_surface_index(s, WORKSPACE_ERASURES) > 0 &&
+           mk_surface_index(s, WORKSPACE_MAIL_ARCHIVE) != d->searched;
+}
+
+/* Members go through the map in the same order, so their proposals agree. */
+static void driver_look_for_rewrites(struct workspace_driver *d, struct mk_filestore *store,
+                                     uint64_t now_ns)
+{
+    const struct mk_surfaces *s = mk_host_surfaces(d->host);
+    const uint64_t version = mk_surface_index(s, WORKSPACE_MAIL_ARCHIVE);
+    struct mk_id cursor = MK_ZERO_ID;
+    struct mk_arena arena = {0};
+    struct mk_bytes key, value;
+    bool waiting = false;
+
+    if (d->reporting || now_ns < d->report_ns || (version == d->proposed && now_ns < d->propose_ns))
+        return;
+    d->proposed = version;
+    d->propose_ns = now_ns + RETRY_NS;
+    while (!d->reporting && mk_map_next(s, WORKSPACE_MAIL_ARCHIVE, &cursor, &key, &value)) {
+        const uint64_t *first = mk_decode_in(&arena, &mk_u64_type, key);
+        const struct workspace_segment *x = mk_decode_in(&arena, &workspace_segment_type, value);
+
+        MK_ASSERT(first != NULL && x != NULL);
+        waiting |= x->erasing.n > 0;
+        if (x->erasing.n > 0 && !x->replacing &&
+            mk_roster_has(mk_host_roster(d->host), mk_host_peer(d->host)))
+            driver_propose(d, store, *first, x);
+    }
+    mk_arena_done(&arena);
+    if (!waiting)
+        d->searched = version;
+}
 
 static void driver_look(struct workspace_driver *d, struct mk_filestore *store, uint64_t now_ns)
 {
@@ -171,13 +257,19 @@ static void driver_timer_cb(struct mk_timer *t)
     d->look_ns = now_ns + (uint64_t)PAUSE_NS_PER_ENTRY *
                               mk_map_count(mk_host_surfaces(d->host), WORKSPACE_PENDING);
     driver_look(d, store, now_ns);
+    if (driver_may_have_rewrites(d)) {
+        driver_look_at(d, now_ns + RETRY_NS);
+        driver_look_for_rewrites(d, store, now_ns);
+    }
 }
 
 static void driver_changed(struct mk_driver *base)
 {
     struct workspace_driver *d = mk_container_of(base, struct workspace_driver, base);
 
-    if (mk_host_founded(d->host) && mk_map_count(mk_host_surfaces(d->host), WORKSPACE_PENDING) > 0)
+    if (mk_host_founded(d->host) &&
+        (mk_map_count(mk_host_surfaces(d->host), WORKSPACE_PENDING) > 0 ||
+         driver_may_have_rewrites(d)))
         driver_look_at(d, 0);
 }
 

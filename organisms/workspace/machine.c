@@ -18,7 +18,7 @@ MK_STRUCT_DEFINE(workspace_storage, "WorkspaceStorage", WORKSPACE_STORAGE_TABLE)
 #define STORAGE_TABLES(w)                                                                         \
     {                                                                                             \
         &(w)->usage, &(w)->floors, &(w)->unfinished, &(w)->expiring, &(w)->spares, &(w)->adopted, \
-            &(w)->removals                                                                        \
+            &(w)->removals, &(w)->allowances                                                      \
     }
 
 const void *workspace_get(const struct mk_surfaces *s, unsigned surface, const void *key,
@@ -109,7 +109,7 @@ static const struct workspace_command *machine_decode(const struct mk_machine *m
 {
     static const uint32_t last[] = {workspace_command_EndHolds, workspace_command_Forget,
                                     workspace_command_ChangeMembers,
-                                    workspace_command_ImportEntries, workspace_command_ReleaseEach};
+                                    workspace_command_ImportEntries, workspace_command_NotesErased};
     struct workspace_command c;
     struct mk_fault fault;
 
@@ -153,6 +153,14 @@ static int machine_dispatch(struct mk_machine *m, struct mk_apply *a, struct mk_
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_have(w, a, &c->u.have));
     case workspace_command_Adopt:
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_adopt(w, a, &c->u.adopt, command));
+    case workspace_command_Erase:
+        return machine_answer(a, WORKSPACE_ERASURES, workspace_erase(w, a, c->u.erase));
+    case workspace_command_Rewritten:
+        return machine_answer(a, WORKSPACE_MAIL_ARCHIVE,
+                              workspace_rewritten(w, a, &c->u.rewritten, command));
+    case workspace_command_NotesErased:
+        return machine_answer(a, WORKSPACE_ERASURES,
+                              workspace_announce_notes(w, a, c->u.notes_erased, command));
     case workspace_command_Put:
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_put(a, &c->u.put));
     case workspace_command_Finish:
@@ -202,6 +210,7 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     w->totals.due_ms = UINT64_MAX;
     workspace_expire_holds(w, a, NULL);
     workspace_expire_mail(w, a);
+    workspace_expire_allowances(w, a);
     workspace_expire_artifacts(w, a, NULL);
 }
 
@@ -340,6 +349,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
     w->readers = (struct coa_table){&mk_peer_type, sizeof(struct mk_peer)};
     w->usage = (struct coa_table){&workspace_usage_type, sizeof(struct mk_peer)};
     w->floors = (struct coa_table){&workspace_floor_type, sizeof(struct mk_peer)};
+    w->allowances = (struct coa_table){&workspace_allowance_type, sizeof(struct mk_peer)};
     w->unfinished = (struct coa_table){&workspace_deadline_type, sizeof(struct workspace_copy)};
     w->expiring = w->unfinished;
     w->adopted = (struct coa_table){&workspace_adopted_type, sizeof(struct workspace_copy)};

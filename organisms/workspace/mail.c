@@ -77,35 +77,57 @@ static void mail_trim_digests(struct workspace_machine *w)
     }
 }
 
+static struct workspace_posted mail_row_of(const struct workspace_machine *w, struct mk_apply *a,
+                                           const struct workspace_letter *letter,
+                                           struct mk_bytes item)
+{
+    return (struct workspace_posted){
+        mk_hash(item), letter->author, society_next_seq(a, WORKSPACE_MAIL),
+        mail_forget_at(w, a, letter), (uint32_t)item.n + WORKSPACE_MAIL_OVERHEAD};
+}
+
+static void mail_append(struct workspace_machine *w, struct mk_apply *a,
+                        const struct workspace_posted *row, struct mk_bytes item)
+{
+    struct workspace_author *author;
+
+    coa_table_put(&w->posted, row);
+    if (w->storage.archives_mail) {
+        workspace_archive_mail(w, a); /* it must see a fork's empty stream */
+        mail_trim_digests(w);
+    } else {
+        author = coa_table_ensure(&w->authors, &(struct workspace_author){row->author});
+        author->cost += row->cost;
+        w->totals.mail_bytes += row->cost;
+    }
+    workspace_wake_at(w, a, row->until_ms);
+    mk_stream_append(a, WORKSPACE_MAIL, item);
+}
+
 int workspace_post(struct workspace_machine *w, struct mk_apply *a,
                    const struct workspace_letter *letter)
 {
     const struct mk_bytes item = mk_encode_in(mk_apply_arena(a), &workspace_letter_type, letter);
-    const struct workspace_posted row = {
-        mk_hash(item), letter->author, society_next_seq(a, WORKSPACE_MAIL),
-        mail_forget_at(w, a, letter), (uint32_t)item.n + WORKSPACE_MAIL_OVERHEAD};
+    const struct workspace_posted row = mail_row_of(w, a, letter, item);
     const struct workspace_posted *posted = coa_table_find(&w->posted, &row.digest);
-    struct workspace_author *author;
 
     if (!mk_peer_eq(&letter->author, mk_apply_sender(a)))
         return mk_refuse(a, "author: only its author posts a letter");
     if (posted == NULL && mail_admit(w, a, letter, row.cost) != 0)
         return MK_EREFUSED;
     mk_apply_answer(a, &mk_u64_type, posted != NULL ? &posted->index : &row.index);
-    if (posted != NULL)
-        return 0;
-    coa_table_put(&w->posted, &row);
-    if (w->storage.archives_mail) {
-        workspace_archive_mail(w, a); /* it must see a fork's empty stream */
-        mail_trim_digests(w);
-    } else {
-        author = coa_table_ensure(&w->authors, &(struct workspace_author){row.author});
-        author->cost += row.cost;
-        w->totals.mail_bytes += row.cost;
-    }
-    workspace_wake_at(w, a, row.until_ms);
-    mk_stream_append(a, WORKSPACE_MAIL, item);
+    if (posted == NULL)
+        mail_append(w, a, &row, item);
     return 0;
+}
+
+void workspace_append_notice(struct workspace_machine *w, struct mk_apply *a,
+                             const struct workspace_letter *notice)
+{
+    const struct mk_bytes item = mk_encode_in(mk_apply_arena(a), &workspace_letter_type, notice);
+    const struct workspace_posted row = mail_row_of(w, a, notice, item);
+
+    mail_append(w, a, &row, item);
 }
 
 static void mail_refund(struct workspace_machine *w, const struct workspace_posted *row)

@@ -8,10 +8,18 @@
  * hash itself, so no member can alter a message or leave one out. */
 #include "workspace/state.h"
 
+#include <mosaik/erasure.h>
+
 #include <string.h>
 
 #define SEGMENT_KIB 1024u
 #define SEGMENTS_OF_CAP 8u /* at least, so that one closes long before an author has its share */
+
+static bool mail_archive_retains(const struct mk_surfaces *s, uint64_t index)
+{
+    return mk_stream_get(s, WORKSPACE_MAIL, index, &(struct mk_bytes){0}) == 0 ||
+           mk_stream_is_erased(s, WORKSPACE_MAIL, index);
+}
 
 bool workspace_segment_encode(struct mk_buf *out, const struct mk_surfaces *s, uint64_t first,
                               uint64_t last)
@@ -20,27 +28,31 @@ bool workspace_segment_encode(struct mk_buf *out, const struct mk_surfaces *s, u
 
     mk_put_varint(out, last - first + 1);
     for (uint64_t i = first; i <= last; i++) {
-        if (mk_stream_get(s, WORKSPACE_MAIL, i, &item) != 0)
+        if (mk_stream_get(s, WORKSPACE_MAIL, i, &item) == 0)
+            mk_encode(out, &mk_blob_type, &item);
+        else if (mk_stream_is_erased(s, WORKSPACE_MAIL, i))
+            workspace_segment_put_erased(out, i);
+        else
             return false;
-        mk_encode(out, &mk_blob_type, &item);
     }
     return true;
 }
 
-/* Returns the item's cost. */
+/* Returns the item's cost. An erased item has no author, but still takes its room in the stream. */
 static uint64_t mail_archive_charge(struct workspace_machine *w, struct mk_apply *a, uint64_t index)
 {
+    const struct mk_surfaces *s = mk_apply_surfaces(a);
+    const uint64_t cost = mk_stream_item_size(s, WORKSPACE_MAIL, index) + WORKSPACE_MAIL_OVERHEAD;
     struct workspace_author key = {{{0}}}, *author;
-    struct mk_bytes item = {0};
-    const int rv = mk_stream_get(mk_apply_surfaces(a), WORKSPACE_MAIL, index, &item);
+    struct mk_bytes item;
 
-    MK_ASSERT(rv == 0);
-    if (item.n >= sizeof key.author) /* a message begins with it */
-        memcpy(&key.author, item.p, sizeof key.author);
+    MK_ASSERT(mail_archive_retains(s, index));
+    if (mk_stream_get(s, WORKSPACE_MAIL, index, &item) == 0 && item.n >= sizeof key.author)
+        memcpy(&key.author, item.p, sizeof key.author); /* a message begins with it */
     author = coa_table_ensure(&w->authors, &key);
-    author->cost += item.n + WORKSPACE_MAIL_OVERHEAD;
-    w->totals.mail_bytes += item.n + WORKSPACE_MAIL_OVERHEAD;
-    return item.n + WORKSPACE_MAIL_OVERHEAD;
+    author->cost += cost;
+    w->totals.mail_bytes += cost;
+    return cost;
 }
 
 static void mail_archive_recount(struct workspace_machine *w, struct mk_apply *a)
@@ -51,21 +63,26 @@ static void mail_archive_recount(struct workspace_machine *w, struct mk_apply *a
         mail_archive_charge(w, a, i);
 }
 
-static void mail_archive_close(struct workspace_machine *w, struct mk_apply *a)
+void workspace_segment_close(struct workspace_machine *w, struct mk_apply *a, uint64_t first,
+                             struct workspace_segment *io)
 {
-    const uint64_t first = w->storage.closed + 1;
-    struct workspace_segment segment = {w->storage.counted, .closed_ms = mk_apply_time_ms(a)};
     struct mk_buf file = {0};
-    const bool is_whole =
-        workspace_segment_encode(&file, mk_apply_surfaces(a), first, segment.last);
+    const bool is_whole = workspace_segment_encode(&file, mk_apply_surfaces(a), first, io->last);
 
     MK_ASSERT(is_whole);
-    segment.file = mk_hash(mk_buf_bytes(&file));
-    segment.bytes = (uint32_t)file.n;
+    io->file = mk_hash(mk_buf_bytes(&file));
+    io->bytes = (uint32_t)file.n;
     mk_buf_done(&file);
-    mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &first, &segment);
-    workspace_add_pending(w, a, &(struct workspace_copy){segment.file}, segment.bytes,
+    mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &first, io);
+    workspace_add_pending(w, a, &(struct workspace_copy){io->file}, io->bytes,
                           (struct workspace_source){workspace_source_Mail, .u.mail.first = first});
+}
+
+static void mail_archive_close(struct workspace_machine *w, struct mk_apply *a)
+{
+    struct workspace_segment segment = {w->storage.counted, .closed_ms = mk_apply_time_ms(a)};
+
+    workspace_segment_close(w, a, w->storage.closed + 1, &segment);
     w->storage.closed = segment.last;
     w->storage.open_cost = 0;
 }
@@ -74,10 +91,9 @@ static void mail_archive_close(struct workspace_machine *w, struct mk_apply *a)
 static bool mail_archive_fits_stream(const struct workspace_storage *x, const struct mk_surfaces *s)
 {
     const uint64_t last = mk_surface_index(s, WORKSPACE_MAIL);
-    struct mk_bytes item;
 
     return x->archives_mail && last >= x->counted &&
-           (last == x->archived || mk_stream_get(s, WORKSPACE_MAIL, x->archived + 1, &item) == 0);
+           (last == x->archived || mail_archive_retains(s, x->archived + 1));
 }
 
 /* The archive goes on with the oldest item that the stream has. */
@@ -86,7 +102,6 @@ static void mail_archive_start(struct workspace_machine *w, struct mk_apply *a)
     const struct workspace_entries pending = workspace_entries_of(a, WORKSPACE_PENDING);
     const struct mk_surfaces *s = mk_apply_surfaces(a);
     uint64_t before = mk_surface_index(s, WORKSPACE_MAIL);
-    struct mk_bytes item;
     bool changed;
 
     if (before < w->storage.counted)
@@ -98,9 +113,11 @@ static void mail_archive_start(struct workspace_machine *w, struct mk_apply *a)
         if (source->tag == workspace_source_Mail) {
             mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &source->u.mail.first, NULL);
             mk_apply_set(a, WORKSPACE_PENDING, e->key, NULL);
+        } else if (source->tag == workspace_source_Rewrite && before < w->storage.counted) {
+            mk_apply_set(a, WORKSPACE_PENDING, e->key, NULL);
         }
     }
-    while (before > 0 && mk_stream_get(s, WORKSPACE_MAIL, before, &item) == 0)
+    while (before > 0 && mail_archive_retains(s, before))
         before--;
     w->storage.archives_mail = true;
     w->storage.archived = w->storage.closed = w->storage.counted = before;

@@ -35,6 +35,11 @@ static void pending_commit(struct workspace_machine *w, struct mk_apply *a,
         mk_apply_set(a, WORKSPACE_PENDING, copy, NULL);
         return;
     }
+    if (p->source.tag == workspace_source_Rewrite) {
+        workspace_segment_replace(a, p->source.u.rewrite, &copy->artifact, p->bytes);
+        mk_apply_set(a, WORKSPACE_PENDING, copy, NULL);
+        return;
+    }
     MK_ASSERT(artifact != NULL);
     if (file != NULL && file->bytes != p->bytes) /* only false reports can lead here */
         return;

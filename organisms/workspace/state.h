@@ -61,6 +61,13 @@ MK_STRUCT_DECLARE(workspace_removal, WORKSPACE_REMOVAL_TABLE)
     F(S, mk_peer, author)           \
     F(S, mk_u64, sent_ms)
 MK_STRUCT_DECLARE(workspace_floor, WORKSPACE_FLOOR_TABLE)
+/** What a key has erased in its present day. */
+#define WORKSPACE_ALLOWANCE_TABLE(F, S) \
+    F(S, mk_peer, key)                  \
+    F(S, mk_u32, commands)              \
+    F(S, mk_u32, of_others)             \
+    F(S, mk_u64, until_ms) /* 0: not dated yet */
+MK_STRUCT_DECLARE(workspace_allowance, WORKSPACE_ALLOWANCE_TABLE)
 #define WORKSPACE_STORAGE_TABLE(F, S)                                        \
     F(S, mk_u64, serial)                                                     \
     F(S, mk_u64, chunk_bytes)                                                \
@@ -69,7 +76,8 @@ MK_STRUCT_DECLARE(workspace_floor, WORKSPACE_FLOOR_TABLE)
     F(S, mk_u64, archived)  /* the last index of `mail` that may go */       \
     F(S, mk_u64, closed)    /* the last that is in a segment */              \
     F(S, mk_u64, counted)   /* the last that counts against the cap */       \
-    F(S, mk_u64, open_cost) /* of those after `closed` */
+    F(S, mk_u64, open_cost) /* of those after `closed` */                    \
+    F(S, mk_u64, notes_erased)
 MK_STRUCT_DECLARE(workspace_storage, WORKSPACE_STORAGE_TABLE)
 
 struct workspace_machine {
@@ -83,7 +91,7 @@ struct workspace_machine {
 
     /* Revision 4. */
     struct workspace_storage storage;
-    struct coa_table usage, floors, adopted, removals;
+    struct coa_table usage, floors, adopted, removals, allowances;
     struct coa_table unfinished, expiring; /* deadlines of copies, the earliest first */
     struct coa_table spares;               /* the copies of a file that `files` does not name */
 
@@ -128,6 +136,9 @@ void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a,
 struct mk_cap workspace_mail_cap(const struct workspace_machine *w);
 int workspace_post(struct workspace_machine *w, struct mk_apply *a,
                    const struct workspace_letter *letter);
+/** Appends an item that no rule of a post applies to. */
+void workspace_append_notice(struct workspace_machine *w, struct mk_apply *a,
+                             const struct workspace_letter *notice);
 void workspace_expire_mail(struct workspace_machine *w, struct mk_apply *a);
 
 /** What a message counts against the cap besides its bytes, which bounds their number. */
@@ -141,6 +152,25 @@ void workspace_segment_stored(struct workspace_machine *w, struct mk_apply *a, u
 /** Appends a segment's file. False: the stream no longer has all its items. */
 bool workspace_segment_encode(struct mk_buf *out, const struct mk_surfaces *s, uint64_t first,
                               uint64_t last);
+
+/** Computes a segment's file from the stream, and makes it pending. */
+void workspace_segment_close(struct workspace_machine *w, struct mk_apply *a, uint64_t first,
+                             struct workspace_segment *io);
+
+int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct workspace_erase x);
+int workspace_announce_notes(struct workspace_machine *w, struct mk_apply *a,
+                             struct workspace_notes_erased c, struct mk_bytes command);
+void workspace_expire_allowances(struct workspace_machine *w, struct mk_apply *a);
+/** What stands for an erased message in a segment. It has the index, so no two files are equal. */
+void workspace_segment_put_erased(struct mk_buf *out, uint64_t index);
+/** Appends a segment's file without these messages. False: it is no segment. */
+bool workspace_segment_rewrite(struct mk_buf *out, struct mk_bytes file, uint64_t first,
+                               struct workspace_targets targets);
+int workspace_rewritten(struct workspace_machine *w, struct mk_apply *a,
+                        const struct workspace_rewritten *c, struct mk_bytes command);
+/** A quorum has the rewritten file. */
+void workspace_segment_replace(struct mk_apply *a, struct workspace_rewrite job,
+                               const struct mk_id *file, uint32_t bytes);
 
 /** Where a copy's bytes are, or are expected. */
 enum workspace_medium { WORKSPACE_IN_CHUNKS, WORKSPACE_IN_UPLOAD, WORKSPACE_IN_FILE };

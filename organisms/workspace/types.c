@@ -38,6 +38,14 @@ MK_SEQ_DEFINE(workspace_holders, mk_peer, MK_ROSTER_MAX, 0)
 MK_STRUCT_DEFINE(workspace_pending, "WorkspacePending", WORKSPACE_PENDING_TABLE)
 MK_STRUCT_DEFINE(workspace_segment, "WorkspaceSegment", WORKSPACE_SEGMENT_TABLE)
 MK_SEQ_DEFINE(workspace_mail_items, mk_blob, 65536, 0)
+MK_STRUCT_DEFINE(workspace_rewrite, "WorkspaceRewrite", WORKSPACE_REWRITE_TABLE)
+MK_STRUCT_DEFINE(workspace_target, "WorkspaceTarget", WORKSPACE_TARGET_TABLE)
+MK_SEQ_DEFINE(workspace_targets, workspace_target, WORKSPACE_ERASING_MAX, 0)
+MK_STRUCT_DEFINE(workspace_erase, "WorkspaceErase", WORKSPACE_ERASE_TABLE)
+MK_STRUCT_DEFINE(workspace_erased, "WorkspaceErased", WORKSPACE_ERASED_TABLE)
+MK_STRUCT_DEFINE(workspace_notes_erased, "WorkspaceNotesErased", WORKSPACE_NOTES_ERASED_TABLE)
+MK_ENUM_DEFINE(workspace_erasure, "WorkspaceErasure", WORKSPACE_ERASURE_TABLE)
+MK_STRUCT_DEFINE(workspace_rewritten, "WorkspaceRewritten", WORKSPACE_REWRITTEN_TABLE)
 MK_STRUCT_DEFINE(workspace_report, "WorkspaceReport", WORKSPACE_REPORT_TABLE)
 MK_SEQ_DEFINE(workspace_reports, workspace_report, WORKSPACE_REPORTS_MAX, 0)
 MK_STRUCT_DEFINE(workspace_have, "WorkspaceHave", WORKSPACE_HAVE_TABLE)
@@ -68,6 +76,8 @@ const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES] = {
     [WORKSPACE_REPOSITORY_HOLDS] = {MK_SURFACE_MAP, "repository_holds", &workspace_hold_key_type,
                                     &workspace_repository_hold_type, .retain_bytes = RETAIN_BYTES,
                                     .since = WORKSPACE_REPOSITORIES_SINCE},
+    [WORKSPACE_ERASURES] = {MK_SURFACE_STREAM, "erasures", NULL, &workspace_erasure_type,
+                            .since = WORKSPACE_FILES_SINCE},
 };
 
 uint32_t workspace_chunks(uint32_t bytes)

@@ -113,11 +113,16 @@ MK_STRUCT_DECLARE(workspace_file, WORKSPACE_FILE_TABLE)
 
 #define WORKSPACE_SPAN_TABLE(F, S) F(S, mk_u64, first) /* a key of `mail_archive` */
 MK_STRUCT_DECLARE(workspace_span, WORKSPACE_SPAN_TABLE)
+#define WORKSPACE_REWRITE_TABLE(F, S) \
+    F(S, mk_u64, first)               \
+    F(S, mk_u32, count) /* of the segment's `erasing`, from the start */
+MK_STRUCT_DECLARE(workspace_rewrite, WORKSPACE_REWRITE_TABLE)
 /** Where a member gets the bytes of a pending file, unless another member has it already. */
-#define WORKSPACE_SOURCE_TABLE(F, S) \
-    F(S, Upload, 0, mk_unit, upload) \
-    F(S, Chunks, 1, mk_unit, chunks) \
-    F(S, Mail, 2, workspace_span, mail)
+#define WORKSPACE_SOURCE_TABLE(F, S)    \
+    F(S, Upload, 0, mk_unit, upload)    \
+    F(S, Chunks, 1, mk_unit, chunks)    \
+    F(S, Mail, 2, workspace_span, mail) \
+    F(S, Rewrite, 3, workspace_rewrite, rewrite)
 MK_ENUM_DECLARE(workspace_source, WORKSPACE_SOURCE_TABLE)
 MK_SEQ_DECLARE(workspace_holders, mk_peer)
 /** A file that no quorum has yet. The key's owner is zero for mail. */
@@ -128,15 +133,48 @@ MK_SEQ_DECLARE(workspace_holders, mk_peer)
     F(S, workspace_holders, holders)
 MK_STRUCT_DECLARE(workspace_pending, WORKSPACE_PENDING_TABLE)
 
+/** A message that is to leave a stored segment, if it has that author. */
+#define WORKSPACE_TARGET_TABLE(F, S) \
+    F(S, mk_u64, index)              \
+    F(S, mk_peer, author)
+MK_STRUCT_DECLARE(workspace_target, WORKSPACE_TARGET_TABLE)
+#define WORKSPACE_ERASING_MAX 256u
+MK_SEQ_DECLARE(workspace_targets, workspace_target)
+
 /** A run of items of `mail`, by the index of its first. The file is pc(workspace_mail_items). */
 #define WORKSPACE_SEGMENT_TABLE(F, S)                          \
     F(S, mk_u64, last)                                         \
     F(S, mk_id, file)                                          \
     F(S, mk_u32, bytes)                                        \
     F(S, mk_u64, closed_ms) /* every item was posted before */ \
-    F(S, mk_bool, stored)   /* a quorum has the file */
+    F(S, mk_bool, stored)   /* a quorum has the file */        \
+    F(S, workspace_targets, erasing)                           \
+    F(S, mk_bool, replacing) /* a file without some of these is pending */
 MK_STRUCT_DECLARE(workspace_segment, WORKSPACE_SEGMENT_TABLE)
 MK_SEQ_DECLARE(workspace_mail_items, mk_blob)
+
+#define WORKSPACE_ERASED_DAILY 1000u    /* by one key */
+#define WORKSPACE_ERASED_OF_OTHERS 50u  /* of these */
+#define WORKSPACE_ERASED_BY_ADMINS 200u /* of others, by all keys */
+/** While the stream has the message, the machine reads all but `index` from there. */
+#define WORKSPACE_ERASE_TABLE(F, S)                                    \
+    F(S, mk_u64, index)                                                \
+    F(S, mk_peer, author)                                              \
+    F(S, mk_u64, seq) /* of the same act in the author's own stream */ \
+    F(S, mk_id, act)  /* its hash */
+MK_STRUCT_DECLARE(workspace_erase, WORKSPACE_ERASE_TABLE)
+#define WORKSPACE_ERASED_TABLE(F, S) \
+    F(S, workspace_erase, message)   \
+    F(S, mk_peer, by)                \
+    F(S, mk_u64, at_ms)
+MK_STRUCT_DECLARE(workspace_erased, WORKSPACE_ERASED_TABLE)
+/** The hosts announce erasures of notes here, so that a gateway need not follow the notes. */
+#define WORKSPACE_NOTES_ERASED_TABLE(F, S) F(S, mk_u64, count) /* so far */
+MK_STRUCT_DECLARE(workspace_notes_erased, WORKSPACE_NOTES_ERASED_TABLE)
+#define WORKSPACE_ERASURE_TABLE(F, S)           \
+    F(S, Message, 0, workspace_erased, message) \
+    F(S, Notes, 1, workspace_notes_erased, notes)
+MK_ENUM_DECLARE(workspace_erasure, WORKSPACE_ERASURE_TABLE)
 
 enum {
     WORKSPACE_HOLDS,
@@ -150,6 +188,7 @@ enum {
     WORKSPACE_PENDING,
     WORKSPACE_MAIL_ARCHIVE,
     WORKSPACE_REPOSITORY_HOLDS,
+    WORKSPACE_ERASURES,
     WORKSPACE_SURFACES
 };
 extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
@@ -217,6 +256,14 @@ MK_STRUCT_DECLARE(workspace_have, WORKSPACE_HAVE_TABLE)
     F(S, mk_peer, owner)
 MK_STRUCT_DECLARE(workspace_adopt, WORKSPACE_ADOPT_TABLE)
 
+/** A member has computed the file that replaces the segment's file `old`. */
+#define WORKSPACE_REWRITTEN_TABLE(F, S) \
+    F(S, workspace_rewrite, job)        \
+    F(S, mk_id, old)                    \
+    F(S, mk_id, file)                   \
+    F(S, mk_u32, bytes)
+MK_STRUCT_DECLARE(workspace_rewritten, WORKSPACE_REWRITTEN_TABLE)
+
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
 #define WORKSPACE_COMMAND_TABLE(F, S)                                                   \
@@ -240,7 +287,10 @@ MK_STRUCT_DECLARE(workspace_adopt, WORKSPACE_ADOPT_TABLE)
     F(S, Adopt, 16, workspace_adopt, adopt, .since = WORKSPACE_FILES_SINCE)             \
     F(S, TakeIn, 17, workspace_take_in, take_in, .since = WORKSPACE_REPOSITORIES_SINCE) \
     F(S, ReleaseEach, 18, workspace_release_each, release_each,                         \
-      .since = WORKSPACE_REPOSITORIES_SINCE)
+      .since = WORKSPACE_REPOSITORIES_SINCE)                                            \
+    F(S, Erase, 19, workspace_erase, erase, .since = WORKSPACE_FILES_SINCE)             \
+    F(S, Rewritten, 20, workspace_rewritten, rewritten, .since = WORKSPACE_FILES_SINCE) \
+    F(S, NotesErased, 21, workspace_notes_erased, notes_erased, .since = WORKSPACE_FILES_SINCE)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \
@@ -252,6 +302,17 @@ MK_ENUM_DECLARE(workspace_query, WORKSPACE_QUERY_TABLE)
 /** The number of chunks of an artifact of that size, and the size of one of them. */
 uint32_t workspace_chunks(uint32_t bytes);
 uint32_t workspace_chunk_bytes(uint32_t bytes, uint32_t index);
+
+/** The command that erases this item of `mail`. */
+struct workspace_erase workspace_erase_of(const struct workspace_letter *letter, uint64_t index,
+                                          struct mk_arena *arena);
+/** Is that item of a segment one of these? */
+bool workspace_targets_match(struct workspace_targets targets, uint64_t index,
+                             struct mk_bytes item);
+/** The count of the last NotesErased. m is a workspace, and may be wrapped. */
+uint64_t workspace_notes_erased_of(const struct mk_machine *m);
+/** Is it the machine's notice of an erasure? Its author erased, and it has no signature. */
+bool workspace_letter_is_notice(const struct workspace_letter *letter);
 
 /** Whether an attachment in a host's old archive may come back (removals.c). */
 enum workspace_adoption {

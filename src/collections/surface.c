@@ -14,6 +14,8 @@
 #include <internal/stream_commit.h>
 #include <internal/surfaces.h>
 
+#include <mosaik/erasure.h>
+
 #include <string.h>
 
 #define SCHEMA_VERSION 0x01u
@@ -270,6 +272,13 @@ int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
         return MK_ENOTFOUND;
     *ret_item = c.payload;
     return 0;
+}
+
+size_t mk_stream_item_size(const struct mk_surfaces *s, unsigned surface, uint64_t index)
+{
+    struct mk_commit c;
+
+    return surface_visible_commit(surface_at(s, surface), index, &c) == 0 ? c.size : 0;
 }
 
 struct mk_surface_usage mk_surface_usage(const struct mk_surfaces *s, unsigned surface)

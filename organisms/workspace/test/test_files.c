@@ -4,6 +4,8 @@
 #include "twins.h"
 #include "workspace/state.h"
 
+#include <mosaik/erasure.h>
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -417,6 +419,104 @@ static void test_repeats_are_refused_with_few_digests(void **state)
     assert_int_equal(machine()->posted.n + machine()->floors.n, 0);
 }
 
+/* --- erasing ---------------------------------------------------------------------------------- */
+
+static int erase(const struct mk_key *sender, uint64_t index, const struct mk_key *author)
+{
+    return send_as(sender, (struct workspace_command){workspace_command_Erase,
+                                                      .u.erase = {index, author->peer}});
+}
+
+static struct workspace_segment first_segment(void)
+{
+    return *(const struct workspace_segment *)get(WORKSPACE_MAIL_ARCHIVE, &(uint64_t){1});
+}
+
+static struct mk_bytes first_file(void)
+{
+    struct mk_buf out = {0};
+
+    assert_true(workspace_segment_encode(&out, twins_surfaces(t), 1, first_segment().last));
+    return mk_arena_keep_bytes(&arena, &out);
+}
+
+static void test_an_erased_message_is_in_no_new_segment(void **state)
+{
+    struct workspace_report late;
+    struct mk_id hash;
+    uint64_t sent;
+
+    (void)state;
+    open_society(ORGANISM "mail_kib = 16\n");
+    sent = post_until_refused(0);
+    late = report_of((struct workspace_copy){first_segment().file});
+    assert_int_equal(erase(ALICE, 1, ALICE), MK_EREFUSED); /* the stream knows the author */
+    assert_int_equal(erase(BOB, sent + 1, BOB), MK_EREFUSED);
+    assert_int_equal(erase(BOB, 1, BOB) | erase(BOB, sent, BOB), 0); /* although it is full */
+    assert_int_equal(erase(BOB, 1, BOB), MK_EREFUSED);
+    assert_int_equal(erase(BOB, sent + 1, BOB), MK_EREFUSED); /* the notice */
+    assert_int_equal(mk_surface_index(twins_surfaces(t), WORKSPACE_ERASURES), 2);
+    assert_int_equal(send_as(BOB, letter(BOB, 1)), 0); /* a repeat does not bring it back */
+    assert_int_equal(mk_surface_index(twins_surfaces(t), WORKSPACE_MAIL), sent + 2);
+    assert_true(mk_stream_is_erased(twins_surfaces(t), WORKSPACE_MAIL, 1));
+    assert_int_equal(have(HOST(0), late) | have(HOST(1), late), 0);
+    assert_false(first_segment().stored);
+    hash = mk_hash(first_file());
+    store((struct workspace_copy){hash});
+    assert_true(first_segment().stored);
+}
+
+static void test_a_stored_segment_is_replaced_once_a_quorum_has_the_copy(void **state)
+{
+    struct workspace_command c = {workspace_command_Rewritten};
+    const struct workspace_target wrong = {1, {{'x'}}};
+    struct workspace_segment old;
+    struct mk_buf copy = {0};
+    struct mk_bytes before;
+
+    (void)state;
+    open_society(ORGANISM "mail_kib = 16\n");
+    post_until_refused(0);
+    store_segments(1);
+    before = first_file();
+    assert_true(workspace_segment_rewrite(&copy, before, 1, (struct workspace_targets){&wrong, 1}));
+    assert_true(mk_bytes_eq(mk_buf_bytes(&copy), before));
+    assert_int_equal(erase(BOB, 1, BOB), 0);
+    old = first_segment();
+    mk_buf_clear(&copy);
+    assert_true(workspace_segment_rewrite(&copy, before, 1, old.erasing));
+    assert_true(mk_bytes_eq(mk_buf_bytes(&copy), first_file()));
+    c.u.rewritten = (struct workspace_rewritten){
+        {1, 1}, old.file, mk_hash(mk_buf_bytes(&copy)), (uint32_t)copy.n};
+    mk_buf_done(&copy);
+    assert_int_equal(send_as(BOB, c), MK_EREFUSED);
+    assert_int_equal(send_as(HOST(0), c) | erase(BOB, 2, BOB), 0);
+    assert_int_equal(first_segment().bytes, old.bytes);
+    store((struct workspace_copy){c.u.rewritten.file});
+    assert_int_equal(send_as(HOST(1), c), 0); /* it is late, and changes nothing */
+    old = first_segment();
+    assert_true(mk_id_eq(&old.file, &c.u.rewritten.file) && !old.replacing);
+    assert_true(old.erasing.n == 1 && old.erasing.v[0].index == 2);
+}
+
+static void test_an_admin_erases_few_messages_of_others_a_day(void **state)
+{
+    const uint64_t next = WORKSPACE_ERASED_OF_OTHERS + 1;
+
+    (void)state;
+    open_society(ORGANISM);
+    for (uint64_t i = 1; i <= next + 1; i++)
+        assert_int_equal(send_as(BOB, letter(BOB, i)), 0);
+    for (uint64_t i = 1; i < next; i++)
+        assert_int_equal(erase(&t->operator_, i, BOB), 0);
+    twins_advance(t, 3 * COA_DAY_MS); /* the committee had been idle */
+    twins_advance(t, COA_DAY_MS - 1);
+    assert_int_equal(erase(&t->operator_, next, BOB), MK_EREFUSED);
+    assert_int_equal(erase(BOB, next + 1, BOB), 0);
+    twins_advance(t, 1);
+    assert_int_equal(erase(&t->operator_, next, BOB), 0);
+}
+
 #define CASE(test) cmocka_unit_test_teardown(test, close_twins)
 
 int main(void)
@@ -433,6 +533,9 @@ int main(void)
         CASE(test_a_full_table_of_removals_forgets_none),
         CASE(test_mail_makes_room_only_in_order_and_once_a_quorum_has_it),
         CASE(test_repeats_are_refused_with_few_digests),
+        CASE(test_an_erased_message_is_in_no_new_segment),
+        CASE(test_a_stored_segment_is_replaced_once_a_quorum_has_the_copy),
+        CASE(test_an_admin_erases_few_messages_of_others_a_day),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,289 @@
+/* erase.c - erasing a message (docs/spec/erasure.md).
+ *
+ * `apply` cannot read a stored segment. So the segment lists the erasure, each member computes the
+ * file without that message, and the hash that they report becomes a pending file. For the same
+ * reason the sender states the author of a message that has left the stream. The members erase it
+ * only if that is true. */
+#include "workspace/state.h"
+
+#include <internal/growth.h>
+#include <mosaik/erasure.h>
+#include <mosaik/text.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+/* Notices may exceed the cap of the mail by this much, which the stream still retains. */
+#define NOTICES_RESERVE (256u << 10)
+
+MK_STRUCT_DEFINE(workspace_allowance, "WorkspaceAllowance", WORKSPACE_ALLOWANCE_TABLE)
+
+/* --- who may erase ---------------------------------------------------------------------------- */
+
+/* Time stands still while the committee is idle, so a day begins at the next reading. */
+void workspace_expire_allowances(struct workspace_machine *w, struct mk_apply *a)
+{
+    for (size_t i = w->allowances.n; i-- > 0;) {
+        struct workspace_allowance *x = coa_table_at(&w->allowances, i);
+
+        if (x->until_ms == 0)
+            x->until_ms = mk_apply_time_ms(a) + COA_DAY_MS;
+        workspace_wake_at(w, a, x->until_ms);
+        if (x->until_ms <= mk_apply_time_ms(a))
+            coa_table_remove(&w->allowances, x);
+    }
+}
+
+static int erase_check_limits(const struct workspace_machine *w, struct mk_apply *a, bool own)
+{
+    const struct workspace_allowance *used = coa_table_find(&w->allowances, mk_apply_sender(a));
+    uint64_t of_all = 0;
+
+    for (size_t i = 0; i < w->allowances.n; i++)
+        of_all += ((const struct workspace_allowance *)coa_table_at(&w->allowances, i))->of_others;
+    if (used != NULL && used->commands >= WORKSPACE_ERASED_DAILY)
+        return mk_refuse(a, "limit: a key may erase %u messages a day; wait",
+                         WORKSPACE_ERASED_DAILY);
+    if (!own && (of_all >= WORKSPACE_ERASED_BY_ADMINS ||
+                 (used != NULL && used->of_others >= WORKSPACE_ERASED_OF_OTHERS)))
+        return mk_refuse(a,
+                         "limit: an admin may erase %u messages of others a day, and all admins "
+                         "%u; ask the author, or wait",
+                         WORKSPACE_ERASED_OF_OTHERS, WORKSPACE_ERASED_BY_ADMINS);
+    if (w->totals.mail_bytes >= workspace_mail_cap(w).allowed + NOTICES_RESERVE)
+        return mk_refuse(a, "full: the mail has no room for the notice; %s",
+                         workspace_mail_cap(w).remedy);
+    return 0;
+}
+
+static int erase_permit(const struct workspace_machine *w, struct mk_apply *a, bool *ret_own,
+                        const struct mk_peer *author)
+{
+    const struct mk_peer *sender = mk_apply_sender(a), *heir;
+    struct membership_list list = {0};
+    bool is_admin;
+
+    membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, mk_apply_roster(a));
+    heir = membership_list_heir(&list, author);
+    *ret_own = mk_peer_eq(heir != NULL ? heir : author, sender);
+    is_admin = membership_list_founder(&list) == NULL
+                   ? mk_apply_is_operator(a, sender)
+                   : membership_list_acts_as_admin_at(&list, membership_list_of(&list, sender),
+                                                      mk_apply_time_ms(a) / 1000,
+                                                      w->base.machine.revision);
+    membership_list_done(&list);
+    if (!*ret_own && !is_admin)
+        return mk_refuse(a, "author: only a message's author and admins may erase it");
+    return erase_check_limits(w, a, *ret_own);
+}
+
+/* --- the command ------------------------------------------------------------------------------ */
+
+bool workspace_letter_is_notice(const struct workspace_letter *letter)
+{
+    return memcmp(&letter->signature, &(struct mk_signature){0}, sizeof letter->signature) == 0;
+}
+
+struct workspace_erase workspace_erase_of(const struct workspace_letter *letter, uint64_t index,
+                                          struct mk_arena *arena)
+{
+    return (struct workspace_erase){index, letter->author, letter->act.seq,
+                                    mk_hash(mk_encode_in(arena, &voice_act_type, &letter->act))};
+}
+
+/* The segment that has this item, or NULL. */
+static struct workspace_segment *erase_find_segment(struct mk_apply *a, uint64_t *ret_first,
+                                                    uint64_t index)
+{
+    const struct workspace_entries all = workspace_entries_of(a, WORKSPACE_MAIL_ARCHIVE);
+
+    for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
+        *ret_first = *(const uint64_t *)e->key;
+        if (*ret_first <= index && index <= ((const struct workspace_segment *)e->value)->last)
+            return mk_apply_get(a, WORKSPACE_MAIL_ARCHIVE, ret_first);
+    }
+    return NULL;
+}
+
+static int erase_check_target(struct mk_apply *a, struct workspace_erase *io,
+                              const struct workspace_segment *segment)
+{
+    const struct mk_surfaces *s = mk_apply_surfaces(a);
+    const struct workspace_letter *letter = NULL;
+    bool erased = mk_stream_is_erased(s, WORKSPACE_MAIL, io->index);
+    struct mk_bytes item;
+
+    if (mk_stream_get(s, WORKSPACE_MAIL, io->index, &item) == 0)
+        letter = mk_decode_in(mk_apply_arena(a), &workspace_letter_type, item);
+    if (letter != NULL)
+        *io = workspace_erase_of(letter, io->index, mk_apply_arena(a));
+    for (size_t i = 0; letter == NULL && segment != NULL && i < segment->erasing.n; i++)
+        erased |= segment->erasing.v[i].index == io->index &&
+                  mk_peer_eq(&segment->erasing.v[i].author, &io->author);
+    if (erased)
+        return mk_refuse(a, "nothing: that message is erased already");
+    if (letter == NULL && (segment == NULL || !segment->stored))
+        return mk_refuse(a, "index: the workspace has no such message");
+    if (letter != NULL && workspace_letter_is_notice(letter))
+        return mk_refuse(a, "index: that item records an erasure, and stays");
+    if (segment != NULL && segment->erasing.n == WORKSPACE_ERASING_MAX)
+        return mk_refuse(a, "full: the hosts have yet to rewrite that part of the archive; wait");
+    return 0;
+}
+
+static void erase_from_segment(struct workspace_machine *w, struct mk_apply *a, uint64_t first,
+                               struct workspace_segment *segment, const struct workspace_erase *x)
+{
+    struct workspace_target *v;
+
+    if (!segment->stored) { /* the stream has all of it */
+        mk_apply_set(a, WORKSPACE_PENDING, &(struct workspace_copy){segment->file}, NULL);
+        workspace_segment_close(w, a, first, segment);
+        return;
+    }
+    v = mk_arena_take(mk_apply_arena(a), (segment->erasing.n + 1) * sizeof *v);
+    for (size_t i = 0; i < segment->erasing.n; i++)
+        v[i] = segment->erasing.v[i];
+    v[segment->erasing.n] = (struct workspace_target){x->index, x->author};
+    segment->erasing = (struct workspace_targets){v, segment->erasing.n + 1};
+    mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &first, segment);
+}
+
+/* The new item certifies the erasure. Released gateways skip it, since it has no signature. */
+static void erase_record(struct workspace_machine *w, struct mk_apply *a,
+                         const struct workspace_erase *x)
+{
+    const struct workspace_erased record = {*x, *mk_apply_sender(a), mk_apply_time_ms(a)};
+    const char *text =
+        mk_arena_printf(mk_apply_arena(a), "Message %" PRIu64 " was erased.", x->index);
+
+    workspace_append_notice(w, a,
+                            &(struct workspace_letter){record.by, .sent_ms = record.at_ms,
+                                                       .act.body = mk_str_bytes(mk_str_of(text))});
+    mk_apply_append(a, WORKSPACE_ERASURES,
+                    &(struct workspace_erasure){workspace_erasure_Message, .u.message = record});
+}
+
+int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct workspace_erase x)
+{
+    struct workspace_segment *segment;
+    struct workspace_allowance *used;
+    uint64_t first = 0;
+    bool own;
+
+    if (!mk_can_erase(a))
+        return mk_refuse(a, "revision: erasing needs all hosts to be newer than 0.4.0");
+    segment = erase_find_segment(a, &first, x.index);
+    if (erase_check_target(a, &x, segment) != 0 || erase_permit(w, a, &own, &x.author) != 0)
+        return MK_EREFUSED;
+    used = coa_table_ensure(&w->allowances, &(struct workspace_allowance){*mk_apply_sender(a)});
+    used->commands++;
+    used->of_others += !own;
+    workspace_wake_at(w, a, mk_apply_time_ms(a) + 1);
+    mk_stream_erase(a, WORKSPACE_MAIL, x.index);
+    if (segment != NULL)
+        erase_from_segment(w, a, first, segment, &x);
+    erase_record(w, a, &x);
+    return 0;
+}
+
+/* --- notes ------------------------------------------------------------------------------------ */
+
+int workspace_announce_notes(struct workspace_machine *w, struct mk_apply *a,
+                             struct workspace_notes_erased c, struct mk_bytes command)
+{
+    if (!society_sent_by_member(a))
+        return mk_refuse(a, "sender: only a host announces that notes were erased");
+    if (c.count <= w->storage.notes_erased || !society_endorse(&w->endorsements, a, command))
+        return 0;
+    society_endorsements_spend(&w->endorsements, a, command);
+    w->storage.notes_erased = c.count;
+    mk_apply_append(a, WORKSPACE_ERASURES,
+                    &(struct workspace_erasure){workspace_erasure_Notes, .u.notes = c});
+    return 0;
+}
+
+uint64_t workspace_notes_erased_of(const struct mk_machine *m)
+{
+    return workspace_machine_of(mk_machine_innermost(m))->storage.notes_erased;
+}
+
+/* --- stored segments -------------------------------------------------------------------------- */
+
+void workspace_segment_put_erased(struct mk_buf *out, uint64_t index)
+{
+    mk_put_varint(out, sizeof index);
+    mk_buf_put_u64le(out, index);
+}
+
+bool workspace_targets_match(struct workspace_targets targets, uint64_t index, struct mk_bytes item)
+{
+    for (size_t i = 0; i < targets.n; i++) {
+        if (targets.v[i].index == index && item.n > sizeof(struct mk_peer) &&
+            memcmp(item.p, &targets.v[i].author, sizeof(struct mk_peer)) == 0)
+            return true; /* a message begins with its author */
+    }
+    return false;
+}
+
+bool workspace_segment_rewrite(struct mk_buf *out, struct mk_bytes file, uint64_t first,
+                               struct workspace_targets targets)
+{
+    struct mk_arena arena = {0};
+    const struct workspace_mail_items *items =
+        mk_decode_in(&arena, &workspace_mail_items_type, file);
+    const bool is_segment = items != NULL;
+
+    if (is_segment)
+        mk_put_varint(out, items->n);
+    for (size_t i = 0; is_segment && i < items->n; i++) {
+        const struct workspace_letter *letter =
+            workspace_targets_match(targets, first + i, items->v[i])
+                ? mk_decode_in(&arena, &workspace_letter_type, items->v[i])
+                : NULL;
+
+        if (letter != NULL && !workspace_letter_is_notice(letter))
+            workspace_segment_put_erased(out, first + i);
+        else
+            mk_encode(out, &mk_blob_type, &items->v[i]);
+    }
+    mk_arena_done(&arena);
+    return is_segment;
+}
+
+void workspace_segment_replace(struct mk_apply *a, struct workspace_rewrite job,
+                               const struct mk_id *file, uint32_t bytes)
+{
+    struct workspace_segment *segment = mk_apply_get(a, WORKSPACE_MAIL_ARCHIVE, &job.first);
+
+    if (segment == NULL || segment->erasing.n < job.count) /* a fork has emptied the mail */
+        return;
+    segment->file = *file;
+    segment->bytes = bytes;
+    segment->erasing.v += job.count;
+    segment->erasing.n -= job.count;
+    segment->replacing = false;
+    mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &job.first, segment);
+    mk_map_erase_history(a, WORKSPACE_MAIL_ARCHIVE); /* it is pending until the old file is gone */
+}
+
+int workspace_rewritten(struct workspace_machine *w, struct mk_apply *a,
+                        const struct workspace_rewritten *c, struct mk_bytes command)
+{
+    struct workspace_segment *segment = mk_apply_get(a, WORKSPACE_MAIL_ARCHIVE, &c->job.first);
+    const struct workspace_copy copy = {c->file};
+
+    if (!society_sent_by_member(a))
+        return mk_refuse(a, "sender: only a member of the committee reports its files");
+    if (segment == NULL || segment->replacing || !mk_id_eq(&segment->file, &c->old) ||
+        c->job.count == 0 || c->job.count > segment->erasing.n || c->bytes > segment->bytes ||
+        mk_apply_get(a, WORKSPACE_PENDING, &copy) != NULL ||
+        !society_endorse(&w->endorsements, a, command))
+        return 0;
+    society_endorsements_spend(&w->endorsements, a, command);
+    segment->replacing = true;
+    mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &c->job.first, segment);
+    workspace_add_pending(w, a, &copy, c->bytes,
+                          (struct workspace_source){workspace_source_Rewrite, .u.rewrite = c->job});
+    return 0;
+}
