@@ -50,6 +50,44 @@ MK_SEQ_DECLARE(mk_authored_ids, mk_u64)
 #define MK_AUTHORED_ARCHIVED_TABLE(F, S) F(S, mk_authored_ids, ids)
 MK_STRUCT_DECLARE(mk_authored_archived, MK_AUTHORED_ARCHIVED_TABLE)
 
+/** The same for pc(AuthoredAdmins): a committee member's list of those who may erase any version.
+ */
+#define MK_AUTHORED_ADMINS_PREFIX MK_BYTES("\x00\x7e", 2)
+#define MK_AUTHORED_ADMINS_MAX 256u
+MK_SEQ_DECLARE(mk_authored_admins, mk_peer)
+
+/** The same for pc(AuthoredErase), whose answer is pc(AuthoredErased). */
+#define MK_AUTHORED_ERASE_PREFIX MK_BYTES("\x00\x7d", 2)
+#define MK_AUTHORED_ERASED "[erased]"
+#define MK_AUTHORED_ERASE_DAILY 1000u     /* commands of one key */
+#define MK_AUTHORED_ERASED_OF_OTHERS 50u  /* versions a day, by one key */
+#define MK_AUTHORED_ERASED_BY_ADMINS 200u /* ... and by all */
+#define MK_AUTHORED_CUTS_MAX 1024u
+#define MK_AUTHORED_CUT_TABLE(F, S) \
+    F(S, mk_u32, offset)            \
+    F(S, mk_u32, length)
+MK_STRUCT_DECLARE(mk_authored_cut, MK_AUTHORED_CUT_TABLE)
+MK_SEQ_DECLARE(mk_authored_cuts, mk_authored_cut)
+/** If the first version is current, its entry is removed; or, with cuts, written anew without these
+ * bytes of its text. */
+#define MK_AUTHORED_ERASE_TABLE(F, S) \
+    F(S, mk_authored_ids, ids)        \
+    F(S, mk_authored_cuts, cuts)      \
+    F(S, mk_bool, keys) /* the versions lose their keys too */
+MK_STRUCT_DECLARE(mk_authored_erase, MK_AUTHORED_ERASE_TABLE)
+#define MK_AUTHORED_ERASED_TABLE(F, S) \
+    F(S, mk_u32, erased)               \
+    F(S, mk_u32, denied) /* of others, or over the limit */
+MK_STRUCT_DECLARE(mk_authored_erased, MK_AUTHORED_ERASED_TABLE)
+
+/** An erased version has no bytes, and its value is this, the eraser's key in hex, and "]". No
+ * writer can forge that. */
+#define MK_AUTHORED_ERASED_BY "[erased by "
+static inline bool mk_authored_is_erased(const struct mk_authored_version *v)
+{
+    return v->bytes == 0 && v->value.n > 0;
+}
+
 struct mk_authored;
 /** Lent as m is. NULL: m is another machine, or its revision keeps no versions. */
 const struct mk_authored *mk_collections_versions(const struct mk_machine *m);
@@ -64,6 +102,11 @@ struct mk_authored_usage {
 /** What an author's versions cost. */
 struct mk_authored_usage mk_authored_usage_of(const struct mk_authored *t,
                                               const struct mk_peer *author);
+/** How many commands have erased something. */
+uint64_t mk_authored_erasures(const struct mk_authored *t);
+/** Is this that member's list of admins? member is NULL without majority trust. */
+bool mk_authored_has_admins(const struct mk_authored *t, const struct mk_peer *member,
+                            struct mk_authored_admins admins);
 /** A version's key or value without its length prefix. */
 struct mk_bytes mk_authored_text(struct mk_bytes encoded);
 

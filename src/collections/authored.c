@@ -3,6 +3,8 @@
 
 #include "base/assert.h"
 
+#include <mosaik/text.h>
+
 #include <string.h>
 
 #define PAGE_VERSIONS 32u
@@ -13,6 +15,11 @@ MK_STRUCT_DEFINE(mk_authored_query, "AuthoredQuery", MK_AUTHORED_QUERY_TABLE)
 MK_STRUCT_DEFINE(mk_authored_page, "AuthoredPage", MK_AUTHORED_PAGE_TABLE)
 MK_SEQ_DEFINE(mk_authored_ids, mk_u64, MK_AUTHORED_ARCHIVED_MAX, 0)
 MK_STRUCT_DEFINE(mk_authored_archived, "AuthoredArchived", MK_AUTHORED_ARCHIVED_TABLE)
+MK_SEQ_DEFINE(mk_authored_admins, mk_peer, MK_AUTHORED_ADMINS_MAX, 0)
+MK_STRUCT_DEFINE(mk_authored_cut, "AuthoredCut", MK_AUTHORED_CUT_TABLE)
+MK_SEQ_DEFINE(mk_authored_cuts, mk_authored_cut, MK_AUTHORED_CUTS_MAX, 0)
+MK_STRUCT_DEFINE(mk_authored_erase, "AuthoredErase", MK_AUTHORED_ERASE_TABLE)
+MK_STRUCT_DEFINE(mk_authored_erased, "AuthoredErased", MK_AUTHORED_ERASED_TABLE)
 
 /* --- the indexes ------------------------------------------------------------------------------ */
 
@@ -156,6 +163,10 @@ void mk_authored_done(struct mk_authored *t)
         authored_remove(t, v);
     MK_ASSERT(t->bytes == 0);
     mk_order_done(&t->archived);
+    mk_order_done(&t->admins);
+    mk_order_done(&t->erasures);
+    mk_order_done(&t->of_others);
+    mk_order_done(&t->days);
     *t = (struct mk_authored){0};
 }
 
@@ -315,6 +326,7 @@ void mk_authored_advance(struct mk_authored *t, uint64_t time_ms)
     if (time_ms <= t->time_ms)
         return;
     t->time_ms = time_ms;
+    mk_authored_advance_days(t);
     for (size_t i = 0; (v = authored_from_end(&t->by_id, i)) != NULL && v->written_ms == 0; i++)
         v->written_ms = time_ms;
     for (size_t i = 0; (v = authored_from_end(&t->by_end, i)) != NULL && v->ended_ms == 0; i++)
@@ -331,7 +343,39 @@ uint64_t mk_authored_waits_for(const struct mk_authored *t)
     if ((written != NULL && written->written_ms == 0) || (ended != NULL && ended->ended_ms == 0))
         return t->time_ms + 1;
     ended = authored_at(&t->by_end, 0);
-    return ended != NULL ? ended->ended_ms + MK_AUTHORED_KEEP_MS : UINT64_MAX;
+    return mk_min(ended != NULL ? ended->ended_ms + MK_AUTHORED_KEEP_MS : UINT64_MAX,
+                  mk_authored_days_due(t));
+}
+
+/* --- erasing ---------------------------------------------------------------------------------- */
+
+const struct mk_authored_version *mk_authored_version_of(const struct mk_authored *t, uint64_t id)
+{
+    const struct sortable key = authored_sortable(id);
+
+    return authored_find(&t->by_id, BYTES_OF(key));
+}
+
+void mk_authored_erase_version(struct mk_authored *t, uint64_t id, const struct mk_peer *by,
+                               bool key)
+{
+    const struct sortable place = authored_sortable(id);
+    struct mk_authored_version *old = authored_find(&t->by_id, BYTES_OF(place)), erased;
+    struct mk_arena a = {0};
+    const struct mk_bytes notice =
+        mk_str_bytes(mk_str_of(mk_arena_printf(&a, MK_AUTHORED_ERASED_BY "%s]", MK_HEX(by))));
+    const struct mk_bytes no_key = mk_str_bytes(MK_STR(MK_AUTHORED_ERASED));
+
+    if (old != NULL) { /* else it has just been removed to make room */
+        MK_ASSERT(old->ended != 0);
+        erased = *old;
+        erased.key = key ? mk_encode_in(&a, &mk_blob_type, &no_key) : mk_arena_bytes(&a, old->key);
+        erased.value = mk_encode_in(&a, &mk_blob_type, &notice);
+        erased.bytes = 0;
+        authored_remove(t, old);
+        authored_add(t, &erased);
+    }
+    mk_arena_done(&a);
 }
 
 /* --- archiving -------------------------------------------------------------------------------- */
@@ -350,6 +394,11 @@ const struct mk_authored_version *mk_authored_ended_at(const struct mk_authored 
 uint64_t mk_authored_used(const struct mk_authored *t)
 {
     return t->bytes;
+}
+
+uint64_t mk_authored_erasures(const struct mk_authored *t)
+{
+    return t->all_erasures;
 }
 
 uint64_t mk_authored_cost_of(const struct mk_authored_version *v)
@@ -450,7 +499,7 @@ void mk_authored_answer(const struct mk_authored *t, const struct mk_trie *map,
         if (v.ended == 0)
             mk_trie_get(map, v.key, &v.value);
         v.key = mk_authored_text(v.key);
-        v.bytes = (uint32_t)mk_authored_text(v.value).n;
+        v.bytes = v.bytes > 0 ? (uint32_t)mk_authored_text(v.value).n : 0;
         v.value = authored_piece(mk_authored_text(v.value), offset);
         bytes += authored_cost(v.key, v.value.n);
         if (page.versions.n > 0 &&

@@ -230,6 +230,93 @@ static void test_a_version_goes_once_a_majority_has_archived_it(void **state)
     assert_true(twins_close(t));
 }
 
+static struct mk_bytes test_command(struct mk_bytes prefix, const struct mk_type *type,
+                                    const void *value)
+{
+    struct mk_buf command = {0};
+
+    mk_buf_put(&command, prefix.p, prefix.n);
+    mk_encode(&command, type, value);
+    return test_keep(&command);
+}
+
+static struct mk_bytes test_erase(uint64_t id, struct mk_authored_cuts cuts)
+{
+    return test_command(MK_AUTHORED_ERASE_PREFIX, &mk_authored_erase_type,
+                        &(struct mk_authored_erase){{&id, 1}, cuts});
+}
+
+static int test_erase_as(struct twins *t, const struct mk_key *sender, uint64_t id)
+{
+    return twins_execute(t, sender, test_erase(id, (struct mk_authored_cuts){0}));
+}
+
+static struct mk_bytes test_admin(const struct mk_key *admin)
+{
+    return test_command(MK_AUTHORED_ADMINS_PREFIX, &mk_authored_admins_type,
+                        &(struct mk_authored_admins){&admin->peer, 1});
+}
+
+static void test_an_author_erases_its_versions(void **state)
+{
+    struct twins *t = twins_open(&collections_service, FILE_OF("team.memory"));
+    const struct mk_authored_cut cut = {2, 6}, beyond = {2, 60};
+    struct mk_authored_versions h;
+
+    (void)state;
+    assert_int_equal(test_write(t, 0, "old secret", 0) | test_write(t, 0, "a secret!", 0), 0);
+    assert_int_equal(test_erase_as(t, &t->members[1], 1), MK_EREFUSED);
+    assert_int_equal(
+        twins_execute(t, &t->members[0], test_erase(2, (struct mk_authored_cuts){&beyond, 1})),
+        MK_EREFUSED);
+    assert_int_equal(
+        twins_execute(t, &t->members[0], test_erase(2, (struct mk_authored_cuts){&cut, 1})), 0);
+    assert_int_equal(test_erase_as(t, &t->members[0], 1), 0);
+    assert_int_equal(test_erase_as(t, &t->members[0], 1), MK_EREFUSED);
+    h = test_history(t);
+    assert_true(h.n == 3 && mk_str_is(mk_bytes_str(h.v[0].value), "a [erased]!"));
+    assert_true(!mk_authored_is_erased(&h.v[0]) && mk_authored_is_erased(&h.v[1]) &&
+                mk_authored_is_erased(&h.v[2]));
+    assert_int_equal(test_erase_as(t, &t->members[0], 3), 0);
+    assert_int_equal(mk_map_count(twins_surfaces(t), 0), 0);
+    assert_true(twins_close(t));
+}
+
+static void test_an_admin_erases_few_versions_of_others_a_day(void **state)
+{
+    struct twins *t = twins_open(&collections_service, FILE_OF("team.memory"));
+    const uint64_t next = MK_AUTHORED_ERASED_OF_OTHERS + 1;
+
+    (void)state;
+    for (uint64_t i = 0; i <= next; i++)
+        assert_int_equal(test_write(t, 0, i % 2 == 0 ? "even" : "odd", 0), 0);
+    assert_int_equal(twins_execute(t, &t->stranger, test_admin(&t->stranger)), MK_EREFUSED);
+    assert_int_equal(test_erase_as(t, &t->stranger, 1), MK_EREFUSED);
+    assert_int_equal(twins_execute(t, &t->members[1], test_admin(&t->stranger)), 0);
+    for (uint64_t id = 1; id < next; id++)
+        assert_int_equal(test_erase_as(t, &t->stranger, id), 0);
+    twins_advance(t, MK_AUTHORED_KEEP_MS / 10); /* the committee had been idle */
+    assert_int_equal(test_erase_as(t, &t->stranger, next), MK_EREFUSED);
+    twins_advance(t, MK_AUTHORED_KEEP_MS / 90);
+    assert_int_equal(test_erase_as(t, &t->stranger, next), 0);
+    assert_true(twins_close(t));
+}
+
+static void test_a_majority_names_the_admins(void **state)
+{
+    struct twins *t = twins_open(&collections_service, FILE_OF("team.memory"));
+
+    (void)state;
+    twins_advance(t, 1000);
+    assert_int_equal(test_write(t, 0, "first", 0), 0);
+    for (unsigned voter = 1; voter <= 2; voter++) {
+        test_under_majority(t, voter, test_admin(&t->members[1]));
+        test_under_majority(t, 1, test_erase(1, (struct mk_authored_cuts){0}));
+        assert_int_equal(mk_authored_is_erased(&test_history(t).v[0]), voter == 2);
+    }
+    assert_true(twins_close(t));
+}
+
 /* --- the quotas, without a machine, whose twin would copy megabytes after each write ---------- */
 
 struct store {
@@ -358,6 +445,9 @@ int main(void)
         cmocka_unit_test(test_the_quota_ends_with_revision_3),
         cmocka_unit_test(test_only_a_member_reports_archived_versions),
         cmocka_unit_test(test_a_version_goes_once_a_majority_has_archived_it),
+        cmocka_unit_test(test_an_author_erases_its_versions),
+        cmocka_unit_test(test_an_admin_erases_few_versions_of_others_a_day),
+        cmocka_unit_test(test_a_majority_names_the_admins),
         cmocka_unit_test(test_the_largest_writer_is_refused_first),
         cmocka_unit_test(test_a_large_writer_keeps_its_history),
     };

@@ -15,11 +15,13 @@
 #include <internal/apply.h>
 #include <mosaik/cap.h>
 #include <mosaik/distrust.h>
+#include <mosaik/erasure.h>
 
 #include <inttypes.h>
 
 #define AUTHORS_REVISION 2u
 #define SHARED_TOTAL_REVISION 3u
+#define ERASED_ANSWER_MIN 4u /* bytes */
 
 struct collections {
     struct mk_machine machine;
@@ -365,6 +367,159 @@ static int collections_lease(struct command *c, enum mk_request_tag tag, uint64_
     return 0;
 }
 
+/* --- erasing notes (spec/erasure.md) ---------------------------------------------------------- */
+
+static const struct mk_peers *collections_voters(const struct command *c)
+{
+    return mk_apply_tolerates_liars(c->a) ? &mk_apply_roster(c->a)->peers : NULL;
+}
+
+static int collections_list_admins(struct command *c, struct mk_bytes list)
+{
+    struct mk_authored_admins admins;
+
+    if (c->a->sender == NULL || !mk_roster_has(mk_apply_roster(c->a), c->a->sender))
+        return mk_fault(c->fault, MK_EREFUSED, "only the hosts list the admins");
+    if (mk_decode(&admins, &mk_authored_admins_type, list, &c->arena, NULL) != 0)
+        return mk_fault(c->fault, MK_EREFUSED, "not a list of admins");
+    mk_authored_list_admins(&c->all->authored, c->a->sender, admins, collections_voters(c));
+    return 0;
+}
+
+/* The versions that the sender may erase now. */
+struct erasable {
+    uint64_t ids[MK_AUTHORED_ARCHIVED_MAX];
+    struct mk_authored_erased counts;
+    uint64_t of_others;
+    const struct mk_authored_version *current;
+};
+
+static int collections_choose_erasable(struct command *c, struct erasable *ret,
+                                       const struct mk_authored_erase *x)
+{
+    const struct mk_authored *t = &c->all->authored;
+    const struct mk_peer *sender = c->a->sender;
+    const bool is_admin =
+        mk_authored_is_admin(t, sender, collections_voters(c),
+                             mk_trust_quorum(mk_apply_trust(c->a), mk_apply_roster(c->a)));
+    const uint64_t allowance = is_admin ? mk_authored_allowance(t, sender) : 0;
+
+    for (size_t i = 0; i < x->ids.n; i++) {
+        const struct mk_authored_version *v = mk_authored_version_of(t, x->ids.v[i]);
+        const bool is_current = v != NULL && v->ended == 0;
+        const bool own = v != NULL && v->author.some && mk_peer_eq(&v->author.v, sender);
+
+        if (i > 0 && (is_current || x->ids.v[i] >= x->ids.v[i - 1]))
+            return mk_fault(c->fault, MK_EREFUSED,
+                            "ids: they must descend, and only the first may be current");
+        if (i == 0 && x->cuts.n > 0 && !is_current)
+            return mk_fault(c->fault, MK_EREFUSED, "version: the note has changed; read it again");
+        if (v == NULL ||
+            (mk_authored_is_erased(v) &&
+             (!x->keys || mk_str_is(mk_bytes_str(mk_authored_text(v->key)), MK_AUTHORED_ERASED))))
+            continue;
+        if (!own && ret->of_others == allowance) {
+            ret->counts.denied++;
+            continue;
+        }
+        ret->of_others += !own;
+        ret->ids[ret->counts.erased++] = v->id;
+        if (is_current)
+            ret->current = v;
+    }
+    if (ret->counts.erased > 0)
+        return 0;
+    if (ret->counts.denied > 0 && is_admin)
+        return mk_fault(c->fault, MK_EREFUSED,
+                        "limit: an admin may erase %u versions of others a day, and all admins %u; "
+                        "ask their authors, or wait",
+                        MK_AUTHORED_ERASED_OF_OTHERS, MK_AUTHORED_ERASED_BY_ADMINS);
+    return mk_fault(c->fault, MK_EREFUSED, "%s",
+                    ret->counts.denied > 0 ? "author: only a note's author and admins may erase it"
+                                           : "nothing: no such version is left to erase");
+}
+
+/* False: the cuts overlap, or pass the end of the text. */
+static bool collections_cut(struct mk_bytes *ret, struct mk_bytes text,
+                            struct mk_authored_cuts cuts, struct mk_arena *arena)
+{
+    struct mk_buf left = {0};
+    uint64_t at = 0;
+
+    for (const struct mk_authored_cut *cut = cuts.v; cut < cuts.v + cuts.n; cut++) {
+        if (cut->offset < at || cut->length == 0 || (uint64_t)cut->offset + cut->length > text.n) {
+            mk_buf_done(&left);
+            return false;
+        }
+        mk_buf_put(&left, text.p + at, cut->offset - at);
+        mk_buf_put_str(&left, MK_AUTHORED_ERASED);
+        at = (uint64_t)cut->offset + cut->length;
+    }
+    mk_buf_put(&left, text.p + at, text.n - at);
+    text = mk_arena_keep_bytes(arena, &left);
+    *ret = mk_encode_in(arena, &mk_blob_type, &text);
+    return true;
+}
+
+/* It is an ordinary write of the sender. */
+static int collections_end_current(struct command *c, struct mk_bytes key,
+                                   const struct mk_authored_erase *x)
+{
+    struct mk_op_entry entry = {key};
+    struct mk_op op = {mk_op_Remove, .u.remove.keys = {&entry.key, 1}};
+    struct mk_bytes value = {0};
+    int rv;
+
+    if (x->cuts.n > 0 && !x->keys) {
+        mk_trie_get(&c->before, key, &value);
+        if (!collections_cut(&entry.value, mk_authored_text(value), x->cuts, &c->arena) ||
+            mk_bytes_eq(entry.value, value))
+            return mk_fault(c->fault, MK_EREFUSED,
+                            "cuts: they overlap, pass the end of the text, or change nothing");
+        op = (struct mk_op){mk_op_Extend, .u.extend.entries = {&entry, 1}};
+    }
+    rv = collections_write(
+        c, mk_encode_in(&c->arena, &mk_collection_command_type,
+                        &(struct mk_collection_command){mk_str_of(c->all->ops.surfaces[0].name), op,
+                                                        c->all->specs[0]}));
+    mk_buf_clear(&c->a->answer);
+    return rv;
+}
+
+static int collections_erase(struct command *c, struct mk_bytes command)
+{
+    struct mk_authored *t = &c->all->authored;
+    struct erasable chosen = {.of_others = 0};
+    struct mk_authored_erase x;
+
+    if (c->a->sender == NULL ||
+        mk_decode(&x, &mk_authored_erase_type, command, &c->arena, NULL) != 0)
+        return mk_fault(c->fault, MK_EREFUSED, "not an erasure with a sender");
+    if (!mk_can_erase(c->a))
+        return mk_fault(c->fault, MK_EREFUSED, "erasing needs all hosts to be newer than 0.4.0");
+    if (!mk_authored_may_erase_again(t, c->a->sender))
+        return mk_fault(c->fault, MK_EREFUSED, "limit: a key may erase %u times a day; wait",
+                        MK_AUTHORED_ERASE_DAILY);
+    if (collections_choose_erasable(c, &chosen, &x) != 0 ||
+        (chosen.current != NULL &&
+         collections_end_current(c, mk_arena_bytes(&c->arena, chosen.current->key), &x) != 0))
+        return MK_EREFUSED;
+    collections_record(&c->all->machine, c->a, &c->before, c->a->sender);
+    c->before = collections_fork(&c->all->machine, c->a);
+    for (size_t i = 0; i < chosen.counts.erased; i++) {
+        const struct mk_authored_version *v = mk_authored_version_of(t, chosen.ids[i]);
+
+        /* A transaction's answer may repeat it. A tiny value would match unrelated answers. */
+        if (v != NULL && v->bytes > ERASED_ANSWER_MIN)
+            mk_erase_answers(c->a, v->value);
+        mk_authored_erase_version(t, chosen.ids[i], c->a->sender, x.keys);
+    }
+    mk_authored_count_erasure(t, c->a->sender, chosen.of_others);
+    mk_map_erase_history(c->a, 0);
+    mk_encode(&c->a->answer, &mk_authored_erased_type, &chosen.counts);
+    return 0;
+}
+
 /* --- the machine ------------------------------------------------------------------------------ */
 
 static int collections_request(struct command *c, struct mk_bytes request)
@@ -398,9 +553,19 @@ static void collections_start_versions(struct mk_surfaces *s)
         s->v[i].versions_from = s->v[i].index;
 }
 
+/* The commands of revision 4 have prefixes, which this takes off. */
+static bool collections_take_prefix(const struct mk_machine *m, struct mk_bytes *io,
+                                    struct mk_bytes prefix)
+{
+    if (!collections_archives(m) || io->n < prefix.n ||
+        !mk_bytes_eq(MK_BYTES(io->p, prefix.n), prefix))
+        return false;
+    *io = MK_BYTES(io->p + prefix.n, io->n - prefix.n);
+    return true;
+}
+
 static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
-    const struct mk_bytes prefix = MK_AUTHORED_ARCHIVED_PREFIX;
     struct mk_fault fault;
     struct command c = {.all = collections_of(m),
                         .a = a,
@@ -416,9 +581,12 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
         c.size = collections_size(c.surfaces);
     if (!c.surfaces->versioned && a->s->level >= MK_PROTOCOL_TRANSACTIONS)
         collections_start_versions(c.surfaces);
-    if (collections_archives(m) && command.n >= prefix.n &&
-        mk_bytes_eq(MK_BYTES(command.p, prefix.n), prefix))
-        rv = collections_archived(&c, MK_BYTES(command.p + prefix.n, command.n - prefix.n));
+    if (collections_take_prefix(m, &command, MK_AUTHORED_ARCHIVED_PREFIX))
+        rv = collections_archived(&c, command);
+    else if (collections_take_prefix(m, &command, MK_AUTHORED_ADMINS_PREFIX))
+        rv = collections_list_admins(&c, command);
+    else if (collections_take_prefix(m, &command, MK_AUTHORED_ERASE_PREFIX))
+        rv = collections_erase(&c, command);
     else if (c.surfaces->versioned && command.n > 0 && command.p[0] == MK_REQUEST_PREFIX)
         rv = collections_request(&c, MK_BYTES(command.p + 1, command.n - 1));
     else
@@ -449,8 +617,10 @@ static void collections_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     if (collections_has_authors(m))
         mk_authored_snapshot(&collections_of(m)->authored, out);
-    if (collections_archives(m))
+    if (collections_archives(m)) {
         mk_authored_snapshot_archived(&collections_of(m)->authored, out);
+        mk_authored_snapshot_erasers(&collections_of(m)->authored, out);
+    }
     mk_leases_snapshot(&collections_of(m)->leases, out);
 }
 
@@ -464,7 +634,8 @@ static int collections_restore(struct mk_machine *m, struct mk_bytes snapshot,
     c->authored.shares_total = m->revision >= SHARED_TOTAL_REVISION;
     c->authored.archives = collections_archives(m);
     if ((collections_has_authors(m) && !mk_authored_restore(&c->authored, &in)) ||
-        (collections_archives(m) && !mk_authored_restore_archived(&c->authored, &in)))
+        (collections_archives(m) && (!mk_authored_restore_archived(&c->authored, &in) ||
+                                     !mk_authored_restore_erasers(&c->authored, &in))))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad versions of notes");
     return mk_leases_restore(&c->leases, m->ops->n_surfaces, MK_BYTES(in.p, in.n), reterr);
 }
