@@ -55,13 +55,15 @@ class Host:
 class Team:
     """Commands run in `folder`, where the founder's folder is `team`."""
 
-    def __init__(self, folder: pathlib.Path, ticket_life: str = '7d', board: str = '') -> None:
+    def __init__(self, folder: pathlib.Path, ticket_life: str = '7d', board: str = '', workspace: str = '') -> None:
         self.folder, self.stack = folder, contextlib.ExitStack()
         self.stack.callback(self.stop_gateways)
         self.fingerprint = self.ask('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')['fingerprint']
         (folder / 'team/tickets.toml').write_text(f'ticket_life = "{ticket_life}"\n')
         with (folder / 'team/board.organism.toml').open('a') as content:
             content.write(board)
+        with (folder / 'team/workspace.organism.toml').open('a') as content:
+            content.write(workspace)
         self.founder = self.stack.enter_context(Host(folder / 'team'))
 
     def stop_gateways(self) -> None:

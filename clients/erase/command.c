@@ -122,8 +122,13 @@ static int erasing_send_all(struct erasing *x)
 
 static int erasing_search(struct erasing *x, const struct erase_secret *secret)
 {
+    int status;
+
     json_array_clear(x->findings);
-    return erase_find_in_tasks(&x->session, x->findings, secret);
+    status = erase_find_in_tasks(&x->session, x->findings, secret);
+    if (status == 0)
+        status = erase_find_in_messages(&x->session, x->findings, secret, 0);
+    return status != 0 ? status : erase_find_in_notes(&x->session, x->findings, secret, NULL);
 }
 
 static int erasing_run_containing(struct erasing *x)
@@ -214,6 +219,26 @@ static int erasing_run_named(struct erasing *x)
     return status != 0 ? status : erasing_send_all(x);
 }
 
+static int erasing_run_post(struct erasing *x, uint64_t message)
+{
+    struct coa_tool *t = x->tool;
+    int status = message != 0 ? erase_find_in_messages(&x->session, x->findings, NULL, message)
+                              : erase_find_in_notes(&x->session, x->findings, NULL,
+                                                    coa_tool_word(t, "--note", 0));
+    const size_t n = erasing_count(x->findings);
+
+    if (status != 0)
+        return status;
+    if (n == 0)
+        return coa_tool_error(t, MK_ENOTFOUND, "there is no such %s, or it is erased already",
+                              message != 0 ? "message" : "note");
+    erasing_show(x);
+    status =
+        erasing_confirm(t, mk_arena_printf(&t->arena, "Erase %zu text%s? This cannot be undone.", n,
+                                           erasing_plural(n)));
+    return status != 0 ? status : erasing_send_all(x);
+}
+
 /* --- the report ------------------------------------------------------------------------------- */
 
 /* Returns how many segments of the archive still wait for the hosts when the time is up. */
@@ -281,18 +306,28 @@ static int erasing_report(struct erasing *x, int status)
 static int erasing_run(struct coa_tool *t)
 {
     const bool containing = coa_tool_has(t, "--containing");
+    const unsigned posts = coa_tool_has(t, "--message") + coa_tool_has(t, "--note");
     struct erasing x = {t};
+    uint32_t message = 0;
     int status;
 
     /* The word is not repeated, since it may be the secret. */
     if (containing && (coa_tool_has(t, "TASK") || erasing_chooses_texts(t)))
         return coa_tool_misuse(t, "--containing takes no value and no task. It reads the secret "
                                   "from a prompt or standard input");
-    if (!containing && !coa_tool_has(t, "TASK"))
-        return coa_tool_misuse(t, "name a task, or use --containing");
+    if (containing + posts + coa_tool_has(t, "TASK") != 1 ||
+        (posts > 0 && erasing_chooses_texts(t)))
+        return coa_tool_misuse(t, "name a task, or use one of --containing, --message and --note");
+    if (coa_tool_has(t, "--message") &&
+        (status = coa_tool_value(t, "--message", 0, &mk_u32_type, &message)) != 0)
+        return status;
+    if (coa_tool_has(t, "--message") && message == 0)
+        return coa_tool_misuse(t, "--message: messages are counted from 1");
     x.findings = json_array();
     status = import_session_open(&x.session, t);
-    if (status == 0)
+    if (status == 0 && posts > 0)
+        status = erasing_run_post(&x, message);
+    else if (status == 0)
         status = containing ? erasing_run_containing(&x) : erasing_run_named(&x);
     status = erasing_report(&x, status);
     import_session_close(&x.session);
@@ -306,6 +341,8 @@ static const char *const erasing_help[] = {
     "--result: Erase the task's present result",
     "--entry: Erase this entry of the task's history",
     "--all: Erase all of the task's texts and tags",
+    "--message: Erase the message with this number, which follows the # in its ref",
+    "--note: Delete the shared note with this key, and erase all of its versions",
     "--yes: Erase without asking for confirmation",
     "--file: The coalition's file (default: HOME/coalition.toml)",
     "--timeout: How long each request waits for the board (default: 30s)",
@@ -313,8 +350,8 @@ static const char *const erasing_help[] = {
 
 static const struct coa_command erasing_commands[] = {
     {"agent erase",
-     "HOME [TASK] [--containing] [--text] [--result] [--entry N...] [--all] [--yes] [--file "
-     "COALITION] [--timeout S]",
+     "HOME [TASK] [--containing] [--text] [--result] [--entry N...] [--all] [--message N] "
+     "[--note KEY] [--yes] [--file COALITION] [--timeout S]",
      "Erase a text, such as a pasted secret, for all members.\n"
      "You can erase what you wrote, and an admin any text. The history shows who erased it.\n"
      "With only a TASK, it lists that task's texts.",
@@ -322,6 +359,6 @@ static const struct coa_command erasing_commands[] = {
     {0}};
 
 const struct coa_service erase_service = {
-    .about = "Erases texts of a board.",
+    .about = "Erases texts of tasks, messages and notes.",
     .commands = erasing_commands,
 };

@@ -16,4 +16,15 @@
 int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
                         const struct erase_secret *secret);
 
+/* posts.c. With a secret, these skip what the coalition does not have, and only warn if it cannot
+ * be read. */
+
+/** Among all messages, archived ones too; or, without a secret, the message with that index. */
+int erase_find_in_messages(struct import_session *s, json_t *io_findings,
+                           const struct erase_secret *secret, uint64_t index);
+/** Among the versions of all notes; or, without a secret, all versions of the note with that key.
+ */
+int erase_find_in_notes(struct import_session *s, json_t *io_findings,
+                        const struct erase_secret *secret, const char *key);
+
 #endif

@@ -163,7 +163,7 @@ uint64_t society_archive_find_mail(const struct society_local *l, struct workspa
     }
     while (mk_map_next(l->workspace.surfaces, WORKSPACE_MAIL_ARCHIVE, &cursor, &key, &value)) {
         if (mk_decode(&first, &mk_u64_type, key, NULL, NULL) == 0 &&
-            mk_decode(&segment, &workspace_segment_type, value, NULL, NULL) == 0 &&
+            mk_decode(&segment, &workspace_segment_type, value, a, NULL) == 0 &&
             segment.last > after && (found == 0 || first < found)) {
             found = first;
             *ret = segment;
@@ -210,13 +210,14 @@ int society_archive_mail_segments(const struct society_local *l, struct mk_files
         struct workspace_segment segment = {0};
         struct mk_arena a = {0};
         const uint64_t first = society_archive_find_mail(l, &segment, io->written, &a);
+        const bool is_final = segment.stored && segment.erasing.n == 0;
 
-        if (!segment.stored)
+        if (!is_final)
             io->version = version;
         else
             rv = archive_write_mail(l, store, first, &segment, io->written, &a, reterr);
         /* The file store reports a lost file, which must not hold up later ones. */
-        if (segment.stored &&
+        if (is_final &&
             (rv == 0 || (rv == MK_ENOTFOUND && status.lost > 0 && status.lost == status.missing)))
             io->written = io->measured = segment.last;
         mk_arena_done(&a);

@@ -84,9 +84,9 @@ static int fork_organism(struct forking *f, size_t i, struct mk_fault *reterr)
 {
     const struct coa_organism_file *old = &f->old.charter->organisms[i];
     const bool is_workspace = old->service == &workspace_service;
-    const uint64_t emptied =
-        is_workspace ? 1u << WORKSPACE_MAIL | 1u << WORKSPACE_MAIL_ARCHIVE | 1u << WORKSPACE_MEMBERS
-                     : 0;
+    const uint64_t emptied = is_workspace ? 1u << WORKSPACE_MAIL | 1u << WORKSPACE_MAIL_ARCHIVE |
+                                                1u << WORKSPACE_ERASURES | 1u << WORKSPACE_MEMBERS
+                                          : 0;
     struct coa_copy copy = {0};
     struct mk_fault why = {{0}};
     int rv = coa_copy_open_organism(f->from, &copy, old, &why);

@@ -6,6 +6,7 @@
 #include "fork.h"
 
 #include <internal/filestore.h>
+#include <mosaik/erasure.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -81,6 +82,9 @@ static uint64_t fork_mail_take(struct fork_mail *m, struct mk_env *store,
                 item = items->v[i - first];
             else if (mk_stream_get(m->from->workspace.surfaces, WORKSPACE_MAIL, i, &item) != 0)
                 item.n = 0;
+            if (mk_stream_is_erased(m->from->workspace.surfaces, WORKSPACE_MAIL, i) ||
+                workspace_targets_match(segment.erasing, i, item))
+                continue;
             missing += item.n == 0;
             society_archive_put_message(m->from, &m->lines, item, i);
         }

@@ -153,6 +153,15 @@ static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
                    : mk_fault(reterr, rv, "the board's admins are not updated yet: %s", why.text);
 }
 
+static int keep_erased_posts(struct society_node *s, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const int rv = society_erased_posts_work(s, keep_admins(s, &a), reterr);
+
+    mk_arena_done(&a);
+    return rv;
+}
+
 static bool keep_board_has_role(const struct society_local *l, struct board_role_keys keys,
                                 enum board_role_tag role, struct mk_arena *a)
 {
@@ -375,7 +384,7 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
 {
     struct society_keeper *k = &s->keeper;
     struct society_local l;
-    int streams, workspace, admins, rv = 0;
+    int streams, workspace, admins, posts, rv = 0;
 
     society_missing_files_find(s, NULL); /* before tasks leave the board; a failure shows below */
     if (society_keep_look(s, &l, NULL) != 0)
@@ -393,5 +402,8 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
     admins = society_has_duties(s) ? keep_update_admins(s, rv == 0 ? reterr : NULL) : 0;
     if (admins == 0 && society_has_duties(s))
         admins = keep_update_roles(s, rv == 0 ? reterr : NULL);
-    return rv != 0 ? rv : admins;
+    if (rv == 0)
+        rv = admins;
+    posts = keep_erased_posts(s, rv == 0 ? reterr : NULL);
+    return rv != 0 ? rv : posts;
 }

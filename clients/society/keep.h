@@ -13,6 +13,7 @@
 #include "keep_tasks.h"
 #include "old_files.h"
 #include "old_notes.h"
+#include "erased_posts.h"
 
 struct society_node;
 
@@ -27,6 +28,7 @@ struct society_keeper {
     struct society_stream_cursor mail, traces;
     unsigned warned; /* a bit for each warning that was sent */
     struct society_batch tasks;
+    struct society_erased_posts posts;
     struct society_old_files old_files;
     struct society_old_notes notes;
     struct society_task_keeper segments;

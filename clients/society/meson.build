@@ -41,3 +41,4 @@ organisms_heavy += {'society_readers': files('test/live_readers.py')}
 organisms_src += files('roles.c')
 organisms_tests += {'member_roles': files('test/test_roles.c')}
 organisms_heavy += {'society_roles': files('test/live_roles.py')}
+organisms_src += files('erased_posts.c')

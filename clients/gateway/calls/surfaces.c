@@ -314,6 +314,11 @@ json_t *door_ref_at(const struct door_surface *s, uint64_t index)
                                                              : NULL;
 }
 
+json_t *door_ref_unless_erased(const struct door_surface *s, uint64_t index)
+{
+    return mk_archive_is_erased(s->archive, index) ? NULL : door_ref_at(s, index);
+}
+
 static bool surfaces_find_state(struct door_call *c, struct door_found *io, const char *name)
 {
     const struct door_surface *s = io->surface;

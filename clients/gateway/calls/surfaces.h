@@ -63,5 +63,6 @@ bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_
                 const json_t *refs);
 /** The ref of a stream's item that is held; given. */
 json_t *door_ref_at(const struct door_surface *s, uint64_t index);
+json_t *door_ref_unless_erased(const struct door_surface *s, uint64_t index);
 
 #endif

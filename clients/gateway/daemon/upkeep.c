@@ -10,6 +10,7 @@
 #include "gateway/directory/home.h"
 #include "gateway/directory/served.h"
 #include "gateway/tools/offline.h"
+#include "gateway/tools/erase_posts.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/erase.h"
 
@@ -20,8 +21,9 @@
 /* A chore is a tool's step that runs without a caller, a record or a deadline, for as long as a
  * door with a HOME is open. Once it has a result it is begun again at the next second, so it paces
  * itself with door_before() and door_every(). No chore keeps a door from ending. */
-static const struct door_tool *const chores[] = {&door_member_chore, &door_keys_chore,
-                                                 &door_copies_chore, &door_erasures_chore, NULL};
+static const struct door_tool *const chores[] = {&door_member_chore,       &door_keys_chore,
+                                                 &door_copies_chore,       &door_erasures_chore,
+                                                 &door_erased_posts_chore, NULL};
 
 static void upkeep_forget_gone(struct door *d)
 {

@@ -33,6 +33,14 @@ static json_t *notes_name(struct door_call *c, const struct mk_opt_peer *peer)
     return peer->some ? door_name_of(c->door, &peer->v) : NULL;
 }
 
+static bool notes_find_eraser(struct mk_peer *ret, const struct mk_authored_version *v)
+{
+    const size_t before = strlen(MK_AUTHORED_ERASED_BY);
+
+    return mk_authored_is_erased(v) && v->value.n > before + 2 * sizeof *ret &&
+           mk_unhex(ret->b, sizeof ret->b, (const char *)v->value.p + before, 2 * sizeof *ret) == 0;
+}
+
 static json_t *notes_row(struct door_call *c, const struct mk_authored_version *v, uint64_t offset)
 {
     json_t *entry = json_pack("{s:o,s:o}", "key", door_body(v->key), "value", door_body(v->value));
@@ -45,9 +53,15 @@ static json_t *notes_row(struct door_call *c, const struct mk_authored_version *
                   v->author.some ? door_task_date(v->written_ms) : NULL, "changed_by",
                   notes_name(c, &v->ended_by), "changed_at", door_task_date(v->ended_ms),
                   "untrusted", c->raw ? json_incref(entry) : door_shown(entry, SIZE_MAX, ""));
+    struct mk_peer eraser;
 
     door_mark_optional(c->door, row, "author", &v->author);
     door_mark_optional(c->door, row, "changed_by", &v->ended_by);
+    if (notes_find_eraser(&eraser, v)) {
+        json_object_set_new(row, "erased_by", door_name_of(c->door, &eraser));
+        json_object_set_new(json_object_get(row, "untrusted"), "value",
+                            json_string(MK_AUTHORED_ERASED));
+    }
     if (v->value.n < v->bytes) {
         web_set_number(row, "offset", offset);
         web_set_number(row, "bytes", v->bytes);

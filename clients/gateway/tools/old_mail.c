@@ -74,7 +74,7 @@ static uint64_t old_mail_find(struct door_call *c, const struct door_surface *in
 
     while (mk_archive_each(door_present(index), &cursor, &key, &value)) {
         if (mk_decode(&first, &mk_u64_type, key, NULL, NULL) != 0 ||
-            mk_decode(&segment, &workspace_segment_type, value, NULL, NULL) != 0 ||
+            mk_decode(&segment, &workspace_segment_type, value, &c->arena, NULL) != 0 ||
             segment.last <= at || (at == 0 && segment.closed_ms < joined_ms))
             continue;
         if (at == 0 && segment.closed_ms < recent_ms) {

@@ -75,6 +75,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
         {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
         {&workspace_surfaces[WORKSPACE_REPOSITORY_HOLDS], "reservations by repository", "hold"},
         {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},
+        {&workspace_surfaces[WORKSPACE_ERASURES], "who erased which message", NULL},
         {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},
         {&workspace_surfaces[WORKSPACE_ARTIFACTS], "attached files", "fetch"},
         {&workspace_surfaces[WORKSPACE_FILES], "attached files by hash", "fetch"},

@@ -39,7 +39,7 @@ static json_t *mail_item(struct door_call *c, const struct door_surface *s,
     json_t *item;
 
     if (!door_decode(&l, s, &workspace_surfaces[WORKSPACE_MAIL], at, &c->arena) ||
-        !door_mail_is_genuine(s, at, &l))
+        !(workspace_letter_is_notice(&l) || door_mail_is_genuine(s, at, &l)))
         return NULL;
     item =
         json_pack("{s:I,s:o,s:o*,s:I}", "index", (json_int_t)at, "from",

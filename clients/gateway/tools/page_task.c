@@ -22,7 +22,7 @@ static json_t *task_proof(const struct door_board *v, const struct board_card *c
     const struct door_archived *archived = door_archived_loaded(v, &card->id);
     const struct door_surface *s = v->traces;
     const struct mk_certificate *certificate;
-    json_t *ref = door_ref_at(s, seq), *signers, *arguments;
+    json_t *ref = door_ref_unless_erased(s, seq), *signers, *arguments;
     struct door *d = v->call->door;
     struct mk_bond_status bond;
     struct mk_answer_proof proof;

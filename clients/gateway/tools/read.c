@@ -195,6 +195,15 @@ static void read_nothing(struct door_call *c, struct door_surface *s)
     }
 }
 
+/* A page's proof has consecutive items, so the page ends before an erased one. */
+static void read_avoid_erased(const struct door_surface *s, uint64_t first, uint64_t *io_last)
+{
+    for (uint64_t i = first; i <= *io_last; i++) {
+        if (mk_archive_is_erased(s->archive, i))
+            *io_last = i - 1;
+    }
+}
+
 static void read_stream(struct door_call *c, struct door_surface *s, const struct door_ref *after)
 {
     const struct mk_archive_status *held = mk_archive_status(s->archive);
@@ -210,14 +219,17 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
             return;
         first = after->index + 1;
     }
+    if (after == NULL && first <= last && last - first >= limit)
+        first = last - limit + 1;
+    while (first <= last && mk_archive_is_erased(s->archive, first))
+        first++;
     if (first > last) {
         read_nothing(c, s);
         return;
     }
-    if (last - first >= limit && after != NULL)
+    if (last - first >= limit)
         last = first + limit - 1;
-    else if (last - first >= limit)
-        first = last - limit + 1;
+    read_avoid_erased(s, first, &last);
     mk_archive_prove_items(s->archive, &proof, first, last, &c->arena);
     first += read_answer(c, s, &proof, door_items(s, &proof, c->raw));
     json_object_set_new(c->result, "more", json_boolean(first <= held->last));
@@ -497,6 +509,8 @@ static bool read_prove_found(struct door_call *c, struct mk_answer_proof *ret,
 {
     if (json_object_get(c->arguments, "key") != NULL)
         return read_prove_key(c, ret, f->surface, f->state);
+    if (f->state == NULL && mk_archive_is_erased(f->surface->archive, f->ref.index))
+        return door_fail(c, "not_found", "ref: that item was erased");
     if (f->state != NULL)
         mk_archive_prove_entries(f->surface->archive, f->state, ret, NULL, 0, &c->arena);
     else

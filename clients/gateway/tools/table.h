@@ -29,6 +29,10 @@
     X(locate_archived) \
     X(label)           \
     X(news)            \
+    X(message_erase)   \
+    X(message_texts)   \
+    X(note_erase)      \
+    X(note_texts)      \
     X(organism_call)   \
     X(overview)        \
     X(page_notes)      \
