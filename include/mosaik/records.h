@@ -61,13 +61,13 @@ MK_SEQ_DECLARE(mk_addresses, mk_address)
     F(S, mk_peers, peers)   /* sorted */
 MK_STRUCT_DECLARE(mk_roster, MK_ROSTER_TABLE)
 
-#define MK_HEAD_TABLE(F, S)                                                  \
-    F(S, mk_id, deployment) /* of the component */                           \
-    F(S, mk_u64, epoch)     /* of the roster that signs */                   \
-    F(S, mk_id, surface)    /* surface id */                                 \
-    F(S, mk_u64, index)     /* commits so far; 0: none yet */                \
-    F(S, mk_id, commit)     /* hash of the last of them, which chains all */ \
-    F(S, mk_id, state)      /* root of the trie; zero for a stream */        \
+#define MK_HEAD_TABLE(F, S)                                                   \
+    F(S, mk_id, deployment) /* of the component */                            \
+    F(S, mk_u64, epoch)     /* of the roster that signs */                    \
+    F(S, mk_id, surface)    /* surface id */                                  \
+    F(S, mk_u64, index)     /* commits so far; 0: none yet */                 \
+    F(S, mk_id, commit)     /* hash of the last of them, which chains all */  \
+    F(S, mk_id, state)      /* root of the trie, or of a stream's erasures */ \
     F(S, mk_u64, time_ms)   /* machine time, unix */
 MK_STRUCT_DECLARE(mk_head, MK_HEAD_TABLE)
 /** Of one deployment and epoch: sorted by the encoding, which is by surface. */
