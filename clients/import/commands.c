@@ -165,7 +165,7 @@ static int commands_ask(struct run *r, json_t *io_permit)
         json_pack("{s:I,s:I,s:o}", "tasks", (json_int_t)r->plan.tasks, "notes",
                   (json_int_t)r->plan.notes, "digest", json_id(&digest)),
         mk_arena_printf(&r->tool->arena,
-                        "Import %s%s? Every member can read them, and they cannot be deleted.",
+                        "Import %s%s? Every member can read them, and an import cannot be undone.",
                         import_summary(r->tool, &r->plan), updates));
     json_object_set_new(io_permit, "batches", web_json_string(&hashes));
     json_object_set(io_permit, "import", json_object_get(r->session.value, "import"));

@@ -110,11 +110,14 @@ def deep_tree(team):
 
 
 def bad_input(team):
-    """malformed and past dates are refused, and so is a ninth tag"""
+    """`postpone` refuses malformed and past dates, and a ninth tag; a malformed date in `tags` gets a warning"""
     ann, bob = team.ann, team.bob
     task = post(ann, 'Full', tags=list('abcdefgh'))
-    ann.fails('argument', 'post_task', text='Bad', tags=['deferred:2027-02-30'])
-    ann.fails('argument', 'update_task', task=task, tags=['deferred:soon'])
+    bad = ann.tool('post_task', text='Bad', tags=['deferred:2027-02-30'])
+    assert 'no valid date' in bad['warning'], bad
+    edited = ann.tool('update_task', task=bad['task'], tags=['deferred:soon'])
+    assert 'no valid date' in edited['warning'] and edited['withheld'] == 'postponed', edited
+    ann.tool('review_task', task=bad['task'], verdict='cancel', text='Not needed')
     ann.fails('argument', 'update_task', task=task, postpone='next week')
     assert 'today is' in ann.fails('argument', 'update_task', task=task, postpone='2020-01-01')['what']
     assert 'at most 8' in ann.fails('argument', 'update_task', task=task, postpone=True)['what']

@@ -363,8 +363,8 @@ bool door_tasks_fields(struct door_board *v, struct board_fields *ret, uint16_t 
             *ret_set |= fields[i].bit;
     if (web_has(arguments, "priority"))
         ret->priority = (uint8_t)web_get_number(arguments, "priority");
-    return door_tasks_tags(v->call, &ret->tags) && door_withheld_check_tags(v->call, ret->tags) &&
-           action_after(v, &ret->after) && door_board_task_argument(v, &ret->parent, "parent") &&
+    return door_tasks_tags(v->call, &ret->tags) && action_after(v, &ret->after) &&
+           door_board_task_argument(v, &ret->parent, "parent") &&
            door_board_member_argument(v, &ret->assignee, "assignee") &&
            door_board_member_argument(v, &ret->reviewer, "reviewer");
 }

@@ -2,6 +2,7 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
 #include "gateway/tools/tasks/checkout.h"
+#include "gateway/tools/tasks/withheld.h"
 #include "kit/numbers.h"
 
 #include <mosaik/refusal.h>
@@ -77,6 +78,7 @@ static void tasks_posted(struct door_call *c)
             c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref", ref, "id",
                                   MK_HEX(&card->id));
         door_tasks_warn_if_untagged(c, card);
+        door_withheld_warn_of_bad_date(c, card->tags);
     } else if (web_is(json_object_get(c->result, "error"), "code", "not_found")) {
         const struct mk_id id = web_get_id(c->record, "task"); /* posted, and archived since */
 

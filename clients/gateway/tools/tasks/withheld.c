@@ -89,13 +89,13 @@ bool door_withheld_is_known(const struct door_board *v, const struct board_card 
 
 /* --- postponing ------------------------------------------------------------------------------- */
 
-bool door_withheld_check_tags(struct door_call *c, struct board_tags tags)
+void door_withheld_warn_of_bad_date(struct door_call *c, struct board_tags tags)
 {
-    for (size_t i = 0; i < tags.n; i++)
+    for (size_t i = 0; c->result != NULL && web_has(c->arguments, "tags") && i < tags.n; i++)
         if (board_tag_has_bad_date(tags.v[i]))
-            return door_fail(c, "argument",
-                             "tags: write `deferred`, or `deferred:YYYY-MM-DD` with a valid date");
-    return true;
+            json_object_set_new(c->result, "warning",
+                                json_string("Its tag `deferred:` has no valid date as YYYY-MM-DD, "
+                                            "so it is postponed until somebody resumes it."));
 }
 
 static bool withheld_is_any(struct mk_str word, const char *x, const char *y)

@@ -19,8 +19,8 @@ void door_withheld_mark(const struct door_board *v, json_t *io, const struct boa
 /** Have the ancestors arrived that the task's row depends on? */
 bool door_withheld_is_known(const struct door_board *v, const struct board_card *card);
 
-/** Fails the call if a tag has a malformed date. */
-bool door_withheld_check_tags(struct door_call *c, struct board_tags tags);
+/** Warns if the call has set a tag with a malformed date. Released programs may set any tag. */
+void door_withheld_warn_of_bad_date(struct door_call *c, struct board_tags tags);
 /** Applies the argument `postpone` to an update that has all other arguments. */
 bool door_withheld_read_postpone(const struct door_board *v, struct board_update *io,
                                  const struct board_card *card);
