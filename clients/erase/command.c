@@ -95,8 +95,8 @@ static int erasing_send_all(struct erasing *x)
     json_array_foreach(x->findings, i, finding)
     {
         const char *subject = web_get_text(finding, "subject");
-        int status = import_session_try(s, web_get_text(finding, "tool"),
-                                        json_incref(json_object_get(finding, "arguments")));
+        const int status = import_session_try(s, web_get_text(finding, "tool"),
+                                              json_incref(json_object_get(finding, "arguments")));
         const json_t *error = json_object_get(s->value, "error");
         const uint64_t denied = web_get_number(s->value, "denied");
 
@@ -113,8 +113,8 @@ static int erasing_send_all(struct erasing *x)
         } else if (web_is(error, "code", "refused")) {
             coa_tool_note(x->tool, "%s: %s", subject, import_session_refusal(s));
             x->denied += json_array_size(json_object_get(finding, "texts"));
-        } else if ((status = import_session_report(s)) != 0) {
-            return status;
+        } else if (s->value == NULL || error != NULL) {
+            return import_session_report(s);
         }
     }
     return 0;

@@ -28,8 +28,9 @@ static bool secret_read_keys(struct mk_buf *out, const struct termios *usual)
 
     while (read(STDIN_FILENO, &key, 1) == 1 && key != usual->c_cc[VINTR]) {
         if (key == usual->c_cc[VERASE] || key == '\b') {
-            while (out->n > 0 && (out->p[--out->n] & 0xc0) == 0x80)
-                continue;
+            while (out->n > 1 && (out->p[out->n - 1] & 0xc0) == 0x80)
+                out->n--;
+            out->n = mk_sub_sat(out->n, 1);
         } else if (key == usual->c_cc[VKILL]) {
             out->n = 0;
         } else if (key == usual->c_cc[VEOF] || (key == '\n' && !secret_has_more())) {

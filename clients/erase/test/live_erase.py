@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A pasted secret is erased from three hosts and four gateways, and everything else still verifies.
+"""A pasted secret is erased from three hosts and five gateways, and everything else still verifies.
 
   live_erase.py PROGRAM
 """
@@ -61,18 +61,33 @@ def save_proof(team, name, ref, file):
         (team.folder / file).write_text(json.dumps(door.call('verify', {'ref': ref})['result']))
 
 
+def queue_edit(team):
+    """While the hosts are away, kim edits the text that she has read, and then stops."""
+    do(team, 'kim', 'tasks', '--task', team.task)
+    hosts = team.founder, *HOSTS.values()
+    for host in hosts:
+        host.stop()
+    edit = team.ask('agent', 'do', 'kim', 'update_task', team.task, '--text', f'{SECRET} and more', '--timeout', 1)
+    assert edit['queued'], edit
+    team.does('agent', 'stop', 'kim')
+    for host in hosts:
+        host.start()
+    for host in hosts:
+        host.says('ready:')
+
+
 def society(team):
-    """three hosts, an admin's agent and three guests"""
+    """three hosts, an admin's agent and four guests"""
     team.does('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
     for name in 'carol', 'dave':
         HOSTS[name] = team.host(name)
         HOSTS[name].says('ready:')
     until(lambda: team.ask('society', 'members', 'team')['may_fail'] == 1, 'three votes')
-    for name in 'bob', 'eve', 'zoe':
+    for name in 'bob', 'eve', 'zoe', 'kim':
         team.join(name)
-    mandate = team.folder / 'eve/mandate.toml'  # so that she keeps whole copies
-    mandate.write_text('offline = true\n' + mandate.read_text())
-    for name in 'ann', 'bob', 'eve', 'zoe':
+    for mandate in team.folder / 'eve/mandate.toml', team.folder / 'kim/mandate.toml':  # these keep whole copies
+        mandate.write_text('offline = true\n' + mandate.read_text())
+    for name in 'ann', 'bob', 'eve', 'zoe', 'kim':
         until(lambda name=name: team.ask('society', 'members', name)['trust'] == 'majority', 'the new files')
         team.does('agent', 'run', name, '--background')
 
@@ -112,8 +127,9 @@ def pasted(team):
     (team.folder / f'dave-host/archive/tasks/{STATED}.json').write_text(stated + '\n')
     HOSTS['dave'].start()
     until(lambda: 'stated by host dave' in team.does('society', 'archive', 'team'), 'the statement')
-    found = leaks(team, *RUNNING, 'zoe')
-    for place in 'team/state/log', 'dave-host/state/files', 'eve/acts.jsonl', 'ann/state/segments', 'zoe/state/copies', 'zoe/approvals':
+    queue_edit(team)
+    found = leaks(team, *RUNNING, 'zoe', 'kim')
+    for place in 'team/state/log', 'dave-host/state/files', 'eve/acts.jsonl', 'ann/state/segments', 'zoe/state/copies', 'zoe/approvals', 'kim/queue':
         assert any(path.startswith(place) for path in found), (place, found)
 
 
@@ -164,10 +180,12 @@ def gone(team):
     assert again['repeated'] and again['task'] == team.taken['task'] and 'erased' in again['untrusted'], again
     assert leaks(team, 'dave-host') and leaks(team, 'zoe')
     HOSTS['dave'].start()
-    team.does('agent', 'run', 'zoe', '--background')
+    for name in 'zoe', 'kim':
+        team.does('agent', 'run', name, '--background')
     until(lambda: team.does('status', 'bob/coalition.toml').count('removed from this disk') == 3, "the hosts' status")
     assert leaks(team, 'dave-host') == []
-    await_clean(team, 'zoe')
+    await_clean(team, 'zoe', 'kim')
+    assert 'was erased' in do(team, 'kim', 'overview')['you']['queue']['items'][0]['why']
     assert [item['state'] for item in team.ask('agent', 'approvals', 'zoe', '--all')['items']] == ['expired']
 
 
@@ -204,7 +222,7 @@ def stays_gone(team):
         team.does('society', 'add-host', 'carol-host', '--name', 'erin')
         erin.says('ready:')
     assert 'Job 2' in team.does('society', 'archive', 'erin-host')
-    assert leaks(team, *RUNNING, 'zoe', 'new', 'fork', 'erin-host') == []
+    assert leaks(team, *RUNNING, 'zoe', 'kim', 'new', 'fork', 'erin-host') == []
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:

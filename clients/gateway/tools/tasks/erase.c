@@ -347,8 +347,8 @@ static void erase_status_step(struct door_call *c)
     struct door_board v;
     uint64_t segments = 0;
 
-    if (!erase_view(&v, c) || (map = door_board_need(&v, BOARD_ERASURES)) == NULL ||
-        !door_erase_count_segments(c, &segments))
+    map = erase_view(&v, c) ? door_board_need(&v, BOARD_ERASURES) : NULL;
+    if (map == NULL || !door_erase_count_segments(c, &segments))
         return;
     while (mk_archive_each(door_present(map), &cursor, &key, &value))
         if (mk_decode(&e, &board_erasure_type, value, NULL, NULL) == 0)

@@ -3,6 +3,7 @@
 
 #include "board/listing.h"
 #include "gateway/calls/approvals.h"
+#include "gateway/tools/queue/queue.h"
 
 #define REDACTED "[erased; read the task again]"
 #define REDACT_KEY_DIGITS ((size_t)2 * BOARD_NAME_BYTES)
@@ -27,10 +28,14 @@ static const json_t *redact_find(const json_t *tasks, struct mk_str name)
     return json_object_getn(tasks, mk_id_hex(&id, hex), REDACT_KEY_DIGITS);
 }
 
-bool door_redact_is_outdated_edit(const json_t *tasks, const char *tool, const json_t *arguments)
+/* Is it a stored call that may bring an erased text back? Its own text was written from the old. */
+static bool redact_is_outdated_edit(const json_t *tasks, const json_t *call)
 {
-    return mk_str_is(mk_str_of(tool), "update_task") && web_has(arguments, "text") &&
-           json_is_true(redact_find(tasks, web_get_str(arguments, "task")));
+    const json_t *arguments = json_object_get(call, "arguments");
+
+    return web_is(call, "tool", "update_task") && web_has(arguments, "text") &&
+           (json_is_true(redact_find(tasks, web_get_str(call, "id"))) ||
+            json_is_true(redact_find(tasks, web_get_str(arguments, "task"))));
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the JSON parser limits the depth */
@@ -87,13 +92,43 @@ static bool redact_action(const void *tasks, json_t *io)
 
 static bool redact_approval(const void *tasks, json_t *io)
 {
-    if (!web_is(io, "state", "waiting") ||
-        !door_redact_is_outdated_edit(tasks, web_get_text(io, "tool"),
-                                      json_object_get(io, "arguments")))
+    if (!web_is(io, "state", "waiting") || !redact_is_outdated_edit(tasks, io))
         return redact_answer(tasks, io, "result");
     json_object_set_new(io, "state", json_string("expired"));
     json_object_del(io, "arguments");
     return true;
+}
+
+/* An entry that was `noted` has its text on the board too, so that may be what was erased. */
+static int redact_queue(struct door *d, const json_t *tasks, struct mk_fault *reterr)
+{
+    json_t *entry;
+    size_t i;
+
+    json_array_foreach(door_queue_entries(d), i, entry)
+    {
+        json_t *arguments = json_object_get(entry, "arguments");
+
+        if (redact_find(tasks, web_get_str(entry, "id")) == NULL &&
+            redact_find(tasks, web_get_str(arguments, "task")) == NULL)
+            continue;
+        if (web_has(entry, "noted")) {
+            json_object_del(arguments, "text");
+            json_object_del(arguments, "note");
+            json_object_del(arguments, "result");
+        } else if (redact_is_outdated_edit(tasks, entry)) {
+            json_object_del(arguments, "text");
+            if (web_has(entry, "record"))
+                json_object_set_new(entry, "may_have_arrived", json_true());
+            door_queue_give_up(d, entry,
+                               json_pack("{s:s,s:s}", "code", "stale", "what",
+                                         "the task's text was erased, so this edit's text was "
+                                         "dropped; read the task again"));
+        }
+        if (!door_queue_store(d, entry, reterr)) /* also after an earlier attempt has failed */
+            return MK_EIO;
+    }
+    return 0;
 }
 
 int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr)
@@ -107,5 +142,7 @@ int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *ret
         redact_action(tasks, record);
     }
     rv = door_journal_edit(&d->home.acts_file, redact_action, tasks, reterr);
+    if (rv == 0)
+        rv = redact_queue(d, tasks, reterr);
     return rv != 0 ? rv : door_approvals_edit(d, redact_approval, tasks, reterr);
 }

@@ -10,10 +10,8 @@
 /** Adds a task to `tasks`, which starts as an empty object. `text`: a version of its text was
  * erased, and not only a note or the like. */
 void door_redact_add(json_t *io_tasks, const struct mk_id *task, bool text);
-/** Is this a pending edit that may bring the erased text of one of these tasks back? */
-bool door_redact_is_outdated_edit(const json_t *tasks, const char *tool, const json_t *arguments);
-/** Redacts the actions' journals and the approvals, in memory and on disk. After an error, call it
- * again. */
+/** Redacts the actions' journals, the queue and the approvals, in memory and on disk. After an
+ * error, call it again. */
 int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr);
 
 #endif
