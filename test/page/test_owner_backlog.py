@@ -154,7 +154,10 @@ def notes(s, do):
 
 
 def erase(s, do):
-    """a comment is erased after a confirmation that says what cannot be recalled"""
+    """a comment and a message are erased after a confirmation that says what cannot be recalled"""
+    reader = Page(s.team, 'alice')
+    for tool in 'erase', 'message_erase', 'write', 'queue_drop':
+        assert reader.request('POST', reader.path + tool, '{}', Origin=reader.origin)[0] == 404, tool
     s.bob.tool('update_task', task=s.epic, note=f'Use {SECRET}')
     s.show(do, s.epic)
     do('press', 'Erase the text of entry')
@@ -164,6 +167,11 @@ def erase(s, do):
     do('press', 'Erase this text')
     do('sees', '.history', 'bob commented.*This text was erased.*erased a text')
     assert SECRET not in do('markup') + str(s.bob.tool('tasks', task=s.epic))
+    s.alice.tool('say', text=f'Use {SECRET}')
+    do('key', 'Escape')
+    do('press', 'Erase this message')
+    do('press', 'Erase this text')
+    until(lambda: SECRET not in do('markup') + str(s.bob.tool('read', surface='workspace:mail')), 'the erasure of the message')
 
 
 def offline(s, do):
@@ -172,6 +180,22 @@ def offline(s, do):
     do('sees', '[role=alert]', 'not responding.*certified at.*offline = true')
     do('open', s.page.url + '#view=notes')
     do('sees', '#backlog', 'Use tabs')
+    (s.team.folder / 'alice/mandate.toml').write_text('offline = true\n' + MANDATE)
+    s.show(do, s.login)
+    do('sees', '[role=alert]', 'Your changes are queued')
+    do('fill', 'Comment', 'Written on the train')
+    do('key', 'Control+Enter')
+    do('sees', '#task', 'Not yet on the boardQueued.*Written on the train')
+    do('audit', 'owner-offline')
+    do('press', 'New task')
+    do('fill', 'Task (Markdown', 'Posted on the train')
+    do('press', 'Post task')
+    do('sees', '#task', 'Queued New task.*Posted on the train')
+    s.team.founder.start()
+    do('sees', '#task h2', 'Posted on the train')
+    assert 'Written on the train' in str(s.bob.tool('tasks', task=s.login))
+    do('sees', '#status', 'Live')
+    until(lambda: do('count', '#queue li') == 0, 'an empty queue')
 
 
 CASES = [filters, board, postpone_and_close, links, notes, erase, offline]

@@ -37,6 +37,7 @@ static const struct route {
               {"say", .writes = true},
               {"write", .writes = true},
               {"erase", true, true},
+              {"message_erase", true, true},
               {"queue_drop", true, true},
               {"approve", true, true},
               {"decline", true, true},

@@ -4,7 +4,7 @@ import {outcome, standing} from './backlog.js';
 import {codeFacts, external, issuesOf, splitResult} from './code.js';
 import {h, hint} from './dom.js';
 import {editKey, editTask, postponeButtons, postponeForm, respond} from './editor.js';
-import {ERASED, eraser} from './erase.js';
+import {ERASED, textEraser} from './erase.js';
 import {access, hasDraft} from './forms.js';
 import {
   DEFAULT_PRIORITY, PRIORITIES, clock, day, download, files, listed, member, memberOf, number, pill, progress, prose, rest, tags,
@@ -66,7 +66,7 @@ export const taskTexts = (task) => [bodyOf(task), splitResult(task.result).text,
 
 function description(task, you) {
   const body = bodyOf(task);
-  const erase = mayErase(task, task.text, task.by, you) && eraser(task.task, 'the title and description', {text: true});
+  const erase = mayErase(task, task.text, task.by, you) && textEraser(task.task, 'the title and description', {text: true});
   if (body === '' && task.attachments.length === 0) return erase && h('div', {'data-key': 'Description'}, erase);
   return part('Description', body !== '' && text(task, 'text', body),
     task.uncertified && !task.stated_by && hint('This text comes from one host, and is not certified.'), files(task.attachments), erase);
@@ -77,7 +77,7 @@ function result(task, you) {
   return Boolean(task.proof || (task.stated_by && task.result)) && part('Result',
     (said !== '' || !git) && text(task, 'result', said), Boolean(git) && codeFacts(git), files(task.result_attachments),
     task.outdated && h('p', {class: 'problem'}, 'The task\'s text was edited after this work began.'),
-    mayErase(task, task.result, task.worker, you) && eraser(task.task, 'the result', {result: true}));
+    mayErase(task, task.result, task.worker, you) && textEraser(task.task, 'the result', {result: true}));
 }
 
 const fact = (label, value) => h('div', {}, h('dt', {}, label), h('dd', {}, value));
@@ -134,7 +134,7 @@ function entry(item, task, now, you) {
     edited && Boolean(item.text) && toggle(`${key} old`, 'Show the earlier text', 'Hide the earlier text'),
     !hidden && [Boolean(item.text) && text(task, `entry ${item.index}`, item.text), files(item.files),
       item.kind !== 'erased' && mayErase(task, item.text, edited ? task.by : item.by, you) &&
-        eraser(task.task, edited ? 'this earlier text' : `the text of entry ${item.index + 1}`, {entries: [item.index + 1]})]);
+        textEraser(task.task, edited ? 'this earlier text' : `the text of entry ${item.index + 1}`, {entries: [item.index + 1]})]);
 }
 
 // A board before revision 3 keeps only the last event.

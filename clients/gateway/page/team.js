@@ -1,6 +1,7 @@
 // The members and their workers, the file reservations, and the messages.
 import {link, place} from './address.js';
 import {h, hint} from './dom.js';
+import {messageEraser} from './erase.js';
 import {access, button, buttons, choice, field, form} from './forms.js';
 import {avatar, clock, count, files, listed, marked, member, memberOf, prose, rest, title, until} from './parts.js';
 
@@ -47,7 +48,8 @@ export const message = (item, now, you) => h('li', {'data-key': item.index, clas
     item.unreadable ? hint('Encrypted. Your agent’s key cannot read it.') :
       [prose(`message ${item.index}`, item.text, 240, 5), files(item.files)],
     access.write && item.to === you &&
-      h('button', {class: 'link', 'data-reply': memberOf(item.from), 'data-private': item.private ? 'true' : ''}, 'Reply')));
+      h('button', {class: 'link', 'data-reply': memberOf(item.from), 'data-private': item.private ? 'true' : ''}, 'Reply'),
+    memberOf(item.from) === you && !item.notice && messageEraser(item.index)));
 
 const compose = ({agents}) => form('message', {action: (args) => ({tool: 'say', args})},
   field('New message', 'textarea', {id: 'message', name: 'text', rows: 2, required: ''}),

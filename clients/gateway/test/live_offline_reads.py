@@ -47,6 +47,11 @@ def failure(door, tool, **arguments):
     return error
 
 
+def opt_in(team, name, on):
+    mandate = team.folder / name / 'mandate.toml'
+    mandate.write_text('offline = true\n' * on + re.sub(r'(?m)^offline.*\n', '', mandate.read_text()))
+
+
 def kill_gateway(team, name):
     os.kill(door_pid(team.folder / name), signal.SIGKILL)
 
@@ -56,9 +61,7 @@ def prepare(team):
     team.ask('agent', 'join', 'team', '--name', 'ann')
     for name in 'bob', 'cat', 'dan':
         team.join(name)
-    for name in 'bob', 'dan':
-        mandate = team.folder / name / 'mandate.toml'
-        mandate.write_text('offline = true\n' * (name == 'bob') + re.sub(r'(?m)^offline.*\n', '', mandate.read_text()))
+        opt_in(team, name, name == 'bob')
     team.does('agent', 'run', 'bob', '--background', '--linger', 10 * PATIENCE)
     for title, body in ('Parser', 'Accept a byte order mark.'), ('Lexer', 'Count columns.'), ('Manual', 'Explain ' * 3000):
         tasks[title] = do(team, 'ann', 'post_task', f'{title}\n\n{body}', *['--assignee', 'bob'] * (title == 'Manual'))['task']
@@ -97,6 +100,9 @@ def opted_in(team):
         overview = bob.tool('overview')
         assert is_dated(overview) and 'incomplete' not in overview['team'], overview
         assert {m['name']: m.get('tasks') for m in overview['team']['members']}['cat'] == [tasks['Parser']]
+        opt_in(team, 'bob', False)  # a call that fails must leave the news unread
+        assert len(failure(bob, 'wait', wait_s=0)['copy']['items']) == 2
+        opt_in(team, 'bob', True)
         news = bob.tool('wait', wait_s=50)
         assert is_dated(news) and sorted(row['news'] for row in news['items']) == ['assigned', 'mail'], news
         assert bob.tool('wait', wait_s=0)['items'] == []

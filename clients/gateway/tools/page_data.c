@@ -8,6 +8,7 @@
 #include "gateway/calls/names.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/page.h"
+#include "gateway/tools/queue/queue.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
@@ -17,6 +18,7 @@
 
 #define FEW_ROWS 5u
 #define PAGE_ROWS 50u
+#define QUEUED_CHARACTERS 400u
 #define REVIEWS_MAX 10u
 #define TITLE_BYTES 160u
 
@@ -375,6 +377,18 @@ static json_t *data_society(const struct door_board *v)
                      "linked", (int)bond.linked);
 }
 
+/* The newest changes that are not on the board, oldest first. */
+static json_t *data_queue(const struct door *d)
+{
+    const json_t *entries = door_queue_entries(d);
+    const size_t total = json_array_size(entries);
+    json_t *list = json_array();
+
+    for (size_t i = mk_sub_sat(total, PAGE_ROWS); i < total; i++)
+        json_array_append_new(list, door_queue_row(json_array_get(entries, i), QUEUED_CHARACTERS));
+    return door_page_list(list, total);
+}
+
 static void data_view(struct door_call *c)
 {
     bool coming = false;
@@ -400,6 +414,7 @@ static void data_view(struct door_call *c)
                                      door_may_work_offline(c->door), "claims", data_claims(&v),
                                      "holds", holds != NULL ? data_holds(c, holds) : NULL));
     door_page_put_choices(&v, view);
+    json_object_set_new(view, "queue", data_queue(c->door));
     json_object_set_new(view, "key_changes", door_key_changes(c->door));
     if (mail != NULL)
         door_page_put_mail(c, view, mail, artifacts);

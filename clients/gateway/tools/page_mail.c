@@ -51,6 +51,8 @@ static json_t *mail_item(struct door_call *c, const struct door_surface *s,
                   : l.act.to.some ? json_sprintf("%.8s", MK_HEX(&l.act.to.v))
                                   : NULL,
                   "sent_ms", (json_int_t)mk_min(l.sent_ms, door_time_ms(s)));
+    if (workspace_letter_is_notice(&l))
+        json_object_set_new(item, "notice", json_true());
     door_mark_optional(c->door, item, "to", &l.to);
     content = door_private_read(c, item, s, &l);
     json_object_set_new(item, "text", door_body(content.text));
