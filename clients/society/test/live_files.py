@@ -184,6 +184,23 @@ def forked(team):
     assert mail('again')[len(old)]['text'][0] == '🙂'
 
 
+def erased(team):
+    """an admin erases a message that has left the stream, and every host replaces its segment"""
+    def has_first(host):
+        return json.loads(team.does('society', 'archive', host, '--mail', '--json').splitlines()[0])['index'] == 1
+
+    for host in team.hosts.values():
+        host.start()
+    team.founder.says('ready')
+    team.does('agent', 'join', 'team', '--name', 'ida', '--yes', '--timeout', PATIENCE)
+    words = '--message', 1, '--yes', '--timeout', PATIENCE
+    assert 'author and admins' in team.does('agent', 'erase', 'bob', *words, status=1)
+    said = team.does('agent', 'erase', 'ida', *words)
+    assert 'Erased 1 text' in said and 'warning' not in said, said
+    assert 'erased already' in team.does('agent', 'erase', 'ida', *words, status=1)
+    until(lambda: not any(map(has_first, HOSTS)), 'the archives')
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
     bed = Team(pathlib.Path(scratch))
     with bed.stack:
@@ -194,5 +211,5 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
         bed.founder.says('has taken trust')
         for member in 'ann', 'bob':
             bed.join(member)
-        failed = play([majority, private_resumes, adoption, old_mail, forked], bed, go_on=True)
+        failed = play([majority, private_resumes, adoption, old_mail, forked, erased], bed, go_on=True)
 sys.exit(1 if failed else 0)
