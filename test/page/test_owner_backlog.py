@@ -182,7 +182,7 @@ def offline(s, do):
     do('sees', '#backlog', 'Use tabs')
     (s.team.folder / 'alice/mandate.toml').write_text('offline = true\n' + MANDATE)
     s.show(do, s.login)
-    do('sees', '[role=alert]', 'Your changes are queued')
+    do('sees', '[role=alert]', 'edits are queued')
     do('fill', 'Comment', 'Written on the train')
     do('key', 'Control+Enter')
     do('sees', '#task', 'Not yet on the boardQueued.*Written on the train')

@@ -35,7 +35,7 @@ function banner() {
   }
   return Boolean(view?.offline) && h('p', {class: 'blocked'}, h('strong', {}, 'The society\'s hosts are not responding.'),
     ` This is what was certified at ${clock(view.heardMs, Date.now())}, ${span(Date.now() - view.heardMs)} ago.`,
-    access.write && withCode(view.queues ? ' Your changes are queued.' : ' To queue changes, put `offline = true` in the mandate.'));
+    access.write && withCode(view.queues ? ' Posts and edits are queued.' : ' To queue changes, put `offline = true` in the mandate.'));
 }
 
 function renderStatus() {

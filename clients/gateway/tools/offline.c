@@ -195,6 +195,33 @@ static void offline_conclude(struct offline_read *r, bool allowed)
 
 /* --- the three ways in which a step ends ------------------------------------------------------ */
 
+/* A success from memory while the hosts are away. Without the opt-in it stays as it was released.
+ */
+static void offline_mark_success(struct offline_read *r, bool has_items)
+{
+    struct door_call *c = r->call;
+    const bool allowed = offline_is_allowed(r);
+    struct mk_bond_status bond;
+    json_t *copy;
+
+    if (!allowed && r->kind != OFFLINE_OVERVIEW)
+        return;
+    if (r->kind == OFFLINE_WAIT && has_items) { /* they now count as read, so they must stay */
+        mk_bond_status(r->surface->component->bond, &bond);
+        offline_put_age(c->door, c->result, bond.certified_ms);
+        return;
+    }
+    copy = offline_copy(r);
+    if (copy == NULL && r->kind != OFFLINE_OVERVIEW) {
+        offline_fail(r, NULL);
+    } else if (copy != NULL && allowed) {
+        offline_replace(c, copy);
+    } else if (copy != NULL) {
+        json_object_del(copy, "items");
+        json_object_set_new(c->result, "copy", copy);
+    }
+}
+
 /* For the tools that can succeed without a host, from what is in memory. */
 static void offline_check_success(struct offline_read *r)
 {
@@ -204,30 +231,15 @@ static void offline_check_success(struct offline_read *r)
     const bool doubtful =
         !is_overview ? door_hosts_are_silent(d, r->surface) && offline_is_allowed(r)
                      : c->elapsed_ms >= OFFLINE_CONNECT_MS && door_hosts_seem_absent(c, r->surface);
-    json_t *copy;
+    const bool has_items = json_array_size(json_object_get(c->result, "items")) > 0;
 
     if (doubtful)
         door_note_outage(c, r->surface);
-    if (!door_hosts_are_away(d, r->surface)) {
-        if (r->kind == OFFLINE_READ && json_array_size(json_object_get(c->result, "items")) > 0)
-            door_answer_keep(c, r->surface, c->result);
-    } else if (door_copies_are_forbidden(d, r->surface)) {
-        return;
-    } else if (!offline_is_allowed(r)) {
-        if (is_overview && (copy = offline_copy(r)) != NULL) {
-            json_object_del(copy, "items");
-            json_object_set_new(c->result, "copy", copy);
-        }
-    } else if (r->kind == OFFLINE_WAIT &&
-               json_array_size(json_object_get(c->result, "items")) > 0) {
-        struct mk_bond_status bond; /* those items now count as read, so the answer must stay */
-
-        mk_bond_status(r->surface->component->bond, &bond);
-        offline_put_age(d, c->result, bond.certified_ms);
-    } else if ((copy = offline_copy(r)) != NULL) {
-        offline_replace(c, copy);
-    } else if (!is_overview) {
-        offline_fail(r, NULL);
+    if (door_hosts_are_away(d, r->surface)) {
+        if (!door_copies_are_forbidden(d, r->surface))
+            offline_mark_success(r, has_items);
+    } else if (r->kind == OFFLINE_READ && has_items) {
+        door_answer_keep(c, r->surface, c->result);
     }
 }
 
