@@ -340,9 +340,7 @@ static const char *const export_help[] = {
 static const struct coa_command commands[] = {
     {"agent import",
      "HOME PATH [--update] [--dry-run] [--yes] [--done STATUS...] [--source NAME] [--ignore-lost] "
-     "[--file "
-     "COALITION] "
-     "[--timeout S]",
+     "[--file COALITION] [--timeout S]",
      "Import tasks from beads, Backlog.md, Task Master or GitHub.\n"
      "PATH is a project's folder, a file, or - for standard input. The format is detected.\n"
      "It asks once on the terminal, unless you pass --yes or the mandate has a rate for `import`.\n"

@@ -113,8 +113,8 @@ static int archive_stream(const struct society_local *l, const struct stream *s,
             break;
         else if (mk_stream_get(s->of->surfaces, s->surface, ++io->measured, &item) == 0)
             io->bytes += item.n;
-        else if (!mk_stream_is_erased(s->of->surfaces, s->surface,
-                                      io->measured)) /* it was dropped before this host saw it */
+        /* Unless it is erased, it was dropped before this host saw it. */
+        else if (!mk_stream_is_erased(s->of->surfaces, s->surface, io->measured))
             *io = (struct society_stream_cursor){true, io->measured, io->measured};
     }
     return rv;

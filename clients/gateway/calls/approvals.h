@@ -11,10 +11,10 @@
 
 /** Expires requests, and starts approved actions. Call it about once a second. */
 void door_approvals_tick(struct door *d);
-/** After the gateway's calls have been freed. */
 /** Passes each stored request to edit(), whose result is ignored, and saves them. */
 int door_approvals_edit(struct door *d, bool (*edit)(const void *arg, json_t *io_request),
                         const void *arg, struct mk_fault *reterr);
+/** After the gateway's calls have been freed. */
 void door_approvals_close(struct door *d);
 
 /** Keeps the call's action, and ends the call with the error `consent`. Returns false. */

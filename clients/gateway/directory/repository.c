@@ -11,9 +11,8 @@
 #include <string.h>
 
 #define REPOSITORY_DIGITS 8u
-#define REPOSITORY_NAME_MAX                                               \
-    50u /* bytes that leave room in a tag for "repo:", '@' and the digits \
-         */
+/* Bytes that leave room in a tag for "repo:", '@' and the digits. */
+#define REPOSITORY_NAME_MAX 50u
 
 static bool repository_is_hash(const char *text)
 {

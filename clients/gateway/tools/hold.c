@@ -177,11 +177,9 @@ static const char *hold_advice(struct door_call *c, const struct door_held *by)
                "`worktree`.";
     if (door_site_tag(c).n > 0 && door_repository_holds(c, &(bool){false}) == NULL)
         return "Do not edit it yet. The holder may be in another repository, but the hosts can "
-               "tell "
-               "only once all are upgraded. A new call with wait_s waits until it is free.";
+               "tell only once all are upgraded. A new call with wait_s waits until it is free.";
     return "Do not edit it yet. A new call with wait_s waits until it is free; or do other work, "
-           "or "
-           "write to the holder.";
+           "or write to the holder.";
 }
 
 static void hold_refuse(struct door_call *c, const struct door_surface *s,

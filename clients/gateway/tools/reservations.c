@@ -16,8 +16,8 @@
 
 #define INDEX_SPARE 4096u /* entries of expired records */
 #define RESERVATIONS_PATIENCE_MS 1500u
-#define RESERVATIONS_RETRY_NS \
-    (60 * MK_S)                   /* until hosts that lack `repository_holds` are asked again */
+/* Until hosts that lack `repository_holds` are asked again. */
+#define RESERVATIONS_RETRY_NS (60 * MK_S)
 #define RESERVATIONS_EXPANSION 4u /* characters that one decomposes into, at most */
 
 struct reservation_key {
