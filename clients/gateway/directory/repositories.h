@@ -1,6 +1,6 @@
 /* repositories.h - what the gateway remembers of its callers' repositories, so that most calls run
- * no git. repositories.json in the agent directory keeps the first commits, since finding them takes
- * seconds in a long history. */
+ * no git. repositories.json in the agent directory keeps the first commits, since finding them
+ * takes seconds in a long history. */
 #ifndef DOOR_DIRECTORY_REPOSITORIES_H
 #define DOOR_DIRECTORY_REPOSITORIES_H
 

@@ -7,7 +7,6 @@
 
 #include <mosaik/loop.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 #define REPOSITORY_DIGITS 8u
@@ -21,13 +20,12 @@ static bool repository_is_hash(const char *text)
 
 static void repository_add_root(json_t *io, const char *hash)
 {
-    char digits[REPOSITORY_DIGITS + 1] = "";
-    json_int_t root;
+    json_int_t root = 0;
 
     if (!repository_is_hash(hash) || json_array_size(io) == DOOR_REPOSITORY_ROOTS)
         return;
-    memcpy(digits, hash, REPOSITORY_DIGITS);
-    root = strtoll(digits, NULL, 16);
+    for (size_t i = 0; i < REPOSITORY_DIGITS; i++)
+        root = 16 * root + (hash[i] <= '9' ? hash[i] - '0' : hash[i] - 'a' + 10);
     for (size_t i = 0; i < json_array_size(io); i++) {
         if (json_integer_value(json_array_get(io, i)) == root)
             return;

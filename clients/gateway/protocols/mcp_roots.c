@@ -1,6 +1,6 @@
 /* mcp_roots.c - asks a client on this machine for its roots, and passes them to its connection.
  *
- * Only clients before MCP 2026-07-28 are asked. Later ones have no session in which to keep roots. */
+ * Only clients before MCP 2026-07-28 are asked. Later ones have no session to keep roots in. */
 #include "gateway/calls/connection.h"
 #include "gateway/protocols/rpc.h"
 

@@ -44,10 +44,12 @@ def worktree(main, name, *options):
 
 
 class Client(Door):
-    """With `roots` it offers them. Those that are None are never sent."""
+    """With `roots` it offers them. Those that are None are never sent. A gateway that it starts has another repository
+    in its environment, as after a git hook."""
 
     def __init__(self, team, name, place, roots=(), **more):
-        super().__init__(None, '--home', str(team.folder / name), '--directory', str(place), lingers=True, **more)
+        super().__init__(None, '--home', str(team.folder / name), '--directory', str(place), lingers=True,
+                         env=dict(os.environ, GIT_DIR=str(team.api / '.git')), **more)
         self.legacy, self.roots, self.asked = True, roots, 0
         self.rpc('initialize', protocolVersion='2025-11-25', capabilities={} if roots == () else {'roots': {'listChanged': True}})
         self.send({'jsonrpc': '2.0', 'method': 'notifications/initialized'})
