@@ -244,7 +244,7 @@ static void sessions_call(struct door_session *s, json_t *asked)
         memcpy(c->request.worker, DOOR_OWNER_WORKER, sizeof DOOR_OWNER_WORKER);
         c->request.worker_named = true;
     } else {
-        c->request.connection = &s->connection;
+        c->request.connection = s->client.connection;
     }
     mk_list_add_tail(&s->calls, &c->node);
     door_call(s->share->door, &c->request, web_get_text(asked, "tool"),

@@ -371,6 +371,23 @@ def remote(team):
         assert 'tags' not in shown(team, web.tool('post_task', text='From afar')['task'])
 
 
+def queued(team):
+    """a queued result names the commit of its call, and a queued post has the tag"""
+    later = worktree(team.web, 'later')
+    commit = git(later, 'rev-parse', 'HEAD')
+    with mandate(team, 'offline = true\n'), Client(team, 'bob', later) as bob:
+        task = bob.start()
+        with Client(team, 'bob', later, timeout=2) as hasty:
+            team.founder.stop()
+            posted = hasty.tool('post_task', text='From the train')
+            assert posted['queued']
+            assert hasty.tool('finish_task', task=task, result='Done')['queued']
+        git(later, 'commit', '--allow-empty', '-m', 'Later')
+        team.founder.start()
+        until(lambda: team.ann.value('tasks', task=task).get('state') == 'done', 'the delivery')
+        assert f' commit={commit} ' in shown(team, task)['result'] and shown(team, posted['task'])['tags'] == [team.tag]
+
+
 def main(folder):
     os.environ.update(GIT_CONFIG_GLOBAL=os.devnull)
     team = Team(folder)
@@ -381,7 +398,8 @@ def main(folder):
         team.ask('agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
         team.join('bob')
         team.ann = team.stack.enter_context(Client(team, 'ann', team.api))
-        return play([identity, twice, spellings, tags, imports, results, subagents, moving, roots, programs, hanging, remote], team, go_on=True)
+        return play([identity, twice, spellings, tags, imports, results, subagents, moving, roots, programs, hanging, remote, queued],
+                    team, go_on=True)
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
