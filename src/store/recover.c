@@ -71,15 +71,14 @@ static void recover_list_cb(void *arg, const char *name)
 {
     struct recovery *r = arg;
     uint32_t file = 0;
-    size_t n = strlen(name);
+    char path[32];
 
-    if (n != 10 || strcmp(name + 6, ".seg") != 0)
+    /* Each purge takes a new number, so there may be more than six digits. */
+    for (const char *c = name; *c >= '0' && *c <= '9'; c++)
+        file = 10 * file + (uint32_t)(*c - '0');
+    mk_slot_path(path, file);
+    if (strcmp(path + strlen("log/"), name) != 0)
         return;
-    for (int i = 0; i < 6; i++) {
-        if (name[i] < '0' || name[i] > '9')
-            return;
-        file = 10 * file + (uint32_t)(name[i] - '0');
-    }
     r->a = mk_realloc(r->a, (r->n + 1) * sizeof *r->a);
     r->a[r->n++] = (struct found){.file = file};
 }

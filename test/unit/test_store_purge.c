@@ -206,12 +206,32 @@ static void blanked_entries_are_never_recovered_as_live(void **state)
     world_free(w);
 }
 
+/* Each purge makes a new file, so the numbers outgrow six digits. */
+static void the_millionth_file_is_recovered(void **state)
+{
+    struct world *w = world_new(3);
+    struct node *n = boot(w);
+    struct mk_file *last;
+
+    (void)state;
+    model_begin();
+    bury_secret(w, n);
+    assert_int_equal(mk_file_open(n->env, &last, "log/999999.seg", MK_OPEN_CREATE), 0);
+    mk_file_close(last);
+    assert_int_equal(mk_dir_sync(n->env, "log"), 0);
+    n = crash(w, n, 3);
+    assert_int_equal(purge(w, n), 0);
+    assert_int_equal(files_with_secret(w, crash(w, n, 3)), 0);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_purge_survives_a_crash_at_any_step),
         cmocka_unit_test(a_full_disk_fails_the_purge_and_not_the_log),
         cmocka_unit_test(blanked_entries_are_never_recovered_as_live),
+        cmocka_unit_test(the_millionth_file_is_recovered),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
