@@ -147,9 +147,16 @@ static int erase_check_limits(const struct erase_plan *p)
 
 /* --- choosing the texts ----------------------------------------------------------------------- */
 
+/* A task that is neither here nor archived may be in the hosts' old archives. Any erasure then
+ * removes all of it from there, also what others wrote. */
+static bool erase_takes_whole_task(const struct erase_plan *p)
+{
+    return !p->on_board && board_archives(p->board);
+}
+
 static bool erase_permits(struct erase_plan *p, const struct board_slot *slot)
 {
-    if (erase_is_sender(p, &slot->by) ||
+    if ((erase_is_sender(p, &slot->by) && !erase_takes_whole_task(p)) ||
         (slot->of_task && p->on_board && erase_is_sender(p, &p->task.card.author)))
         return true;
     p->denied += !p->by_admin;
@@ -323,6 +330,9 @@ static int erase_run(struct erase_plan *p)
     if (erase_choose(p, traces, n_traces) != 0)
         return MK_EREFUSED;
     erased = (struct board_slots){(const void *)p->slots.p, p->slots.n / sizeof *erased.v};
+    if (p->denied > 0 && erase_takes_whole_task(p))
+        return mk_refuse(p->apply, "author: the task has left the board without a certified "
+                                   "record, so only an admin may erase it");
     if (erased.n == 0 && !statements)
         return mk_refuse(p->apply, "%s",
                          p->denied > 0 ? "author: only a text's writer and admins may erase it"

@@ -426,6 +426,30 @@ static void test_an_old_archive_does_not_bring_a_text_back(void **state)
     assert_int_equal(bed_place(&bed, &stated, sizeof stated).size, 0);
 }
 
+/* The hosts delete their old file of a task that has an erasure. */
+static void test_a_trace_gives_no_right_to_a_task_in_an_old_archive(void **state)
+{
+    struct mk_id task;
+
+    (void)state;
+    assert_true(bed_close(&bed));
+    bed = bed_open(SMALL_BOARD);
+    author = &bed.t->stranger;
+    hosts = bed.t->members;
+    task = post(TEXT("work"), false);
+    accepted(&hosts[1], Claim, claim, task);
+    accepted(&hosts[1], Done, done, task, 1, TEXT(SECRET));
+    accepted(&bed.t->operator_, Forget, forget, {&task, 1});
+    bed_begin_archive(&bed);
+    refused("author", erase_all(&hosts[1], task));
+    offer(&hosts[0], task);
+    assert_true(bed_place(&bed, &task, sizeof task).size > 0);
+    accepted(&bed.t->operator_, Appoint, appoint, {&hosts[2].peer, 1});
+    assert_int_equal(erase_all(&hosts[2], task), 0);
+    settle();
+    assert_true(segments_with_secret() == 0 && !state_has_secret());
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -442,6 +466,7 @@ int main(void)
         TEST(test_every_segment_that_had_the_task_is_replaced),
         TEST(test_only_a_quorum_with_the_same_named_file_replaces_a_segment),
         TEST(test_an_old_archive_does_not_bring_a_text_back),
+        TEST(test_a_trace_gives_no_right_to_a_task_in_an_old_archive),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
