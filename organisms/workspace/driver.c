@@ -63,7 +63,7 @@ static bool driver_read_chunks(struct mk_file_source *source, uint8_t *out, uint
 }
 
 /* False: this member lacks the segment's file. The file store fetches it, or reports that. */
-static bool driver_rewrite(struct mk_filestore *store, struct mk_buf *out,
+static bool driver_rewrite(struct mk_filestore *store, struct mk_buf *out, struct mk_buf *removed,
                            const struct workspace_segment *segment, struct workspace_rewrite job)
 {
     const struct mk_file_id id = {segment->file, segment->bytes};
@@ -76,7 +76,7 @@ static bool driver_rewrite(struct mk_filestore *store, struct mk_buf *out,
                                   mk_min(id.size - file.n, MK_FILE_PIECE_MAX)) == 0;
     hash = mk_hash(mk_buf_bytes(&file));
     whole = whole && mk_id_eq(&hash, &id.hash) &&
-            workspace_segment_rewrite(out, mk_buf_bytes(&file), job.first,
+            workspace_segment_rewrite(out, removed, mk_buf_bytes(&file), job.first,
                                       (struct workspace_targets){segment->erasing.v, job.count});
     mk_buf_done(&file);
     return whole;
@@ -118,7 +118,8 @@ static void driver_write(struct workspace_driver *d, struct mk_filestore *store,
     } else if (p->source.tag == workspace_source_Rewrite) {
         segment = workspace_get(s, WORKSPACE_MAIL_ARCHIVE, &p->source.u.rewrite.first, arena);
         mk_buf_clear(&d->segment);
-        if (segment == NULL || !driver_rewrite(store, &d->segment, segment, p->source.u.rewrite))
+        if (segment == NULL ||
+            !driver_rewrite(store, &d->segment, NULL, segment, p->source.u.rewrite))
             return;
         d->add.source = (struct mk_file_source){mk_buf_bytes(&d->segment)};
     }
@@ -163,16 +164,21 @@ static void driver_propose(struct workspace_driver *d, struct mk_filestore *stor
                            const struct workspace_segment *segment)
 {
     const struct workspace_rewrite job = {first, (uint32_t)segment->erasing.n};
-    struct mk_buf file = {0};
+    struct mk_buf file = {0}, removed = {0};
 
-    if (driver_rewrite(store, &file, segment, job)) {
+    if (driver_rewrite(store, &file, &removed, segment, job)) {
         const struct workspace_command c = {
             workspace_command_Rewritten,
-            .u.rewritten = {job, segment->file, mk_hash(mk_buf_bytes(&file)), (uint32_t)file.n}};
+            .u.rewritten = {job,
+                            segment->file,
+                            mk_hash(mk_buf_bytes(&file)),
+                            (uint32_t)file.n,
+                            {(const void *)removed.p, removed.n / sizeof(struct workspace_erase)}}};
 
         d->exec = (struct mk_exec){driver_reported_cb};
         d->reporting = mk_host_execute_value(d->host, &d->exec, &workspace_command_type, &c) == 0;
     }
+    mk_buf_done(&removed);
     mk_buf_done(&file);
 }
 

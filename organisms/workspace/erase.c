@@ -3,7 +3,7 @@
  * `apply` cannot read a stored segment. So the segment lists the erasure, each member computes the
  * file without that message, and the hash that they report becomes a pending file. For the same
  * reason the sender states the author of a message that has left the stream. The members erase it
- * only if that is true. */
+ * only if that is true, and nothing is certified or recorded before they have reported that. */
 #include "workspace/state.h"
 
 #include <internal/growth.h>
@@ -34,6 +34,11 @@ void workspace_expire_allowances(struct workspace_machine *w, struct mk_apply *a
     }
 }
 
+static bool erase_has_room_for_notice(const struct workspace_machine *w)
+{
+    return w->totals.mail_bytes < workspace_mail_cap(w).allowed + NOTICES_RESERVE;
+}
+
 static int erase_check_limits(const struct workspace_machine *w, struct mk_apply *a, bool own)
 {
     const struct workspace_allowance *used = coa_table_find(&w->allowances, mk_apply_sender(a));
@@ -50,7 +55,7 @@ static int erase_check_limits(const struct workspace_machine *w, struct mk_apply
                          "limit: an admin may erase %u messages of others a day, and all admins "
                          "%u; ask the author, or wait",
                          WORKSPACE_ERASED_OF_OTHERS, WORKSPACE_ERASED_BY_ADMINS);
-    if (w->totals.mail_bytes >= workspace_mail_cap(w).allowed + NOTICES_RESERVE)
+    if (!erase_has_room_for_notice(w))
         return mk_refuse(a, "full: the mail has no room for the notice; %s",
                          workspace_mail_cap(w).remedy);
     return 0;
@@ -132,7 +137,7 @@ static int erase_check_target(struct mk_apply *a, struct workspace_erase *io,
 }
 
 static void erase_from_segment(struct workspace_machine *w, struct mk_apply *a, uint64_t first,
-                               struct workspace_segment *segment, const struct workspace_erase *x)
+                               struct workspace_segment *segment, struct workspace_target target)
 {
     struct workspace_target *v;
 
@@ -144,28 +149,33 @@ static void erase_from_segment(struct workspace_machine *w, struct mk_apply *a, 
     v = mk_arena_take(mk_apply_arena(a), (segment->erasing.n + 1) * sizeof *v);
     for (size_t i = 0; i < segment->erasing.n; i++)
         v[i] = segment->erasing.v[i];
-    v[segment->erasing.n] = (struct workspace_target){x->index, x->author};
+    v[segment->erasing.n] = target;
     segment->erasing = (struct workspace_targets){v, segment->erasing.n + 1};
     mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &first, segment);
 }
 
-/* The new item certifies the erasure. Released gateways skip it, since it has no signature. */
+/* The notice certifies the erasure, or without room the next message does. Released gateways skip
+ * it, since it has no signature. */
 static void erase_record(struct workspace_machine *w, struct mk_apply *a,
-                         const struct workspace_erase *x)
+                         const struct workspace_erase *x, const struct mk_peer *by)
 {
-    const struct workspace_erased record = {*x, *mk_apply_sender(a), mk_apply_time_ms(a)};
+    const struct workspace_erased record = {*x, *by, mk_apply_time_ms(a)};
     const char *text =
         mk_arena_printf(mk_apply_arena(a), "Message %" PRIu64 " was erased.", x->index);
 
-    workspace_append_notice(w, a,
-                            &(struct workspace_letter){record.by, .sent_ms = record.at_ms,
-                                                       .act.body = mk_str_bytes(mk_str_of(text))});
+    if (erase_has_room_for_notice(w))
+        workspace_append_notice(
+            w, a,
+            &(struct workspace_letter){record.by, .sent_ms = record.at_ms,
+                                       .act.body = mk_str_bytes(mk_str_of(text))});
     mk_apply_append(a, WORKSPACE_ERASURES,
                     &(struct workspace_erasure){workspace_erasure_Message, .u.message = record});
 }
 
 int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct workspace_erase x)
 {
+    const struct mk_peer *sender = mk_apply_sender(a);
+    const bool is_stated = mk_stream_item_size(mk_apply_surfaces(a), WORKSPACE_MAIL, x.index) == 0;
     struct workspace_segment *segment;
     struct workspace_allowance *used;
     uint64_t first = 0;
@@ -176,14 +186,19 @@ int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct work
     segment = erase_find_segment(a, &first, x.index);
     if (erase_check_target(a, &x, segment) != 0 || erase_permit(w, a, &own, &x.author) != 0)
         return MK_EREFUSED;
-    used = coa_table_ensure(&w->allowances, &(struct workspace_allowance){*mk_apply_sender(a)});
+    /* The record has that index, or a later one if it waits for the members. */
+    mk_apply_answer(a, &mk_u64_type, &(uint64_t){society_next_seq(a, WORKSPACE_ERASURES)});
+    used = coa_table_ensure(&w->allowances, &(struct workspace_allowance){*sender});
     used->commands++;
     used->of_others += !own;
     workspace_wake_at(w, a, mk_apply_time_ms(a) + 1);
-    mk_stream_erase(a, WORKSPACE_MAIL, x.index);
+    if (!is_stated)
+        mk_stream_erase(a, WORKSPACE_MAIL, x.index);
     if (segment != NULL)
-        erase_from_segment(w, a, first, segment, &x);
-    erase_record(w, a, &x);
+        erase_from_segment(w, a, first, segment,
+                           (struct workspace_target){x.index, x.author, {is_stated, *sender}});
+    if (!is_stated)
+        erase_record(w, a, &x, sender);
     return 0;
 }
 
@@ -226,8 +241,8 @@ bool workspace_targets_match(struct workspace_targets targets, uint64_t index, s
     return false;
 }
 
-bool workspace_segment_rewrite(struct mk_buf *out, struct mk_bytes file, uint64_t first,
-                               struct workspace_targets targets)
+bool workspace_segment_rewrite(struct mk_buf *out, struct mk_buf *removed, struct mk_bytes file,
+                               uint64_t first, struct workspace_targets targets)
 {
     struct mk_arena arena = {0};
     const struct workspace_mail_items *items =
@@ -241,11 +256,16 @@ bool workspace_segment_rewrite(struct mk_buf *out, struct mk_bytes file, uint64_
             workspace_targets_match(targets, first + i, items->v[i])
                 ? mk_decode_in(&arena, &workspace_letter_type, items->v[i])
                 : NULL;
+        struct workspace_erase x;
 
-        if (letter != NULL && !workspace_letter_is_notice(letter))
-            workspace_segment_put_erased(out, first + i);
-        else
+        if (letter == NULL || workspace_letter_is_notice(letter)) {
             mk_encode(out, &mk_blob_type, &items->v[i]);
+            continue;
+        }
+        workspace_segment_put_erased(out, first + i);
+        x = workspace_erase_of(letter, first + i, &arena);
+        if (removed != NULL)
+            mk_buf_put(removed, &x, sizeof x);
     }
     mk_arena_done(&arena);
     return is_segment;
@@ -267,6 +287,20 @@ void workspace_segment_replace(struct mk_apply *a, struct workspace_rewrite job,
     mk_map_erase_history(a, WORKSPACE_MAIL_ARCHIVE); /* it is pending until the old file is gone */
 }
 
+static void erase_if_confirmed(struct workspace_machine *w, struct mk_apply *a,
+                               const struct workspace_target *target,
+                               struct workspace_erases removed)
+{
+    for (size_t i = 0; target->stated_by.some && i < removed.n; i++) {
+        if (removed.v[i].index != target->index ||
+            !mk_peer_eq(&removed.v[i].author, &target->author))
+            continue;
+        mk_stream_erase(a, WORKSPACE_MAIL, target->index);
+        erase_record(w, a, &removed.v[i], &target->stated_by.v);
+        return;
+    }
+}
+
 int workspace_rewritten(struct workspace_machine *w, struct mk_apply *a,
                         const struct workspace_rewritten *c, struct mk_bytes command)
 {
@@ -285,5 +319,7 @@ int workspace_rewritten(struct workspace_machine *w, struct mk_apply *a,
     mk_apply_set(a, WORKSPACE_MAIL_ARCHIVE, &c->job.first, segment);
     workspace_add_pending(w, a, &copy, c->bytes,
                           (struct workspace_source){workspace_source_Rewrite, .u.rewrite = c->job});
+    for (size_t i = 0; i < c->job.count; i++)
+        erase_if_confirmed(w, a, &segment->erasing.v[i], c->removed);
     return 0;
 }

@@ -154,7 +154,7 @@ static int machine_dispatch(struct mk_machine *m, struct mk_apply *a, struct mk_
     case workspace_command_Adopt:
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_adopt(w, a, &c->u.adopt, command));
     case workspace_command_Erase:
-        return machine_answer(a, WORKSPACE_ERASURES, workspace_erase(w, a, c->u.erase));
+        return workspace_erase(w, a, c->u.erase);
     case workspace_command_Rewritten:
         return machine_answer(a, WORKSPACE_MAIL_ARCHIVE,
                               workspace_rewritten(w, a, &c->u.rewritten, command));

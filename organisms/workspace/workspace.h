@@ -136,7 +136,8 @@ MK_STRUCT_DECLARE(workspace_pending, WORKSPACE_PENDING_TABLE)
 /** A message that is to leave a stored segment, if it has that author. */
 #define WORKSPACE_TARGET_TABLE(F, S) \
     F(S, mk_u64, index)              \
-    F(S, mk_peer, author)
+    F(S, mk_peer, author)            \
+    F(S, mk_opt_peer, stated_by) /* the sender, if the machine could not verify the author */
 MK_STRUCT_DECLARE(workspace_target, WORKSPACE_TARGET_TABLE)
 #define WORKSPACE_ERASING_MAX 256u
 MK_SEQ_DECLARE(workspace_targets, workspace_target)
@@ -163,6 +164,7 @@ MK_SEQ_DECLARE(workspace_mail_items, mk_blob)
     F(S, mk_u64, seq) /* of the same act in the author's own stream */ \
     F(S, mk_id, act)  /* its hash */
 MK_STRUCT_DECLARE(workspace_erase, WORKSPACE_ERASE_TABLE)
+MK_SEQ_DECLARE(workspace_erases, workspace_erase)
 #define WORKSPACE_ERASED_TABLE(F, S) \
     F(S, workspace_erase, message)   \
     F(S, mk_peer, by)                \
@@ -261,7 +263,8 @@ MK_STRUCT_DECLARE(workspace_adopt, WORKSPACE_ADOPT_TABLE)
     F(S, workspace_rewrite, job)        \
     F(S, mk_id, old)                    \
     F(S, mk_id, file)                   \
-    F(S, mk_u32, bytes)
+    F(S, mk_u32, bytes)                 \
+    F(S, workspace_erases, removed) /* the messages that it lacks and `old` has */
 MK_STRUCT_DECLARE(workspace_rewritten, WORKSPACE_REWRITTEN_TABLE)
 
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the

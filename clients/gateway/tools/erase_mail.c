@@ -177,7 +177,8 @@ static void messages_list(struct door_call *c)
 
 const struct door_tool door_message_texts = {"message_texts", messages_list};
 
-/* One host's answer is believed once the certified stream has the record. */
+/* One host's answer is believed once the certified stream has the record. That of a message which
+ * has left the hosts' stream follows once they have found it in its segment. */
 static void messages_await(struct door_call *c, uint64_t index)
 {
     struct door_surface *erasures = door_workspace(c->door, WORKSPACE_ERASURES);
@@ -186,11 +187,10 @@ static void messages_await(struct door_call *c, uint64_t index)
 
     if (door_erase_has_failed(c, erasures->component) || !door_workspace_shows(c, erasures, &at))
         return;
-    if (door_decode(&e, erasures, &workspace_surfaces[WORKSPACE_ERASURES], at, &c->arena) &&
-        e.tag == workspace_erasure_Message && e.u.message.message.index == index)
-        c->result = json_pack("{s:i}", "erased", 1);
-    else
-        door_fail(c, "unreachable", "a host claims an erasure that its committee has not recorded");
+    for (; c->result == NULL && at <= mk_archive_status(erasures->archive)->last; at++)
+        if (door_decode(&e, erasures, &workspace_surfaces[WORKSPACE_ERASURES], at, &c->arena) &&
+            e.tag == workspace_erasure_Message && e.u.message.message.index == index)
+            c->result = json_pack("{s:i}", "erased", 1);
 }
 
 static void messages_erase(struct door_call *c)

@@ -479,12 +479,13 @@ static void test_a_stored_segment_is_replaced_once_a_quorum_has_the_copy(void **
     post_until_refused(0);
     store_segments(1);
     before = first_file();
-    assert_true(workspace_segment_rewrite(&copy, before, 1, (struct workspace_targets){&wrong, 1}));
+    assert_true(
+        workspace_segment_rewrite(&copy, NULL, before, 1, (struct workspace_targets){&wrong, 1}));
     assert_true(mk_bytes_eq(mk_buf_bytes(&copy), before));
     assert_int_equal(erase(BOB, 1, BOB), 0);
     old = first_segment();
     mk_buf_clear(&copy);
-    assert_true(workspace_segment_rewrite(&copy, before, 1, old.erasing));
+    assert_true(workspace_segment_rewrite(&copy, NULL, before, 1, old.erasing));
     assert_true(mk_bytes_eq(mk_buf_bytes(&copy), first_file()));
     c.u.rewritten = (struct workspace_rewritten){
         {1, 1}, old.file, mk_hash(mk_buf_bytes(&copy)), (uint32_t)copy.n};
@@ -497,6 +498,107 @@ static void test_a_stored_segment_is_replaced_once_a_quorum_has_the_copy(void **
     old = first_segment();
     assert_true(mk_id_eq(&old.file, &c.u.rewritten.file) && !old.replacing);
     assert_true(old.erasing.n == 1 && old.erasing.v[0].index == 2);
+}
+
+/* Without the twins' snapshot after each command, which is slow for a full stream. */
+static void send_quickly(const struct mk_key *sender, struct workspace_command c)
+{
+    struct mk_arena a = {0};
+    const struct mk_logged logged = {
+        mk_logged_Execute,
+        .u.execute = {sender->peer, ++t->number, 1, mk_encode_in(&a, &workspace_command_type, &c)}};
+    struct mk_buf entry = {0};
+    struct mk_applied applied;
+
+    mk_buf_put_u8(&entry, 0);
+    mk_encode(&entry, &mk_logged_type, &logged);
+    mk_state_apply(t->plain, ++t->index, mk_buf_bytes(&entry), &applied);
+    mk_state_apply(t->restored, t->index, mk_buf_bytes(&entry), &applied);
+    mk_buf_done(&entry);
+    mk_arena_done(&a);
+}
+
+/* Returns the file of its segment. */
+static struct mk_bytes push_first_message_out(void)
+{
+    static const uint8_t body[16000];
+    struct mk_bytes first = {0};
+
+    for (uint64_t seq = 2; mk_stream_item_size(twins_surfaces(t), WORKSPACE_MAIL, 1) > 0; seq++) {
+        const struct workspace_segment *next =
+            get(WORKSPACE_MAIL_ARCHIVE, &(uint64_t){machine()->storage.archived + 1});
+        struct workspace_command c = letter(BOB, seq);
+
+        if (next != NULL && first.n == 0)
+            first = first_file();
+        for (unsigned i = 0; next != NULL && i < 2; i++) {
+            const struct workspace_report r = report_of((struct workspace_copy){next->file});
+
+            send_quickly(HOST(i),
+                         (struct workspace_command){workspace_command_Have, .u.have = {{&r, 1}}});
+        }
+        c.u.post.act.body = MK_BYTES(body, sizeof body);
+        mk_sign_value(&workspace_letter_type, &c.u.post, WORKSPACE_LETTER_TAG,
+                      &t->example.start.deployment, BOB);
+        send_quickly(BOB, c);
+        assert_int_equal(mk_surface_index(twins_surfaces(t), WORKSPACE_MAIL), seq);
+    }
+    return first;
+}
+
+static void replace_first_segment(struct mk_bytes before)
+{
+    const struct workspace_segment old = first_segment();
+    struct workspace_command c = {workspace_command_Rewritten};
+    struct mk_buf copy = {0}, removed = {0};
+
+    assert_true(workspace_segment_rewrite(&copy, &removed, before, 1, old.erasing));
+    c.u.rewritten = (struct workspace_rewritten){
+        {1, (uint32_t)old.erasing.n},
+        old.file,
+        mk_hash(mk_buf_bytes(&copy)),
+        (uint32_t)copy.n,
+        {(const void *)removed.p, removed.n / sizeof(struct workspace_erase)}};
+    assert_int_equal(send_as(HOST(0), c), 0);
+    store((struct workspace_copy){c.u.rewritten.file});
+    assert_int_equal(first_segment().erasing.n, 0);
+    mk_buf_done(&removed);
+    mk_buf_done(&copy);
+}
+
+/* What readers are told: they drop the items that the head certifies as erased. */
+static bool mail_has_erasure(void)
+{
+    struct mk_head head;
+
+    mk_surface_head(mk_state_surface(t->plain, WORKSPACE_MAIL), &head, &MK_ZERO_ID, 1, 0);
+    return !mk_id_is_zero(&head.state);
+}
+
+static void test_a_stated_author_counts_once_the_members_confirm_it(void **state)
+{
+    const struct workspace_erasure *record;
+    struct mk_bytes before, item;
+    uint64_t last;
+
+    (void)state;
+    open_society(ORGANISM);
+    assert_int_equal(send_as(BOB, letter(BOB, 1)), 0);
+    before = push_first_message_out();
+    last = mk_surface_index(twins_surfaces(t), WORKSPACE_MAIL);
+    assert_int_equal(erase(ALICE, 1, ALICE), 0);
+    replace_first_segment(before);
+    assert_false(mail_has_erasure());
+    assert_int_equal(mk_surface_index(twins_surfaces(t), WORKSPACE_MAIL), last);
+    assert_int_equal(erase(ALICE, 1, ALICE) | erase(BOB, 1, BOB), 0);
+    replace_first_segment(before);
+    assert_true(mail_has_erasure());
+    assert_int_equal(mk_surface_index(twins_surfaces(t), WORKSPACE_MAIL), last + 1);
+    assert_int_equal(mk_surface_index(twins_surfaces(t), WORKSPACE_ERASURES), 1);
+    assert_int_equal(mk_stream_get(twins_surfaces(t), WORKSPACE_ERASURES, 1, &item), 0);
+    record = mk_decode_in(&arena, &workspace_erasure_type, item);
+    assert_true(mk_peer_eq(&record->u.message.by, &BOB->peer));
+    assert_int_equal(record->u.message.message.seq, 1); /* the members read it, so none is forged */
 }
 
 static void test_an_admin_erases_few_messages_of_others_a_day(void **state)
@@ -535,6 +637,7 @@ int main(void)
         CASE(test_repeats_are_refused_with_few_digests),
         CASE(test_an_erased_message_is_in_no_new_segment),
         CASE(test_a_stored_segment_is_replaced_once_a_quorum_has_the_copy),
+        CASE(test_a_stated_author_counts_once_the_members_confirm_it),
         CASE(test_an_admin_erases_few_messages_of_others_a_day),
     };
 
