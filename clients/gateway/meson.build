@@ -56,7 +56,7 @@ organisms_generated += custom_target(output: 'door_files.c', input: 'tools.json'
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
 organisms_src += files('tools/page_filter.c', 'tools/page_mail.c', 'tools/page_notes.c', 'tools/page_task.c')
 organisms_src += files('calls/stored.c', 'commands/queue.c', 'directory/queue_files.c', 'tools/queue/admission.c',
-  'tools/queue/arrival.c', 'tools/queue/delivery.c', 'tools/queue/intake.c', 'tools/queue/report.c')
+  'tools/queue/arrival.c', 'tools/queue/delivery.c', 'tools/queue/intake.c', 'tools/queue/owner.c', 'tools/queue/report.c')
 organisms_heavy += {'gateway_queue': files('test/live_queue.py'), 'gateway_queue_seeded': files('test/live_queue_seeded.py')}
 # The owners' page shares two files with the operators'.
 organisms_generated += custom_target(output: 'door_page_files.c',

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import json
 import os
+import pathlib
 import pty
 import signal
 import subprocess
@@ -16,7 +17,7 @@ from door_bed import PERSON
 from program import PROGRAM, run
 from queue_bed import client, crash_gateway, drained, entries, files_with, news, set_mandate
 from tap import PATIENCE, play, until
-from team_bed import running_team
+from team_bed import Team
 
 from coalition import aio
 
@@ -55,11 +56,11 @@ def history(task):
 
 
 def titles(text):
-    return [row['untrusted']['title'] for row in ann.tool('tasks', state='all')['items']].count(text)
+    return [row['untrusted']['title'] for row in ann.tool('tasks')['items']].count(text)
 
 
 def messages():
-    return [row['untrusted'] for row in news(ann) if row['news'] == 'mail']
+    return [row['untrusted'] for row in news(ann) if row['news'] == 'mail' and row['from'] == 'bob']
 
 
 def told(team, *options):
@@ -211,10 +212,13 @@ def erased(team):
 
 
 def mandate(team):
-    """the mandate is charged when queueing, `confirm` needs its person, and a dropped change is never sent"""
+    """the mandate is charged only for what is stored, `confirm` needs its person, and a dropped change is never sent"""
     team.join('cat')
     set_mandate(team, 'cat', post_task='2/h', say='confirm 9/h')
     with outage(team), client(team, 'cat', 1) as cat:
+        (team.folder / 'cat/queue').write_text('A file, so nothing can be stored')
+        assert 'retry_s' in cat.fails('refused', 'post_task', text='Unstored')
+        (team.folder / 'cat/queue').unlink()
         dropped = queued(cat, 'post_task', text='Dropped')['change']
         answer = json.loads(team.does('agent', 'do', 'cat', 'post_task', 'Kept', '--json'))
         assert answer['queued'] is True, answer
@@ -318,6 +322,28 @@ def weeks_later(team):
     assert messages() == ['Said late']
 
 
+def archived(team):
+    """changes whose outcome was lost are not repeated once their task is archived, and a new note still arrives"""
+    with outage(team) as bob:
+        task = queued(bob, 'post_task', text='Archived')['task']
+        queued(bob, 'update_task', task=task, note='Early')
+        queued(bob, 'update_task', task=task, note='Late')
+    saved = entries(team, 'bob')
+    list(saved)[-1].unlink()
+    deliver(team)
+    team.does('agent', 'stop', 'bob')
+    ann.tool('review_task', task=task, verdict='cancel')
+    issues = [{'id': f'old-{i}', 'title': f'Old {i}', 'status': 'closed'} for i in range(700)]
+    (team.folder / 'old.jsonl').write_text(''.join(json.dumps(issue) + '\n' for issue in issues))
+    team.does('agent', 'import', 'ann', 'old.jsonl', '--yes')
+    until(lambda: 'archived' in ann.tool('tasks', task=task), 'the archive')
+    for path, entry in saved.items():
+        path.write_text(json.dumps(entry))
+    deliver(team)
+    assert not entries(team, 'bob') and [text for cause, text in history(task) if cause == 'note'] == ['Early', 'Late']
+    assert ann.tool('tasks', query='Archived')['total'] == 1
+
+
 def removal(team):
     """what a removed member queued is not applied, also after it is admitted again, until its owner retries it"""
     with outage(team) as bob:
@@ -335,7 +361,8 @@ def removal(team):
         change = queued(bob, 'say', text='Never')['change']
     team.does('society', 'remove', 'team', 'bob')
     deliver(team)
-    assert 'removed' in listed(team)[change]['why'] and not messages()
+    assert 'removed' in listed(team)[change]['why'], listed(team)
+    assert not messages()
 
 
 def shift(seconds):
@@ -345,12 +372,14 @@ def shift(seconds):
 
 
 ahead = 0
-with tempfile.TemporaryDirectory() as clock:
-    os.environ.update(clock_variables(f'{clock}/clock'))
-    with running_team() as society:
+with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
+    os.environ.update(clock_variables(f'{temporary}/clock'))
+    society = Team(pathlib.Path(temporary), board='results_mib = 8\n')  # it archives all but about 256 ended tasks
+    with society.stack:
+        society.founder.says('ready')
         society.ask('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
-            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, python, bounds, weeks_later, removal], society, go_on=True)
+            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, python, bounds, weeks_later, archived, removal], society, go_on=True)
 sys.exit(1 if failed else 0)

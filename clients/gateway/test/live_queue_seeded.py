@@ -10,6 +10,7 @@ import collections
 import contextlib
 import dataclasses
 import itertools
+import json
 import os
 import random
 import re
@@ -88,19 +89,27 @@ class Agent:
         return [(by_id[entry['change']], entry) for entry in entries(self.world.team, self.name).values()
                 if is_open(entry) and 'record' not in entry]
 
-    def crash_while_sending(self):
-        """Kills the gateway just after it has noted that it sends an entry, so that the outcome is lost."""
-        team, deadline = self.world.team, time.monotonic() + PATIENCE
-        pid = door_pid(team.folder / self.name)
-        targets = {entry['change'] for _, entry in self.unsent()[self.world.random.randrange(2):]}
-        while queue := [entry for entry in entries(team, self.name).values() if is_open(entry) and entry['change'] in targets]:
-            if 'record' in queue[0]:
-                crash_gateway(team, self.name, pid)
-                self.world.counts['gateways killed while sending'] += 1
-                self.door.value('overview')
-                return
+    def deliver_and_crash(self):
+        """Wakes the gateway, and kills it either as it sends an entry, or before its deletions have reached the disk."""
+        team, pid, deadline = self.world.team, self.sleeper, time.monotonic() + PATIENCE
+        early = self.world.random.random() < 0.5
+        targets, sent = {entry['change'] for _, entry in self.unsent()[self.world.random.randrange(2):]}, {}
+        self.wake()
+        while queue := {path: entry for path, entry in entries(team, self.name).items() if is_open(entry) and entry['change'] in targets}:
+            sent |= {path: entry for path, entry in queue.items() if 'record' in entry}
+            if sent and early:
+                break
             assert time.monotonic() < deadline, queue
             time.sleep(0.001)
+        if sent:
+            self.sleep()
+            for path, entry in sent.items():
+                if not path.exists():
+                    path.write_text(json.dumps(entry))
+            crash_gateway(team, self.name, pid)
+            self.sleeper = None
+            self.world.counts['outcomes lost'] += len(sent)
+            self.door.value('overview')
 
 
 def process_state(pid):
@@ -189,8 +198,7 @@ class World:
         else:
             self.interfere(sleeper)
         for agent in (*others, sleeper):
-            agent.wake()
-            agent.crash_while_sending()
+            agent.deliver_and_crash()
             if agent in self.members:
                 agent.work()
         for agent in self.agents:
@@ -259,7 +267,7 @@ class World:
         for agent in self.agents:
             self.check_agent(agent, places, noted)
         note(', '.join(f'{what}: {n}' for what, n in sorted(self.counts.items())))
-        assert self.counts['arrived'] and self.counts['undelivered'] and self.counts['gateways killed while sending']
+        assert self.counts['arrived'] and self.counts['undelivered'] and self.counts['outcomes lost']
 
 
 def case(seed):

@@ -4,7 +4,8 @@
  *   intake.c     turning a call into an entry (directory/queue_files.h)
  *   delivery.c   running the oldest entry until it has an outcome
  *   arrival.c    the checks before each attempt: membership, earlier attempts, versions
- *   report.c     what the agent sees of its entries, and the owner's tools
+ *   report.c     what the agent sees of its entries
+ *   owner.c      dropping and retrying them
  *
  * An entry is delivered by the step of its own tool. All commands for one entry have the same
  * nonce, including the note that a conflict becomes, so the board applies at most one of them. That
@@ -47,6 +48,8 @@ struct door_queue {
 void door_queue_add(struct door_call *c);
 /** If the call repeats an open entry's idempotency key, ends it and returns true. */
 bool door_queue_repeats(struct door_call *c);
+/** The entry with that id, or NULL; lent. */
+json_t *door_queue_find(const struct door *d, struct mk_str change);
 /** Is `name` a short or whole id of the entry's task? */
 bool door_queue_is_about(const json_t *entry, struct mk_str name);
 /** In an entry's arguments, replaces each name of the task that `post` creates by `id`. */

@@ -1,16 +1,13 @@
-/* report.c - what the agent sees of its queued changes, and the owner's tools (queue.h). */
-#include "gateway/calls/acts.h"
+/* report.c - what the agent sees of its queued changes (queue.h). */
 #include "gateway/calls/names.h"
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
-
-#include <string.h>
 
 #define REPORT_ROWS 10u
 #define REPORT_EXCERPT 80u /* characters of a text in a list */
 #define REPORT_TEXT 2000u  /* and beside its task */
 
-static json_t *report_find(const struct door *d, struct mk_str change)
+json_t *door_queue_find(const struct door *d, struct mk_str change)
 {
     const json_t *entries = door_queue_entries(d);
 
@@ -52,7 +49,7 @@ void door_queue_news(struct door_call *c, json_t *io_rows, size_t limit)
 void door_queue_news_delivered(struct door *d, const json_t *rows)
 {
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        json_t *entry = report_find(d, web_get_str(json_array_get(rows, i), "change"));
+        json_t *entry = door_queue_find(d, web_get_str(json_array_get(rows, i), "change"));
 
         if (entry == NULL || (web_is(entry, "state", "noted") && door_queue_forget(d, entry)))
             continue;
@@ -155,7 +152,7 @@ static json_t *report_post(struct door_call *c, const json_t *entry)
 bool door_queue_show_entry(struct door_call *c)
 {
     const struct mk_str name = mk_str_trim(web_get_str(c->arguments, "task"));
-    const json_t *entries = door_queue_entries(c->door), *entry = report_find(c->door, name);
+    const json_t *entries = door_queue_entries(c->door), *entry = door_queue_find(c->door, name);
 
     if (entry != NULL)
         c->result = door_queue_row(entry, SIZE_MAX);
@@ -168,75 +165,3 @@ bool door_queue_show_entry(struct door_call *c)
     c->answered_locally = c->result != NULL;
     return c->answered_locally;
 }
-
-/* --- the owner's tools, which tools.json omits ------------------------------------------------ */
-
-static bool report_drop(struct door_call *c, json_t *entry)
-{
-    json_t *outcome;
-
-    if (!door_queue_forget(c->door, entry))
-        return door_fail(c, "refused", "%s/" DOOR_QUEUE_FOLDER "/%s cannot be deleted",
-                         c->door->home.path, web_get_text(entry, "file"));
-    if (!door_queue_is_open(entry))
-        return true;
-    if (web_has(entry, "record"))
-        json_object_set_new(entry, "may_have_arrived", json_true());
-    outcome = door_schema_error(c->door->schema, "consent", "the owner dropped the queued change");
-    door_act_conclude(c->door, json_object_get(entry, "act"), outcome);
-    json_decref(outcome);
-    return true;
-}
-
-/* It keeps its place, its nonce and what was noted about earlier attempts. */
-static bool report_retry(struct door_call *c, json_t *entry)
-{
-    static const char *const stale[] = {"error", "told", "may_have_arrived", "closed_ms"};
-    json_t *retried = json_copy(entry);
-    struct mk_fault fault;
-    bool stored;
-
-    for (size_t i = 0; i < MK_COUNT(stale); i++)
-        json_object_del(retried, stale[i]);
-    json_object_set_new(retried, "state", json_string("waiting"));
-    json_object_update_new(retried, door_queue_membership(c->door));
-    stored = door_queue_store(c->door, retried, &fault);
-    if (stored) {
-        json_object_clear(entry);
-        json_object_update(entry, retried);
-        door_queue_hurry(c->door);
-    }
-    json_decref(retried);
-    return stored || door_fail_storage(c, fault.text);
-}
-
-static bool report_may_retry(const json_t *entry)
-{
-    return web_is(entry, "state", "undelivered") && web_has(entry, "arguments") &&
-           web_has(entry, "act") && !web_has(entry, "noted");
-}
-
-/* {changes: ids} gives {items}: the rows of those that it has dropped or queued again. */
-static void report_decide(struct door_call *c)
-{
-    const json_t *changes = json_object_get(c->arguments, "changes");
-    json_t *items = json_array();
-
-    for (size_t i = 0; c->result == NULL && i < json_array_size(changes); i++) {
-        json_t *entry = json_incref(report_find(c->door, web_str(json_array_get(changes, i))));
-
-        if (entry != NULL &&
-            (c->tool == &door_queue_drop ? report_drop(c, entry)
-                                         : report_may_retry(entry) && report_retry(c, entry)))
-            json_array_append_new(items, json_pack("{s:O,s:O*}", "change",
-                                                   json_array_get(changes, i), "may_have_arrived",
-                                                   json_object_get(entry, "may_have_arrived")));
-        json_decref(entry);
-    }
-    if (c->result == NULL)
-        c->result = json_pack("{s:O}", "items", items);
-    json_decref(items);
-}
-
-const struct door_tool door_queue_drop = {"queue_drop", report_decide};
-const struct door_tool door_queue_retry = {"queue_retry", report_decide};
