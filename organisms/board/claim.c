@@ -150,8 +150,9 @@ static int claim_best(struct board_machine *b, struct mk_apply *a, struct board_
         struct mk_id id;
 
         if (card == NULL) {
-            *ret = (struct board_receipt){board_receipt_Missed,
-                                          .u.missed = board_offers_count(b, s, &c->match).counts};
+            *ret = (struct board_receipt){
+                board_receipt_Missed,
+                .u.missed = board_offers_count(b, s, mk_apply_sender(a), &c->match).counts};
             return 0;
         }
         id = card->id;
@@ -194,7 +195,7 @@ void board_claim_ready(const struct board_machine *b, const struct mk_surfaces *
     struct board_ready ready = {.counts.ready = true};
 
     if (board_offers_best(b, s, &q->peer, &q->match) == NULL)
-        ready = board_offers_count(b, s, &q->match);
+        ready = board_offers_count(b, s, &q->peer, &q->match);
     ready.traces = mk_surface_index(s, BOARD_TRACES);
     ready.paused = board_pause_ms(b, &q->peer) > 0;
     mk_encode(answer, &board_ready_type, &ready);

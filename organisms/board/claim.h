@@ -11,16 +11,17 @@
 #define BOARD_MISSES_MAX 1024u /* and without one */
 #define BOARD_CLAIM_RECORDS_MAX 16u
 
-/** The tasks that are not offered, whatever their tags. */
-#define BOARD_COUNTS_TABLE(F, S)                                                        \
-    F(S, mk_bool, ready) /* a matching task is ready; the counts are then 0 */          \
-    F(S, mk_u32, blocked)                                                               \
-    F(S, mk_u32, held)                                                                  \
-    F(S, mk_u32, review)                                                                \
-    F(S, mk_u32, restricted) /* ready, but assigned or with open subtasks */            \
-    F(S, mk_u32, held_back)  /* of all that are neither done nor cancelled */           \
-    F(S, mk_u32, withheld)   /* those of `blocked` that have no blocker of their own */ \
-    F(S, mk_u32, elsewhere)  /* ready, but for another repository */
+/** The tasks that are not offered. Only the last two fields depend on the peer and the tags. */
+#define BOARD_COUNTS_TABLE(F, S)                                                                   \
+    F(S, mk_bool, ready) /* a matching task is ready; the counts are then 0 */                     \
+    F(S, mk_u32, blocked)                                                                          \
+    F(S, mk_u32, held)                                                                             \
+    F(S, mk_u32, review)                                                                           \
+    F(S, mk_u32, restricted)            /* ready, but assigned or with open subtasks */            \
+    F(S, mk_u32, held_back)             /* of all that are neither done nor cancelled */           \
+    F(S, mk_u32, withheld)              /* those of `blocked` that have no blocker of their own */ \
+    F(S, mk_u32, elsewhere)             /* that the peer could get in another repository */        \
+    F(S, mk_opt_id, assigned_elsewhere) /* the oldest of those that is assigned to it */
 MK_STRUCT_DECLARE(board_counts, BOARD_COUNTS_TABLE)
 
 /** The answer to the query Ready. */

@@ -279,20 +279,46 @@ static inline struct board_brief listing_brief(const struct board_copy *c, size_
     return brief;
 }
 
-struct board_counts board_copy_count(const struct board_copy *c, struct mk_str repository)
+static bool listing_has(struct mk_ids ids, const struct mk_id *id)
 {
-    struct board_counts n = {0};
+    for (size_t i = 0; i < ids.n; i++)
+        if (mk_id_eq(&ids.v[i], id))
+            return true;
+    return false;
+}
+
+static void listing_count_elsewhere(const struct board_copy *c, struct board_counts *io,
+                                    const struct board_card *card, bool restricted,
+                                    const struct mk_peer *peer)
+{
+    const struct board_detail detail =
+        restricted ? board_copy_detail(c, &card->id) : (struct board_detail){0};
+
+    if (!board_is_offered(&detail, peer))
+        return;
+    io->elsewhere++;
+    if (detail.assignee.some && !io->assigned_elsewhere.some)
+        io->assigned_elsewhere = (struct mk_opt_id){true, card->id};
+}
+
+struct board_counts board_copy_count(const struct board_copy *c, const struct board_wanted *q,
+                                     struct mk_ids held_back)
+{
+    struct board_counts n = {.held_back = (uint32_t)held_back.n};
 
     for (size_t i = 0; i < c->n; i++) {
+        const struct board_card *card = &c->cards[i];
         const struct board_brief b = listing_brief(c, i);
 
         n.blocked += b.stage == board_stage_Blocked;
-        n.withheld += b.stage == board_stage_Blocked && c->cards[i].stage.tag != b.stage;
+        n.withheld += b.stage == board_stage_Blocked && card->stage.tag != b.stage;
         n.held += b.stage == board_stage_Held;
         n.review += b.stage == board_stage_Submitted;
         n.restricted += b.stage == board_stage_Open && b.restricted;
-        n.elsewhere +=
-            b.stage == board_stage_Open && !board_is_for_repository(c->cards[i].tags, repository);
+        if (b.stage == board_stage_Open &&
+            !board_is_for_repository(card->tags, q->match.repository) &&
+            board_has_any_tag(card, q->match.tags) && !listing_has(held_back, &card->id))
+            listing_count_elsewhere(c, &n, card, b.restricted, &q->peer);
     }
     return n;
 }
@@ -446,14 +472,6 @@ bool board_prefers(const struct board_choice *x, const struct board_choice *y)
     if (x->assigned != y->assigned)
         return x->assigned;
     return x->tried != y->tried ? y->tried : board_precedes(&x->rank, &y->rank);
-}
-
-static bool listing_has(struct mk_ids ids, const struct mk_id *id)
-{
-    for (size_t i = 0; i < ids.n; i++)
-        if (mk_id_eq(&ids.v[i], id))
-            return true;
-    return false;
 }
 
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_wanted *q,

@@ -130,8 +130,9 @@ int board_copy_older(const struct board_copy *c, const struct board_card **io,
  * the nearest stands for the oldest, so that a crowd spreads out. */
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_wanted *q,
                                          struct mk_ids except, bool spread, uint64_t half_life);
-/** The counts of the query Ready, without `held_back`. */
-struct board_counts board_copy_count(const struct board_copy *c, struct mk_str repository);
+/** The counts of the query Ready. */
+struct board_counts board_copy_count(const struct board_copy *c, const struct board_wanted *q,
+                                     struct mk_ids held_back);
 
 struct board_filter {
     unsigned stages;                       /* a set of BOARD_STAGE() */

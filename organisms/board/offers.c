@@ -434,6 +434,11 @@ static bool offers_is_ready(const struct board_offer *o, uint64_t now_ms)
     return o->stage == board_stage_Open || (o->stage == board_stage_Held && o->until_ms <= now_ms);
 }
 
+static bool offers_is_for(const struct board_offer *o, const struct mk_peer *peer)
+{
+    return !o->has_children && (!o->assigned || mk_peer_eq(&o->assignee, peer));
+}
+
 static bool offers_has_tag(const struct offers_search *q, const struct board_offer *o)
 {
     for (size_t i = 0; i < q->match->tags.n; i++)
@@ -482,10 +487,9 @@ const struct board_card *board_offers_best(const struct board_machine *b,
         struct board_offer *o = &b->offers.v[i];
         const struct board_card *card;
 
-        if (!offers_is_ready(o, b->progress.now_ms) || o->has_children ||
+        if (!offers_is_ready(o, b->progress.now_ms) || !offers_is_for(o, peer) ||
             (best != NULL && o->priority > best_choice.tier) || !offers_has_tag(&q, o) ||
-            offers_is_elsewhere(&q, o) || offers_is_withheld(b, s, o) ||
-            (o->assigned && !mk_peer_eq(&o->assignee, peer)))
+            offers_is_elsewhere(&q, o) || offers_is_withheld(b, s, o))
             continue;
         choice = offers_bound(b, o, peer);
         if ((best != NULL && !board_prefers(&choice, &best_choice)) || offers_is_held_back(&q, o))
@@ -503,7 +507,7 @@ const struct board_card *board_offers_best(const struct board_machine *b,
 }
 
 struct board_ready board_offers_count(const struct board_machine *b, const struct mk_surfaces *s,
-                                      const struct board_match *match)
+                                      const struct mk_peer *peer, const struct board_match *match)
 {
     const uint64_t now_ms = b->progress.now_ms;
     struct board_ready all = {0};
@@ -519,11 +523,16 @@ struct board_ready board_offers_count(const struct board_machine *b, const struc
 
         all.counts.blocked += o->stage == board_stage_Blocked || withheld;
         all.counts.withheld += withheld;
-        all.counts.elsewhere += ready && offers_is_elsewhere(&q, o);
         all.counts.held += held;
         all.counts.review += o->stage == board_stage_Submitted;
         all.counts.restricted += ready && (o->assigned || o->has_children);
         all.counts.held_back += o->stage != board_stage_Cancelled && offers_is_held_back(&q, o);
+        if (ready && offers_is_elsewhere(&q, o) && offers_is_for(o, peer) &&
+            offers_has_tag(&q, o) && !offers_is_held_back(&q, o)) {
+            all.counts.elsewhere++;
+            if (o->assigned && !all.counts.assigned_elsewhere.some)
+                all.counts.assigned_elsewhere = (struct mk_opt_id){true, o->id};
+        }
         if (held && (all.lapse_ms == 0 || o->until_ms - now_ms < all.lapse_ms))
             all.lapse_ms = o->until_ms - now_ms;
     }

@@ -263,7 +263,7 @@ const struct board_card *board_offers_best(const struct board_machine *b,
                                            const struct board_match *match);
 /** The answer to the query Ready if there is none, without `traces`. */
 struct board_ready board_offers_count(const struct board_machine *b, const struct mk_surfaces *s,
-                                      const struct board_match *match);
+                                      const struct mk_peer *peer, const struct board_match *match);
 
 /* endings.c; each may move the task to another table, and so free e */
 /** The holder's lease has ended, and another peer has come. True: that parked the task. */

@@ -59,6 +59,8 @@ void door_connection_close(struct door_connection *k)
     mk_buf_done(&k->folder);
     json_decref(k->roots);
     json_decref(k->earlier_roots);
+    json_decref(k->worktrees);
+    json_decref(k->mail);
     *k = (struct door_connection){0};
 }
 

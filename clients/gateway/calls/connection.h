@@ -19,6 +19,8 @@ struct door_connection {
     json_t *roots, *earlier_roots; /* paths, which need not be UTF-8 */
     uint64_t roots_asked_ns;       /* 0: it owes no answer */
     bool has_called;
+    json_t *worktrees; /* as keys, the other workers that its calls have named; or NULL */
+    json_t *mail;      /* by ref, the worker that it first got each recent message as; or NULL */
 };
 
 /** name (may be NULL) and folder (copied; may be NULL) are those of door_worker_resolve(), whose

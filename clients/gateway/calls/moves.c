@@ -103,6 +103,12 @@ void door_moves_follow(struct door *d, uint64_t connection, const char *worker, 
 
 /* --- adopting --------------------------------------------------------------------------------- */
 
+struct moves_state {
+    bool adopted;
+    size_t reservations;
+};
+DOOR_CALL_STATE(moves_state, NULL)
+
 static bool moves_is_open_claim(const struct door_call *c)
 {
     return c->is_duty && c->result == NULL && moves_is_claim(c->record);
@@ -155,8 +161,23 @@ void door_moves_adopt(struct door_call *c, const struct mk_id *task, uint64_t fe
         return;
     json_object_foreach(d->home.acts, key, record)
     {
-        if (moves_is_reservation(d, record) && moves_is_for(d, record, claim))
+        if (moves_is_reservation(d, record) && moves_is_for(d, record, claim)) {
             moves_move(d, record, door_worker(c), door_site_is_pinned(c));
+            moves_state(c)->reservations++;
+        }
     }
+    moves_state(c)->adopted = true;
     moves_move(d, claim, door_worker(c), door_site_is_pinned(c));
+}
+
+void door_moves_report(struct door_call *c)
+{
+    const struct moves_state *s = moves_state(c);
+
+    if (s->adopted)
+        json_object_set_new(
+            c->result, "moved",
+            json_sprintf("The task%s moved to the worker \"%s\".%s",
+                         s->reservations > 0 ? " and its reservations" : "", door_worker(c),
+                         door_site_is_pinned(c) ? " Keep passing this `worktree`." : ""));
 }

@@ -21,5 +21,7 @@ void door_moves_follow(struct door *d, uint64_t connection, const char *worker, 
 /** Gives the call's worker that claim, and the files reserved for it, if the same client has taken
  * it without naming a worktree. The call must have named the task. */
 void door_moves_adopt(struct door_call *c, const struct mk_id *task, uint64_t fence);
+/** Adds `moved` to the call's result if it has adopted a claim. */
+void door_moves_report(struct door_call *c);
 
 #endif

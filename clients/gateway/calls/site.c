@@ -108,6 +108,9 @@ static bool site_pin(struct door_call *c, struct door_connection *k, struct mk_s
         door_worker_resolve(d, label, NULL, folder, NULL) != 0 || strcmp(label, k->worker) == 0)
         return true;
     s->pinned = true;
+    if (k->worktrees == NULL)
+        k->worktrees = json_object();
+    json_object_set_new(k->worktrees, label, json_true());
     door_connection_share_news(k, label);
     site_set_worker(c, label, true);
     door_worker_note(d, label, 0);

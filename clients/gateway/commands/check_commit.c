@@ -113,21 +113,20 @@ static const json_t *check_commit_find(const json_t *reservations, struct mk_str
     return found;
 }
 
+/* In several notes, since each is cut at MK_FAULT_MAX. */
 static void check_commit_explain_own(struct coa_tool *t, const char *root)
 {
     struct mk_buf quoted = {0};
 
     web_put(&quoted, json_text(mk_str_of(root)));
-    coa_tool_note(t,
-                  "That worker belongs to your agent, and may be your own MCP server, if it "
-                  "started in another "
-                  "directory. If you reserved the files yourself, pass worktree=%s in your calls "
-                  "from now on. "
-                  "First take your task again with it, which moves the task's files here; without "
-                  "a task, release them "
-                  "and reserve them with it. If you named that worker, set " DOOR_WORKER_VARIABLE
-                  " for git too.",
+    coa_tool_note(t, "That worker belongs to your agent, and may be your own MCP server, if it "
+                     "started in another directory.");
+    coa_tool_note(t, "If you reserved the files yourself, always pass worktree=%s",
                   mk_buf_text(&quoted));
+    coa_tool_note(t, "First take your task again with it, which moves the task's files here. "
+                     "Without a task, release them, and reserve them with it.");
+    coa_tool_note(t, "If you named that worker yourself, set " DOOR_WORKER_VARIABLE
+                     " to its name when you run git.");
     mk_buf_done(&quoted);
 }
 
@@ -164,10 +163,12 @@ static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t 
         return 0;
     if (same_agent)
         check_commit_explain_own(t, checkout.root);
-    return coa_tool_error(t, MK_EREFUSED,
-                          "another worker has reserved %zu of the staged files; unstage them with "
-                          "`git restore --staged`, wait, or ask that worker",
-                          conflicts);
+    return coa_tool_error(
+        t, MK_EREFUSED,
+        "another worker has reserved %zu of the staged files; %sunstage them with "
+        "`git restore --staged`, wait, or ask that worker",
+        conflicts,
+        same_agent ? "if that is you, follow the steps above and commit again; otherwise " : "");
 }
 
 int door_check_commit(struct coa_tool *t, const struct door_options *o)

@@ -124,13 +124,24 @@ static void brief_wait(json_t *io)
 
 /* --- the overview ----------------------------------------------------------------------------- */
 
-/* A surface that another tool shows better stays only to say why it cannot be used. */
+/* Only known surfaces have `for`. */
+static bool brief_is_bookkeeping(const json_t *surface)
+{
+    const char *name = strchr(web_get_text(surface, "surface"), ':');
+
+    return web_has(surface, "for") && name != NULL &&
+           (strcmp(name, ":member_details") == 0 || strcmp(name, ":pending") == 0 ||
+            strcmp(name, ":erasures") == 0);
+}
+
+/* Those, and a surface that another tool shows better, stay only to say why they cannot be used. */
 static void brief_surfaces(json_t *io)
 {
     for (size_t i = json_array_size(io); i-- > 0;) {
         json_t *surface = json_array_get(io, i);
 
-        if (web_has(surface, "prefer") && !web_has(surface, "why_not"))
+        if ((web_has(surface, "prefer") || brief_is_bookkeeping(surface)) &&
+            !web_has(surface, "why_not"))
             json_array_remove(io, i);
         else if (web_has(surface, "for"))
             BRIEF_DROP(surface, "kind", "holds", "can");

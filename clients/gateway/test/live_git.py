@@ -184,7 +184,7 @@ def tags(team):
     opt_in(team.folder / 'fork', 'renamed')
     with Client(team, 'bob', team.web) as web, Client(team, 'bob', team.folder / 'fork') as fork:
         assert post(web, tags=['repo:api']) == (['repo:api'], False) == post(web, parent=posted[0])
-        assert '2 for other repositories' in web.fails('not_found', 'take_task')['what']
+        assert '1 for other repositories' in web.fails('not_found', 'take_task')['what']
         assert post(web, tags=['bug']) == (['bug', team.tag], False)
         web.tool('update_task', task=posted[2], tags=['easy'])
         assert [row['untrusted']['tags'] for row in web.tool('tasks', tag='repo:web')['items']] == [['easy', team.tag]]
@@ -193,6 +193,27 @@ def tags(team):
         assert post(web, tags=eight) == (eight, True) and post(team.ann) == (None, False)
     for task in posted:
         team.ann.value('review_task', task=task, verdict='cancel')
+
+
+def planning(team):
+    """a post names its repository, and an assignee in another one is told of the task and warned on taking it"""
+    with Client(team, 'ann', team.web) as ann, Client(team, 'bob', repository(team, 'tool')) as bob:
+        own = opt_in(team.folder / 'tool', 'tool')
+        epic = ann.tool('post_task', text='Epic')['task']
+        hers = ann.tool('post_task', text='For Ann', parent=epic, assignee='ann')
+        assert hers['repository'] == {'untrusted': [team.tag]} and 'note' not in hers
+        assert 'repositor' not in str(bob.fails('not_found', 'take_task'))
+        his = ann.tool('post_task', text='For Bob', parent=epic, assignee='bob')
+        assert 'repo:NAME' in his['note']
+        assert bob.fails('not_found', 'take_task')['next'].startswith(f'{his["task"]} is assigned to you')
+        assert 'repositor' not in str(bob.fails('not_found', 'take_task', tags=['other']))
+        assert 'another repository' in bob.tool('take_task', task=his['task'])['warning']
+        later = bob.tool('post_task', text='Follow-up', parent=epic)
+        assert later['repository'] == {'untrusted': [own]} and 'warning' not in bob.tool('take_task', task=later['task'])
+        for task in later, his:
+            bob.tool('finish_task', task=task['task'], result='Done')
+        for task in hers['task'], epic:
+            ann.tool('review_task', task=task, verdict='cancel')
 
 
 def imports(team):
@@ -250,6 +271,10 @@ def hook(team, place):
     return json.loads(run('agent', 'watch', team.folder / 'bob', '--hook', 'claude', cwd=place).out)
 
 
+def mail(client, **arguments):
+    return until(lambda: [row for row in client.tool('wait', **arguments)['items'] if row['news'] == 'mail'], 'a message')[0]
+
+
 def subagents(team):
     """calls that name their worktrees are different workers, and a task takes its files along"""
     one, two = (worktree(team.web, name) for name in ('one', 'two'))
@@ -263,8 +288,13 @@ def subagents(team):
         for name in 'first.c', 'second.c':
             tasks[name] = bob.start()
             bob.tool('hold', names=[name])
-        assert f'worktree="{two}"' in check(team, two, 'first.c')
-        bob.tool('take_task', task=tasks['first.c'], worktree=str(two))
+        advice = check(team, two, 'first.c')
+        assert all(part in advice for part in (f'worktree="{two}"', 'when you run git.', 'if that is you, follow')), advice
+        assert 'its reservations moved to the worker "two"' in bob.tool('take_task', task=tasks['first.c'], worktree=str(two))['moved']
+        assert 'moved' not in bob.tool('take_task', task=tasks['first.c'], worktree=str(two))
+        assert bob.tool('tasks', task=tasks['first.c'])['worker_label'] == 'two'
+        assert bob.you()['other_worktrees'] == {'two': {'tasks': [tasks['first.c']], 'holds': ['first.c']}}
+        assert 'other_worktrees' not in bob.you(worktree=str(one))
         assert (bob.reserved(), bob.reserved(worktree=str(two))) == (['second.c'], ['first.c']) and not check(team, two, 'first.c')
         bob.fails('stale', 'take_task', task=tasks['first.c'], worktree=str(one))
         for task in tasks.values():
@@ -274,7 +304,7 @@ def subagents(team):
         team.ann.tool('say', text='Hello', to='bob')
         unannounced = worktree(team.web, 'unannounced')
         until(lambda: 'messages 1' in hook(team, unannounced).get('reason', ''), "the main checkout's news")
-        bob.tool('wait')
+        assert [mail(bob, **place).get('already_delivered_to') for place in ({}, {'worktree': str(two)})] == [None, 'web']
 
 
 def moving(team):
@@ -398,7 +428,7 @@ def main(folder):
         team.ask('agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
         team.join('bob')
         team.ann = team.stack.enter_context(Client(team, 'ann', team.api))
-        return play([identity, twice, spellings, tags, imports, results, subagents, moving, roots, programs, hanging, remote, queued],
+        return play([identity, twice, spellings, tags, planning, imports, results, subagents, moving, roots, programs, hanging, remote, queued],
                     team, go_on=True)
 
 

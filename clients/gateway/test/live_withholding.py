@@ -13,6 +13,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from clocks import DAY, clock_variables, set_clock
+from door_bed import Door
 from tap import PATIENCE, play, until
 from team_bed import Team
 
@@ -55,6 +56,9 @@ def postponing(team):
     shown = team.ask('agent', 'do', 'cy', 'tasks', '--task', task)  # a gateway without copies
     assert (shown['state'], shown['withheld']) == ('blocked', f'epic {epic} is postponed'), shown
     assert '3 are blocked (3 postponed or under a stopped epic)' in bob.fails('not_found', 'take_task')['what']
+    dated = ann.tool('update_task', task=task, postpone=str(TOMORROW))
+    assert (dated['withheld'], dated['postponed_until']) == (f'epic {epic} is postponed', str(TOMORROW)), dated
+    assert 'postponed_until' not in ann.tool('update_task', task=task, postpone='no')
     assert ann.tool('update_task', task=epic, postpone='no')['state'] == 'ready'
     assert rows(bob)[epic]['untrusted']['tags'] == ['api'] and news(bob) == [('ready', task)]
     ann.tool('update_task', task=epic, note='Only a note')
@@ -143,6 +147,34 @@ def closing(team):
     assert ('accepted', task) not in news(ann)
 
 
+def news_count(team):
+    """the answer to an action does not count the news that the action has made obsolete"""
+    ann, bob = start(team)
+    task = post(ann, 'For Bob', assignee='bob', review=True)
+    until(lambda: bob.tool('tasks').get('news') == 1, 'the assignment')
+    assert 'news' not in bob.tool('take_task', task=task)
+    bob.tool('finish_task', task=task, result='Done')
+    until(lambda: ann.tool('tasks').get('news') == 1, 'the result')
+    assert 'news' not in ann.tool('review_task', task=task, verdict='accept')
+
+
+def brief(team):
+    """only with --brief, news ends the wait of take_task, unless it is a task to take; the overview omits internal surfaces"""
+    def surfaces(door):
+        return {item['surface'] for item in door.tool('overview')['items']}
+    ann, full = start(team)
+    internal = {'workspace:member_details', 'workspace:pending', 'workspace:erasures'}
+    with Door(None, '--home', str(team.folder / 'bob'), '--brief') as bob, ThreadPoolExecutor(1) as pool:
+        assert internal < surfaces(full) and internal.isdisjoint(surfaces(bob))
+        waiting = pool.submit(bob.fails, 'not_found', 'take_task', wait_s=50)
+        ann.tool('say', text='Hello', to='bob')
+        assert 'You have news' in waiting.result()['next']
+        assert 'None became ready' in full.fails('not_found', 'take_task', wait_s=1)['next']
+        assert bob.tool('wait')['items'][0]['untrusted'] == 'Hello'
+        waiting = pool.submit(bob.tool, 'take_task', wait_s=50)
+        assert post(ann, 'For Bob', assignee='bob') == waiting.result()['task']
+
+
 def python(team):
     """asyncio postpones, resumes and closes"""
     async def work():
@@ -184,7 +216,7 @@ def main(folder):
             mandate = folder / name / 'mandate.toml'
             mandate.write_text(mandate.read_text().replace('120/h', '999/h'))
         team.ann, team.bob = (team.stack.enter_context(team.door(name)) for name in ('ann', 'bob'))
-        return play([postponing, stopped_epics, deep_tree, own_choice, bad_input, closing, python, date_passes], team, go_on=True)
+        return play([postponing, stopped_epics, deep_tree, own_choice, bad_input, closing, news_count, brief, python, date_passes], team, go_on=True)
 
 
 if __name__ == '__main__':

@@ -27,8 +27,15 @@ struct news_state {
     struct door_news_position position;
     size_t settled, count;
     bool known;
+    json_t *rows; /* of the last complete count; or NULL */
 };
-DOOR_CALL_STATE(news_state, NULL)
+
+static void news_state_done(void *arg)
+{
+    json_decref(((struct news_state *)arg)->rows);
+}
+
+DOOR_CALL_STATE(news_state, news_state_done)
 
 static bool news_is_due(struct door_call *c)
 {
@@ -69,6 +76,7 @@ static json_t *news_unindexed(struct door_call *c)
 static void news_count(struct door_call *c)
 {
     struct news_state *s = news_state(c);
+    const size_t before = s->count;
     size_t of_tasks = 0;
     json_t *rows;
 
@@ -81,9 +89,13 @@ static void news_count(struct door_call *c)
         of_tasks += web_has(json_array_get(rows, i), "task");
     s->settled += json_array_size(rows) - of_tasks;
     s->count = mk_max(s->settled + of_tasks, s->complete ? 0 : s->count);
-    if (s->complete && !s->known)
+    if ((s->complete && !s->known) || s->count > before)
         door_wake(c->door);
     s->known |= s->complete;
+    if (s->complete) {
+        json_decref(s->rows);
+        s->rows = json_incref(rows);
+    }
     json_decref(rows);
 }
 
@@ -107,6 +119,7 @@ void door_news_delivered(struct door_call *c, const json_t *rows)
     if (counter == NULL)
         return;
     s = news_state(counter);
+    json_decref(s->rows);
     *s = (struct news_state){.count = s->count, .known = s->known};
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
@@ -116,6 +129,38 @@ void door_news_delivered(struct door_call *c, const json_t *rows)
             s->count = mk_sub_sat(s->count, 1);
     }
     mk_later(c->door->loop, &counter->task);
+}
+
+/* An action makes the news of its task's former state obsolete, and a claim shows the notes and
+ * edits too. Its answer comes before the next count, so it discounts those itself. */
+static void news_discount(struct news_state *s, const struct door_call *c)
+{
+    const bool takes = c->tool == &door_take_task;
+    const char *task = web_get_text(c->result, "task");
+    const char *state = web_has(c->result, "state") ? web_get_text(c->result, "state") : "held";
+
+    if (c->tool->target == NULL || task[0] == '\0' || (!takes && !web_has(c->result, "state")))
+        return;
+    for (size_t i = json_array_size(s->rows); i-- > 0;) {
+        const json_t *row = json_array_get(s->rows, i);
+
+        if (web_is(row, "task", task) && !web_is(row, "state", state) && c->repeated == NULL &&
+            (takes || !(web_is(row, "news", "note") || web_has(row, "changed")))) {
+            json_array_remove(s->rows, i);
+            s->count = mk_sub_sat(s->count, 1);
+        }
+    }
+}
+
+size_t door_news_count(struct door_call *c)
+{
+    struct door_call *counter = news_counter_of(c);
+    json_t *unindexed = news_unindexed(c);
+    const size_t count =
+        (counter != NULL ? news_state(counter)->count : 0) + json_array_size(unindexed);
+
+    json_decref(unindexed);
+    return count;
 }
 
 /* The count is for the models of a society's member, not for programs or outside callers. */
@@ -129,8 +174,6 @@ static bool news_is_wanted(const struct door_call *c)
 bool door_news_add(struct door_call *c)
 {
     struct door_call *counter;
-    json_t *unindexed;
-    size_t count;
 
     if (!news_is_wanted(c))
         return true;
@@ -147,10 +190,8 @@ bool door_news_add(struct door_call *c)
     if (!news_state(counter)->known && counter->elapsed_ms < FIRST_COUNT_MS &&
         c->tool != &door_wait && door_before(c, FIRST_COUNT_MS))
         return false;
-    unindexed = news_unindexed(c);
-    count = news_state(counter)->count + json_array_size(unindexed);
-    json_decref(unindexed);
-    c->news = (unsigned)mk_min(count, DOOR_NEWS_MAX);
+    news_discount(news_state(counter), c);
+    c->news = (unsigned)mk_min(door_news_count(c), DOOR_NEWS_MAX);
     return true;
 }
 

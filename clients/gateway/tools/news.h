@@ -29,6 +29,8 @@ bool door_news_peek(struct door_call *c, json_t *io_rows, struct door_news_posit
 /** For door.add_news: runs after each step, and adds `news: N` to a result. False: the result
  * should wait a moment for the first count. */
 bool door_news_add(struct door_call *c);
+/** How many rows `wait` has for the call's worker, as last counted. A rise runs all steps again. */
+size_t door_news_count(struct door_call *c);
 /** `wait` has delivered these rows. */
 void door_news_delivered(struct door_call *c, const json_t *rows);
 

@@ -1,6 +1,7 @@
 /* team.c - the members of a society and what each is working on, for `overview` (workspace.h). */
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/member_list.h"
+#include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/workspace.h"
@@ -45,7 +46,8 @@ static void team_add_tasks(json_t *rows, const struct door_board *v)
                 board_label_is_valid(detail.worker.v) &&
                 json_array_size(json_object_get(row, "tasks")) < EACH_MAX)
                 json_object_set_new(team_at(row, "worker_labels", json_object()), web_str(task).p,
-                                    json_text(detail.worker.v));
+                                    json_text(door_moves_claimant(v->call->door, &card->id,
+                                                                  card->fence, detail.worker.v)));
             team_add(row, row, "tasks", task);
         }
     }

@@ -17,6 +17,7 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
 #include "gateway/tools/workspace.h"
+#include "gateway/tools/worktrees.h"
 #include "membership/membership.h"
 
 #include <inttypes.h>
@@ -92,7 +93,7 @@ static json_t *wait_next(const struct source *sources)
 
 /* The file neither goes back nor skips what an `after` passed over. */
 static bool wait_store(struct door_call *c, const struct source *sources, json_t *stored,
-                       const json_t *rows)
+                       json_t *rows)
 {
     struct mk_fault fault;
     bool moved = false;
@@ -108,6 +109,7 @@ static bool wait_store(struct door_call *c, const struct source *sources, json_t
     if (moved &&
         door_cursors_save(c->door->loop, c->door->home.path, door_worker(c), stored, &fault) != 0)
         return door_fail_storage(c, fault.text);
+    door_worktrees_mark_mail(c, rows);
     door_approvals_delivered(c->door, rows);
     door_queue_news_delivered(c->door, rows);
     door_key_changes_delivered(c, rows);
@@ -352,14 +354,18 @@ bool door_put_held(struct door_call *c, json_t *you)
 
     if (web_has(may, "hold"))
         door_repository_holds(c, &coming);
-    if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL)
+    if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL) {
         json_object_set_new(you, "holds", door_holds_of(c, holds));
+        door_worktrees_put_holds(c, you, holds);
+    }
     if (web_has(may, "take_task") &&
         (c->offline || door_peek_part(d, door_board_traces(d), DOOR_HEAD, &coming) != NULL)) {
-        if (door_board_peek(&board, c))
+        if (door_board_peek(&board, c)) {
             json_object_set_new(you, "tasks", door_tasks_held(&board));
-        else
+            door_worktrees_put_tasks(&board, you);
+        } else {
             coming = true;
+        }
     }
     if (web_has(may, "attach"))
         json_object_set_new(you, "attach_from", door_outbox_folders(d));

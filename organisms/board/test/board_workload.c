@@ -370,8 +370,7 @@ static const struct board_card *reader_picks(struct workload *w, struct board_co
             held_back[n.held_back++] = x.card->id;
     }
     copy.family = board_copy_family(&copy);
-    *ret_counts = board_copy_count(&copy, q->match.repository);
-    ret_counts->held_back = n.held_back;
+    *ret_counts = board_copy_count(&copy, q, (struct mk_ids){held_back, n.held_back});
     return board_copy_pick(&copy, q, (struct mk_ids){held_back, n.held_back}, /* spread= */ false,
                            board_machine_of(mk_state_machine(w->t->plain))->terms.half_life);
 }
@@ -397,7 +396,7 @@ static void check_choices(struct workload *w)
     struct board_wanted q = {.match = any_match(w)};
 
     for (unsigned i = 0; i < KEYS; i++) {
-        const struct board_ready has = board_offers_count(b, s, &q.match);
+        const struct board_ready has = board_offers_count(b, s, &w->t->members[i].peer, &q.match);
         const struct board_card *expected, *best;
         struct board_counts counts;
 

@@ -67,7 +67,8 @@ static bool is_withheld(struct mk_id task)
 
 static struct board_counts counts(struct board_match match)
 {
-    return board_offers_count(board(), twins_surfaces(bed.t), &match).counts;
+    return board_offers_count(board(), twins_surfaces(bed.t), &bed.t->members[0].peer, &match)
+        .counts;
 }
 
 /* The tag for so many days from now. */

@@ -32,20 +32,61 @@ bool door_tasks_tag_repository(struct door_board *v, struct board_fields *io)
         !door_board_card(v, &parent, "parent", &io->parent.v, sizeof io->parent.v))
         return false;
     checkout_add(v->call, &io->tags,
-                 parent != NULL && board_names_repository(parent->tags)
+                 parent != NULL && mk_peer_eq(&parent->author, &v->call->door->key.peer) &&
+                         board_names_repository(parent->tags)
                      ? parent->tags
                      : (struct board_tags){&own, 1});
     return true;
 }
 
-void door_tasks_warn_if_untagged(struct door_call *c, const struct board_card *card)
+static bool checkout_call_names_repository(const struct door_call *c)
 {
-    if (c->result != NULL && door_site_tag(c).n > 0 && card->tags.n == BOARD_TAGS_MAX &&
-        !board_names_repository(card->tags))
+    const json_t *tags = json_object_get(c->arguments, "tags");
+
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        const struct mk_str tag = web_str(json_array_get(tags, i));
+
+        if (board_names_repository((struct board_tags){&tag, 1}))
+            return true;
+    }
+    return false;
+}
+
+void door_tasks_report_repository(const struct door_board *v, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    const struct mk_opt_peer assignee = board_copy_detail(&v->copy, &card->id).assignee;
+    struct board_tags given = {0};
+
+    if (c->result == NULL || door_site_tag(c).n == 0 || checkout_call_names_repository(c))
+        return;
+    checkout_add(c, &given, card->tags);
+    if (given.n > 0)
+        json_object_set_new(c->result, "repository",
+                            json_pack("{s:o}", "untrusted", door_task_tags(v, given)));
+    if (given.n > 0 && !(assignee.some && mk_peer_eq(&assignee.v, &c->door->key.peer)))
+        json_object_set_new(
+            c->result, "note",
+            json_string(
+                "It is offered only in that repository. For another, set the tag repo:NAME."));
+    if (given.n == 0 && card->tags.n == BOARD_TAGS_MAX)
         json_object_set_new(
             c->result, "warning",
             json_string("Its eight tags leave no room for `repo:`, so agents in any "
                         "repository may take it. Replace one of them."));
+}
+
+void door_tasks_warn_if_elsewhere(struct door_call *c, const struct board_card *card)
+{
+    const char *other = web_get_text(c->result, "warning");
+
+    if (web_has(c->arguments, "task") && !board_is_for_repository(card->tags, door_site_tag(c)))
+        json_object_set_new(
+            c->result, "warning",
+            json_sprintf("%s%sIts `repo:` tag names another repository than the one you are in. To "
+                         "work there, take it again with `worktree`. If the tag is wrong, tell its "
+                         "author.",
+                         other, other[0] != '\0' ? " " : ""));
 }
 
 void door_tasks_keep_repository(struct door_call *c, struct board_tags *io,

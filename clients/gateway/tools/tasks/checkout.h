@@ -4,11 +4,13 @@
 
 #include "gateway/tools/tasks/tasks.h"
 
-/** Gives a new task the `repo:` tags of its parent, or else the caller's, unless it has one. The
- * tags are lent for the step. */
+/** Gives a new task the caller's `repo:` tag, unless it has one. Under a parent that the agent has
+ * posted, it gets that one's instead. The tags are lent for the step. */
 bool door_tasks_tag_repository(struct door_board *v, struct board_fields *io);
-/** Adds a warning to the call's result if that task had no room for the tag. */
-void door_tasks_warn_if_untagged(struct door_call *c, const struct board_card *card);
+/** Adds to the call's result which tag that task got, or a warning if it had no room for one. */
+void door_tasks_report_repository(const struct door_board *v, const struct board_card *card);
+/** Adds a warning to the result of a call that has taken another repository's task by name. */
+void door_tasks_warn_if_elsewhere(struct door_call *c, const struct board_card *card);
 /** Tags that replace those of a card keep its repository, unless they are none. */
 void door_tasks_keep_repository(struct door_call *c, struct board_tags *io,
                                 const struct board_card *card);

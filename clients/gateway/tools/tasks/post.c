@@ -77,7 +77,7 @@ static void tasks_posted(struct door_call *c)
         if (v.pending == pending)
             c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref", ref, "id",
                                   MK_HEX(&card->id));
-        door_tasks_warn_if_untagged(c, card);
+        door_tasks_report_repository(&v, card);
         door_withheld_warn_of_bad_date(c, card->tags);
     } else if (web_is(json_object_get(c->result, "error"), "code", "not_found")) {
         const struct mk_id id = web_get_id(c->record, "task"); /* posted, and archived since */

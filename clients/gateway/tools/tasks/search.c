@@ -297,7 +297,7 @@ static bool search_rank_all(struct door_board *v, struct search *s, struct searc
         loaded &= maps[i] != NULL;
     }
     /* Hits are counted only once, so what their states depend on is looked up first. */
-    board_copy_count(&v->copy, MK_STR(""));
+    board_copy_count(&v->copy, &(struct board_wanted){0}, (struct mk_ids){0});
     if (!loaded || v->copy.family->status != 0 ||
         (f->worker == NULL && door_scan_archive(v, &x->scan, &how) != 0))
         return false;

@@ -236,7 +236,9 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
     if (stage == board_stage_Submitted && card->until_ms > v->copy.now_ms + COA_DAY_MS * 365 * 50)
         json_object_set_new(row, "no_deadline", json_true());
     if (worked && detail.worker.some && board_label_is_valid(detail.worker.v))
-        json_object_set_new(row, "worker_label", show_if_any(v, detail.worker.v));
+        json_object_set_new(
+            row, "worker_label",
+            show_if_any(v, door_moves_claimant(d, &card->id, card->fence, detail.worker.v)));
     if (door_task_is_held_back(v, card))
         json_object_set_new(row, "held_back", json_true());
     show_put_fields(v, row, &detail);

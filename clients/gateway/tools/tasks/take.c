@@ -5,7 +5,9 @@
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
+#include "gateway/tools/news.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/checkout.h"
 #include "gateway/tools/tasks/claims.h"
 #include "gateway/tools/tasks/pages.h"
 #include "gateway/tools/tasks/withheld.h"
@@ -19,6 +21,7 @@
 
 struct take_state {
     struct mk_buf lost; /* the ids of the tasks that other agents claimed first */
+    bool stops_for_news, has_news;
 };
 
 static void take_state_done(void *arg)
@@ -33,6 +36,25 @@ DOOR_CALL_STATE(take_state, take_state_done)
 uint64_t door_take_wait_ms(const struct door_call *c)
 {
     return COA_SECOND_MS * web_get_number(c->arguments, "wait_s");
+}
+
+void door_take_stop_for_news(struct door_call *c)
+{
+    take_state(c)->stops_for_news = c->tool == &door_take_task;
+}
+
+bool door_take_has_news(struct door_call *c)
+{
+    struct take_state *s = take_state(c);
+
+    if (s->stops_for_news && !s->has_news && c->elapsed_ms < door_take_wait_ms(c))
+        s->has_news = door_news_count(c) > 0;
+    return s->has_news;
+}
+
+static bool tasks_may_wait(struct door_call *c)
+{
+    return !door_take_has_news(c) && door_before(c, door_take_wait_ms(c));
 }
 
 uint64_t door_take_claim_ms(const struct door_call *c)
@@ -130,31 +152,43 @@ static const char *tasks_count_if_any(struct door_call *c, uint32_t n, const cha
     return n > 0 ? mk_arena_printf(&c->arena, ", %u %s", n, what) : "";
 }
 
+static const char *tasks_advice_for_none(struct door_call *c, const struct board_counts *n)
+{
+    if (n->assigned_elsewhere.some)
+        return mk_arena_printf(
+            &c->arena,
+            "%s is assigned to you, but its `repo:` tag names another repository. Take it with "
+            "`task`, and with `worktree` if you have that repository.",
+            board_name(&n->assigned_elsewhere.v, BOARD_NAME_BYTES).text);
+    if (take_state(c)->has_news)
+        return "You have news. Read it with coalition_wait, then call again.";
+    if (n->elsewhere > 0)
+        return "The ready tasks belong to other repositories. To work in one of those, pass its "
+               "path as `worktree`. With wait_s this call waits for one of yours.";
+    return door_take_wait_ms(c) > 0
+               ? "None became ready in that time. Call again, or call coalition_wait."
+               : "With wait_s this call waits for one.";
+}
+
 void door_take_fail_none(struct door_call *c, const struct board_counts *n)
 {
     door_fail(
-        c, "not_found", "task: none is open%s; %u are blocked%s, %u held, %u in review%s%s%s",
+        c, "not_found", "task: none is open%s; %u %s blocked%s, %u held, %u in review%s%s%s",
         web_has(c->arguments, "tags") ? " with one of these tags" : "", n->blocked,
+        n->blocked == 1 ? "is" : "are",
         n->withheld > 0
             ? mk_arena_printf(&c->arena, " (%u postponed or under a stopped epic)", n->withheld)
             : "",
         n->held, n->review, tasks_count_if_any(c, n->restricted, "assigned or with open subtasks"),
         tasks_count_if_any(c, n->elsewhere, "for other repositories"),
         tasks_count_if_any(c, n->held_back, "held back after a removal"));
-    door_advise(c, web_get_number(c->arguments, "wait_s") > 0
-                       ? "None became ready in that time. Call again, or call coalition_wait."
-                       : "With wait_s this call waits for one.");
-    if (n->elsewhere > 0)
-        door_advise(c,
-                    "The ready tasks belong to other repositories. To work in one of those, pass "
-                    "its path as `worktree`. With wait_s this call waits for one of yours.");
+    door_advise(c, tasks_advice_for_none(c, n));
 }
 
-static void tasks_none_is_ready(struct door_board *v, const struct board_match *match)
+static void tasks_none_is_ready(struct door_board *v, const struct board_wanted *wanted)
 {
-    struct board_counts n = board_copy_count(&v->copy, match->repository);
+    const struct board_counts n = board_copy_count(&v->copy, wanted, v->held_back);
 
-    n.held_back = (uint32_t)v->held_back.n;
     door_take_fail_none(v->call, &n);
 }
 
@@ -172,8 +206,8 @@ static bool tasks_choose(struct door_board *v, const struct board_card **ret)
         return false;
     if (*ret != NULL || !door_board_confirm(c))
         return *ret != NULL;
-    if (!door_before(c, door_take_wait_ms(c)))
-        tasks_none_is_ready(v, &wanted.match);
+    if (!tasks_may_wait(c))
+        tasks_none_is_ready(v, &wanted);
     else if (door_every(c, TAKE_RETRY_MS))
         mk_buf_clear(&take_state(c)->lost);
     return false;
@@ -305,6 +339,8 @@ void door_take_succeed(struct door_board *v, const struct board_card *card,
     json_object_update_new(c->result, details);
     json_object_update_new(c->result, context);
     json_object_update_new(c->result, page);
+    door_tasks_warn_if_elsewhere(c, card);
+    door_moves_report(c);
     json_object_set_new(c->result, "untrusted",
                         tasks_first_text(v, card, c->result, texts->body.v));
     if (!door_tasks_holds(v, card)) /* the claim has ended already */
@@ -445,7 +481,7 @@ static void tasks_take(struct door_call *c)
     else if (c->resumed || door_tasks_holds(&v, card) ||
              board_stage_at(card, v.copy.now_ms) == board_stage_Open)
         tasks_claim(&v, card);
-    else if (card->stage.tag >= board_stage_Done || !door_before(c, door_take_wait_ms(c)))
+    else if (card->stage.tag >= board_stage_Done || !tasks_may_wait(c))
         tasks_refuse_claim(&v, card);
 }
 

@@ -29,6 +29,7 @@ struct next_state {
     enum next_query query; /* whose answer is in the call */
     bool was_told_ready;   /* by the last query */
     bool has_counts;
+    bool has_news; /* so it waits no longer */
     struct board_counts counts;
     uint64_t traces;    /* their number when the board was last asked */
     uint64_t ask_ms;    /* the age at which the call asks again; UINT64_MAX: after a new trace */
@@ -310,7 +311,11 @@ static void next_seek(const struct door_board *v, const struct board_match *matc
 
     if (s->query == NEXT_READY)
         next_read_answer(c);
-    may_wait = door_before(c, door_take_wait_ms(c));
+    if (!s->has_news && door_take_has_news(c)) {
+        s->has_news = true;
+        s->has_counts = false; /* the news may be a task to take */
+    }
+    may_wait = !s->has_news && door_before(c, door_take_wait_ms(c));
     if (s->has_counts && !may_wait)
         door_take_fail_none(c, &s->counts);
     else if (s->was_told_ready || missed_ns == 0 ||

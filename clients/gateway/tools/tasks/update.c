@@ -37,6 +37,7 @@ static bool update_await(struct door_board *v)
         return false;
     door_tasks_succeed(v, door_task_state(v, card), r != NULL ? r->seq : card->posted);
     door_withheld_mark(v, c->result, card);
+    door_moves_report(c);
     door_withheld_warn_of_bad_date(c, card->tags);
     web_set_number(c->result, "version",
                    r != NULL ? r->version : board_copy_detail(&v->copy, &card->id).version);

@@ -73,9 +73,15 @@ void door_withheld_mark(const struct door_board *v, json_t *io, const struct boa
     json_t *reason = board_stage_at(card, v->copy.now_ms) <= board_stage_Blocked
                          ? door_withheld_reason(v, card)
                          : NULL;
+    const uint64_t own_ms = board_postponed_until(card->tags);
 
-    if (reason != NULL)
-        json_object_set_new(io, "withheld", reason);
+    if (reason == NULL)
+        return;
+    json_object_set_new(io, "withheld", reason);
+    if (own_ms > v->copy.now_ms && withheld_of(v, card).ancestor.some)
+        json_object_set_new(
+            io, "postponed_until",
+            json_sprintf("%.10s", mk_date_text(own_ms / COA_SECOND_MS, (char[MK_DATE_TEXT]){0})));
 }
 
 bool door_withheld_is_known(const struct door_board *v, const struct board_card *card)

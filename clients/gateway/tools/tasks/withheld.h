@@ -14,7 +14,8 @@
 void door_withheld_begin(struct door_board *v);
 /** Why the task is withheld, whatever its stage; given. NULL: it is not. */
 json_t *door_withheld_reason(const struct door_board *v, const struct board_card *card);
-/** Adds `withheld` to the row of a task that is withheld and not claimed. */
+/** Adds `withheld` to the row of a task that is withheld and not claimed. If that reason is an
+ * ancestor's, the task's own date goes in `postponed_until`. */
 void door_withheld_mark(const struct door_board *v, json_t *io, const struct board_card *card);
 /** Have the ancestors arrived that the task's row depends on? */
 bool door_withheld_is_known(const struct door_board *v, const struct board_card *card);
