@@ -105,6 +105,10 @@ void setup_plan_git(struct setup_plan *p)
                    "git finds no repository here; run this in a checkout where `git status` works");
         return;
     }
+    if (strchr(h.common, '\n') != NULL) { /* it would end a comment in husky's init.sh */
+        setup_fail(p, MK_EINVALID, "the repository's path has a line break; rename the directory");
+        return;
+    }
     if (!p->undo && stat(h.folder, &st) == 0 && !S_ISDIR(st.st_mode))
         setup_fail(p, MK_EINVALID, "hooks are disabled, since core.hooksPath is %s; unset it",
                    h.folder);

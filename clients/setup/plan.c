@@ -81,7 +81,9 @@ struct setup_file *setup_open(struct setup_plan *p, const char *path,
     struct setup_file **last = &p->files, *f;
 
     for (; *last != NULL; last = &(*last)->next) {
-        if (strcmp((*last)->path, path) == 0)
+        /* Two plans for one file would overwrite each other. */
+        if (strcmp((*last)->path, path) == 0 ||
+            (target != NULL && strcmp((*last)->target, target) == 0))
             return *last;
     }
     f = *last = mk_arena_take(&p->tool->arena, sizeof *f);

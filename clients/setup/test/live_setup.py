@@ -228,6 +228,32 @@ def existing_hooks_stay(team):
         assert owner.files() == before
 
 
+def linked_hooks(team):
+    """a script that is linked under the names of two hooks gets the check, and --undo restores it"""
+    owner = Owner(team)
+    script = owner.write('project/.git/hooks/prepare-commit-msg', '#!/bin/sh\nexit 0\n', 0o755)
+    (script.parent / 'pre-commit').symlink_to(script.name)
+    before = owner.files()
+    owner.setup('git')
+    checks = owner.project / '.git/coalition-pre-commit'
+    written = checks.read_text()
+    checks.write_text('echo Checked; exit 1\n')
+    assert 'Checked' in owner.commit(status=1)
+    checks.write_text(written)
+    owner.setup('git', '--undo')
+    assert owner.files() == before
+
+
+def odd_repository_paths(team):
+    """no part of a repository's path becomes a command in husky's init.sh"""
+    for name, status in ('it\'s "$(touch ran)" `touch ran`', 0), ('a\ntouch ran #', 2):
+        owner = Owner(team)
+        owner.git('init', '-q', name)
+        owner.agent('setup', 'alice', 'git', '--yes', cwd=owner.project / name, status=status)
+        subprocess.run(['sh', owner.home / '.config/husky/init.sh'], cwd=owner.project, env=owner.env, capture_output=True)
+        assert not list(owner.root.rglob('ran'))
+
+
 def hook_refuses_reserved_files(team):
     """the hook refuses a reserved file in every worktree, also through core.hooksPath, and in no other repository"""
     team.does('agent', 'do', 'alice', 'hold', 'parse.c', '--timeout', PATIENCE)
@@ -394,6 +420,6 @@ def doctor_notices_a_lost_check(team):
 
 
 play_in_team(join_points_to_setup, every_client, other_settings_stay, pasted_entry_is_adopted, approval_and_hook_are_optional,
-             certificates, other_places, bad_input, terminal, existing_hooks_stay, hook_refuses_reserved_files,
-             join_proposes_offline, setup_proposes_offline_and_brief, cursor_needs_no_env, tracked_settings, repository_is_named,
-             doctor_notices_a_lost_check)
+             certificates, other_places, bad_input, terminal, existing_hooks_stay, linked_hooks, odd_repository_paths,
+             hook_refuses_reserved_files, join_proposes_offline, setup_proposes_offline_and_brief, cursor_needs_no_env, tracked_settings,
+             repository_is_named, doctor_notices_a_lost_check)
