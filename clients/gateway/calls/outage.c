@@ -11,8 +11,7 @@
 
 struct door_hosts {
     bool away, lacked_majority; /* the second: at some time while they were away */
-    uint32_t timeout_ms;
-    uint64_t heard_ns; /* 0: never */
+    uint64_t heard_ns;          /* 0: never */
     bool refused;
     uint64_t refused_ns;
     char refusal_name[sizeof "refused-" + MK_ID_HEX];
@@ -81,7 +80,6 @@ void door_note_outage(struct door_call *c, const struct door_surface *s)
 
     if (s->component->hosted != NULL)
         return;
-    h->timeout_ms = h->away ? mk_max(h->timeout_ms, c->timeout_ms) : c->timeout_ms;
     h->lacked_majority = !outage_has_majority(s);
     if (!h->away)
         door_wake(c->door);
@@ -114,11 +112,6 @@ bool door_outage_is_confirmed(struct door_call *c, const struct door_surface *s)
             mk_bond_redial(s->component->bond);
     }
     return !door_before(c, mk_min(own->grace_ms, c->limit_ms));
-}
-
-uint32_t door_outage_timeout_ms(struct door *d, const struct door_surface *s)
-{
-    return outage_hosts(d, s)->timeout_ms;
 }
 
 bool door_hosts_are_silent(struct door *d, const struct door_surface *s)

@@ -21,8 +21,6 @@ bool door_hosts_seem_absent(struct door_call *c, const struct door_surface *s);
 /** Notes that the call got no answer from them, or that one has come. */
 void door_note_outage(struct door_call *c, const struct door_surface *s);
 void door_note_presence(struct door *d, const struct door_surface *s);
-/** The timeout of the call that found them away. */
-uint32_t door_outage_timeout_ms(struct door *d, const struct door_surface *s);
 
 /** Notes that their ACL has refused to let this agent read. It holds, also across restarts, until
  * they send a certificate again. */

@@ -115,15 +115,15 @@ def opted_in(team):
 
 def not_opted_in(team):
     """without the opt-in a read fails, and its error has what the agent has read or taken"""
-    with team.door('cat', TIMEOUT_S) as cat:
+    with team.door('cat', 1) as cat:
         held = failure(cat, 'tasks', task=tasks['Parser'])
         assert held['code'] == 'unreachable' and 'offline = true' in held['note']
         assert is_dated(held['copy']) and held['copy']['state'] == 'held' and 'order mark' in held['copy']['untrusted']['text']
         began = time.monotonic()
         assert 'Four spaces' in str(failure(cat, 'read', surface=NOTES, key='style')['copy'])
+        assert time.monotonic() - began > 0.9, 'each call gives the hosts its whole timeout, as in earlier releases'
         for arguments in {}, {'query': 'parser'}, {'task': tasks['Manual']}, {'task': 't-00000000'}:
             assert 'copy' not in failure(cat, 'tasks', **arguments)
-        assert time.monotonic() - began < 5 * TIMEOUT_S
     with team.door('dan', TIMEOUT_S) as dan:  # his list is older than his claim
         assert titles(failure(dan, 'tasks', state='ready')['copy']) == ['Lexer', 'Manual', 'Parser']
         assert failure(dan, 'tasks', task=tasks['Lexer'])['copy']['state'] == 'held'

@@ -275,7 +275,7 @@ static void offline_failed(struct offline_read *r, const json_t *error)
         offline_conclude(r, offline_is_allowed(r));
 }
 
-/* Without the opt-in, a caller that is known to outwait an outage still does. */
+/* Without the opt-in a call waits for its whole timeout, since the hosts may return within it. */
 static void offline_waits(struct offline_read *r)
 {
     struct door_call *c = r->call;
@@ -293,9 +293,7 @@ static void offline_waits(struct offline_read *r)
     if (!c->hosts_away)
         mk_later(c->door->loop, &c->task);
     c->hosts_away = true;
-    if (allowed || patience != NULL ||
-        (offline_keeps_answers(r) && !c->raw &&
-         c->timeout_ms <= door_outage_timeout_ms(c->door, r->surface)))
+    if (allowed || patience != NULL)
         offline_conclude(r, allowed);
 }
 
