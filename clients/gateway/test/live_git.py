@@ -419,7 +419,7 @@ def queued(team):
 
 
 def main(folder):
-    os.environ.update(GIT_CONFIG_GLOBAL=os.devnull)
+    os.environ.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM='1')
     team = Team(folder)
     team.api, team.web = repository(team, 'api'), repository(team, 'web')
     team.tag = opt_in(team.web, 'web')
