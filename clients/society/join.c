@@ -7,6 +7,7 @@
 #include "gateway/directory/mandate.h"
 #include "gateway/directory/mandate_edit.h"
 #include "gateway/directory/proxy.h"
+#include "gateway/directory/queue_files.h"
 #include "gateway/directory/roots.h"
 #include "fork.h"
 #include "internal.h"
@@ -540,6 +541,27 @@ static int join_keep(struct joining *j, struct mk_fault *reterr)
     return rv != 0 ? rv : membership_keep(&j->m, &j->call, reterr);
 }
 
+/* Only the old key can send what its directory has queued. */
+static int join_check_queue(const struct joining *j)
+{
+    struct coa_tool *t = j->t;
+    json_t *entries;
+    size_t open;
+
+    if (!coa_tool_has(t, "--new-key") || !mk_str_eq(j->inviter.state.name, j->invitation.name))
+        return 0;
+    entries = door_queue_load(t->loop, j->path, NULL);
+    open = door_queue_count(entries).open;
+    json_decref(entries);
+    if (open == 0)
+        return 0;
+    return coa_tool_error(t, MK_EREFUSED,
+                          "nothing was done, since queued changes still need the old key; any call "
+                          "of the agent sends them, and `coalition agent queue %s` lists or drops "
+                          "them",
+                          society_quote(&t->arena, j->path));
+}
+
 /* Is the owner's own agent a member already? Then the command only prints its entry again. */
 static int join_own(struct joining *j, bool *ret_done)
 {
@@ -555,6 +577,8 @@ static int join_own(struct joining *j, bool *ret_done)
         membership_read(&j->m, j->t->loop, j->m.folder, NULL) == 0)
         return coa_tool_error(j->t, MK_EEXISTS,
                               "%s has the present key; name a new directory with -o", j->m.folder);
+    if (status == 0 && !*ret_done)
+        status = join_check_queue(j);
     if (status == 0 && !*ret_done)
         status = society_offer(j->t, &j->invitation, &j->inviter, NULL);
     j->form = (struct society_form){society_form_Long, .u.whole = j->invitation};

@@ -234,6 +234,35 @@ def mandate(team):
     team.does('agent', 'stop', 'cat')
 
 
+def narrowed(team):
+    """what the mandate no longer allows is not sent, not even as a note, until it is allowed again and retried"""
+    with client(team, 'bob', PATIENCE) as bob:
+        task = post(bob, 'Unchanged')
+    with outage(team) as bob:
+        posted = queued(bob, 'post_task', text='Forbidden')['change']
+        edit = queued(bob, 'update_task', task=task, priority=0)['change']
+        queued(bob, 'say', text='Still allowed')
+    (team.folder / 'bob/mandate.toml').write_text('[may]\nsay = "99/h"\nmail = "99/h"\n')
+    try:
+        deliver(team)
+    finally:
+        set_mandate(team, 'bob')
+    assert (titles('Forbidden'), history(task), messages()) == (0, [], ['Still allowed'])
+    assert {change: 'mandate.toml' in row['why'] for change, row in told(team).items()} == {posted: True, edit: True}
+    retry(team, 'all')
+    drained(team, 'bob')
+    assert titles('Forbidden') == 1 and ann.tool('tasks', task=task)['priority'] == 0
+
+
+def new_key(team):
+    """an agent does not replace its key while changes wait, since only the old key can send them"""
+    with outage(team) as bob:
+        queued(bob, 'post_task', text='With the old key')
+    assert 'agent queue' in team.does('agent', 'join', 'bob', '--name', 'bob', '--new-key', '-o', 'bob-new', '--timeout', PATIENCE, status=1)
+    deliver(team)
+    assert titles('With the old key') == 1 and not (team.folder / 'bob-new').exists()
+
+
 def python(team):
     """the asyncio API returns Queued, and its values name the task"""
     async def work():
@@ -322,6 +351,21 @@ def weeks_later(team):
     assert messages() == ['Said late']
 
 
+def late_date(team):
+    """the date of `postpone` is checked when the edit is queued, and may have passed when it arrives"""
+    day = time.strftime('%Y-%m-%d', time.gmtime(time.time() + ahead + 2 * DAY))
+    with client(team, 'bob', PATIENCE) as bob:
+        task = post(bob, 'For later')
+    with outage(team) as bob:
+        queued(bob, 'update_task', task=task, postpone=day, priority=0)
+        refused = [bob.value('update_task', task=task, postpone=when).get('error', {}).get('code') for when in ('soon', '2020-01-01')]
+        shift(3 * DAY)
+    until(lambda: ann.value('read', surface='board:tasks')['items'][0]['at_ms'] > (time.time() + ahead - DAY) * 1000, 'three days')
+    deliver(team)
+    shown = ann.tool('tasks', task=task)
+    assert (shown['state'], shown.get('priority'), refused) == ('ready', 0, ['argument'] * 2) and not told(team), (shown, refused)
+
+
 def archived(team):
     """changes whose outcome was lost are not repeated once their task is archived, and a new note still arrives"""
     with outage(team) as bob:
@@ -381,5 +425,6 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
-            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, python, bounds, weeks_later, archived, removal], society, go_on=True)
+            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, narrowed, new_key, python, bounds, weeks_later,
+                           late_date, archived, removal], society, go_on=True)
 sys.exit(1 if failed else 0)

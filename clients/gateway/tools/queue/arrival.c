@@ -7,6 +7,7 @@
 #include "gateway/calls/outage.h"
 #include "gateway/calls/scope.h"
 #include "gateway/calls/stored.h"
+#include "gateway/directory/home.h"
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
@@ -84,6 +85,30 @@ static bool arrival_need_membership(struct door_call *c)
     arrival_state(c)->admitted = true;
     return arrival_former_membership(c->door, c->delivery, why) == NULL ||
            door_fail(c, "refused", "the membership has changed");
+}
+
+/* --- the mandate ------------------------------------------------------------------------------ */
+
+/* The rate and `confirm` were applied when the change was queued. But the owner may have withdrawn
+ * the tool since. A mandate that cannot be read may be in the middle of an edit. */
+static bool arrival_check_mandate(struct door_call *c)
+{
+    const char *tool = web_get_text(c->delivery, "tool");
+    struct mk_fault fault;
+    json_t *mandate;
+    bool offered, ended;
+
+    if (c->record != NULL) /* it has been sent, so its outcome is still to be found */
+        return true;
+    mandate = door_mandate(c->door, &fault);
+    if (mandate == NULL)
+        return door_fail(c, "unreachable", "%s", fault.text);
+    offered = door_mandate_offers(mandate, tool);
+    ended = mk_wall_ms(c->door->loop) >= web_get_number(mandate, "until");
+    json_decref(mandate);
+    if (ended)
+        return door_fail(c, "mandate", "`until` in mandate.toml has passed");
+    return offered || door_fail(c, "mandate", "mandate.toml no longer allows `%s`", tool);
 }
 
 /* --- earlier attempts on the board ------------------------------------------------------------ */
@@ -330,7 +355,8 @@ static bool arrival_check_message(struct door_call *c)
 bool door_queue_check_attempt(struct door_call *c)
 {
     return arrival_need_membership(c) &&
-           (c->tool == &door_say ? arrival_check_message(c) : arrival_check_board(c));
+           (c->tool == &door_say ? arrival_check_message(c) : arrival_check_board(c)) &&
+           arrival_check_mandate(c);
 }
 
 /* Does the refusal say nothing about the change itself? A reader's refusal does. */

@@ -196,7 +196,7 @@ static void delivery_fail(struct door *d, json_t *entry, json_t *error)
 
     if (web_is(entry, "state", "noting")) {
         delivery_close(d, entry, "undelivered");
-    } else if (!unknown &&
+    } else if (!unknown && !web_is(error, "code", "mandate") &&
                (web_is(entry, "tool", door_finish_task.name) || door_queue_is_edit(entry))) {
         json_object_set_new(entry, "error", json_deep_copy(error));
         json_object_set_new(entry, "state", json_string("noting"));

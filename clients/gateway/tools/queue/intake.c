@@ -10,6 +10,7 @@
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/withheld.h"
 #include "gateway/tools/workspace.h"
 #include "kit/numbers.h"
 
@@ -208,6 +209,8 @@ static bool intake_check_update(struct door_call *c)
     if (web_has(arguments, "text") && (json_array_size(json_object_get(arguments, "check")) > 0 ||
                                        json_array_size(json_object_get(arguments, "uncheck")) > 0))
         return door_fail(c, "argument", "text: leave it out when you pass `check` or `uncheck`");
+    if (web_has(arguments, "postpone") && !door_withheld_check_postpone(c))
+        return false;
     return intake_changes_field(arguments) || web_get_str(arguments, "note").n > 0 ||
            json_array_size(json_object_get(arguments, "attachments")) > 0 ||
            door_fail(c, "argument", "update_task: pass a note, or a field to change");

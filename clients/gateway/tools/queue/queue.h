@@ -3,7 +3,7 @@
  *   admission.c  which calls are queued, and which wait behind the queue
  *   intake.c     turning a call into an entry (directory/queue_files.h)
  *   delivery.c   running the oldest entry until it has an outcome
- *   arrival.c    the checks before each attempt: membership, earlier attempts, versions
+ *   arrival.c    the checks before each attempt: membership, earlier attempts, versions, mandate
  *   report.c     what the agent sees of its entries
  *   owner.c      dropping and retrying them
  *

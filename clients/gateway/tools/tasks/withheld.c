@@ -121,11 +121,16 @@ static bool withheld_read_tag(struct door_call *c, struct mk_str *ret, uint64_t 
     if (!board_parse_day(&day_ms, when))
         return door_fail(c, "argument", "postpone: yes, no, or a valid date as YYYY-MM-DD");
     /* A model may not know the date. A repeated or queued call may arrive after it. */
-    if (day_ms <= now_ms && c->request != NULL && !c->resumed)
+    if (day_ms <= now_ms && c->request != NULL && !c->resumed && c->delivery == NULL)
         return door_fail(c, "argument", "postpone: that day has begun; today is %.10s in UTC",
                          mk_date_text(now_ms / COA_SECOND_MS, (char[MK_DATE_TEXT]){0}));
     *ret = mk_str_of(mk_arena_printf(&c->arena, BOARD_DEFERRED ":%.*s", (int)when.n, when.p));
     return true;
+}
+
+bool door_withheld_check_postpone(struct door_call *c)
+{
+    return withheld_read_tag(c, &(struct mk_str){0}, mk_wall_ms(c->door->loop));
 }
 
 bool door_withheld_read_postpone(const struct door_board *v, struct board_update *io,

@@ -22,6 +22,8 @@ bool door_withheld_is_known(const struct door_board *v, const struct board_card 
 
 /** Warns if the call has set a tag with a malformed date. Released programs may set any tag. */
 void door_withheld_warn_of_bad_date(struct door_call *c, struct board_tags tags);
+/** Checks the argument `postpone` without a view, by this machine's clock. */
+bool door_withheld_check_postpone(struct door_call *c);
 /** Applies the argument `postpone` to an update that has all other arguments. */
 bool door_withheld_read_postpone(const struct door_board *v, struct board_update *io,
                                  const struct board_card *card);
