@@ -15,6 +15,7 @@ struct erasing {
     struct coa_tool *tool;
     struct import_session session;
     json_t *findings; /* as in finding.h */
+    json_t *unsent;   /* earlier findings, in the agent directory */
     uint64_t erased, denied;
     bool stale; /* another search is needed, usually since a task has changed */
 };
@@ -105,6 +106,8 @@ static int erasing_send_all(struct erasing *x)
         x->erased += web_get_number(s->value, "erased");
         x->denied += denied;
         x->stale |= web_has(finding, "more");
+        if (web_has(s->value, "note"))
+            coa_tool_note(x->tool, "%s: %s", subject, web_get_text(s->value, "note"));
         if (denied > 0)
             coa_tool_note(x->tool, "%s: others wrote %llu of its texts, which remain", subject,
                           (unsigned long long)denied);
@@ -131,6 +134,31 @@ static int erasing_search(struct erasing *x, const struct erase_secret *secret)
     return status != 0 ? status : erase_find_in_notes(&x->session, x->findings, secret, NULL);
 }
 
+/* This comes first, so that it works without the hosts, and the later search finds whatever has
+ * been sent meanwhile. */
+static int erasing_run_unsent(struct erasing *x, const struct erase_secret *secret)
+{
+    struct coa_tool *t = x->tool;
+    int status = erase_find_in_unsent(t, x->findings, secret);
+    const size_t n = erasing_count(x->findings);
+
+    if (status != 0 || n == 0)
+        return status;
+    erasing_show(x);
+    status = erasing_confirm(
+        t, mk_arena_printf(&t->arena, "Erase it from %zu unsent change%s? This cannot be undone.",
+                           n, erasing_plural(n)));
+    if (status == 0)
+        status = erasing_send_all(x);
+    x->unsent = json_copy(x->findings);
+    json_array_clear(x->findings);
+    if (status == 0) /* an approval may have become a queued change meanwhile */
+        status = erase_find_in_unsent(t, x->findings, secret);
+    if (status == 0 && json_array_size(x->findings) > 0)
+        return coa_tool_error(t, MK_EREFUSED, "it is still in the agent directory; run this again");
+    return status;
+}
+
 static int erasing_run_containing(struct erasing *x)
 {
     struct coa_tool *t = x->tool;
@@ -139,10 +167,15 @@ static int erasing_run_containing(struct erasing *x)
     size_t n;
 
     if (status == 0)
+        status = erasing_run_unsent(x, &secret);
+    if (status == 0)
         status = erasing_search(x, &secret);
     n = erasing_count(x->findings);
     if (status == 0 && n == 0)
-        coa_tool_note(t, "No text contains it. The search is exact, and skips attachments.");
+        coa_tool_note(t,
+                      "No %stext contains it. The search is exact, and skips attachments and other "
+                      "agents' queues.",
+                      x->unsent != NULL ? "other " : "");
     if (status == 0 && n > 0) {
         erasing_show(x);
         status = erasing_confirm(
@@ -265,6 +298,7 @@ static int erasing_report(struct erasing *x, int status)
     json_t *finding;
     size_t i;
 
+    json_array_extend(x->findings, x->unsent);
     json_array_foreach(x->findings, i, finding)
     {
         json_object_del(finding, "tool");
@@ -332,6 +366,7 @@ static int erasing_run(struct coa_tool *t)
     status = erasing_report(&x, status);
     import_session_close(&x.session);
     json_decref(x.findings);
+    json_decref(x.unsent);
     return status;
 }
 

@@ -16,6 +16,10 @@
 int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
                         const struct erase_secret *secret);
 
+/** unsent.c. Among the queued changes and open approvals of the agent directory. */
+int erase_find_in_unsent(struct coa_tool *t, json_t *io_findings,
+                         const struct erase_secret *secret);
+
 /* posts.c. With a secret, these skip what the coalition does not have, and only warn if it cannot
  * be read. */
 

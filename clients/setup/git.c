@@ -26,6 +26,16 @@ const char *setup_project_root(struct coa_tool *t)
     return setup_resolve(&t->arena, root != NULL && root[0] != '\0' ? root : ".");
 }
 
+static bool git_checks_others(const char *script, const char *own_ending)
+{
+    static const char command[] = " agent check-commit ";
+
+    for (const char *at = strstr(script, command); at != NULL; at = strstr(at + 1, command))
+        if (!mk_str_starts(mk_str_of(at), own_ending))
+            return true;
+    return false;
+}
+
 /* Only status 1 refuses, so that a removed program or agent directory blocks no commit. */
 static void git_plan_checks(struct setup_plan *p, struct setup_file *f)
 {
@@ -35,6 +45,11 @@ static void git_plan_checks(struct setup_plan *p, struct setup_file *f)
     const char *line = mk_arena_printf(a, "%s%s", society_quote(a, p->program), ending);
 
     f->mode = 0644;
+    if (!p->undo && git_checks_others(mk_buf_text(&f->after), ending))
+        coa_tool_note(p->tool,
+                      "warning: this clone also checks commits for another agent directory. If "
+                      "both are in one society, your own reservations will block your "
+                      "commits. Keep one: `coalition agent setup DIR git --undo`");
     if (!p->undo && strstr(mk_buf_text(&f->after), line) != NULL)
         return;
     setup_remove_line(f, ending);

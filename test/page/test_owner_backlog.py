@@ -93,9 +93,15 @@ def postpone_and_close(s, do):
     do('press', 'Postpone')
     do('sees', '#task .standing', 'Postponed until 2099-01-05')
     do('sees', f'#{s.part}', 'Withheld: its epic Payments is postponed until 2099-01-05')
+    do('press', 'Edit')
+    do('fill', 'Tags', 'money, repo:api@3f9a12bc')
+    do('press', 'Save')
+    until(lambda: 'money' in s.bob.tool('tasks', task=s.epic)['untrusted']['tags'], 'the new tag')
+    assert s.bob.tool('tasks', task=s.epic)['withheld'] == 'postponed until 2099-01-05'
+    do('sees', '#task', 'money')
     do('press', 'Resume')
     do('sees', '#task .head', 'Ready')
-    assert s.bob.tool('tasks', task=s.epic)['untrusted']['tags'] == ['repo:api@3f9a12bc']
+    assert sorted(s.bob.tool('tasks', task=s.epic)['untrusted']['tags']) == ['money', 'repo:api@3f9a12bc']
     s.show(do, s.part)
     do('press', 'Mark done')
     do('sees', '#task .head', 'Done')

@@ -407,6 +407,23 @@ void door_approval_decide(struct door_call *c, bool approve)
         c->result = approvals_item(d, id, record);
 }
 
+bool door_approval_erase(struct door_call *c, bool *ret_sent)
+{
+    struct door *d = c->door;
+    json_t *record = json_object_get(approvals_of(d)->records, web_get_text(c->arguments, "id"));
+
+    if (!approvals_is_open(record))
+        return false;
+    *ret_sent = web_is(record, "state", "approved");
+    if (*ret_sent) {
+        door_cancel(&approvals_run_of(d, record)->request);
+        return approvals_set_state(d, record, "unknown", NULL) || approvals_fail(c);
+    }
+    json_object_update_existing(json_object_get(record, "arguments"),
+                                json_object_get(c->arguments, "arguments"));
+    return approvals_save(d) || approvals_fail(c);
+}
+
 /* --- news ------------------------------------------------------------------------------------- */
 
 size_t door_approvals_news(struct door_call *c, json_t *io_rows, size_t limit)

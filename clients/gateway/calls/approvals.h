@@ -27,6 +27,9 @@ bool door_approval_supersede(struct door_call *c);
 void door_approvals_list(struct door_call *c);
 /** A step that decides the request `approval`, and ends the call with its item. */
 void door_approval_decide(struct door_call *c, bool approve);
+/** Puts the call's `arguments` into the waiting request `id`. An approved one is ended instead,
+ * and sets *ret_sent. False: it is not open, or the call has failed. */
+bool door_approval_erase(struct door_call *c, bool *ret_sent);
 
 /** Appends up to `limit` outcomes that the call's worker has not received. Returns their number. */
 size_t door_approvals_news(struct door_call *c, json_t *io_rows, size_t limit);

@@ -146,17 +146,50 @@ static bool moves_is_for(const struct door *d, const json_t *hold, const json_t 
     return true;
 }
 
-void door_moves_adopt(struct door_call *c, const struct mk_id *task, uint64_t fence)
+static json_t *moves_find_claim(const struct door *d, const struct mk_id *task, uint64_t fence)
 {
-    struct door *d = c->door;
-    json_t *claim = NULL, *record;
-    const char *key;
+    json_t *claim = NULL;
 
     mk_list_each_of (const struct door_call, other, &d->calls, node) {
         if (moves_is_open_claim(other) && web_is(other->record, "task", MK_HEX(task)) &&
             web_get_number(other->record, "fence") == fence)
             claim = other->record;
     }
+    return claim;
+}
+
+/* A `worktree` alone moves no claim here, since agents that work side by side may each pass their
+ * own. So the caller must also name the worker that it was. */
+void door_moves_advise(struct door_call *c, const struct mk_id *task, uint64_t fence,
+                       const char *name)
+{
+    const json_t *claim = moves_find_claim(c->door, task, fence);
+    const char *home = c->door->home.path, *label = moves_label(claim);
+
+    if (claim == NULL || door_site_connection(c) == NULL || !c->request->from_shell ||
+        web_has(claim, "pinned"))
+        return;
+    if (door_connection_is_open(c->door, claim))
+        door_advise(c, "A connected client of your agent has it. Only that client can move it, by "
+                       "taking it again with the new `worktree`.");
+    else if (label[0] == '\0')
+        door_advise(c, "Your agent took it outside git. If that was you, take it again from there, "
+                       "with --worktree and the new worktree's path.");
+    else
+        door_advise(c,
+                    mk_arena_printf(&c->arena,
+                                    "Another worker of your agent has it. Leave it, unless that "
+                                    "was you. To move it, run this in the new worktree: coalition "
+                                    "agent do '%s' take_task %s --worker %s --worktree \"$PWD\"",
+                                    strchr(home, '\'') == NULL ? home : "DIR", name, label));
+}
+
+void door_moves_adopt(struct door_call *c, const struct mk_id *task, uint64_t fence)
+{
+    struct door *d = c->door;
+    json_t *claim = moves_find_claim(d, task, fence), *record;
+    const char *key;
+
     if (claim == NULL || !web_has(c->arguments, "task") || !moves_may_adopt(c, claim))
         return;
     json_object_foreach(d->home.acts, key, record)

@@ -18,6 +18,10 @@ void door_moves_renew(struct door_call *c);
 
 /** Gives the worker the claims of that MCP server, and its reservations if `files`. */
 void door_moves_follow(struct door *d, uint64_t connection, const char *worker, bool files);
+/** For a command that was refused because another worker of this agent has that claim: says how to
+ * move it. `name` is the task's short id. */
+void door_moves_advise(struct door_call *c, const struct mk_id *task, uint64_t fence,
+                       const char *name);
 /** Gives the call's worker that claim, and the files reserved for it, if the same client has taken
  * it without naming a worktree. The call must have named the task. */
 void door_moves_adopt(struct door_call *c, const struct mk_id *task, uint64_t fence);

@@ -125,6 +125,9 @@ static void check_commit_explain_own(struct coa_tool *t, const char *root)
                   mk_buf_text(&quoted));
     coa_tool_note(t, "First take your task again with it, which moves the task's files here. "
                      "Without a task, release them, and reserve them with it.");
+    coa_tool_note(t,
+                  "If you took it with `agent do`, run here: coalition agent do DIR take_task TASK "
+                  "--worker THAT_WORKER --worktree \"$PWD\"");
     coa_tool_note(t, "If you named that worker yourself, set " DOOR_WORKER_VARIABLE
                      " to its name when you run git.");
     mk_buf_done(&quoted);

@@ -240,6 +240,29 @@ static int invoke_check_home(struct invocation *v)
                                 home, home);
 }
 
+static int invoke_refuse_word(struct invocation *v, const char *word)
+{
+    const int status = coa_tool_error(
+        v->tool, MK_EINVALID,
+        "%s: one argument too many; %s, or see `coalition agent do %s %s --help`", word,
+        strcmp(v->name, "tasks") == 0 ? "use --query TEXT to search or --task ID for one task"
+                                      : "name its option, put a text with spaces in quotes",
+        v->options.home, v->name);
+    struct mk_buf options = {0};
+    const char *name;
+    json_t *rule;
+
+    json_object_foreach(invoke_input(v, "properties"), name, rule)
+    {
+        if (!web_has(v->arguments, name) && strcmp(name, "once") != 0)
+            mk_buf_printf(&options, " --%s", invoke_respell(v, mk_str_of(name), '_', '-'));
+    }
+    if (options.n > 0)
+        coa_tool_note(v->tool, "%s also takes:%s", v->name, mk_buf_text(&options));
+    mk_buf_done(&options);
+    return status;
+}
+
 /* HOME, the tool, and then what it requires, in order. */
 static int invoke_word(struct invocation *v, const char *word, const char **io_list)
 {
@@ -272,12 +295,7 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
     }
     if (strcmp(v->name, "take_task") == 0 && !web_has(v->arguments, "task"))
         return invoke_option(v, "task", word, io_list);
-    return coa_tool_error(
-        v->tool, MK_EINVALID,
-        "%s: one argument too many; %s, or see `coalition agent do %s %s --help`", word,
-        strcmp(v->name, "tasks") == 0 ? "use --query TEXT to search or --task ID for one task"
-                                      : "put a text with spaces in quotes",
-        v->options.home, v->name);
+    return invoke_refuse_word(v, word);
 }
 
 /* A switch needs no value, but may have one. */

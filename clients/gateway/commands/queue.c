@@ -111,10 +111,10 @@ static int queue_decide(struct coa_tool *t, const json_t *rows, bool retry)
                        web_has(item, "may_have_arrived") ? ", but it may have arrived before" : "");
     }
     if (status == 0 && json_array_size(items) < json_array_size(rows))
-        status = coa_tool_error(t, MK_ESTALE, "%zu of the changes %s",
-                                json_array_size(rows) - json_array_size(items),
-                                retry ? "cannot be sent again: they are damaged, or became notes"
-                                      : "had been delivered meanwhile");
+        status = coa_tool_error(
+            t, MK_ESTALE, "%zu of the changes %s", json_array_size(rows) - json_array_size(items),
+            retry ? "cannot be sent again: they are damaged or erased, or became notes"
+                  : "had been delivered meanwhile");
     json_decref(answer);
     return status;
 }

@@ -16,6 +16,7 @@
  *   base            of an edit: the version that its worker could see
  *   act             its record for acts.jsonl
  *   record          what the tool noted before it sent something; absent until then
+ *   erased          a secret was removed after something was sent, so it cannot be retried
  *   error, told     why it was not applied, and whether its worker knows
  *
  * A message may turn out to be private only when it is sent, so the arguments of each are encrypted

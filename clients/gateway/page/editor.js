@@ -8,6 +8,12 @@ const NOBODY = 'none'; // clears a field; an empty argument would leave it uncha
 
 const hasEnded = ({state}) => ['done', 'failed', 'cancelled'].includes(state);
 
+// The edit form neither shows nor removes a postponement that still applies; its own buttons do that.
+function postpones(tag) {
+  const day = /^deferred:(\d{4}-\d\d-\d\d)$/i.exec(tag)?.[1];
+  return /^deferred(:|$)/i.test(tag) && !(Date.parse(day) <= Date.now());
+}
+
 function fields(task, {agents}) {
   const members = (nobody, current) =>
     [['', nobody], ...[...new Set([...agents, current ?? []].flat())].sort().map((agent) => [agent, agent])];
@@ -20,7 +26,7 @@ function fields(task, {agents}) {
       choice('Assignee', 'assignee', task.assignee ?? '', members('Anyone', task.assignee)),
       whole && choice('Reviewer', 'reviewer', task.reviewer ?? '', members('The author', task.reviewer)),
       field('Parent task', 'input', {name: 'parent', placeholder: 't-1a2b3c4d', initial: task.parent?.task}),
-      field('Tags, separated by commas', 'input', {name: 'tags', initial: task.untrusted?.tags?.join(', ')})),
+      field('Tags, separated by commas', 'input', {name: 'tags', initial: task.untrusted?.tags?.filter((tag) => !postpones(tag)).join(', ')})),
   ];
 }
 
@@ -50,8 +56,10 @@ export function editTask(task, society) {
     if ('text' in values && version !== task.version) {
       return {problem: 'The task changed while you were editing. Compare with the description below, then save again.'};
     }
+    const changes = toArguments(values, NOBODY);
+    if (changes.tags && !changes.tags.some(postpones)) changes.tags.push(...(task.untrusted.tags ?? []).filter(postpones));
     return {tool: 'update_task', done: () => unfolded.delete(key),
-      args: {task: task.task, ...toArguments(values, NOBODY), ...'text' in values && {if_version: version}}};
+      args: {task: task.task, ...changes, ...'text' in values && {if_version: version}}};
   };
   return form(key, {action, version: task.version}, fields(task, society),
     buttons(button('Save', 'save', 'primary'), discardButton(key)));

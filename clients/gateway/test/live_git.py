@@ -7,6 +7,8 @@ import contextlib
 import json
 import os
 import pathlib
+import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -301,6 +303,14 @@ def subagents(team):
             bob.tool('finish_task', task=task, result='Done', worktree=str(two))
             assert ' branch=two ' in shown(team, task)['result']
         assert bob.reserved() == bob.reserved(worktree=str(two)) == []
+        task = team.ann.tool('post_task', text='Moved from a shell')['task']
+        do = ('agent', 'do', team.folder / 'bob')
+        assert run(*do, 'take_task', task, cwd=one).status == run(*do, 'hold', 'shell.c', cwd=one).status == 0
+        assert '--worker' in check(team, two, 'shell.c')
+        refused = run(*do, 'take_task', task, '--worktree', two, cwd=two)
+        advised = shlex.split(re.search(r'coalition (agent do .*"\$PWD")', refused.err)[1].replace('$PWD', str(two)))
+        assert refused.status == 1 and run(*advised, cwd=two).status == 0 and not check(team, two, 'shell.c')
+        assert run(*do, 'finish_task', task, '--result', 'Done', cwd=two).status == 0
         team.ann.tool('say', text='Hello', to='bob')
         unannounced = worktree(team.web, 'unannounced')
         until(lambda: 'messages 1' in hook(team, unannounced).get('reason', ''), "the main checkout's news")

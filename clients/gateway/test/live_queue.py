@@ -82,6 +82,13 @@ def retry(team, change):
     assert ran.returncode == 0, ran
 
 
+def erase_secret(team, secret, timeout, status):
+    ran = subprocess.run([PROGRAM, 'agent', 'erase', 'bob', '--containing', '--yes', '--timeout', str(timeout)], input=secret,
+                         cwd=team.folder, capture_output=True, text=True, timeout=3 * PATIENCE)
+    assert ran.returncode == status and secret not in ran.stdout + ran.stderr, ran
+    return ran.stdout + ran.stderr
+
+
 def opt_in(team):
     """without the setting nothing is queued, the error names it, and a post that reached no host is not unknown"""
     set_mandate(team, 'bob', offline=False)
@@ -110,7 +117,9 @@ def arrives(team):
         queued(bob, 'update_task', task=child, priority=1, if_version=1)
         queued(bob, 'update_task', task=child, text='Renamed', if_version=1)
         queued(bob, 'update_task', task=held, note='Halfway', check=[1])
-        queued(bob, 'finish_task', task=held, result='Finished')
+        result = queued(bob, 'finish_task', task=held, result='Finished')['change']
+        assert queued(bob, 'finish_task', task=held, result='Finished', outcome='done')['change'] == result
+        assert result in bob.fails('stale', 'finish_task', task=held, result='Otherwise')['what']
         queued(bob, 'say', text='Public', cites=[epic['task']])
         queued(bob, 'say', text='The password is swordfish', to='ann', private=True)
         for tool, arguments in (('update_task', {'task': held}), ('say', {'text': 'x', 'private': True}), ('say', {'text': 'x', 'to': 'nobody'}),
@@ -199,15 +208,39 @@ def unseen_edit(team):
 
 
 def erased(team):
-    """an edit of a text that has been erased since does not become a note"""
+    """an edit of an erased text does not become a note; a secret leaves the queue and approvals, also offline"""
     with client(team, 'bob', PATIENCE) as bob:
-        task = post(bob, 'Deploy with hunter2')
+        task, later = post(bob, 'Deploy with hunter2'), post(bob, 'Postponed', tags=['deferred'])
         bob.tool('tasks', task=task)
+        bob.tool('tasks')
     with outage(team) as bob:
+        assert 'postpone=yes' in queued(bob, 'update_task', task=later, tags=['other'])['warning']
         change = queued(bob, 'update_task', task=task, text='Deploy soon with hunter2')['change']
     team.does('agent', 'erase', 'ann', task, '--all', '--yes', '--timeout', PATIENCE)
     deliver(team)
     assert told(team)[change]['news'] == 'undelivered' and 'hunter2' not in str(ann.tool('tasks', task=task))
+    with outage(team) as bob:
+        orphan = queued(bob, 'post_task', text='Orphan with hunter2', parent='t-00000000')['change']
+    deliver(team)
+    with outage(team) as bob:
+        posted = queued(bob, 'post_task', text='Use hunter2 or hunter2', tags=['hunter2'])
+        said = queued(bob, 'say', text='It is hunter2', to='ann', private=True)['change']
+        set_mandate(team, 'bob', say='confirm 9/h')
+        assert 'waits for the owner' in team.does('agent', 'do', 'bob', 'say', 'Asking for hunter2', status=1)
+        set_mandate(team, 'bob')
+        shown = erase_secret(team, 'hunter2', 1, status=3)
+        assert all(word in shown for word in (orphan, posted['change'], said, 'awaits approval')), shown
+        assert not files_with(team.folder / 'bob/queue', 'hunter2') and 'hunter2' not in str(listed(team))
+        assert 'Asking for [erased]' in (team.folder / 'bob/approvals.json').read_text()
+    deliver(team)
+    assert titles('Use [erased] or [erased]') == 1 and messages() == ['It is [erased]']
+    assert listed(team)[orphan]['untrusted']['text'] == 'Orphan with [erased]'
+    team.does('agent', 'queue', 'bob', '--drop', 'all')
+    [path] = cut_off(team, 'post_task', False, text='Sent with hunter2')
+    (path.parent / '000000009999-0000ffff.json').write_text('{"damaged hunter2')
+    assert 'may still arrive' in erase_secret(team, 'hunter2', PATIENCE, status=0)
+    assert entries(team, 'bob')[path]['may_have_arrived'] and not files_with(team.folder / 'bob', 'hunter2')
+    assert messages() == ['Connected']
     team.does('agent', 'queue', 'bob', '--drop', 'all')
 
 

@@ -127,6 +127,12 @@ def bad_input(team):
     assert 'at most 8' in ann.fails('argument', 'update_task', task=task, postpone=True)['what']
     assert ann.tool('update_task', task=task, postpone=True, tags=['a'])['withheld'] == 'postponed'
     bob.fails('refused', 'update_task', task=task, postpone='no')
+    assert 'warning' not in ann.tool('update_task', task=task, tags=['b', 'deferred:2099-01-05'])
+    resumed = ann.tool('update_task', task=task, tags=['c'])
+    assert resumed['state'] == 'ready' and 'postpone=2099-01-05' in resumed['warning'], resumed
+    assert 'warning' not in ann.tool('update_task', task=task, tags=['d'])
+    assert 'no task was imported' in ann.fails('argument', 'tasks', task='old-typo')['what']
+    assert 'also takes: --value' in team.does('agent', 'do', 'ann', 'write', 'plan', 'A text', status=2)
 
 
 def closing(team):

@@ -49,6 +49,7 @@
     X(say)             \
     X(take_task)       \
     X(tasks)           \
+    X(unsent_erase)    \
     X(update_task)     \
     X(verify)          \
     X(wait)            \

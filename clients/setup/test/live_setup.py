@@ -221,7 +221,8 @@ def existing_hooks_stay(team):
         one = owner.files()
         assert 'Nothing to change' in owner.setup('git')
         assert expected in owner.commit(status=1 if expected else 0)
-        owner.setup('git', agent=ODD)
+        assert 'another agent directory' not in owner.setup('git')
+        assert 'another agent directory' in owner.setup('git', agent=ODD)
         owner.setup('git', '--undo', agent=ODD)
         assert owner.files() == one != before
         owner.setup('git', '--undo')

@@ -49,10 +49,15 @@ static void delivery_end_attempt(struct door_queue *q)
     door_wake(q->door);
 }
 
+void door_queue_interrupt(struct door *d, const json_t *entry)
+{
+    if (d->queue->running == entry)
+        delivery_end_attempt(d->queue);
+}
+
 static void delivery_unlist(struct door_queue *q, const json_t *entry)
 {
-    if (q->running == entry)
-        delivery_end_attempt(q);
+    door_queue_interrupt(q->door, entry);
     for (size_t i = json_array_size(q->entries); i-- > 0;) {
         if (json_array_get(q->entries, i) == entry)
             json_array_remove(q->entries, i);
@@ -140,8 +145,7 @@ static void delivery_close(struct door *d, json_t *entry, const char *state)
     door_queue_store(d, entry, NULL);
     door_log(d, "the queued change %s is %s: %s", web_get_text(entry, "change"), state,
              web_get_text(json_object_get(entry, "error"), "what"));
-    if (d->queue->running == entry)
-        delivery_end_attempt(d->queue);
+    door_queue_interrupt(d, entry);
     door_wake(d);
 }
 

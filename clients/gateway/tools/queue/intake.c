@@ -25,6 +25,7 @@
 struct intake_copy {
     struct mk_opt_id task;
     uint64_t version, seq, fence;
+    uint64_t resumed_ms;  /* see door_withheld_ended_by_tags() */
     const char *stranger; /* an argument that names no member; or NULL */
 };
 
@@ -182,6 +183,7 @@ static void intake_read_copy(struct door_call *scratch, void *arg)
         return;
     copy->task = (struct mk_opt_id){true, card->id};
     copy->fence = card->fence;
+    copy->resumed_ms = door_withheld_ended_by_tags(scratch, card);
     copy->version = board_copy_detail(&v.copy, &card->id).version;
     copy->seq = mk_max(card->seq, board_copy_detail(&v.copy, &card->id).updated);
 }
@@ -293,6 +295,64 @@ bool door_queue_repeats(struct door_call *c)
     return false;
 }
 
+/* Of what a result says, whatever its key and its name for the task; given. */
+static json_t *intake_result_digest(json_t *arguments)
+{
+    json_t *said = json_copy(arguments), *digest;
+
+    json_object_del(said, "once");
+    json_object_del(said, "caller");
+    json_object_del(said, "task");
+    if (web_is(said, "outcome", "done") && web_has(said, "result"))
+        json_object_del(said, "outcome");
+    digest = door_once_digest(said, NULL);
+    json_decref(said);
+    return digest;
+}
+
+static const json_t *intake_find_result(struct door_call *c, const struct mk_opt_id *task)
+{
+    const json_t *entries = door_queue_entries(c->door);
+    json_t *name = json_object_get(c->arguments, "task");
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+
+        if (web_is(entry, "state", "waiting") && web_is(entry, "tool", door_finish_task.name) &&
+            web_is(entry, "worker", door_worker(c)) &&
+            ((task->some && web_is(entry, "id", MK_HEX(&task->v))) ||
+             door_queue_is_about(entry, web_str(name)) ||
+             json_equal(name, json_object_get(json_object_get(entry, "arguments"), "task"))))
+            return entry;
+    }
+    return NULL;
+}
+
+/* The first result ends the claim, so a second could only become a note. True: the call has ended.
+ */
+static bool intake_repeats_result(struct door_call *c, const struct mk_opt_id *task)
+{
+    const json_t *entry = c->tool == &door_finish_task ? intake_find_result(c, task) : NULL;
+    json_t *first, *second;
+
+    if (entry == NULL)
+        return false;
+    first = intake_result_digest(json_object_get(entry, "arguments"));
+    second = intake_result_digest(c->arguments);
+    if (json_equal(first, second)) {
+        c->result = door_once_mark_repeated(c->door, json_object_get(entry, "act"));
+        json_object_update_new(c->result, intake_answer(entry));
+    } else {
+        door_fail(c, "stale", "task: another result for it is already queued, as %s",
+                  web_get_text(entry, "change"));
+        door_advise(c, "Add the rest as a note with coalition_update_task. To replace the result, "
+                       "your owner first drops it with `coalition agent queue DIR --drop`.");
+    }
+    json_decref(first);
+    json_decref(second);
+    return true;
+}
+
 /* A call that has sent its command keeps that command's nonce. */
 static uint64_t intake_nonce(struct door_call *c)
 {
@@ -363,11 +423,14 @@ void door_queue_add(struct door_call *c)
         return;
     }
     door_read_copies(c, intake_read_copy, &copy);
-    if ((c->record == NULL && !intake_check_arguments(c, &copy)) || !intake_check_room(c))
+    if ((c->record == NULL &&
+         (!intake_check_arguments(c, &copy) || intake_repeats_result(c, &copy.task))) ||
+        !intake_check_room(c))
         return;
     if (copy.task.some) /* as the tool would, which needs the caller's connection */
         door_moves_adopt(c, &copy.task.v, copy.fence);
     entry = intake_make_entry(c, &copy);
     intake_store(c, entry);
+    door_withheld_warn_of_resuming(c, copy.resumed_ms);
     json_decref(entry);
 }

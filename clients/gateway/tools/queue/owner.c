@@ -1,5 +1,6 @@
 /* owner.c - the owner's tools for the queue. tools.json omits them, so no model is offered them. */
 #include "gateway/calls/acts.h"
+#include "gateway/calls/approvals.h"
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 
@@ -45,7 +46,7 @@ static bool owner_retry(struct door_call *c, json_t *entry)
 static bool owner_may_retry(const json_t *entry)
 {
     return web_is(entry, "state", "undelivered") && web_has(entry, "arguments") &&
-           web_has(entry, "act") && !web_has(entry, "noted");
+           web_has(entry, "act") && !web_has(entry, "noted") && !web_has(entry, "erased");
 }
 
 /* {changes: ids} gives {items}: the rows of those that it has dropped or queued again. */
@@ -70,5 +71,46 @@ static void owner_decide(struct door_call *c)
     json_decref(items);
 }
 
+/* What may have been sent is not sent again with another text, so it is given up for good. */
+static bool owner_erase_entry(struct door_call *c, json_t *entry, bool *ret_sent)
+{
+    struct mk_fault fault;
+
+    *ret_sent = web_has(entry, "record") && door_queue_is_open(entry);
+    door_queue_interrupt(c->door, entry);
+    json_object_update_existing(json_object_get(entry, "arguments"),
+                                json_object_get(c->arguments, "arguments"));
+    json_object_update_existing(json_object_get(entry, "error"),
+                                json_object_get(c->arguments, "error"));
+    if (json_object_del(entry, "record") == 0)
+        json_object_set_new(entry, "erased", json_true());
+    if (*ret_sent) {
+        json_object_set_new(entry, "may_have_arrived", json_true());
+        door_queue_give_up(c->door, entry,
+                           json_pack("{s:s,s:s}", "code", "consent", "what",
+                                     "the owner erased a part of it after its first attempt"));
+    }
+    return door_queue_store(c->door, entry, &fault) || door_fail_storage(c, fault.text);
+}
+
+/* {id, arguments, error}: replaces those members in a queued change or an open approval. It gives
+ * {erased, note?}; `erased` is 0 if the call has been sent meanwhile. */
+static void owner_erase(struct door_call *c)
+{
+    json_t *entry = json_incref(door_queue_find(c->door, web_get_str(c->arguments, "id")));
+    bool sent = false;
+    const bool erased = entry == NULL               ? door_approval_erase(c, &sent)
+                        : web_has(entry, "damaged") ? owner_drop(c, entry)
+                                                    : owner_erase_entry(c, entry, &sent);
+
+    json_decref(entry);
+    if (c->result == NULL)
+        c->result = json_pack("{s:i,s:s*}", "erased", erased, "note",
+                              sent ? "it is not sent again, but its first attempt may still "
+                                     "arrive; search again a minute after the hosts are back"
+                                   : NULL);
+}
+
+const struct door_tool door_unsent_erase = {"unsent_erase", owner_erase};
 const struct door_tool door_queue_drop = {"queue_drop", owner_decide};
 const struct door_tool door_queue_retry = {"queue_retry", owner_decide};

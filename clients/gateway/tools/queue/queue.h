@@ -61,6 +61,8 @@ bool door_queue_is_edit(const json_t *entry);
 void door_queue_hurry(struct door *d);
 /** Stores an entry that has changed. False: reterr, which may be NULL, says why not. */
 bool door_queue_store(struct door *d, json_t *entry, struct mk_fault *reterr);
+/** Cancels the entry's attempt, which has a copy of its arguments. Another follows. */
+void door_queue_interrupt(struct door *d, const json_t *entry);
 /** Deletes an entry, and cancels its attempt. False: its file is still there. */
 bool door_queue_forget(struct door *d, json_t *entry);
 /** Keeps an entry as undelivered. error is taken. */

@@ -1,5 +1,6 @@
 /* action.c - see action.h. */
 #include "gateway/tools/tasks/action.h"
+#include "gateway/calls/moves.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/withheld.h"
@@ -220,9 +221,11 @@ void door_tasks_refuse(const struct door_board *v, const struct board_card *card
                        ? "You hold it. End that with coalition_finish_task."
                        : next[board_stage_at(card, v->copy.now_ms)]);
     if (card->stage.tag == board_stage_Held && board_is_worker(card, &c->door->key.peer) &&
-        !door_task_is_mine(v, card))
+        !door_task_is_mine(v, card)) {
         door_advise(c, "Another worker of your agent has it. If that is you, pass its `worktree`. "
                        "Otherwise leave it; coalition_take_task without `task` finds a free one.");
+        door_moves_advise(c, &card->id, card->fence, board_copy_name(&v->copy, &card->id).text);
+    }
     if (card->stage.tag == board_stage_Blocked && card->stuck != 0)
         door_advise(c, "A task that it waits for has failed or was cancelled. Its author can "
                        "reopen that, or change `after` with coalition_update_task.");

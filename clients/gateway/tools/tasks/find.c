@@ -159,10 +159,10 @@ static bool find_imported(struct door_board *v, const struct board_card **ret, c
             v->call, "argument",
             "%s: %zu tasks were imported with that id; search for it, and use a short id", argument,
             a.matches);
-    return door_fail(
-        v->call, "argument",
-        "%s: that is not a task id; expected a task such as t-49673f4e, or a ref of %s", argument,
-        v->traces->name);
+    return door_fail(v->call, "argument",
+                     "%s: no task was imported with that id, and it is not a task id such as "
+                     "t-49673f4e, or a ref of %s",
+                     argument, v->traces->name);
 }
 
 bool door_board_find(struct door_board *v, const struct board_card **ret, const char *argument,

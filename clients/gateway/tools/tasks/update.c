@@ -11,6 +11,11 @@
 
 #include <string.h>
 
+struct update_state {
+    uint64_t resumed_ms; /* see door_withheld_ended_by_tags() */
+};
+DOOR_CALL_STATE(update_state, NULL)
+
 static bool update_has_note(const json_t *arguments)
 {
     return web_get_str(arguments, "note").n > 0 ||
@@ -39,6 +44,7 @@ static bool update_await(struct door_board *v)
     door_withheld_mark(v, c->result, card);
     door_moves_report(c);
     door_withheld_warn_of_bad_date(c, card->tags);
+    door_withheld_warn_of_resuming(c, update_state(c)->resumed_ms);
     web_set_number(c->result, "version",
                    r != NULL ? r->version : board_copy_detail(&v->copy, &card->id).version);
     json_object_set_new(c->result, "changed",
@@ -131,6 +137,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
         !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
         !update_read_checklist(v, ret, card) || !door_withheld_read_postpone(v, ret, card))
         return false;
+    update_state(c)->resumed_ms = door_withheld_ended_by_tags(c, card);
     door_tasks_keep_repository(c, &ret->fields.tags, card);
     if (web_has(c->arguments, "text"))
         ret->set |= BOARD_SET_TEXT;

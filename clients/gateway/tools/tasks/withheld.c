@@ -104,6 +104,33 @@ void door_withheld_warn_of_bad_date(struct door_call *c, struct board_tags tags)
                                             "so it is postponed until somebody resumes it."));
 }
 
+uint64_t door_withheld_ended_by_tags(const struct door_call *c, const struct board_card *card)
+{
+    const json_t *tags = json_object_get(c->arguments, "tags");
+    const uint64_t until_ms = board_postponed_until(card->tags);
+
+    if (tags == NULL || web_has(c->arguments, "postpone") || until_ms <= mk_wall_ms(c->door->loop))
+        return 0;
+    for (size_t i = 0; i < json_array_size(tags); i++)
+        if (board_tag_postpones(mk_str_trim(web_str(json_array_get(tags, i)))))
+            return 0;
+    return until_ms;
+}
+
+void door_withheld_warn_of_resuming(struct door_call *c, uint64_t until_ms)
+{
+    char date[MK_DATE_TEXT];
+
+    if (until_ms == 0 || web_has(c->result, "error"))
+        return;
+    json_object_set_new(
+        c->result, "warning",
+        json_sprintf("`tags` replaces the tag `deferred`, so the task is no longer postponed. To "
+                     "keep it postponed, call again with postpone=%.10s.",
+                     until_ms == UINT64_MAX ? "yes"
+                                            : mk_date_text(until_ms / COA_SECOND_MS, date)));
+}
+
 static bool withheld_is_any(struct mk_str word, const char *x, const char *y)
 {
     return board_words_equal(word, mk_str_of(x)) || board_words_equal(word, mk_str_of(y));
