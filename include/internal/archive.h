@@ -54,8 +54,6 @@ int mk_archive_prove_key(struct mk_archive *a, struct mk_answer_proof *ret, stru
  * those that mk_archive_prove_items() proves. An open archive drops erased items and a map's
  * earlier states by itself, also from its file. */
 bool mk_archive_is_erased(const struct mk_archive *a, uint64_t index);
-/** Rises whenever it has done so; changed() follows. */
-uint64_t mk_archive_erasures(const struct mk_archive *a);
 
 /** A partial state has a certificate, but shows no entries. */
 bool mk_archive_state_is_partial(const struct mk_archive_state *s);

@@ -29,7 +29,6 @@ static void erase_items(struct mk_archive *a)
         return;
     for (size_t i = 0; i < n; i++)
         held += erase_item(a, mk_erasures_at(e, i)->index);
-    a->erasures += held;
     /* The file may have items that this archive never loaded. */
     if (held > 0 || (mk_archive_disk_head(a, &stored) &&
                      !mk_id_eq(&stored.state, &mk_follow_certificate(a->follow)->head.state)))
@@ -44,7 +43,6 @@ static void erase_states(struct mk_archive *a)
     for (unsigned i = 0; i < MK_ARCHIVE_STATES_MAX; i++)
         if (a->states[i].certificate != NULL && a->states[i].certificate->head.index < past)
             mk_archive_state_drop(&a->states[i]);
-    a->erasures++;
     if (mk_archive_disk_head(a, &stored) && stored.index < past)
         mk_archive_disk_replace(a);
 }
@@ -62,9 +60,4 @@ bool mk_archive_is_erased(const struct mk_archive *a, uint64_t index)
 {
     return index >= a->status.first && index <= a->status.last &&
            a->items[index % MK_ARCHIVE_ITEMS_MAX]->erased;
-}
-
-uint64_t mk_archive_erasures(const struct mk_archive *a)
-{
-    return a->erasures;
 }

@@ -84,7 +84,6 @@ struct mk_archive {
     struct mk_archive_run run;
     struct mk_archive_lookups lookups;
     struct mk_archive_disk disk;
-    uint64_t erasures;
 };
 
 /* archive.c */
