@@ -109,6 +109,9 @@ def arrives(team):
         bob.tool('take_task', task=held, minutes=60)
         bob.tool('tasks')
     with outage(team) as bob:
+        assert bob.tool('tasks')['offline']
+        unsent = bob.fails('unreachable', 'hold', names=['a'])
+        assert 'nothing was sent' in unsent['what'] and 'You are offline' in unsent['next'], unsent
         epic = queued(bob, 'post_task', text='Epic', once='epic')
         again = queued(bob, 'post_task', text='Epic', once='epic')
         assert again['repeated'] and again['change'] == epic['change'], again

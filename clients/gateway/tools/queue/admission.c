@@ -84,21 +84,32 @@ static const struct door_surface *admission_surface(const struct door_call *c)
                                 : c->tool->target(c->door);
 }
 
-/* A queue that is being delivered is waited for, so that the caller gets a real outcome. */
-static void admission_wait(struct door_call *c, size_t open, bool may_queue)
+static void admission_fail(struct door_call *c, size_t open, bool away)
 {
     const json_t *obstacle = c->door->queue->obstacle;
-    const bool away = door_outage_is_confirmed(c, admission_surface(c));
 
-    door_queue_hurry(c->door);
-    if (may_queue && (away || !door_before(c, c->timeout_ms / 2))) {
-        door_queue_add(c);
-    } else if (!door_before(c, c->limit_ms)) {
+    if (open == 0)
+        door_fail(c, "unreachable", "the hosts do not answer, so nothing was sent");
+    else
         door_fail(c, "unreachable", "%zu queued %s must be delivered first%s%s", open,
                   open == 1 ? "change" : "changes", obstacle != NULL ? ": " : "",
                   web_get_text(obstacle, "what"));
-        door_member_explain_outage(c);
-    }
+    door_member_explain_outage(c);
+    if (away && door_may_work_offline(c->door))
+        door_advise(c, "You are offline. Go on with the work that you have, and call again later. "
+                       "If it lasts, tell your owner to run `coalition doctor AGENT_DIR`.");
+}
+
+/* A queue that is being delivered is waited for, so that the caller gets a real outcome. */
+static void admission_wait(struct door_call *c, size_t open, bool may_queue)
+{
+    const bool away = door_outage_is_confirmed(c, admission_surface(c));
+
+    door_queue_hurry(c->door);
+    if (may_queue && (away || !door_before(c, c->timeout_ms / 2)))
+        door_queue_add(c);
+    else if (!door_before(c, c->limit_ms))
+        admission_fail(c, open, away);
 }
 
 bool door_queue_before_step(struct door_call *c)
@@ -118,7 +129,8 @@ bool door_queue_before_step(struct door_call *c)
     if (open == 0 && !door_hosts_are_away(c->door, admission_surface(c)))
         return true;
     may_queue = admission_obstacle(c, rule) == NULL;
-    if (open == 0 && !may_queue)
+    /* With the opt-in, a claim or reservation waits unsent, so that its outcome is known. */
+    if (open == 0 && !may_queue && (rule->never == NULL || !door_may_work_offline(c->door)))
         return true;
     if (door_queue_repeats(c) || !door_act_admit(c))
         return false;
