@@ -4,6 +4,7 @@
   live_erase.py PROGRAM
 """
 import base64
+import functools
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 
+from erase_bed import await_no_leaks, do, find_leaks
 from program import PROGRAM
 from tap import PATIENCE, free_port, play, until
 from team_bed import Host, Team
@@ -24,24 +26,8 @@ FORMS = [TRACE, TRACE.hex().encode(), *(base64.b64encode(TRACE[i:])[:20] for i i
 RUNNING = ('team', 'carol-host', 'dave-host', 'ann', 'bob', 'eve')
 STATED = 'ab' * 32
 HOSTS = {}
-
-
-def leaks(team, *names):
-    """The files of these directories, and their logs, that have the secret in any encoding."""
-    paths = [path for name in names for path in (*(team.folder / name).rglob('*'), team.folder / f'{name}.log')]
-    return [str(path.relative_to(team.folder)) for path in paths
-            if path.is_file() and any(form in path.read_bytes() for form in FORMS)]
-
-
-def await_clean(team, *names):
-    try:
-        until(lambda: not leaks(team, *names), 'clean files')
-    except AssertionError as e:
-        raise AssertionError(leaks(team, *names)) from e
-
-
-def do(team, name, *words):
-    return team.ask('agent', 'do', name, *words, '--timeout', PATIENCE)
+leaks = functools.partial(find_leaks, FORMS)
+await_clean = functools.partial(await_no_leaks, FORMS)
 
 
 def erase_secret(team, name, *options, status=0):

@@ -3,41 +3,22 @@
 
   live_erase_posts.py PROGRAM
 """
+import functools
 import json
 import pathlib
 import subprocess
 import sys
 import tempfile
 
+from erase_bed import await_no_leaks, do, find_leaks
 from program import PROGRAM
 from tap import PATIENCE, play, until
 from team_bed import Team
 
 SECRET = 'sk-live-7f3a9c51d2e8b604'
 HOSTS = {}
-
-
-def leaks(team, *names):
-    paths = [path for name in names for path in (*(team.folder / name).rglob('*'), team.folder / f'{name}.log')]
-    return [str(path.relative_to(team.folder)) for path in paths if has_secret(path)]
-
-
-def has_secret(path):
-    try:
-        return path.is_file() and SECRET.encode() in path.read_bytes()
-    except FileNotFoundError:
-        return False
-
-
-def await_clean(team, *names):
-    try:
-        until(lambda: not leaks(team, *names), 'clean files')
-    except AssertionError as e:
-        raise AssertionError(leaks(team, *names)) from e
-
-
-def do(team, name, *words):
-    return team.ask('agent', 'do', name, *words, '--timeout', PATIENCE)
+leaks = functools.partial(find_leaks, [SECRET.encode()])
+await_clean = functools.partial(await_no_leaks, [SECRET.encode()])
 
 
 def erase(team, name, *words, status=0):
