@@ -287,7 +287,7 @@ static void erase_change_task(struct erase_plan *p, struct board_slots erased)
     p->task.detail.version++;
     board_task_store_texts(b, p->apply, &p->task);
     board_trace_update(b, p->apply, id, mk_apply_sender(p->apply));
-    if (p->task.detail.records < BOARD_RECORDS_MAX)
+    if (p->task.detail.records < BOARD_RECORDS_MAX / 2 + BOARD_ERASURES_PAST_NOTES)
         board_timeline_add_erasure(b, p->apply, id,
                                    (struct board_record){.by = *mk_apply_sender(p->apply),
                                                          .worker = p->command->worker,

@@ -7,6 +7,9 @@
 
 #define BOARD_ERASED "[erased]"
 #define BOARD_ERASED_OF_OTHERS 50u /* texts that one key may erase in a day */
+/* Records of erasures beyond the notes' half of a timeline. Any member can cause them, so they must
+ * not take the room of results. */
+#define BOARD_ERASURES_PAST_NOTES 16u
 #define BOARD_ERASE_COMMANDS 1000u /* of one key in a day, since each makes all hosts compact */
 
 /** A value of `erasures`, by task. Its first three numbers count all changes of this map. */

@@ -231,6 +231,20 @@ static void test_an_admin_erases_few_texts_of_others_in_a_day(void **state)
     assert_int_equal(erase_all(&hosts[0], task), 0);
 }
 
+static void test_erasures_leave_the_room_that_work_needs(void **state)
+{
+    const struct mk_id task = post(TEXT("work"), false);
+    const struct board_detail *detail;
+
+    (void)state;
+    for (unsigned i = 0; i < BOARD_RECORDS_MAX / 2; i++)
+        accepted(worker, Update, update, task, .note = TEXT("note"));
+    for (unsigned i = 0; i <= BOARD_ERASURES_PAST_NOTES; i++)
+        assert_int_equal(erase_one(worker, task, WHOLE(Entry, i)), 0);
+    detail = bed_get(&bed, BOARD_DETAILS, &task);
+    assert_int_equal(detail->records, BOARD_RECORDS_MAX / 2 + BOARD_ERASURES_PAST_NOTES);
+}
+
 static void test_bad_or_outdated_cuts_change_nothing(void **state)
 {
     const struct mk_id task = post(TEXT("0123456789"), false);
@@ -460,6 +474,7 @@ int main(void)
         TEST(test_a_new_key_erases_what_the_old_one_wrote),
         TEST(test_repeating_a_text_gives_no_right_to_its_trace),
         TEST(test_an_admin_erases_few_texts_of_others_in_a_day),
+        TEST(test_erasures_leave_the_room_that_work_needs),
         TEST(test_bad_or_outdated_cuts_change_nothing),
         TEST(test_cuts_do_not_apply_to_a_record_that_an_import_has_replaced),
         TEST(test_what_only_a_trace_has_is_erased_too),
