@@ -208,7 +208,7 @@ int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
         status = import_read(s, &f.board, &reading);
     if (status == 0)
         status = finding_add_old_results(&f);
-    for (size_t i = 0; status == 0 && i < f.traces.n / sizeof *traces; i++)
+    for (size_t i = 0; status == 0 && traces != NULL && i < f.traces.n / sizeof *traces; i++)
         if (!web_has(f.by_task, MK_HEX(&traces[i].task)))
             finding_record(&f, &traces[i].task, NULL, /* stated= */ false, &f.arena);
     if (status == 0 && f.board.lost > 0)

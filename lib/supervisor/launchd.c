@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 /* launchd repeats a failed start for ever, so a missing program or directory counts as success. */
-#define START_SCRIPT                                                     \
-    "test -x \"$0\" && test -r \"$3/node.toml\" && exec \"$0\" \"$@\"; " \
-    "printf 'launchd cannot run %s, or cannot read %s/node.toml\\n' \"$0\" \"$3\" >&2"
+static const char launchd_script[] =
+    "test -x \"$0\" && test -r \"$3/node.toml\" && exec \"$0\" \"$@\"; "
+    "printf 'launchd cannot run %s, or cannot read %s/node.toml\\n' \"$0\" \"$3\" >&2";
 
 static const char *launchd_label(const struct supervised *s)
 {
@@ -101,8 +101,8 @@ static void launchd_put_string(struct mk_buf *out, const char *text)
 /* Unless it is Interactive, launchd throttles the host's disk and timers. */
 static struct mk_bytes launchd_plist(const struct supervised *s)
 {
-    const char *const argv[] = {"/bin/sh",        "-c",    START_SCRIPT, s->program,
-                                s->kind->command, "start", s->dir,       "--foreground"};
+    const char *const argv[] = {"/bin/sh",        "-c",    launchd_script, s->program,
+                                s->kind->command, "start", s->dir,         "--foreground"};
     struct mk_buf out = {0};
 
     mk_buf_printf(&out,

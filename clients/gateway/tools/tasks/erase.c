@@ -29,8 +29,10 @@ DOOR_CALL_STATE(erase_state, NULL)
 
 static bool erase_view(struct door_board *ret, struct door_call *c)
 {
-    if (!c->raw)
-        return door_fail(c, "not_found", "this build has no such tool");
+    if (!c->raw) {
+        door_fail(c, "not_found", "this build has no such tool");
+        return false;
+    }
     if (!door_board_light_view(ret, c))
         return false;
     if (ret->has_archive)
