@@ -103,7 +103,7 @@ static int browse_fetch(struct browser *b, unsigned surface, const struct mk_byt
 static int browse_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_bytes *ret)
 {
     struct browser *b = arg;
-    int rv = board_surfaces_v5[surface].since > mk_max(b->revision, 1)
+    int rv = surface >= BOARD_SEGMENTS && b->revision < 5
                  ? MK_ENOTFOUND
                  : browse_fetch(b, surface, surface == BOARD_INDEX ? &key : NULL);
 
@@ -279,7 +279,7 @@ static struct board_row browse_row(const struct board_copy *c, const struct boar
 {
     return (struct board_row){browse_name(c->arena, board_name(&card->id, card->name_bytes)),
                               card->id,
-                              mk_str_of(board_stage_names[board_copy_stage(c, card)]),
+                              mk_str_of(board_stage_names[board_stage_at(card, c->now_ms)]),
                               card->author,
                               card->worker,
                               card->fence,
@@ -370,10 +370,9 @@ int board_browse_list(struct coa_tool *t)
     rv = browse_open(&b, t, bond);
     if (rv != 0)
         return browse_close(&b, rv);
-    do {
-        b.copy.family = board_copy_family(&b.copy);
+    do
         rv = board_fetch_list(&b.archive, &page, &f);
-    } while (browse_again(&b, rv));
+    while (browse_again(&b, rv));
     if (rv == 0)
         browse_say(&b, &page);
     else if (rv == MK_EINVALID)

@@ -258,12 +258,13 @@ enum board_stage_tag board_copy_stage(const struct board_copy *c, const struct b
 {
     const enum board_stage_tag stage = board_stage_at(card, c->now_ms);
 
-    return stage == board_stage_Open && board_copy_withholding(c, card).until_ms != 0
+    return stage == board_stage_Open && board_copy_withholding(c, card).until_ms != 0 &&
+                   !c->lists_withheld_as_open
                ? board_stage_Blocked
                : stage;
 }
 
-/* With the stage of board_copy_stage(). A blocked task's ancestors are read too, for its row. */
+/* A withheld task is Blocked. A blocked task's ancestors are read too, for its row. */
 static inline struct board_brief listing_brief(const struct board_copy *c, size_t i)
 {
     struct board_brief brief =
@@ -594,8 +595,12 @@ static void listing_add_backlog(const struct board_copy *c, struct board_page *i
     size_t *kept = mk_arena_take(c->arena, PRIORITIES * room * sizeof *kept), n[PRIORITIES] = {0};
 
     for (size_t i = 0; i < c->n; i++) {
-        const struct board_brief b = listing_brief(c, i);
+        struct board_brief b = listing_brief(c, i);
 
+        if (c->lists_withheld_as_open && b.stage == board_stage_Blocked &&
+            board_stage_at(&c->cards[i], c->now_ms) == board_stage_Open &&
+            board_copy_withholding(c, &c->cards[i]).until_ms != 0)
+            b.stage = board_stage_Open;
         if (!passes_all && !board_filter_passes(c, f, &c->cards[i]))
             continue;
         io->counts[b.stage]++;

@@ -89,6 +89,8 @@ struct board_copy {
     const struct board_brief *briefs;
     /* Of board_copy_family(), or NULL: then no task counts as withheld. */
     struct board_family *family;
+    /* Lists show a withheld task as Open, as 0.4.0 did. It is still not picked. */
+    bool lists_withheld_as_open;
 };
 /** Lent from c->arena. It reads with c->get, also the archive's index; c is borrowed. */
 struct board_family *board_copy_family(const struct board_copy *c);
@@ -98,7 +100,8 @@ int board_copy_relative(const void *copy, struct board_relative *io, const struc
  * c->family->status before relying on this or the next. */
 struct board_withholding board_copy_withholding(const struct board_copy *c,
                                                 const struct board_card *card);
-/** As board_stage_at(), but Blocked for a task that is withheld. Lists and counts use this. */
+/** The stage under which lists show the task. A withheld one is Blocked, unless the copy says not.
+ */
 enum board_stage_tag board_copy_stage(const struct board_copy *c, const struct board_card *card);
 /** A task's detail. Where the copy has none, it has the defaults and version 0. */
 struct board_detail board_copy_detail(const struct board_copy *c, const struct mk_id *id);

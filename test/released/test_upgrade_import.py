@@ -88,7 +88,7 @@ def updated(_):
     report = json.loads(until(lambda: run_import(NEW, issues, '--update').stdout, 'the new revision'))
     assert [(x['id'], x['field']) for x in report['left']] == [('a-9', 'text')], report
     tasks = [task(i['id']) for i in issues]
-    assert [t['state'] for t in tasks] == ['ready', *['blocked'] * 6, 'ready', 'ready'] and {t['priority'] for t in tasks} == {1}, tasks
+    assert ['withheld' in t or t['state'] == 'blocked' for t in tasks] == [False, *[True] * 6, False, False] and {t['priority'] for t in tasks} == {1}, tasks
     assert len(tasks[1]['after']) == 2 and 'after' not in tasks[2] and 'Hidden' in tasks[6]['untrusted']['text'], tasks
     assert json.loads(run_import(NEW, issues, '--update').stdout)['updated'] == 0
 

@@ -22,6 +22,7 @@ struct door_request {
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
     bool for_model;     /* its answer reaches an MCP client as it is */
+    bool brief;         /* ... which has asked for brief answers */
     bool public_only;   /* `fetch` must not decrypt: the file goes to an outside caller */
     bool unattended;    /* nobody can confirm: an action that needs it is kept for the owner */
     bool needs_outcome; /* its change is never queued */

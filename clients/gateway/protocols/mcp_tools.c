@@ -5,7 +5,6 @@
  * client is sent a request of its own while its call stays open. Where no person can be asked, or
  * none answers, the action is kept for the owner (calls/approvals.h). */
 #include "gateway/protocols/rpc.h"
-#include "gateway/tools/tasks/take.h"
 
 #include <mosaik/base64.h>
 #include <mosaik/crypto.h>
@@ -214,11 +213,10 @@ static void tools_start(struct door_exchange *x, enum consent consent)
     memcpy(x->request.worker, x->client->worker, sizeof x->request.worker);
     x->request.worker_named = x->client->worker_named;
     x->request.connection = x->client->connection;
+    x->request.brief = x->client->brief;
     if (!x->client->read_only && x->client->connection == NULL)
         door_worker_note(x->client->door, x->client->worker, 0);
     door_call(x->client->door, &x->request, tools_name(x), json_object_get(x->params, "arguments"));
-    if (x->client->brief)
-        door_take_stop_for_news(x->request.call);
     /* Its first step comes later, so a call that is turned away here has done nothing. */
     door_rpc_admit(x,
                    web_get_number(x->request.call->arguments, "wait_s") > 0 ? RPC_WAIT : RPC_SHORT);

@@ -50,16 +50,19 @@ def postponing(team):
     ann, bob = start(team)
     epic = post(ann, 'The epic', tags=['api', 'Deferred'])
     task = post(ann, 'A subtask', parent=post(ann, 'A part', parent=epic), tags=['bug'])
-    assert bob.tool('tasks')['counts'] == {'blocked': 3} and rows(bob, state='ready') == {} and news(bob) == []
-    assert rows(bob, state='blocked')[epic]['withheld'] == 'postponed'
-    assert rows(bob, query='subtask')[task]['state'] == 'blocked'
+    assert rows(bob, state='ready') == {} and rows(bob, state='ready', query='subtask') == {} and news(bob) == []
+    with Door(None, '--home', str(team.folder / 'bob'), '--brief') as short:
+        for door, state in (short, 'blocked'), (bob, 'ready'):  # released programs keep the state that 0.4.0 gave
+            assert door.tool('tasks')['counts'] == {state: 3} and rows(door)[epic]['withheld'] == 'postponed'
+            assert rows(door, query='subtask')[task]['state'] == state
+        assert epic in rows(short, state='blocked')
     shown = team.ask('agent', 'do', 'cy', 'tasks', '--task', task)  # a gateway without copies
-    assert (shown['state'], shown['withheld']) == ('blocked', f'epic {epic} is postponed'), shown
+    assert (shown['state'], shown['withheld']) == ('ready', f'epic {epic} is postponed'), shown
     assert '3 are blocked (3 postponed or under a stopped epic)' in bob.fails('not_found', 'take_task')['what']
     dated = ann.tool('update_task', task=task, postpone=str(TOMORROW))
     assert (dated['withheld'], dated['postponed_until']) == (f'epic {epic} is postponed', str(TOMORROW)), dated
     assert 'postponed_until' not in ann.tool('update_task', task=task, postpone='no')
-    assert ann.tool('update_task', task=epic, postpone='no')['state'] == 'ready'
+    assert 'withheld' not in ann.tool('update_task', task=epic, postpone='no')
     assert rows(bob)[epic]['untrusted']['tags'] == ['api'] and news(bob) == [('ready', task)]
     ann.tool('update_task', task=epic, note='Only a note')
     assert news(bob) == []
@@ -81,7 +84,8 @@ def stopped_epics(team):
     bob.fails('not_found', 'take_task')
     taken = bob.tool('take_task', task=orphan)
     assert taken['withheld'] == f'epic {dropped} is cancelled' and taken['parent_title'] == {'untrusted': 'Dropped'} and taken['warning']
-    assert bob.tool('finish_task', task=orphan, outcome='give_back')['state'] == 'blocked'
+    bob.tool('finish_task', task=orphan, outcome='give_back')
+    assert 'withheld' in rows(bob)[orphan]
     ann.tool('review_task', task=design, verdict='close')
     assert news(bob) == [('ready', waiting)]
     ann.tool('review_task', task=dropped, verdict='redo')
@@ -129,7 +133,7 @@ def bad_input(team):
     bob.fails('refused', 'update_task', task=task, postpone='no')
     assert 'warning' not in ann.tool('update_task', task=task, tags=['b', 'deferred:2099-01-05'])
     resumed = ann.tool('update_task', task=task, tags=['c'])
-    assert resumed['state'] == 'ready' and 'postpone=2099-01-05' in resumed['warning'], resumed
+    assert 'withheld' not in resumed and 'postpone=2099-01-05' in resumed['warning'], resumed
     assert 'warning' not in ann.tool('update_task', task=task, tags=['d'])
     assert 'no task was imported' in ann.fails('argument', 'tasks', task='old-typo')['what']
     assert 'also takes: --value' in team.does('agent', 'do', 'ann', 'write', 'plan', 'A text', status=2)

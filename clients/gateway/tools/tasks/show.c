@@ -23,7 +23,10 @@ json_t *door_task_name(const struct board_card *card)
 
 const char *door_task_state(const struct door_board *v, const struct board_card *card)
 {
-    return board_stage_names[door_task_stage(v, card)];
+    const enum board_stage_tag stage = door_task_stage(v, card); /* it fetches the ancestors */
+
+    return board_stage_names[v->copy.lists_withheld_as_open ? board_stage_at(card, v->copy.now_ms)
+                                                            : stage];
 }
 
 json_t *door_task_words(const struct door_board *v, struct mk_bytes words)

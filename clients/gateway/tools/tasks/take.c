@@ -21,7 +21,7 @@
 
 struct take_state {
     struct mk_buf lost; /* the ids of the tasks that other agents claimed first */
-    bool stops_for_news, has_news;
+    bool has_news;
 };
 
 static void take_state_done(void *arg)
@@ -38,16 +38,12 @@ uint64_t door_take_wait_ms(const struct door_call *c)
     return COA_SECOND_MS * web_get_number(c->arguments, "wait_s");
 }
 
-void door_take_stop_for_news(struct door_call *c)
-{
-    take_state(c)->stops_for_news = c->tool == &door_take_task;
-}
-
 bool door_take_has_news(struct door_call *c)
 {
     struct take_state *s = take_state(c);
 
-    if (s->stops_for_news && !s->has_news && c->elapsed_ms < door_take_wait_ms(c))
+    if (c->request != NULL && c->request->brief && !s->has_news &&
+        c->elapsed_ms < door_take_wait_ms(c))
         s->has_news = door_news_count(c) > 0;
     return s->has_news;
 }

@@ -9,9 +9,7 @@
 #include "gateway/tools/tasks/action.h"
 
 uint64_t door_take_wait_ms(const struct door_call *c);
-/** A call that waits for a task then stops as soon as its worker has news. */
-void door_take_stop_for_news(struct door_call *c);
-/** Has it stopped for that reason? */
+/** On a brief connection, a call stops waiting once its worker has news. Has that happened? */
 bool door_take_has_news(struct door_call *c);
 uint64_t door_take_claim_ms(const struct door_call *c);
 /** Sets the tags and the repository that the call asks for; lent for the step. */

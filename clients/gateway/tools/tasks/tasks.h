@@ -115,7 +115,7 @@ int door_board_card_by_name(struct door_board *v, const struct board_card **ret,
  */
 void door_board_forget_miss(struct door_call *c);
 
-/** board_copy_stage(), in which a withheld task is Blocked. It may raise `pending`. */
+/** As board_stage_at(), but a withheld task is Blocked. It may raise `pending`. */
 enum board_stage_tag door_task_stage(const struct door_board *v, const struct board_card *card);
 /** Its short id, given; and one of board_stage_names. */
 json_t *door_task_name(const struct board_card *card);

@@ -2,6 +2,7 @@
 #include "gateway/tools/tasks/withheld.h"
 
 #include "board/words.h"
+#include "gateway/tools/table.h"
 
 #include <string.h>
 
@@ -22,8 +23,17 @@ static int withheld_read(const void *arg, struct board_relative *io, const struc
     return rv;
 }
 
+/* Released programs read `ready` for such a task. But it is wrong in a list of the work to do. */
+static bool withheld_is_shown_as_blocked(const struct door_call *c)
+{
+    return (c->request != NULL && c->request->brief) || c->tool == &door_page_view ||
+           c->tool == &door_page_task ||
+           (c->tool == &door_tasks && web_is(c->arguments, "state", "ready"));
+}
+
 void door_withheld_begin(struct door_board *v)
 {
+    v->copy.lists_withheld_as_open = !withheld_is_shown_as_blocked(v->call);
     v->copy.family = board_copy_family(&v->copy);
     v->copy.family->read = withheld_read;
     v->copy.family->arg = v;
