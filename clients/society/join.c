@@ -92,7 +92,7 @@ static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
 }
 
 /* Programs of earlier releases do not expect offline work. So only a flag turns it on, or a person
- * who is asked anyway; the inviter's mandate cannot. */
+ * who sees the proposal and is asked anyway; the inviter's mandate cannot. */
 static int join_choose_mandate(struct joining *j, bool asks)
 {
     struct coa_tool *t = j->t;
@@ -100,9 +100,9 @@ static int join_choose_mandate(struct joining *j, bool asks)
     struct mk_fault fault;
     int rv;
 
-    j->offline =
-        coa_tool_has(t, "--offline") || (asks && !coa_tool_has(t, "--no-offline") &&
-                                         !coa_tool_has(t, "--yes") && isatty(STDIN_FILENO));
+    j->offline = coa_tool_has(t, "--offline") ||
+                 (asks && !coa_tool_has(t, "--no-offline") && !coa_tool_has(t, "--yes") &&
+                  isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
     mk_buf_put(&text, j->invitation.mandate.p, j->invitation.mandate.n);
     rv = door_mandate_set_offline(&text, "the proposed mandate", j->offline, &fault);
     j->mandate = mk_arena_printf(&t->arena, "%s", mk_buf_text(&text));

@@ -1,7 +1,9 @@
 """`agent setup` on settings as users keep them. No coding agent is run here: see interop_coding_agents.py."""
+import contextlib
 import json
 import os
 import pty
+import select
 import shlex
 import shutil
 import subprocess
@@ -280,11 +282,15 @@ def on_terminal(*words, **how):
     """Answers one question with yes. Returns all that was printed."""
     keyboard, tty = pty.openpty()
     os.write(keyboard, b'y\n\x04')
-    ran = subprocess.run([PROGRAM, *map(str, words)], stdin=tty, capture_output=True, text=True, timeout=2 * PATIENCE, **how)
-    os.close(keyboard)
-    os.close(tty)
-    assert ran.returncode == 0 and ran.stderr.count('[y/N]') <= 1, ran
-    return ran.stdout + ran.stderr
+    screen = b''
+    with subprocess.Popen([PROGRAM, *map(str, words)], stdin=tty, stdout=tty, stderr=tty, **how) as process:
+        os.close(tty)
+        with contextlib.suppress(OSError):  # the end of a terminal's output is an error
+            while select.select([keyboard], [], [], 2 * PATIENCE)[0] and (more := os.read(keyboard, 4096)):
+                screen += more
+        os.close(keyboard)
+        assert process.wait(PATIENCE) == 0 and screen.count(b'[y/N]') <= 1, screen
+    return screen.decode().replace('\r\n', '\n')
 
 
 def join_proposes_offline(team):
