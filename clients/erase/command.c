@@ -103,7 +103,9 @@ static int erasing_send_all(struct erasing *x)
 
         if (status != 0)
             return status;
-        x->erased += web_get_number(s->value, "erased");
+        /* A repeated call finds the message erased, although its segment may still be waiting. */
+        x->erased += web_is(finding, "tool", "message_erase") ? web_has(s->value, "erased")
+                                                              : web_get_number(s->value, "erased");
         x->denied += denied;
         x->stale |= web_has(finding, "more");
         if (web_has(s->value, "note"))

@@ -186,10 +186,7 @@ static void driver_propose(struct workspace_driver *d, struct mk_filestore *stor
 
 static bool driver_may_have_rewrites(const struct workspace_driver *d)
 {
-    const struct mk_surfaces *s = mk_host_surfaces(d->host);
-
-    return mk_surface_index(s, WORKSPACE_ERASURES) > 0 &&
-           mk_surface_index(s, WORKSPACE_MAIL_ARCHIVE) != d->searched;
+    return mk_surface_index(mk_host_surfaces(d->host), WORKSPACE_MAIL_ARCHIVE) != d->searched;
 }
 
 /* Members go through the map in the same order, so their proposals agree. */
