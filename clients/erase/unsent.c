@@ -106,18 +106,14 @@ static int unsent_search_queue(struct coa_tool *t, json_t *io_findings,
 {
     struct mk_fault fault;
     json_t *entries, *entry;
-    struct mk_key key;
     size_t i;
     int rv;
 
     if (!mk_files_exists(t->loop, mk_files_join(&t->arena, home, MK_STR(DOOR_QUEUE_FOLDER)), 0))
         return 0;
-    rv = credentials_key_read(t->loop, &key, mk_files_join(&t->arena, home, MK_STR("peer.key")),
-                              &fault);
+    rv = door_queue_load_with_key(t->loop, &entries, home, &fault);
     if (rv != 0)
         return coa_tool_fail(t, rv, &fault);
-    entries = door_queue_load(t->loop, home, &key);
-    mk_key_done(&key);
     json_array_foreach(entries, i, entry)
     {
         if (web_has(entry, "damaged"))

@@ -43,17 +43,13 @@ static int queue_read(struct coa_tool *t, json_t **ret, const char *id, bool onl
 {
     const char *home = coa_tool_word(t, "HOME", 0);
     struct mk_fault fault;
-    struct mk_key key;
-    json_t *entries;
+    json_t *entries = NULL;
     int rv = door_home_check(home, &fault);
 
     if (rv == 0)
-        rv = credentials_key_read(t->loop, &key, mk_files_join(&t->arena, home, MK_STR("peer.key")),
-                                  &fault);
+        rv = door_queue_load_with_key(t->loop, &entries, home, &fault);
     if (rv != 0)
         return coa_tool_fail(t, rv, &fault);
-    entries = door_queue_load(t->loop, home, &key);
-    mk_key_done(&key);
     *ret = json_array();
     for (size_t i = 0; i < json_array_size(entries); i++) {
         const json_t *entry = json_array_get(entries, i);

@@ -1,6 +1,7 @@
 /* queue_files.c - see queue_files.h. */
 #include "gateway/directory/queue_files.h"
 #include "gateway/data/folder.h"
+#include "gateway/directory/home.h"
 
 #include <coalition/service.h>
 #include <mosaik/text.h>
@@ -121,6 +122,22 @@ json_t *door_queue_load(struct mk_env *loop, const char *home, const struct mk_k
     }
     json_decref(paths);
     return entries;
+}
+
+int door_queue_load_with_key(struct mk_env *loop, json_t **ret, const char *home,
+                             struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    struct mk_key key;
+    const int rv =
+        credentials_key_read(loop, &key, mk_files_join(&a, home, MK_STR("peer.key")), reterr);
+
+    mk_arena_done(&a);
+    if (rv != 0)
+        return rv;
+    *ret = door_queue_load(loop, home, &key);
+    mk_key_done(&key);
+    return 0;
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */

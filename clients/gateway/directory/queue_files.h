@@ -34,6 +34,9 @@
 /** The entries, oldest first; given. A file that cannot be read gives an undelivered entry with
  * `damaged`. If key is NULL, messages lack their arguments. */
 json_t *door_queue_load(struct mk_env *loop, const char *home, const struct mk_key *key);
+/** The same for a command, with the key in that directory. Fails if the key cannot be read. */
+int door_queue_load_with_key(struct mk_env *loop, json_t **ret, const char *home,
+                             struct mk_fault *reterr);
 /** Deletes what a crash has left of unfinished writes. Only the gateway may call it. */
 void door_queue_remove_leftovers(struct mk_env *loop, const char *home);
 /** Gives a new entry its `change` and `file`, behind those of `entries`. */
