@@ -194,16 +194,16 @@ def the_settings_of_backlog_md_are_read_and_stray_files_named(team, _):
     project = team.folder / 'configured'
     strays = {'tasks/plan-1.md': '# A plan', 'tasks/empty-1.md': '', 'tasks/doc-1.md': '---\ndate: 2026\n---\n', 'tasks/a.png': b'\x89PNG',
               'drafts/latin-1.md': b'# Gr\xfc\xdfe', 'tasks/folder-1.md/x': ''}
-    write_files(project, {'backlog.config.yml': 'project_name: A: B\nbacklog_directory: "docs/work"\nstatuses:\n  - To Do\n  - Fertig\nx: 1\n'})
-    write_files(project / 'docs/work', {'tasks/s-1.md': task('s-1', 'fertig'), 'archive/tasks/s-2.md': task('s-2', 'Fertig'),
+    write_files(project, {'backlog.config.yml': 'project_name: A: B\nbacklog_directory: "docs/plans"\nstatuses:\n  - To Do\n  - Fertig\nx: 1\n'})
+    write_files(project / 'docs/plans', {'tasks/s-1.md': task('s-1', 'fertig'), 'archive/tasks/s-2.md': task('s-2', 'Fertig'),
                                         'drafts/s-3.md': task('s-3', 'To Do'), 'tasks/s-4.md': task('s-4', 'Blocked'), **strays})
-    os.mkfifo(project / 'docs/work/tasks/pipe-1.md')
+    os.mkfifo(project / 'docs/plans/tasks/pipe-1.md')
     report = imported(team, project)
     causes = {os.path.basename(entry['file']): entry['why'] for entry in report['skipped']}
     assert len(causes) == 7 and len(set(causes.values())) == 6 and 'front matter' in causes['plan-1.md'], causes
     tasks = [do(team, 'tasks', '--task', f's-{i}') for i in range(1, 5)]
     assert [(t.get('withheld', t['state']), t['priority']) for t in tasks] == [('done', 1)] * 2 + [('postponed', 1)] * 2, tasks
-    write_files(project / 'docs/work', {f'tasks/bad-{i}.md': f'---\nid: b-{i}\ntitle: a: b\n---\n' for i in range(3)})
+    write_files(project / 'docs/plans', {f'tasks/bad-{i}.md': f'---\nid: b-{i}\ntitle: a: b\n---\n' for i in range(3)})
     said = team.does('agent', 'import', 'alice', project, status=2)
     assert all(f'bad-{i}.md:3: invalid YAML' in said for i in range(3)), said
     write_files(project, {'backlog.config.yml': 'backlog_directory: ../project/backlog\n'})
