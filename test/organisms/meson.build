@@ -29,11 +29,13 @@ organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until',
                        'rotation_outages': '-Wl,--wrap=mk_loop_run_until',
                        'signer': '-Wl,--wrap=mk_loop_run_until',
                        'chronicle_history': '-Wl,--wrap=mk_loop_run_until'}
+# Started last, each of these would run alone at the end of its stage.
+organisms_longest = ['compute_revision', 'signer', 'board', 'board_edits', 'board_plans', 'board_archive_model']
 foreach name, sources : organisms_tests
   replaces = name in organisms_link_args or name in ['services', 'starter']
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
                    dependencies: [replaces ? organisms_dep : product_dep, organisms_beds], link_args: organisms_link_args.get(name, []))
-  test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+  test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300, priority: name in organisms_longest ? 1 : 0)
   if name == 'issuer'
     test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'alone', timeout: 1800,
          verbose: true)
@@ -60,7 +62,7 @@ organisms_interop += {'mosaik_gateway': files('../rust/interop_gateway.py')}
 organisms_geth = ['evm', 'chronicle', 'settlement', 'lattice', 'lattice_operators', 'lattice_spoilers', 'lattice_hosts',
                   'superchain', 'feed_chain', 'compute_rail', 'bridge_paid', 'searcher_market']
 # These wait longest; started last, they would leave the processors idle.
-organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
+organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds', 'backup']
 # A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.
 organisms_path = 'PYTHONPATH=' + ':'.join([root / 'python', root / 'demos/market', root / 'demos/society'])
 if python_loads_library

@@ -5,10 +5,11 @@ test('released', python,
             get_option('b_sanitize')] + cc.cmd_array(),
      depends: installed_targets, protocol: 'tap', suite: 'program', timeout: 600)
 # The releases' own checks. Each runs four committees at once and has a deadline, so it runs alone.
+# It runs first, because in a later place the tests before it would have to end while no others start.
 test('released_checks', python,
      args: [files('test_checks.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
      depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'],
-     is_parallel: false, timeout: 600)
+     is_parallel: false, priority: 4, timeout: 600)
 # They build each release from git, which takes minutes.
 foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_hosts', 'upgrade_import', 'upgrade_members',
                 'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']

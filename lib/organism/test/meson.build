@@ -12,7 +12,7 @@ test('live_organism_failures', python, args: [apart, files('live_failures.py'), 
      env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 payments_exe = executable('payments', 'payments.c', dependencies: program_dep)
 test('live_organism_bursts', python, args: [apart, files('live_bursts.py'), payments_exe],
-     env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 900)
+     env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 900, priority: 2)
 revised_exe = executable('revised', 'revised.c', dependencies: program_dep)
 foreach name : ['sources', 'upgrade_trials', 'upgrades']
   test('live_organism_' + name, python, args: [apart, files('live_' + name + '.py'), revised_exe],
@@ -87,7 +87,7 @@ test('organism_code', executable('test_code', 'test_code.c', include_directories
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 scenario_code = executable('scenario_code', 'scenario_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                            dependencies: [organisms_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')
-test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
+test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900, priority: 1)
 test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['TEST_LONG=1'], suite: ['sim', 'nightly'],
      timeout: 3600)
 test('organism_provenance', executable('test_provenance', 'test_provenance.c', root / 'test/unit/proof_bed.c', link_with: code_bed,
@@ -97,5 +97,6 @@ if python_loads_library
   test('live_organism_provenance', python, args: [apart, files('live_provenance.py'), coalition_exe], depends: mosaik_ffi,
        env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
   test('program_build_python', python, args: [files('../../../test/program/test_build_python.py'), coalition_exe], depends: mosaik_ffi,
-       env: python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python'])], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+       env: python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python'])], protocol: 'tap', suite: ['program', 'heavy'], timeout: 900,
+       priority: 1)
 endif
