@@ -1,4 +1,4 @@
-/* publish.c - see machine.h. */
+/* publish.c - see publish.h. */
 #include "span/publish.h"
 
 #include <string.h>

@@ -1,29 +1,28 @@
-mosaik_src += files('client/bond.c', 'client/bond_status.c',
-  'client/call.c', 'client/clock.c', 'client/collection.c', 'client/consistency.c', 'client/exec.c',
-  'client/feed.c', 'client/lease.c', 'client/map.c', 'client/memory.c', 'client/network.c', 'client/peers.c',
-  'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c', 'client/revocations.c',
-  'client/rosters.c', 'client/standing.c', 'client/stream.c', 'client/succession.c', 'client/transaction.c')
-mosaik_src += files('host/certified.c', 'host/collections_machine.c', 'host/countdown.c', 'host/driver.c',
-  'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c', 'host/mirror.c',
-  'host/node.c', 'host/notes.c', 'host/operate.c', 'host/relaying.c', 'host/reserved.c', 'host/replay.c', 'host/trace.c',
-  'host/replay_skips.c', 'status/runs.c', 'status/skips.c')
-mosaik_src += files('client/carried.c', 'host/carry.c', 'host/reopen.c')
+mosaik_src += files('client/bond.c', 'client/bond_status.c', 'client/call.c', 'client/carried.c', 'client/clock.c',
+  'client/collection.c', 'client/consistency.c', 'client/exec.c', 'client/feed.c', 'client/file_fetch.c',
+  'client/file_transfer.c', 'client/file_upload.c', 'client/lease.c', 'client/map.c', 'client/memory.c',
+  'client/network.c', 'client/peers.c', 'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c',
+  'client/revocations.c', 'client/rosters.c', 'client/standing.c', 'client/stream.c', 'client/succession.c',
+  'client/transaction.c')
 mosaik_src += files('code/download.c', 'code/report.c', 'code/server.c', 'code/wire.c')
-mosaik_src += files('client/file_fetch.c', 'client/file_transfer.c', 'client/file_upload.c', 'status/files.c')
-mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_commits.c',
-  'monitor/page_history.c', 'monitor/page_overview.c', 'monitor/page_token.c', 'monitor/series.c',
-  'monitor/page_coalition.c', 'monitor/trends.c')
-mosaik_src += files('proof/anchor.c', 'proof/answer_check.c', 'proof/archive.c', 'proof/evidence_feed.c',
-  'proof/evidence_page.c', 'proof/excerpt_check.c', 'proof/excerpt_fetch.c',
-  'proof/handovers.c', 'proof/inquiry.c', 'proof/proof_check.c', 'proof/prove.c')
-mosaik_src += files('proof/archive_disk.c', 'proof/archive_erase.c', 'proof/archive_extend.c', 'proof/archive_lookup.c')
-mosaik_src += files('proof/range_check.c', 'proof/range_read.c')
+mosaik_src += files('host/carry.c', 'host/certified.c', 'host/collections_machine.c', 'host/countdown.c',
+  'host/driver.c', 'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c',
+  'host/mirror.c', 'host/node.c', 'host/notes.c', 'host/operate.c', 'host/relaying.c', 'host/reopen.c', 'host/replay.c',
+  'host/replay_skips.c', 'host/reserved.c', 'host/trace.c')
+mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_coalition.c',
+  'monitor/page_commits.c', 'monitor/page_history.c', 'monitor/page_overview.c', 'monitor/page_token.c',
+  'monitor/series.c', 'monitor/trends.c')
+mosaik_src += files('proof/anchor.c', 'proof/answer_check.c', 'proof/archive.c', 'proof/archive_disk.c',
+  'proof/archive_erase.c', 'proof/archive_extend.c', 'proof/archive_lookup.c', 'proof/evidence_feed.c',
+  'proof/evidence_page.c', 'proof/excerpt_check.c', 'proof/excerpt_fetch.c', 'proof/handovers.c', 'proof/inquiry.c',
+  'proof/proof_check.c', 'proof/prove.c', 'proof/range_check.c', 'proof/range_read.c')
 mosaik_src += files('proposals/client.c', 'proposals/disk.c', 'proposals/gather.c', 'proposals/intake.c',
   'proposals/record.c', 'proposals/seating.c', 'proposals/serve.c', 'proposals/spread.c', 'proposals/table.c',
   'proposals/wire.c')
-mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/code.c', 'status/describe.c', 'status/forward.c', 'status/health.c',
-  'status/operate_client.c', 'status/retention.c', 'status/status.c', 'status/status_client.c', 'status/status_network.c',
-  'status/survey.c', 'status/trace_client.c')
+mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/code.c', 'status/describe.c', 'status/files.c',
+  'status/forward.c', 'status/health.c', 'status/operate_client.c', 'status/retention.c', 'status/runs.c',
+  'status/skips.c', 'status/status.c', 'status/status_client.c', 'status/status_network.c', 'status/survey.c',
+  'status/trace_client.c')
 mosaik_src += files('when/when.c', 'when/when_items.c', 'when/when_sources.c')
 # The operators' page.
 mosaik_generated += custom_target(output: 'page_files.c',

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define STORED_ENTRIES_MAX (1u << 28)
-#define STORED_CHANGES_FREE 1024u /* so many are on their way before a welcome can be judged */
+#define STORED_CHANGES_FREE 1024u /* so many are on their way before a welcome can be checked */
 #define STORED_STALLED_NS (15 * MK_S)
 
 MK_SEQ_DEFINE(mk_stored_entries, mk_snap_item, STORED_ENTRIES_MAX, 0)

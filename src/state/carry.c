@@ -247,14 +247,6 @@ uint64_t mk_carry_index(const struct mk_state *s)
     return s->retirement.index;
 }
 
-uint64_t mk_carry_seat(const struct mk_state *s, const struct mk_peer *peer)
-{
-    struct carry_fixed fixed;
-    const int slot = carry_read_fixed(s, &fixed) ? mk_roster_slot(fixed.roster, peer) : -1;
-
-    return slot >= 0 ? fixed.seats[slot] : 0;
-}
-
 /* --- the successor's first state -------------------------------------------------------------- */
 
 static struct mk_carry_steps carry_next_steps(const struct mk_state *s, uint64_t epoch,

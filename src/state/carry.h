@@ -67,8 +67,6 @@ void mk_carry_fix(struct mk_state *s, const struct mk_retirement_marker *m);
 /** Is it retired by a marker that carries? Then *ret_successor (may be NULL) is that deployment. */
 bool mk_state_carries(const struct mk_state *s, struct mk_id *ret_successor);
 uint64_t mk_carry_index(const struct mk_state *s); /* of the marker's entry */
-/** The Raft id that a peer had at the marker; 0: none. */
-uint64_t mk_carry_seat(const struct mk_state *s, const struct mk_peer *peer);
 
 struct mk_image;
 /** Freezes the successor's first state, as mk_state_freeze() does. plan and trust are what the

@@ -47,6 +47,11 @@ static struct mk_machine *revision_innermost(struct mk_machine *m)
     return (struct mk_machine *)(uintptr_t)mk_machine_innermost(m);
 }
 
+struct mk_machine *mk_state_own_machine(const struct mk_state *s)
+{
+    return revision_innermost(s->machine);
+}
+
 static int revision_unknown(struct mk_fault *reterr, const struct mk_machine *m,
                             const struct mk_revise *r)
 {

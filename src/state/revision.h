@@ -10,6 +10,9 @@
 
 struct mk_run_note;
 
+/** The innermost machine, which is the service's own; lent. */
+struct mk_machine *mk_state_own_machine(const struct mk_state *s);
+
 /** The entry is refused, and the revision stays, if the run of its `upgrade` is skipped. */
 void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret);
 /** From now on the entries come from a test or a trial, and not from a committee. */

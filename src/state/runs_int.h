@@ -20,6 +20,7 @@ bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, uint64_t index
 void mk_tally_skip(struct mk_tally *t, const struct mk_run_place *place, uint64_t index);
 /** The skip that the entry at that index has just decided; NULL: none. */
 const struct mk_skip *mk_tally_decided(const struct mk_tally *t, uint64_t index);
+/** Is that index between one of the last skipped runs and its decision? */
 bool mk_tally_voids(const struct mk_tally *t, uint64_t index);
 bool mk_tally_is_empty(const struct mk_tally *t);
 void mk_tally_snapshot(const struct mk_tally *t, struct mk_buf *out); /* u64le length, and bytes */

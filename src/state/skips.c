@@ -258,11 +258,6 @@ struct mk_skips mk_state_skips(const struct mk_state *s)
     return (struct mk_skips){s->tally.recent, s->tally.n_recent};
 }
 
-bool mk_state_voids(const struct mk_state *s, uint64_t index)
-{
-    return mk_tally_voids(&s->tally, index);
-}
-
 const struct mk_skip_ballot *mk_state_ballot(const struct mk_state *s, const struct mk_peer *member)
 {
     const size_t slot = skips_slot(&s->tally, member);

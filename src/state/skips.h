@@ -40,8 +40,6 @@ bool mk_state_takes_ballots(const struct mk_state *s); /* now */
 uint64_t mk_state_n_skips(const struct mk_state *s);
 /** The last MK_SKIPS_KEPT, oldest first; lent until the next entry. */
 struct mk_skips mk_state_skips(const struct mk_state *s);
-/** Is that index between one of those runs and its decision? */
-bool mk_state_voids(const struct mk_state *s, uint64_t index);
 /** The last ballot of a member's present seat, lent likewise; NULL: none since the last skip. */
 const struct mk_skip_ballot *mk_state_ballot(const struct mk_state *s,
                                              const struct mk_peer *member);

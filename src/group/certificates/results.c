@@ -101,7 +101,7 @@ static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
 
 /* Could a quorum skip an input that the leader and one follower have completed? Then that follower
  * presumes nothing, and waits for the leader to say that it has a quorum. */
-static bool results_need_word(const struct mk_group *g)
+static bool results_need_confirmation(const struct mk_group *g)
 {
     return g->options.skips && mk_state_roster(g->st)->peers.n >= mk_group_quorum(g) + 2;
 }
@@ -116,7 +116,7 @@ static void results_send(struct mk_member *m, const struct results_point *p,
     if (m->i == m->g->members.self || !results_speaks(m))
         return;
     if (kind == MK_RESULT_DIFFERS ||
-        (!p->repeats && (kind == MK_RESULT_OWN || results_need_word(m->g)) &&
+        (!p->repeats && (kind == MK_RESULT_OWN || results_need_confirmation(m->g)) &&
          results_is_urgent(m->g, m)))
         mk_member_send(m, &msg);
     else

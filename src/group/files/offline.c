@@ -4,6 +4,7 @@
 
 #include "group/files/disk.h"
 #include "group/files/wire.h"
+#include "state/revision.h"
 
 #include <internal/libc.h>
 #include <mosaik/text.h>
@@ -31,7 +32,7 @@ static int offline_order(const void *a, const void *b)
 /* Appends an offline_name for each entry that names a file. */
 static void offline_list(struct mk_buf *out, struct mk_state *st, uint64_t left_out)
 {
-    const struct mk_file_hooks *hooks = mk_machine_innermost(mk_state_machine(st))->ops->file_hooks;
+    const struct mk_file_hooks *hooks = mk_state_own_machine(st)->ops->file_hooks;
     const struct mk_surfaces *all = mk_state_surfaces(st);
 
     for (unsigned i = 0; hooks != NULL && i < all->n; i++) {

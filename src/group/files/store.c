@@ -2,6 +2,7 @@
 #include "group/files/parts.h"
 #include "group/replication/catch_up.h"
 #include "group/skips/doubts.h"
+#include "state/revision.h"
 
 #include <mosaik/wallet.h>
 
@@ -154,15 +155,6 @@ static unsigned store_accept_inner(struct mk_service *service, struct mk_conv *c
 
 /* --- opening and closing ---------------------------------------------------------------------- */
 
-static struct mk_machine *store_machine(struct mk_group *g)
-{
-    struct mk_machine *m = mk_state_machine(g->st);
-
-    while (m->inner != NULL)
-        m = m->inner;
-    return m;
-}
-
 static struct mk_filestore *store_new(struct mk_group *g)
 {
     struct mk_filestore *s = mk_alloc(sizeof *s);
@@ -172,7 +164,7 @@ static struct mk_filestore *store_new(struct mk_group *g)
 
     s->g = g;
     s->env = g->env;
-    s->hooks = store_machine(g)->ops->file_hooks;
+    s->hooks = mk_state_own_machine(g->st)->ops->file_hooks;
     s->task.cb = store_turn;
     s->timer.cb = store_timer_cb;
     s->watch.changed = store_group_changed;
@@ -194,7 +186,7 @@ int mk_filestore_open(struct mk_group *g, struct mk_filestore **ret, struct mk_f
     int rv;
 
     *ret = NULL;
-    if (store_machine(g)->ops->file_hooks == NULL)
+    if (mk_state_own_machine(g->st)->ops->file_hooks == NULL)
         return 0;
     s = store_new(g);
     rv = mk_file_index_open(s);
@@ -210,7 +202,7 @@ int mk_filestore_open(struct mk_group *g, struct mk_filestore **ret, struct mk_f
     mk_group_watch(g, &s->watch);
     mk_net_watch(g->net, &s->links);
     if (s->hooks->set_store != NULL)
-        s->hooks->set_store(store_machine(g), s);
+        s->hooks->set_store(mk_state_own_machine(g->st), s);
     mk_filestore_wake(s);
     *ret = s;
     return 0;
@@ -221,7 +213,7 @@ void mk_filestore_close(struct mk_filestore *s)
     if (s == NULL)
         return;
     if (s->hooks->set_store != NULL)
-        s->hooks->set_store(store_machine(s->g), NULL);
+        s->hooks->set_store(mk_state_own_machine(s->g->st), NULL);
     mk_group_unwatch(&s->watch);
     mk_net_unwatch(&s->links);
     mk_net_unserve(&s->outer);

@@ -1,6 +1,7 @@
 /* code_in_force.c - see code_in_force.h. */
 #include "group/member/code_in_force.h"
 #include "group/byzantine/seals.h"
+#include "state/revision.h"
 
 #include <internal/code_hooks.h>
 
@@ -8,7 +9,7 @@
 
 void mk_code_in_force_tell(struct mk_group *g, struct mk_member *m)
 {
-    const struct mk_machine *own = mk_machine_innermost(mk_state_machine(g->st));
+    const struct mk_machine *own = mk_state_own_machine(g->st);
     const struct mk_code_hooks *hooks = mk_machine_code_hooks(own);
     struct mk_member_message msg = {.tag = mk_member_message_InForce};
     struct mk_buf code = {0};
@@ -29,8 +30,7 @@ void mk_code_in_force_tell(struct mk_group *g, struct mk_member *m)
 void mk_code_in_force_received(struct mk_member *m, struct mk_bytes code)
 {
     struct mk_group *g = m->g;
-    struct mk_machine *own =
-        (struct mk_machine *)(uintptr_t)mk_machine_innermost(mk_state_machine(g->st));
+    struct mk_machine *own = mk_state_own_machine(g->st);
     const struct mk_code_hooks *hooks = mk_machine_code_hooks(own);
     struct mk_fault why;
     size_t witnesses = 0;

@@ -3,6 +3,7 @@
 #include "group/certificates/results.h"
 #include "group/member/written.h"
 #include "group/member/code_in_force.h"
+#include "state/revision.h"
 
 #include <internal/description.h>
 
@@ -72,7 +73,7 @@ static void described_store(struct mk_group *g, const struct mk_machine *m)
  * this program may turn out to be the wrong one. */
 void mk_described_turn(struct mk_group *g)
 {
-    const struct mk_machine *m = mk_machine_innermost(mk_state_machine(g->st));
+    const struct mk_machine *m = mk_state_own_machine(g->st);
     struct mk_described *d = &g->described;
 
     if (m->ops->describe == NULL || mk_state_founding(g->st) == NULL)

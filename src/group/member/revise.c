@@ -30,11 +30,6 @@ struct revise_failure {
     struct mk_str code;
 };
 
-static const struct mk_machine *revise_own_machine(const struct mk_group *g)
-{
-    return mk_machine_innermost(mk_state_machine(g->st));
-}
-
 /* False unless the next revision's upgrade has failed on this member, with whatever code. */
 static bool revise_read_failure(const struct mk_group *g, struct revise_failure *ret)
 {
@@ -44,7 +39,7 @@ static bool revise_read_failure(const struct mk_group *g, struct revise_failure 
         return false;
     *ret = (struct revise_failure){(uint16_t)(v.p[0] | v.p[1] << 8), (enum mk_run_cause)v.p[2],
                                    mk_bytes_str(MK_BYTES(v.p + 3, v.n - 3))};
-    return ret->revision == revise_own_machine(g)->revision + 1;
+    return ret->revision == mk_state_own_machine(g->st)->revision + 1;
 }
 
 static bool revise_is_half_replaced(const struct mk_group *g)
@@ -73,7 +68,7 @@ static void revise_greet_all(struct mk_group *g)
 
 void mk_revise_applied(struct mk_group *g)
 {
-    const struct mk_machine *m = revise_own_machine(g);
+    const struct mk_machine *m = mk_state_own_machine(g->st);
     const struct mk_run_note *note = mk_state_abandoned_last(g->st);
     struct mk_buf fact = {0};
 
@@ -214,7 +209,7 @@ static bool revise_meets_older_build(const struct mk_group *g)
 
 static uint64_t revise_hold_ns(const struct mk_group *g)
 {
-    const struct mk_machine *m = mk_machine_innermost(mk_state_machine(g->st));
+    const struct mk_machine *m = mk_state_own_machine(g->st);
     uint64_t ms;
 
     if (!g->revise.holds_time || g->revise.held_since_ns == 0 ||

@@ -1,5 +1,6 @@
 /* pacing.c - see pacing.h. */
 #include "group/requests/pacing.h"
+#include "state/revision.h"
 
 #include <string.h>
 
@@ -14,23 +15,14 @@
 #define PACING_RISKY_MS 8000u /* past its deadline; a client waits 6 s for a lost member */
 #define PACING_QUICK_SLOTS 1024u
 
-struct mk_machine *mk_pacing_machine(const struct mk_group *g)
-{
-    struct mk_machine *m = mk_state_machine(g->st);
-
-    while (m->inner != NULL)
-        m = m->inner;
-    return m;
-}
-
 const struct mk_query_hooks *mk_pacing_hooks(const struct mk_group *g)
 {
-    return mk_pacing_machine(g)->ops->query_hooks;
+    return mk_state_own_machine(g->st)->ops->query_hooks;
 }
 
 static uint64_t pacing_deadline_ns(const struct mk_group *g)
 {
-    return mk_pacing_hooks(g)->deadline_ms(mk_pacing_machine(g)) * MK_MS;
+    return mk_pacing_hooks(g)->deadline_ms(mk_state_own_machine(g->st)) * MK_MS;
 }
 
 /* --- queries that have been quick ------------------------------------------------------------- */

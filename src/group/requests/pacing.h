@@ -31,9 +31,8 @@ struct mk_paced {
     struct mk_peer sender;
 };
 
-/** NULL: the machine's queries are not paced. */
+/** Those of mk_state_own_machine(). NULL: its queries are not paced. */
 const struct mk_query_hooks *mk_pacing_hooks(const struct mk_group *g);
-struct mk_machine *mk_pacing_machine(const struct mk_group *g); /* that the hooks take */
 struct mk_paced mk_pacing_describe(const struct mk_peer *sender, struct mk_bytes query);
 
 /** The time before which no query begins. */

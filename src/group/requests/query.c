@@ -22,6 +22,7 @@
 #include "group/skips/doubts.h"
 #include "reader/newest.h"
 #include "state/retirement.h"
+#include "state/revision.h"
 
 #include <mosaik/values.h>
 #include <string.h>
@@ -229,14 +230,14 @@ static void query_evaluate_paced(struct mk_group *g, const struct query *q, stru
         q->x != NULL && !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES);
 
     if (hooks->set_risky != NULL)
-        hooks->set_risky(mk_pacing_machine(g), mk_pacing_is_risky(g, &q->paced));
+        hooks->set_risky(mk_state_own_machine(g->st), mk_pacing_is_risky(g, &q->paced));
     if (hooks->set_older_client != NULL)
-        hooks->set_older_client(mk_pacing_machine(g), older_client);
-    hooks->set_sender(mk_pacing_machine(g), q->has_sender ? &q->paced.sender : NULL);
+        hooks->set_older_client(mk_state_own_machine(g->st), older_client);
+    hooks->set_sender(mk_state_own_machine(g->st), q->has_sender ? &q->paced.sender : NULL);
     query_evaluate(g, MK_BYTES(q->p, q->n), outcome);
-    hooks->set_sender(mk_pacing_machine(g), NULL);
+    hooks->set_sender(mk_state_own_machine(g->st), NULL);
     if (hooks->set_older_client != NULL)
-        hooks->set_older_client(mk_pacing_machine(g), false);
+        hooks->set_older_client(mk_state_own_machine(g->st), false);
 }
 
 static bool query_is_kept(const struct mk_group *g, uint64_t id, const struct mk_paced *q)
@@ -290,7 +291,7 @@ static void query_say_begun(struct mk_group *g, const struct query *q)
     if (q->x == NULL || q->x->conv == NULL ||
         !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES))
         return;
-    mk_put_varint(&step, mk_pacing_hooks(g)->deadline_ms(mk_pacing_machine(g)));
+    mk_put_varint(&step, mk_pacing_hooks(g)->deadline_ms(mk_state_own_machine(g->st)));
     mk_buf_put_u8(&step, mk_pacing_was_quick(g, &q->paced));
     mk_outcome_put(&b, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&step));
     mk_exec_plain(q->x, q->id, MK_EXEC_STEP_BEGUN, mk_buf_bytes(&b));

@@ -189,7 +189,7 @@ static bool carry_has_marker(const struct mk_carrying *x)
            mk_state_carries(x->old->st, &successor) && mk_id_eq(&successor, &x->g->deployment);
 }
 
-/* Where a minority may lie, the leader's word that the marker is committed is not enough. */
+/* Where a minority may lie, the leader's claim that the marker is committed is not enough. */
 static bool carry_marker_is_final(const struct mk_carrying *x)
 {
     return carry_has_marker(x) && !mk_doubts_possible(x->old) &&

@@ -414,7 +414,7 @@ void mk_found_join(struct mk_group *g, const struct mk_founding *f)
 
 void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t raft_id)
 {
-    struct mk_buf pc = {0}, id = {0};
+    struct mk_buf pc = {0};
     int rv;
 
     MK_ASSERT(g->found.named && !g->found.known);
@@ -423,12 +423,10 @@ void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t 
     MK_ASSERT(rv == 0);
     g->found.known = true;
     g->found.raft_id = raft_id;
-    mk_buf_put_u64le(&id, raft_id);
-    mk_store_put(g->disk, NULL, FACT_RAFT_ID, mk_buf_bytes(&id));
+    (void)found_put_raft_id(g);
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_store_put(g->disk, NULL, FACT_FOUNDING, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
-    mk_buf_done(&id);
 }
 
 void mk_found_joined(struct mk_group *g)

@@ -6,7 +6,7 @@
  *
  *   all entries applied --> their results agreed --> Propose
  *
- * Where a minority may lie, the state does not take the leader's word for that:
+ * Where a minority may lie, the state does not trust the leader on that:
  *
  *   all entries applied --> Check --its state hash is sealed--> Settled, with those seals; Propose
  *

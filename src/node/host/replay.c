@@ -412,7 +412,7 @@ static int replay_append(struct mk_replay *r, struct mk_logged e, struct mk_faul
 
 int mk_replay_revise(struct mk_replay *r, struct mk_fault *reterr)
 {
-    const struct mk_machine *m = mk_machine_innermost(mk_state_machine(r->state));
+    const struct mk_machine *m = mk_state_own_machine(r->state);
     const struct mk_revise next = {mk_str_of(m->ops->name), (uint16_t)(m->revision + 1)};
     int rv = 0;
 
