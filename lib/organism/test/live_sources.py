@@ -28,7 +28,11 @@ def enrol(up, observer, member, *more, key=None):
 
 def expect(up, role, **sums):
     wanted = {'first': 0, 'second': 0, 'council': 0, **sums}
-    until(lambda: call(up, role, 'sums') == wanted, f'{role} to have {wanted}')
+    try:
+        until(lambda: call(up, role, 'sums') == wanted, f'{role} to have {wanted}')
+    except AssertionError as e:
+        states = [c for n in nodes(up) for c in n['components'] if c['component'] == role]
+        raise AssertionError(f'{e}; the members say {states}, and the sums are {call(up, role, "sums")}') from e
 
 
 def ids(file):
