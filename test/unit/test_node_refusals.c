@@ -1,5 +1,6 @@
 /* test_node_refusals.c - the errors for wrong components, deployments, machines and silent
  * members. */
+#include "net/net_int.h"
 #include "node_bed.h"
 
 #include <arpa/inet.h>
@@ -64,26 +65,35 @@ static struct mk_reference reference_of(const char *label, const struct mk_peer 
                                  .n_addresses = 1};
 }
 
+/* Returns a socket that takes connections and says nothing, and the address of the peer 07...
+ * there.
+ */
+static int listen_silently(char ret[128])
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t n = sizeof at;
+    const int s = socket(AF_INET, SOCK_STREAM, 0);
+
+    assert_true(s >= 0);
+    assert_int_equal(bind(s, (struct sockaddr *)&at, sizeof at), 0);
+    assert_int_equal(listen(s, 8), 0);
+    assert_int_equal(getsockname(s, (struct sockaddr *)&at, &n), 0);
+    snprintf(ret, 128, "07%062d@127.0.0.1:%u", 0, ntohs(at.sin_port));
+    return s;
+}
+
 /* Whoever takes connections and says nothing is named, long before a handshake is given up. */
 static void test_a_silent_member(void **state)
 {
     static const struct mk_peer silent = {{7}};
     struct bed *b = *state;
     struct mk_fault fault = {{0}};
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t n = sizeof at;
-    int s = socket(AF_INET, SOCK_STREAM, 0);
     char text[128], why[MK_FAULT_MAX];
-    struct mk_str address;
+    const int s = listen_silently(text);
+    const struct mk_str address = mk_str_of(text);
     struct mk_reference r = reference_of("silent", &silent, &address);
     struct mk_bond *bond;
 
-    assert_true(s >= 0);
-    assert_int_equal(bind(s, (struct sockaddr *)&at, sizeof at), 0);
-    assert_int_equal(listen(s, 8), 0);
-    assert_int_equal(getsockname(s, (struct sockaddr *)&at, &n), 0);
-    snprintf(text, sizeof text, "07%062d@127.0.0.1:%u", 0, ntohs(at.sin_port));
-    address = mk_str_of(text);
     assert_int_equal(mk_bond_open(b->net, &bond, &r, NULL), 0);
     assert_int_equal(mk_bond_wait(bond, 700, &fault), MK_EUNREACHABLE);
     assert_non_null(strstr(fault.text, "accepted the connection and was silent for "));
@@ -202,6 +212,29 @@ static void test_another_deployment_is_named(void **state)
     assert_int_equal(mk_bond_wait(bond, 10 * WAIT_MS, &fault), MK_EUNREACHABLE);
     assert_non_null(strstr(fault.text, text)); /* the other member is not there */
     mk_bond_close(bond);
+}
+
+/* A paused member may be the one that runs the deployment, however long its handshake takes. */
+static void test_a_silent_member_is_waited_for(void **state)
+{
+    struct bed *b = *state;
+    char text[128];
+    const int s = listen_silently(text);
+    const struct mk_str addresses[2] = {mk_str_of(b->address), mk_str_of(text)};
+    struct mk_peer peers[2] = {{{7}}, {{7}}};
+    struct mk_reference r = reference_of("elsewhere", peers, addresses);
+    struct mk_fault fault = {{0}};
+    struct mk_bond *bond;
+
+    peers[mk_peer_cmp(&b->key.peer, &peers[0]) > 0] = b->key.peer;
+    r.roster.peers.n = r.n_addresses = 2;
+    assert_int_equal(mk_bond_wait(b->bond, WAIT_MS, NULL), 0); /* so the other one is linked */
+    b->net->net->handshake_ms = 50;
+    assert_int_equal(mk_bond_open(b->net, &bond, &r, NULL), 0);
+    assert_int_equal(mk_bond_wait(bond, 700, &fault), MK_EUNREACHABLE);
+    assert_non_null(strstr(fault.text, "not reachable within 700 ms"));
+    mk_bond_close(bond);
+    close(s);
 }
 
 static void test_one_node_a_loop(void **state)
@@ -342,6 +375,7 @@ int main(void)
         ON_A_NODE(test_nobody_answers),
         ON_A_NODE(test_a_member_of_another_deployment),
         ON_A_NODE(test_another_deployment_is_named),
+        ON_A_NODE(test_a_silent_member_is_waited_for),
         ON_A_NODE(test_one_node_a_loop),
         ON_A_NODE(test_what_a_component_must_have),
         cmocka_unit_test(test_a_loop_with_a_node_is_not_freed),

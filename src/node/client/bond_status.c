@@ -123,8 +123,18 @@ void mk_bond_unwatch(struct mk_bond *b, struct mk_bond_watch *w)
     }
 }
 
-/** All members that can be reached have said so, and no other is still being dialed for the first
- * time. */
+/* Is it being dialed for the first time, or has it taken the connection and not finished the
+ * handshake? A paused or overloaded member does that, and it may be the one that is wanted. */
+static bool bond_may_yet_answer(const struct mk_bond *b, const struct mk_peer *member)
+{
+    char detail[MK_REASON_MAX];
+    unsigned close;
+
+    mk_discovery_diagnose(b->network->discovery, member, &close, detail);
+    return close == MK_CLOSE_BAD_HANDSHAKE || mk_net_first_dial(b->network->net, member);
+}
+
+/** All members that can be reached have said so, and no other may yet answer. */
 static bool bond_is_elsewhere(const struct mk_bond *b)
 {
     if (!b->bound || !b->probe.elsewhere || b->probe.asking)
@@ -132,7 +142,7 @@ static bool bond_is_elsewhere(const struct mk_bond *b)
     if (b->probe.n_asked < mk_bond_linked(b)) /* one was linked after its turn */
         return false;
     for (size_t i = 0; i < b->n_members; i++) {
-        if (mk_net_first_dial(b->network->net, &b->members[i]))
+        if (bond_may_yet_answer(b, &b->members[i]))
             return false;
     }
     return true;
