@@ -6,6 +6,7 @@
 #include "group/requests/ask.h"
 #include "group/requests/pacing.h"
 #include "reader/client_int.h"
+#include "state/revision.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +41,8 @@ static unsigned member_of(const struct mk_machine *m)
 {
     unsigned i = 0;
 
-    while (cluster_group(scene.c, i) == NULL || mk_pacing_machine(cluster_group(scene.c, i)) != m)
+    while (cluster_group(scene.c, i) == NULL ||
+           mk_state_own_machine(cluster_group(scene.c, i)->st) != m)
         i++;
     return i;
 }
