@@ -12,6 +12,7 @@
 #include <coalition/service.h>
 #include <internal/libc.h>
 #include <internal/growth.h>
+#include <internal/pause.h>
 #include <mosaik/clock.h>
 #include <mosaik/issuers.h>
 #include <mosaik/standing.h>
@@ -217,15 +218,9 @@ int mkf_agent_renew(struct mkf_agent *a, const struct mkf_bytes *tickets, size_t
     return rv;
 }
 
-static bool network_never(void *arg)
-{
-    (void)arg;
-    return false;
-}
-
 void mkf_agent_run(struct mkf_agent *a, uint32_t ms)
 {
-    mk_loop_run_until(a->loop, network_never, NULL, ms);
+    mk_loop_pause(a->loop, ms);
 }
 
 void mkf_agent_status(struct mkf_agent *a, struct mkf_bytes *ret)

@@ -4,6 +4,7 @@
 #include "web/json.h"
 
 #include <internal/carry.h>
+#include <internal/pause.h>
 #include <mosaik/handover.h>
 
 #include <mosaik/clock.h>
@@ -20,14 +21,9 @@ static bool committees_is_set(void *flag)
     return *(bool *)flag;
 }
 
-void rotation_sleep(struct mk_env *loop, uint32_t ms)
-{
-    mk_loop_run_until(loop, committees_is_set, &(bool){false}, ms);
-}
-
 void rotation_pause(struct rotation *r, uint32_t ms)
 {
-    rotation_sleep(r->o->loop, ms);
+    mk_loop_pause(r->o->loop, ms);
 }
 
 static void committees_hint(struct rotation *r, const struct coa_contacts *contacts)

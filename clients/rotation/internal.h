@@ -160,7 +160,6 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
 /** For a judge that concludes something from what the members do not report: MK_ETIMEDOUT unless
  * most of their nodes have answered. */
 int rotation_need_answers(struct rotation *r, const struct rotation_view *v);
-void rotation_sleep(struct mk_env *loop, uint32_t ms);
 void rotation_pause(struct rotation *r, uint32_t ms);
 /** Tells the network the peers and issuers of all files. */
 int rotation_introduce(struct rotation *r);

@@ -4,6 +4,7 @@
 #include "toml_out.h"
 #include "web/json.h"
 
+#include <internal/pause.h>
 #include <mosaik/text.h>
 
 #define ROSTERS_FIRST_ASK_MS 500u
@@ -133,7 +134,7 @@ int rotation_ask_rosters(struct mk_env *loop, struct rotation_roster *v, size_t 
         }
         if (confirmed)
             break;
-        rotation_sleep(loop, ROSTERS_PAUSE_MS);
+        mk_loop_pause(loop, ROSTERS_PAUSE_MS);
         ask_ms = mk_min(2 * ask_ms, mk_sub_sat(deadline, mk_now(loop)) / MK_MS);
     }
     mk_survey_free(survey);

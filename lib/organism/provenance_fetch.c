@@ -5,6 +5,7 @@
 #include "organism/provenance.h"
 
 #include <internal/evidence.h>
+#include <internal/pause.h>
 #include <mosaik/clock.h>
 
 #include <inttypes.h>
@@ -58,12 +59,6 @@ static int fetch_period(struct provenance_fetch *f, struct mk_bytes key, uint64_
     return 0;
 }
 
-static bool fetch_never(void *unused)
-{
-    (void)unused;
-    return false;
-}
-
 /* The member that answers may lag. Asking for a recent certificate makes it catch up. */
 static int fetch_period_since(struct provenance_fetch *f, struct mk_bytes key,
                               struct mk_fault *reterr)
@@ -80,7 +75,7 @@ static int fetch_period_since(struct provenance_fetch *f, struct mk_bytes key,
             return mk_fault(reterr, MK_ETIMEDOUT,
                             "no member had a code map as recent as the result in time");
         (void)fetch_period(f, key, FETCH_RECENT_MS, NULL);
-        mk_loop_run_until(f->loop, fetch_never, NULL, FETCH_AGAIN_MS);
+        mk_loop_pause(f->loop, FETCH_AGAIN_MS);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "chronicle/copy.h"
 #include "web/retry.h"
 
+#include <internal/pause.h>
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
 #include <mosaik/world.h>
@@ -69,11 +70,6 @@ static int source_query(const struct chronicle_source *s, struct mk_buf *out, co
     return rv;
 }
 
-static bool source_is_set(void *flag)
-{
-    return *(bool *)flag;
-}
-
 /** Waits until the members have cosigned all that is in the log now. */
 static int source_await_checkpoint(const struct chronicle_source *s, struct mk_buf *out,
                                    struct mk_fault *reterr)
@@ -89,7 +85,7 @@ static int source_await_checkpoint(const struct chronicle_source *s, struct mk_b
         if (mk_now(s->loop) >= deadline)
             return mk_fault(reterr, MK_ETIMEDOUT,
                             "no majority has cosigned the newest entries; see `coalition status`");
-        mk_loop_run_until(s->loop, source_is_set, &(bool){false}, SOURCE_POLL_MS);
+        mk_loop_pause(s->loop, SOURCE_POLL_MS);
     }
     return rv;
 }
@@ -102,7 +98,7 @@ static int source_await_file(const struct chronicle_source *s, struct mk_buf *ou
     int rv;
 
     while ((rv = source_query(s, out, path, reterr)) == MK_EREFUSED && mk_now(s->loop) < deadline)
-        mk_loop_run_until(s->loop, source_is_set, &(bool){false}, SOURCE_REFETCH_MS);
+        mk_loop_pause(s->loop, SOURCE_REFETCH_MS);
     return rv;
 }
 

@@ -1,6 +1,7 @@
 /* client.c - single commands and queries to a Compute module (client.h). */
 #include "compute/client.h"
 
+#include <internal/pause.h>
 #include <mosaik/clock.h>
 #include <mosaik/map.h>
 #include <mosaik/world.h>
@@ -109,15 +110,9 @@ static uint32_t client_left_ms(const struct compute_client *c, uint64_t end_ns)
     return end_ns > mk_now(c->loop) ? (uint32_t)((end_ns - mk_now(c->loop)) / MK_MS) : 0;
 }
 
-static bool client_never(void *arg)
-{
-    (void)arg;
-    return false;
-}
-
 void compute_pause(const struct compute_client *c)
 {
-    mk_loop_run_until(c->loop, client_never, NULL, COMPUTE_POLL_MS);
+    mk_loop_pause(c->loop, COMPUTE_POLL_MS);
 }
 
 static int client_date(const struct compute_client *c, struct compute_command *io, uint64_t end_ns,

@@ -4,6 +4,7 @@
 #include "node_address.h"
 #include "target.h"
 
+#include <internal/pause.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 
@@ -84,13 +85,7 @@ int host_owner_complain(const struct host_owner *o, int error, const struct mk_f
                     host_start_command(o->dir));
 }
 
-static bool owner_never(void *arg)
-{
-    (void)arg;
-    return false;
-}
-
 void host_owner_pause(struct host_owner *o)
 {
-    mk_loop_run_until(o->site.loop, owner_never, NULL, OWNER_PAUSE_MS);
+    mk_loop_pause(o->site.loop, OWNER_PAUSE_MS);
 }

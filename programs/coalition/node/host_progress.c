@@ -11,6 +11,7 @@
 
 #include <internal/code_hooks.h>
 #include <internal/code_status.h>
+#include <internal/pause.h>
 #include <mosaik/loop.h>
 #include <mosaik/node.h>
 #include <mosaik/text.h>
@@ -188,12 +189,6 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
     json_decref(status);
 }
 
-static bool progress_never(void *arg)
-{
-    (void)arg;
-    return false;
-}
-
 void host_progress_await(struct host_progress *ret, struct mk_env *loop, const char *dir,
                          uint32_t timeout_ms, bool patient)
 {
@@ -219,7 +214,7 @@ void host_progress_await(struct host_progress *ret, struct mk_env *loop, const c
         if (ret->ready || left_until(deadline) <= 1 ||
             (!patient && needs_others && left_until(linked_by) <= 1))
             break;
-        mk_loop_run_until(loop, progress_never, NULL, PROGRESS_PAUSE_MS);
+        mk_loop_pause(loop, PROGRESS_PAUSE_MS);
     }
     mk_network_close(net);
     present_done(&present);

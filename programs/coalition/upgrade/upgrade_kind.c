@@ -4,6 +4,7 @@
 #include "upgrade/upgrade.h"
 #include "upgrade/upgrade_member.h"
 
+#include <internal/pause.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -48,12 +49,6 @@ struct kind_modules {
     struct wasm_module *older, *newer;
 };
 
-static bool kind_never(void *arg)
-{
-    (void)arg;
-    return false;
-}
-
 /* The proposal may have arrived only a moment ago. All waiting of a command shares one deadline. */
 static int kind_await(const struct proposal_site *s, struct wasm_module **ret,
                       const struct mk_proposal_view *v, const struct mk_id *hash,
@@ -65,7 +60,7 @@ static int kind_await(const struct proposal_site *s, struct wasm_module **ret,
 
     while ((rv = upgrade_load(ret, &at, hash, /* linked= */ true, reterr)) == MK_ENOTFOUND &&
            waited_ms < KIND_ARRIVAL_MS) {
-        mk_loop_run_until(s->loop, kind_never, NULL, KIND_LOOK_MS);
+        mk_loop_pause(s->loop, KIND_LOOK_MS);
         waited_ms += KIND_LOOK_MS;
     }
     if (rv != MK_ENOTFOUND)

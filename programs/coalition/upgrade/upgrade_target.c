@@ -6,6 +6,7 @@
 
 #include <internal/code_transfer.h>
 #include <internal/libc.h>
+#include <internal/pause.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 
@@ -280,15 +281,9 @@ void upgrade_target_close(struct upgrade_target *t)
     mk_arena_done(&t->arena);
 }
 
-static bool aim_never(void *arg)
-{
-    (void)arg;
-    return false;
-}
-
 void upgrade_target_pause(struct upgrade_target *t)
 {
-    mk_loop_run_until(t->loop, aim_never, NULL, AIM_PAUSE_MS);
+    mk_loop_pause(t->loop, AIM_PAUSE_MS);
 }
 
 static int aim_certified_history(struct upgrade_target *t, struct upgrade_history *ret,
