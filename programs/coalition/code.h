@@ -31,11 +31,17 @@ struct code_places {
     struct mk_env *loop;   /* on the node's `dir`: the file store of `deployment` */
     struct mk_id deployment;
 };
+/** Appends a regular file of at most WASM_FILE_MAX bytes. MK_ENOTFOUND, MK_EINVALID, MK_ELIMIT,
+ * MK_EIO. */
+int code_read_file(struct mk_buf *out, const char *path, struct mk_fault *reterr);
 /** Appends the module or interpreter with that hash, and verifies it. It also looks at --program
  * and beside that. It blocks. MK_ENOTFOUND says where it looked, and names a file that should have
  * had this hash but has another. */
 int code_find(struct mk_buf *out, const struct code_places *at, const struct mk_id *hash,
               struct mk_fault *reterr);
+/** Is it the interpreter of one of these modules? Those that cannot be read do not count. */
+bool code_is_interpreter_of(const struct code_places *at, const struct mk_id *hash,
+                            struct mk_ids modules);
 /** Durably copies a module or an interpreter into CODE_FOLDER beside a file, such as a node file.
  * That allows nothing. MK_EINVALID, MK_ENOSPACE, MK_EIO. */
 int code_keep(const char *beside, struct mk_bytes module, struct mk_fault *reterr);

@@ -138,7 +138,7 @@ int build_seal(struct build *b, const char *path, const char *compiler);
 /** The same with wasm_build_image(). It fills in the limits, the language and the log of `how`, and
  * takes a reference to the interpreter. */
 int build_seal_image(struct build *b, struct wasm_module *interpreter, struct wasm_build how);
-/** Appends a file of at most WASM_FILE_MAX bytes. */
+/** code_read_file(), with a complaint. */
 int build_read_file(struct mk_buf *out, const char *path);
 /** Reads a module from a file that the user named. It is given. */
 int build_read_module(struct wasm_module **ret, const char *path);

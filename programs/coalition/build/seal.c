@@ -1,30 +1,14 @@
 /* seal.c - turns a compiler's output into a module with a manifest, and reads such files. */
 #include "build.h"
+#include "code.h"
 
 #include <mosaik/version.h>
 
-#include <errno.h>
-#include <string.h>
-
 int build_read_file(struct mk_buf *out, const char *path)
 {
-    FILE *f = fopen(path, "re");
-    char chunk[16384];
-    int error = f == NULL ? errno : 0;
+    struct mk_fault why;
 
-    while (error == 0 && out->n <= WASM_FILE_MAX && !feof(f)) {
-        const size_t n = fread(chunk, 1, sizeof chunk, f);
-
-        error = ferror(f) ? errno : 0;
-        mk_buf_put(out, chunk, n);
-    }
-    if (f != NULL)
-        fclose(f);
-    if (error != 0)
-        return complain(STATUS_USAGE, "%s: %s", path, strerror(error));
-    if (out->n > WASM_FILE_MAX)
-        return complain(STATUS_USAGE, "%s: a module has at most %u MiB", path, WASM_FILE_MAX >> 20);
-    return STATUS_DONE;
+    return code_read_file(out, path, &why) == 0 ? 0 : complain(STATUS_USAGE, "%s", why.text);
 }
 
 int build_read_module(struct wasm_module **ret, const char *path)

@@ -120,15 +120,6 @@ int code_allow_apart(const char *node_file, const struct code_subject *s, struct
     return exists ? 0 : code_allow_chain(node_file, &own, chain, reterr);
 }
 
-static bool allowed_has(struct mk_ids chain, const struct mk_id *hash)
-{
-    for (size_t i = 0; i < chain.n; i++) {
-        if (mk_id_eq(&chain.v[i], hash))
-            return true;
-    }
-    return false;
-}
-
 int code_allow(const char *node_file, const struct code_subject *s, const struct mk_id *hash,
                struct mk_fault *reterr)
 {
@@ -137,11 +128,11 @@ int code_allow(const char *node_file, const struct code_subject *s, const struct
     struct mk_ids chain = {0};
     int rv = code_allowed(&chain, node_file, s, &a, reterr);
 
-    if (rv == 0 && !allowed_has(chain, hash)) {
+    if (rv == 0 && !mk_id_among(hash, chain.v, chain.n)) {
         if (chain.n == 0)
             chain = (struct mk_ids){&s->first, 1};
         mk_buf_put(&longer, chain.v, chain.n * sizeof *chain.v);
-        if (!allowed_has(chain, hash))
+        if (!mk_id_among(hash, chain.v, chain.n))
             mk_buf_put(&longer, hash, sizeof *hash);
         chain = (struct mk_ids){(const void *)longer.p, longer.n / sizeof *hash};
         rv = code_allow_chain(node_file, s, chain, reterr);

@@ -177,6 +177,25 @@ int code_find(struct mk_buf *out, const struct code_places *at, const struct mk_
     return rv;
 }
 
+bool code_is_interpreter_of(const struct code_places *at, const struct mk_id *hash,
+                            struct mk_ids modules)
+{
+    bool found = false;
+
+    for (size_t i = modules.n; !found && i-- > 0;) {
+        struct wasm_module *m = NULL;
+        struct mk_buf bytes = {0};
+        struct mk_fault unused;
+
+        found = code_find(&bytes, at, &modules.v[i], &unused) == 0 &&
+                wasm_module_read(&m, mk_buf_bytes(&bytes), &unused) == 0 &&
+                m->interpreter_id.size > 0 && mk_id_eq(&m->interpreter_id.hash, hash);
+        wasm_module_release(m);
+        mk_buf_done(&bytes);
+    }
+    return found;
+}
+
 /* --- keeping ---------------------------------------------------------------------------------- */
 
 int code_write_file(const char *path, struct mk_bytes content, struct mk_fault *reterr)

@@ -10,8 +10,6 @@
 #define CODE_RECORD_EXTENSION ".allowed"
 
 /* code_files.c */
-/** Appends a regular file of at most WASM_FILE_MAX bytes. */
-int code_read_file(struct mk_buf *out, const char *path, struct mk_fault *reterr);
 /** Durably writes a file of a CODE_FOLDER, which it creates. */
 int code_write_file(const char *path, struct mk_bytes content, struct mk_fault *reterr);
 

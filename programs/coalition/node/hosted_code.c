@@ -6,8 +6,6 @@
 #include "program.h"
 #include "target.h"
 
-#include "wasm/module.h"
-
 #include <coalition/bind.h>
 #include <mosaik/display.h>
 #include <mosaik/text.h>
@@ -101,21 +99,6 @@ int hosted_code_keep(const struct hosted_code *c, const struct code_fetch *x,
     return rv != 0 ? rv : code_keep(c->config, mk_buf_bytes(&x->module), reterr);
 }
 
-static bool hosted_names_interpreter(const struct code_places *at, const struct mk_id *module,
-                                     const struct mk_id *hash)
-{
-    struct wasm_module *m = NULL;
-    struct mk_buf bytes = {0};
-    struct mk_fault unused;
-    const bool names = code_find(&bytes, at, module, &unused) == 0 &&
-                       wasm_module_read(&m, mk_buf_bytes(&bytes), &unused) == 0 &&
-                       m->interpreter_id.size > 0 && mk_id_eq(&m->interpreter_id.hash, hash);
-
-    wasm_module_release(m);
-    mk_buf_done(&bytes);
-    return names;
-}
-
 /* The file is looked for first, so that asking for an unknown hash reads no module. */
 bool hosted_code_load(struct mk_buf *out, const struct code_places *at, struct mk_ids modules,
                       const struct mk_id *hash)
@@ -123,10 +106,9 @@ bool hosted_code_load(struct mk_buf *out, const struct code_places *at, struct m
     struct mk_buf bytes = {0};
     struct mk_fault unused;
     const bool is_here = modules.n > 0 && code_find(&bytes, at, hash, &unused) == 0;
-    bool belongs = is_here && mk_id_among(hash, modules.v, modules.n);
+    const bool belongs = is_here && (mk_id_among(hash, modules.v, modules.n) ||
+                                     code_is_interpreter_of(at, hash, modules));
 
-    for (size_t i = modules.n; is_here && !belongs && i-- > 0;)
-        belongs = hosted_names_interpreter(at, &modules.v[i], hash);
     if (belongs)
         mk_buf_put(out, bytes.p, bytes.n);
     mk_buf_done(&bytes);

@@ -54,19 +54,15 @@ static int propose_read_module(struct proposing *p)
     const char *path = p->words.v[1];
     struct mk_fault why = {{0}};
     struct mk_buf file = {0};
-    struct mk_env *loop = NULL;
-    int rv = mk_loop_open(&loop, NULL, &why);
+    int status = 0;
 
-    if (rv == 0)
-        rv = mk_files_read(loop, &file, path, 0, WASM_FILE_MAX, &why);
-    if (rv != 0)
-        rv = complain(STATUS_USAGE, "%s", why.text);
+    if (code_read_file(&file, path, &why) != 0)
+        status = complain(STATUS_USAGE, "%s", why.text);
     else if (wasm_module_read(&p->newer, mk_buf_bytes(&file), &why) != 0)
-        rv =
+        status =
             complain(STATUS_USAGE, "%s: %s; `coalition build` makes such a module", path, why.text);
     mk_buf_done(&file);
-    mk_loop_free(loop);
-    return rv;
+    return status;
 }
 
 static int propose_find_interpreter(struct proposing *p)

@@ -58,7 +58,8 @@ size_t upgrade_common(struct mk_ids a, struct mk_ids b);
 
 /* --- files (upgrade_files.c) ------------------------------------------------------------------ */
 
-/** Reads a module, and with `linked` also its interpreter. It runs nothing. The result is given.
+/** Reads a module, and with `linked` also its interpreter. It runs nothing. The result is given,
+ * because code_load() would keep every proposed module in memory until the process ends.
  * MK_ENOTFOUND, or the errors of wasm_module_read(). */
 int upgrade_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
                  bool linked, struct mk_fault *reterr);

@@ -75,22 +75,6 @@ static int proposed_is_mark(const struct dirent *e)
            strcmp(e->d_name + MK_ID_HEX - 1, PROPOSED_SUFFIX) == 0;
 }
 
-static bool proposed_is_interpreter_of(const char *config, const struct mk_id *hash,
-                                       struct mk_ids modules)
-{
-    const struct code_places at = {.node_file = config};
-    bool found = false;
-
-    for (size_t i = modules.n; !found && i-- > 0;) {
-        struct wasm_module *m = NULL;
-
-        found = upgrade_load(&m, &at, &modules.v[i], /* linked= */ false, NULL) == 0 &&
-                mk_id_eq(&m->interpreter_id.hash, hash);
-        wasm_module_release(m);
-    }
-    return found;
-}
-
 /* The marks of code_offer(), for any deployment. */
 static void proposed_remove_offers(const char *config, const struct mk_id *hash, struct mk_arena *a)
 {
@@ -110,13 +94,14 @@ static void proposed_remove_offers(const char *config, const struct mk_id *hash,
 static void proposed_sweep_one(const char *config, const struct mk_id *hash, struct mk_ids in_force,
                                struct mk_ids wanted)
 {
+    const struct code_places at = {.node_file = config};
     struct mk_arena a = {0};
     bool stays = mk_id_among(hash, in_force.v, in_force.n);
 
     if (!stays &&
-        (mk_id_among(hash, wanted.v, wanted.n) || proposed_is_interpreter_of(config, hash, wanted)))
+        (mk_id_among(hash, wanted.v, wanted.n) || code_is_interpreter_of(&at, hash, wanted)))
         return;
-    stays = stays || proposed_is_interpreter_of(config, hash, in_force);
+    stays = stays || code_is_interpreter_of(&at, hash, in_force);
     if (!stays) {
         proposed_remove_offers(config, hash, &a);
         unlink(code_path(&a, config, hash));
