@@ -232,8 +232,7 @@ int mkf_open_file(struct coa_coalition_file *ret, const char *path, char *err)
     return coa_file_open(ret, path, files_disk(), mkf_fault(err));
 }
 
-static void files_put_field(struct mk_buf *out, const char *name, const struct mk_type *t,
-                            const void *value)
+void mkf_put_field(struct mk_buf *out, const char *name, const struct mk_type *t, const void *value)
 {
     mk_buf_printf(out, ",\"%s\":", name);
     mk_print_json(out, t, value);
@@ -249,13 +248,13 @@ static struct mkf_bytes files_proven(const struct mk_proven *p)
                   ",\"time_ms\":%" PRIu64 ",\"epoch\":%" PRIu64,
                   mk_surface_kind_name(p->surface.kind), p->priority, p->version, p->time_ms,
                   p->epoch);
-    files_put_field(&out, "stable_id", &mk_id_type, &p->stable_id);
-    files_put_field(&out, "deployment", &mk_id_type, &p->deployment);
-    files_put_field(&out, "surface", &mk_text_type, &name);
-    files_put_field(&out, "layout", &mk_text_type, &p->layout);
-    files_put_field(&out, "key", &mk_blob_type, &p->key);
-    files_put_field(&out, "present", &mk_bool_type, &p->present);
-    files_put_field(&out, "value", &mk_blob_type, &p->value);
+    mkf_put_field(&out, "stable_id", &mk_id_type, &p->stable_id);
+    mkf_put_field(&out, "deployment", &mk_id_type, &p->deployment);
+    mkf_put_field(&out, "surface", &mk_text_type, &name);
+    mkf_put_field(&out, "layout", &mk_text_type, &p->layout);
+    mkf_put_field(&out, "key", &mk_blob_type, &p->key);
+    mkf_put_field(&out, "present", &mk_bool_type, &p->present);
+    mkf_put_field(&out, "value", &mk_blob_type, &p->value);
     mk_buf_put_u8(&out, '}');
     return mkf_bytes(mk_buf_bytes(&out));
 }
@@ -331,8 +330,8 @@ int mkf_file_handshake(const char *path, struct mkf_bytes *ret, char *err)
     if (rv != 0)
         return rv;
     mk_buf_printf(&out, "{\"facts\":%s", h.json.p);
-    files_put_field(&out, "name", &mk_text_type, &h.name);
-    files_put_field(&out, "page", &mk_text_type, &h.page);
+    mkf_put_field(&out, "name", &mk_text_type, &h.name);
+    mkf_put_field(&out, "page", &mk_text_type, &h.page);
     mk_buf_put_u8(&out, '}');
     *ret = mkf_bytes(mk_buf_bytes(&out));
     coa_handshake_done(&h);

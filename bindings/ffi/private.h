@@ -15,6 +15,9 @@ const struct mk_type *mkf_type(const char *name, struct mk_arena *arena);
 struct coa_surfaces;
 /** Appends the lines of mkf_bound_grown(). */
 void mkf_put_grown(struct mk_buf *out, struct coa_surfaces surfaces);
+/** Appends a further member of a JSON object, with its comma. */
+void mkf_put_field(struct mk_buf *out, const char *name, const struct mk_type *t,
+                   const void *value);
 int mkf_parse_id(struct mk_id *ret, const char *what, const char *hex, char *err);
 struct coa_coalition_file;
 /** Reads a file and compares its fingerprint unless expect is NULL. End it with _done in any case.

@@ -4,26 +4,19 @@
 
 #include <inttypes.h>
 
-static void provenance_put(struct mk_buf *out, const char *name, const struct mk_type *t,
-                           const void *value)
-{
-    mk_buf_printf(out, ",\"%s\":", name);
-    mk_print_json(out, t, value);
-}
-
 static void provenance_put_origin(struct mk_buf *out, const struct code_origin *o)
 {
     const struct mk_str name = mk_str_of(o->surface.name);
 
     mk_buf_printf(out, "{\"version\":%" PRIu64 ",\"written\":%" PRIu64 ",\"time_ms\":%" PRIu64,
                   o->version, o->written, o->time_ms);
-    provenance_put(out, "exact", &mk_bool_type, &o->exact);
-    provenance_put(out, "stable_id", &mk_id_type, &o->stable_id);
-    provenance_put(out, "deployment", &mk_id_type, &o->deployment);
-    provenance_put(out, "surface", &mk_text_type, &name);
-    provenance_put(out, "key", &mk_blob_type, &o->key);
-    provenance_put(out, "value", &mk_blob_type, &o->value);
-    provenance_put(out, "period", &coa_code_period_type, &o->period);
+    mkf_put_field(out, "exact", &mk_bool_type, &o->exact);
+    mkf_put_field(out, "stable_id", &mk_id_type, &o->stable_id);
+    mkf_put_field(out, "deployment", &mk_id_type, &o->deployment);
+    mkf_put_field(out, "surface", &mk_text_type, &name);
+    mkf_put_field(out, "key", &mk_blob_type, &o->key);
+    mkf_put_field(out, "value", &mk_blob_type, &o->value);
+    mkf_put_field(out, "period", &coa_code_period_type, &o->period);
 }
 
 bool mkf_bound_has_code(const struct mkf_agent *a)
@@ -46,8 +39,8 @@ int mkf_code_history(struct mkf_agent *a, struct mk_bond *b, uint64_t max_age_ms
             mk_print_json(&out, &coa_code_period_type, &map.periods[i]);
         }
         mk_buf_put_u8(&out, ']');
-        provenance_put(&out, "approvals", &coa_code_approvals_type, &map.approvals);
-        provenance_put(&out, "failure", &coa_code_opt_failure_type, &map.failure);
+        mkf_put_field(&out, "approvals", &coa_code_approvals_type, &map.approvals);
+        mkf_put_field(&out, "failure", &coa_code_opt_failure_type, &map.failure);
         mk_buf_put_u8(&out, '}');
         mkf_lend(a, mk_buf_bytes(&out), ret);
     }
@@ -71,7 +64,7 @@ int mkf_code_prove(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surf
         const struct mk_bytes bytes = mk_buf_bytes(&proof);
 
         provenance_put_origin(&out, &origin);
-        provenance_put(&out, "proof", &mk_blob_type, &bytes);
+        mkf_put_field(&out, "proof", &mk_blob_type, &bytes);
         mk_buf_put_u8(&out, '}');
         mkf_lend(a, mk_buf_bytes(&out), ret);
     }
@@ -93,9 +86,9 @@ static struct mkf_bytes provenance_checked(const struct code_origin *o,
     for (const struct coa_surface *s = c.surfaces.v; s < c.surfaces.v + c.surfaces.n; s++) {
         if (!mk_str_is(s->name, o->surface.name))
             continue;
-        provenance_put(&out, "kind", &mk_text_type, &s->kind);
-        provenance_put(&out, "layout", &mk_text_type, &s->layout);
-        provenance_put(&out, "grown", &mk_text_type, &s->grown);
+        mkf_put_field(&out, "kind", &mk_text_type, &s->kind);
+        mkf_put_field(&out, "layout", &mk_text_type, &s->layout);
+        mkf_put_field(&out, "grown", &mk_text_type, &s->grown);
     }
     mk_buf_put_u8(&out, '}');
     return mkf_bytes(mk_buf_bytes(&out));
