@@ -17,6 +17,8 @@
 int node_address(struct agent *a, const char *file, const char *word, struct mk_arena *arena,
                  struct mk_str *ret);
 
+/** Where this machine reaches a node that listens at HOST:PORT; lent from the arena or `listen`. */
+const char *node_local_address(struct mk_arena *arena, const char *listen);
 /** word/node.toml or word, when there is such a file; else NULL. */
 const char *node_config_at(struct mk_arena *arena, const char *word);
 /** A node file and its key. ret is zeroed before, and is to be freed also after a failure. */

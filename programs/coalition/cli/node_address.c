@@ -32,6 +32,15 @@ int node_load(struct mk_arena *arena, const char *config, struct coa_node_file *
     return rv != 0 ? rv : load_key(ret_key, mk_files_beside(arena, config, ret->key), fault);
 }
 
+const char *node_local_address(struct mk_arena *arena, const char *listen)
+{
+    struct mk_str port = mk_str_of(listen);
+
+    if (mk_str_skip(&port, "0.0.0.0:"))
+        return mk_arena_printf(arena, "127.0.0.1:%s", port.p);
+    return mk_str_skip(&port, "[::]:") ? mk_arena_printf(arena, "[::1]:%s", port.p) : listen;
+}
+
 static int address_of_file(struct mk_arena *arena, const char *config, struct mk_str *ret,
                            struct mk_fault *fault)
 {

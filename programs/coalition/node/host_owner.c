@@ -20,9 +20,7 @@ static const char *owner_address(const struct coa_node_file *f, struct mk_arena 
 
     if (port == NULL || (strcmp(port, ":0") == 0 && f->advertise.p != NULL))
         return f->advertise.p != NULL ? f->advertise.p : f->listen.p;
-    if (mk_str_starts(f->listen, "0.0.0.0:"))
-        return mk_arena_printf(a, "127.0.0.1%s", port);
-    return mk_str_starts(f->listen, "[::]:") ? mk_arena_printf(a, "[::1]%s", port) : f->listen.p;
+    return node_local_address(a, f->listen.p);
 }
 
 static int owner_load(struct host_owner *o)

@@ -39,14 +39,10 @@ static const char *progress_address(struct progress_view *v, const char *config)
     const char *address = NULL;
 
     if (node_load(&v->arena, config, &file, &key, &fault) == 0) {
-        struct mk_str rest = file.listen;
-        const char *host = mk_str_skip(&rest, "0.0.0.0:") ? "127.0.0.1:"
-                           : mk_str_skip(&rest, "[::]:")  ? "[::1]:"
-                                                          : "";
-
         v->self = key.peer;
         if (strcmp(strrchr(file.listen.p, ':'), ":0") != 0)
-            address = mk_arena_printf(&v->arena, "%s@%s%s", MK_HEX(&key.peer), host, rest.p);
+            address = mk_arena_printf(&v->arena, "%s@%s", MK_HEX(&key.peer),
+                                      node_local_address(&v->arena, file.listen.p));
     }
     mk_key_done(&key);
     coa_node_file_done(&file);

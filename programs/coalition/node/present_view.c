@@ -1,4 +1,5 @@
 /* present_view.c - a node's coalition file as commands read it (present.h). */
+#include "node_address.h"
 #include "overlay.h"
 #include "present.h"
 
@@ -66,20 +67,14 @@ static struct coa_contacts view_own_contact(struct view_draft *d)
 {
     const struct generations *g = &d->p->generations;
     struct coa_contact *own = mk_arena_take(&d->arena, sizeof *own);
-    struct mk_str place = g->node.advertise.p != NULL ? g->node.advertise : g->node.listen;
-    const char *host = "";
+    const char *place = g->node.advertise.p != NULL ? g->node.advertise.p : g->node.listen.p;
 
     if (!g->peer.some ||
         (g->node.advertise.p == NULL && coa_contacts_find(d->p->hosts, &g->peer.v) != NULL))
         return (struct coa_contacts){0};
-    if (mk_str_skip(&place, "0.0.0.0:"))
-        host = "127.0.0.1:";
-    else if (mk_str_skip(&place, "[::]:"))
-        host = "[::1]:";
-    if (coa_contact_parse(own,
-                          mk_str_of(mk_arena_printf(&d->arena, "%s@%s%.*s", MK_HEX(&g->peer.v),
-                                                    host, (int)place.n, place.p)),
-                          NULL) != 0)
+    place = mk_arena_printf(&d->arena, "%s@%s", MK_HEX(&g->peer.v),
+                            node_local_address(&d->arena, place));
+    if (coa_contact_parse(own, mk_str_of(place), NULL) != 0)
         return (struct coa_contacts){0};
     return (struct coa_contacts){own, 1};
 }

@@ -1,6 +1,7 @@
 /* proposal_kinds.c - see proposal_kinds.h. */
 #include "proposal_kinds.h"
 #include "host_change.h"
+#include "rotation/rosters.h"
 #include "rotation_kind.h"
 #include "upgrade/upgrade.h"
 
@@ -53,9 +54,5 @@ int proposal_site_check_epochs(const struct proposal_site *s, const struct mk_pr
 const char *proposal_site_name(const struct proposal_site *s, const struct mk_peer *peer,
                                struct mk_arena *a)
 {
-    const struct coa_contact *c = coa_contacts_find(proposal_site_present(s)->hosts, peer);
-
-    if (c != NULL && c->name.n > 0)
-        return mk_arena_str(a, c->name).p;
-    return mk_arena_printf(a, "%.16s", MK_HEX(peer));
+    return rotation_host_name(proposal_site_present(s)->hosts, peer, a);
 }
