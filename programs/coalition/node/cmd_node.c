@@ -2,13 +2,13 @@
 #include "attest.h"
 #include "components.h"
 #include "host.h"
-#include "issuer_remote.h"
 #include "node_code.h"
 #include "node_guard.h"
 #include "node_log.h"
 #include "node_keys.h"
 #include "node_outline.h"
 #include "node_proposals.h"
+#include "node_tickets.h"
 #include "program.h"
 #include "releases.h"
 #include "upgrade/upgrade_member.h"
@@ -35,9 +35,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#define NODE_ROUND_MS 2000u /* at most, between two looks at its files */
 #define LOG_RETRY_MS 50u
 #define YIELD_MS 2000u /* to hand over leadership before it stops */
 
@@ -59,8 +59,7 @@ struct running {
     struct node_proposals *proposals;
     struct node_code *code;
     size_t n_unread; /* entries of the node file that were left out for a missing module */
-    struct stat tickets[MK_WALLET_MAX]; /* as they were when they were read */
-    uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
+    struct node_tickets tickets;
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
     struct society_replica *replica;
@@ -82,16 +81,6 @@ static void node_say(struct running *r, const char *event, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    line.text = text;
-    node_log_line(r, &line);
-}
-
-static void node_warn(struct running *r, const char *event, const char *what, const char *why)
-{
-    struct mk_log_line line = {.event = event, .warning = true};
-    char text[512];
-
-    snprintf(text, sizeof text, "%s: %.400s", what, why);
     line.text = text;
     node_log_line(r, &line);
 }
@@ -120,78 +109,7 @@ static bool node_is_wanted(void *arg)
            node_code_is_due(r->code);
 }
 
-/* --- tickets, at the start and when their files change --------------------------------------- */
-
-#define TICKETS_LOOK_MS 2000u
-
-static int node_read_tickets(struct running *r, const struct mk_bytes **ret, struct mk_arena *arena,
-                             struct mk_fault *fault)
-{
-    struct mk_bytes *v = mk_arena_take(arena, (r->file.n_tickets + 1) * sizeof *v);
-    int rv = 0;
-
-    if (r->file.n_tickets > MK_WALLET_MAX)
-        return mk_fault(fault, MK_EINVALID, "%s: `tickets` names more than %u files", r->config,
-                        MK_WALLET_MAX);
-    for (size_t i = 0; i < r->file.n_tickets && rv == 0; i++) {
-        if (stat(mk_files_beside(&r->arena, r->config, r->file.tickets[i]), &r->tickets[i]) != 0)
-            memset(&r->tickets[i], 0, sizeof r->tickets[i]); /* reading it says why */
-        rv = load_kept(arena, mk_files_beside(arena, r->config, r->file.tickets[i]), &v[i], fault);
-    }
-    *ret = v;
-    return rv != 0 ? rv : mk_tickets_fit(v, r->file.n_tickets, fault);
-}
-
-static bool node_tickets_changed(struct running *r)
-{
-    for (size_t i = 0; i < r->file.n_tickets; i++) {
-        const struct stat *was = &r->tickets[i];
-        struct mk_arena path = {0};
-        struct stat is;
-        bool found = stat(mk_files_beside(&path, r->config, r->file.tickets[i]), &is) == 0;
-
-        mk_arena_done(&path);
-        if (!found)
-            continue; /* it is being replaced, or gone: what we have counts on */
-        if (is.st_ino != was->st_ino || is.st_size != was->st_size ||
-            mk_os_modified(&is).tv_sec != mk_os_modified(was).tv_sec ||
-            mk_os_modified(&is).tv_nsec != mk_os_modified(was).tv_nsec)
-            return true;
-    }
-    return false;
-}
-
-/** All of the new ones or none of them: with a file that is no ticket, what was shown is. */
-static void node_renew_tickets(struct running *r)
-{
-    struct mk_arena arena = {0};
-    struct mk_fault fault = {{0}};
-    const struct mk_bytes *tickets = NULL;
-    int rv = node_read_tickets(r, &tickets, &arena, &fault);
-
-    if (rv == 0)
-        rv = mk_network_renew(mk_node_network(r->node), tickets, r->file.n_tickets, &fault);
-    if (rv == 0)
-        node_say(r, "tickets", "the tickets' files changed: the new ones are shown");
-    else
-        node_warn(r, "tickets", "the ticket files changed, but the old tickets stay in use",
-                  fault.text);
-    mk_arena_done(&arena);
-}
-
-static void node_request_tickets(struct running *r)
-{
-    struct mk_arena arena = {0};
-    struct mk_fault fault = {{0}};
-
-    for (size_t i = 0; i < r->file.n_tickets && !r->stop; i++) {
-        const char *path = mk_files_beside(&arena, r->config, r->file.tickets[i]);
-
-        if (remote_renew(mk_node_network(r->node), path, &r->retry_s[i], &fault) != 0)
-            node_warn(r, "tickets", "a ticket is due and was not renewed", fault.text);
-    }
-    mk_arena_done(&arena);
-}
+/* --- while it runs ---------------------------------------------------------------------------- */
 
 static int node_start_entry(struct running *r, const struct coa_node_component *c,
                             struct mk_fault *fault)
@@ -243,9 +161,9 @@ static void node_take_releases(struct running *r)
     releases_scan(r->releases);
     changed = node_outline_refresh(&r->outline, r->node, r->config, r->releases);
     if (releases_tickets(r->releases, &r->file))
-        node_renew_tickets(r);
+        node_tickets_reload(&r->tickets, mk_node_network(r->node));
     if (releases_start(r->releases, r->use, &fault) != 0)
-        node_warn(r, "release", "a deployment was not started; fix it and restart", fault.text);
+        node_log_warn("release", "a deployment was not started; fix it and restart", fault.text);
     if (changed)
         node_outline_note_ended(r->node, r->config);
     releases_carry_cards(r->releases, r->node);
@@ -267,8 +185,8 @@ static void node_warn_of_local_network(struct running *r)
     if (!mk_loop_lacked_local_route(r->loop) || mk_now(r->loop) < r->no_route_ns)
         return;
     r->no_route_ns = mk_now(r->loop) + MK_LOCAL_NETWORK_LOG_S * MK_S;
-    node_warn(r, "network", "there is no route to a host in the local network",
-              "if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
+    node_log_warn("network", "there is no route to a host in the local network",
+                  "if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
 }
 
 static void node_run_until_stopped(struct running *r)
@@ -279,7 +197,7 @@ static void node_run_until_stopped(struct running *r)
     r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key, r->upgrades, r->code);
     for (;;) {
         mk_loop_run_until(r->loop, node_is_wanted, r,
-                          node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS);
+                          node_log_flush() ? NODE_ROUND_MS : LOG_RETRY_MS);
         if (r->stop)
             return;
         node_proposals_work(r->proposals);
@@ -287,9 +205,9 @@ static void node_run_until_stopped(struct running *r)
         node_take_releases(r);
         node_warn_of_local_network(r);
         if (r->renew_tickets)
-            node_request_tickets(r);
-        if (node_tickets_changed(r))
-            node_renew_tickets(r);
+            node_tickets_request(&r->tickets, mk_node_network(r->node), &r->stop);
+        if (node_tickets_have_changed(&r->tickets))
+            node_tickets_reload(&r->tickets, mk_node_network(r->node));
         if (r->found_mark != NULL && r->n_unread == 0 && mk_node_ready(r->node, NULL) &&
             unlink(r->found_mark) == 0)
             r->found_mark = NULL;
@@ -476,7 +394,8 @@ static int node_open(struct running *r, struct mk_fault *fault)
 
     for (size_t i = 0; i < r->file.peers.n; i++)
         hints[i] = r->file.peers.v[i].address;
-    rv = node_read_tickets(r, &tickets, &r->arena, fault);
+    r->tickets = (struct node_tickets){r->config, &r->file};
+    rv = node_tickets_read(&r->tickets, &tickets, &r->arena, fault);
     if (rv != 0)
         return rv;
     o.tickets = tickets;
@@ -567,8 +486,8 @@ static int node_start_entries(struct running *r, struct mk_fault *fault)
             rv = node_start_entry(r, &r->file.components[i], fault);
         if (rv != 0 && strstr(fault->text, COA_CODE_PHRASE_UNREAD) != NULL &&
             ++r->n_unread < r->file.n_components) {
-            node_warn(r, "code", "an organism does not run until you fix this and restart",
-                      fault->text);
+            node_log_warn("code", "an organism does not run until you fix this and restart",
+                          fault->text);
             *fault = (struct mk_fault){{0}};
             rv = 0;
         }

@@ -35,14 +35,6 @@ struct node_proposals {
     struct mk_buf backed; /* struct proposals_backing */
 };
 
-static void proposals_warn(const char *what, const char *why)
-{
-    struct mk_fault text;
-
-    mk_fault(&text, 0, "%s: %s", what, why);
-    node_log_line(NULL, &(struct mk_log_line){"proposal", .warning = true, .text = text.text});
-}
-
 static int proposals_admit_cb(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
                               bool by_stranger, struct mk_fault *reterr)
 {
@@ -66,7 +58,7 @@ static void proposals_hint_later_hosts(const struct node_proposals *p)
     struct mk_fault why;
 
     if (later_hosts_read(&hosts, target_directory(p->site.config), &a, &why) != 0)
-        proposals_warn("the later hosts are not dialed", why.text);
+        node_log_warn("proposal", "the later hosts are not dialed", why.text);
     for (size_t i = hosts.n; i-- > 0;) {
         if (!mk_peer_eq(&hosts.v[i].peer, p->site.self))
             mk_network_hint(mk_node_network(p->site.node), hosts.v[i].address, NULL);
@@ -144,9 +136,10 @@ static bool proposals_offer_own(struct node_proposals *p, struct mk_bytes file, 
         rv = mk_proposals_add(p->site.proposals, &r, &why);
     }
     if (rv != 0 && !(rv == MK_ESTALE && host_change_is_done(&p->site, &r.header)))
-        proposals_warn(HOST_JOIN_FILE " is not offered; if this host still lacks a seat, run "
-                                      "`coalition host join` again",
-                       why.text);
+        node_log_warn("proposal",
+                      HOST_JOIN_FILE " is not offered; if this host still lacks a seat, run "
+                                     "`coalition host join` again",
+                      why.text);
     return true;
 }
 
