@@ -1,4 +1,4 @@
-/* join.c - using an invitation, by `agent join` or `society host`; and `agent leave`.
+/* join.c - using an invitation, by `agent join` or `society host`.
  *
  * The key is on disk before the secret is spent on it, and the issuer takes the same secret from
  * the same key again. So a join that broke off anywhere can be repeated. */
@@ -705,57 +705,4 @@ int society_host(struct coa_tool *t)
                        j.m.folder, society_place_text(&j.place, &j.key.peer, &t->arena),
                        society_quote(&t->arena, j.m.folder));
     return join_done(&j, status);
-}
-
-/* --- leaving ---------------------------------------------------------------------------------- */
-
-static int join_resign(struct joining *j)
-{
-    struct membership_query q = {membership_query_Show};
-    const int rv = membership_query_wait(&j->call, &j->m, &j->key, &q, j->timeout_ms);
-
-    if (rv == MK_ENOTSUP)
-        return membership_call_wait(&j->call, &j->m, &j->key,
-                                    &(struct membership_request){membership_request_Leave},
-                                    j->timeout_ms);
-    if (rv != 0 || j->call.records.n == 0)
-        return rv;
-    q = (struct membership_query){
-        membership_query_Submit,
-        .u.submit.command.action = {membership_action_End, .u.end = {j->call.records.v->id, true}}};
-    membership_command_sign(&q.u.submit.command, &j->m.charter->workspace, &j->key);
-    return membership_query_wait(&j->call, &j->m, &j->key, &q, j->timeout_ms);
-}
-
-/* The folder changes first, so that leaving depends on nobody. */
-int society_leave(struct coa_tool *t)
-{
-    struct joining j = {t, coa_tool_word(t, "HOME", 0)};
-    struct membership_status *s = &j.m.state.status;
-    struct mk_fault fault;
-    int status = society_timeout(t, &j.timeout_ms);
-
-    if (status == 0)
-        status = society_open(t, &j.m, j.path);
-    if (status == 0 && !join_has(&j, "agent.toml"))
-        status = coa_tool_error(t, MK_EINVALID,
-                                "%s is a host's directory; a host leaves by stopping `society run`",
-                                j.path);
-    if (status == 0)
-        status = coa_tool_fail(
-            t, credentials_key_read(t->loop, &j.key, join_file(&j, "peer.key"), &fault), &fault);
-    if (status == 0 && s->standing != membership_standing_Left) {
-        *s = (struct membership_status){membership_standing_Left, society_now_s(t->loop)};
-        status = coa_tool_fail(t, membership_write_state(&j.m, &fault), &fault);
-    }
-    if (status != 0)
-        return join_done(&j, status);
-    if (door_proxy_and_roots_recall(t->loop, j.path, NULL) != 0 || join_resign(&j) != 0)
-        coa_tool_note(t, "warning: the society's host was not told, so it still lists this agent; "
-                         "repeat the command later to tell it");
-    coa_tool_print(t,
-                   "%.*s has left %.*s, and its tickets are deleted. What it wrote stays there.\n"
-                   "Next, take its entry out of your MCP client's configuration.",
-                   SOCIETY_STR(j.m.state.name), SOCIETY_STR(join_society(&j.m)));
-    return join_done(&j, 0);
 }

@@ -1,4 +1,4 @@
-organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
+organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'leave.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
 organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'rosters.c', 'votes.c')
 organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'old_notes.c')
