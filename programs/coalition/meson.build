@@ -50,7 +50,7 @@ coalition_src += files('node/generations.c', 'node/later_hosts.c', 'node/node_ke
 coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/node_outline.c', 'node/present_view.c',
   'operate/status_proposals.c')
 coalition_src += files('node/code_fetch.c', 'node/host_code.c', 'node/hosted_code.c', 'node/node_code.c')
-coalition_src += files('node/rotation_kind.c', 'operate/rotate_code.c', 'operate/rotate_draft.c')
+coalition_src += files('node/rotation_kind.c', 'operate/rotate_code.c', 'operate/draft_folder.c', 'operate/rotate_draft.c')
 coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_chain.c', 'upgrade/upgrade_files.c',
   'upgrade/upgrade_history.c', 'upgrade/upgrade_kind.c', 'upgrade/upgrade_member.c', 'upgrade/upgrade_missed.c',
   'upgrade/upgrade_offers.c', 'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c')

@@ -26,6 +26,12 @@ struct rotate_draft {
 
 /** Do the options ask for a new file? Ends the program if they do not fit together. */
 bool draft_is_wanted(const struct rotate_draft *d);
+/** Reads the old files into d->files, and makes the new ones if they are wanted. It writes nothing.
+ */
+int draft_make(struct rotate_draft *d, const struct rotation_options *o);
+
+/* --- draft_folder.c --------------------------------------------------------------------------- */
+
 /** It is for a proposal, and where OLD is a node, unless an earlier release began the rotation. */
 bool draft_is_used(struct rotate_draft *d, const struct rotation_options *o);
 /** Points io at the files of an earlier run, or else at a new draft in memory. With a hand-written
