@@ -257,8 +257,9 @@ def added(_):
     shutil.copytree(north.folder / 'june', west.node / 'releases/june')
     until(lambda: west.code('tides') == [('needs consent', hashes['tides'], None)], 'West to wait for consent')
     assert '16 MiB of memory' in west.does('host', 'agree', 'node', '--list')
+    west.run('host', 'agree', 'node', hashes['tides'], '--refuse')
     assert not list(west.node.glob(f'code/*{hashes["tides"]}.allowed'))
-    assert 'starts tides' in west.does('host', 'agree', 'node', hashes['tides'])
+    assert 'starts tides' in west.does('host', 'agree', 'node', hashes['tides'], '--yes')
     said = rotating.communicate(timeout=3 * PATIENCE)[0]
     assert rotating.returncode == 0, said
     assert north.does('call', 'node', 'tides', 'add', '--key', 'north.key', *WAIT, stderr=subprocess.DEVNULL) == '3\n'
@@ -292,6 +293,9 @@ def private(_):
     shutil.copy(alone.folder / 'other.toml', alone.folder / 'notes.toml')
     assert 'waits for consent' in alone.does(*RESTART)
     assert alone.code('notes') == [('needs consent', hashes['other'], None)]
+    assert 'waits for your consent' in alone.does('host', 'agree', 'node', '--yes', '--timeout', '100ms')
+    assert not list(alone.node.glob(f'code/*{hashes["other"]}.allowed'))
+    assert 'You agree' in alone.does('host', 'agree', 'node', hashes['other'])
 
 
 def main():

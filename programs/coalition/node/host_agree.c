@@ -434,7 +434,7 @@ static int agree_to_waiting_code(struct agreeing *a, bool *ret_done)
     if (a->digits != NULL && !a->is_whole)
         return 0;
     return host_consent_to_waiting(&c, ret_done, a->is_whole ? &a->hash : NULL,
-                                   !a->list && !a->refuse && !a->yes);
+                                   !a->list && !a->refuse && (a->is_whole || !a->yes));
 }
 
 /* They come first, since the member has stopped. *ret_done: the command was about them. */
