@@ -108,6 +108,11 @@ def for_hosts(folder):
         assert (made['name'], made['operator'], len(made['committee']), made.get('trust')) == ('notes', ours, n, trust)
         assert made['acl'] == [{'require': 'peers', 'peers': [ours, PEER]}] and made['committee'][0].startswith('a=')
     assert composed(folder, *organism, '--hosts', *hosts, '--admit', 'all')['acl'] == []
+    # A committee that took its trust later has such a file. The new one must have it from its founding.
+    used = write(folder, 'used.toml', 'trust_since = 3\nquorum = "two-thirds"\n' + Path(folder, 'map.toml').read_text())
+    for n, expected in (3, {'trust': 'majority', 'quorum': 'two-thirds'}), (2, {}):
+        made = composed(folder, 'organism', 'notes', used, '--key', 'our.key', '--hosts', *hosts[:n])
+        assert {key: made[key] for key in ('trust', 'trust_since', 'quorum') if key in made} == expected, made
     said = [run('compose', *organism[:3], '--operator', peer, '--admit', 'all', '--hosts', *hosts[:2], '-o', f'{peer}.toml', cwd=folder)[1]
             for peer in (ours, PEER)]
     assert 'stops while either host is down' in said[0] and said[0].splitlines()[1] != said[1].splitlines()[1], said

@@ -30,7 +30,7 @@ const char *compose_hosts_acl(const struct compose_hosts *h);
 bool compose_hosts_distrust(const struct compose_hosts *h);
 /** Says what so many hosts survive. */
 void compose_hosts_explain(const struct compose_hosts *h);
-/** Sets `committee` and `trust` in the text of an organism file. */
+/** Sets `committee`, and the trust that it has from its founding, in an organism file. */
 int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text);
 
 #endif

@@ -140,8 +140,8 @@ void compose_hosts_explain(const struct compose_hosts *h)
                (h->n - 1) / 2);
 }
 
-/* The key cannot be unset, and has no other value. The parser checks the result. */
-static void compose_drop_trust(struct mk_buf *io_text)
+/* coa_text_set() cannot remove a key. The parser checks the result. */
+static void compose_drop_key(struct mk_buf *io_text, const char *key)
 {
     struct mk_buf out = {0};
     bool at_top = true;
@@ -151,7 +151,7 @@ static void compose_drop_trust(struct mk_buf *io_text)
         struct mk_str value = line;
 
         at_top = at_top && !mk_str_starts(line, "[");
-        if (!at_top || !mk_str_is(mk_str_trim(mk_str_cut(&value, '=')), "trust"))
+        if (!at_top || !mk_str_is(mk_str_trim(mk_str_cut(&value, '=')), key))
             mk_buf_printf(&out, "%.*s\n", (int)line.n, line.p);
     }
     mk_buf_done(io_text);
@@ -165,10 +165,14 @@ int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)
 
     if (h->n == 0)
         return 0;
+    /* It is an epoch of the file's former committee. Until then, one new host could forge data. */
+    compose_drop_key(io_text, "trust_since");
+    if (!compose_hosts_distrust(h)) {
+        compose_drop_key(io_text, "trust");
+        compose_drop_key(io_text, "quorum");
+    }
     rv = coa_text_set(io_text, "committee", compose_hosts_committee(h), &fault);
     if (rv == 0 && compose_hosts_distrust(h))
         rv = coa_text_set(io_text, "trust", "\"majority\"", &fault);
-    else if (rv == 0)
-        compose_drop_trust(io_text);
     return complain_of(rv, &fault);
 }
