@@ -69,7 +69,12 @@ int society_archive_mail(const struct society_local *l, struct society_stream_cu
                          struct mk_fault *reterr);
 int society_archive_traces(const struct society_local *l, struct society_stream_cursor *io,
                            struct mk_fault *reterr);
+struct mk_file_id;
 struct mk_filestore;
+/** Reads a whole file of a running member into an empty buffer, and verifies it. False: the file
+ * has not arrived or is damaged, which the store reports; the buffer then stays empty. */
+bool society_archive_read_segment(struct mk_filestore *store, struct mk_buf *out,
+                                  const struct mk_file_id *id);
 /** From the workspace's revision 4 on, it writes the certified segments instead, a few at a time.
  */
 int society_archive_mail_segments(const struct society_local *l, struct mk_filestore *store,

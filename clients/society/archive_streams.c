@@ -172,6 +172,22 @@ uint64_t society_archive_find_mail(const struct society_local *l, struct workspa
     return found;
 }
 
+bool society_archive_read_segment(struct mk_filestore *store, struct mk_buf *out,
+                                  const struct mk_file_id *id)
+{
+    struct mk_id hash;
+    int rv = 0;
+
+    while (rv == 0 && out->n < id->size)
+        rv =
+            mk_filestore_read(store, out, id, out->n, mk_min(id->size - out->n, MK_FILE_PIECE_MAX));
+    hash = mk_hash(mk_buf_bytes(out));
+    if (rv == 0 && mk_id_eq(&hash, &id->hash))
+        return true;
+    mk_buf_done(out);
+    return false;
+}
+
 /* MK_ENOTFOUND: the file has not arrived. */
 static int archive_write_mail(const struct society_local *l, struct mk_filestore *store,
                               uint64_t first, const struct workspace_segment *segment,
@@ -180,15 +196,11 @@ static int archive_write_mail(const struct society_local *l, struct mk_filestore
     const struct mk_file_id id = {segment->file, segment->bytes};
     const struct workspace_mail_items *items;
     struct mk_buf file = {0}, lines = {0};
-    struct mk_id hash;
-    int rv = 0;
 
-    while (rv == 0 && file.n < id.size)
-        rv = mk_filestore_read(store, &file, &id, file.n,
-                               mk_min(id.size - file.n, MK_FILE_PIECE_MAX));
-    hash = mk_hash(mk_buf_bytes(&file));
+    if (!society_archive_read_segment(store, &file, &id))
+        return MK_ENOTFOUND;
     items = mk_decode_in(a, &workspace_mail_items_type, mk_str_bytes(mk_arena_keep(a, &file)));
-    if (items == NULL || !mk_id_eq(&hash, &id.hash))
+    if (items == NULL)
         return MK_ENOTFOUND;
     for (uint64_t i = mk_max(first, after + 1); i - first < items->n; i++)
         society_archive_put_message(l, &lines, items->v[i - first], i);

@@ -25,18 +25,10 @@ static bool erasures_copy(const struct society_local *l, struct mk_filestore *st
     const struct board_segment *segment =
         society_local_get(&l->board, BOARD_SEGMENTS, &job->segment, &a);
     const struct mk_file_id id = {segment->file.hash, segment->file.size};
-    struct mk_id hash;
-    int rv = 0;
 
     mk_arena_done(&a);
-    while (rv == 0 && out->n < id.size)
-        rv =
-            mk_filestore_read(store, out, &id, out->n, mk_min(id.size - out->n, MK_FILE_PIECE_MAX));
-    hash = mk_hash(mk_buf_bytes(out));
-    if (rv != 0 || !mk_id_eq(&hash, &id.hash)) {
-        mk_buf_done(out);
+    if (!society_archive_read_segment(store, out, &id))
         return false;
-    }
     board_rewrite_apply(job, out);
     return true;
 }
