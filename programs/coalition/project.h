@@ -38,6 +38,9 @@ void project_switch_by_node(const char *command);
 void project_pin_children(void);
 /** Did the command line have --program, or was an organism's program started directly? */
 bool project_was_named(void);
+/** The absolute path that the node file names as `wasmtime`, if this command trusts it; else NULL.
+ */
+const char *project_engine(void);
 /** The executable that the user started, before any switch; NULL if that was a script. */
 const char *project_origin(void);
 /** Is it the path of a Python script? */

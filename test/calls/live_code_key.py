@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 from pathlib import Path
 
 import wasm_bed
@@ -237,7 +238,7 @@ def in_a_node(bed):
 
 
 def engine_key(bed):
-    """only the node's own commands load the library that its file names"""
+    """only the node's own commands load the library that its file names; a fork keeps it, and the limits of rules"""
     env = {k: v for k, v in os.environ.items() if k != 'COALITION_WASMTIME'}
     config = Path(bed.node.file)
     text = config.read_text()
@@ -251,6 +252,11 @@ def engine_key(bed):
     does('backup', 'north', '-o', 'keyed', '--with-key')
     does('restore', 'keyed', 'unkeyed', '--accept-loss')
     assert Path('unkeyed/node.toml').read_text() == text
+    config.write_text(f'wasmtime = "absent.so"\n{text}\n[rules]\ntime_ms = 40000\nmemory_mib = 900\n')
+    for source, engine in ('north', os.path.abspath('north/absent.so')), ('keyed', None):
+        does('fork', source, '-o', f'{source}.fork', '--yes', '--timeout', '100ms')
+        assert tomllib.loads(Path(f'{source}.fork/node.toml').read_text()).get('wasmtime') == engine
+    assert tomllib.loads(Path('north.fork/node.toml').read_text())['rules'] == {'time_ms': 40000, 'memory_mib': 900}
     config.write_text(text)
 
 

@@ -233,12 +233,27 @@ static void new_put_attest(struct fork *f, struct mk_buf *out, const struct coa_
         coa_toml_list(out, "published", published, a->n_published);
 }
 
+/* With lower limits, the fork could skip inputs that the original has run. */
+static void new_put_rules(struct mk_buf *out, const struct coa_rule_limits *r)
+{
+    if (r->time_ms > 0 || r->query_ms > 0 || r->memory_mib > 0)
+        mk_buf_put_str(out, "\n[rules]\n");
+    if (r->time_ms > 0)
+        mk_buf_printf(out, "time_ms = %u\n", r->time_ms);
+    if (r->query_ms > 0)
+        mk_buf_printf(out, "query_ms = %u\n", r->query_ms);
+    if (r->memory_mib > 0)
+        mk_buf_printf(out, "memory_mib = %u\n", r->memory_mib);
+}
+
 static void new_put_node(struct fork *f, struct mk_buf *out)
 {
     const struct coa_node_file *old = &f->generations.node;
 
     mk_buf_put_str(out, "# Written by `coalition fork`.\n");
     project_put_program(out);
+    if (project_engine() != NULL)
+        coa_toml_text(out, "wasmtime", mk_str_of(project_engine()));
     coa_toml_text(out, "key", MK_STR(HOST_KEY));
     if (f->store.some)
         coa_toml_text(out, "store_key", MK_STR(FORK_STORE_KEY));
@@ -266,6 +281,7 @@ int fork_write_node(struct fork *f)
     new_put_node(f, &text);
     if (status == 0)
         status = new_put_components(f, &text);
+    new_put_rules(&text, &old->rules);
     if (old->relay != NULL)
         new_put_relay(&text, old->relay);
     if (old->attest != NULL)

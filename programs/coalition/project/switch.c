@@ -32,7 +32,7 @@ static const char *const *arguments;
 static const char *option_value;
 static const char *running = ""; /* the command's name */
 static bool chosen;
-static const char *chooser;
+static const char *chooser, *trusted_engine;
 static struct mk_arena arena; /* until the program ends */
 
 void project_note_arguments(char **argv)
@@ -400,8 +400,13 @@ static void switch_choose_engine(const char *config)
                       "%s %s, so its `wasmtime` is not loaded; remove that key, and "
                       "set COALITION_WASMTIME",
                       config, reason));
-    wasm_engine_set_library(
-        host_absolute(&arena, mk_files_beside(&arena, config, mk_str_of(file.engine))));
+    trusted_engine = host_absolute(&arena, mk_files_beside(&arena, config, mk_str_of(file.engine)));
+    wasm_engine_set_library(trusted_engine);
+}
+
+const char *project_engine(void)
+{
+    return trusted_engine;
 }
 
 void project_switch(const char *command, const struct words *w)
