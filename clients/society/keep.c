@@ -319,8 +319,10 @@ static bool keep_board_is_half_full(const struct society_local *l)
     return false;
 }
 
-bool society_keep_may_forget(struct society_node *s, struct society_batch *io,
-                             const struct mk_id *batch, struct mk_arena *a)
+/* Notes that a batch is archived. Other hosts get time to archive it too, since a quorum does not
+ * wait for them. Returns whether this host should now ask for its removal. */
+static bool keep_may_forget(struct society_node *s, struct society_batch *io,
+                            const struct mk_id *batch, struct mk_arena *a)
 {
     const uint64_t now_ns = mk_now(s->o.loop);
 
@@ -344,8 +346,7 @@ static int keep_move_tasks(struct society_node *s, struct mk_arena *a, struct mk
     batch = mk_hash(mk_encode_in(a, &board_command_type, &c));
     for (size_t i = 0; rv == 0 && !mk_id_eq(&batch, &last->digest) && i < c.u.forget.tasks.n; i++)
         rv = society_archive_task(&l, &c.u.forget.tasks.v[i], reterr);
-    return rv == 0 && society_keep_may_forget(s, last, &batch, a) ? keep_send_board(s, &c, reterr)
-                                                                  : rv;
+    return rv == 0 && keep_may_forget(s, last, &batch, a) ? keep_send_board(s, &c, reterr) : rv;
 }
 
 static int keep_make_room(struct society_node *s, const struct society_local *l, bool surplus_tasks,

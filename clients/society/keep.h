@@ -56,10 +56,6 @@ enum society_warning { SOCIETY_WARN_TASKS, SOCIETY_WARN_SEGMENTS, SOCIETY_WARN_M
 /** Mails the members a warning, once. A file remembers that across restarts. */
 int society_keep_warn(struct society_node *s, enum society_warning warning, struct mk_arena *a,
                       struct mk_fault *reterr);
-/** Notes that a batch is archived. Other hosts get time to archive it too, since a quorum does not
- * wait for them. Returns whether this host should now ask for its removal. */
-bool society_keep_may_forget(struct society_node *s, struct society_batch *io,
-                             const struct mk_id *batch, struct mk_arena *a);
 
 bool society_workspace_retains(const struct society_local *l, struct mk_arena *a);
 /** The steps for attachments and mail (keep_workspace.c). */

@@ -89,9 +89,6 @@ int code_allow_apart(const char *node_file, const struct code_subject *s, struct
  * file. MK_EREFUSED: it may run no module. */
 int code_runnable(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
                   bool released, struct mk_arena *a, struct mk_fault *reterr);
-/** The path of the record; lent from a. */
-const char *code_allowed_path(struct mk_arena *a, const char *node_file,
-                              const struct code_subject *s);
 
 /* --- services (code/code_service.c) ----------------------------------------------------------- */
 

@@ -11,8 +11,6 @@
 void code_summary_put(struct mk_buf *out, const struct wasm_module *m, const char *indent);
 /** Appends a line for the content and for each map, stream, command, query and source. */
 void code_summary_put_layouts(struct mk_buf *out, const struct wasm_module *m, const char *indent);
-/** Appends "100000000 fuel for each rule, 64 MiB of memory, 256 MiB of state". */
-void code_summary_put_limits(struct mk_buf *out, const struct wasm_limits *limits);
 /** The keys hash, size, type, about, revision, limits, language, compiler and interpreter (a hash
  * or null). The result is given. */
 json_t *code_summary_json(const struct wasm_module *m);

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-void code_summary_put_limits(struct mk_buf *out, const struct wasm_limits *limits)
+static void summary_put_limits(struct mk_buf *out, const struct wasm_limits *limits)
 {
     mk_buf_printf(out, "%" PRIu64 " fuel for each rule, %u MiB of memory, %u MiB of state",
                   limits->fuel, limits->memory_mib, limits->state_mib);
@@ -18,7 +18,7 @@ void code_summary_put(struct mk_buf *out, const struct wasm_module *m, const cha
                   manifest->definition.revision);
     mk_buf_printf(out, "%ssize         %zu bytes\n", indent, m->bytes.n);
     mk_buf_printf(out, "%slimits       ", indent);
-    code_summary_put_limits(out, &manifest->limits);
+    summary_put_limits(out, &manifest->limits);
     mk_buf_printf(out, "\n%sbuilt from   %s, with %s\n", indent, manifest->language.p,
                   manifest->compiler.p);
     if (manifest->interpreter.some)

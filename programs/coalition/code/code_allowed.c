@@ -37,8 +37,8 @@ static const char *allowed_path_of(struct mk_arena *a, const char *node_file,
     return mk_files_beside(a, node_file, mk_str_of(name));
 }
 
-const char *code_allowed_path(struct mk_arena *a, const char *node_file,
-                              const struct code_subject *s)
+static const char *allowed_path(struct mk_arena *a, const char *node_file,
+                                const struct code_subject *s)
 {
     const char *own = allowed_path_of(a, node_file, &s->deployment, &s->first);
 
@@ -71,7 +71,7 @@ static int allowed_parse(struct mk_ids *ret, const char *path, struct mk_str tex
 int code_allowed(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
                  struct mk_arena *a, struct mk_fault *reterr)
 {
-    const char *path = code_allowed_path(a, node_file, s);
+    const char *path = allowed_path(a, node_file, s);
     struct mk_fault why = {{0}};
     struct mk_buf text = {0};
     int rv = code_read_file(&text, path, &why);
@@ -103,7 +103,7 @@ int code_allow_chain(const char *node_file, const struct code_subject *s, struct
     mk_buf_put_str(&text, "# The WebAssembly modules that this node may run, oldest first.\n");
     for (size_t i = 0; i < chain.n; i++)
         mk_buf_printf(&text, "%s\n", MK_HEX(&chain.v[i]));
-    rv = code_write_file(code_allowed_path(&a, node_file, s), mk_buf_bytes(&text), reterr);
+    rv = code_write_file(allowed_path(&a, node_file, s), mk_buf_bytes(&text), reterr);
     mk_buf_done(&text);
     mk_arena_done(&a);
     return rv;
@@ -114,7 +114,7 @@ int code_allow_apart(const char *node_file, const struct code_subject *s, struct
 {
     const struct code_subject own = {s->deployment, s->first, s->deployment};
     struct mk_arena a = {0};
-    const bool exists = path_exists(code_allowed_path(&a, node_file, &own));
+    const bool exists = path_exists(allowed_path(&a, node_file, &own));
 
     mk_arena_done(&a);
     return exists ? 0 : code_allow_chain(node_file, &own, chain, reterr);
@@ -154,7 +154,7 @@ static bool allowed_was_named(const char *record)
 int code_runnable(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
                   bool released, struct mk_arena *a, struct mk_fault *reterr)
 {
-    const char *record = code_allowed_path(a, node_file, s);
+    const char *record = allowed_path(a, node_file, s);
     const int rv = code_allowed(ret, node_file, s, a, reterr);
 
     if (rv != 0 || ret->n > 0)
