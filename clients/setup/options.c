@@ -83,11 +83,12 @@ static void options_plan_brief(struct setup_plan *p, const struct setup_entry *e
 
 void setup_plan_options(struct setup_plan *p, const struct setup_entry *e)
 {
-    const bool proposes = !coa_tool_has(p->tool, "--yes") && isatty(STDIN_FILENO) &&
+    const bool proposes = e != NULL && !coa_tool_has(p->tool, "--yes") && isatty(STDIN_FILENO) &&
                           isatty(STDOUT_FILENO) && setup_has_changes(p);
 
     if (p->undo || p->status != 0)
         return;
-    options_plan_brief(p, e, proposes);
+    if (e != NULL)
+        options_plan_brief(p, e, proposes);
     options_plan_offline(p, proposes);
 }

@@ -75,7 +75,8 @@ void setup_plan_client(struct setup_plan *p, const char *name);
 void setup_plan_git(struct setup_plan *p);
 /** Plans the lines in the hooks of all worktrees (hooks.c). h is of the working directory. */
 void setup_plan_hooks(struct setup_plan *p, const struct door_hooks *h);
-/** Plans offline work and brief answers, after the client's other settings (options.c). */
+/** Plans offline work and brief answers, after the client's other settings (options.c). For git,
+ * e is NULL, and nothing is proposed. */
 void setup_plan_options(struct setup_plan *p, const struct setup_entry *e);
 /** Whether the text begins with a whole `#!` line that names a POSIX shell. */
 bool setup_is_shell_script(const char *text);

@@ -20,8 +20,8 @@ static bool service_is_plain_text(const char *path)
 
 static int service_setup(struct coa_tool *t)
 {
-    static const char *const not_for_git[] = {"--project", "--name",       "--ask",   "--no-hook",
-                                              "--offline", "--no-offline", "--brief", "--no-brief"};
+    static const char *const not_for_git[] = {"--project", "--name",  "--ask",
+                                              "--no-hook", "--brief", "--no-brief"};
     const char *client = coa_tool_word(t, "CLIENT", 0), *agent = coa_tool_word(t, "HOME", 0);
     struct setup_plan p = {t, society_program(t), setup_resolve(&t->arena, agent),
                            coa_tool_has(t, "--undo")};
@@ -48,10 +48,12 @@ static int service_setup(struct coa_tool *t)
         return coa_tool_error(t, MK_EINVALID,
                               "the paths of the agent directory and of this program must be UTF-8 "
                               "without control characters; rename the directory");
-    if (git)
+    if (git) {
         setup_plan_git(&p);
-    else
+        setup_plan_options(&p, NULL);
+    } else {
         setup_plan_client(&p, client);
+    }
     return setup_finish(&p);
 }
 

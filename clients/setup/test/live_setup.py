@@ -343,6 +343,9 @@ def setup_proposes_offline_and_brief(team):
     args = f'args = [\n  "mcp", # serve\n  "--home", \'{mandate.parent}\',\n  "--key={SECRET}"%s, # last\n]\n'
     toml = owner.write(CLIENTS['codex'][0], '[mcp_servers.coalition]\n' + args % '')
     assert SECRET not in owner.setup('codex', '--brief', agent='o3') and args % ', "--brief"' in toml.read_text()
+    for flag, expected in ('--no-offline', False), ('--offline', True):
+        owner.setup('git', flag, agent='o3')
+        assert load(mandate)['offline'] is expected
     mandate.write_text('say = ')
     assert 'mandate.toml:1' in owner.setup('gemini', '--offline', agent='o3', status=2)
     client = 'gemini'
