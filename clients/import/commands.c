@@ -12,6 +12,7 @@
 #include <mosaik/refusal.h>
 
 #include <string.h>
+#include <unistd.h>
 
 #define REFUSALS_SHOWN 5u
 #define GROUP_BATCHES 64u         /* whose hashes are sent with each of them */
@@ -258,7 +259,11 @@ static int commands_read_board(struct run *r, struct import_snapshot *io)
 
     import_knowledge_init(&r->known, &r->backlog, r->plan.update);
     reading.ids = r->known.wanted;
+    r->session.if_away = "and an import is never queued; run it again when they are back";
+    if (isatty(STDERR_FILENO)) /* a script outlasts a host's restart, as in earlier releases */
+        import_session_limit_patience(&r->session);
     status = import_read(&r->session, io, &reading);
+    r->session.patience_ms = 0;
     if (status == 0 && r->plan.update && !io->takes_revisions)
         return coa_tool_error(r->tool, MK_EREFUSED,
                               "--update needs a release after 0.4.0 on all hosts and in the "

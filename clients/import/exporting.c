@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 #define OUTPUT_BYTES (256u << 10) /* that are written at once */
-#define EXPORT_PATIENCE_MS 5000u  /* for hosts to which there is no connection */
 
 struct exporting {
     struct import_session session;
@@ -149,9 +148,13 @@ int import_run_export(struct coa_tool *t)
     int status = import_session_open(&x.session, t);
     json_t *omitted;
 
-    x.session.patience_ms =
-        coa_tool_has(t, "--timeout") ? x.session.timeout_ms : EXPORT_PATIENCE_MS;
+    import_session_limit_patience(&x.session);
     x.session.from_copy = coa_tool_has(t, "--offline");
+    x.session.if_away =
+        x.session.from_copy
+            ? "and this agent has no whole copy of the board; with `offline = true` in "
+              "its mandate.toml, it keeps one from then on"
+            : "so nothing was exported; add --offline for the last verified copy";
     if (status == 0 && t->json && strcmp(path, "-") == 0)
         status =
             coa_tool_misuse(t, "--json prints a summary, so name a file for the tasks with -o");
@@ -164,7 +167,7 @@ int import_run_export(struct coa_tool *t)
     import_session_close(&x.session);
     omitted = import_omitted(&x.omissions, &board);
     if (status == 0)
-        import_omitted_explain(t, omitted);
+        import_omitted_explain(t, omitted, x.session.used_copy);
     if (status == 0 && x.session.used_copy)
         coa_tool_note(t, "the hosts do not answer; this is the verified copy of %llu min ago",
                       (unsigned long long)(x.session.age_s + 59) / 60);

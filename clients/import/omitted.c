@@ -49,7 +49,7 @@ static void omitted_explain_tasks(struct coa_tool *t, size_t n, bool exact)
                   which);
 }
 
-void import_omitted_explain(struct coa_tool *t, const json_t *omitted)
+void import_omitted_explain(struct coa_tool *t, const json_t *omitted, bool from_copy)
 {
     const size_t tasks = web_get_number(omitted, "archived_tasks");
     const size_t texts = web_get_number(omitted, "expired_texts");
@@ -59,6 +59,8 @@ void import_omitted_explain(struct coa_tool *t, const json_t *omitted)
     if (web_has(omitted, "lost_tasks"))
         coa_tool_note(t, "warning: the export omits %zu archived task%s that no host has any more.",
                       tasks, tasks == 1 ? "" : "s");
+    else if (tasks == 0 && !exact && from_copy)
+        coa_tool_note(t, "The copy does not show whether an earlier release removed ended tasks.");
     else if (tasks > 0 || !exact)
         omitted_explain_tasks(t, tasks, exact);
     if (texts > 0)

@@ -15,6 +15,6 @@ void import_omissions_add(struct import_omissions *io, const struct import_task 
 /** The key `omitted` of the export's summary; given. It frees the members of o. */
 json_t *import_omitted(struct import_omissions *o, const struct import_snapshot *board);
 /** Says the same on standard error. */
-void import_omitted_explain(struct coa_tool *t, const json_t *omitted);
+void import_omitted_explain(struct coa_tool *t, const json_t *omitted, bool from_copy);
 
 #endif

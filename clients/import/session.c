@@ -11,7 +11,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define TIMEOUT_S 30u /* the first call may have to load a large board */
+#define TIMEOUT_S 30u     /* the first call may have to load a large board */
+#define PATIENCE_MS 5000u /* for hosts to which there is no connection */
 #define TRIES_MAX 3u
 #define PROGRESS_NS (2 * MK_S)
 
@@ -34,6 +35,11 @@ void import_session_close(struct import_session *s)
     json_decref(s->hello);
 }
 
+void import_session_limit_patience(struct import_session *s)
+{
+    s->patience_ms = coa_tool_has(s->tool, "--timeout") ? s->timeout_ms : PATIENCE_MS;
+}
+
 static bool session_failed_with(const struct import_session *s, const char *code)
 {
     return web_is(json_object_get(s->value, "error"), "code", code);
@@ -45,9 +51,9 @@ static bool session_is_unanswered(const struct import_session *s)
            session_failed_with(s, "unreachable") || session_failed_with(s, "unknown");
 }
 
-static bool session_has_given_up(const struct import_session *s)
+static bool session_lacks_hosts(const struct import_session *s)
 {
-    return s->patience_ms > 0 && web_has(json_object_get(s->value, "error"), "hosts_away");
+    return web_has(json_object_get(s->value, "error"), "hosts_away");
 }
 
 static int session_ask(struct import_session *s, json_t *call)
@@ -65,10 +71,11 @@ static int session_ask(struct import_session *s, json_t *call)
         s->value = json_object_get(json_object_get(l->reply, "answer"), "value");
         s->used_copy |= web_has(s->value, "offline");
         s->age_s = mk_max(s->age_s, web_get_number(s->value, "age_s"));
-        if (!session_is_unanswered(s) || session_has_given_up(s) || tries == TRIES_MAX ||
-            web_is(l->reply, "bye", "stopped"))
+        if (!session_is_unanswered(s) || (s->patience_ms > 0 && session_lacks_hosts(s)) ||
+            tries == TRIES_MAX || web_is(l->reply, "bye", "stopped"))
             return 0;
-        coa_tool_note(s->tool, "no answer; trying again");
+        coa_tool_note(s->tool, "no answer%s; trying again",
+                      session_lacks_hosts(s) ? " from the hosts" : "");
     }
 }
 
@@ -139,14 +146,10 @@ int import_session_report(const struct import_session *s)
         return coa_tool_error(s->tool, MK_EUNREACHABLE, "the agent's gateway has stopped");
     if (error == NULL)
         return 0;
-    if (session_has_given_up(s))
+    if (s->if_away != NULL && session_lacks_hosts(s))
         return coa_tool_error(
             s->tool, MK_EUNREACHABLE,
-            "the hosts do not answer, %s; `coalition doctor %s` looks for the cause",
-            s->from_copy
-                ? "and this agent has no whole copy of the board; with `offline = true` in "
-                  "its mandate.toml, it keeps one from then on"
-                : "so nothing was exported; add --offline for the last verified copy",
+            "the hosts do not answer, %s; `coalition doctor %s` looks for the cause", s->if_away,
             coa_tool_word(s->tool, "HOME", 0));
     if (web_is(error, "what", "this build has no such tool"))
         return coa_tool_error(s->tool, MK_EREFUSED,

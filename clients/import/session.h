@@ -11,17 +11,20 @@ struct import_session {
     json_t *value; /* of the last call; lent until the next */
     uint64_t shown_ns;
     uint32_t timeout_ms;
-    /* For a command that only reads. With `patience_ms`, it gives up that soon on hosts that are
+    /* While a command only reads. With `patience_ms`, it gives up that soon on hosts that are
      * away. With `from_copy` the last copy then answers, and `age_s` is that of the oldest part. */
     uint32_t patience_ms;
     bool from_copy, used_copy;
     uint64_t age_s;
+    const char *if_away; /* continues "the hosts do not answer, "; may be NULL */
 };
 
 /** Reads HOME, --file and --timeout. The gateway is found or started at the first call. Close the
  * session even after a failure. */
 int import_session_open(struct import_session *ret, struct coa_tool *t);
 void import_session_close(struct import_session *s);
+/** Sets `patience_ms` to --timeout if that was given, or else to a few seconds. */
+void import_session_limit_patience(struct import_session *s);
 /** Calls a tool, with arguments that are taken. A call that gets no answer is repeated, so it must
  * be idempotent. If the mandate wants a person's consent, `question` is asked on the terminal. */
 int import_session_call(struct import_session *s, const char *tool, json_t *arguments,

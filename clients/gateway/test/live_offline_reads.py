@@ -135,7 +135,9 @@ def export(team):
     """an export needs --offline to be old, and a whole copy"""
     assert 'add --offline' in team.does('agent', 'export', 'bob', '-o', 'old.jsonl', status=3)
     assert not (team.folder / 'old.jsonl').exists()
-    assert 'verified copy of' in team.does('agent', 'export', 'bob', '--offline', '-o', 'old.jsonl')
+    said = team.does('agent', 'export', 'bob', '--offline', '-o', 'old.jsonl')
+    assert 'verified copy of' in said and 'upgraded' not in said, said
+    assert 'never queued' in team.does('agent', 'import', 'bob', 'old.jsonl', '--yes', '--timeout', 1, status=3)
     assert len([json.loads(line) for line in (team.folder / 'old.jsonl').read_text().splitlines()]) == 3
     assert 'no whole copy' in team.does('agent', 'export', 'dan', '--offline', '--timeout', 1, status=3)
 
