@@ -74,6 +74,17 @@ static json_t *check_commit_staged(struct coa_tool *t)
     return staged;
 }
 
+static const char *check_commit_obstacle(const json_t *value)
+{
+    const json_t *error = json_object_get(value, "error");
+
+    if (value == NULL)
+        return "the gateway cannot be reached";
+    return web_is(error, "code", "starting") || web_is(error, "code", "unreachable")
+               ? "the hosts did not answer in time"
+               : web_get_text(error, "what");
+}
+
 /* The other workers' reservations; given. NULL after a warning. */
 static json_t *check_commit_ask(struct coa_tool *t, const struct door_options *o)
 {
@@ -89,8 +100,7 @@ static json_t *check_commit_ask(struct coa_tool *t, const struct door_options *o
     items = json_incref(json_object_get(value, "items"));
     if (items == NULL)
         coa_tool_note(t, "warning: file reservations were not checked: %s",
-                      value != NULL ? web_get_text(json_object_get(value, "error"), "what")
-                                    : "the gateway cannot be reached");
+                      check_commit_obstacle(value));
     door_link_close(&link);
     json_decref(hello);
     return items;

@@ -86,7 +86,7 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     const bool silent =
         !downloading && (web_is(error, "code", "starting") || web_is(error, "code", "unreachable"));
     struct mk_buf text = {0};
-    int err = MK_EREFUSED;
+    int err = MK_EREFUSED, status;
 
     if (!silent || !explain_outage(&text, t->loop, home, error))
         explain_put(&text, what, home);
@@ -117,10 +117,11 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     } else {
         explain_own_advice(&text, error, home);
     }
-    if (web_has(error, "not_queued"))
-        mk_buf_printf(&text, " (%s)", web_get_text(error, "not_queued"));
-    return coa_tool_error(t, err, "%s: %s", web_get_text(error, "code"),
-                          mk_arena_keep(&t->arena, &text).p);
+    status = coa_tool_error(t, err, "%s: %s", web_get_text(error, "code"),
+                            mk_arena_keep(&t->arena, &text).p);
+    if (web_has(error, "not_queued")) /* apart, since each message is cut at MK_FAULT_MAX */
+        coa_tool_note(t, "%s", web_get_text(error, "not_queued"));
+    return status;
 }
 
 const char *door_suggest_tool(json_t *tools, const char *typed, struct mk_arena *a)

@@ -11,6 +11,7 @@
 #include "gateway/directory/home.h"
 #include "prompt.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -175,7 +176,8 @@ static int invoke_take_file(struct invocation *v, const char *name, const char *
         return status;
     text = mk_without_bom(text);
     if (text.n == 0 || !mk_utf8_valid(text.p, text.n))
-        return coa_tool_misuse(v->tool, "%s: it is %s", path, text.n == 0 ? "empty" : "not UTF-8");
+        return coa_tool_misuse(v->tool, "%s: it is %s", path,
+                               text.n == 0 ? "empty" : "not UTF-8, so save it as that");
     json_object_set_new(v->arguments, name, json_stringn((const char *)text.p, text.n));
     return 0;
 }
@@ -375,16 +377,56 @@ static int invoke_report(const struct invocation *v, json_t *value)
     return error == NULL ? 0 : door_explain(t, v->options.home, v->arguments, error);
 }
 
-/* Leaves the answer in l->reply. A call is repeated if its door ends, unless that was stopped. */
-static int invoke_ask(struct door_link *l, struct coa_tool *t, json_t *hello, json_t *call)
+static const char *invoke_once(const json_t *call)
 {
+    const json_t *arguments = json_object_get(call, "arguments");
+
+    return web_has(arguments, "once") ? web_get_text(arguments, "once")
+                                      : web_get_text(call, "word");
+}
+
+static struct mk_str invoke_interruption; /* what the signal handler prints */
+
+static void invoke_interrupted(int signo)
+{
+    const ssize_t written = write(STDERR_FILENO, invoke_interruption.p, invoke_interruption.n);
+
+    (void)written;
+    (void)raise(signo);
+}
+
+/* An action that was sent can arrive after Ctrl-C, and a plain retry would then repeat it. The
+ * command still ends by the signal, which a calling shell looks for. */
+static void invoke_await(const struct invocation *v, struct door_link *l, json_t *call)
+{
+    const struct sigaction warn = {.sa_handler = invoke_interrupted, .sa_flags = (int)SA_RESETHAND};
+    struct sigaction before;
+    const bool warns = web_has(invoke_input(v, "properties"), "once") &&
+                       sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler == SIG_DFL;
+
+    if (warns) {
+        invoke_interruption = mk_str_of(mk_arena_printf(
+            &v->tool->arena,
+            "\ninterrupted, but the action may still take effect; to retry safely, add --once %s\n",
+            invoke_once(call)));
+        sigaction(SIGINT, &warn, NULL);
+    }
+    door_link_ask(l, "call", json_incref(call), UINT32_MAX);
+    if (warns)
+        sigaction(SIGINT, &before, NULL);
+}
+
+/* Leaves the answer in l->reply. A call is repeated if its door ends, unless that was stopped. */
+static int invoke_ask(const struct invocation *v, struct door_link *l, json_t *hello, json_t *call)
+{
+    struct coa_tool *t = v->tool;
     int status = 0;
 
     for (unsigned tries = 0; status == 0 && tries < INVOKE_TRIES_MAX; tries++) {
         if (!door_link_is_up(l) || web_has(l->reply, "bye"))
             status = door_link_join(l, t, hello);
         if (status == 0)
-            door_link_ask(l, "call", json_incref(call), UINT32_MAX);
+            invoke_await(v, l, call);
         if (web_has(l->reply, "answer"))
             return 0;
         if (web_is(l->reply, "bye", "stopped"))
@@ -394,9 +436,7 @@ static int invoke_ask(struct door_link *l, struct coa_tool *t, json_t *hello, js
         return status;
     return coa_tool_error(t, MK_EUNREACHABLE,
                           "the gateway stopped during the call; to retry safely, add --once %s",
-                          web_has(json_object_get(call, "arguments"), "once")
-                              ? web_get_text(json_object_get(call, "arguments"), "once")
-                              : web_get_text(call, "word"));
+                          invoke_once(call));
 }
 
 struct invoke_link {
@@ -426,11 +466,11 @@ static int invoke_call(const struct invocation *v)
     json_object_set_new(hello, "kind", json_string("command"));
     json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
     json_object_set_new(call, "progress", json_boolean(isatty(STDERR_FILENO)));
-    status = invoke_ask(&l.link, t, hello, call);
+    status = invoke_ask(v, &l.link, hello, call);
     answer = json_object_get(l.link.reply, "answer");
     if (web_has(answer, "question") && invoke_confirm(web_get_text(answer, "question"))) {
         json_object_set_new(call, "confirmed", json_true());
-        status = invoke_ask(&l.link, t, hello, call);
+        status = invoke_ask(v, &l.link, hello, call);
     }
     if (status == 0)
         status =

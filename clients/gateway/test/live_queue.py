@@ -197,6 +197,53 @@ def conflicts(team):
     assert not entries(team, 'bob')
 
 
+def mistakes(team):
+    """a change that the copy shows to be futile is queued with a warning, and a refused edit's note is readable"""
+    held, free = post(ann, 'Claimed'), post(ann, 'Unclaimed')
+    with client(team, 'bob', PATIENCE) as bob:
+        bob.tool('take_task', task=held, minutes=60)
+        bob.tool('tasks')
+    with outage(team) as bob:
+        def warning(tool, **arguments):
+            return queued(bob, tool, **arguments).get('warning', '')
+        new = queued(bob, 'post_task', text='New')['task']
+        assert not warning('update_task', task=new, parent='none', after=[held]) and not warning('post_task', text='Part', parent=new)
+        assert not warning('finish_task', task=held, result='Done') and not warning('update_task', task=free, priority=0)
+        for name in 't-00000000', 'app-404':
+            assert warning('update_task', task=name, note='Typo').startswith('task: ')
+        assert warning('post_task', text='Typo', after=[new, 't-00000000']).startswith('after: ')
+        assert warning('update_task', task=new, parent='t-00000000').startswith('parent: ')
+        for name in free, new:
+            assert 'do not hold' in warning('finish_task', task=name, result='Unclaimed')
+    deliver(team)
+    assert '(the board refused it)' in history(free)[0][1], history(free)
+    told(team)
+    team.does('agent', 'queue', 'bob', '--drop', 'all')
+
+
+def interrupted(team):
+    """Ctrl-C names the key with which a retry does not post twice"""
+    with client(team, 'bob', PATIENCE) as bob:
+        post(bob, 'Before Ctrl-C')
+        bob.tool('tasks')
+        journal = team.folder / 'bob/acts.jsonl'
+        before = journal.read_bytes()
+        words = [PROGRAM, 'agent', 'do', 'bob', 'post_task', 'Interrupted', '--timeout', str(PATIENCE)]
+        team.founder.process.send_signal(signal.SIGSTOP)
+        try:
+            command = subprocess.Popen(words, cwd=team.folder, stderr=subprocess.PIPE, text=True,
+                                       preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+            until(lambda: journal.read_bytes() != before, 'the post to be sent')
+            command.send_signal(signal.SIGINT)
+            said = command.communicate(timeout=PATIENCE)[1]
+        finally:
+            team.founder.process.send_signal(signal.SIGCONT)
+        assert command.returncode == -signal.SIGINT and said.split()[-2] == '--once', said
+        team.does(*words[1:], *said.split()[-2:])
+        drained(team, 'bob')
+    assert titles('Interrupted') == 1
+
+
 def unseen_edit(team):
     """an edit conflicts with one that came before it was queued, but after the gateway's last copy"""
     with client(team, 'bob', PATIENCE) as bob:
@@ -461,6 +508,6 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
-            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, narrowed, new_key, python, bounds, weeks_later,
-                           late_date, archived, removal], society, go_on=True)
+            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, narrowed, new_key, python, bounds, mistakes,
+                           interrupted, weeks_later, late_date, archived, removal], society, go_on=True)
 sys.exit(1 if failed else 0)

@@ -107,13 +107,16 @@ static json_t *delivery_note(const json_t *entry, bool *ret_whole)
 {
     json_t *arguments = json_object_get(entry, "arguments");
     const struct mk_str code = web_get_str(json_object_get(arguments, DOOR_CHECKOUT), "line");
+    const json_t *error = json_object_get(entry, "error");
     struct mk_buf text = {0};
     char date[MK_DATE_TEXT];
 
+    /* One host's reason is not certified, so it must not appear under this agent's name. */
     mk_buf_printf(&text, "This %s was queued offline at %s and not applied (%s).",
                   web_is(entry, "tool", door_finish_task.name) ? "result" : "edit",
                   mk_date_text(web_get_number(entry, "queued_ms") / 1000, date),
-                  web_get_text(json_object_get(entry, "error"), "what"));
+                  web_has(error, "untrusted") ? "the board refused it"
+                                              : web_get_text(error, "what"));
     delivery_put_arguments(&text, arguments, false);
     delivery_put_arguments(&text, arguments, true);
     if (code.n > 0)

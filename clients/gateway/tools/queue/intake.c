@@ -2,6 +2,7 @@
  *
  * The entry is durable before the answer, and before its record reaches the journal. So a repeat of
  * its idempotency key is looked for among the entries first. */
+#include "board/words.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/moves.h"
 #include "gateway/calls/names.h"
@@ -27,6 +28,8 @@ struct intake_copy {
     uint64_t version, seq, fence;
     uint64_t resumed_ms;  /* see door_withheld_ended_by_tags() */
     const char *stranger; /* an argument that names no member; or NULL */
+    const char *unknown;  /* one that names neither a task nor a queued post; or NULL */
+    bool unclaimed;       /* this agent does not hold the call's task */
 };
 
 /* --- names of tasks --------------------------------------------------------------------------- */
@@ -166,26 +169,96 @@ static bool intake_is_stranger(struct door_call *c, const char *argument)
            mk_unhex(member.b, sizeof member.b, name.p, name.n) != 0;
 }
 
+static bool intake_is_queued_post(const struct door *d, struct mk_str name)
+{
+    const json_t *entries = door_queue_entries(d);
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+
+        if (door_queue_is_open(entry) && web_is(entry, "tool", door_post_task.name) &&
+            door_queue_is_about(entry, name))
+            return true;
+    }
+    return false;
+}
+
+/* NULL: the copy lacks it, or `name` is empty. */
+static const struct board_card *intake_find(struct door_board *v, struct intake_copy *io,
+                                            const char *argument, json_t *name)
+{
+    const struct mk_str text = mk_str_trim(web_str(name));
+    struct door_call *scratch = v->call;
+    const struct board_card *card;
+
+    if (text.n == 0 || board_words_equal(text, MK_STR("none")))
+        return NULL;
+    if (door_board_find(v, &card, argument, name))
+        return card;
+    if (io->unknown == NULL &&
+        web_is(json_object_get(scratch->result, "error"), "code", "not_found") &&
+        !intake_is_queued_post(scratch->door, text))
+        io->unknown = argument;
+    json_decref(scratch->result);
+    scratch->result = NULL;
+    return NULL;
+}
+
+static void intake_read_task(struct door_board *v, struct intake_copy *io, json_t *name)
+{
+    const struct board_card *card = intake_find(v, io, "task", name);
+
+    if (card == NULL)
+        return;
+    io->task = (struct mk_opt_id){true, card->id};
+    io->fence = card->fence;
+    io->unclaimed =
+        card->stage.tag != board_stage_Held || !board_is_worker(card, &v->call->door->key.peer);
+    io->resumed_ms = door_withheld_ended_by_tags(v->call, card);
+    io->version = board_copy_detail(&v->copy, &card->id).version;
+    io->seq = mk_max(card->seq, board_copy_detail(&v->copy, &card->id).updated);
+}
+
 static void intake_read_copy(struct door_call *scratch, void *arg)
 {
     static const char *const members[] = {"assignee", "reviewer", "hand_to", "to"};
     json_t *name = json_object_get(scratch->arguments, "task");
+    json_t *parent = json_object_get(scratch->arguments, "parent");
+    const json_t *after = json_object_get(scratch->arguments, "after");
     struct intake_copy *copy = arg;
-    const struct board_card *card;
     struct door_board v;
 
     for (size_t i = 0; i < MK_COUNT(members) && door_need_names(scratch); i++) {
         if (intake_is_stranger(scratch, members[i]))
             copy->stranger = members[i];
     }
-    if (name == NULL || !door_board_light_view(&v, scratch) ||
-        !door_board_find(&v, &card, "task", name))
+    copy->unclaimed = intake_is_queued_post(scratch->door, web_str(name));
+    if ((name == NULL && parent == NULL && after == NULL) || !door_board_light_view(&v, scratch))
         return;
-    copy->task = (struct mk_opt_id){true, card->id};
-    copy->fence = card->fence;
-    copy->resumed_ms = door_withheld_ended_by_tags(scratch, card);
-    copy->version = board_copy_detail(&v.copy, &card->id).version;
-    copy->seq = mk_max(card->seq, board_copy_detail(&v.copy, &card->id).updated);
+    intake_read_task(&v, copy, name);
+    intake_find(&v, copy, "parent", parent);
+    for (size_t i = 0; i < json_array_size(after); i++)
+        intake_find(&v, copy, "after", json_array_get(after, i));
+}
+
+/* The copy may be outdated, so these do not keep a change out of the queue. */
+static void intake_warn(struct door_call *c, const struct intake_copy *copy)
+{
+    if (web_has(c->result, "error"))
+        return;
+    if (copy->unknown != NULL)
+        json_object_set_new(
+            c->result, "warning",
+            json_sprintf("%s: the last copy has no such task. If the id is wrong, this change will "
+                         "fail, so call again with the right one.",
+                         copy->unknown));
+    else if (copy->unclaimed && c->tool == &door_finish_task)
+        json_object_set_new(
+            c->result, "warning",
+            json_string("In the last copy you do not hold this task. If that is "
+                        "right, it is not finished, and this becomes a note on it."));
+    else
+        door_withheld_warn_of_resuming(c, copy->resumed_ms);
 }
 
 static bool intake_check_cites(struct door_call *c)
@@ -431,6 +504,6 @@ void door_queue_add(struct door_call *c)
         door_moves_adopt(c, &copy.task.v, copy.fence);
     entry = intake_make_entry(c, &copy);
     intake_store(c, entry);
-    door_withheld_warn_of_resuming(c, copy.resumed_ms);
+    intake_warn(c, &copy);
     json_decref(entry);
 }
