@@ -26,13 +26,17 @@ void mk_network_require_hosts(struct mk_network *n, const struct mk_id *deployme
 
 /** What to do if its later roster may be why nobody serves the bond, followed by "; "; or empty. */
 struct mk_fault mk_bond_advice(const struct mk_bond *b);
+/** Empty, unless an open or closed bond was served by a roster that this user has seen end, but
+ * only through a file in another folder. */
+struct mk_fault mk_network_roster_warning(struct mk_network *n);
 
 /** Moves a reference's roster and trust to the newest ones that are stored for this user, and drops
  * its operator if they change. Lent from a. MK_ESTALE: its `hosts` have not confirmed those. */
 int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_arena *a);
 /** Compares a proof that mk_proof_check() has accepted with the roster changes that are stored for
- * this user. MK_ESIGNATURE: they show that its signers were no longer the committee. */
-int mk_proof_check_stored(struct mk_env *e, struct mk_bytes proof,
+ * this user. MK_ESIGNATURE: they show that its signers were no longer the committee. ret_warning
+ * is empty, unless only those of a file in another folder show that. */
+int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning, struct mk_bytes proof,
                           const struct mk_reference *anchor, struct mk_fault *reterr);
 
 #endif

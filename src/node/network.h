@@ -34,6 +34,7 @@ struct mk_network {
     struct mk_wallet wallet;              /* our tickets */
     struct mk_arena arena;                /* of the tickets */
     struct mk_list bonds;
+    struct mk_fault roster_warning;  /* mk_network_roster_warning() */
     struct mk_deployment_acks *acks; /* consistency.c */
     struct mk_list capped;           /* of struct mk_capped (caps.h) */
     struct mk_streams streams;
@@ -191,6 +192,8 @@ struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *de
 /** The user's store of roster changes (rosters.c). Both do nothing on a loop with a directory. */
 void mk_bond_recall_rosters(struct mk_bond *b);
 void mk_bond_store_rosters(struct mk_bond *b);
+/** Sets the network's roster_warning if another folder's chain goes beyond the bond's. */
+void mk_bond_compare_rosters(struct mk_bond *b);
 /** The highest Deployment version ever used for a stable id, durably. */
 struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,

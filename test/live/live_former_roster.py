@@ -35,8 +35,8 @@ def swap_disk(o):
         old.rename(new)
 
 
-def check_proof(o, name):
-    return run('check', 'proof', o.folder / name, '--trust', o.file)
+def check_proof(o, name, folder=None):
+    return run('check', 'proof', o.folder / name, '--trust', o.folder / folder / o.file.name if folder else o.file)
 
 
 def grows(o):
@@ -79,13 +79,13 @@ def commands(o):
 
 
 def other_folder(o):
-    """the same file by another path is the same reader, but a copy in another folder starts anew"""
+    """the same file by another path is the same reader, but a copy in another folder starts anew, with a warning"""
     (o.folder / 'link').symlink_to(o.file.parent)
     for name in o.folder / 'link' / o.file.name, os.path.relpath(o.file):
         assert (ran := run('get', name, 'k', '--stale', *BRIEFLY)).status != 0, ran
     (o.folder / 'trial').mkdir()
     ran = run('get', shutil.copy(o.file, o.folder / 'trial'), 'k', *WAIT)
-    assert ran.status == 0 and 'old' in ran.out, ran
+    assert ran.status == 0 and 'old' in ran.out and 'former members' in ran.err, ran
 
 
 def python(o):
@@ -110,6 +110,8 @@ def proofs(o):
     become(o, 'informed')
     assert (ran := check_proof(o, 'early.proof')).status == 0, ran
     assert 'beyond its last' in (ran := check_proof(o, 'false.proof')).out and ran.status == 1, ran
+    assert 'former members' in (ran := check_proof(o, 'false.proof', 'trial')).err, ran
+    assert (ran := check_proof(o, 'early.proof', 'trial')).status == 0 and not ran.err, ran
 
 
 def exported(o):
@@ -178,6 +180,7 @@ def founded_anew(o):
     advice = until(lambda: run('put', o.file, 'k', 'lost', *BRIEFLY).err.partition('delete ')[2], 'the advice')
     shutil.rmtree(advice.partition(')')[0])
     o.shows('k', 'fresh')
+    assert not (ran := run('get', o.folder / 'trial' / o.file.name, 'k', *WAIT)).err, ran
 
 
 CASES = [grows, copy_alone, commands, other_folder, python, proofs, exported, damaged_store, running_readers, repaired_store,

@@ -129,13 +129,16 @@ static int proof_check_epoch(const struct mk_id *stable_id, struct mk_bytes proo
                              struct mk_fault *reterr)
 {
     struct mk_env *loop = NULL;
+    struct mk_fault warning = {{0}};
     struct coa_component c;
     int rv = coa_file_component(&c, trusted, MK_HEX(stable_id), arena, reterr);
 
     if (rv == 0)
         rv = mk_loop_open(&loop, NULL, reterr);
     if (rv == 0)
-        rv = mk_proof_check_stored(loop, proof, &c.reference, reterr);
+        rv = mk_proof_check_stored(loop, &warning, proof, &c.reference, reterr);
+    if (warning.text[0] != '\0')
+        complain(STATUS_DONE, "warning: %s", warning.text);
     mk_loop_free(loop);
     return rv;
 }

@@ -11,6 +11,7 @@
 
 #include <coalition/members.h>
 #include <coalition/service.h>
+#include <internal/bond_hosts.h>
 #include <internal/calls.h>
 #include <internal/libc.h>
 #include <mosaik/distance.h>
@@ -211,6 +212,11 @@ int agent_open_to_read(struct agent *a, const char *path, const struct reach *r)
 
 void agent_close(struct agent *a)
 {
+    const struct mk_fault warning =
+        a->net != NULL ? mk_network_roster_warning(a->net) : (struct mk_fault){{0}};
+
+    if (warning.text[0] != '\0')
+        complain(STATUS_DONE, "warning: %s", warning.text);
     mk_network_close(a->net);
     if (!a->borrows_loop)
         mk_loop_free(a->loop);

@@ -246,6 +246,7 @@ static void bond_leave(struct mk_bond *b)
     mk_bond_probe_end(b);
     mk_succession_close(b);
     mk_bond_remember(b, true);
+    mk_bond_compare_rosters(b);
     mk_client_close(b->client);
     mk_reader_memory_free(b->memory);
     bond_unwant_members(b);

@@ -1,10 +1,13 @@
 /* rosters.c - the verified roster changes of readers that have no directory, such as commands.
  *
  *     ~/.local/state/coalition/rosters/<chain>/<roster id>     the change that ends that roster
+ *     ~/.local/state/coalition/rosters/<roster id>             the last chain that got such a
+ * change
  *
  * A chain belongs to a first roster and to the folder of the file that names it. A copy of a whole
  * deployment in another folder, such as a test's data or a trial of a backup, has its own history,
- * which must neither be refused nor make readers refuse the original.
+ * which must neither be refused nor make readers refuse the original. A file that was only
+ * moved or copied looks the same, so another chain's change causes a warning.
  *
  * A reader follows the files from its own first roster and verifies each change as if a peer had
  * sent it, so the store needs no trust, and a damaged file only ends the chain early. Files are
@@ -21,8 +24,13 @@
 #include <mosaik/text.h>
 
 #include <inttypes.h>
+#include <string.h>
 
 #define CHANGE_MAX (1u << 20) /* bytes */
+#define CHAIN_DIGITS 16
+#define ENDED_ELSEWHERE                                                                         \
+    "the signers may be former members: a file in another folder has seen a later roster. Use " \
+    "that file; if its deployment is a separate copy, ignore this or delete %s"
 
 /* NULL: this loop has no such store. */
 static const char *rosters_folder(struct mk_env *e, struct mk_id origin,
@@ -32,7 +40,9 @@ static const char *rosters_folder(struct mk_env *e, struct mk_id origin,
     const struct mk_id chain = mk_hash((struct mk_bytes){(const uint8_t *)ids, sizeof ids});
     const char *state = mk_env_user_state(e);
 
-    return state != NULL ? mk_arena_printf(a, "%s/rosters/%.16s", state, MK_HEX(&chain)) : NULL;
+    return state != NULL
+               ? mk_arena_printf(a, "%s/rosters/%.*s", state, CHAIN_DIGITS, MK_HEX(&chain))
+               : NULL;
 }
 
 static const char *rosters_bond_folder(const struct mk_bond *b, struct mk_arena *a)
@@ -46,6 +56,28 @@ static const char *rosters_path(const char *folder, const struct mk_roster *ende
     const struct mk_id id = mk_roster_id(ended);
 
     return mk_arena_printf(a, "%s/%s", folder, MK_HEX(&id));
+}
+
+static const char *rosters_index_path(struct mk_env *e, const struct mk_roster *ended,
+                                      struct mk_arena *a)
+{
+    return rosters_path(mk_arena_printf(a, "%s/rosters", mk_env_user_state(e)), ended, a);
+}
+
+/* The chain besides `own` in which that roster has ended; or NULL. */
+static const char *rosters_other_folder(struct mk_env *e, const char *own,
+                                        const struct mk_roster *ended, struct mk_arena *a)
+{
+    uint8_t chain[CHAIN_DIGITS / 2];
+    const char *folder = NULL;
+    struct mk_buf name = {0};
+
+    if (own != NULL &&
+        mk_files_read(e, &name, rosters_index_path(e, ended, a), 0, CHAIN_DIGITS, NULL) == 0 &&
+        mk_unhex(chain, sizeof chain, mk_buf_text(&name), name.n) == 0)
+        folder = mk_arena_printf(a, "%s/rosters/%s", mk_env_user_state(e), mk_buf_text(&name));
+    mk_buf_done(&name);
+    return folder != NULL && strcmp(folder, own) != 0 ? folder : NULL;
 }
 
 /* The change is not verified yet. */
@@ -102,6 +134,8 @@ static bool rosters_store(struct mk_bond *b, const char *folder, uint64_t epoch,
         if (mk_id_eq(&x, &y) || b->hosts.n == 0)
             return mk_id_eq(&x, &y);
     }
+    (void)mk_files_write(b->network->env, rosters_index_path(b->network->env, ended, a), 0,
+                         MK_BYTES(folder + strlen(folder) - CHAIN_DIGITS, CHAIN_DIGITS), NULL);
     return mk_files_write(b->network->env, path, 0, mk_encode_in(a, &mk_roster_change_type, ours),
                           NULL) == 0;
 }
@@ -120,6 +154,33 @@ void mk_bond_store_rosters(struct mk_bond *b)
         epoch++;
     b->stored_epoch = newest; /* also after a failure: the store may be read-only */
     mk_arena_done(&a);
+}
+
+void mk_bond_compare_rosters(struct mk_bond *b)
+{
+    struct mk_env *e = b->network->env;
+    const struct mk_roster *newest;
+    struct mk_roster_change change;
+    struct mk_arena a = {0};
+    struct mk_trust trust;
+    const char *other;
+
+    if (b->memory == NULL || !mk_reader_has_present_head(b->memory))
+        return;
+    newest = mk_reader_roster(b->memory, mk_reader_epoch(b->memory));
+    trust = *mk_reader_trust(b->memory);
+    other = rosters_other_folder(e, rosters_bond_folder(b, &a), newest, &a);
+    if (other != NULL && rosters_read(e, &change, rosters_path(other, newest, &a), &a) &&
+        mk_trust_check_change(&trust, &change, newest, NULL) == 0)
+        mk_fault(&b->network->roster_warning, 0, ENDED_ELSEWHERE, other);
+    mk_arena_done(&a);
+}
+
+struct mk_fault mk_network_roster_warning(struct mk_network *n)
+{
+    mk_list_each_of (struct mk_bond, b, &n->bonds, node)
+        mk_bond_compare_rosters(b);
+    return n->roster_warning;
 }
 
 static bool rosters_first_is_linked(const struct mk_bond *b)
@@ -182,35 +243,48 @@ int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_ar
     return confirmed ? 0 : MK_ESTALE;
 }
 
-int mk_proof_check_stored(struct mk_env *e, struct mk_bytes proof,
+static bool rosters_contradict(struct mk_env *e, const char *folder, const struct mk_roster *first,
+                               const struct mk_proof *p, struct mk_fault *ret_why)
+{
+    struct mk_reader_memory *m = mk_reader_memory_new(first);
+    bool contradict = false;
+
+    if (rosters_follow(e, m, folder)) {
+        for (size_t i = 0; i < p->chain.n; i++)
+            mk_reader_learn(m, &p->chain.v[i], NULL);
+        contradict = mk_reader_check(m, &p->certificate, ret_why) != 0;
+    }
+    mk_reader_memory_free(m);
+    return contradict;
+}
+
+int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning, struct mk_bytes proof,
                           const struct mk_reference *anchor, struct mk_fault *reterr)
 {
     const struct mk_roster *first = NULL;
-    struct mk_reader_memory *m = NULL;
-    const char *folder = NULL;
     struct mk_arena a = {0};
     struct mk_fault why;
     struct mk_proof p;
     int rv = mk_proof_decode_origin(&p, proof, &a, reterr);
 
+    *ret_warning = (struct mk_fault){{0}};
     if (rv == 0 && anchor->has_version0 &&
         mk_id_eq(&anchor->deployment, &p.certificate.head.deployment))
         first = &anchor->roster;
     else if (rv == 0 && p.record.some)
         first = &p.record.v.roster;
     if (first != NULL) {
-        folder = rosters_folder(e, mk_env_folder_id(e, anchor->origin), first, &a);
-        m = mk_reader_memory_new(first);
-    }
-    if (m != NULL && rosters_follow(e, m, folder)) {
-        for (size_t i = 0; i < p.chain.n; i++)
-            mk_reader_learn(m, &p.chain.v[i], NULL);
-        if (mk_reader_check(m, &p.certificate, &why) != 0)
+        const char *own = rosters_folder(e, mk_env_folder_id(e, anchor->origin), first, &a);
+        const char *other = rosters_other_folder(
+            e, own, p.chain.n > 0 ? &p.chain.v[p.chain.n - 1].roster : first, &a);
+
+        if (rosters_contradict(e, own, first, &p, &why))
             rv = mk_fault(reterr, MK_ESIGNATURE,
-                          "it contradicts the roster changes that are stored in %s; %s", folder,
+                          "it contradicts the roster changes that are stored in %s; %s", own,
                           why.text);
+        else if (rosters_contradict(e, other, first, &p, &why))
+            mk_fault(ret_warning, 0, ENDED_ELSEWHERE, other);
     }
-    mk_reader_memory_free(m);
     mk_arena_done(&a);
     return rv;
 }
