@@ -285,6 +285,10 @@ def backing_up(bed):
     Path('north/state/compiled').mkdir()
     Path('north/state/compiled/x.code').write_text('machine code')
     assert not [f for f in facts('backup', 'north', '-o', 'monday', '--with-key')['files'] if 'compiled' in f]
+    assert 'verified' not in (said := does('backup', 'north', '-o', 'unloaded', '--with-key', env=NO_ENGINE)), said
+    assert 'not loaded: tally' in (said := does('restore', 'unloaded', '--check', env=NO_ENGINE)), said
+    assert 'verified' in (said := does('restore', 'unloaded', '--check')), said
+    assert 'verified' in (said := does('restore', 'monday', '--check', env=NO_ENGINE)), said
     shutil.rmtree('north')
     manifest = json.loads(Path('monday/manifest.json').read_text())
     log = next(name for name in manifest['files'] if '/log/' in name)

@@ -20,6 +20,7 @@ fuzz_src = files(
   'door.c',
   'door_front.c',
   'door_page.c',
+  'door_queue.c',
   'door_rpc.c',
   'door_socket.c',
   'dossier.c',

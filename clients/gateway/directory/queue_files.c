@@ -86,17 +86,10 @@ static bool queue_files_is_whole(const json_t *entry, bool has_key)
            (!has_key || json_is_object(json_object_get(entry, "arguments")));
 }
 
-/* NULL: a running gateway has deleted it meanwhile. */
-static json_t *queue_files_read(struct mk_env *loop, const char *path, const struct mk_key *key)
+json_t *door_queue_parse(const char *name, struct mk_bytes text, const struct mk_key *key)
 {
-    const char *name = strrchr(path, '/') + 1;
-    struct mk_buf text = {0};
-    const int rv = mk_files_read(loop, &text, path, 0, QUEUE_FILE_MAX, NULL);
-    json_t *entry = rv == 0 ? door_parse(mk_buf_bytes(&text)) : NULL;
+    json_t *entry = text.n > 0 ? door_parse(text) : NULL;
 
-    mk_buf_done(&text);
-    if (rv == MK_ENOTFOUND)
-        return NULL;
     if (key != NULL && web_has(entry, "encrypted"))
         queue_files_decrypt(entry, key);
     if (!queue_files_is_whole(entry, key != NULL)) {
@@ -107,6 +100,18 @@ static json_t *queue_files_read(struct mk_env *loop, const char *path, const str
     }
     json_object_set_new(entry, "file", json_string(name));
     json_object_set_new(entry, "change", json_sprintf("q%.9s", strchr(name, '-')));
+    return entry;
+}
+
+/* NULL: a running gateway has deleted it meanwhile. */
+static json_t *queue_files_read(struct mk_env *loop, const char *path, const struct mk_key *key)
+{
+    struct mk_buf text = {0};
+    const int rv = mk_files_read(loop, &text, path, 0, QUEUE_FILE_MAX, NULL);
+    const struct mk_bytes read = rv == 0 ? mk_buf_bytes(&text) : (struct mk_bytes){0};
+    json_t *entry = rv != MK_ENOTFOUND ? door_queue_parse(strrchr(path, '/') + 1, read, key) : NULL;
+
+    mk_buf_done(&text);
     return entry;
 }
 
@@ -185,6 +190,28 @@ int door_queue_save(struct mk_env *loop, const char *home, const struct mk_key *
     mk_buf_done(&text);
     json_decref(stored);
     return rv;
+}
+
+/* A change of the board is recognised by its nonce, but a message gets its identity when it is
+ * first sent. */
+bool door_queue_hold_restored(struct mk_buf *io_text, const char *path)
+{
+    const char *folder = strstr(path, "/" DOOR_QUEUE_FOLDER "/");
+    const char *name = folder != NULL ? strrchr(folder, '/') + 1 : "";
+    json_t *entry =
+        queue_files_is_name(name) ? door_queue_parse(name, mk_buf_bytes(io_text), NULL) : NULL;
+    const bool holds = door_queue_is_open(entry) && web_is(entry, "tool", "say");
+
+    if (holds) {
+        json_object_update_new(
+            entry, json_pack("{s:s,s:b,s:{s:s,s:s}}", "state", "undelivered", "may_have_arrived",
+                             true, "error", "code", "unknown", "what",
+                             "it comes from a backup, and may have been sent since"));
+        io_text->n = 0;
+        web_dump(io_text, entry, 0);
+    }
+    json_decref(entry);
+    return holds;
 }
 
 bool door_queue_remove(struct mk_env *loop, const char *home, const json_t *entry)

@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import pty
+import shutil
 import signal
 import subprocess
 import sys
@@ -471,6 +472,28 @@ def archived(team):
     assert ann.tool('tasks', query='Archived')['total'] == 1
 
 
+def restored(team):
+    """a backup's queue repeats no post, and its messages wait until the owner retries them"""
+    with outage(team) as bob:
+        queued(bob, 'post_task', text='In the backup')
+        arrived, lost = (queued(bob, 'say', text=text)['change'] for text in ('Arrived', 'Lost'))
+    team.does('backup', 'bob', '-o', 'bob.backup', '--with-key')
+    list(entries(team, 'bob'))[-1].unlink()
+    deliver(team)
+    assert messages() == ['Arrived']
+    crash_gateway(team, 'bob')
+    shutil.rmtree(team.folder / 'bob')
+    said = team.does('restore', 'bob.backup', 'bob', '--accept-loss')
+    deliver(team)
+    assert not (again := messages()), again
+    assert titles('In the backup') == 1 and 'coalition agent queue' in said, said
+    assert {change: row['may_have_arrived'] for change, row in told(team).items()} == {arrived: True, lost: True}
+    team.does('agent', 'queue', 'bob', '--drop', arrived)
+    retry(team, lost)
+    drained(team, 'bob')
+    assert messages() == ['Lost']
+
+
 def removal(team):
     """what a removed member queued is not applied, also after it is admitted again, until its owner retries it"""
     with outage(team) as bob:
@@ -509,5 +532,5 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
             failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, narrowed, new_key, python, bounds, mistakes,
-                           interrupted, weeks_later, late_date, archived, removal], society, go_on=True)
+                           interrupted, weeks_later, late_date, archived, restored, removal], society, go_on=True)
 sys.exit(1 if failed else 0)

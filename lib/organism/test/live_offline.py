@@ -47,10 +47,11 @@ def check_later_input(folder, node):
         assert ('raise COALITION_RULES_' in said) == ('limit' in cause), said
     for how in 'loop', 'crash':
         saved = os.path.join(folder, 'saved-' + how)
-        status, _, said = offline('backup', node, '-o', saved, '--with-key', LATE=how)
+        status, out, said = offline('backup', node, '-o', saved, '--with-key', LATE=how)
         assert status == 0 and names(said, CAUSES[how]) and 'the copy is complete' in said, said
-        status, _, said = offline('restore', saved, '--check', LATE=how)
-        assert status == 0, said
+        assert 'verified' not in out and 'not loaded: runaway' in out, out
+        status, out, said = offline('restore', saved, '--check', LATE=how)
+        assert status == 0 and 'verified' not in out and 'were not loaded here' in said, (out, said)
     status, _, said = offline('check', 'upgrade', node, LATE='crash')
     assert status == 1 and names(said, 'crashed'), said
 

@@ -27,6 +27,7 @@
 #define BACKUP_FILES "files/"
 #define BACKUP_OUTSIDE "outside/"
 #define BACKUP_DATA "data/"
+#define BACKUP_NOT_LOADED "not_loaded" /* in the manifest: what backup_load_logs() has left out */
 #define BACKUP_MEMBERSHIP "membership.json" /* marks a society's host or agent */
 #define BACKUP_STAGE ".restoring"           /* in the node's `dir` */
 
@@ -102,11 +103,12 @@ int backup_check_logs(const char *folder, const struct store_key *key, struct mk
 
 /* --- backup_load.c ---------------------------------------------------------------------------- */
 
-/** Loads each log in a folder into the machine that a node file names for it. It only warns, of a
- * rule that does not finish. MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one
- * that it names, is unreadable. */
-int backup_load_logs(const char *node_file, const char *folder, const struct store_key *key,
-                     struct mk_fault *reterr);
+/** Loads each log in a folder into the machine that a node file names for it. If a rule does not
+ * finish or a module cannot run, it warns and adds the component's name as a key to io_unloaded.
+ * MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one that it names, is unreadable.
+ */
+int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *folder,
+                     const struct store_key *key, struct mk_fault *reterr);
 /** Fails if a society's host or agent could not read its membership from this folder. */
 int backup_check_membership(const char *folder);
 

@@ -16,6 +16,7 @@
 struct loading {
     struct mk_env *loop;
     const struct coa_rule_limits *limits;
+    json_t *unloaded;
     int status; /* of the first component that failed */
     struct mk_fault *reterr;
 };
@@ -33,17 +34,25 @@ static void backup_check_files(struct mk_replay *replay, struct mk_str label)
     mk_arena_done(&a);
 }
 
-static void backup_warn_unloaded(struct mk_str label, const char *why)
+static void backup_add_unloaded(struct loading *l, struct mk_str label)
 {
+    json_t *name = json_text(label);
+
+    json_object_set_new(l->unloaded, json_string_value(name), json_true());
+    json_decref(name);
+}
+
+static void backup_warn_unloaded(struct loading *l, struct mk_str label, const char *why)
+{
+    backup_add_unloaded(l, label);
     complain(STATUS_DONE, "warning: %.*s: the copy is complete, but was not loaded: %s",
              (int)label.n, label.p, why);
 }
 
 static void backup_note_unopened(void *arg, const struct component_unopened *x)
 {
-    (void)arg;
     if (!x->entry->replica && x->status != MK_EREFUSED)
-        backup_warn_unloaded(x->label, x->why->text);
+        backup_warn_unloaded(arg, x->label, x->why->text);
 }
 
 static int backup_load_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
@@ -68,10 +77,11 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
         complain(STATUS_DONE,
                  "warning: %.*s: the copy is complete, but was loaded only up to that entry",
                  (int)o->label.n, o->label.p);
+        backup_add_unloaded(l, o->label);
         rv = 0;
     }
     if (rv != 0 && organism_code_lacked(why.text, &lacked)) { /* its owner has not agreed */
-        backup_warn_unloaded(o->label, why.text);
+        backup_warn_unloaded(l, o->label, why.text);
         return 0;
     }
     if (rv == MK_ENOTFOUND) /* a blank member has nothing to load */
@@ -87,11 +97,11 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
     return 0;
 }
 
-int backup_load_logs(const char *node_file, const char *folder, const struct store_key *key,
-                     struct mk_fault *reterr)
+int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *folder,
+                     const struct store_key *key, struct mk_fault *reterr)
 {
     struct coa_node_file file = {0};
-    struct loading l = {.limits = &file.rules, .reterr = reterr};
+    struct loading l = {.limits = &file.rules, .unloaded = io_unloaded, .reterr = reterr};
     struct component_use use = {backup_load_component, &l, .unopened = backup_note_unopened};
     struct releases *releases = NULL;
     struct mk_fault why = {{0}};

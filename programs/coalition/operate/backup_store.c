@@ -87,12 +87,14 @@ static int backup_late_files(struct backup *b, struct backup_store *s)
 
 static int backup_load(struct backup *b, struct backup_store *s)
 {
+    json_t *unloaded = json_object_get(b->manifest, BACKUP_NOT_LOADED);
     struct mk_fault fault = {{0}};
 
     for (unsigned pass = 0; pass < LOADS_MAX; pass++) {
         int status = backup_late_files(b, s);
 
-        if (status != 0 || backup_load_logs(s->node->path, s->copy, &s->node->store, &fault) == 0)
+        if (status != 0 ||
+            backup_load_logs(unloaded, s->node->path, s->copy, &s->node->store, &fault) == 0)
             return status;
     }
     return complain(STATUS_CHECK, "%s: %s; back up another member", s->dir, fault.text);
@@ -134,7 +136,8 @@ int backup_add_store(struct backup *b, struct backup_store *s)
         status = backup_load(b, s);
     else if (status == 0)
         status = backup_late_files(b, s);
-    if (s->node->path == NULL)
+    if (s->node->path == NULL ||
+        json_object_size(json_object_get(b->manifest, BACKUP_NOT_LOADED)) > 0)
         json_object_set_new(b->manifest, "loaded", json_false());
     for (size_t i = 0; status == 0 && i < s->logs.n; i++)
         json_array_append_new(json_object_get(b->manifest, "logs"),

@@ -283,6 +283,8 @@ static int backup_write_manifest(struct backup *b, const json_t *manifest)
 
 void backup_print(const char *folder, json_t *manifest, bool json)
 {
+    json_t *unloaded = json_object_get(manifest, BACKUP_NOT_LOADED);
+    const char *name;
     size_t i;
     json_t *v;
 
@@ -290,14 +292,19 @@ void backup_print(const char *folder, json_t *manifest, bool json)
         print_json(json_incref(manifest));
         return;
     }
-    printf("%s: %s%.16s at %s, %zu files, %lld bytes, verified\n", folder,
+    printf("%s: %s%.16s at %s, %zu files, %lld bytes, %s\n", folder,
            backup_is_of_directory(manifest) ? "directory" : "node ", text_at(manifest, "peer"),
            text_at(manifest, "time"), json_object_size(json_object_get(manifest, "files")),
-           number_of(manifest, "bytes"));
+           number_of(manifest, "bytes"),
+           json_object_size(unloaded) > 0 ? "checksums match" : "verified");
     json_array_foreach(json_object_get(manifest, "logs"), i, v)
     {
         printf("  %s: up to entry %lld of deployment %.16s\n", backup_name_of(v),
                number_of(v, "entries"), text_at(v, "deployment"));
+    }
+    json_object_foreach(unloaded, name, v)
+    {
+        printf("  not loaded: %s\n", name);
     }
     json_array_foreach(json_object_get(manifest, "left_out"), i, v)
     {
@@ -316,9 +323,10 @@ int backup_begin(struct backup *b, const char *format)
     if (!mk_gitignore_new_directory(b->folder))
         return backup_end(b, backup_failed(b->folder));
     b->handled = json_object();
-    b->manifest = json_pack("{s:s, s:s, s:[], s:[], s:[], s:[], s:[], s:b}", "format", format,
-                            "time", mk_date_text((uint64_t)time(NULL), date), "logs", "left_out",
-                            "keys_left_out", "folders", "executables", "loaded", true);
+    b->manifest =
+        json_pack("{s:s, s:s, s:[], s:[], s:[], s:[], s:[], s:b, s:{}}", "format", format, "time",
+                  mk_date_text((uint64_t)time(NULL), date), "logs", "left_out", "keys_left_out",
+                  "folders", "executables", "loaded", true, BACKUP_NOT_LOADED);
     return 0;
 }
 

@@ -181,12 +181,17 @@ static int restore_check(struct restore *r)
 {
     const char *node = mk_arena_printf(&r->arena, BACKUP_FILES "%s", text_at(r->manifest, "node"));
     struct mk_fault fault = {{0}};
-    int rv = backup_load_logs(restore_source(r, node), restore_source(r, BACKUP_DATA), &r->store,
-                              &fault);
+    const bool was_loaded = json_is_true(json_object_get(r->manifest, "loaded"));
+    json_t *unloaded = json_object();
+    int rv = backup_load_logs(unloaded, restore_source(r, node), restore_source(r, BACKUP_DATA),
+                              &r->store, &fault);
 
+    if (rv == 0 && !was_loaded)
+        json_object_set(r->manifest, BACKUP_NOT_LOADED, unloaded);
+    json_decref(unloaded);
     if (rv == MK_ECORRUPT)
         return complain(STATUS_CHECK, "%s: %s; use another backup", r->words.v[0], fault.text);
-    if (rv != 0 && !json_is_true(json_object_get(r->manifest, "loaded")))
+    if (rv != 0 && !was_loaded)
         complain(STATUS_DONE, "warning: the logs are intact, but were not loaded here: %s",
                  fault.text);
     return STATUS_DONE;
@@ -392,9 +397,13 @@ static int restore_run(struct restore *r)
         return status;
     restore_report(r);
     restore_advise_keys(r);
+    restore_advise_queue(r);
     if (!r->words.json && restore_went_back(r))
-        complain(STATUS_DONE, "the node will first listen for a few seconds: if members were added "
-                              "since the backup, it takes their data instead");
+        complain(
+            STATUS_DONE,
+            "the node will first listen for a few seconds: if members were added "
+            "since the backup, it takes their data instead. Start them first, since it gives up "
+            "every write that it accepts before it hears of them");
     if (!r->words.json && restore_is_society(r))
         restore_advise_society(r);
     return 0;

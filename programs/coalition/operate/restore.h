@@ -21,6 +21,7 @@ struct restore {
     json_t *code;    /* {deployment: {component, modules}}; NULL until it is looked for */
     uint64_t bytes;
     unsigned written, kept;
+    unsigned held; /* an agent's queued messages that are not sent again */
     struct mk_arena arena;
 };
 
@@ -62,6 +63,8 @@ int restore_mark(struct restore *r, const char *dir);
 /** These name the files that the user must put in place. */
 void restore_advise_outside(struct restore *r);
 void restore_advise_keys(struct restore *r);
+/** Says what to do about r->held. */
+void restore_advise_queue(const struct restore *r);
 
 /* --- restore_directory.c ---------------------------------------------------------------------- */
 

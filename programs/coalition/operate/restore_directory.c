@@ -122,6 +122,7 @@ int restore_directory(struct restore *r)
     if (!r->words.json)
         restore_print_code(r);
     restore_advise_keys(r);
+    restore_advise_queue(r);
     restore_advise_outside(r);
     return 0;
 }

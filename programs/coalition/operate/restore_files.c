@@ -3,6 +3,7 @@
  * No existing file is replaced, since it is at least as new as the backup. Each file appears whole.
  */
 #include "restore.h"
+#include "gateway/directory/queue_files.h"
 #include "project.h"
 
 #include <mosaik/files.h>
@@ -34,6 +35,8 @@ static int restore_adopt(struct restore *r, struct mk_buf *io_content, const cha
 
     if (rv != 0)
         restore_undo(r);
+    else
+        r->held += door_queue_hold_restored(io_content, name);
     return rv;
 }
 
@@ -288,6 +291,15 @@ void restore_advise_outside(struct restore *r)
             complain(STATUS_DONE, "the node needs /%s: copy %s there, readable for its user", name,
                      copy);
     }
+}
+
+void restore_advise_queue(const struct restore *r)
+{
+    if (r->held > 0)
+        complain(STATUS_DONE,
+                 "queued messages (%u) may have been sent since the backup, and are held back; "
+                 "list them with `coalition agent queue DIR`, and --retry or --drop each",
+                 r->held);
 }
 
 void restore_advise_keys(struct restore *r)
