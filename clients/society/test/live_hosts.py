@@ -70,7 +70,8 @@ def fourth(team):
         until(lambda: re.search('warning .* erin is waiting for its seat\n.*add-host DIR --name erin', doctor(team, folder)), 'a warning')
     team.does('society', 'add-host', 'carol-host', '--name', 'erin')
     seated(team, 'carol', 'dave', 'erin')
-    assert 'has 1, needs 3 of 4 hosts)' in team.does('society', 'remove', 'team', 'dave', '--host')
+    said = team.does('society', 'remove', 'team', 'dave', '--host')
+    assert 'has 1, needs 3 of 4 hosts)' in said and "keep dave's folder `archive`" in said, said
     HOSTS['erin'].says('proposes that dave loses its seat')
     team.does('society', 'remove', 'carol-host', 'dave', '--host')
     assert team.states(role='host')['dave'] == 'leaving'
