@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define FOLLOWS_SHOWN 48 /* bytes of a layout */
+
 struct follows_pair {
     const struct coa_organism *older, *newer;
 };
@@ -44,6 +46,32 @@ static int follows_changed(struct follows_pair p, const char *what, const char *
         what, name, p.older->revision, p.older->revision);
 }
 
+/* Shows both layouts from the field in which they begin to differ. */
+static int follows_layout(struct follows_pair p, const char *what, const char *name,
+                          const struct mk_type *older, const struct mk_type *newer,
+                          struct mk_fault *reterr)
+{
+    struct mk_buf a = {0}, b = {0};
+    size_t from = 0;
+    int rv;
+
+    if (older == NULL || newer == NULL)
+        return follows_changed(p, what, name, reterr);
+    mk_layout_at(&a, older, p.older->revision);
+    mk_layout_at(&b, newer, p.older->revision);
+    for (size_t i = 0; i < mk_min(a.n, b.n) && a.p[i] == b.p[i]; i++)
+        from = a.p[i] == ',' || a.p[i] == '{' || a.p[i] == '(' ? i + 1 : from;
+    rv = mk_fault(reterr, MK_EINVALID,
+                  "the new module changes the %s %s of revision %u: `%.*s` became `%.*s`; keep "
+                  "each field's name, type and place. A new field must be last, optional and "
+                  "marked as added (in Python, `AddedIn(%u)`)",
+                  what, name, p.older->revision, FOLLOWS_SHOWN, mk_buf_text(&a) + from,
+                  FOLLOWS_SHOWN, mk_buf_text(&b) + from, p.newer->revision);
+    mk_buf_done(&a);
+    mk_buf_done(&b);
+    return rv;
+}
+
 static int follows_too_early(struct follows_pair p, const char *what, const char *name,
                              struct mk_fault *reterr)
 {
@@ -56,9 +84,13 @@ static int follows_surfaces(struct follows_pair p, struct mk_fault *reterr)
 {
     const struct mk_surface_spec *a = p.older->specs, *b = p.newer->specs;
 
-    for (unsigned i = 0; i < p.older->n_specs; i++)
+    for (unsigned i = 0; i < p.older->n_specs; i++) {
+        if (i < p.newer->n_specs && strcmp(a[i].name, b[i].name) == 0 &&
+            !follows_same_type(a[i].value, b[i].value, p.older->revision))
+            return follows_layout(p, "map or stream", a[i].name, a[i].value, b[i].value, reterr);
         if (i >= p.newer->n_specs || !follows_same_surface(&a[i], &b[i], p.older->revision))
             return follows_changed(p, "map or stream", a[i].name, reterr);
+    }
     for (unsigned i = p.older->n_specs; i < p.newer->n_specs; i++)
         if (b[i].since <= p.older->revision)
             return follows_too_early(p, "map or stream", b[i].name, reterr);
@@ -82,11 +114,14 @@ static int follows_handlers(struct follows_pair p, bool queries, struct mk_fault
     const unsigned n_b = queries ? p.newer->n_queries : p.newer->n_commands;
     const char *what = queries ? "query" : "command";
 
-    for (unsigned i = 0; i < n_a; i++)
-        if (i >= n_b || strcmp(a[i].name, b[i].name) != 0 || a[i].since != b[i].since ||
-            !follows_same_input(a[i].input, b[i].input, p.older->revision) ||
-            !follows_same_type(a[i].answer, b[i].answer, p.older->revision))
+    for (unsigned i = 0; i < n_a; i++) {
+        if (i >= n_b || strcmp(a[i].name, b[i].name) != 0 || a[i].since != b[i].since)
             return follows_changed(p, what, a[i].name, reterr);
+        if (!follows_same_input(a[i].input, b[i].input, p.older->revision))
+            return follows_layout(p, what, a[i].name, a[i].input, b[i].input, reterr);
+        if (!follows_same_type(a[i].answer, b[i].answer, p.older->revision))
+            return follows_layout(p, what, a[i].name, a[i].answer, b[i].answer, reterr);
+    }
     for (unsigned i = n_a; i < n_b; i++)
         if (b[i].since <= p.older->revision)
             return follows_too_early(p, what, b[i].name, reterr);

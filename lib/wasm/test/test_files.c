@@ -161,6 +161,7 @@ static void a_later_module_may_only_append(void **state)
     surfaces[1].layout = MK_STR("u8>V{a:u16}");
     assert_int_equal(files_follows(&older, &newer), MK_EINVALID);
     BED_SAYS("the map or stream m ");
+    BED_SAYS("`a:u8}` became `a:u16}`");
     newer.definition.defaults = MK_STR("{\"a\":2}");
     assert_int_equal(files_follows(&older, &newer), MK_EINVALID);
     BED_SAYS("default a ");
