@@ -100,6 +100,7 @@ def reproducible(folder):
     use_python()
     first, second = project_with_modules(Path(folder, 'north')), project_with_modules(Path(folder, 'some where/else'))
     built = build(first)
+    (second / 'poll.py').write_text((first / 'poll.py').read_text(), encoding='utf-8-sig', newline='\r\n')  # as saved on Windows
     other = {**os.environ, 'HOME': folder, 'XDG_CACHE_HOME': '', 'COALITION_INTERPRETER': '', 'PATH': '/nonexistent',
              'PYTHONHASHSEED': '7', 'TZ': 'Asia/Tokyo'}
     assert '--install' in (said := fails(1, second, env=other)) and '--interpreter' in said, said
@@ -135,6 +136,10 @@ def mistakes(folder):
             POLL.replace('if __name__', second + 'if __name__').replace('main()', 'main(Other)'): 'choose with --type: poll, other'}.items():
         assert part in (said := fails(1, write(project, 'poll.py', source))), said
     assert build(project, '--type', 'other')['type'] == 'other'
+    ran = run_build(write(project, 'poll.py', POLL.replace('        return', '        print(option)\n        return')))
+    assert 'poll.py calls print()' in ran.stdout and 'needs its interpreter' in ran.stdout, ran
+    (project / 'poll.py').write_text(POLL, encoding='utf-16')
+    assert 'poll.py is encoded in UTF-16' in fails(2, project) and 'UTF-16' in fails(1, project / 'poll.py')
 
 
 main(examples, template, probe, reproducible, mistakes)

@@ -48,6 +48,7 @@ struct build {
 
     struct mk_buf module;            /* the result */
     struct wasm_module *interpreter; /* held, if the module names one */
+    const char *prints;              /* Python: a source that calls print() in a block, or NULL */
     struct mk_arena arena;
 };
 

@@ -116,6 +116,13 @@ static void build_print(struct build *b, const struct wasm_module *m, const char
     code_summary_put(&text, m, "");
     printf("file         %s\n%s", path, mk_buf_text(&text));
     mk_buf_done(&text);
+    if (b->interpreter != NULL)
+        printf("\nThe module needs its interpreter, which is in the folder `" CODE_FOLDER
+               "` beside it. Copy them together.\n");
+    if (b->prints != NULL)
+        printf("\n%s calls print(), but a module's rules show no output. To see it, run the source "
+               "in a unit test or with `coalition up`.\n",
+               b->prints);
     if (overrides[0] != '\0')
         printf("\nSo that others get the same module from this source, put this into %s:\n\n%s",
                build_path(b, b->folder, BUILD_FILE), overrides);

@@ -12,6 +12,8 @@
 
 /* A line of Python takes hundreds of instructions. */
 #define PYTHON_FUEL_DEFAULT (10 * WASM_FUEL_DEFAULT)
+#define PYTHON_UTF16 "%s is encoded in UTF-16, which Python cannot read; save it as UTF-8"
+#define PYTHON_BOM "\xef\xbb\xbf"
 
 extern const char *const build_python_files[][2];
 
@@ -28,6 +30,12 @@ static bool python_is_source(const char *path)
     const char *dot = strrchr(path, '.');
 
     return dot != NULL && strcmp(dot, ".py") == 0;
+}
+
+static bool python_is_utf16(struct mk_bytes source)
+{
+    return mk_str_starts(mk_bytes_str(source), "\xff\xfe") ||
+           mk_str_starts(mk_bytes_str(source), "\xfe\xff");
 }
 
 static bool python_starts_organism(struct build *b, const char *name)
@@ -58,13 +66,29 @@ static size_t python_find_scripts(struct build *b, const char **ret)
     return n;
 }
 
+/* Windows PowerShell writes such files. Returns the name of one, or NULL. */
+static const char *python_find_utf16(struct build *b)
+{
+    const struct build_names files = build_list(b, "", ".py", /* deep= */ false);
+
+    for (size_t i = 0; i < files.n; i++) {
+        struct mk_bytes bytes = {0};
+        struct mk_fault ignored;
+
+        if (load_kept(&b->arena, build_path(b, b->folder, files.v[i].p), &bytes, &ignored) == 0 &&
+            python_is_utf16(bytes))
+            return files.v[i].p;
+    }
+    return NULL;
+}
+
 static bool python_detect(struct build *b)
 {
     const char *script;
 
     if (b->settings.sources.n > 0)
         return python_is_source(b->settings.sources.v[0].p);
-    return python_find_scripts(b, &script) > 0;
+    return python_find_scripts(b, &script) > 0 || python_find_utf16(b) != NULL;
 }
 
 static int python_choose_script(struct build *b, const char **ret)
@@ -80,6 +104,10 @@ static int python_choose_script(struct build *b, const char **ret)
                             BUILD_FILE ": sources must name one .py file in this folder; the build "
                                        "finds the modules that it imports");
     } else if (python_find_scripts(b, ret) != 1) {
+        const char *unread = python_find_utf16(b);
+
+        if (unread != NULL)
+            return complain(STATUS_USAGE, PYTHON_UTF16, unread);
         return complain(STATUS_USAGE,
                         "cannot tell which file in %s starts the organism; build that file, or "
                         "put sources = [\"NAME.py\"] into " BUILD_FILE,
@@ -101,13 +129,30 @@ static bool python_serve_embedded(struct mk_buf *out, const char *path)
     return false;
 }
 
-/* A symbolic link with a source's name could lead to a key. */
-static bool python_read_source(struct mk_buf *out, const char *path)
+/* A symbolic link with a source's name could lead to a key. A byte order mark, which some editors
+ * add unasked, would change the module's hash. */
+static bool python_read_source(struct build *b, struct mk_buf *out, const char *name)
 {
+    const char *path = build_path(b, b->folder, name);
+    struct mk_buf file = {0};
     char real[PATH_MAX];
+    bool found = python_is_source(path) && realpath(path, real) != NULL && python_is_source(real) &&
+                 build_read_file(&file, real) == 0;
 
-    return python_is_source(path) && realpath(path, real) != NULL && python_is_source(real) &&
-           build_read_file(out, real) == 0;
+    if (found && python_is_utf16(mk_buf_bytes(&file))) {
+        complain(STATUS_DONE, PYTHON_UTF16, name);
+        found = false;
+    }
+    if (found) {
+        struct mk_str text = mk_buf_str(&file);
+
+        mk_str_skip(&text, PYTHON_BOM);
+        mk_buf_put(out, text.p, text.n);
+        if (strstr(mk_buf_text(&file), "    print(") != NULL)
+            b->prints = mk_arena_printf(&b->arena, "%s", name);
+    }
+    mk_buf_done(&file);
+    return found;
 }
 
 /* The guest runs the author's code, which may be a stranger's. So it gets only Python sources
@@ -122,7 +167,7 @@ static bool python_serve_project(struct build *b, struct mk_buf *out, const char
         return false;
     if (name[strlen(name) - 1] == '/')
         return S_ISDIR(st.st_mode);
-    return S_ISREG(st.st_mode) && python_read_source(out, path);
+    return S_ISREG(st.st_mode) && python_read_source(b, out, name);
 }
 
 static bool python_serve(void *arg, struct mk_buf *out, struct mk_str name)
