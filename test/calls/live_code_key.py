@@ -128,6 +128,8 @@ def mistakes(bed):
     assert 'has the type "tally"' in does('organism', by_hand('author/x.toml', 'x', bed.code, 'poll'), status=2)
     assert '64 hex digits' in does('organism', by_hand('author/x.toml', 'x', 'tally.wasm', 'poll'), status=2)
     assert '`code` is reserved' in module('bad/own.wasm', content='Settings{code:u8}', defaults='')
+    module('bad/needy.wasm', content='Settings{days:u8}', defaults='')
+    assert 'no default for its parameter days; name' in does('up', 'bad/needy.wasm', '--dir', 'bad/run', status=2)
     assert 'wasm' in does('up', 'author/tally.wasm', '--dir', 'bad/run', status=2, env=NO_ENGINE).lower()
     # Anybody can compute a neutral form's check, so it is made here for bytes that the text does not give.
     text = Path('tally.toml').read_text()

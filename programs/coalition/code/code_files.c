@@ -160,8 +160,11 @@ static int files_explain(struct code_search *s, const struct code_places *at,
             reterr, MK_ENOTFOUND,
             "no file has the hash %s%s; name the module with --program NAME" CODE_EXTENSION,
             MK_HEX(s->hash), other);
-    return mk_fault(reterr, MK_ENOTFOUND, "no file has the hash %s%s; put the module beside %s",
-                    MK_HEX(s->hash), other, home);
+    return mk_fault(reterr, MK_ENOTFOUND, "no file has the hash %s%s; put the module beside %s%s",
+                    MK_HEX(s->hash), other, home,
+                    s->other.text[0] != '\0' && at->node_file == NULL
+                        ? ", or compose that again if you have rebuilt a module that has never run"
+                        : "");
 }
 
 int code_find(struct mk_buf *out, const struct code_places *at, const struct mk_id *hash,

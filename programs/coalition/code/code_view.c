@@ -10,7 +10,10 @@
 #include <coalition/changes.h>
 #include <mosaik/text.h>
 
+#include <stdlib.h>
 #include <string.h>
+
+#define VIEW_LACKS_KEY "[content] has no "
 
 struct view_limit {
     struct view_limit *next;
@@ -212,13 +215,37 @@ bool code_is_named_in(const char *path)
     return names;
 }
 
+/* The parser's own message would name a line of a file that the user has never seen. */
+static void view_need_defaults(const char *path)
+{
+    struct coa_organism_file f;
+    struct mk_fault why = {{0}};
+    struct mk_buf text = {0};
+    const char *lacks;
+
+    code_put_given(&text, NULL);
+    (void)coa_organism_file_read(&f, path, mk_buf_bytes(&text), disk_loader(), &why);
+    coa_organism_file_done(&f);
+    mk_buf_done(&text);
+    lacks = strstr(why.text, VIEW_LACKS_KEY);
+    if (lacks == NULL)
+        return;
+    lacks += strlen(VIEW_LACKS_KEY);
+    exit(complain(STATUS_USAGE,
+                  "%s has no default for its parameter %.*s; name an organism's file that sets it, "
+                  "as in `example.toml --program %s`",
+                  path, (int)strcspn(lacks, ";"), lacks, path));
+}
+
 const char *code_given_file(const char *path)
 {
     const bool is_module = view_module != NULL && code_is_module_path(path);
     struct mk_buf text = {0};
 
-    if (is_module)
+    if (is_module) {
+        view_need_defaults(path);
         code_put_given(&text, NULL);
+    }
     if (is_module || (view_module != NULL && code_read_file(&text, path, NULL) == 0 &&
                       !view_names_module(path, mk_buf_bytes(&text)) && code_set_given(&text)))
         path = coa_overlay_add(path, mk_buf_bytes(&text));
