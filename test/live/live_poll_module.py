@@ -68,6 +68,13 @@ def hosting():
     assert re.search(r'trust *= "majority"', Path(AUTHOR, 'poll.toml').read_text(encoding='utf-8'))
     does(AUTHOR, 'compose', 'coalition', 'harbour', 'poll.toml', *committee, '-o', 'harbour.json')
     start = 'host', 'start', 'harbour.json', '--dir', 'node', '--no-systemd'
+    # The author forgets the interpreter at first, and supplies it while its node is waiting.
+    os.rename(f'{AUTHOR}/code', 'forgotten')
+    said = does(AUTHOR, *start, '--program', 'poll.wasm')
+    assert re.search('poll: waits for the interpreter .* folder `code`.* south is', said), said
+    said = run('committee', f'{AUTHOR}/node', '--component', 'poll', '--timeout', 1)
+    assert 'does not run its WebAssembly module' in said.err, said
+    os.rename('forgotten', f'{AUTHOR}/code')
     does(AUTHOR, *start, '--program', 'poll.wasm')
     for owner in OTHERS:
         shutil.copy(Path(AUTHOR, 'harbour.json'), owner)
@@ -100,6 +107,9 @@ def upgrading():
     until(lambda: len(facts('east', 'host', 'agree', 'node', '--list')['proposals'][0]['agreed']) == 2, "south's consent")
     shown = does('east', 'host', 'agree', 'node', proposal, *WAIT)
     assert 'revision 1 is in force' in shown, shown
+    until(lambda: len(facts('west', 'host', 'agree', 'node', '--list')['proposals'][0]['agreed']) == 3, 'the quorum')
+    assert 'HASH --refuse`' in (said := run('host', 'agree', 'west/node', '--refuse')).err, said
+    assert 'has already agreed' in (shown := does('west', 'host', 'agree', 'node', proposal, '--refuse')), shown
     does(AUTHOR, 'handshake', 'node', '--program', 'poll.wasm', '-o', 'site')
     does(AUTHOR, 'call', 'site', 'poll', 'vote', '{"option": "tea"}', '--key', 'operator.key', *WAIT)
     assert votes('south') == 3

@@ -13,6 +13,7 @@
 #include <coalition/service.h>
 #include <internal/bond_hosts.h>
 #include <internal/calls.h>
+#include <internal/code_status.h>
 #include <internal/libc.h>
 #include <mosaik/distance.h>
 #include <mosaik/http_guard.h>
@@ -331,6 +332,18 @@ static bool agent_may_run_here(struct agent *a)
     return true;
 }
 
+static bool agent_lacks_code(const struct mk_status_answer *answer)
+{
+    json_t *node = json_loadb((const char *)answer->json.p, answer->json.n, 0, NULL);
+    const json_t *all = json_object_get(node, "wasm");
+    bool lacks = false;
+
+    for (size_t i = 0; i < json_array_size(all); i++)
+        lacks |= mk_code_problem_of(json_array_get(all, i)) != NULL;
+    json_decref(node);
+    return lacks;
+}
+
 const char *agent_silence_advice(struct agent *a)
 {
     return agent_silence_advice_within(a, PEERS_ASK_MS);
@@ -340,7 +353,7 @@ const char *agent_silence_advice_within(struct agent *a, uint32_t timeout_ms)
 {
     size_t n = a->file.peers.n;
     struct mk_status_answer *v = mk_arena_take(&a->arena, (n + 1) * sizeof *v);
-    bool answered = false;
+    bool answered = false, lacks_code = false;
 
     if (a->society_advice != NULL)
         return a->society_advice;
@@ -350,8 +363,12 @@ const char *agent_silence_advice_within(struct agent *a, uint32_t timeout_ms)
         mk_node_ask_all(a->net, v, n, timeout_ms);
     for (size_t i = 0; i < n; i++) {
         answered |= v[i].status == 0;
+        lacks_code |= v[i].status == 0 && agent_lacks_code(&v[i]);
         mk_buf_done(&v[i].json);
     }
+    if (lacks_code)
+        return "a host answers, but does not run its WebAssembly module; `coalition status` says "
+               "why";
     if (answered)
         return "the file's `peers` answer, but led to no member of this deployment; compare "
                "the file with theirs, using `coalition diff`";

@@ -10,7 +10,8 @@
 
 #include <string.h>
 
-#define FETCH_TELL_MS 2000u /* between two lines of a command */
+#define FETCH_TELL_MS 2000u         /* between two lines of a command */
+#define FETCH_LOOK_NS 2000000000ull /* between two searches of this machine */
 
 struct fetching {
     struct code_fetch *x;
@@ -20,12 +21,19 @@ struct fetching {
     uint32_t timeout_ms;
     bool has_module;
     struct mk_timer next; /* so that no callback comes from inside code_fetch_start() */
+    struct mk_timer look;
     struct mk_arena arena;
 };
 
 static const char *fetch_noun(const struct fetching *f)
 {
     return f->has_module ? "interpreter" : "module";
+}
+
+/* Whoever was sent only the module does not know that there is a second file. */
+static const char *fetch_origin(const struct fetching *f)
+{
+    return f->has_module ? ", which is in the folder `code` beside the author's module" : "";
 }
 
 static void fetch_stop(struct code_fetch *x)
@@ -37,6 +45,7 @@ static void fetch_stop(struct code_fetch *x)
     x->impl = NULL;
     mk_code_fetch_cancel(&f->file);
     mk_timer_stop(&f->next);
+    mk_timer_stop(&f->look);
     mk_arena_done(&f->arena);
     mk_free(f);
 }
@@ -74,6 +83,7 @@ static void fetch_take(struct fetching *f, struct mk_bytes file)
         rv == 0 && !f->has_module ? m->interpreter_id : (struct mk_file_id){0};
 
     wasm_module_release(m);
+    mk_timer_stop(&f->look);
     if (rv != 0)
         mk_fault(&why, rv, "the %s %.16s is not valid: %s", fetch_noun(f), MK_HEX(&f->file.hash),
                  cause.text);
@@ -99,8 +109,8 @@ static void fetch_on_file(struct mk_code_fetch *file, int status, struct mk_byte
         fetch_take(f, bytes);
         return;
     }
-    mk_fault(&why, status, "no host sent the %s %.16s: %s", fetch_noun(f), MK_HEX(&file->hash),
-             cause->text);
+    mk_fault(&why, status, "no host sent the %s %.16s%s: %s", fetch_noun(f), MK_HEX(&file->hash),
+             fetch_origin(f), cause->text);
     fetch_end(f, status, &why);
 }
 
@@ -114,6 +124,28 @@ static bool fetch_find(struct fetching *f, struct mk_buf *out)
     return mk_id_eq(&hash, &f->file.hash);
 }
 
+static void fetch_look_later(struct fetching *f)
+{
+    struct mk_env *loop = mk_code_sources_loop(&f->from);
+
+    mk_timer_start(loop, &f->look, mk_now(loop) + FETCH_LOOK_NS);
+}
+
+/* If no host has the file, a fetch without a timeout ends only when the owner supplies it. */
+static void fetch_look_again(struct mk_timer *t)
+{
+    struct fetching *f = mk_container_of(t, struct fetching, look);
+    struct mk_buf here = {0};
+
+    if (f->file.size == 0 && fetch_find(f, &here)) {
+        mk_code_fetch_cancel(&f->file);
+        fetch_take(f, mk_buf_bytes(&here));
+    } else {
+        fetch_look_later(f);
+    }
+    mk_buf_done(&here);
+}
+
 static void fetch_begin_file(struct mk_timer *t)
 {
     struct fetching *f = mk_container_of(t, struct fetching, next);
@@ -124,6 +156,8 @@ static void fetch_begin_file(struct mk_timer *t)
     else if (mk_code_fetch(&f->file, &f->from, f->timeout_ms) != 0)
         fetch_on_file(&f->file, MK_ETIMEDOUT, (struct mk_bytes){0},
                       &(struct mk_fault){"there is no other host to ask"});
+    else if (f->timeout_ms == 0)
+        fetch_look_later(f);
     mk_buf_done(&here);
 }
 
@@ -142,6 +176,7 @@ void code_fetch_start(struct code_fetch *x, uint32_t timeout_ms)
     f->timeout_ms = timeout_ms;
     f->file = (struct mk_code_fetch){fetch_on_file, x->hash, WASM_FILE_MAX};
     f->next.cb = fetch_begin_file;
+    f->look.cb = fetch_look_again;
     fetch_soon(f);
 }
 
@@ -160,6 +195,8 @@ struct mk_fault code_fetch_progress(const struct code_fetch *x)
     if (f->file.size > 0)
         mk_buf_printf(&text, ": %llu of %llu KiB", (unsigned long long)f->file.done >> 10,
                       (unsigned long long)f->file.size >> 10);
+    else
+        mk_buf_put_str(&text, fetch_origin(f));
     for (size_t i = 0; (report = mk_code_fetch_report(&f->file, &peer, i)) != NULL; i++) {
         const struct coa_contact *c = coa_contacts_find(f->names, &peer);
 

@@ -294,7 +294,9 @@ static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
     if (a->refuse)
         agree_say(a, too_late ? "You withdraw, and your node signs nothing more for it. A quorum "
                                 "had agreed, so what it has signed may still take effect."
-                              : "You refuse. A quorum of the other owners can still carry it.");
+                     : io->missing == 0
+                         ? "You refuse, but a quorum of the other owners has already agreed."
+                         : "You refuse. A quorum of the other owners can still carry it.");
     else if (io->missing > 0)
         agree_say(
             a, mk_arena_printf(&a->arena,
@@ -393,6 +395,12 @@ static int agree_ask_each(struct agreeing *a)
     return status;
 }
 
+static const char *agree_hash_advice(struct agreeing *a)
+{
+    return mk_arena_printf(&a->arena, "give the whole hash, as in `coalition host agree %s HASH%s`",
+                           target_fill("@", a->owner.dir), a->refuse ? " --refuse" : "");
+}
+
 static int agree_run(struct agreeing *a)
 {
     struct mk_proposal_view *backed = NULL;
@@ -414,12 +422,11 @@ static int agree_run(struct agreeing *a)
     if (!a->yes && !a->words.json && mk_os_is_interactive())
         return agree_ask_each(a);
     agree_list(a);
-    return complain(
-        STATUS_USAGE, "nothing was stored: %s; %s",
-        !a->yes         ? "there is no terminal to ask on"
-        : n_backed == 0 ? "--yes never decides on a stranger's proposal"
-                        : "--yes does not choose among several proposals",
-        target_fill("give the whole hash, as in `coalition host agree @ HASH`", a->owner.dir));
+    return complain(STATUS_USAGE, "nothing was stored: %s; %s",
+                    !a->yes         ? "there is no terminal to ask on"
+                    : n_backed == 0 ? "--yes never decides on a stranger's proposal"
+                                    : "--yes does not choose among several proposals",
+                    agree_hash_advice(a));
 }
 
 /* A release that was copied by hand has no proposal, so its module is named by its own hash. */
@@ -448,9 +455,7 @@ static int agree_to_missed(struct agreeing *a, bool *ret_done)
     if (status != 0 || a->missed.n == 0 || a->missed.decided || a->list || a->refuse ||
         (!a->yes && !a->words.json && mk_os_is_interactive()))
         return status;
-    return complain(
-        STATUS_USAGE, "nothing was stored: %s",
-        target_fill("give the whole hash, as in `coalition host agree @ HASH`", a->owner.dir));
+    return complain(STATUS_USAGE, "nothing was stored: %s", agree_hash_advice(a));
 }
 
 static void agree_parse(struct agreeing *a, int argc, char **argv)

@@ -410,3 +410,31 @@ int host_consent_to_waiting(const struct host_consent *c, bool *ret_done, const 
     present_done(&p);
     return consent_end(&x, *ret_done ? status : 0); /* the proposals still need an answer */
 }
+
+/* --- a module that is supplied later ---------------------------------------------------------- */
+
+/* The module is kept even without its interpreter, which another host may have. */
+static int consent_keep_given(const char *config, const char *source, const struct mk_id *hash,
+                              struct mk_fault *reterr)
+{
+    const struct code_places at = {config, source};
+    struct mk_buf bytes = {0};
+    int rv = code_copy(config, &at, hash, reterr);
+
+    if (rv == MK_ENOTFOUND && code_find(&bytes, &at, hash, reterr) == 0)
+        rv = code_keep(config, mk_buf_bytes(&bytes), reterr);
+    mk_buf_done(&bytes);
+    return rv;
+}
+
+int host_code_keep_given(const char *config, const char *source)
+{
+    struct mk_fault why = {{0}};
+    struct mk_arena a = {0};
+    const struct coa_service *given = code_given_service();
+    const int rv =
+        given != NULL ? consent_keep_given(config, source, code_chain_of(given, &a).v, &why) : 0;
+
+    mk_arena_done(&a);
+    return complain_of(rv, &why);
+}

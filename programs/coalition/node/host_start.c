@@ -264,6 +264,8 @@ static int start_configure(struct start *s)
     s->setup.shown = s->host.shown;
     if (s->setup.file != NULL)
         status = host_set_up(&s->digests, &s->setup, &s->arena);
+    if (status == 0 && path_exists(s->config))
+        status = host_code_keep_given(s->config, s->setup.file);
     if (status == 0)
         status = host_unmark_key(s->host.dir);
     return status == 0 && project_was_named() ? project_update_node_file(s->config) : status;

@@ -118,8 +118,9 @@ static void gate_fetch_missing(struct gate *g, struct mk_ids chain, const struct
     }
     g->module = chain.v[i];
     gate_wait(g, MK_CODE_FETCHING, mk_arena_printf(a, "%s; it asks the other hosts", why.text));
-    g->fetch = (struct code_fetch){hosted_code_sources(&g->code, mk_node_network(g->of->o.node), a),
-                                   g->module, .find = gate_find, .cb = gate_on_fetched};
+    g->fetch =
+        (struct code_fetch){hosted_code_sources(&g->code, mk_node_network(g->of->o.node), a),
+                            g->module, g->code.hosts, .find = gate_find, .cb = gate_on_fetched};
     code_fetch_start(&g->fetch, 0);
 }
 

@@ -16,7 +16,8 @@ static const struct {
                                 true}},
     [MK_CODE_FETCHING] = {"fetching",
                           {"lacks the code, and is fetching it",
-                           "start a host that has the module, or copy it into the node's `code`"}},
+                           "start a host that has it, or give it with `coalition host start NODE "
+                           "--program MODULE`"}},
     [MK_CODE_NEEDS_ENGINE] = {"needs engine",
                               {"lacks the WebAssembly engine",
                                "install it as the node's log says, and restart the node", true}},
