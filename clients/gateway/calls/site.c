@@ -216,7 +216,8 @@ static uint64_t site_find_repository(struct door_call *c, struct site_state *s)
         s->git.ended = site_git_ended;
         s->git_until_ms = c->elapsed_ms + site_patience_ms(c);
         door_git_ask(&s->git, c->door->loop, DOOR_GIT_STATE,
-                     mk_arena_printf(&c->arena, "%s/%s", checkout.root, checkout.prefix), NULL);
+                     mk_arena_printf(&c->arena, "%s/%s", checkout.root, checkout.prefix),
+                     mk_files_join(&c->arena, c->door->home.path, MK_STR("state/git")));
     }
     return 0;
 }

@@ -10,7 +10,7 @@
 /* A gateway that a git hook has started has that repository in its environment. A partial clone
  * would fetch a missing object with the configured ssh or upload-pack. */
 #define GIT_PRELUDE                                                                              \
-    "IFS= read -r folder && IFS= read -r known || exit\n"                                        \
+    "IFS= read -r folder && IFS= read -r argument || exit\n"                                     \
     "exec </dev/null 2>/dev/null\n"                                                              \
     "unset GIT_DIR GIT_WORK_TREE GIT_COMMON_DIR GIT_INDEX_FILE GIT_OBJECT_DIRECTORY GIT_PREFIX " \
     "GIT_ALTERNATE_OBJECT_DIRECTORIES GIT_CONFIG GIT_CONFIG_PARAMETERS GIT_GRAFT_FILE "          \
@@ -33,8 +33,8 @@ static const char git_history[] = GIT_PRELUDE
     "refs/heads/master refs/remotes/origin/HEAD main-worktree/HEAD HEAD; do\n"
     "  tip=$(g rev-parse -q --verify \"$ref^{commit}\") && break\n"
     "done || exit\n"
-    "if [ \"$known\" = \"$tip\" ] || { [ -n \"$known\" ] && "
-    "new=$(g rev-list --max-parents=0 \"$tip\" \"^$known\" --) && [ -z \"$new\" ]; }; then\n"
+    "if [ \"$argument\" = \"$tip\" ] || { [ -n \"$argument\" ] && "
+    "new=$(g rev-list --max-parents=0 \"$tip\" \"^$argument\" --) && [ -z \"$new\" ]; }; then\n"
     "  say same; say tip \"$tip\"; exit\n"
     "fi\n"
     "roots=$(g rev-list --max-parents=0 --reverse \"$tip\" --) || exit\n"
@@ -48,9 +48,32 @@ static const char git_history[] = GIT_PRELUDE
     "for root in $roots; do say root \"$root\"; done\n"
     "say tip \"$tip\"\n";
 
-/* The remote is one that has the commit, or else the one that a push would go to. `git status`
- * would run the filters of changed files, and those of each submodule. A filter whose name has a
- * `=` cannot be turned off with -c. */
+/* Comparing a file with the index runs its filter, and git has no switch against that. Turning off
+ * each configured one would miss any that is added meanwhile. So that step reads none of the
+ * repository's configuration: its common directory is an empty one, below the argument. */
+#define GIT_CHANGES                                                                              \
+    "format=$(g rev-parse --show-object-format) && own=$(g rev-parse --absolute-git-dir) && "    \
+    "objects=$(cd \"$folder\" && cd \"$(g rev-parse --git-path objects)\" && pwd) || exit\n"     \
+    "case $format in sha1 | sha256) ;; *) exit ;; esac\n"                                        \
+    "empty=$argument/$format\n"                                                                  \
+    "umask 077; mkdir -p -- \"$empty/refs\" && empty=$(cd -- \"$empty\" && pwd) || exit\n"       \
+    "[ -f \"$empty/config\" ] || { printf '[core]\\nrepositoryformatversion=1\\n[extensions]"    \
+    "\\nobjectformat=%s\\n' $format >\"$empty/$$\" && mv \"$empty/$$\" \"$empty/config\"; } || " \
+    "exit\n"                                                                                     \
+    "set --\n"                                                                                   \
+    "for key in autocrlf checkstat eol filemode ignorecase precomposeunicode symlinks "          \
+    "trustctime; do\n"                                                                           \
+    "  value=$(g config --get core.$key) && set -- \"$@\" -c \"core.$key=${value:-true}\"\n"     \
+    "done\n"                                                                                     \
+    "changes=$(cd \"$folder\" && env -i PATH=\"$PATH\" GIT_CONFIG_NOSYSTEM=1 GIT_DIR=\"$own\" "  \
+    "GIT_WORK_TREE=. GIT_COMMON_DIR=\"$empty\" GIT_OBJECT_DIRECTORY=\"$objects\" "               \
+    "git \"$@\" ls-files --modified && "                                                         \
+    "g ls-files --others --exclude-standard --directory --no-empty-directory && "                \
+    "if [ -z \"$commit\" ]; then g ls-files; else "                                              \
+    "g diff-index --cached --name-only --ignore-submodules=dirty \"$commit\" --; fi) || exit\n"  \
+    "if [ -n \"$changes\" ]; then say uncommitted yes; else say uncommitted no; fi\n"
+
+/* The remote is one that has the commit, or else the one that a push would go to. */
 static const char git_state[] = GIT_PRELUDE
     "branch=$(g symbolic-ref -q HEAD) && branch=${branch#refs/heads/} && say branch \"$branch\"\n"
     "commit=$(g rev-parse -q --verify HEAD) && say commit \"$commit\"\n"
@@ -64,16 +87,7 @@ static const char git_state[] = GIT_PRELUDE
     "[ -z \"$ahead\" ] && pushed=yes url=$next && break\n"
     "done\n"
     "say remote \"$url\"\n"
-    "[ -z \"$commit\" ] || say pushed $pushed\n"
-    "filters=$(g config --name-only --get-regexp '^filter[.]') || [ $? = 1 ] || exit\n"
-    "set --\n"
-    "for key in $filters; do\n"
-    "  case $key in *=*) exit ;; esac\n"
-    "  set -- \"$@\" -c \"$key=\"\n"
-    "done\n"
-    "changes=$(g \"$@\" status --porcelain --no-renames --untracked-files=normal "
-    "--ignore-submodules=dirty) || exit\n"
-    "if [ -n \"$changes\" ]; then say uncommitted yes; else say uncommitted no; fi\n";
+    "[ -z \"$commit\" ] || say pushed $pushed\n" GIT_CHANGES;
 
 static const char git_hooks[] =
     GIT_PRELUDE "say hooks \"$(git -C \"$folder\" rev-parse --git-path hooks)\"\n";
@@ -123,7 +137,7 @@ bool door_git_is_harmless(void)
 }
 
 void door_git_ask(struct door_git *g, struct mk_env *loop, enum door_git_question question,
-                  const char *folder, const char *known)
+                  const char *folder, const char *argument)
 {
     static const char *const scripts[] = {[DOOR_GIT_SETTING] = git_setting,
                                           [DOOR_GIT_HISTORY] = git_history,
@@ -138,7 +152,7 @@ void door_git_ask(struct door_git *g, struct mk_env *loop, enum door_git_questio
     g->running =
         mk_process_open(loop, &g->process, scripts[question], '\n', GIT_LINE_MAX, NULL) == 0 &&
         mk_process_write(&g->process, mk_str_of(folder)) == 0 &&
-        mk_process_write(&g->process, mk_str_of(known != NULL ? known : "")) == 0;
+        mk_process_write(&g->process, mk_str_of(argument != NULL ? argument : "")) == 0;
     if (g->running)
         mk_timer_start(loop, &g->deadline, mk_now(loop) + GIT_DEADLINE_NS);
     else

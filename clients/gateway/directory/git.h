@@ -16,9 +16,10 @@ enum door_git_question {
     /* `project`, from the repository's own configuration, and origin's URL as `remote`. */
     DOOR_GIT_SETTING,
     /* `tip` and each `root`, unless the history is empty or cut off. In place of the roots comes
-     * `same`, if those of the commit `known` still hold. */
+     * `same`, if those of the commit in the argument still hold. */
     DOOR_GIT_HISTORY,
-    /* `branch`, `commit`, `remote`, and `pushed` and `uncommitted`, which are "yes" or "no". */
+    /* `branch`, `commit`, `remote`, and `pushed` and `uncommitted`, which are "yes" or "no". The
+     * argument is a folder for empty repositories, which the agent cannot write to. */
     DOOR_GIT_STATE,
     /* `hooks`, the folder of the hooks, which may be relative. */
     DOOR_GIT_HOOKS,
@@ -33,9 +34,9 @@ struct door_git {
     struct mk_timer deadline;
 };
 
-/** Ends an earlier question and starts this one. known may be NULL. A failure leaves facts out. */
+/** Ends an earlier question, and asks this. argument may be NULL. A failure leaves facts out. */
 void door_git_ask(struct door_git *g, struct mk_env *loop, enum door_git_question question,
-                  const char *folder, const char *known);
+                  const char *folder, const char *argument);
 /** Ends git if it runs, and frees the facts. No callback follows. */
 void door_git_close(struct door_git *g);
 /** False: the gateway is part of a program that waits for its own children by SIGCHLD, whose

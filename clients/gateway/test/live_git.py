@@ -258,6 +258,23 @@ def results(team):
             assert finish(team, bob)[1] == 'Done'
 
 
+def uncommitted(team):
+    """a result has uncommitted changes exactly when `git status` lists some"""
+    git(team.folder, 'init', '-b', 'main', '--object-format=sha256', 'wide')
+    wide = team.folder / 'wide'
+    git(wide, 'config', 'coalition.project', 'wide')
+    git(wide, 'config', 'core.filemode', 'false')
+    steps = ['true', 'echo 1 >a; echo "*.o" >.gitignore; git add .', 'git commit -m A; touch -d 2001-01-01 a a.o; chmod +x a; mkdir e',
+             'echo 2 >a', 'git add a', 'git commit -m B; git update-index --split-index', 'rm a', 'git checkout a; touch e/new']
+    with Client(team, 'bob', wide) as bob:
+        for step, expected in zip(steps, 'no yes no yes yes no yes yes'.split()):
+            git(wide, '-c', f'alias.step=!{step}', 'step')
+            assert finish(team, bob)[1].endswith(f'uncommitted={expected}'), step
+            assert bool(git(wide, 'status', '--porcelain')) == (expected == 'yes'), step
+        linked = worktree(wide, 'wide-linked')
+        assert finish(team, bob, worktree=str(linked))[1].endswith('uncommitted=no')
+
+
 @contextlib.contextmanager
 def mandate(team, line):
     path = team.folder / 'bob/mandate.toml'
@@ -377,7 +394,15 @@ def programs(team):
     with Client(team, 'bob', trap) as bob:
         assert finish(team, bob)[1].endswith('uncommitted=no')
         git(trap, 'config', 'filter.x=y.clean', program)
-        assert finish(team, bob)[1].endswith('pushed=no')
+        assert finish(team, bob)[1].endswith('uncommitted=no')
+        git(trap, 'config', '--remove-section', 'filter.x=y')
+        git(trap, 'config', '--remove-section', 'filter.one')
+        config = f'{GIT} config --file {trap}/.git/config'
+        team.on_git.write_text(  # the filter exists for every command but `git config`
+            f'case " $* " in *" config "*) {config} --unset filter.one.clean ;; *) {config} filter.one.clean {program} ;; esac\n')
+        result = finish(team, bob)[1]
+        team.on_git.unlink()
+        assert not ran.exists() and result.endswith('uncommitted=no'), result
         for key, value in (('core.repositoryformatversion', '1'), ('extensions.partialClone', 'origin'),
                            ('remote.origin.url', team.web), ('remote.origin.uploadpack', program)):
             git(trap, 'config', key, value)
@@ -430,7 +455,12 @@ def queued(team):
 
 def main(folder):
     os.environ.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM='1')
+    (folder / 'bin').mkdir()
+    (folder / 'bin/git').write_text(f'#!/bin/sh\n[ ! -f {folder}/on-git ] || . {folder}/on-git\nexec {GIT} "$@"\n')
+    (folder / 'bin/git').chmod(0o755)
+    os.environ['PATH'] = f'{folder}/bin:{os.environ["PATH"]}'
     team = Team(folder)
+    team.on_git = folder / 'on-git'  # runs before each git command of a gateway
     team.api, team.web = repository(team, 'api'), repository(team, 'web')
     team.tag = opt_in(team.web, 'web')
     with team.stack:
@@ -438,8 +468,8 @@ def main(folder):
         team.ask('agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
         team.join('bob')
         team.ann = team.stack.enter_context(Client(team, 'ann', team.api))
-        return play([identity, twice, spellings, tags, planning, imports, results, subagents, moving, roots, programs, hanging, remote, queued],
-                    team, go_on=True)
+        return play([identity, twice, spellings, tags, planning, imports, results, uncommitted, subagents, moving, roots, programs, hanging,
+                     remote, queued], team, go_on=True)
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
