@@ -145,7 +145,7 @@ def holder(_, ann, bob):
     task = post(ann, 'Reviewed by Bob', reviewer='bob')
     ann.tool('take_task', task=task)
     ann.tool('finish_task', task=task, result='Done')
-    assert [(row['news'], row['no_deadline']) for row in news(bob)] == [('submitted', True)]
+    assert [(row['news'], row['no_deadline'], row['untrusted']['result']) for row in news(bob)] == [('submitted', True, 'Done')]
     assert bob.tool('review_task', task=task, verdict='accept')['state'] == 'done'
     news(ann)
     bob.tool('update_task', task=task, note='It broke the build')

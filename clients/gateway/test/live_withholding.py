@@ -181,6 +181,7 @@ def brief(team):
         assert 'You have news' in waiting.result()['next']
         assert 'None became ready' in full.fails('not_found', 'take_task', wait_s=1)['next']
         assert bob.tool('wait')['items'][0]['untrusted'] == 'Hello'
+        assert 'none is ready for you' in bob.fails('not_found', 'take_task')['what']
         waiting = pool.submit(bob.tool, 'take_task', wait_s=50)
         assert post(ann, 'For Bob', assignee='bob') == waiting.result()['task']
 

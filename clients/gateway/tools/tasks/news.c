@@ -5,7 +5,9 @@
 #include "gateway/calls/names.h"
 #include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
+#include "gateway/tools/table.h"
 #include "gateway/tools/tasks/hints.h"
+#include "gateway/tools/workspace.h"
 #include "gateway/tools/tasks/withheld.h"
 
 #include <internal/libc.h>
@@ -22,6 +24,7 @@ struct event {
     const struct board_card *card;
     const struct board_record *record; /* of an edit, a note or a verdict */
     bool resumed;                      /* the task is no longer withheld */
+    const struct board_record *result; /* that awaits the worker's review */
 };
 
 struct news {
@@ -223,6 +226,18 @@ static const struct board_record *news_verdict(struct news *n, const struct even
     return NULL;
 }
 
+/* So that a model can review a short result without another call. A count needs none. */
+static const struct board_record *news_result(const struct news *n, const struct event *e,
+                                              const struct board_detail *detail)
+{
+    const struct door_call *c = n->view->call;
+
+    if (e->kind == NULL || strcmp(e->kind, "submitted") != 0 || c->tool != &door_wait || c->raw ||
+        detail->result == 0)
+        return NULL;
+    return door_task_record(n->view, &e->card->id, detail->result - 1);
+}
+
 static void news_gather(struct news *n, const struct board_card *card)
 {
     const struct board_detail detail = board_copy_detail(&n->view->copy, &card->id);
@@ -232,6 +247,7 @@ static void news_gather(struct news *n, const struct board_card *card)
         struct event e = {card->seq, card->posted, news_of_card(n, card, &detail), card};
 
         e.record = news_verdict(n, &e, &detail);
+        e.result = news_result(n, &e, &detail);
         news_add(n, &e);
     }
     news_gather_records(n, card, &detail);
@@ -321,6 +337,13 @@ static json_t *news_row(const struct door_board *v, const struct event *e)
     if (r != NULL && r->kind.tag != board_kind_Edited && r->text.n > 0)
         json_object_set_new(json_object_get(row, "untrusted"), "note",
                             door_task_excerpt(v, e->card, r->text, NOTE_SHOWN));
+    if (e->result != NULL) {
+        json_object_set_new(row, "result_attachments",
+                            door_attachments_shown((struct mk_ids){e->result->attachments.v,
+                                                                   e->result->attachments.n}));
+        json_object_set_new(json_object_get(row, "untrusted"), "result",
+                            door_task_excerpt(v, e->card, e->result->text, NOTE_SHOWN));
+    }
     if (r != NULL && r->kind.tag == board_kind_Edited) {
         json_object_set_new(row, "changed", door_task_changed(r->kind.u.edited.changed));
         if ((r->kind.u.edited.changed & BOARD_SET_TEXT) != 0 &&
@@ -352,7 +375,8 @@ static void news_tell(struct news *n, json_t *rows, size_t limit)
         if (i >= limit && events[i].resumed) /* one edit may resume thousands */
             continue;
         row = news_row(n->view, &events[i]);
-        note_bytes += web_get_str(json_object_get(row, "untrusted"), "note").n;
+        note_bytes += web_get_str(json_object_get(row, "untrusted"), "note").n +
+                      web_get_str(json_object_get(row, "untrusted"), "result").n;
         json_array_append_new(rows, row);
     }
 }

@@ -163,13 +163,17 @@ static const char *tasks_advice_for_none(struct door_call *c, const struct board
                "path as `worktree`. With wait_s this call waits for one of yours.";
     return door_take_wait_ms(c) > 0
                ? "None became ready in that time. Call again, or call coalition_wait."
-               : "With wait_s this call waits for one.";
+               : "No task is ready for you now. With wait_s this call waits for one.";
 }
 
 void door_take_fail_none(struct door_call *c, const struct board_counts *n)
 {
+    /* `tasks` calls blocked and held tasks open too, but released programs look for these words. */
+    const char *none =
+        c->request != NULL && c->request->brief ? "none is ready for you" : "none is open";
+
     door_fail(
-        c, "not_found", "task: none is open%s; %u %s blocked%s, %u held, %u in review%s%s%s",
+        c, "not_found", "task: %s%s; %u %s blocked%s, %u held, %u in review%s%s%s", none,
         web_has(c->arguments, "tags") ? " with one of these tags" : "", n->blocked,
         n->blocked == 1 ? "is" : "are",
         n->withheld > 0
