@@ -83,8 +83,7 @@ static void adopt_enter(struct board_machine *b, struct mk_apply *a, struct boar
                         const struct board_archived *r, struct mk_bytes bytes)
 {
     const struct mk_id *id = &r->card.id;
-    const bool known =
-        board_find(b, id) != NULL || board_is_archived(b, mk_apply_surfaces(a), NULL, id);
+    const bool known = board_is_known(b, a, id);
 
     board_filing_add(filing, a, r, bytes, mk_max(r->card.name_bytes, board_name_bytes(b, a, id)),
                      known ? board_standing_Replaced : board_standing_Stated);

@@ -83,6 +83,9 @@ struct board_key_changes board_key_changes_of(const struct mk_surfaces *s, struc
 /** Gets the place of a task's certified record. ret may be NULL. */
 bool board_is_archived(const struct board_machine *b, const struct mk_surfaces *s,
                        struct board_place *ret, const struct mk_id *task);
+/** Is the task on the board, or has it a certified record? */
+bool board_is_known(const struct board_machine *b, const struct mk_apply *a,
+                    const struct mk_id *task);
 /** The refusal for a task that is not on the board. Returns MK_EREFUSED. */
 int board_explain_absence(const struct board_machine *b, const struct mk_surfaces *s,
                           const struct mk_id *task, struct mk_fault *reterr);

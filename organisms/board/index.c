@@ -99,6 +99,12 @@ bool board_is_archived(const struct board_machine *b, const struct mk_surfaces *
     return found;
 }
 
+bool board_is_known(const struct board_machine *b, const struct mk_apply *a,
+                    const struct mk_id *task)
+{
+    return board_find(b, task) != NULL || board_is_archived(b, mk_apply_surfaces(a), NULL, task);
+}
+
 int board_explain_absence(const struct board_machine *b, const struct mk_surfaces *s,
                           const struct mk_id *task, struct mk_fault *reterr)
 {

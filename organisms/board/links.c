@@ -115,25 +115,19 @@ bool board_links_close_cycle(const struct board_machine *b, struct mk_apply *a,
                                   NULL) != 0;
 }
 
-static bool links_exists(const struct board_machine *b, const struct mk_apply *a,
-                         const struct mk_id *task)
-{
-    return board_find(b, task) != NULL || board_is_archived(b, mk_apply_surfaces(a), NULL, task);
-}
-
 int board_links_check(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                       const struct board_edit *edit, bool imported, struct mk_fault *reterr)
 {
     const struct board_fields *to = &edit->to;
     bool adds = (edit->changed & BOARD_SET_PARENT) != 0 && to->parent.some;
 
-    if (adds && !links_exists(b, a, &to->parent.v))
+    if (adds && !board_is_known(b, a, &to->parent.v))
         return mk_fault(reterr, MK_EREFUSED, "parent: this board has no task %s",
                         MK_HEX(&to->parent.v));
     for (size_t i = 0; i < to->after.n; i++) {
         if (board_after_has(edit->from.after, &to->after.v[i]))
             continue;
-        if (!links_exists(b, a, &to->after.v[i]))
+        if (!board_is_known(b, a, &to->after.v[i]))
             return mk_fault(reterr, MK_EREFUSED, "after: this board has no task %s",
                             MK_HEX(&to->after.v[i]));
         adds = true;

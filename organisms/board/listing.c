@@ -280,14 +280,6 @@ static inline struct board_brief listing_brief(const struct board_copy *c, size_
     return brief;
 }
 
-static bool listing_has(struct mk_ids ids, const struct mk_id *id)
-{
-    for (size_t i = 0; i < ids.n; i++)
-        if (mk_id_eq(&ids.v[i], id))
-            return true;
-    return false;
-}
-
 static void listing_count_elsewhere(const struct board_copy *c, struct board_counts *io,
                                     const struct board_card *card, bool restricted,
                                     const struct mk_peer *peer)
@@ -318,7 +310,8 @@ struct board_counts board_copy_count(const struct board_copy *c, const struct bo
         n.restricted += b.stage == board_stage_Open && b.restricted;
         if (b.stage == board_stage_Open &&
             !board_is_for_repository(card->tags, q->match.repository) &&
-            board_has_any_tag(card, q->match.tags) && !listing_has(held_back, &card->id))
+            board_has_any_tag(card, q->match.tags) &&
+            !mk_id_among(&card->id, held_back.v, held_back.n))
             listing_count_elsewhere(c, &n, card, b.restricted, &q->peer);
     }
     return n;
@@ -490,7 +483,7 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
             (best != NULL && brief.priority > best_choice.tier) ||
             !board_has_any_tag(card, q->match.tags) ||
             !board_is_for_repository(card->tags, q->match.repository) ||
-            listing_has(except, &card->id))
+            mk_id_among(&card->id, except.v, except.n))
             continue;
         detail = brief.restricted || card->review
                      ? board_copy_detail(c, &card->id)

@@ -392,14 +392,6 @@ static uint64_t offers_removed_s(const struct offers_search *q, const struct boa
     return since_s;
 }
 
-static bool offers_may_release(const struct board_match *match, const struct mk_peer *peer)
-{
-    for (size_t i = 0; i < match->releasers.n; i++)
-        if (mk_peer_eq(&match->releasers.v[i], peer))
-            return true;
-    return false;
-}
-
 static bool offers_was_released(const struct offers_search *q, const struct mk_id *task,
                                 uint64_t since_s)
 {
@@ -413,7 +405,8 @@ static bool offers_was_released(const struct offers_search *q, const struct mk_i
 
         if (r.at_ms / 1000 <= since_s)
             break;
-        released = r.kind.tag == board_kind_Edited && offers_may_release(q->match, &r.by);
+        released = r.kind.tag == board_kind_Edited &&
+                   mk_peer_among(&r.by, q->match->releasers.v, q->match->releasers.n);
     }
     mk_arena_done(&arena);
     return released;

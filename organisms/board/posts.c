@@ -146,12 +146,6 @@ static void posts_end_imported(struct board_machine *b, struct mk_apply *a, stru
     b->concluding = NULL;
 }
 
-static bool posts_is_known(const struct board_machine *b, const struct mk_apply *a,
-                           const struct mk_id *id)
-{
-    return board_find(b, id) != NULL || board_is_archived(b, mk_apply_surfaces(a), NULL, id);
-}
-
 /* Returns as board_update(). */
 static int posts_import_task(struct board_machine *b, struct mk_apply *a,
                              const struct board_import_task *x, struct mk_fault *reterr)
@@ -160,7 +154,7 @@ static int posts_import_task(struct board_machine *b, struct mk_apply *a,
     const bool ended = x->stage.tag == board_stage_Done || x->stage.tag == board_stage_Cancelled;
     struct board_entry *e;
 
-    if (posts_is_known(b, a, &id))
+    if (board_is_known(b, a, &id))
         return MK_EEXISTS;
     if (!ended && (x->stage.tag != board_stage_Open || x->result.n > 0))
         return mk_fault(reterr, MK_EREFUSED,
@@ -196,7 +190,7 @@ static int posts_check_import_room(const struct board_machine *b, struct mk_appl
         if (items.v[i].tag != board_import_item_Task)
             continue;
         id = posts_id(a, x->create.nonce);
-        if (!posts_is_known(b, a, &id)) {
+        if (!board_is_known(b, a, &id)) {
             added++;
             open += x->stage.tag == board_stage_Open;
         }

@@ -491,7 +491,7 @@ bool board_may_triage(const struct board_machine *b, const struct mk_apply *a,
                       const struct board_entry *e);
 void board_set_roles(struct board_machine *b, struct mk_apply *a, const struct board_set_roles *x);
 
-/* hints.c: the queries Named and Concerning */
+/* hints.c: the queries Named, Commit and Concerning */
 void board_hint_named(const struct board_machine *b, const struct mk_surfaces *s,
                       const struct board_named *q, struct mk_buf *answer);
 void board_hint_commit(const struct mk_surfaces *s, uint64_t seq, struct mk_buf *answer);
