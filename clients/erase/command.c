@@ -1,12 +1,8 @@
 /* command.c - `agent erase`. docs/how-to/erase.md is its manual. */
 #include "erase/finding.h"
-#include "prompt.h"
 
 #include <coalition/service.h>
 #include <internal/output.h>
-
-#include <stdio.h>
-#include <unistd.h>
 
 #define ERASE_ROUNDS_MAX 3u /* of searching, while others change the tasks */
 #define ERASE_POLL_MS 250u
@@ -17,7 +13,8 @@ struct erasing {
     json_t *findings; /* as in finding.h */
     json_t *unsent;   /* earlier findings, in the agent directory */
     uint64_t erased, denied;
-    bool stale; /* another search is needed, usually since a task has changed */
+    bool stale;    /* another search is needed, usually since a task has changed */
+    bool has_gaps; /* as in finding.h */
 };
 
 static const char *erasing_plural(uint64_t n)
@@ -60,26 +57,12 @@ static void erasing_show(const struct erasing *x)
     }
 }
 
-/* Standard input may have had the secret, so the answer then comes from the terminal that shows the
- * question. */
 static int erasing_confirm(struct coa_tool *t, const char *question)
 {
-    const char *shown_on = ttyname(STDERR_FILENO);
-    FILE *terminal = isatty(STDIN_FILENO) ? stdin : NULL;
-    bool agreed;
-
     if (coa_tool_has(t, "--yes"))
         return 0;
-    if (terminal == NULL && shown_on != NULL)
-        terminal = fopen(shown_on, "re"); /* tidy: ok, a person answers there */
-    if (terminal == NULL)
-        return coa_tool_error(t, MK_EREFUSED,
-                              "nothing was erased: confirm it in a terminal, or add --yes");
-    (void)fflush(stdout);
-    agreed = coa_prompt_ask(terminal, question);
-    if (terminal != stdin)
-        (void)fclose(terminal);
-    return agreed ? 0 : coa_tool_error(t, MK_EREFUSED, "nothing was erased");
+    return import_confirm(t, question, "nothing was erased: confirm it in a terminal, or add --yes",
+                          "nothing was erased");
 }
 
 /* --- erasing ---------------------------------------------------------------------------------- */
@@ -125,6 +108,30 @@ static int erasing_send_all(struct erasing *x)
     return 0;
 }
 
+/* Reports the gaps among the findings, and removes them. */
+static void erasing_take_gaps(struct erasing *x)
+{
+    for (size_t i = 0; i < json_array_size(x->findings);) {
+        const json_t *finding = json_array_get(x->findings, i);
+
+        if (!web_has(finding, "gap")) {
+            i++;
+            continue;
+        }
+        coa_tool_note(x->tool, "warning: %s", web_get_text(finding, "gap"));
+        json_array_remove(x->findings, i);
+        x->has_gaps = true;
+    }
+}
+
+static int erasing_search_unsent(struct erasing *x, const struct erase_secret *secret)
+{
+    const int status = erase_find_in_unsent(x->tool, x->findings, secret);
+
+    erasing_take_gaps(x);
+    return status;
+}
+
 static int erasing_search(struct erasing *x, const struct erase_secret *secret)
 {
     int status;
@@ -133,7 +140,10 @@ static int erasing_search(struct erasing *x, const struct erase_secret *secret)
     status = erase_find_in_tasks(&x->session, x->findings, secret);
     if (status == 0)
         status = erase_find_in_messages(&x->session, x->findings, secret, 0);
-    return status != 0 ? status : erase_find_in_notes(&x->session, x->findings, secret, NULL);
+    if (status == 0)
+        status = erase_find_in_notes(&x->session, x->findings, secret, NULL);
+    erasing_take_gaps(x);
+    return status;
 }
 
 /* This comes first, so that it works without the hosts, and the later search finds whatever has
@@ -141,7 +151,7 @@ static int erasing_search(struct erasing *x, const struct erase_secret *secret)
 static int erasing_run_unsent(struct erasing *x, const struct erase_secret *secret)
 {
     struct coa_tool *t = x->tool;
-    int status = erase_find_in_unsent(t, x->findings, secret);
+    int status = erasing_search_unsent(x, secret);
     const size_t n = erasing_count(x->findings);
 
     if (status != 0 || n == 0)
@@ -155,7 +165,7 @@ static int erasing_run_unsent(struct erasing *x, const struct erase_secret *secr
     x->unsent = json_copy(x->findings);
     json_array_clear(x->findings);
     if (status == 0) /* an approval may have become a queued change meanwhile */
-        status = erase_find_in_unsent(t, x->findings, secret);
+        status = erasing_search_unsent(x, secret);
     if (status == 0 && json_array_size(x->findings) > 0)
         return coa_tool_error(t, MK_EREFUSED, "it is still in the agent directory; run this again");
     return status;
@@ -173,7 +183,7 @@ static int erasing_run_containing(struct erasing *x)
     if (status == 0)
         status = erasing_search(x, &secret);
     n = erasing_count(x->findings);
-    if (status == 0 && n == 0)
+    if (status == 0 && n == 0 && !x->has_gaps)
         coa_tool_note(t,
                       "No %stext contains it. The search is exact, and skips attachments and other "
                       "agents' queues.",
@@ -336,6 +346,8 @@ static int erasing_report(struct erasing *x, int status)
         return coa_tool_error(t, MK_EREFUSED,
                               "%llu text%s could not be erased; ask the writer or an admin",
                               (unsigned long long)x->denied, erasing_plural(x->denied));
+    if (status == 0 && x->has_gaps)
+        return coa_tool_error(t, MK_EREFUSED, "it may remain in the places that the warnings name");
     return status;
 }
 

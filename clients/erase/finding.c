@@ -9,6 +9,7 @@
 struct finder {
     struct import_session *session;
     const struct erase_secret *secret;
+    json_t *findings;
     struct import_snapshot board;
     struct mk_buf traces; /* those that contain the secret */
     json_t *by_task;      /* the findings by id; null: the task was read, and has none */
@@ -21,6 +22,11 @@ struct finding {
     struct mk_buf cuts;
     json_t *texts;
 };
+
+void erase_add_gap(json_t *io_findings, json_t *sentence)
+{
+    json_array_append_new(io_findings, json_pack("{s:o?}", "gap", sentence));
+}
 
 /* --- one task --------------------------------------------------------------------------------- */
 
@@ -43,14 +49,6 @@ static void finding_search(const struct finder *f, struct finding *io,
         json_array_append_new(io->texts,
                               json_pack("{s:s,s:s}", "what", board_slot_name(slot, task, a), "by",
                                         MK_HEX(&slot->by)));
-}
-
-static json_t *finding_command(const struct board_erase *x, struct mk_arena *a)
-{
-    struct mk_buf text = {0};
-
-    mk_base64_put(&text, mk_encode_in(a, &board_erase_type, x));
-    return json_pack("{s:o}", "command", web_json_string(&text));
 }
 
 /* task is NULL if the board has only traces of it. A statement can only be erased as a whole. */
@@ -80,11 +78,11 @@ static void finding_record(struct finder *f, const struct mk_id *id,
         f->by_task, MK_HEX(id),
         found.cuts.n == 0
             ? json_null()
-            : json_pack("{s:o,s:O,s:s,s:o}", "subject",
+            : json_pack("{s:o,s:O,s:s,s:{s:o}}", "subject",
                         json_sprintf("%s%s", name.text,
                                      stated ? " (uncertified, so all of it is erased)" : ""),
-                        "texts", found.texts, "tool", "erase", "arguments",
-                        finding_command(&x, a)));
+                        "texts", found.texts, "tool", "erase", "arguments", "command",
+                        door_base64(mk_encode_in(a, &board_erase_type, &x))));
     if (found.cuts.n / sizeof *x.cuts.v > BOARD_CUTS_MAX)
         json_object_set_new(json_object_get(f->by_task, MK_HEX(id)), "more", json_true());
     json_decref(found.texts);
@@ -99,9 +97,9 @@ static void finding_add_task(struct finder *f, const struct import_task *t)
     struct mk_arena a = {0};
 
     if (erase_secret_find(f->secret, mk_str_bytes(t->detail.source.v.id)).n > 0)
-        coa_tool_note(f->session->tool,
-                      "warning: the imported id of %s contains it, and cannot be erased",
-                      board_name(&t->card.id, t->card.name_bytes).text);
+        erase_add_gap(f->findings,
+                      json_sprintf("the imported id of %s contains it, and cannot be erased",
+                                   board_name(&t->card.id, t->card.name_bytes).text));
     finding_record(f, &t->card.id, &task, t->stated_by.some, &a);
     mk_arena_done(&a);
 }
@@ -176,7 +174,7 @@ static int finding_read_traces(struct finder *f)
     return status;
 }
 
-static void finding_collect(const struct finder *f, json_t *io_findings)
+static void finding_collect(const struct finder *f)
 {
     json_t *finding, *text;
     const char *id;
@@ -192,14 +190,14 @@ static void finding_collect(const struct finder *f, json_t *io_findings)
                 json_object_set(text, "by", name);
         }
         if (json_is_object(finding))
-            json_array_append(io_findings, finding);
+            json_array_append(f->findings, finding);
     }
 }
 
 int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
                         const struct erase_secret *secret)
 {
-    struct finder f = {s, secret, .by_task = json_object()};
+    struct finder f = {s, secret, io_findings, .by_task = json_object()};
     const struct import_reading reading = {finding_visit, &f, .ignore_lost = true};
     int status = finding_read_traces(&f);
     const struct board_trace *traces = (const void *)f.traces.p;
@@ -212,12 +210,13 @@ int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
         if (!web_has(f.by_task, MK_HEX(&traces[i].task)))
             finding_record(&f, &traces[i].task, NULL, /* stated= */ false, &f.arena);
     if (status == 0 && f.board.lost > 0)
-        coa_tool_note(s->tool,
-                      "warning: %zu archived tasks were not searched, since no host that answers "
-                      "has them; run this again when all hosts are up",
-                      f.board.lost);
+        erase_add_gap(
+            io_findings,
+            json_sprintf("%zu archived tasks were not searched, since no host that answers "
+                         "has them; run this again when all hosts are up",
+                         f.board.lost));
     if (status == 0)
-        finding_collect(&f, io_findings);
+        finding_collect(&f);
     json_decref(f.board.names);
     json_decref(f.by_task);
     mk_buf_done(&f.traces);

@@ -5,12 +5,17 @@
  *     subject    such as a task's short id
  *     texts      [{what, by}], which never quote a text
  *     tool, arguments    the gateway's call that erases them; it answers {erased, denied}
- *     more       if present, that call leaves some of them for another search */
+ *     more       if present, that call leaves some of them for another search
+ *
+ * In place of a finding there may be {gap}: a sentence on where the secret may remain. */
 #ifndef ERASE_FINDING_H
 #define ERASE_FINDING_H
 
 #include "erase/secret.h"
 #include "import/session.h"
+
+/** It takes the sentence. */
+void erase_add_gap(json_t *io_findings, json_t *sentence);
 
 /** Appends the findings among all tasks, archived ones too. Returns an exit status. */
 int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
@@ -20,8 +25,8 @@ int erase_find_in_tasks(struct import_session *s, json_t *io_findings,
 int erase_find_in_unsent(struct coa_tool *t, json_t *io_findings,
                          const struct erase_secret *secret);
 
-/* posts.c. With a secret, these skip what the coalition does not have, and only warn if it cannot
- * be read. */
+/* posts.c. With a secret, these skip what the coalition does not have, and add a gap for what
+ * cannot be read. */
 
 /** Among all messages, archived ones too; or, without a secret, the message with that index. */
 int erase_find_in_messages(struct import_session *s, json_t *io_findings,

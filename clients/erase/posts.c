@@ -11,8 +11,8 @@
 #define POSTS_KEY_SHOWN 80u /* bytes */
 
 /* False: the search ends here, with *ret_status. It takes the arguments. */
-static bool posts_call(struct import_session *s, int *ret_status, const char *tool,
-                       json_t *arguments, const char *searched)
+static bool posts_call(struct import_session *s, json_t *io_findings, int *ret_status,
+                       const char *tool, json_t *arguments, const char *searched)
 {
     const json_t *error;
 
@@ -23,8 +23,8 @@ static bool posts_call(struct import_session *s, int *ret_status, const char *to
     if (searched == NULL)
         *ret_status = import_session_report(s);
     else if (!web_is(error, "code", "not_found"))
-        coa_tool_note(s->tool, "warning: not all %s were searched: %s", searched,
-                      import_session_refusal(s));
+        erase_add_gap(io_findings, json_sprintf("not all %s were searched: %s", searched,
+                                                import_session_refusal(s)));
     return false;
 }
 
@@ -48,7 +48,7 @@ int erase_find_in_messages(struct import_session *s, json_t *io_findings,
     struct mk_buf text = {0};
     int status;
 
-    while (posts_call(s, &status, "message_texts",
+    while (posts_call(s, io_findings, &status, "message_texts",
                       json_pack("{s:I,s:b}", "after", (json_int_t)after, "only", secret == NULL),
                       secret != NULL ? "messages" : NULL)) {
         const json_t *rows = json_object_get(s->value, "texts");
@@ -192,7 +192,7 @@ int erase_find_in_notes(struct import_session *s, json_t *io_findings,
     json_t *rows;
     int status;
 
-    while (posts_call(s, &status, "note_texts",
+    while (posts_call(s, io_findings, &status, "note_texts",
                       json_pack("{s:I,s:I,s:o*}", "from", (json_int_t)from, "offset",
                                 (json_int_t)offset, "key",
                                 secret == NULL ? mk_json_string(key) : NULL),

@@ -94,7 +94,9 @@ static void unsent_search_damaged(struct coa_tool *t, json_t *io_findings,
     struct mk_buf text = {0};
 
     if (mk_files_read(t->loop, &text, path, 0, UNSENT_FILE_MAX, NULL) != 0)
-        coa_tool_note(t, "warning: %s cannot be read, and was not searched", path);
+        erase_add_gap(io_findings,
+                      json_sprintf(DOOR_QUEUE_FOLDER "/%s cannot be read, and was not searched",
+                                   web_get_text(entry, "file")));
     else if (erase_secret_find(secret, mk_buf_bytes(&text)).n > 0)
         unsent_add(io_findings, id, json_string("a damaged change, which is deleted"),
                    "unsent_erase", json_pack("{s:s}", "id", id));
@@ -135,7 +137,8 @@ static void unsent_search_approvals(struct coa_tool *t, json_t *io_findings,
     json_t *requests = rv == 0 ? door_parse(mk_buf_bytes(&text)) : NULL, *request;
 
     if (rv != MK_ENOTFOUND && !json_is_object(requests))
-        coa_tool_note(t, "warning: %s is damaged or unreadable, and was not searched", path);
+        erase_add_gap(io_findings,
+                      json_string("approvals.json is damaged or unreadable, and was not searched"));
     json_object_foreach(requests, id, request)
     {
         unsent_search_call(io_findings, secret, id, request,

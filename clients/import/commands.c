@@ -7,7 +7,6 @@
 #include "import/report.h"
 
 #include <internal/os.h>
-#include <mosaik/base64.h>
 #include <mosaik/display.h>
 #include <mosaik/refusal.h>
 
@@ -99,12 +98,10 @@ static int commands_send_batch(struct run *r, json_t *permit, struct board_impor
     const uint64_t until_ns =
         mk_os_clock_ns() + ROOM_PATIENCE_TIMEOUTS * (uint64_t)r->session.timeout_ms * MK_MS;
     struct board_import_results results;
-    struct mk_buf text = {0};
     bool full;
     int status;
 
-    mk_base64_put(&text, commands_encode(batch, a));
-    json_object_set_new(permit, "command", web_json_string(&text));
+    json_object_set_new(permit, "command", door_base64(commands_encode(batch, a)));
     while ((status = commands_try(r, &results, &full, permit, a)) == 0 && full &&
            mk_os_clock_ns() < until_ns && coa_tool_pause(r->tool, ROOM_RETRY_MS)) {
         if (import_session_is_due(&r->session))

@@ -6,6 +6,7 @@
 #include "prompt.h"
 
 #include <internal/os.h>
+#include <internal/output.h>
 #include <mosaik/base64.h>
 
 #include <stdio.h>
@@ -102,9 +103,8 @@ static int session_assume_yes(struct coa_tool *t)
                           path);
 }
 
-/* Standard input may be the backlog, so the answer then comes from the terminal that shows the
- * question. */
-static int session_confirm(struct coa_tool *t, const char *question)
+int import_confirm(struct coa_tool *t, const char *question, const char *unasked,
+                   const char *declined)
 {
     const char *shown_on = ttyname(STDERR_FILENO);
     FILE *terminal = isatty(STDIN_FILENO) ? stdin : NULL;
@@ -113,13 +113,12 @@ static int session_confirm(struct coa_tool *t, const char *question)
     if (terminal == NULL && shown_on != NULL)
         terminal = fopen(shown_on, "re"); /* tidy: ok, a person answers there */
     if (terminal == NULL)
-        return coa_tool_error(
-            t, MK_EREFUSED,
-            "an import needs the owner's consent: run it in a terminal, or add --yes");
+        return coa_tool_error(t, MK_EREFUSED, "%s", unasked);
+    (void)fflush(stdout);
     agreed = coa_prompt_ask(terminal, question);
     if (terminal != stdin)
         fclose(terminal);
-    return agreed ? 0 : coa_tool_error(t, MK_EREFUSED, "nothing was imported");
+    return agreed ? 0 : coa_tool_error(t, MK_EREFUSED, "%s", declined);
 }
 
 bool import_session_is_due(struct import_session *s)
@@ -185,8 +184,13 @@ int import_session_call(struct import_session *s, const char *tool, json_t *argu
     int status = session_ask(s, call);
 
     if (question != NULL && session_failed_with(s, "consent")) {
-        status = coa_tool_has(s->tool, "--yes") ? session_assume_yes(s->tool)
-                                                : session_confirm(s->tool, question);
+        status =
+            coa_tool_has(s->tool, "--yes")
+                ? session_assume_yes(s->tool)
+                : import_confirm(
+                      s->tool, question,
+                      "an import needs the owner's consent: run it in a terminal, or add --yes",
+                      "nothing was imported");
         json_object_set_new(call, "confirmed", json_true());
         if (status == 0)
             status = session_ask(s, call);

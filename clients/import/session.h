@@ -40,5 +40,8 @@ int import_session_try(struct import_session *s, const char *tool, json_t *argum
 int import_session_report(const struct import_session *s);
 /** True every two seconds, from two seconds after the session began: time to show progress. */
 bool import_session_is_due(struct import_session *s);
+/** Asks on the terminal, also if standard input had data. It fails with one of the two messages. */
+int import_confirm(struct coa_tool *t, const char *question, const char *unasked,
+                   const char *declined);
 
 #endif

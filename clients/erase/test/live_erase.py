@@ -15,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 
+import erase_posts
 from erase_bed import await_no_leaks, do, find_leaks
 from program import PROGRAM
 from tap import PATIENCE, free_port, play, until
@@ -25,14 +26,13 @@ TRACE = SECRET[:20].encode()
 FORMS = [TRACE, TRACE.hex().encode(), *(base64.b64encode(TRACE[i:])[:20] for i in range(3))]
 RUNNING = ('team', 'carol-host', 'dave-host', 'ann', 'bob', 'eve')
 STATED = 'ab' * 32
-HOSTS = {}
 leaks = functools.partial(find_leaks, FORMS)
 await_clean = functools.partial(await_no_leaks, FORMS)
 
 
-def erase_secret(team, name, *options, status=0):
+def erase_secret(team, name, *options, status=0, secret=SECRET):
     ran = subprocess.run([PROGRAM, 'agent', 'erase', name, '--containing', '--timeout', str(PATIENCE), *options],
-                         input=SECRET + '\n', text=True, capture_output=True, cwd=team.folder, timeout=3 * PATIENCE)
+                         input=secret + '\n', text=True, capture_output=True, cwd=team.folder, timeout=3 * PATIENCE)
     said = ran.stdout + ran.stderr
     assert ran.returncode == status and SECRET[:12] not in said, ran
     return said
@@ -50,7 +50,7 @@ def save_proof(team, name, ref, file):
 def queue_edit(team):
     """While the hosts are away, kim edits the text that she has read, and then stops."""
     do(team, 'kim', 'tasks', '--task', team.task)
-    hosts = team.founder, *HOSTS.values()
+    hosts = team.founder, *team.hosts.values()
     for host in hosts:
         host.stop()
     edit = team.ask('agent', 'do', 'kim', 'update_task', team.task, '--text', f'{SECRET} and more', '--timeout', 1)
@@ -65,9 +65,10 @@ def queue_edit(team):
 def society(team):
     """three hosts, an admin's agent and four guests"""
     team.does('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
+    team.hosts = {}
     for name in 'carol', 'dave':
-        HOSTS[name] = team.host(name)
-        HOSTS[name].says('ready:')
+        team.hosts[name] = team.host(name)
+        team.hosts[name].says('ready:')
     until(lambda: team.ask('society', 'members', 'team')['may_fail'] == 1, 'three votes')
     for name in 'bob', 'eve', 'zoe', 'kim':
         team.join(name)
@@ -108,10 +109,10 @@ def pasted(team):
             path = team.folder / host / 'archive' / file
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(''.join(json.dumps(row, separators=(',', ':')) + '\n' for row in lines))
-    HOSTS['dave'].stop()  # it alone has another such file, which the board adopts as its statement
+    team.hosts['dave'].stop()  # it alone has another such file, which the board adopts as its statement
     stated = json.dumps(record).replace(team.old['id'], STATED).replace('"bd-0"', '"old-1"')
     (team.folder / f'dave-host/archive/tasks/{STATED}.json').write_text(stated + '\n')
-    HOSTS['dave'].start()
+    team.hosts['dave'].start()
     until(lambda: 'stated by host dave' in team.does('society', 'archive', 'team'), 'the statement')
     queue_edit(team)
     found = leaks(team, *RUNNING, 'zoe', 'kim')
@@ -134,7 +135,7 @@ def guarded(team):
 
 def erased(team):
     """its writer erases it but for another's result and a host's statement, which an admin erases at a hidden prompt"""
-    HOSTS['dave'].stop()
+    team.hosts['dave'].stop()
     said = erase_secret(team, 'bob', '--yes', status=1)
     assert 'Erased 6 texts' in said and '4 texts could not be erased' in said and 'Revoke' in said, said
     ours, theirs = pty.openpty()
@@ -165,7 +166,7 @@ def gone(team):
     again = do(team, 'eve', 'take_task', '--task', team.task, '--once', 'first')
     assert again['repeated'] and again['task'] == team.taken['task'] and 'erased' in again['untrusted'], again
     assert leaks(team, 'dave-host') and leaks(team, 'zoe')
-    HOSTS['dave'].start()
+    team.hosts['dave'].start()
     for name in 'zoe', 'kim':
         team.does('agent', 'run', name, '--background')
     until(lambda: team.does('status', 'bob/coalition.toml').count('removed from this disk') == 3, "the hosts' status")
@@ -204,16 +205,22 @@ def stays_gone(team):
     team.does('society', 'add-host', 'team', '--name', 'erin', '-o', 'erin.seat')
     team.does('society', 'host', 'erin.seat', '--at', f'127.0.0.1:{free_port()}', '-o', 'erin-host', '--yes', '--timeout', PATIENCE)
     with Host(team.folder / 'erin-host') as erin:
-        HOSTS['carol'].says('proposes that erin gets a seat')
+        team.hosts['carol'].says('proposes that erin gets a seat')
         team.does('society', 'add-host', 'carol-host', '--name', 'erin')
         erin.says('ready:')
     assert 'Job 2' in team.does('society', 'archive', 'erin-host')
     assert leaks(team, *RUNNING, 'zoe', 'kim', 'new', 'fork', 'erin-host') == []
 
 
+def unerasable(team):
+    """the command fails, and does not call a secret absent, while an imported id has it"""
+    assert 'imported id' in erase_secret(team, 'bob', '--yes', secret='bd-39', status=1)
+    assert 'No text contains it' not in erase_secret(team, 'bob', '--yes', secret='bd-39', status=1)
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
-    small = Team(pathlib.Path(folder), board='results_mib = 1\n')
+    small = Team(pathlib.Path(folder), board='results_mib = 1\n', workspace='mail_kib = 64\n')
     with small.stack:
         small.founder.says('ready')
-        failed = play([society, pasted, guarded, erased, gone, others_verify, stays_gone], small, go_on=False)
+        failed = play([society, pasted, guarded, erased, gone, others_verify, *erase_posts.STEPS, stays_gone, unerasable], small, go_on=False)
 sys.exit(1 if failed else 0)

@@ -38,10 +38,8 @@ static bool member_list_is_refused(const struct door_surface *s)
 
 static void member_list_close_archive(struct door_surface *s)
 {
-    if (member_list_is_refused(s)) {
-        mk_archive_close(s->archive);
-        s->archive = NULL;
-    }
+    if (member_list_is_refused(s))
+        door_unfollow(s);
 }
 
 bool door_need_member_list(struct door_call *c)

@@ -76,8 +76,7 @@ bool door_need_names(struct door_call *c)
     const struct mk_archive_status *status = s != NULL ? mk_archive_status(s->archive) : NULL;
 
     if (status != NULL && status->error == MK_EREFUSED && door_every(c, c->door->timeout_ms)) {
-        mk_archive_close(s->archive); /* a refusal may have passed */
-        s->archive = NULL;
+        door_unfollow(s); /* a refusal may have passed */
         status = door_follow(c->door, s);
     }
     if (!names_need_agents(c) || !door_need_member_list(c))

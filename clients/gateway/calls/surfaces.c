@@ -105,6 +105,12 @@ const struct mk_archive_status *door_follow(struct door *d, struct door_surface 
     return door_follow_part(d, s, DOOR_WHOLE);
 }
 
+void door_unfollow(struct door_surface *s)
+{
+    mk_archive_close(s->archive);
+    s->archive = NULL;
+}
+
 bool door_has_part(const struct door_surface *s, uint64_t from)
 {
     return s->archive != NULL && mk_archive_status(s->archive)->newest != NULL &&
@@ -197,8 +203,7 @@ bool door_need_part(struct door_call *c, struct door_surface *s, uint64_t from)
     if (status->error == 0 || (status->error == MK_ERETIRED && status->newest != NULL))
         return surfaces_is_loaded(s, from) || surfaces_wait(c, s, from);
     door_fail_by(c, s->component, status->error, &status->fault);
-    mk_archive_close(s->archive); /* a refusal may pass, so the next call asks again */
-    s->archive = NULL;
+    door_unfollow(s); /* a refusal may pass, so the next call asks again */
     return false;
 }
 

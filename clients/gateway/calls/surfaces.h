@@ -15,6 +15,8 @@
 const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s);
 const struct mk_archive_status *door_follow_part(struct door *d, struct door_surface *s,
                                                  uint64_t from);
+/** Drops the copy, if there is one. Following it again asks the hosts anew. */
+void door_unfollow(struct door_surface *s);
 /** Is that part here? It starts nothing. */
 bool door_has_part(const struct door_surface *s, uint64_t from);
 /** The bytes so far of the large downloads that are making progress; 0: there is none. */

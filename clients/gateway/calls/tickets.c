@@ -2,6 +2,7 @@
 #include "gateway/calls/tickets.h"
 #include "gateway/calls/call.h"
 #include "gateway/calls/log.h"
+#include "gateway/calls/surfaces.h"
 #include "gateway/directory/home.h"
 
 #include <mosaik/ticket.h>
@@ -110,10 +111,8 @@ static void tickets_forget_refusals(struct door *d)
 {
     for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
         s->component->refuses_reads = s->component->refuses_writes = false;
-        if (s->archive != NULL && mk_archive_status(s->archive)->error == MK_EREFUSED) {
-            mk_archive_close(s->archive);
-            s->archive = NULL;
-        }
+        if (s->archive != NULL && mk_archive_status(s->archive)->error == MK_EREFUSED)
+            door_unfollow(s);
     }
 }
 

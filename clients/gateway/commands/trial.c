@@ -55,10 +55,8 @@ static void trial_pin(struct audit *a, struct door_component *k, struct mk_id de
     struct mk_reference *r = &k->reference;
 
     for (struct door_surface *s = a->door->catalog.surfaces; s != NULL; s = s->next) {
-        if (s->component == k) {
-            mk_archive_close(s->archive);
-            s->archive = NULL;
-        }
+        if (s->component == k)
+            door_unfollow(s);
     }
     mk_bond_close(k->bond);
     k->bond = NULL;

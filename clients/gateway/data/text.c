@@ -15,6 +15,14 @@
 
 /* --- JSON ------------------------------------------------------------------------------------- */
 
+json_t *door_base64(struct mk_bytes b)
+{
+    struct mk_buf out = {0};
+
+    mk_base64_put(&out, b);
+    return web_json_string(&out);
+}
+
 json_t *door_base64url(struct mk_bytes b)
 {
     struct mk_buf out = {0};

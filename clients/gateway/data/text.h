@@ -11,7 +11,8 @@
 
 /* --- JSON ------------------------------------------------------------------------------------- */
 
-/** A string of the bytes in base64url. */
+/** A string of the bytes in base64, and in base64url. */
+json_t *door_base64(struct mk_bytes b);
 json_t *door_base64url(struct mk_bytes b);
 /** As web_parse(), but any value, whose strings may hold zero bytes. NULL: it is none. */
 json_t *door_parse(struct mk_bytes text);

@@ -35,10 +35,8 @@ static void copies_follow(struct door *d, struct door_surface *s, bool retry)
 {
     if (s == NULL || s->component->hosted != NULL || s->component->rollback != NULL)
         return;
-    if (retry && s->archive != NULL && mk_archive_status(s->archive)->error == MK_EREFUSED) {
-        mk_archive_close(s->archive);
-        s->archive = NULL;
-    }
+    if (retry && s->archive != NULL && mk_archive_status(s->archive)->error == MK_EREFUSED)
+        door_unfollow(s);
     s->is_kept = door_follow(d, s) != NULL;
     if (s->is_kept)
         mk_archive_store_manually(s->archive, true);

@@ -11,14 +11,6 @@
 #define MESSAGES_PAGE_BYTES (256u << 10)
 #define MESSAGES_ROW_BYTES 128u /* besides the text */
 
-json_t *door_erase_text(struct mk_bytes text)
-{
-    struct mk_buf encoded = {0};
-
-    mk_base64_put(&encoded, text);
-    return web_json_string(&encoded);
-}
-
 bool door_erase_has_failed(struct door_call *c, const struct door_component *by)
 {
     if (c->status == MK_EREFUSED && mk_fault_is(&c->fault, "nothing"))
@@ -166,7 +158,7 @@ static void messages_list(struct door_call *c)
         row = json_pack("{s:I,s:o}", "index", (json_int_t)index, "by",
                         door_name_of(c->door, &letter->author));
         json_object_set_new(row, "text",
-                            door_erase_text(door_private_read(c, row, m.mail, letter).text));
+                            door_base64(door_private_read(c, row, m.mail, letter).text));
         json_array_append_new(texts, row);
         bytes += letter->act.body.n + MESSAGES_ROW_BYTES;
     }

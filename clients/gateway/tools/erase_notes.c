@@ -30,8 +30,8 @@ static void versions_answer(struct door_call *c, const struct mk_authored_page *
             texts,
             json_pack("{s:I,s:o,s:b,s:b,s:o,s:o,s:I}", "version", (json_int_t)v->id, "by",
                       v->author.some ? door_name_of(c->door, &v->author.v) : json_string("unknown"),
-                      "current", v->ended == 0, "erased", erased, "key", door_erase_text(v->key),
-                      "text", door_erase_text(erased ? (struct mk_bytes){0} : v->value), "bytes",
+                      "current", v->ended == 0, "erased", erased, "key", door_base64(v->key),
+                      "text", door_base64(erased ? (struct mk_bytes){0} : v->value), "bytes",
                       (json_int_t)v->bytes));
     }
     c->result = json_pack("{s:o,s:I,s:I}", "texts", texts, "from", (json_int_t)page->from, "offset",

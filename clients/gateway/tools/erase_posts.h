@@ -16,8 +16,9 @@
 /** Removes erased messages and notes from the agent directory. */
 extern const struct door_tool door_erased_posts_chore;
 
-/** In base64; given. */
-json_t *door_erase_text(struct mk_bytes text);
+/** For such a chore: follows a surface of erasures, which may be NULL. It gives that once a whole
+ * copy is here, and else NULL. If the hosts lack it, the chore ends and begins again. */
+const struct door_surface *door_erasures_follow(struct door_call *c, struct door_surface *s);
 /** Ends the call if the command that it sent has failed. Nothing left to erase is a success. */
 bool door_erase_has_failed(struct door_call *c, const struct door_component *by);
 /** The number of segments of mail that the hosts have yet to rewrite. False: wait. */

@@ -1,24 +1,28 @@
 /* erased_posts.c - the chore that removes erased messages and notes from the agent directory.
  *
  * It follows the workspace's stream `erasures`. A copy that is followed whole cleans its own file,
- * so the chore deletes the others. It also erases the agent's own messages from its stream `acts`.
- * Each step can be repeated, and its position is stored last. */
+ * so the chore deletes the others. It also cleans the stored answers, and erases the agent's own
+ * messages from its stream `acts`. Each step can be repeated, and its position is stored last. */
 #include "agent/agent.h"
+#include "gateway/calls/log.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/directory/kept.h"
 #include "gateway/tools/erase_posts.h"
-#include "gateway/tools/workspace.h"
+#include "gateway/tools/private.h"
+#include "gateway/tools/tasks/redact.h"
 
 #define POSTS_FIRST_MS 1000u  /* so that it does not compete with the first call */
-#define POSTS_RETRY_MS 30000u /* hosts of 0.4.0 and earlier have no such stream */
+#define POSTS_RETRY_MS 30000u /* hosts of 0.4.0 and earlier have no such surface */
 #define POSTS_RESEND_MS 2000u
+#define POSTS_SETTLE_MS 1000u /* until no call can still store an answer from before an erasure */
 #define POSTS_POSITION "erased-posts"
 
 struct posts_state {
     bool loaded;
-    uint64_t stored, dropped, retracted; /* items of `erasures` */
-    uint64_t sent_for, send_ms;          /* it is sent again for that item, from then on */
+    uint64_t stored, dropped, cleaned, retracted; /* items of `erasures` */
+    uint64_t clean_to, clean_ms;                  /* those up to that item are cleaned then */
+    uint64_t sent_for, send_ms;                   /* it is sent again for that item, from then on */
 };
 DOOR_CALL_STATE(posts_state, NULL)
 
@@ -41,6 +45,54 @@ static void posts_drop_copies(struct door_call *c)
         door_kept_remove(d, mk_arena_printf(&c->arena, "%s.new", MK_HEX(&s->id)));
     }
     door_kept_forget_answers(d);
+}
+
+/* --- stored answers and private messages ------------------------------------------------------ */
+
+/* As door_private_forget_messages() takes them; given. */
+static json_t *posts_erased_messages(struct door_call *c, const struct door_surface *erasures,
+                                     uint64_t first, uint64_t last)
+{
+    json_t *erased = json_object();
+    struct workspace_erasure e;
+    const struct workspace_erase *x = &e.u.message.message;
+
+    for (uint64_t i = first; i <= last; i++) {
+        if (door_decode(&e, erasures, &workspace_surfaces[WORKSPACE_ERASURES], i, &c->arena) &&
+            e.tag == workspace_erasure_Message) {
+            json_t *one = json_pack("{s:{s:b}}", MK_HEX(&x->author), MK_HEX(&x->act), true);
+
+            json_object_update_recursive(erased, one);
+            json_decref(one);
+        }
+    }
+    return erased;
+}
+
+static void posts_clean(struct door_call *c, const struct door_surface *erasures, uint64_t last)
+{
+    struct posts_state *s = posts_state(c);
+    struct mk_fault fault;
+    json_t *erased;
+    int rv;
+
+    if (s->cleaned == last)
+        return;
+    if (s->clean_to == s->cleaned) {
+        s->clean_to = last;
+        s->clean_ms = c->elapsed_ms + POSTS_SETTLE_MS;
+    }
+    if (door_before(c, s->clean_ms))
+        return;
+    erased = posts_erased_messages(c, erasures, s->cleaned + 1, s->clean_to);
+    rv = door_private_forget_messages(c->door, erased, &fault);
+    json_decref(erased);
+    if (rv == 0)
+        rv = door_redact_posts(c->door, &fault);
+    door_log_trouble(c->door, c->door->home.path, rv != 0 ? fault.text : NULL);
+    s->clean_ms = c->elapsed_ms + POSTS_RESEND_MS;
+    if (rv == 0)
+        s->cleaned = s->clean_to;
 }
 
 /* --- the agent's own stream ------------------------------------------------------------------- */
@@ -92,10 +144,8 @@ static bool posts_retract(struct door_call *c, const struct workspace_erase *x, 
 
 /* --- the chore -------------------------------------------------------------------------------- */
 
-/* The stream, once a whole copy is here; else NULL. */
-static const struct door_surface *posts_follow(struct door_call *c)
+const struct door_surface *door_erasures_follow(struct door_call *c, struct door_surface *s)
 {
-    struct door_surface *s = door_workspace(c->door, WORKSPACE_ERASURES);
     const struct mk_archive_status *status;
 
     if (s == NULL || s->component->rollback != NULL || door_before(c, POSTS_FIRST_MS) ||
@@ -103,8 +153,7 @@ static const struct door_surface *posts_follow(struct door_call *c)
         return NULL;
     status = door_follow(c->door, s);
     if (status != NULL && status->error != 0 && !door_before(c, POSTS_RETRY_MS)) {
-        mk_archive_close(s->archive);
-        s->archive = NULL;
+        door_unfollow(s);
         c->result = json_object(); /* it begins again */
     }
     return door_has_part(s, DOOR_WHOLE) ? s : NULL;
@@ -112,7 +161,8 @@ static const struct door_surface *posts_follow(struct door_call *c)
 
 static void posts_step(struct door_call *c)
 {
-    const struct door_surface *erasures = posts_follow(c);
+    const struct door_surface *erasures =
+        door_erasures_follow(c, door_workspace(c->door, WORKSPACE_ERASURES));
     struct posts_state *s = posts_state(c);
     struct workspace_erasure e;
     json_t *position;
@@ -123,7 +173,8 @@ static void posts_step(struct door_call *c)
     last = mk_archive_status(erasures->archive)->last;
     if (!s->loaded) {
         position = door_kept_read(c->door, POSTS_POSITION);
-        s->stored = s->dropped = s->retracted = (uint64_t)json_integer_value(position);
+        s->stored = (uint64_t)json_integer_value(position);
+        s->dropped = s->cleaned = s->clean_to = s->retracted = s->stored;
         s->loaded = true;
         json_decref(position);
     }
@@ -132,6 +183,7 @@ static void posts_step(struct door_call *c)
     if (s->dropped < last)
         posts_drop_copies(c);
     s->dropped = last;
+    posts_clean(c, erasures, last);
     for (; s->retracted < last; s->retracted++) {
         if (door_decode(&e, erasures, &workspace_surfaces[WORKSPACE_ERASURES], s->retracted + 1,
                         &c->arena) &&
@@ -139,7 +191,7 @@ static void posts_step(struct door_call *c)
             !posts_retract(c, &e.u.message.message, s->retracted + 1))
             return;
     }
-    if (s->stored == last)
+    if (s->stored == last || s->cleaned < last)
         return;
     position = json_integer((json_int_t)last);
     door_kept_write(c->door, POSTS_POSITION, position);

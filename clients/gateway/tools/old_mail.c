@@ -143,10 +143,8 @@ static enum door_old_mail old_mail_step(struct door_call *c, const struct door_s
         if (coming)
             return door_before(c, c->timeout_ms / 2) ? DOOR_OLD_MAIL_FETCHING : DOOR_OLD_MAIL_DOWN;
         s->has_no_archive = true;
-        if (index != NULL && index->archive != NULL) { /* the next call asks again */
-            mk_archive_close(index->archive);
-            index->archive = NULL;
-        }
+        if (index != NULL && index->archive != NULL) /* the next call asks again */
+            door_unfollow(index);
         return DOOR_OLD_MAIL_DONE;
     }
     first = old_mail_find(c, index, *io_at, &segment);

@@ -284,6 +284,53 @@ bool door_private_keep_message(struct door_call *c, const struct workspace_lette
     return true;
 }
 
+/* Lent from a; NULL if it cannot be read. */
+static const struct workspace_letter *private_read_kept(struct door *d, const char *path,
+                                                        struct mk_arena *a)
+{
+    struct mk_buf item = {0};
+
+    mk_files_read(d->loop, &item, path, 0, WORKSPACE_LETTER_MAX, NULL);
+    return mk_decode_in(a, &workspace_letter_type, mk_arena_keep_bytes(a, &item));
+}
+
+static int private_forget_in(struct door *d, const char *folder, const json_t *erased,
+                             struct mk_fault *reterr)
+{
+    json_t *paths = door_folder_list(folder);
+    struct mk_arena a = {0};
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        const struct workspace_letter *message = private_read_kept(d, path, &a);
+        struct workspace_erase x;
+
+        if (message == NULL)
+            continue;
+        x = workspace_erase_of(message, 0, &a);
+        if (!web_has(json_object_get(erased, MK_HEX(&x.author)), MK_HEX(&x.act)))
+            continue;
+        mk_files_remove(d->loop, path, 0);
+        if (mk_files_exists(d->loop, path, 0))
+            rv = mk_fault(reterr, MK_EIO, "cannot delete %s", path);
+    }
+    mk_arena_done(&a);
+    json_decref(paths);
+    return rv;
+}
+
+int door_private_forget_messages(struct door *d, const json_t *erased, struct mk_fault *reterr)
+{
+    json_t *folders = door_home_list(d, "private/messages");
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < json_array_size(folders); i++)
+        rv = private_forget_in(d, json_string_value(json_array_get(folders, i)), erased, reterr);
+    json_decref(folders);
+    return rv;
+}
+
 /* Anybody can send a wrong key for a file, so only one that fits ends the search. */
 static bool private_key_in(struct door_call *c, struct door_file_key *io,
                            const struct door_surface *mail, const struct workspace_letter *message,
@@ -313,13 +360,9 @@ static bool private_key_in_kept(struct door_call *c, struct door_file_key *io,
     bool found = false;
 
     for (size_t i = 0; !found && i < json_array_size(paths); i++) {
-        const struct workspace_letter *message;
-        struct mk_buf item = {0};
+        const struct workspace_letter *message =
+            private_read_kept(c->door, json_string_value(json_array_get(paths, i)), &c->arena);
 
-        mk_files_read(c->door->loop, &item, json_string_value(json_array_get(paths, i)), 0,
-                      WORKSPACE_LETTER_MAX, NULL);
-        message = mk_decode_in(&c->arena, &workspace_letter_type,
-                               mk_str_bytes(mk_arena_keep(&c->arena, &item)));
         found = message != NULL && private_key_in(c, io, mail, message, file);
     }
     json_decref(paths);

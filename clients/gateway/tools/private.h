@@ -39,6 +39,8 @@ void door_private_end_upload(struct door_call *c, const struct door_private_uplo
  * its encoding. */
 bool door_private_keep_message(struct door_call *c, const struct workspace_letter *message,
                                struct mk_bytes item);
+/** Deletes those of them that `erased` has, as {author: {hash of the act: true}} in hex. */
+int door_private_forget_messages(struct door *d, const json_t *erased, struct mk_fault *reterr);
 /** Refuses a private file in a public place, and a public file in a message with `private`. */
 bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact);
 /** Replaces a fetched file by its plaintext. *ret_name is lent for the step. */

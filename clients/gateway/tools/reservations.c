@@ -118,8 +118,7 @@ struct door_surface *door_repository_holds(struct door_call *c, bool *io_coming)
         *since_ns = mk_now(d->loop);
     if (s->archive != NULL && mk_archive_status(s->archive)->error != 0 &&
         mk_now(d->loop) - *since_ns > RESERVATIONS_RETRY_NS) {
-        mk_archive_close(s->archive);
-        s->archive = NULL;
+        door_unfollow(s);
         *since_ns = mk_now(d->loop);
     }
     if (door_peek(d, s, &coming) != NULL)

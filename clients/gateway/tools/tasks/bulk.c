@@ -19,14 +19,6 @@ MK_STRUCT_DEFINE(door_bulk_archived, "BulkArchived", DOOR_BULK_ARCHIVED_TABLE)
 MK_ENUM_DEFINE(door_bulk_row, "BulkRow", DOOR_BULK_ROW_TABLE)
 MK_SEQ_DEFINE(door_bulk_rows, door_bulk_row, DOOR_BULK_ROWS_MAX, 0)
 
-static json_t *bulk_base64(struct mk_bytes bytes)
-{
-    struct mk_buf text = {0};
-
-    mk_base64_put(&text, bytes);
-    return web_json_string(&text);
-}
-
 /* --- export ----------------------------------------------------------------------------------- */
 
 struct page {
@@ -226,7 +218,7 @@ static void bulk_export_page(struct door_call *c)
         return;
     c->result =
         json_pack("{s:o*,s:o,s:o,s:o,s:o}", "archived", archived, "rows",
-                  bulk_base64(mk_encode_in(&c->arena, &door_bulk_rows_type,
+                  door_base64(mk_encode_in(&c->arena, &door_bulk_rows_type,
                                            &(struct door_bulk_rows){p.rows, p.n})),
                   "deployment", json_id(&mk_archive_head(p.maps[BOARD_DETAILS])->deployment),
                   "peer", json_id(&c->door->key.peer), "names", bulk_names(c->door));
@@ -351,7 +343,7 @@ static void bulk_import_batch(struct door_call *c)
         door_board_ask_again(c);
     } else if (door_was_sent(c, traces->component)) {
         if (c->status == 0)
-            json_object_set_new(c->result, "results", bulk_base64(mk_buf_bytes(&c->answer)));
+            json_object_set_new(c->result, "results", door_base64(mk_buf_bytes(&c->answer)));
     } else {
         bulk_send_batch(c, traces);
     }

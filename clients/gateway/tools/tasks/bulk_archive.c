@@ -92,7 +92,6 @@ static void bulk_export_segment(struct door_call *c)
     struct door_scanned x = {(uint32_t)web_get_number(c->arguments, "segment")};
     struct segment_page p = {.position = web_get_number(from, "position"),
                              .row = web_get_number(from, "row")};
-    struct mk_buf rows = {0};
     struct board_segment s;
     struct door_board v;
     int rv;
@@ -110,9 +109,9 @@ static void bulk_export_segment(struct door_call *c)
                   x.segment);
     if (rv == MK_ESTALE || rv == MK_EMALFORMED)
         return;
-    mk_base64_put(&rows, mk_encode_in(&c->arena, &door_bulk_rows_type,
-                                      &(struct door_bulk_rows){p.rows, p.n}));
-    c->result = json_pack("{s:o}", "rows", web_json_string(&rows));
+    c->result = json_pack("{s:o}", "rows",
+                          door_base64(mk_encode_in(&c->arena, &door_bulk_rows_type,
+                                                   &(struct door_bulk_rows){p.rows, p.n})));
     if (rv == MK_ENOTFOUND)
         web_set_number(c->result, "lost", (uint64_t)s.done + s.cancelled);
     if (rv == MK_ELIMIT)

@@ -318,7 +318,6 @@ static void erase_traces_step(struct door_call *c)
     uint64_t seq = web_get_number(c->arguments, "after");
     struct door_erase_trace_rows page = {0};
     const struct mk_archive_status *held;
-    struct mk_buf text = {0};
     struct board_trace *rows;
     struct door_board v;
 
@@ -332,8 +331,8 @@ static void erase_traces_step(struct door_call *c)
         if (door_board_trace(&v, &rows[page.n], ++seq) && rows[page.n].body.n > 0)
             bytes += rows[page.n++].body.n;
     }
-    mk_base64_put(&text, mk_encode_in(&c->arena, &door_erase_trace_rows_type, &page));
-    c->result = json_pack("{s:o}", "rows", web_json_string(&text));
+    c->result = json_pack("{s:o}", "rows",
+                          door_base64(mk_encode_in(&c->arena, &door_erase_trace_rows_type, &page)));
     if (seq < held->last)
         web_set_number(c->result, "next", seq);
 }

@@ -3,7 +3,7 @@
  * It follows the board's map `erasures`. state/erased.json says how far it has come, so a gateway
  * that was off catches up. Each step can be repeated, and the file is written last. */
 #include "gateway/calls/log.h"
-#include "gateway/calls/member.h"
+#include "gateway/tools/erase_posts.h"
 #include "gateway/tools/tasks/redact.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/kept.h"
@@ -12,8 +12,7 @@
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/erase.h"
 
-#define ERASED_FIRST_MS 1000u  /* so that it does not compete with the first call */
-#define ERASED_RETRY_MS 30000u /* hosts of 0.4.0 and earlier have no such map */
+#define ERASED_EVERY_MS 1000u /* between two attempts */
 
 struct erased_state {
     bool has_head;
@@ -161,7 +160,7 @@ static bool erased_handle(struct door_call *c, const struct erased_news *news,
         door_board_ask_again(c);
     }
     if (!door_board_light_peek(&v, c) || !erased_copies_have_caught_up(&v) ||
-        !door_every(c, ERASED_FIRST_MS))
+        !door_every(c, ERASED_EVERY_MS))
         return false;
     rv = erased_clean(&v, news, &fault);
     if (rv == 0 && erased_has_earlier_call(c->door, s->noticed_ns))
@@ -178,28 +177,11 @@ static bool erased_handle(struct door_call *c, const struct erased_news *news,
     return rv == 0;
 }
 
-/* The map, once a whole copy is here; else NULL. */
-static const struct door_surface *erased_follow(struct door_call *c)
-{
-    const struct door_board v = {c, door_board_traces(c->door)};
-    struct door_surface *map = v.traces != NULL ? door_board_surface(&v, BOARD_ERASURES) : NULL;
-    const struct mk_archive_status *status;
-
-    if (map == NULL || map->component->rollback != NULL || door_before(c, ERASED_FIRST_MS) ||
-        (map->archive == NULL && !door_member_has_renewed(c)))
-        return NULL;
-    status = door_follow(c->door, map);
-    if (status != NULL && status->error != 0 && !door_before(c, ERASED_RETRY_MS)) {
-        mk_archive_close(map->archive);
-        map->archive = NULL;
-        c->result = json_object(); /* it begins again */
-    }
-    return door_has_part(map, DOOR_WHOLE) ? map : NULL;
-}
-
 static void erased_step(struct door_call *c)
 {
-    const struct door_surface *map = erased_follow(c);
+    const struct door_board v = {c, door_board_traces(c->door)};
+    const struct door_surface *map =
+        door_erasures_follow(c, v.traces != NULL ? door_board_surface(&v, BOARD_ERASURES) : NULL);
     struct erased_state *s = erased_state(c);
     struct erased_news news;
     struct mk_head head;

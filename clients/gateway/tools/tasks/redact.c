@@ -5,7 +5,7 @@
 #include "gateway/calls/approvals.h"
 #include "gateway/tools/queue/queue.h"
 
-#define REDACTED "[erased; read the task again]"
+#define REDACTED "[erased; read it again]"
 #define REDACT_KEY_DIGITS ((size_t)2 * BOARD_NAME_BYTES)
 
 void door_redact_add(json_t *io_tasks, const struct mk_id *task, bool text)
@@ -71,18 +71,23 @@ static json_t *redact_copy(json_t *value, bool untrusted)
     return copy;
 }
 
-/* True: the answer under that key has changed. */
-static bool redact_answer(const json_t *tasks, json_t *io, const char *key)
+/* These two give true if the answer under that key has changed. */
+static bool redact_member(json_t *io, const char *key)
 {
     json_t *answer = json_object_get(io, key), *copy;
     bool changed;
 
-    if (answer == NULL || !redact_mentions(tasks, io))
+    if (answer == NULL)
         return false;
     copy = redact_copy(answer, /* untrusted= */ false);
     changed = !json_equal(copy, answer);
     json_object_set_new(io, key, copy);
     return changed;
+}
+
+static bool redact_answer(const json_t *tasks, json_t *io, const char *key)
+{
+    return redact_mentions(tasks, io) && redact_member(io, key);
 }
 
 static bool redact_action(const void *tasks, json_t *io)
@@ -131,18 +136,47 @@ static int redact_queue(struct door *d, const json_t *tasks, struct mk_fault *re
     return 0;
 }
 
-int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr)
+static int redact_journal(struct door *d, bool (*edit)(const void *arg, json_t *io),
+                          const void *arg, struct mk_fault *reterr)
 {
     const char *key;
     json_t *record;
-    int rv;
 
     json_object_foreach(d->home.acts, key, record)
     {
-        redact_action(tasks, record);
+        edit(arg, record);
     }
-    rv = door_journal_edit(&d->home.acts_file, redact_action, tasks, reterr);
+    return door_journal_edit(&d->home.acts_file, edit, arg, reterr);
+}
+
+int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr)
+{
+    int rv = redact_journal(d, redact_action, tasks, reterr);
+
     if (rv == 0)
         rv = redact_queue(d, tasks, reterr);
     return rv != 0 ? rv : door_approvals_edit(d, redact_approval, tasks, reterr);
+}
+
+/* A conflict of `write` has the note's value, and a claim the messages that cite its task. */
+static bool redact_posts_in(const void *key, json_t *io)
+{
+    json_t *answer;
+    bool changed;
+
+    if (web_is(io, "tool", "write"))
+        return redact_member(io, key);
+    answer = json_copy(json_object_get(io, key));
+    changed = redact_member(answer, "messages");
+    if (changed)
+        json_object_set(io, key, answer);
+    json_decref(answer);
+    return changed;
+}
+
+int door_redact_posts(struct door *d, struct mk_fault *reterr)
+{
+    const int rv = redact_journal(d, redact_posts_in, "outcome", reterr);
+
+    return rv != 0 ? rv : door_approvals_edit(d, redact_posts_in, "result", reterr);
 }

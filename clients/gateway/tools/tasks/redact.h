@@ -1,4 +1,4 @@
-/* redact.h - removes the texts of erased tasks from the answers that the gateway has stored.
+/* redact.h - removes erased texts from the answers that the gateway has stored.
  *
  * The gateway never learns which bytes were erased. So an answer that mentions such a task loses
  * everything under `untrusted`, which is where answers keep others' texts. */
@@ -13,5 +13,7 @@ void door_redact_add(json_t *io_tasks, const struct mk_id *task, bool text);
 /** Redacts the actions' journals, the queue and the approvals, in memory and on disk. After an
  * error, call it again. */
 int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr);
+/** The same for all messages and shared notes in those answers. */
+int door_redact_posts(struct door *d, struct mk_fault *reterr);
 
 #endif

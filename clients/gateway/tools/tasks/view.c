@@ -25,12 +25,6 @@ struct door_surface *door_board_surface(const struct door_board *v, unsigned sur
                              &board_surfaces_v5[surface]);
 }
 
-static void view_unfollow(struct door_surface *s)
-{
-    mk_archive_close(s->archive);
-    s->archive = NULL;
-}
-
 bool door_board_has(const struct door_board *v, struct door_surface *s, uint64_t from)
 {
     const struct mk_archive_status *status;
@@ -43,7 +37,7 @@ bool door_board_has(const struct door_board *v, struct door_surface *s, uint64_t
     status = door_follow_part(v->call->door, s, from);
     if (status != NULL && status->error != 0 && status->error != MK_ERETIRED &&
         door_every(v->call, DOOR_BOARD_RETRY_MS))
-        view_unfollow(s); /* a refusal may pass */
+        door_unfollow(s); /* a refusal may pass */
     return door_has_part(s, from);
 }
 
@@ -278,7 +272,7 @@ static bool view_open(struct door_board *v)
         return false;
     v->revised = heads->revision > 0 || door_board_newest(backlog) != NULL;
     if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
-        view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
+        door_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
     view_begin(v, heads->revision);
     if (c->offline && door_board_has(v, backlog, DOOR_HEAD))
         v->copy.now_ms = door_time_ms(backlog);

@@ -1,22 +1,13 @@
-#!/usr/bin/env python3
-"""A secret in messages and shared notes is erased from three hosts and four gateways.
-
-  live_erase_posts.py PROGRAM
-"""
+"""The steps of live_erase.py that erase a secret from messages and shared notes."""
 import functools
 import json
-import pathlib
 import subprocess
-import sys
-import tempfile
 
 from erase_bed import await_no_leaks, do, find_leaks
 from program import PROGRAM
-from tap import PATIENCE, play, until
-from team_bed import Team
+from tap import PATIENCE, until
 
-SECRET = 'sk-live-7f3a9c51d2e8b604'
-HOSTS = {}
+SECRET = 'pw-4c1e77d0a95b3f28'
 leaks = functools.partial(find_leaks, [SECRET.encode()])
 await_clean = functools.partial(await_no_leaks, [SECRET.encode()])
 
@@ -36,34 +27,27 @@ def read_all(team, name, surface):
     return items
 
 
-def society(team):
-    """three hosts, an admin's agent and three guests"""
-    team.does('agent', 'join', 'team', '--name', 'ann', '--yes', '--timeout', PATIENCE)
-    for name in 'carol', 'dave':
-        HOSTS[name] = team.host(name)
-        HOSTS[name].says('ready:')
-    until(lambda: team.ask('society', 'members', 'team')['may_fail'] == 1, 'three votes')
-    for name in 'bob', 'eve', 'zoe':
-        team.join(name)
-    for name in 'ann', 'bob', 'eve', 'zoe':
-        until(lambda name=name: team.ask('society', 'members', name)['trust'] == 'majority', 'the new files')
-        team.does('agent', 'run', name, '--background')
+def number(sent):
+    return sent['mail'].split('#')[1].split('~')[0]
 
 
 def pasted(team):
-    """it is in an archived message, two new ones, two versions of a note and the key of another"""
+    """it is in an archived message, two new ones, two versions of a note, the key of another, and stored answers"""
     team.first = do(team, 'bob', 'say', 'Hello')
     team.old = do(team, 'bob', 'say', f'Use {SECRET}')
     for i in range(3):
         do(team, 'eve', 'say', f'{i} ' + 'x' * 3000)
     until(lambda: all(any('/archive/mail/' in path for path in leaks(team, host))
                       for host in ('team', 'carol-host', 'dave-host')), 'archived mail')
-    do(team, 'eve', 'say', f'Bob said {SECRET}')
-    do(team, 'bob', 'say', f'Again {SECRET}', '--to', 'eve')
+    team.messages = [team.old, do(team, 'eve', 'say', f'Bob said {SECRET}'),
+                     do(team, 'bob', 'say', f'Again {SECRET}', '--to', 'eve', '--cites', team.before['task'])]
     do(team, 'bob', 'write', 'plan', '--value', f'Old {SECRET}')
     do(team, 'bob', 'write', 'plan', '--value', f'Keep {SECRET} this'.ljust(7990, '.') + SECRET)  # across two pages of the history
     do(team, 'eve', 'write', SECRET, '--value', 'a value')
     do(team, 'eve', 'write', 'other', '--value', 'private words')
+    assert SECRET in json.dumps(do(team, 'bob', 'take_task', '--task', team.before['task'])['messages'])
+    assert SECRET in team.does('agent', 'do', 'ann', 'write', 'plan', '--value', 'x', '--if-version', 0, '--json', status=1)
+    assert {'ann/acts.jsonl', 'bob/acts.jsonl'} <= set(leaks(team, 'ann', 'bob'))
     for name in 'eve', 'zoe':
         assert SECRET in json.dumps([read_all(team, name, 'workspace:mail'), do(team, name, 'read', 'memory:notes')])
     team.does('agent', 'stop', 'zoe')
@@ -72,8 +56,8 @@ def pasted(team):
 
 def erased(team):
     """a guest erases what it wrote, and an admin the rest"""
-    HOSTS['dave'].stop()
-    assert 'author and admins' in erase(team, 'eve', '--message', 2, status=1)
+    team.hosts['dave'].stop()
+    assert 'author and admins' in erase(team, 'eve', '--message', number(team.old), status=1)
     assert 'author and admins' in erase(team, 'bob', '--note', 'other', status=1)
     erase(team, 'bob', '--message', 99, status=1)
     erase(team, 'bob', '--message', 1, '--note', 'plan', status=2)
@@ -86,36 +70,44 @@ def erased(team):
 
 def recorded(team):
     """readers get the other messages and notes, and who erased what"""
-    team.join('new')
-    for name in 'eve', 'new':
+    team.join('kit')
+    for name in 'eve', 'kit':
         mail = json.dumps(read_all(team, name, 'workspace:mail'))
-        assert SECRET not in mail and all(f'Message {i} was erased' in mail for i in (2, 6, 7)), mail
+        assert SECRET not in mail and all(f'Message {number(sent)} was erased' in mail for sent in team.messages), mail
         do(team, name, 'verify', team.first['mail'])
         assert 'was erased' in team.does('agent', 'do', name, 'verify', team.old['mail'], status=1)
-    assert json.dumps(read_all(team, 'new', 'workspace:erasures')).count('"Message"') == 3
-    assert 'Keep [erased] this' in json.dumps(do(team, 'new', 'read', 'memory:notes', '--key', 'plan'))
+    assert json.dumps(read_all(team, 'kit', 'workspace:erasures')).count('"Message"') == 3
+    assert 'Keep [erased] this' in json.dumps(do(team, 'kit', 'read', 'memory:notes', '--key', 'plan'))
     for key, by in ('other', 'eve'), ('[erased]', 'ann'):
-        [row] = do(team, 'new', 'read', 'memory:notes', '--history', '--key', key)['items']
+        [row] = do(team, 'kit', 'read', 'memory:notes', '--history', '--key', key)['items']
         assert (row['author'], row['erased_by'], row['untrusted']['value']) == ('eve', by, '[erased]'), row
-    do(team, 'bob', 'say', 'Still here', '--to', 'new')
-    until(lambda: 'Still here' in json.dumps(do(team, 'new', 'wait')), 'the next message')
+    do(team, 'bob', 'say', 'Still here', '--to', 'kit')
+    until(lambda: 'Still here' in json.dumps(do(team, 'kit', 'wait')), 'the next message')
 
 
 def gone(team):
     """it leaves every file of the hosts and gateways, also of those that were off"""
-    await_clean(team, 'team', 'carol-host', 'ann', 'bob', 'eve', 'new')
+    await_clean(team, 'team', 'carol-host', 'ann', 'bob', 'eve', 'kit')
     assert 'Hello' in ''.join(path.read_text() for path in (team.folder / 'team/archive/mail').iterdir())
     assert leaks(team, 'dave-host')
-    HOSTS['dave'].start()
+    team.hosts['dave'].start()
     team.does('agent', 'run', 'zoe', '--background')
     await_clean(team, 'dave-host', 'zoe')
     until(lambda: '"pending":false' in (status := json.dumps(team.ask('status', 'team'), separators=(',', ':')))
           and '"pending":true' not in status, 'the status')
 
 
-with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
-    small = Team(pathlib.Path(folder), workspace='mail_kib = 64\n')
-    with small.stack:
-        small.founder.says('ready')
-        failed = play([society, pasted, erased, recorded, gone], small, go_on=False)
-sys.exit(1 if failed else 0)
+def private(team):
+    """an erased private message leaves its recipient, who keeps the others for the keys of their files"""
+    def kept():
+        return list((team.folder / 'ann/private/messages').glob('*/*'))
+    (team.folder / 'bob/outbox').mkdir(exist_ok=True)
+    (team.folder / 'bob/outbox/file').write_text('Private')
+    file = do(team, 'bob', 'attach', team.folder / 'bob/outbox/file', '--private')['artifact']
+    sent = [do(team, 'bob', 'say', text, '--to', 'ann', '--private', '--attachments', file) for text in ('One', 'Two')]
+    until(lambda: do(team, 'ann', 'wait') and len(kept()) == 2, 'both messages')
+    erase(team, 'bob', '--message', number(sent[0]))
+    until(lambda: len(kept()) == 1, 'one message')
+
+
+STEPS = [pasted, erased, recorded, gone, private]
