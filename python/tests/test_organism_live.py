@@ -94,6 +94,11 @@ class Mistakes(Project):
         self.script('poll', LISTINGS['poll'].replace('Poll.main()', 'pass'))
         self.assertIn('call Poll.main()', self.run_command(STOCK, 'check', 'organism', 'poll.toml', '--program', 'poll.py', status=2))
 
+    def test_a_script_that_only_imports_the_organism_fails(self):
+        Path('test_poll.py').write_text('from poll import Poll\n')
+        self.assertIn('name the file that calls Poll.main()',
+                      self.run_command(STOCK, 'check', 'organism', 'poll.toml', '--program', 'test_poll.py', status=2))
+
     def test_up_explains_exceptions_and_edits(self):
         words = 'poll.toml', '--dir', 'run', '--program', 'poll.py'
         self.script('poll', self.poll_with('1 // 0'))

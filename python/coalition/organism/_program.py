@@ -18,14 +18,15 @@ from ._service import Service
 if TYPE_CHECKING:
     from ._base import Organism
 
+_CHOSEN = 'COALITION_PROGRAM_CHOSEN'  # set if `coalition` started this script to run a command
 _SWITCH_INTERVAL_S = 0.0002  # how long each rule may wait for the GIL while the driver computes
 
 
-def _report_missing_main(name: str) -> None:
+def _report_missing_main(advice: str) -> None:
     """Without this, a command such as `check organism` would do nothing and report success."""
     if not hasattr(sys, 'last_value'):  # an uncaught exception has been reported already
         sys.stdout.flush()
-        print(f'{sys.argv[0]} ended without running the command; call {name}.main() at its end', file=sys.stderr, flush=True)
+        print(f'{sys.argv[0]} ended without running the command; {advice}', file=sys.stderr, flush=True)
         os._exit(2)
 
 
@@ -52,12 +53,15 @@ def define(definition: Definition) -> None:
     """Called for each subclass of Organism."""
     Service(definition).close()  # the library's own checks
     cls = definition.cls
-    if cls.__module__ == '__main__' and 'COALITION_PROGRAM_CHOSEN' in os.environ:  # `coalition` started this script
-        atexit.register(_report_missing_main, cls.__name__)
+    if _CHOSEN in os.environ:
+        atexit.register(_report_missing_main, f'call {cls.__name__}.main() at its end' if cls.__module__ == '__main__' else
+                        f'name the file that calls {cls.__name__}.main() instead')
 
 
 def main(*organisms: type[Organism]) -> NoReturn:
     atexit.unregister(_report_missing_main)
+    if _CHOSEN in os.environ:  # leave it to the library alone, so that scripts which a driver starts do not inherit it
+        os.putenv(_CHOSEN, os.environ.pop(_CHOSEN))
     if sys.flags.optimize:
         sys.exit('run an organism without -O and PYTHONOPTIMIZE: members that skip assert statements would diverge')
     services = [Service(organism._definition, in_node=True) for organism in organisms]
