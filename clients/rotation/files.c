@@ -103,6 +103,13 @@ struct coa_contacts rotation_hosts(struct rotation *r)
     const struct rotation_side *const sides[] = {&r->before, &r->coalition, &r->after};
     struct coa_contacts all = {0};
 
+    /* `peers` has the later hosts, whose names a first committee may give to their predecessors. */
+    for (size_t i = 0; i < MK_COUNT(sides); i++) {
+        const struct coa_coalition_file *f = &sides[i]->file;
+
+        if (sides[i]->path != NULL && sides[i] != &r->after)
+            all = coa_contacts_merge(all, f->alone != NULL ? f->alone->peers : f->peers, &r->arena);
+    }
     for (size_t i = 0; i < MK_COUNT(sides); i++) {
         if (sides[i]->path != NULL)
             all = coa_contacts_merge(all, coa_file_contacts(&sides[i]->file, &r->arena), &r->arena);

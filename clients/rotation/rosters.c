@@ -9,6 +9,7 @@
 
 #define ROSTERS_FIRST_ASK_MS 500u
 #define ROSTERS_PAUSE_MS 100u
+#define ROSTERS_ADDRESSES_MAX 8u /* as many as a node may advertise */
 
 const char *rotation_host_name(struct coa_contacts known, const struct mk_peer *peer,
                                struct mk_arena *a)
@@ -30,8 +31,22 @@ const char *rotation_committee_text(struct coa_contacts members, struct mk_arena
     return mk_arena_keep(a, &text).p;
 }
 
+static bool rosters_is_advertised(const struct mk_survey *s, const struct mk_peer *peer,
+                                  struct mk_str address)
+{
+    struct mk_str advertised[ROSTERS_ADDRESSES_MAX];
+    const size_t n = mk_survey_advertised(s, advertised, MK_COUNT(advertised), peer);
+    bool found = false;
+
+    mk_str_cut(&address, '@');
+    for (size_t i = 0; i < n; i++)
+        found |= mk_str_eq(advertised[i], address);
+    return found;
+}
+
 /* A survey's route differs from its address where the member answered at another address of its
- * own signed entry: it has moved. */
+ * own signed entry: it has moved. The survey has no earlier address of a member that joined later,
+ * so that one has moved if its entry lacks the listed address. */
 static struct coa_contact rosters_contact(const struct mk_survey *s, size_t committee, size_t i,
                                           const struct mk_peer *peer, struct coa_contacts known,
                                           struct mk_arena *a)
@@ -42,7 +57,8 @@ static struct coa_contact rosters_contact(const struct mk_survey *s, size_t comm
     struct coa_contact c = listed != NULL ? *listed : (struct coa_contact){*peer};
 
     if (answer->status == 0 && mk_str_starts(route, MK_HEX(peer)) &&
-        !mk_str_eq(route, answer->address))
+        (!mk_str_eq(route, answer->address) ||
+         (rosters_is_advertised(s, peer, route) && !rosters_is_advertised(s, peer, c.address))))
         c.address = mk_arena_str(a, route);
     else if (listed == NULL && memchr(answer->address.p, '@', answer->address.n) != NULL)
         c.address = mk_arena_str(a, answer->address);

@@ -41,6 +41,8 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
         *m = (struct health_member){a->address, mk_survey_route(s, committee, i), health_node(a)};
         if (a->status == 0 && memcmp(m->route.p, a->address.p, 64) != 0)
             json_object_set_new(m->node, "through", json_stringn(m->route.p, 64));
+        else if (a->status == 0 && !mk_str_eq(m->route, a->address))
+            json_object_set_new(m->node, "answered_at", json_text(m->route));
         if (at >= 0)
             m->component = json_array_get(json_object_get(m->node, "components"), (size_t)at);
     }

@@ -482,6 +482,8 @@ void status_print_node(const json_t *o, bool verbose, const struct present *own)
            json_object_get(o, "error") != NULL ? shown_at(o, "error") : "");
     if (json_is_string(json_object_get(o, "through")))
         print_named("  reached through %.16s\n", shown_at(o, "through"));
+    if (strchr(shown_at(o, "answered_at"), '@') != NULL)
+        printf("  answered at %s\n", strchr(shown_at(o, "answered_at"), '@') + 1);
     if (json_is_string(json_object_get(o, "build")))
         printf("  build %s\n", shown_at(o, "build"));
     if (json_is_string(json_object_get(o, "damaged")))
