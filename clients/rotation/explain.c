@@ -553,7 +553,8 @@ int rotation_explain(const struct rotation_owner *owner, struct mk_buf *out,
     if (rv != 0)
         return rv;
     rv = mk_fault(reterr, MK_EREFUSED,
-                  "this node's present files do not describe what it replaces; agree to earlier "
+                  "this node's present files do not describe what it replaces. If a later "
+                  "rotation has replaced that, ignore this one; otherwise agree to earlier "
                   "rotations first, or copy its folder into `releases`");
     for (const char *const *file = owner->files; rv != 0 && *file != NULL; file++) {
         out->n = start;

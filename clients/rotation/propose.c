@@ -376,6 +376,11 @@ int rotation_propose(struct rotation *r)
         rv = propose_hand_until_taken(r, &x);
     if (rv == 0)
         rv = propose_check_open(r, &x);
+    if (rv == 0 && r->o->window_ms != NULL && *r->o->window_ms < r->proposal->terms.window_ms)
+        rotation_note(r,
+                      "the window stays %s, as proposed; to shorten it, repeat this command with "
+                      "--withdraw, and then propose again in another folder",
+                      rotation_duration(&r->arena, r->proposal->terms.window_ms));
     if (rv == 0 && propose_count_lacking(r, &x) > 0) {
         r->o->report(r->o->arg, "proposed", r->step, MK_HEX(&r->proposal->hash));
         rv = ROTATION_PROPOSED;

@@ -84,7 +84,8 @@ static int steps_runs(struct rotation *r, const struct rotation_view *v, void *u
         return 0;
     if (r->step == ROTATION_DEPLOY && steps_is_founded(r, v)) {
         rotation_note(r, "the new %s runs with %u of %u members; the others join once they have %s",
-                      v->of->label.p, v->health.voting, v->health.n, r->o->folder);
+                      v->of->label.p, v->health.voting, v->health.n,
+                      r->proposal != NULL ? "agreed" : r->o->folder);
         return 0;
     }
     return mk_fault(r->fault, MK_ETIMEDOUT,

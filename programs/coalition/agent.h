@@ -16,6 +16,7 @@ struct agent {
     bool of_up;                 /* the file is one that `coalition up` wrote */
     const char *shortcut;       /* the file that led to the directory of `up`; NULL: none did */
     const char *society_advice; /* what to do if a society's hosts are silent; else NULL */
+    const char *node_advice;    /* the same for a node's directory */
     struct mk_env *loop;
     bool borrows_loop;
     struct mk_network *net;
@@ -36,6 +37,8 @@ int agent_open(struct agent *a, const char *path, const struct reach *r);
 int agent_open_to_read(struct agent *a, const char *path, const struct reach *r);
 /** Runs the loop for that long, so that members are not asked all the time. */
 void agent_pause(struct agent *a, uint32_t ms);
+/** If path is a node's directory, the advice about silent members says how to start that node. */
+void agent_learn_node(struct agent *a, const char *path);
 void agent_close(struct agent *a);
 
 /** Do two files declare the same surfaces, in any order? */

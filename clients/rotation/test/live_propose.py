@@ -114,6 +114,12 @@ def founding():
     for name in 'north', 'south', 'west':
         agree(name, joining['hash'])
     checked('committee', 'north', '--wait', *WAIT)
+    kill('east')
+    keys['moved'] = place()[0]
+    config = Path('east/node.toml')
+    config.write_text(config.read_text(encoding='utf-8').replace(address, keys['moved']), encoding='utf-8')
+    start('east')
+    until(lambda: f'at {keys["moved"]}' in run('status', 'north', '--timeout', '2')[1], "East's new address")
     Path('stale.toml').write_text(Path('harbour.toml').read_text(encoding='utf-8').replace('"harbour"', '"harbour-2"'), encoding='utf-8')
     fails(3, 'the `committee` of the new atlas is out of date', 'rotate', 'north', 'stale.toml', '--propose',
           '--key', 'north.key', '-o', 'stale', '--timeout', '2')
@@ -126,10 +132,13 @@ def admit():
     assert f'--admit {keys["writer"]}' in pledge('writer', 1)[2]
     fails(1, 'a fresh key', 'call', 'site', 'pledges', 'add', '{"name": "ann", "amount": 1}', *WAIT)
     assert 'a dry run' in checked('rotate', *words, '--dry-run') and not Path('may').exists()
+    waiting = run('rotate', *words, '--timeout', '2')[1]
+    assert re.search('it needs 3 more of .*east', waiting), waiting
     keys['may'], shown = carried_out(*words)
     for part in 'its data is kept', f'admits: {keys["writer"]}', 'The window is 0s':
         assert part in shown, shown
     assert 'NEW' not in shown and 'NO LONGER' not in shown and re.search('hosts: .*east', shown), shown
+    assert keys['moved'] in Path('may/new/organism.toml').read_text(encoding='utf-8')
     assert pledge('writer', 2)[0] == 0
     assert checked('get', 'north', 'ann', '--component', 'pledges', '--key', 'writer.key', *WAIT).strip() == '7'
     assert 'the rotation is complete' in checked('rotate', *words)
@@ -146,8 +155,10 @@ def add():
     shown = agree('north', proposal)
     assert 'member-added: organism tides' in shown and 'The window is 6s' in shown and not re.search('member-content|OTHER|The new files', shown), shown
     agree('south', proposal)
+    assert 'the window stays 6s' in run('rotate', *words[:-1], '0', '--timeout', '1')[1]
     assert propose(*words) == proposal and checked('chronicle', 'list', 'site', *WAIT).count('published') == before.count('published')
     agree('east', proposal)
+    says('east', f'{proposal[:16]}: a quorum has agreed; waits for the operator')
     checked('rotate', *words, '--until', 'seal', *WAIT)
 
     shutil.copytree('june', 'false')

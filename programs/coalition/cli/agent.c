@@ -145,6 +145,14 @@ static void agent_learn_society(struct agent *a, const char *directory)
     membership_done(&m);
 }
 
+void agent_learn_node(struct agent *a, const char *path)
+{
+    if (target_kind_of(path) == TARGET_NODE)
+        a->node_advice = target_fill("if your node is not running, start it with `coalition host "
+                                     "start @`, or through its service",
+                                     path);
+}
+
 static int agent_open_as(struct agent *a, const char *path, const struct reach *r)
 {
     struct mk_fault fault = {{0}};
@@ -191,6 +199,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     if (rv == 0) {
         target_hint_later_hosts(a->net);
         agent_learn_society(a, target_directory(path));
+        agent_learn_node(a, path);
     }
     return complain_of(rv, &fault);
 }
@@ -374,6 +383,8 @@ const char *agent_silence_advice_within(struct agent *a, uint32_t timeout_ms)
                "the file with theirs, using `coalition diff`";
     if (a->of_up)
         return ADVICE_DOWN;
+    if (a->node_advice != NULL)
+        return a->node_advice;
     return agent_may_run_here(a) ? ADVICE_REPLACED "; " ADVICE_UP : ADVICE_REPLACED;
 }
 
@@ -460,6 +471,8 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; is `coalition up %s` running?", fault.text,
                         a->shortcut);
+    if (rv == MK_EUNREACHABLE && a->node_advice != NULL)
+        return complain(status_of(rv), "%s; %s", fault.text, a->node_advice);
     if (rv == MK_EUNREACHABLE && !a->of_up && agent_may_run_here(a))
         return complain(status_of(rv), "%s; " ADVICE_UP, fault.text);
     return complain_of(rv, &fault);

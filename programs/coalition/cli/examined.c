@@ -36,6 +36,8 @@ static struct agent *examined_agent(struct opening *o, const char *file)
         o->status = o->status != 0 ? o->status : status;
         return NULL;
     }
+    if (e->node.dir != NULL)
+        agent_learn_node(a, e->node.dir);
     if (o->fetch_ms > 0) /* it takes a quarter of the time that it is given */
         agent_fetch_all(a,
                         (uint32_t)mk_min(o->fetch_ms, UINT64_C(4) * left_until(o->fetch_deadline)));

@@ -73,9 +73,11 @@ void complain_as_client(const struct mk_peer *peer)
         snprintf(program_unlisted_advice, sizeof program_unlisted_advice,
                  "; this command used a fresh key, so give a listed one with --key FILE");
     else
-        snprintf(program_unlisted_advice, sizeof program_unlisted_advice,
-                 "; ask the operator to admit this key with `coalition rotate --admit %s`",
-                 MK_HEX(peer));
+        snprintf(
+            program_unlisted_advice, sizeof program_unlisted_advice,
+            "; ask the operator to admit this key with `coalition rotate NODE --component NAME "
+            "--admit %s --key KEY -o DIR`",
+            MK_HEX(peer));
 }
 
 /* A member's refusal and a decoder's fault know nothing of this program's options. */
@@ -87,6 +89,8 @@ static const char *program_advice(const char *complaint)
         return project_advice();
     if (strstr(complaint, "PeerList: the peer is not listed") != NULL)
         return program_unlisted_advice;
+    if (strstr(complaint, "retired, replacement ") != NULL && strchr(complaint, ';') == NULL)
+        return "; ask the operator for the new handshake";
     if (strstr(complaint, ": not a ticket") != NULL)
         return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
     return strstr(complaint, MK_PHRASE_NO_TICKET) != NULL

@@ -69,6 +69,7 @@ static void progress_find_proposal(struct host_progress *p, const struct progres
             continue;
         p->joining = true;
         p->proposal = v->proposal;
+        p->self = v->self;
         p->needs_consent =
             (long long)json_array_size(json_object_get(x, "agreed")) < number_of(x, "needed");
     }
@@ -230,7 +231,8 @@ static void progress_print_absent(const json_t *host)
            detail);
 }
 
-/* Members refuse a host until it is seated, so only the others are worth naming. */
+/* Members refuse a host until it is seated, so only the others are worth naming. Of two members the
+ * one with the lower id calls, so the silence of such a one means nothing yet. */
 static void progress_print_joining(const struct host_progress *p)
 {
     unsigned n = 0;
@@ -241,7 +243,8 @@ static void progress_print_joining(const struct host_progress *p)
     for (size_t i = 0; i < json_array_size(p->absent); i++) {
         const json_t *host = json_array_get(p->absent, i);
 
-        if (strstr(text_at(host, "detail"), "clause") != NULL)
+        if (strstr(text_at(host, "detail"), "clause") != NULL ||
+            strcmp(text_at(host, "peer"), MK_HEX(&p->self)) < 0)
             continue;
         if (n++ == 0)
             puts("It has no link to:");

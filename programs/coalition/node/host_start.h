@@ -30,6 +30,7 @@ struct host_progress {
     bool joining;          /* its own proposal is open */
     bool needs_consent;    /* and lacks a quorum */
     struct mk_id proposal; /* the hash of that */
+    struct mk_peer self;   /* the proposer */
     unsigned n_left;       /* committees of which it is no longer a member */
     unsigned n_waiting;    /* the others that are not ready */
     json_t *code;          /* {hash, runtime} of its program; may be NULL */

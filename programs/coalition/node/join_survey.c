@@ -14,7 +14,9 @@
 
 #define SURVEY_LOOK_MS 1000u /* it doubles; a dead member makes every look take its full time */
 #define SURVEY_ADVICE "get a new handshake, made with `coalition handshake NODE` on a present host"
-#define SURVEY_SEATED "this host's key is a member already; just start the node"
+#define SURVEY_SEATED                                                                              \
+    "this host's key is a member already; just start the node. To change its address, first edit " \
+    "`listen` and `advertise` in its node.toml"
 
 /* --- asking ----------------------------------------------------------------------------------- */
 

@@ -198,12 +198,13 @@ static bool rotation_kind_has_work(const struct proposal_site *s, const struct m
 
 static void rotation_kind_work(const struct proposal_site *s, const struct mk_proposal_view *v)
 {
-    if (!mk_proposal_agreed_by(&v->record, s->self))
+    if (!v->record.update.some)
         mk_proposals_note(s->proposals, &v->hash,
-                          v->record.update.some ? "the rotation has begun without this node"
-                                                : "waits for the owners");
-    else if (!v->record.update.some)
-        mk_proposals_note(s->proposals, &v->hash, "waits for a quorum, and then for the operator");
+                          v->missing > 0 ? "waits for the owners"
+                                         : "a quorum has agreed; waits for the operator to run or "
+                                           "repeat `coalition rotate`");
+    else if (!mk_proposal_agreed_by(&v->record, s->self))
+        mk_proposals_note(s->proposals, &v->hash, "the rotation has begun without this node");
 }
 
 static void rotation_kind_work_slowly(const struct proposal_site *s,
@@ -219,5 +220,6 @@ const struct proposal_kind rotation_kind = {
     .describe = rotation_kind_describe,
     .work = rotation_kind_work,
     .work_slowly = rotation_kind_work_slowly,
-    .afterwards = "The operator's `coalition rotate` goes on, and your node follows it by itself.",
+    .afterwards = "Your node follows the rotation by itself. If the operator's `coalition rotate` "
+                  "has stopped before it was complete, they must repeat it.",
 };

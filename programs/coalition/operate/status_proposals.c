@@ -100,8 +100,11 @@ const char *status_missed_successor(const struct health *h, const struct present
     for (size_t i = 0; i < json_array_size(proposals); i++) {
         const json_t *p = json_array_get(proposals, i);
         const char *command = status_proposal_command(p, own->node, dir, a);
+        const size_t agreed = json_array_size(json_object_get(p, "agreed"));
 
-        if (command != NULL && strcmp(text_at(p, "kind"), "rotation") == 0)
+        /* One without a quorum cannot have begun. */
+        if (command != NULL && strcmp(text_at(p, "kind"), "rotation") == 0 &&
+            (long long)agreed >= number_of(p, "needed"))
             mk_buf_printf(&out, "%s `%s`",
                           n++ == 0 ? "; to run it, review and accept the rotation with" : " or",
                           command);
