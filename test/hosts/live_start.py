@@ -162,7 +162,9 @@ def crash(_):
 
 def moved(_):
     """a stopped directory needs no file beside it, and can be moved or restored from a backup"""
+    (east.node / 'hosts').write_text('a line with a mistake\n')
     east.does('backup', 'node', '-o', 'saved', '--with-key')
+    (east.node / 'hosts').unlink()
     assert 'is stopped' in east.does('host', 'stop', 'node') and not east.processes()
     assert 'coalition host start node' in ' '.join(east.does('doctor', 'node', status=1).split())
     assert 'was not running' in east.does('host', 'stop', 'node')
@@ -172,6 +174,8 @@ def moved(_):
     east.does('host', 'stop', 'moved')
     shutil.rmtree(east.folder / 'moved')
     east.does('restore', 'saved', 'node', '--program', 'pledges.py')
+    assert (east.node / 'hosts').read_text() == 'a line with a mistake\n'
+    (east.node / 'hosts').unlink()
     east.does('host', 'start', 'node', '--wait', *WAIT)
 
 

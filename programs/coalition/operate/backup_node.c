@@ -63,12 +63,13 @@ static int backup_note_config(struct backup_node *n, struct mk_str path, struct 
     return rv;
 }
 
-/* A restored node needs these to find a committee whose first hosts are gone. */
+/* A restored node needs these to find a committee whose first hosts are gone. A file with a
+ * mistake is kept too, because its other lines may be the only record of them. */
 static void backup_note_later_hosts(struct backup_node *n)
 {
     struct coa_contacts hosts = {0};
 
-    if (later_hosts_read(&hosts, target_directory(n->path), &n->arena, NULL) != 0 || hosts.n == 0)
+    if (later_hosts_read(&hosts, target_directory(n->path), &n->arena, NULL) == 0 && hosts.n == 0)
         return;
     backup_note_file(n, MK_STR(LATER_HOSTS_FILE));
     for (size_t i = 0; i < hosts.n; i++)
