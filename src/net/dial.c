@@ -158,12 +158,23 @@ static void dial_note(struct net_dialer *d, unsigned close, const char *detail)
     snprintf(d->pub->last_detail, sizeof d->pub->last_detail, "%.255s", all.text);
 }
 
-/* r may be gone afterwards. */
+static bool dial_direct_is_shaking_hands(const struct net_dialer *d)
+{
+    mk_list_each_of (const struct net_route, r, &d->addresses, node) {
+        if (r->link != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* r may be gone afterwards. A relay's failure is not reported while a direct handshake is under
+ * way: callers would give up on a peer that is about to be linked. */
 static void dial_failed(struct net_route *r, unsigned close, const char *detail)
 {
     struct net_dialer *d = r->dialer;
 
-    dial_note(d, close, detail);
+    if (r->address != NULL || !dial_direct_is_shaking_hands(d))
+        dial_note(d, close, detail);
     dial_release_link(r);
     if (r->address == NULL) {
         d->relay_stagger_ns = 0;

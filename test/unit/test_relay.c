@@ -225,6 +225,26 @@ static void test_a_near_relay_does_not_beat_a_far_address(void **state)
     scene_free(s);
 }
 
+/* The target refuses relayed links, which says nothing of the direct handshake under way. */
+static void test_a_failed_relay_does_not_end_the_first_dial(void **state)
+{
+    struct scene *s = scene_new(11);
+    const struct world_link far = {.min_us = 800000, .mean_us = 800100};
+
+    (void)state;
+    world_nat(s->bed->w, TARGET, 0);
+    world_link(s->bed->w, ASKER, TARGET, far);
+    world_link(s->bed->w, TARGET, ASKER, far);
+    mk_net_hide(s->p[TARGET].net, true);
+    mk_net_dial(s->p[ASKER].net, &s->dial, &s->p[TARGET].key.peer, s->p[TARGET].address);
+    bed_run(s->bed, 1700); /* connected */
+    mk_dial_use_relays(&s->dial, true);
+    bed_run(s->bed, 1000);
+    assert_true(mk_net_first_dial(s->p[ASKER].net, &s->p[TARGET].key.peer));
+    assert_true(bed_until(s->bed, is_direct, s, 10000));
+    scene_free(s);
+}
+
 static bool is_on_spare(void *arg)
 {
     return relay_of(arg) == SPARE;
@@ -354,6 +374,7 @@ int main(void)
         cmocka_unit_test(test_a_direct_link_replaces_it),
         cmocka_unit_test(test_a_relayed_link_ends_the_back_off),
         cmocka_unit_test(test_a_near_relay_does_not_beat_a_far_address),
+        cmocka_unit_test(test_a_failed_relay_does_not_end_the_first_dial),
         cmocka_unit_test(test_a_silent_relay_is_replaced),
         cmocka_unit_test(test_refusals),
         cmocka_unit_test(test_only_to_a_peer_that_chose_the_relay),
