@@ -200,7 +200,7 @@ static uint64_t state_answer(struct wasm_host *h, const struct wasm_argument *a)
 
 static uint64_t state_set_timer(struct wasm_host *h, const struct wasm_argument *a)
 {
-    if (++h->n_set_timers > STATE_SET_TIMERS_MAX) {
+    if (++h->run->n_set_timers > STATE_SET_TIMERS_MAX) {
         coa_refuse(&h->run->context, "size: a rule may set timers %u times", STATE_SET_TIMERS_MAX);
         h->stop = WASM_STOP_DECIDED;
     } else if (state_admits(h, a[0])) {

@@ -370,6 +370,35 @@ static void a_replaced_module_gives_up_its_memory(void **state)
     wasm_module_release(chain[1]);
 }
 
+static void the_revisions_of_an_upgrade_share_the_limit_on_timers(void **state)
+{
+    const char *text = limits_wat(mk_arena_printf(
+        &arena,
+        "(module (import \"coalition\" \"set_timer\" (func $set_timer (param i32 i32 i64)))"
+        " (memory 1) (func (export \"rule\") (param i32 i32) (local $i i32) %s))",
+        limits_repeat(100001, "(call $set_timer #8 #1 (i64.const -1))")));
+    struct wasm_manifest manifest = bed_manifest();
+    struct wasm_module *chain[] = {limits_module(0, ""), NULL};
+    const struct coa_service *service = NULL;
+    struct coa_test *t;
+
+    (void)state;
+    manifest.definition.revision = 2;
+    manifest.limits.fuel = WASM_FUEL_MAX;
+    assert_int_equal(bed_seal(&chain[1], text, &manifest), 0);
+    assert_int_equal(wasm_service_new(&service, chain, 2, NULL), 0);
+    assert_int_equal(wasm_service_prepare(service, NULL), 0);
+    organism_guard_set_limits(&(struct coa_rule_limits){0});
+    t = organism_test_new(organism_of(service), "");
+    assert_int_equal(coa_test_advance(t, COA_TEST_START_MS, &bed_fault), 0);
+    assert_int_not_equal(coa_test_upgrade(t, &bed_fault), 0);
+    BED_SAYS("size: a rule may set timers 200000 times");
+    assert_int_equal(t->machine->base.revision, 0);
+    bed_close(t);
+    wasm_module_release(chain[0]);
+    wasm_module_release(chain[1]);
+}
+
 /* --- under the guard, which cannot be stopped again ------------------------------------------- */
 
 static void limits_die(struct mk_guard_outcome why)
@@ -461,6 +490,7 @@ int main(void)
         cmocka_unit_test(attempts_get_at_most_ten_times_the_time),
         cmocka_unit_test(an_old_module_that_does_not_compile_fails_only_its_own_rules),
         cmocka_unit_test(a_replaced_module_gives_up_its_memory),
+        cmocka_unit_test(the_revisions_of_an_upgrade_share_the_limit_on_timers),
         cmocka_unit_test_setup(a_scan_earns_a_command_no_time, limits_start_guard),
         cmocka_unit_test_setup(indexing_changes_ends_at_the_limit, limits_start_guard),
         cmocka_unit_test_setup(one_instruction_cannot_restart_the_process, limits_start_guard),
