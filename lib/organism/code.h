@@ -106,7 +106,7 @@ bool coa_code_module_eq(const struct coa_code_module *a, const struct coa_code_m
  * the definition of the one before, since other members have only that one.
  *
  * MK_EINVALID: the revisions do not rise, the last is not author->revision, the chain is too long,
- * a surface is named CODE_MAP_NAME, or maps retain more than the state limit allows. */
+ * or a surface is named CODE_MAP_NAME. */
 int organism_code_define(const struct coa_service **ret, const struct coa_organism *author,
                          const struct coa_code_module *chain, size_t n, struct mk_fault *reterr);
 

@@ -4,7 +4,6 @@
 
 #include <internal/libc.h>
 #include <internal/surfaces.h>
-#include <mosaik/retention.h>
 
 #include <inttypes.h>
 
@@ -163,26 +162,4 @@ bool organism_state_enforce(struct organism_run *r)
                "or upgrade to a module with a higher limit",
                limit);
     return true;
-}
-
-int organism_state_check_retention(const struct coa_organism *o, uint64_t limit,
-                                   struct mk_fault *reterr)
-{
-    struct mk_retention usual, declared;
-    uint64_t total = 0;
-
-    mk_retention_declared(&(struct mk_surface_spec){MK_SURFACE_MAP}, &usual);
-    for (const struct mk_surface_spec *s = o->specs; s < o->specs + o->n_specs; s++) {
-        mk_retention_declared(s, &declared);
-        if (!mk_surface_is_map(s->kind) ||
-            (declared.commits <= usual.commits && declared.bytes <= usual.bytes))
-            continue;
-        total += declared.bytes + (uint64_t)declared.commits * LIMIT_ITEM_BYTES;
-        if (total > limit)
-            return mk_fault(reterr, MK_EINVALID,
-                            "the map %s retains more changes than the state limit allows; retain "
-                            "fewer, or raise that limit",
-                            s->name);
-    }
-    return 0;
 }

@@ -10,9 +10,5 @@ uint64_t organism_state_size(const struct organism_machine *m, const struct mk_s
 /** Refuses a run that would leave the state both larger than it was and over the limit. It does
  * nothing for a native organism. True: it has refused. */
 bool organism_state_enforce(struct organism_run *r);
-/** A map's history is not counted, so one that retains more than by default must fit into the limit
- * as well. MK_EINVALID. */
-int organism_state_check_retention(const struct coa_organism *o, uint64_t limit,
-                                   struct mk_fault *reterr);
 
 #endif

@@ -4,7 +4,6 @@
  * So two heads with the same time were signed under the same module, which readers' proofs rely on.
  * The texts of refusals here are replicated, and must never change. */
 #include "organism/succession.h"
-#include "organism/state_limit.h"
 
 #include <internal/apply.h>
 #include <internal/assert.h>
@@ -365,7 +364,7 @@ static int succession_check(const struct coa_organism *author, const struct coa_
     for (unsigned i = 0; i < author->n_specs; i++)
         if (strcmp(author->specs[i].name, CODE_MAP_NAME) == 0)
             return mk_fault(reterr, MK_EINVALID, "the name " CODE_MAP_NAME " is reserved");
-    return organism_state_check_retention(author, chain[n - 1].state_limit, reterr);
+    return 0;
 }
 
 /* The machine has the code map first, since the surfaces of later revisions must come last. Readers

@@ -237,10 +237,6 @@ static void wrong_chains_and_surfaces_are_refused(void **state)
     (void)state;
     assert_int_equal(organism_code_define(&s, o, chain, 2, &why), MK_EINVALID);
     assert_int_equal(organism_code_define(&s, bed_definition("C"), chain, 1, &why), MK_EINVALID);
-    values->retain_bytes = UINT32_MAX;
-    assert_int_equal(organism_code_define(&s, o, chain, 1, &why), MK_EINVALID);
-    assert_non_null(strstr(why.text, "retains more"));
-    values->retain_bytes = 0;
     values->name = CODE_MAP_NAME;
     assert_int_equal(organism_code_define(&s, o, chain, 1, &why), MK_EINVALID);
     assert_non_null(strstr(why.text, "reserved"));
