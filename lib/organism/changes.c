@@ -7,7 +7,6 @@
  */
 #include "organism/changes.h"
 
-#include <internal/apply.h>
 #include <internal/guard.h>
 
 #include <string.h>
@@ -356,19 +355,19 @@ bool organism_changes_is_last(struct organism_changes *c, const struct organism_
     return n != NULL && n->newest == change;
 }
 
-bool organism_changes_add_data(struct organism_changes *c)
+int64_t organism_changes_map_growth(struct organism_changes *c, size_t entry_bytes)
 {
-    uint64_t before = 0, after = 0;
     struct mk_bytes stored;
+    int64_t growth = 0;
 
     for (const struct organism_change *x = c->first; x != NULL; x = x->next) {
         if ((x->kind != ORGANISM_SET && x->kind != ORGANISM_DELETE) ||
             !organism_changes_is_last(c, x))
             continue;
         if (organism_changes_stored(c, x->surface, x->key, &stored))
-            before += MK_ENTRY_OVERHEAD + x->key.n + stored.n;
+            growth -= (int64_t)(entry_bytes + x->key.n + stored.n);
         if (x->kind == ORGANISM_SET)
-            after += MK_ENTRY_OVERHEAD + x->key.n + x->value.n;
+            growth += (int64_t)(entry_bytes + x->key.n + x->value.n);
     }
-    return after > before;
+    return growth;
 }

@@ -41,8 +41,8 @@ bool organism_changes_get(struct organism_changes *c, unsigned map, struct mk_by
 bool organism_changes_next(struct organism_changes *c, unsigned map, struct mk_id *cursor,
                            struct mk_bytes *ret_key, struct mk_bytes *ret_value);
 uint64_t organism_changes_count(struct organism_changes *c, unsigned surface, bool is_map);
-/** Would the maps take more memory afterwards? */
-bool organism_changes_add_data(struct organism_changes *c);
+/** By how many bytes the maps would grow, if an entry counts entry_bytes besides key and value. */
+int64_t organism_changes_map_growth(struct organism_changes *c, size_t entry_bytes);
 /** As mk_map_range_next(). */
 bool organism_changes_range_next(struct organism_changes *c, unsigned map, const struct mk_range *r,
                                  struct mk_range_cursor *cursor, struct mk_bytes *ret_key,

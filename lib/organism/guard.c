@@ -108,7 +108,8 @@ void organism_guard_close(void)
     organism_note_close();
 }
 
-void organism_guard_plain(const struct organism_call *c)
+/* Without any limit. A crash ends the process. */
+static void guard_plain(const struct organism_call *c)
 {
     if (c->rule(&c->run->context, c->input) != 0)
         coa_fail(&c->run->context, "it returned an error without coa_refuse()");
@@ -116,7 +117,7 @@ void organism_guard_plain(const struct organism_call *c)
 
 static void guard_call(void *call)
 {
-    organism_guard_plain(call);
+    guard_plain(call);
 }
 
 /* A binding that halts an expired rule adds where the rule was. */
@@ -192,7 +193,7 @@ void organism_guard_start(const struct organism_call *c, const struct mk_id *dep
     if (organism_offline_is_on() || c->run->machine->organism->guest != NULL)
         (void)organism_guard_entry(c, deployment, &attempt);
     else
-        organism_guard_plain(c);
+        guard_plain(c);
 }
 
 static struct mk_guard_outcome guard_watch(struct organism_call c,
@@ -218,7 +219,7 @@ bool organism_guard_entry(const struct organism_call *c, const struct mk_id *dep
         return false;
     }
     if (!mk_guard_is_ready()) {
-        organism_guard_plain(c);
+        guard_plain(c);
         return c->run->expensive;
     }
     death = organism_note_death(&place);
@@ -248,7 +249,7 @@ static void guard_query_in_child(void *call, struct mk_buf *out)
 {
     const struct organism_run *r = ((const struct organism_call *)call)->run;
 
-    organism_guard_plain(call);
+    guard_plain(call);
     mk_buf_put_u8(out, (uint8_t)r->result);
     guard_put_bytes(out, mk_str_bytes(mk_str_of(r->why != NULL ? r->why : "")));
     guard_put_bytes(out, mk_str_bytes(mk_str_of(r->cause != NULL ? r->cause : "")));
@@ -307,7 +308,7 @@ void organism_guard_query(const struct organism_call *c)
                                          {.number = c->run->index}};
 
     if (!mk_guard_is_ready())
-        organism_guard_plain(c);
+        guard_plain(c);
     else if (!organism_note_is_isolated(&place) && !c->run->machine->query_is_risky)
         guard_query_in_place(c, &place);
     else if (guard_isolate(*c))

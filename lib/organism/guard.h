@@ -41,8 +41,6 @@ struct organism_call {
 /* If the rule does not finish, the run's result is ORGANISM_HALTED, and its `why` and `cause` say
  * what happened. After a crash these do not return, because the process restarts. */
 
-/** Runs it without any limit. A crash ends the process. */
-void organism_guard_plain(const struct organism_call *c);
 /** Runs it under so many times the limits. They must be on. */
 struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32_t factor);
 /** Ends a run without starting it, with the outcome that it had in another process. */

@@ -196,7 +196,7 @@ static void machine_check_room(struct organism_run *r, const struct mk_apply *a)
     char rule[MK_RULE_MAX];
 
     if (r->kind == ORGANISM_COMMAND && r->result == ORGANISM_OK && mk_apply_lacks_room(a, rule) &&
-        organism_changes_add_data(&r->changes))
+        organism_changes_map_growth(&r->changes, MK_ENTRY_OVERHEAD) > 0)
         coa_refuse(&r->context, "%s", rule);
 }
 

@@ -32,23 +32,6 @@ uint64_t organism_state_size(const struct organism_machine *m, const struct mk_s
 
 /* --- by how much a run changes the size ------------------------------------------------------- */
 
-static int64_t limit_map_growth(struct organism_changes *c)
-{
-    struct mk_bytes stored;
-    int64_t growth = 0;
-
-    for (const struct organism_change *x = c->first; x != NULL; x = x->next) {
-        if ((x->kind != ORGANISM_SET && x->kind != ORGANISM_DELETE) ||
-            !organism_changes_is_last(c, x))
-            continue;
-        if (organism_changes_stored(c, x->surface, x->key, &stored))
-            growth -= (int64_t)(LIMIT_ENTRY_BYTES + x->key.n + stored.n);
-        if (x->kind == ORGANISM_SET)
-            growth += (int64_t)(LIMIT_ENTRY_BYTES + x->key.n + x->value.n);
-    }
-    return growth;
-}
-
 static const struct organism_change *limit_next_item(const struct organism_change *x,
                                                      unsigned stream)
 {
@@ -122,7 +105,8 @@ static int64_t limit_timer_growth(const struct organism_run *r)
 static int64_t limit_growth(struct organism_run *r)
 {
     const struct coa_organism *o = r->machine->organism->author;
-    int64_t growth = limit_map_growth(&r->changes) + limit_timer_growth(r);
+    int64_t growth =
+        organism_changes_map_growth(&r->changes, LIMIT_ENTRY_BYTES) + limit_timer_growth(r);
 
     for (unsigned i = 0; i < o->n_specs; i++)
         if (o->specs[i].kind == MK_SURFACE_STREAM && (r->changes.written >> i & 1) != 0)

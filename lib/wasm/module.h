@@ -79,14 +79,12 @@ void wasm_engine_set_fallback_cache(const char *dir);
 /** Loads Wasmtime, unless it is loaded. *ret_path, if asked for, is static. MK_ENOTSUP with what to
  * install. */
 int wasm_engine_load(const char **ret_path, struct mk_fault *reterr);
-/** `progress` gets a line when a blocking compilation has taken a second, and then every five. By
- * default it goes to standard error. NULL: there are none. */
-void wasm_engine_on_progress(void (*progress)(const char *line));
 
 /** Makes a linked module ready to run. It takes the machine code from this user's cache, or else
  * compiles it in a child process with limits on time and memory. It runs none of the module's code.
- * It blocks, for an interpreter up to minutes. MK_ENOTSUP: there is no engine;
- * MK_ENOTFOUND: it is not linked; MK_EMALFORMED: its code is invalid; MK_ELIMIT; MK_EIO. */
+ * It blocks, for an interpreter up to minutes, and says so on standard error after a second.
+ * MK_ENOTSUP: there is no engine; MK_ENOTFOUND: it is not linked; MK_EMALFORMED: its code is
+ * invalid; MK_ELIMIT; MK_EIO. */
 int wasm_prepare(struct wasm_module *m, struct mk_fault *reterr);
 bool wasm_is_prepared(const struct wasm_module *m);
 /** True: it is not prepared, because compiling it has failed. *ret_why, if asked for, says how. */

@@ -24,18 +24,6 @@ struct wasm_preparation {
     struct mk_fault why;
 };
 
-static void prepare_print(const char *line)
-{
-    (void)fprintf(stderr, "%s\n", line);
-}
-
-static void (*prepare_progress)(const char *line) = prepare_print;
-
-void wasm_engine_on_progress(void (*progress)(const char *line))
-{
-    prepare_progress = progress;
-}
-
 bool wasm_is_prepared(const struct wasm_module *m)
 {
     const struct wasm_loaded *runner = wasm_runner_of(m);
@@ -171,13 +159,11 @@ int wasm_prepare(struct wasm_module *m, struct mk_fault *reterr)
     while ((rv = wasm_prepare_poll(p, reterr)) == WASM_PREPARING) {
         const unsigned s = (unsigned)((mk_os_clock_ns() - began_ns) / 1000000000);
         const struct wasm_module *runner = &wasm_runner_of(m)->shown;
-        struct mk_fault line;
 
-        if (s >= next_line_s && prepare_progress != NULL) {
-            mk_fault(&line, 0, "compiling the %s %.12s for this machine, once (%u s)",
-                     runner->is_interpreter ? "interpreter" : "WebAssembly module",
-                     MK_HEX(&runner->id.hash), s);
-            prepare_progress(line.text);
+        if (s >= next_line_s) {
+            (void)fprintf(stderr, "compiling the %s %.12s for this machine, once (%u s)\n",
+                          runner->is_interpreter ? "interpreter" : "WebAssembly module",
+                          MK_HEX(&runner->id.hash), s);
             next_line_s = s + PREPARE_LINE_S;
         }
         (void)poll(NULL, 0, PREPARE_POLL_MS);

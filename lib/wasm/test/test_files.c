@@ -345,7 +345,6 @@ static void files_expect_limit(struct wasm_module *m, int resource, struct rlimi
 
     if (child == 0) {
         setrlimit(resource, &limit);
-        wasm_engine_on_progress(NULL);
         _exit(wasm_prepare(m, &bed_fault) != MK_ELIMIT || strstr(bed_fault.text, says) == NULL);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
