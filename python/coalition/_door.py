@@ -1,6 +1,6 @@
-"""The C door (clients/gateway) on asyncio's loop: no thread, and no polling.
+"""The C gateway (clients/gateway) on asyncio's loop: no thread, and no polling.
 
-A HOME has one door (clients/gateway/daemon/share.h). An agent opens it in this process, or joins the one that
+A HOME has one gateway (clients/gateway/daemon/share.h). An agent opens it in this process, or joins the one that
 runs. When that goes away, the agent does so again, and repeats its open calls under the same `once`.
 """
 from __future__ import annotations

@@ -21,7 +21,7 @@ async def _score(me: Client, surface: str, key: str) -> Optional[int]:
 
 
 async def scored_key(me: Client, plan: Json, earlier: Optional[str]) -> str:
-    """The key by whose card the successor is judged until it has its own. earlier: that of this agent."""
+    """The key whose card counts for the successor until it has its own. earlier: that of this agent."""
     if not plan['keeps_name']:
         raise Failed('an agent with a reputation floor can move only under its own name, with keep_name = true in '
                      'move.toml, since another name has no score')

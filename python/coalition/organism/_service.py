@@ -26,7 +26,7 @@ class Service(Rules):
         self.error: Optional[BaseException] = None
         self._callbacks = RULE_CALLBACK(self._run), DRIVER_CALLBACK(self._drive) if 'drive' in definition.hooks else None
         self.organism = native.organism_new(text(definition.type), text(definition.about), definition.revision,
-                                                 *self._callbacks, None)
+                                            *self._callbacks, None)
         self._declare(definition)
         if in_node:
             _limits.enforce(self.organism, Service._run_rule.__code__)
