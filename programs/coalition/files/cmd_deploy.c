@@ -17,7 +17,7 @@ struct deploy_input {
     const char *file, *component, *out;
     struct signing signing;
     uint64_t version; /* 0: not given */
-    bool json;
+    bool takes_over, json;
 };
 
 /* The component as its file has it. */
@@ -40,6 +40,8 @@ static void deploy_parse(struct deploy_input *in, int argc, char **argv)
         OPTION_MESSAGE(&in->signing),
         {"version", 'n', "N", "Increase this with each change (default: 1)", .number = &in->version,
          .min = 1, .max = UINT64_MAX},
+        {"take-over", 0, NULL, "Sign as the next operator, for `coalition handover`",
+         .given = &in->takes_over},
         {"output", 'o', "OUT", "The file to write", .text = &in->out},
         {0},
     };
@@ -59,6 +61,8 @@ static void deploy_parse(struct deploy_input *in, int argc, char **argv)
         wrong_usage("--key is missing");
     if (in->signing.by.n_keys + in->signing.by.n_made > 1)
         wrong_usage("only the operator signs: give one --key or one --signature");
+    if (in->takes_over && in->signing.by.n_keys == 0)
+        wrong_usage("--take-over needs the next operator's --key");
     if (in->out == NULL && !in->signing.message)
         wrong_usage("-o OUT is missing");
 }
@@ -108,36 +112,6 @@ static int deploy_target_module(struct target *t, const struct deploy_input *in,
     return 0;
 }
 
-static int deploy_target_of_coalition(struct target *t, const struct deploy_input *in,
-                                      const struct coa_coalition_file *f, struct mk_arena *arena)
-{
-    struct coa_coalition_ids ids;
-    enum coa_module_kind kind;
-    unsigned component = COA_ANCHOR_ISSUER;
-    int status;
-
-    if (f->serialised)
-        return complain(STATUS_USAGE, "%s: a serialised config states no committee; name the file",
-                        in->file);
-    coa_coalition_derive(&f->config, &ids, NULL);
-    if (strcmp(in->component, "ticket_issuer") == 0) {
-        status = deploy_target_issuer(t, in, f, &ids);
-    } else if (coa_module_kind_of(&kind, mk_str_of(in->component)) == 0) {
-        component = kind;
-        status = deploy_target_module(t, in, f, &ids, kind);
-    } else {
-        return complain(STATUS_USAGE,
-                        "--component is \"%s\"; it must be atlas, almanac, chronicle, compute, "
-                        "randomness or ticket_issuer; see `coalition deploy --help`",
-                        in->component);
-    }
-    if (status != 0)
-        return status;
-    if (!t->owner.some)
-        t->owner = f->operator;
-    return coa_first_roster(f, &ids, component, &t->roster, arena) ? 0 : deploy_no_committee(in);
-}
-
 static int deploy_target_of_organism(struct target *t, const struct deploy_input *in,
                                      const struct coa_organism_file *f, struct mk_arena *arena)
 {
@@ -156,6 +130,53 @@ static int deploy_target_of_organism(struct target *t, const struct deploy_input
     return coa_organism_first_roster(f, &ids.organism_id, &t->roster, arena)
                ? 0
                : deploy_no_committee(in);
+}
+
+/** The file of the listed organism with that name; NULL if there is none. */
+static const struct coa_organism_file *deploy_find_member(const struct coa_coalition_file *f,
+                                                          const char *name)
+{
+    for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
+        const struct coa_organism_file *member = f->organisms[i].organism;
+
+        if (member != NULL && mk_str_is(member->config.name, name))
+            return member;
+    }
+    return NULL;
+}
+
+static int deploy_target_of_coalition(struct target *t, const struct deploy_input *in,
+                                      const struct coa_coalition_file *f, struct mk_arena *arena)
+{
+    const struct coa_organism_file *member = deploy_find_member(f, in->component);
+    struct coa_coalition_ids ids;
+    enum coa_module_kind kind;
+    unsigned component = COA_ANCHOR_ISSUER;
+    int status;
+
+    if (f->serialised)
+        return complain(STATUS_USAGE, "%s: a serialised config states no committee; name the file",
+                        in->file);
+    coa_coalition_derive(&f->config, &ids, NULL);
+    if (strcmp(in->component, "ticket_issuer") == 0) {
+        status = deploy_target_issuer(t, in, f, &ids);
+    } else if (coa_module_kind_of(&kind, mk_str_of(in->component)) == 0) {
+        component = kind;
+        status = deploy_target_module(t, in, f, &ids, kind);
+    } else if (member != NULL) {
+        return deploy_target_of_organism(t, in, member, arena);
+    } else {
+        return complain(STATUS_USAGE,
+                        "--component is \"%s\"; it must be atlas, almanac, chronicle, compute, "
+                        "randomness, ticket_issuer or the name of a member whose file is there; "
+                        "see `coalition deploy --help`",
+                        in->component);
+    }
+    if (status != 0)
+        return status;
+    if (!t->owner.some)
+        t->owner = f->operator;
+    return coa_first_roster(f, &ids, component, &t->roster, arena) ? 0 : deploy_no_committee(in);
 }
 
 /* --- the record ---------------------------------------------------------------------- */
@@ -241,17 +262,20 @@ static int deploy_sign(const struct signing *s, struct mk_deployment *d, struct 
     return STATUS_DONE;
 }
 
-static int deploy_run(struct deploy_input *in, const struct target *t, struct mk_arena *arena)
+static int deploy_run(struct deploy_input *in, struct target *t, struct mk_arena *arena)
 {
     uint64_t version = in->version != 0 ? in->version : 1;
-    struct mk_deployment d = deploy_unsigned(t, version, arena);
+    struct mk_deployment d;
     struct mk_buf record = {0};
     int status = signing_load(&in->signing);
 
+    if (status == 0 && in->takes_over)
+        t->owner = (struct mk_opt_peer){true, in->signing.keys[0].peer};
     if (status == 0)
         status = deploy_check_owner(in, t);
     if (status != 0)
         return status;
+    d = deploy_unsigned(t, version, arena);
     if (in->signing.message) {
         mk_deployment_message(&record, &d);
         return signing_print(&in->signing, &record, in->json);
