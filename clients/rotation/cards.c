@@ -11,6 +11,7 @@ struct slot {
     const struct mk_key *key; /* that may sign it; NULL: the caller has none */
     struct atlas_card card;   /* version 0: that key has signed none for this Atlas */
     uint64_t version;         /* of the stored card, whoever signed it */
+    struct mk_opt_peer owner; /* the member's operator in that Atlas */
 };
 
 struct coa_atlas_member rotation_catalogue_entry(const struct coa_part *p)
@@ -78,6 +79,7 @@ static int cards_read(struct rotation *r, struct slot *ret, const struct rotatio
     rv = rotation_bind_module(r, home, COA_ATLAS);
     if (rv == 0)
         rv = coa_typed_query(r->bond, who, r->o->timeout_ms, r->fault);
+    ret->owner = state.operator;
     ret->key = rotation_key(r, &state.operator);
     if (rv != 0 || ret->key == NULL)
         return rv;
@@ -132,6 +134,11 @@ static int cards_carry(struct rotation *r, const struct coa_change *c)
         rv = cards_read(r, &new, &r->after, c->after);
     if (rv != 0)
         return rv;
+    if (old.owner.some && new.owner.some && !mk_peer_eq(&old.owner.v, &new.owner.v))
+        rotation_note(r,
+                      "the card of %s passes from %.16s to %.16s, whom the new file lists; that "
+                      "operator can pass it back with `coalition atlas set-operator`",
+                      c->after->ref.role.p, MK_HEX(&old.owner.v), MK_HEX(&new.owner.v));
     cards_note_foreign(r, &new, c->after);
     if (new.key == NULL || old.card.version <= new.version)
         return cards_update(r, &new);

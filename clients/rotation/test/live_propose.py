@@ -236,6 +236,7 @@ def catch_up():
     for command in 'status', 'committee':
         said = ''.join(run(command, 'west')[1:])
         assert re.search(f'does not run the successor.*`coalition host agree west {keys["may"]}`', said), said
+    assert 'a deployment of pledges that has retired' in run('handshake', 'west', '-o', 'stale')[2]
     assert 'does not run the successor' not in checked('status', 'north', *WAIT)
     for month in 'may', 'june', 'july':
         agree('west', keys[month])
@@ -278,14 +279,7 @@ def competing():
 
 
 def hand_over(component, old, new):
-    """Through a copy of the handshake that names the new operator."""
-    folder = f'for-{component}'
-    checked('handshake', 'north', '-o', folder)
-    files = json.loads(Path(folder, 'harbour.json').read_text(encoding='utf-8'))['files']
-    for file in files:
-        Path(folder, file['name']).write_text(file['text'].replace(f'operator = "{keys[old]}"', f'operator = "{keys[new]}"'), encoding='utf-8')
-    named = files[1 if component == 'pledges' else 0]['name']
-    checked('deploy', f'{folder}/{named}', '--component', component, '--key', f'{new}.key', '-o', f'{component}.deployment')
+    checked('deploy', 'north', '--component', component, '--take-over', '--key', f'{new}.key', '-o', f'{component}.deployment')
     checked('handover', 'north', component, '--to', f'{component}.deployment', '--key', f'{old}.key', *WAIT)
 
 
@@ -310,6 +304,9 @@ def handover():
     words = 'handed', '--add', organism('currents'), '--window', '0', '--force', '-o', 'november'
     fails(2, 'no --key is that of its `operator`', 'rotate', *words, '--key', 'north.key')
     assert f"The coalition's operator CHANGES to {keys['south']}" in carried_out(*words, '--key', 'south.key')[1]
+    card = 'atlas', 'publish', 'november/handshake', '--member', 'pledges', *WAIT
+    fails(1, "not this member's operator", *card, '--key', 'south.key')
+    checked(*card, '--key', 'north.key')
 
 
 def late_host():

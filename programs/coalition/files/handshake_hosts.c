@@ -109,6 +109,12 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
         answered += m->component != NULL;
         handshake_add_member(c, &host->peer, m->address);
     }
+    if (health_is_retired(&h))
+        complain(
+            STATUS_DONE,
+            "warning: this handshake names a deployment of %.*s that has retired; if your node "
+            "has missed a rotation, run `coalition host agree %s`, and repeat",
+            (int)r->label.n, r->label.p, target_fill("@", c->node.dir));
     if (2 * answered > h.n) {
         mk_buf_put(&c->committees, &found, sizeof found);
     } else if (h.n > 0) {

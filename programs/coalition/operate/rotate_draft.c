@@ -139,6 +139,50 @@ static int draft_ask(struct drafting *x, struct rotation_roster **ret, size_t *r
                                 modules ? x->o->timeout_ms : DRAFT_GLANCE_MS, x->arena, &x->fault);
 }
 
+/** The row of the new text with that role, name or stable id. Returns how many there are. */
+static unsigned draft_find_row(struct drafting *x, const char **ret_table, size_t *ret_index,
+                               json_t **ret_row, const char *word)
+{
+    static const char *const tables[][2] = {{"organism", "role"}, {"lattice", "name"}};
+    json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault), *row;
+    unsigned found = 0;
+    size_t i;
+
+    *ret_row = NULL;
+    for (size_t t = 0; t < MK_COUNT(tables); t++) {
+        json_array_foreach(json_object_get(root, tables[t][0]), i, row)
+        {
+            if (strcmp(text_at(row, tables[t][1]), word) != 0 &&
+                strcmp(text_at(row, "stable_id"), word) != 0)
+                continue;
+            if (found++ == 0)
+                *ret_row = json_incref(row);
+            *ret_table = tables[t][0];
+            *ret_index = i;
+        }
+    }
+    json_decref(root);
+    return found;
+}
+
+/* The next Atlas takes each member's operator from the list, which must not give a card back to one
+ * who has handed over. */
+static int draft_put_listed_operator(struct drafting *x, const struct rotation_roster *r)
+{
+    const char *table = NULL, *present = MK_HEX(&r->operator_.v);
+    size_t index = 0;
+    json_t *row;
+    const unsigned found = draft_find_row(x, &table, &index, &row, MK_HEX(&r->of->stable_id));
+    const bool is_stale = found == 1 && json_object_get(row, "operator") != NULL &&
+                          strcmp(text_at(row, "operator"), present) != 0;
+
+    json_decref(row);
+    if (!is_stale || !r->confirmed || !r->operator_.some)
+        return 0;
+    return draft_set(x, mk_arena_printf(x->arena, "%s.%zu", table, index), "operator",
+                     mk_arena_printf(x->arena, "\"%s\"", present));
+}
+
 /* A new fingerprint deploys every module again. */
 static int draft_put_modules(struct drafting *x)
 {
@@ -148,6 +192,10 @@ static int draft_put_modules(struct drafting *x)
 
     for (size_t i = 0; rv == 0 && i < n; i++)
         rv = draft_put_committee(x, v[i].of->label.p, &v[i]);
+    if (rv == 0)
+        rv = draft_ask(x, &v, &n, /* modules= */ false);
+    for (size_t i = 0; rv == 0 && i < n; i++)
+        rv = draft_put_listed_operator(x, &v[i]);
     return rv;
 }
 
@@ -281,32 +329,6 @@ static int draft_warn_of_retired(struct drafting *x)
                      role, role, role);
     }
     return rv;
-}
-
-/** The row of the new text with that role, name or stable id. Returns how many there are. */
-static unsigned draft_find_row(struct drafting *x, const char **ret_table, size_t *ret_index,
-                               json_t **ret_row, const char *word)
-{
-    static const char *const tables[][2] = {{"organism", "role"}, {"lattice", "name"}};
-    json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault), *row;
-    unsigned found = 0;
-    size_t i;
-
-    *ret_row = NULL;
-    for (size_t t = 0; t < MK_COUNT(tables); t++) {
-        json_array_foreach(json_object_get(root, tables[t][0]), i, row)
-        {
-            if (strcmp(text_at(row, tables[t][1]), word) != 0 &&
-                strcmp(text_at(row, "stable_id"), word) != 0)
-                continue;
-            if (found++ == 0)
-                *ret_row = json_incref(row);
-            *ret_table = tables[t][0];
-            *ret_index = i;
-        }
-    }
-    json_decref(root);
-    return found;
 }
 
 static int draft_remove(struct drafting *x, const char *word)
