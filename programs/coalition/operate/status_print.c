@@ -232,7 +232,8 @@ static void status_print_component(const json_t *c, const json_t *all)
     }
     owners_print_trust("    ", c);
     status_print_caps(c);
-    status_print_revisions(c);
+    if (!json_is_object(json_object_get(c, "retired")))
+        status_print_revisions(c);
     status_print_driver(json_object_get(c, "driver"));
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
