@@ -9,6 +9,7 @@ import os
 import shutil
 import signal
 import subprocess
+import zipfile
 from pathlib import Path
 
 from builds import must
@@ -24,9 +25,13 @@ class Network:
         assert os.getppid() == 1, 'not in a PID namespace of its own'
         must('mount', '-t', 'tmpfs', '-o', 'mode=755', 'none', '/run')
         must('ip', 'link', 'add', 'lan', 'up', 'type', 'bridge')
-        self.folder = Path('/run/team')
+        self.folder = Path('/run/year')
         self.folder.mkdir()
         self.clock_shift = self.share(clock_shift)
+        self.pip = self.folder / 'pip'
+        with zipfile.ZipFile(PIP) as wheel:  # from its wheel, each run would compile all of pip
+            wheel.extractall(self.pip)
+        must('env', '-i', 'PATH=/usr/bin:/bin', 'python3', self.pip / 'pip', 'install', '--help')
         self.machines, self.numbers, self.hours = [], itertools.count(1), 0
 
     def share(self, file):
@@ -81,17 +86,25 @@ class Machine:
         return json.loads(self.coalition(*words, '--json'))
 
     def pip(self, *words):
-        self.must('python3', f'{PIP}/pip', '--disable-pip-version-check', *words)
+        self.must('python3', self.network.pip / 'pip', '--disable-pip-version-check', *words)
 
-    def start(self, log, *words):
+    def start(self, log, *words, program='coalition'):
         with (self.home / log).open('a') as out:
-            return subprocess.Popen(self.command('coalition', *words), stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+            return subprocess.Popen(self.command(program, *words), stdin=subprocess.DEVNULL, stdout=out, stderr=out)
 
     def write(self, name, content):
         path = self.home / name
         path.write_bytes(content)
         path.chmod(0o600)
         os.chown(path, self.uid, self.uid)
+
+    def receive(self, source, name=None):
+        """Copies a file or folder into the home, in place of what has that name."""
+        path = self.home / (name or source.name)
+        if path != source:
+            must('rm', '-rf', path)
+            must('cp', '-r', source, path)
+            must('chown', '-R', f'{self.uid}:{self.uid}', path)
 
     # --- what happens to it ---
 

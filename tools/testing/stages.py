@@ -78,6 +78,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('released', tests=tuple(f'released_tests_{commit}' for commit in RELEASES)),
     Stage('differential', tests=tuple(f'released_differential_{name}' for name in (*RELEASES, 'finds'))),
     Stage('team', tests=('team_year',), defaults={'TEAM_SEEDS': '10'}),
+    Stage('operators', tests=('operators_year',), defaults={'OPERATORS_SEEDS': '10'}),
     Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
     Stage('writes', tests=('live_ledger',), defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
     Stage('package', tests=('packages', 'source_install', 'pinned_sources'), defaults={'TEST_PACKAGES': '1'}),
@@ -86,7 +87,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
 NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'differential',
-           'team', 'soak', 'writes', 'package', 'fuzz', 'repeat')
+           'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
 VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'DIFFERENTIAL_SEEDS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S',

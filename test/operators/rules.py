@@ -1,0 +1,47 @@
+"""The native organisms of the year: `books`, and `totals`, which observes it and the module. It also runs on release 0.4.0."""
+import os
+import time
+
+from coalition.organism import Map, Organism, Stream, command, observe, u64
+
+REVISION = 0
+UPGRADE_FAILS = False
+
+
+class Books(Organism, revision=REVISION):
+    amounts: Map[str, u64]
+    names: Stream[str]
+
+    @command
+    def add(self, name: str, amount: u64) -> u64:
+        total = self.amounts.get(name, 0) + amount + self.revision
+        self.amounts[name] = total
+        self.names.append(name)
+        if name == 'fail':
+            raise ValueError(name)
+        if name == 'crash':
+            os.abort()
+        while name == 'loop':
+            time.sleep(0.1)  # a busy loop would cost a minute of CPU time on four hosts
+        return total
+
+    def on_upgrade(self) -> None:
+        if UPGRADE_FAILS:
+            self.amounts['upgrade'] = 1
+            raise ValueError('the amounts do not add up')
+
+
+class Totals(Organism):
+    seen: Map[str, u64]
+
+    @observe('books', 'names')
+    def booked(self, name: str) -> None:
+        self.seen[name] = self.seen.get(name, 0) + 1
+
+    @observe('visits', 'names')
+    def visited(self, name: str) -> None:
+        self.seen[name] = self.seen.get(name, 0) + 1
+
+
+if __name__ == '__main__':
+    Books.main(Totals)

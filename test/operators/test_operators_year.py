@@ -1,0 +1,57 @@
+"""A coalition's year, from the wheels of 0.4.0 and of this build. README.md describes it.
+
+  [MK_SEED=N] test_operators_year.py PROGRAM CLOCK_SHIFT
+"""
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'team'))
+from year import SEED, live_through, main  # noqa: E402
+from operators import Operators  # noqa: E402
+from tap import note  # noqa: E402
+from users import ORGANISMS  # noqa: E402
+
+
+def of(organism, method):
+    def event(operators):
+        method(operators, organism)
+    event.__name__ = f'{method.__name__} ({organism})'
+    return event
+
+
+# The events of one row keep their order. Three of the first four hosts leave at most, since a client needs one address that answers.
+ROWS = [[Operators.host_dies] * 2, [Operators.operator_joins, Operators.first_operator_leaves],
+        [Operators.native_rules_are_upgraded], [Operators.module_is_upgraded], [Operators.rule_is_edited],
+        [Operators.disk_fills], [Operators.backup_is_restored],
+        *([of(organism, Operators.writer_joins), of(organism, Operators.writer_leaves)] for organism in ORGANISMS),
+        *([of(organism, Operators.bad_inputs_arrive)] for organism in ORGANISMS)]
+
+
+def began(operators):
+    """four owners run an organism on 0.4.0, and upgrade on four days, one at a time"""
+    operators.start_books()
+    for host in operators.random.sample(operators.present(), 4):
+        operators.upgrade(host)
+        operators.pass_days(1)
+
+
+def founded(operators):
+    """they add a module, an observer of both, an Atlas and a Chronicle"""
+    operators.found_coalition()
+    operators.users.check()
+
+
+def year(operators):
+    """users can write and read throughout, whatever happens to one host"""
+    turns = [row for row in map(list, ROWS) for _ in row]
+    operators.random.shuffle(turns)
+    live_through(operators, [row.pop(0) for row in turns])
+
+
+def kept(operators):
+    """every acknowledged write is there once, every proof verifies, and no former writer gets in"""
+    operators.users.check()
+    note(f'seed {SEED}: {operators.users.summary()}')
+
+
+main((began, founded, year, kept), Operators, '12b695db')

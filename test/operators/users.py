@@ -1,0 +1,191 @@
+"""Writers and an integrator use the coalition through this, and it remembers what they were told. It reads nothing of the hosts' state."""
+import itertools
+import json
+import time
+from collections import Counter
+from pathlib import Path
+from typing import NamedTuple
+
+from machines import Machine
+from tap import PATIENCE, note, until
+
+ORGANISMS = 'books', 'visits'
+FIRST = 'first'  # the first handshake; clients of the organisms never get another
+RAW_COMMAND = '''import sys, coalition
+with coalition.Agent(key=coalition.read_key(sys.argv[1])) as agent:
+    agent.bind_file(sys.argv[2], sys.argv[3]).wait(60).execute(bytes.fromhex(sys.argv[4]), 60)
+'''
+
+
+class Writer(NamedTuple):
+    machine: Machine
+    key: str
+    peer: str
+
+    def call(self, organism, arguments, *options):
+        return self.machine.run('coalition', 'call', FIRST, organism, 'add', json.dumps(arguments), '--key', self.key, *options)
+
+
+class Segment:
+    """What was written to one deployment of the Chronicle."""
+
+    def __init__(self, handshake):
+        self.handshake, self.archive, self.entries = handshake, None, {}
+
+
+class Users:
+    def __init__(self, network, random, wheel):
+        self.random, self.numbers = random, itertools.count(1)
+        self.office, self.integrator = Machine(network, 'office', wheel), Machine(network, 'integrator', wheel)
+        self.writers, self.former = {o: [] for o in ORGANISMS}, []
+        self.revisions, self.amounts = dict.fromkeys(ORGANISMS, 0), {o: {} for o in ORGANISMS}
+        self.unanswered = set()  # these names may have been written, or not
+        self.proofs, self.cards, self.segments, self.followers = [], {}, [], {}
+        self.handshake = None  # the newest, which only readers of the modules and verifiers of new proofs need
+        self.repeated, self.slowest = 0, 0
+
+    def soon(self, what, attempt):
+        """A call may fail, if repeating it soon succeeds. Returns its output."""
+        def succeeds():
+            ran = attempt()
+            if ran.status != 0 and ran.err not in errors:
+                errors.add(ran.err)
+                note(f'repeating {what}: {ran.err.strip()}')
+            return ran.status == 0 and ran
+        began, errors = time.monotonic(), set()
+        out = until(succeeds, what, PATIENCE).out
+        if (seconds := time.monotonic() - began) > 3:
+            note(f'waited {seconds:.0f} s for {what}')
+        self.repeated, self.slowest = self.repeated + bool(errors), max(self.slowest, seconds)
+        return out
+
+    def read(self, *words):
+        return self.soon(' '.join(map(str, words[:3])), lambda: self.integrator.run('coalition', *words))
+
+    def new_writer(self):
+        key = f'writer{next(self.numbers)}.key'
+        return Writer(self.office, key, self.office.coalition('key', 'new', key).strip())
+
+    # --- what the operators publish ---
+
+    def get_first_handshake(self, site):
+        for machine in self.office, self.integrator:
+            machine.receive(site, FIRST)
+        self.handshake = FIRST
+
+    def get_handshake(self, site):
+        self.handshake = f'site{next(self.numbers)}'
+        self.integrator.receive(site, self.handshake)
+
+    def follow(self):
+        self.segments.append(Segment(FIRST))
+        self.integrator.receive(Path(__file__).with_name('follower.py'))
+        for organism in ORGANISMS:
+            self.followers[organism] = self.integrator.start(f'{organism}.log', 'follower.py', FIRST, organism, program='python3')
+
+    def chronicle_continues(self, archive):
+        self.integrator.receive(archive)
+        self.segments[-1].archive = archive.name
+        self.segments.append(Segment(self.handshake))
+
+    # --- work ---
+
+    def write(self, organism, writer=None):
+        """Returns the revision whose rule answered. Each attempt has a name of its own, since a repeated command is a new one."""
+        def attempt():
+            names.append(f'{organism}-{next(self.numbers)}')
+            return writer.call(organism, {'name': names[-1], 'amount': amount})
+        writer, names, amount = writer or self.random.choice(self.writers[organism]), [], self.random.randrange(1000)
+        answer = int(self.soon(f'a write to {organism}', attempt))
+        self.amounts[organism][names.pop()] = answer
+        self.unanswered.update(names)
+        return answer - amount
+
+    def prove(self, organism):
+        name, proof = self.random.choice(list(self.amounts[organism])), f'{next(self.numbers)}.proof'
+        self.read('get', FIRST, name, '--component', organism, '--proof', proof, *['--code'] * (organism == 'visits'))
+        self.proofs.append((proof, self.handshake, organism, name))
+        self.check_proof(*self.proofs[-1])
+
+    def work(self, organisms=ORGANISMS):
+        for organism in organisms:
+            assert self.write(organism) == self.revisions[organism]
+        self.prove(self.random.choice(organisms))
+
+    def advise(self, machine, key):
+        text, segment = f'Notice {next(self.numbers)}', self.segments[-1]
+        words = 'coalition', 'chronicle', 'append', 'site', 'advisory', text, '--key', key, '--json'
+        seq = json.loads(self.soon('an advisory', lambda: machine.run(*words)))['seq']
+        self.integrator.write(f'{seq}.tlog-proof', self.read('chronicle', 'prove', segment.handshake, seq).encode())
+        segment.entries[seq] = text
+
+    def publish_card(self, machine, key, member):
+        self.cards[member] = f'https://{member}.example/{next(self.numbers)}'
+        self.soon('a card', lambda: machine.run('coalition', 'atlas', 'publish', 'site', '--member', member, '--key', key, '--hint', self.cards[member]))
+
+    def send_bad_input(self, organism, name):
+        ran = self.random.choice(self.writers[organism]).call(organism, {'name': name, 'amount': 1}, '--timeout', 2 * PATIENCE)
+        assert ran.status == 1 and 'failed:' in ran.err, (organism, name, ran)
+
+    def send_malformed(self, organism):
+        writer = self.random.choice(self.writers[organism])
+        ran = writer.call(organism, {'name': 'malformed', 'amount': -1})
+        assert ran.status == 2, ran
+        for command in b'\xff' * 20, b'\0\x7fshort', b'\0\x02\xc3\x28\x01':
+            ran = writer.machine.run('python3', '-c', RAW_COMMAND, writer.key, FIRST, organism, command.hex())
+            assert 'Refused' in ran.err, (command, ran)
+
+    # --- checks ---
+
+    def check_refused(self, organism, writer):
+        ran = writer.call(organism, {'name': 'former', 'amount': 1})
+        assert ran.status == 1, (organism, writer.key, ran)
+
+    def has_left(self, organism, writer):
+        self.former.append((organism, writer))
+        self.check_refused(organism, writer)
+
+    def check_proof(self, proof, handshake, organism, name):
+        shown = self.integrator.ask('check', 'proof', proof, '--trust', handshake, '--component', organism, '--key', name)
+        assert shown['value'] == self.amounts[organism][name], (proof, shown)
+
+    def entries(self, organism):
+        return {e['key']: e['value'] for e in json.loads(self.read('get', FIRST, '--component', organism, '--json'))['entries']}
+
+    def check_writes(self):
+        """Returns the names that each organism has."""
+        found = {organism: self.entries(organism) for organism in ORGANISMS}
+        for organism, told in self.amounts.items():
+            answered = {name: amount for name, amount in found[organism].items() if name not in self.unanswered}
+            assert answered == told, ('lost', told.items() - answered.items(), 'never acknowledged', answered.items() - told.items())
+        names = Counter(itertools.chain(*found.values()))
+        until(lambda: self.entries('totals').keys() >= names.keys(), 'the observer to see every write')
+        assert (seen := self.entries('totals')) == names, seen.items() ^ names.items()
+        for organism, follower in self.followers.items():
+            printed = (self.integrator.home / f'{organism}.log').read_text
+            until(lambda: follower.poll() is not None or set(printed().split()) >= found[organism].keys(), f'the follower of {organism}')
+            assert follower.poll() is None and sorted(printed().split()) == sorted(found[organism]), printed()
+            assert [name for name in printed().split() if name not in self.unanswered] == list(self.amounts[organism])
+
+    def check_chronicle(self):
+        for i, segment in enumerate(self.segments):
+            log = segment.handshake, *['--from', segment.archive] * bool(segment.archive)
+            listed = {e['seq']: e for e in map(json.loads, self.read('chronicle', 'list', *log, '--json').splitlines())}
+            assert {seq: listed[seq]['value']['text'] for seq in segment.entries} == segment.entries, listed
+            self.read('chronicle', 'verify', *log, *(f'--proof={seq}.tlog-proof' for seq in segment.entries),
+                      *(f'--earlier={earlier.archive}' for earlier in self.segments[:i]))
+
+    def check(self):
+        for former in self.former:
+            self.check_refused(*former)
+        self.check_writes()
+        for proof in self.proofs:
+            self.check_proof(*proof)
+        self.check_chronicle()
+        listed = self.read('atlas', 'list', self.handshake)
+        assert all(hint in listed.split() for hint in self.cards.values()), (self.cards, listed)
+
+    def summary(self):
+        advisories = sum(len(segment.entries) for segment in self.segments)
+        return (f'{sum(map(len, self.amounts.values()))} writes, {len(self.proofs)} proofs, {advisories} advisories, {len(self.former)} former writers; '
+                f'{self.repeated} calls repeated, the slowest {self.slowest:.0f} s')
