@@ -17,6 +17,7 @@ RELEASE = Path('12b695db')
 WAIT = '--timeout', str(PATIENCE)
 HOSTS = 'team', 'carol', 'dave'
 LONG = 'é' * 8000  # 44 such results fill two thirds of the board
+KEPT = 43
 
 
 class Society:
@@ -37,14 +38,20 @@ class Society:
     def says(self, name, text):
         until(lambda: text in Path(f'{name}.log').read_text(), f'"{text}" from {name}')
 
-    def fill(self, count, host='team'):
-        """Imports done tasks, and waits until the released rules have moved the surplus."""
+    def import_done(self, count):
         issues = [{'id': f'bd-{i}', 'title': f'Job {i}', 'status': 'closed', 'close_reason': LONG,
                    'comments': [{'author': 'dev', 'text': f'Note {i}'}]} for i in range(self.imported, self.imported + count)]
         self.imported += count
         Path('issues.jsonl').write_text(''.join(json.dumps(issue) + '\n' for issue in issues))
         must(self.old, 'agent', 'import', 'ann', 'issues.jsonl', '--yes', *WAIT)
-        until(lambda: len(must(self.old, 'agent', 'export', 'ann', *WAIT).splitlines()) == 43, 'the removals')
+
+    def on_board(self):
+        return len(must(self.old, 'agent', 'export', 'ann', *WAIT).splitlines())
+
+    def fill(self, count, host='team'):
+        """Imports done tasks, and waits until the released rules have moved the surplus."""
+        self.import_done(count)
+        until(lambda: self.on_board() == KEPT, 'the removals')
         return files(host)
 
 
@@ -84,12 +91,25 @@ def founded(s):
 
 
 def one_old_host(s):
-    """while a host of the release is left, tasks go to the hosts' own files as before"""
+    """while a host of the release is left, tasks go to the hosts' own files, and leave only once a majority has them"""
     for name in HOSTS[:2]:
+        s.stop(name)
+        Path(name, 'archive/warned-tasks').unlink(missing_ok=True)
+        Path(name, 'archive/tasks').rename(f'{name}.aside')
+        Path(name, 'archive/tasks').touch()
         s.start(NEW, name)
-    s.shared = s.fill(3, 'carol')
+    s.import_done(3)
+    for name in HOSTS[:2]:
+        s.says(name, 'room for ended tasks')
+        s.says(name, 'Not a directory')
+    until(lambda: len(files('dave')) > len(s.shared), "dave's files")
+    assert s.on_board() == KEPT + 3
+    for name in HOSTS[:2]:
+        Path(name, 'archive/tasks').unlink()
+        Path(f'{name}.aside').rename(f'{name}/archive/tasks')
+    until(lambda: s.on_board() == KEPT and len(files('carol')) == 7, 'the removals')
+    s.shared = files('carol')
     until(lambda: files('dave') == s.shared, 'the same files from both releases')
-    assert len(s.shared) == 7
 
 
 def adopted(s):

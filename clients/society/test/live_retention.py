@@ -14,6 +14,8 @@ from clocks import DAY, clock_variables, set_clock
 from tap import play, until
 from team_bed import Team
 
+WARNING = "begun to move to the board's archive"
+
 
 class SmallTeam(Team):
     """Its caps are small. They can only be set before the first start."""
@@ -112,16 +114,19 @@ def tasks_move(team):
     assert f'Result by bob:\n{result}' in team.does('society', 'archive', 'team', '--task', tasks[1])
     assert 'first result' in str(team.archived())
     team.does('society', 'archive', 'team', '--task', tasks[-1], status=1)
+    team.founder.says(WARNING)
+    team.restart_on_day(40)
 
 
 def mail_moves(team):
-    """mail is archived long before its stream drops any"""
+    """mail is archived long before its stream drops any; the restarted host has not repeated its warning"""
     with team.door('bob') as bob:
         for _ in range(70):
             act(bob, 'say', text='😀' * 4000, to='ann')
     mail = until(lambda: team.archived('--mail'), 'the archived mail')
     assert [m['index'] for m in mail] == list(range(1, len(mail) + 1)) and mail[-1]['text'] == '😀' * 4000
     assert 'Message by ann:\nunread' in team.does('society', 'archive', 'team', '--mail')
+    assert sum(WARNING in m['text'] for m in mail) == 1
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
