@@ -14,6 +14,8 @@
 
 #include "base/assert.h"
 
+#include <internal/unsent.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -96,14 +98,18 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
     user->cb(user, status, outcome, fault);
 }
 
-/* A member has had it, so a command may still be committed, also long after this. */
-static void client_call_end_unknown(struct mk_client_call *k, int status,
-                                    const struct mk_fault *why)
+/* A command that a member has had may still be committed, also long after this. But members may
+ * only have been asked for the time, which comes before a command is signed. */
+static void client_call_end_unanswered(struct mk_client_call *k, int status,
+                                       const struct mk_fault *why)
 {
+    const bool has_left = k->exposed || k->inherited || k->is_signed;
     struct mk_fault fault;
 
     mk_fault(&fault, status, "%.360s%s", why->text,
-             k->query ? "" : "; unknown whether it was committed");
+             k->query   ? ""
+             : has_left ? "; unknown whether it was committed"
+                        : MK_PHRASE_UNSENT);
     mk_client_call_end(k, status, NULL, &fault);
 }
 
@@ -134,7 +140,7 @@ static void client_call_expire(struct mk_client_call *k)
         else
             mk_fault(&fault, status, "no answer within %u ms; %.300s", k->timeout_ms, why.text);
     }
-    client_call_end_unknown(k, status, &fault);
+    client_call_end_unanswered(k, status, &fault);
 }
 
 /* --- the member ------------------------------------------------------------------------------- */
@@ -325,7 +331,7 @@ static void client_refuse_calls(struct mk_client *c)
         mk_client_session_give(c, k->session, /* known= */ false);
         k->session = NULL;
         if (k->sent && status != MK_EREFUSED)
-            client_call_end_unknown(k, MK_ETIMEDOUT, &fault);
+            client_call_end_unanswered(k, MK_ETIMEDOUT, &fault);
         else
             mk_client_call_end(k, status, NULL, &fault);
     }

@@ -129,16 +129,31 @@ def no_consent(_):
     assert not (south.node / 'node.toml').exists() and not list(south.node.glob('code/*.allowed')) and not south.has_compiled()
 
 
+def not_sent(_):
+    """a call to a host that has no module yet says that the command was not sent"""
+    south.send('poll.toml', west)
+    shutil.copytree(west.node, west.folder / 'lone')
+    call = 'call', 'poll.toml', 'add', '--key', 'south.key', '--timeout', 1
+    try:
+        west.does('host', 'start', 'poll.toml', '--dir', 'lone', '--no-systemd', '--accept-code', hashes['poll'])
+        until(lambda: south.run(*call)[1].endswith('; the command was not sent\n'), 'a call that was not sent')
+    finally:
+        west.run('host', 'stop', 'lone')
+
+
 def founding(_):
     """hosts that start before the author wait for the module, and then all four run it"""
     said = north.does(*START, '--accept-code', hashes['poll'])
     assert 'waits for the module' in said and 'not ready' in said, said
     assert north.code('poll') == [('fetching', hashes['poll'], None)]
     assert 'lacks the code' in north.run('status', 'node', '--timeout', 1)[1]
+    until(lambda: re.search(r'1 of its hosts is up, and none runs it: north \(\w+\) lacks the code',
+                            north.run('status', 'harbour.json', '--timeout', 1)[1]), 'the reason why nobody runs it')
     with terminal(b'y\n') as (keyboard, how):
         asking, screen = east.start(*START, **how), b''
         while b'north does not have it' not in screen:
             screen += os.read(keyboard, 4096)
+        assert b'east is not reachable' not in screen, screen
         assert not east.has_compiled() and not (east.node / 'node.toml').exists()
         south.does(*START, '--program', 'poll.wasm')
         said = asking.communicate(timeout=PATIENCE)[0]
@@ -303,7 +318,7 @@ def main():
         print(f'1..0 # SKIP {wasm_bed.MISSING}')
         return 0
     try:
-        failed = play([no_consent, founding, source_named, reports, damaged, no_engine, added, private, upgraded, kept], None, go_on=False)
+        failed = play([no_consent, not_sent, founding, source_named, reports, damaged, no_engine, added, private, upgraded, kept], None, go_on=False)
         for log in TOP.glob('*/node/host.log') if failed else ():
             print(*(f'# {log.parent.parent.name}: {line}' for line in log.read_text().splitlines()[-8:]), sep='\n')
         return int(failed)

@@ -462,7 +462,8 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
         return agent_refuse_own_key(&c->reference);
     if (rv == MK_EUNREACHABLE && strstr(fault.text, MK_PHRASE_NOT_RUN) != NULL)
         return complain(STATUS_TIMEOUT,
-                        "%s; this file may have been replaced, so get the present one from %s",
+                        "%s; its hosts may still be starting it (see `coalition status`), or this "
+                        "file may have been replaced, so get the present one from %s",
                         fault.text,
                         a->file.publish.change_channel.p != NULL ? a->file.publish.change_channel.p
                                                                  : "its operator");

@@ -7,6 +7,7 @@
 
 #include <internal/code_key.h>
 #include <internal/calls.h>
+#include <internal/unsent.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -204,6 +205,14 @@ static int call_exchange(struct calling *c, struct mk_bond *bond, struct mk_byte
     return mk_execute_wait(bond, ret, bytes, MK_STEP_CERTIFIED, left_until(deadline), a, reterr);
 }
 
+static bool call_was_unsent(int error, const struct mk_fault *fault)
+{
+    const size_t n = strlen(fault->text), tail = strlen(MK_PHRASE_UNSENT);
+
+    return error == MK_EUNREACHABLE ||
+           (n >= tail && strcmp(fault->text + n - tail, MK_PHRASE_UNSENT) == 0);
+}
+
 static int call_send(struct calling *c)
 {
     const bool is_query = c->calls.v->is_query;
@@ -222,7 +231,7 @@ static int call_send(struct calling *c)
     rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
     if (coa_call_fall_back(&c->one, rv, &fault) && call_encode(c, &bytes) == 0)
         rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
-    if (!is_query && status_of(rv) == STATUS_TIMEOUT)
+    if (!is_query && status_of(rv) == STATUS_TIMEOUT && !call_was_unsent(rv, &fault))
         return complain(STATUS_TIMEOUT,
                         "%s; the command may have been applied, so check before you repeat it",
                         fault.text);

@@ -203,6 +203,24 @@ static bool consent_is_here(struct consent_fetch *f)
     return is_here;
 }
 
+/* The owner's own node is not asked: it has only the files that are searched here. */
+static struct mk_code_sources consent_sources(struct consenting *x, struct hosted_code code)
+{
+    struct coa_contact *others = mk_arena_take(&x->arena, (code.hosts.n + 1) * sizeof *others);
+    struct mk_code_sources from;
+    size_t n = 0;
+
+    for (size_t i = 0; i < code.hosts.n; i++) {
+        if (!mk_peer_eq(&code.hosts.v[i].peer, &x->key.peer))
+            others[n++] = code.hosts.v[i];
+    }
+    code.hosts = (struct coa_contacts){others, n};
+    from =
+        hosted_code_sources(&code, x->reader.net != NULL ? x->reader.net : x->network, &x->arena);
+    from.as = &x->key;
+    return from;
+}
+
 /* Whoever names the hash need not wait for the other hosts, since the node can fetch the module. A
  * host that joins must have it, because its node proposes nothing before its member is open. */
 static int consent_show(struct consenting *x, const struct hosted_code *code,
@@ -215,9 +233,7 @@ static int consent_show(struct consenting *x, const struct hosted_code *code,
     struct mk_buf text = {0};
     int rv = consent_open_network(x, &why);
 
-    f.fetch.from =
-        hosted_code_sources(code, x->reader.net != NULL ? x->reader.net : x->network, &x->arena);
-    f.fetch.from.as = &x->key;
+    f.fetch.from = consent_sources(x, *code);
     if (rv == 0 && x->asks && !is_here && !x->c->joins)
         complain(STATUS_DONE,
                  "Getting the code of %s from the other hosts, to show it. Its author must start "

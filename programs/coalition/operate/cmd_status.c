@@ -10,6 +10,7 @@
 #include "status_results.h"
 #include "target.h"
 
+#include <internal/code_status.h>
 #include <mosaik/node.h>
 
 #include <stdio.h>
@@ -103,8 +104,10 @@ struct seen {
     long long nodes; /* of its members, whatever they run */
     long long answered, commit, behind, certified_ms, uncertified_ms;
     const char *leader, *why;
-    const char *other; /* another deployment of it, that members run */
-    json_t *caps;      /* as the member that is furthest has them; lent */
+    const char *other;                  /* another deployment of it, that members run */
+    json_t *caps;                       /* as the member that is furthest has them; lent */
+    const struct mk_code_problem *code; /* why a node does not run its WebAssembly module */
+    const char *code_peer;              /* that node */
 };
 
 /** How far any of them shows a certificate of that surface. */
@@ -160,7 +163,8 @@ static void status_look_at(struct seen *s, const json_t *nodes, const json_t *c)
     }
 }
 
-static struct seen status_survey(const json_t *nodes, const struct health *h, const char *stable_id)
+static struct seen status_survey(const json_t *nodes, const struct health *h, const char *stable_id,
+                                 const char *deployment)
 {
     struct seen s = {0};
     const json_t *c;
@@ -168,6 +172,10 @@ static struct seen status_survey(const json_t *nodes, const struct health *h, co
 
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
         s.nodes += json_object_get(m->node, "error") == NULL;
+        if (s.code == NULL) {
+            s.code = mk_code_problem_of(mk_code_entry_of(m->node, deployment));
+            s.code_peer = m->address.p;
+        }
         json_array_foreach(json_object_get(m->node, "components"), k, c)
         {
             if (c == m->component)
@@ -179,17 +187,28 @@ static struct seen status_survey(const json_t *nodes, const struct health *h, co
     return s;
 }
 
+static json_t *status_reason_not_run(const struct seen *s)
+{
+    const char *verb = s->nodes == 1 ? "is" : "are";
+
+    if (s->code == NULL)
+        return json_sprintf("%lld of its hosts %s up, and none runs it", s->nodes, verb);
+    return json_sprintf("%lld of its hosts %s up, and none runs it: %.16s %s", s->nodes, verb,
+                        s->code_peer, s->code->text);
+}
+
 static json_t *status_reason_of(const struct health *h, const struct seen *s)
 {
     const char *why = h->n == 0         ? "the file names none of its members"
                       : s->answered > 0 ? h->verdict.why
                       : s->other != NULL
                           ? "its members run another deployment of it than the file's"
-                      : s->nodes > 0 ? "its members answered, and none runs it"
-                                     : "no member answered";
+                          : "no member answered";
     const char *more = s->other != NULL && s->answered == 0 ? s->other : s->why;
     const char *between = s->answered > 0 ? "; " : ": ";
 
+    if (s->nodes > 0 && s->answered == 0 && s->other == NULL)
+        return status_reason_not_run(s);
     return json_sprintf("%s%s%s", why, why[0] != '\0' && more != NULL ? between : "",
                         more != NULL ? more : "");
 }
@@ -198,7 +217,8 @@ static json_t *status_spanned_one(const struct component *c, const struct health
                                   const json_t *nodes)
 {
     char hex[MK_ID_HEX];
-    struct seen s = status_survey(nodes, h, mk_id_hex(&c->reference.stable_id, hex));
+    struct seen s = status_survey(nodes, h, mk_id_hex(&c->reference.stable_id, hex),
+                                  MK_HEX(&c->reference.deployment));
     json_t *o = json_object();
 
     json_object_set_new(o, "component", json_text(c->reference.label));
