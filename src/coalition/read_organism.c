@@ -313,8 +313,7 @@ static int organism_check_surface(struct reader *r, const struct surface_input *
     if (!coa_surface_kind_known(s->kind))
         return coa_reader_fail(r, in->kind_at,
                                "unknown surface kind \"%s\"; expected one of stream, map, vec, "
-                               "set, cell, once, queue, "
-                               "ordered",
+                               "set, cell, once, queue, ordered",
                                s->kind.p);
     if (s->layout.p == NULL)
         return coa_reader_fail(r, in->at, "[[surface]] has no layout; state its types, as in %s",

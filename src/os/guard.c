@@ -192,7 +192,7 @@ static void guard_check_call(struct guard_watch *w, uint64_t state)
  * wait lets the caller free what it can, and send its refusal. */
 static void guard_settle(struct guard_watch *w)
 {
-    mk_guard_trim();
+    mk_os_return_memory();
     w->unsettled = false;
     w->leaked += mk_sub_sat(mk_guard_resident(getpid()), w->resident_before);
     if (w->leaked > mk_max(GUARD_GET(bytes) / 2, GUARD_SLACK))

@@ -10,8 +10,6 @@
 #include <unistd.h>
 #ifdef __APPLE__
 #include <libproc.h>
-#else
-#include <malloc.h>
 #endif
 
 #define MEMORY_TEXT_MAX 4096
@@ -85,13 +83,6 @@ uint64_t mk_guard_resident(pid_t process)
     return (uint64_t)usage.ru_maxrss * 1024;
 }
 #endif
-
-void mk_guard_trim(void)
-{
-#ifdef __GLIBC__
-    malloc_trim(0);
-#endif
-}
 
 /* The lowest limit of a cgroup and its ancestors. A container may see only the last of them. */
 static uint64_t memory_cgroup_limit(const char *root, struct mk_str group, const char *file)

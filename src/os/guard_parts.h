@@ -20,8 +20,6 @@ void mk_guard_call_unwatched(void (*call)(void *arg), void *arg,
 uint64_t mk_guard_resident(pid_t process);
 /** Opens what mk_guard_resident() needs for this process, which may run out of descriptors. */
 void mk_guard_memory_prepare(void);
-/** Returns the allocator's unused memory to the system. */
-void mk_guard_trim(void);
 
 /* guard_thread.c */
 struct mk_guard_thread {

@@ -63,7 +63,6 @@ void mk_os_share_heap(void)
 #endif
 }
 
-/* Children inherit only the limit, and Linux's core handler behind a pipe obeys only the flag. */
 uint64_t mk_os_peak_memory(void)
 {
     struct rusage usage = {0};
@@ -76,6 +75,7 @@ uint64_t mk_os_peak_memory(void)
 #endif
 }
 
+/* Children inherit only the limit, and Linux's core handler behind a pipe obeys only the flag. */
 void mk_os_forbid_core_files(void)
 {
     setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
