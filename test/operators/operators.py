@@ -4,6 +4,7 @@ import itertools
 import json
 import re
 from pathlib import Path
+from random import Random
 
 import build_bed
 import wasm_bed
@@ -57,7 +58,7 @@ class Operators:
         build_bed.use_zig()
         self.network, self.random, self.wheel, self.numbers, self.day = network, random, wheel, itertools.count(1), 0
         self.hosts = {owner: Host(network, owner, old_wheel) for owner in ('north', 'south', 'east', 'west')}
-        self.users = Users(network, random, wheel)
+        self.users = Users(network, Random(random.random()), wheel)  # their number of writes must not change the events
         self.operator = {'coalition': 'north', 'books': 'north', 'visits': 'south', 'totals': 'east'}
         self.card_holder = {member: owner for member, owner in self.operator.items() if member != 'coalition'}
         self.rules, self.modules, self.absent = edited('rules.py'), [], None
@@ -117,7 +118,11 @@ class Operators:
         return built['hash']
 
     def rotate(self, component, *change):
-        """One owner agrees only days later."""
+        """Writers go on meanwhile, and one owner agrees only days later."""
+        def has_ended():
+            if component in ORGANISMS:
+                self.users.write(component)
+            return rotation.poll() is not None
         operator, folder = self.operator_of(component), f'rotation{next(self.numbers)}'
         log = operator.home / f'{folder}.log'
         late = self.random.choice([host for host in self.present() if host is not operator])
@@ -130,7 +135,8 @@ class Operators:
         for host in self.present():
             if host is not late:
                 host.agree(proposal)
-        assert rotation.wait(3 * PATIENCE) == 0 and 'the rotation is complete' in log.read_text(), log.read_text()
+        until(has_ended, 'the rotation', 3 * PATIENCE)
+        assert rotation.returncode == 0 and 'the rotation is complete' in log.read_text(), log.read_text()
         log.unlink()
         self.publish(operator)
         if (archive := operator.home / f'{folder}.chronicle').exists():
@@ -234,12 +240,14 @@ class Operators:
             for _ in range(2):
                 self.pass_days(self.random.randint(1, 4))
 
-    def backup_is_restored(self):
-        with self.without(self.anyone()) as host:
-            host.coalition('backup', 'node', '-o', 'monday', '--with-key')
-            self.pass_days(2)
+    def backup_is_restored(self, organism):
+        """A writer has joined since the backup."""
+        host = self.anyone()
+        host.coalition('backup', 'node', '-o', 'monday', '--with-key')
+        self.writer_joins(organism)
+        with self.without(host):
             host.lose_power()
-            self.pass_days(1)
+            self.pass_days(2)
             host.wake()
             host.must('rm', '-rf', 'node', '.local', '.cache')
             host.coalition('restore', 'monday', 'node', *PROGRAM)

@@ -22,9 +22,7 @@ def of(organism, method):
 # The events of one row keep their order. Three of the first four hosts leave at most, since a client needs one address that answers.
 ROWS = [[Operators.host_dies] * 2, [Operators.operator_joins, Operators.first_operator_leaves],
         [Operators.native_rules_are_upgraded], [Operators.module_is_upgraded], [Operators.rule_is_edited],
-        [Operators.disk_fills], [Operators.backup_is_restored],
-        *([of(organism, Operators.writer_joins), of(organism, Operators.writer_leaves)] for organism in ORGANISMS),
-        *([of(organism, Operators.bad_inputs_arrive)] for organism in ORGANISMS)]
+        [Operators.disk_fills], *([of(organism, Operators.bad_inputs_arrive)] for organism in ORGANISMS)]
 
 
 def began(operators):
@@ -43,7 +41,9 @@ def founded(operators):
 
 def year(operators):
     """users can write and read throughout, whatever happens to one host"""
-    turns = [row for row in map(list, ROWS) for _ in row]
+    joins = operators.random.sample((Operators.writer_joins, Operators.backup_is_restored), 2)
+    writers = [[of(organism, join), of(organism, Operators.writer_leaves)] for organism, join in zip(ORGANISMS, joins)]
+    turns = [row for row in map(list, ROWS + writers) for _ in row]
     operators.random.shuffle(turns)
     live_through(operators, [row.pop(0) for row in turns])
 
