@@ -298,6 +298,8 @@ def handover():
     assert f'operator: {keys["north"]} (CHANGED)' in shown, shown
     assert pledge('writer', 1)[0] == 0
 
+    checked('deploy', 'north', '--component', 'atlas', '--take-over', '--key', 'writer.key', '-o', 'unlisted.deployment')
+    assert f'--admit {keys["writer"]}' in run('handover', 'north', 'atlas', '--to', 'unlisted.deployment', '--key', 'north.key', '--message')[2]
     for module in 'atlas', 'chronicle':
         hand_over(module, 'north', 'south')
     checked('handshake', 'north', '-o', 'handed')

@@ -102,6 +102,30 @@ static int handover_deliver(const struct handover_input *in, struct agent *a,
     return save_file(in->out, mk_arena_keep_bytes(&a->arena, &record), 0644);
 }
 
+static bool handover_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *peer)
+{
+    for (size_t i = 0; acl != NULL && i < acl->clauses.n; i++) {
+        const struct mk_peer_list *list = &acl->clauses.v[i].u.peer_list.peers;
+
+        if (acl->clauses.v[i].tag == mk_acl_clause_PeerList &&
+            !mk_peer_among(peer, list->v, list->n))
+            return true;
+    }
+    return false;
+}
+
+/* A rotation writes to the modules, so such an operator could not even admit itself. */
+static void handover_warn_of_acl(const struct handover_input *in, const struct component *c,
+                                 const struct mk_peer *next)
+{
+    if (c->is_module && handover_acl_omits(c->reference.acl, next))
+        complain(STATUS_DONE,
+                 "warning: the ACL of %s does not list the new operator, who could neither write "
+                 "to it nor rotate it; before the handover, run `coalition rotate %s --component "
+                 "%s --admit %s`",
+                 in->words.v[1], in->words.v[0], in->words.v[1], MK_HEX(next));
+}
+
 static int handover_run(const struct handover_input *in, struct agent *a)
 {
     struct mk_buf message = {0};
@@ -113,6 +137,7 @@ static int handover_run(const struct handover_input *in, struct agent *a)
         status = handover_read_successor(&h.successor, in, &c.reference, &a->arena);
     if (status != 0)
         return status;
+    handover_warn_of_acl(in, &c, &h.successor.operator);
     h.statement = mk_handover_statement(&c.reference.stable_id, &h.successor.operator);
     if (in->signing.message) {
         h.statement.operator= in->signing.by.n_keys> 0 ? in->signing.keys[0].peer
