@@ -115,6 +115,5 @@ def rows_module_rust(b: Bench) -> None:
         coalition = {{ path = {json.dumps(str(ROOT / 'rust/coalition'))} }}
         serde = {{ version = "1", features = ["derive"] }}
     """)
-    subprocess.run(['cargo', 'tree'], cwd=project, stdout=subprocess.DEVNULL, check=True)  # adds kv to the lock file
     subprocess.run(['cargo', 'update', '--quiet', '--workspace'], cwd=project, check=True)  # adds it to the lock file
     against_native(b, 'Rust', '>= 0.7', project, native)

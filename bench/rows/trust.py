@@ -17,8 +17,8 @@ def rates(b: Bench, members: int, clients: int, **env: str) -> Figures:
 
 
 def rows_trust(b: Bench) -> None:
-    for clients, who, n_rounds, needed in ((1, '1 client', 3, '>= 0.5'), (OUTSTANDING, f'{OUTSTANDING} clients', 1, '')):
-        short = dataclasses.replace(b, rounds=min(b.rounds, n_rounds), seconds=b.seconds / 3)
+    short = dataclasses.replace(b, seconds=b.seconds / 3)
+    for clients, who, needed in ((1, '1 client', '>= 0.5'), (OUTSTANDING, f'{OUTSTANDING} clients', '')):
         rounds = short.alternate(lambda: rates(short, 4, clients, KV_TRUST='1'), lambda: rates(short, 3, clients))
         for ours, baseline in (('committed', 'committed'), ('certified', 'certified'), ('certified', 'committed')):
             b.compare(f'trust, {who}: {ours} writes/s against {baseline} without', rounds, ours,
