@@ -52,19 +52,20 @@ static void member_add(struct bed_member *m, unsigned deployment)
     const struct mk_reference r = bed_reference(m->bed, deployment);
     const struct mk_id from = bed_reference(m->bed, deployment - 1).deployment;
     const struct mk_founding founding = {.default_operator = r.operator_};
-    const struct mk_component_options o = {.label = r.label,
-                                           .stable_id = r.stable_id,
-                                           .content_hash = r.deployed_content,
-                                           .deployment = r.deployment,
-                                           .roster = &r.roster,
-                                           .addresses = r.addresses,
-                                           .n_addresses = r.n_addresses,
-                                           .founding = &founding,
-                                           .acl =
-                                               deployment == 0 ? &m->bed->first_acl : &open_to_all,
-                                           .machine = m->bed->toy_new(),
-                                           .trust = r.trust,
-                                           .found = true};
+    const struct mk_component_options o = {
+        .label = r.label,
+        .stable_id = r.stable_id,
+        .content_hash = r.deployed_content,
+        .deployment = r.deployment,
+        .roster = &r.roster,
+        .addresses = r.addresses,
+        .n_addresses = r.n_addresses,
+        .founding = &founding,
+        .record = deployment == 0 ? m->bed->first_record : MK_BYTES(NULL, 0),
+        .acl = deployment == 0 ? &m->bed->first_acl : &open_to_all,
+        .machine = m->bed->toy_new(),
+        .trust = r.trust,
+        .found = true};
 
     assert_int_equal(mk_node_add(m->node, &o, NULL), 0);
     if (deployment > 0 && !m->founds_empty)
@@ -95,6 +96,11 @@ static void member_destroy(void *state)
 
     mk_node_close(m->node);
     m->node = NULL;
+}
+
+void bed_open_late(struct bed *b, unsigned member, unsigned deployment)
+{
+    member_add(&b->members[member], deployment);
 }
 
 void bed_release(struct bed *b, unsigned member)

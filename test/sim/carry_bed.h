@@ -45,6 +45,7 @@ struct bed {
     struct bed_member members[BED_MEMBERS_MAX];
     struct bed_client client;
     struct mk_acl_composition first_acl; /* of deployment 0, from a member's next start on */
+    struct mk_bytes first_record;        /* its Deployment, likewise; may be empty */
     struct mk_machine *(*toy_new)(void);
 };
 
@@ -57,6 +58,8 @@ struct mk_reference bed_reference(const struct bed *b, unsigned deployment);
 /** NULL: that member is down, or does not run it. */
 struct mk_group *bed_group(struct bed *b, unsigned member, unsigned deployment);
 
+/** A running member opens a deployment that it has left out so far. */
+void bed_open_late(struct bed *b, unsigned member, unsigned deployment);
 /** A member gets the release of the next deployment. */
 void bed_release(struct bed *b, unsigned member);
 /** Those whose bit is set get it, and become ready. */

@@ -360,6 +360,25 @@ static int node_check_trust(const struct mk_component_options *o, struct mk_faul
     return 0;
 }
 
+/* A component may open long after its node, which has heard other Deployments by then. Whether it
+ * runs must not depend on that: a retired one still tells of its successor. */
+static int node_publish_record(struct mk_node *n, const struct mk_component_options *o,
+                               struct mk_fault *reterr)
+{
+    const bool has_links = mk_net_next_link(n->network->net, NULL) != NULL;
+    struct mk_fault why = {{0}};
+    const int rv =
+        o->record.n > 0 ? mk_discovery_publish(n->network->discovery, o->record, &why) : 0;
+
+    if (rv == 0 || rv == MK_ESTALE)
+        return 0;
+    if (rv != MK_ECONFLICT || !has_links)
+        return mk_fault(reterr, rv, "%s", why.text[0] != '\0' ? why.text : mk_strerror(rv));
+    mk_node_log(n, NULL, "conflict", /* warning= */ true, "%.*s: %s", (int)o->label.n, o->label.p,
+                why.text);
+    return 0;
+}
+
 int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct mk_fault *reterr)
 {
     int rv;
@@ -381,11 +400,9 @@ int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct 
             reterr, MK_EINVALID,
             "%.*s: replica = true, but this node's key is a member's: give the replica its own key",
             (int)o->label.n, o->label.p);
-    if (o->record.n > 0) {
-        rv = mk_discovery_publish(n->network->discovery, o->record, reterr);
-        if (rv != 0)
-            return rv;
-    }
+    rv = node_publish_record(n, o, reterr);
+    if (rv != 0)
+        return rv;
     if (o->replica)
         return mk_mirror_open(n, o, reterr);
     rv = mk_host_open(n, o, reterr);
