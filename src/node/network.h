@@ -126,6 +126,7 @@ struct mk_bond {
     uint64_t recalled_ns;         /* when that store was last read */
     struct mk_id origin;          /* selects the reference's part of that store */
     bool recalled;                /* it had a later roster */
+    bool contradicted;            /* a member has shown an earlier epoch, or another history */
 
     struct mk_estimate time; /* of its committee */
     uint64_t records_due_ns; /* mk_bond_wait() expects Deployments until then; 0: not yet */

@@ -258,6 +258,13 @@ static void answers_on_begun(struct mk_client *c, struct mk_client_call *k,
     mk_begun_note(k, &c->peer, o->answer);
 }
 
+static void answers_on_waiting(struct mk_client_call *k, struct mk_str why)
+{
+    snprintf(k->said, sizeof k->said, "%.*s", (int)why.n, why.p);
+    if (mk_refusal_carries(why))
+        (void)mk_chooser_carried(&k->client->chooser);
+}
+
 void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
 {
     struct mk_client_call *k = answers_call_find(c, a->id);
@@ -304,7 +311,7 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     if (a->step == MK_EXEC_STEP_BEGUN && k->query && c->begun == NULL)
         answers_on_begun(c, k, &a->outcome);
     else if (a->step == 0)
-        snprintf(k->said, sizeof k->said, "%.*s", (int)a->outcome.rule.n, a->outcome.rule.p);
+        answers_on_waiting(k, a->outcome.rule);
     else if (a->step == 1 && !k->is_signed)
         mk_client_conclude(k, &a->outcome);
     else if (a->step == 1 && !k->certified)

@@ -11,6 +11,7 @@
 #include "reader/proof.h"
 #include "reader/rollback.h"
 #include "state/carry.h"
+#include "reader/behind.h"
 #include "state/retirement.h"
 
 #include "base/assert.h"
@@ -138,7 +139,7 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     if (g->max_age_ms == 0 && !mk_reader_has_ended(l->client->memory, &newest->head))
         return 0;
     if (newest->head.epoch != mk_reader_epoch(l->client->memory))
-        return mk_fault(reterr, MK_ESTALE, "%sthe head is of epoch %llu, which is over",
+        return mk_fault(reterr, MK_ESTALE, "%s" MK_PHRASE_ENDED_EPOCH "%llu, which is over",
                         mk_chooser_advice(&l->chooser).text,
                         (unsigned long long)newest->head.epoch);
     return mk_reader_fresh(newest, mk_wall_ms(l->client->env), g->max_age_ms, reterr);

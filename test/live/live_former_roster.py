@@ -59,6 +59,15 @@ def grows(o):
     assert run('get', o.file, 'k', '--proof', o.folder / 'true.proof', *WAIT).status == 0
 
 
+def absent(o):
+    """a user is not advised to forget the roster when members are merely absent"""
+    o.stop('bc')
+    ran = run('put', o.file, 'k', 'true', *BRIEFLY)
+    assert ran.status == 3 and 'delete' not in ran.err, ran
+    o.start('bc')
+    o.healthy()
+
+
 def copy_alone(o):
     """a user who never saw the later members believes the copy"""
     o.stop('abc')
@@ -183,6 +192,6 @@ def founded_anew(o):
     assert not (ran := run('get', o.folder / 'trial' / o.file.name, 'k', *WAIT)).err, ran
 
 
-CASES = [grows, copy_alone, commands, other_folder, python, proofs, exported, damaged_store, running_readers, repaired_store,
+CASES = [grows, absent, copy_alone, commands, other_folder, python, proofs, exported, damaged_store, running_readers, repaired_store,
          founded_anew]
 sys.exit(play_on_owners(CASES, 'a'))

@@ -9,6 +9,7 @@
 #include "state/state_int.h"
 
 #include <internal/carry.h>
+#include <mosaik/consistency.h>
 #include <mosaik/deployment.h>
 
 #include <mosaik/map.h>
@@ -673,6 +674,49 @@ static void test_a_peer_that_only_the_successor_admits_can_use_the_old_file(void
     }
 }
 
+/* Only the successor replaces lost hosts, so sooner or later the old deployment has no majority. */
+static void test_the_old_file_needs_only_one_member_of_its_deployment(void **state)
+{
+    enum { COMMAND, QUERY, BARRIER, KINDS };
+
+    (void)state;
+    for (unsigned majority = 0; majority < 2; majority++) {
+        struct bed *b = bed_new(1, 3, majority);
+
+        carry_all(b, 0, THREE);
+        for (unsigned i = 1; i < 3; i++) {
+            b->members[i].oldest = 1;
+            reboot(b, i);
+        }
+        bed_await_client(b, 1);
+        for (unsigned kind = 0; kind < (majority ? KINDS : BARRIER); kind++) {
+            const unsigned node = BED_CLIENT + 1 + kind;
+            struct request q = {.exec.cb = executed};
+            struct bed_client c;
+
+            bed_client_open(b, &c, node, bed_reference(b, 0), NULL);
+            for (unsigned i = 1; i < 3; i++) { /* they would say that they run another one */
+                world_cut(b->w, node, i);
+                world_cut(b->w, i, node);
+            }
+            mk_feed_close(c.feed);
+            c.feed = NULL;
+            assert_int_equal(
+                kind == BARRIER ? mk_barrier(c.bond, &q.exec, &cluster_surfaces[0], PATIENCE_MS)
+                : kind == QUERY
+                    ? mk_bond_ask_newest(c.bond, &q.exec, &cluster_surfaces[0], PATIENCE_MS)
+                    : mk_execute(c.bond, &q.exec, mk_str_bytes(MK_STR("set k v")),
+                                 MK_STEP_CERTIFIED, PATIENCE_MS),
+                0);
+            assert_true(world_run_until(b->w, mk_wait_done, &q.wait, 1000));
+            assert_int_equal(q.wait.status, 0);
+            assert_true(is_bound_to(b, &c, 1));
+            bed_client_close(&c);
+        }
+        bed_free(b);
+    }
+}
+
 static void test_a_pinned_file_stays(void **state)
 {
     struct bed *b = bed_new(1, 3, /* majority= */ true);
@@ -689,17 +733,56 @@ static void test_a_pinned_file_stays(void **state)
     bed_free(b);
 }
 
-static void publish(struct bed *b, unsigned deployment)
+static struct mk_buf record_of(const struct bed *b, unsigned deployment, uint64_t version)
 {
     const struct mk_reference r = bed_reference(b, deployment);
-    struct mk_deployment d = {r.stable_id,    r.deployment, r.deployed_content,
-                              deployment + 1, r.roster,     {r.addresses, r.n_addresses}};
+    struct mk_deployment d = {r.stable_id, r.deployment, r.deployed_content,
+                              version,     r.roster,     {r.addresses, r.n_addresses}};
     struct mk_buf record = {0};
 
     mk_deployment_sign(&d, &b->operator_);
     mk_encode(&record, &mk_deployment_type, &d);
+    return record;
+}
+
+static void publish(struct bed *b, unsigned deployment)
+{
+    struct mk_buf record = record_of(b, deployment, deployment + 1);
+
     assert_int_equal(mk_network_publish(b->client.network, mk_buf_bytes(&record), NULL), 0);
     mk_buf_done(&record);
+}
+
+static bool knows_a_deployment(void *arg)
+{
+    const struct bed *b = arg;
+    const struct mk_id stable_id = bed_reference(b, 0).stable_id;
+    struct mk_deployment d;
+
+    return mk_discovery_deployment(b->members[2].node->network->discovery, &d, &stable_id,
+                                   &b->operator_.peer) == 0;
+}
+
+/* As when it first has to compile a module. The other Deployment is newer, or has its version. */
+static void test_a_member_opens_after_its_node_has_heard_of_another_deployment(void **state)
+{
+    (void)state;
+    for (unsigned version = 1; version <= 2; version++) {
+        struct bed *b = bed_new(1, 3, /* majority= */ true);
+        struct mk_buf record = record_of(b, 0, version);
+
+        carry_all(b, 0, THREE);
+        publish(b, 1);
+        b->members[2].oldest = 1;
+        reboot(b, 2);
+        assert_true(world_run_until(b->w, knows_a_deployment, b, PATIENCE_MS));
+        b->first_record = mk_buf_bytes(&record);
+        bed_open_late(b, 2, 0);
+        bed_await_voter(b, 2, 1);
+        assert_non_null(bed_group(b, 2, 0));
+        bed_free(b);
+        mk_buf_done(&record);
+    }
 }
 
 static void test_deployments_neither_cancel_calls_nor_move_a_client_back(void **state)
@@ -796,7 +879,9 @@ int main(void)
         cmocka_unit_test(test_a_marker_that_would_strand_the_state_is_refused),
         cmocka_unit_test(test_the_old_file_never_gives_an_outdated_value),
         cmocka_unit_test(test_a_peer_that_only_the_successor_admits_can_use_the_old_file),
+        cmocka_unit_test(test_the_old_file_needs_only_one_member_of_its_deployment),
         cmocka_unit_test(test_a_pinned_file_stays),
+        cmocka_unit_test(test_a_member_opens_after_its_node_has_heard_of_another_deployment),
         cmocka_unit_test(test_deployments_neither_cancel_calls_nor_move_a_client_back),
         cmocka_unit_test(test_an_evidence_feed_repeats_nothing_or_ends_with_advice),
         cmocka_unit_test(test_each_member_is_killed_at_each_step),

@@ -11,6 +11,8 @@
 #include "group/transport/admission.h"
 #include "group/requests/barriers.h"
 #include "group/skips/doubts.h"
+#include "reader/behind.h"
+#include "state/carry.h"
 #include "state/writes.h"
 #include "tickets/copy.h"
 
@@ -97,7 +99,7 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     }
     /* Queries and uncertified answers name no epoch, so the client could not tell by itself. */
     if (h->epoch > mk_reseat_epoch(g)) {
-        snprintf(detail, MK_REASON_MAX, "this member knows only epoch %llu",
+        snprintf(detail, MK_REASON_MAX, MK_PHRASE_EARLIER_EPOCH "%llu",
                  (unsigned long long)mk_reseat_epoch(g));
         return MK_CLOSE_NOT_READY;
     }
@@ -466,11 +468,17 @@ void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *
 {
     static const uint8_t flag = MK_EXEC_IN_TIME;
     struct mk_buf b = {0};
+    struct mk_fault carried;
 
     /* Over a long path every request waits, so one word stands for all of a client's. */
     if (x->conv == NULL || ((in_time || nth >= SAY_MAX) && x->said_ns == mk_now(x->g->env)))
         return;
     x->said_ns = mk_now(x->g->env);
+    /* Only the successor replaces lost hosts, so this deployment may never have a leader again. */
+    if (x->g->drive.leader == 0 && mk_state_carries(x->g->st, NULL)) {
+        mk_fault(&carried, 0, MK_CARRY_RULE "; %s", why);
+        why = carried.text;
+    }
     in_time = in_time && mk_link_speaks(x->conv->link, MK_PROTOCOL_PROGRESS);
     mk_outcome_put(&b, 0, why, MK_BYTES(NULL, 0), 0, MK_BYTES(&flag, in_time ? 1 : 0));
     mk_exec_plain(x, id, 0, mk_buf_bytes(&b));

@@ -20,6 +20,7 @@
 #include "node/client/carried.h"
 #include "node/network.h"
 #include "node/request.h"
+#include "reader/behind.h"
 
 #include <internal/bond_hosts.h>
 #include <internal/redial.h>
@@ -45,8 +46,12 @@ static void bond_report_said(struct mk_client_report *r, const struct mk_peer *p
     struct mk_bond *b = mk_container_of(r, struct mk_bond, report);
 
     mk_bond_note(b, peer, close, text);
+    b->contradicted |= close == MK_CLOSE_CONFLICT ||
+                       strstr(text, MK_PHRASE_EARLIER_EPOCH) != NULL ||
+                       strstr(text, MK_PHRASE_ENDED_EPOCH) != NULL;
     mk_succession_doubt(b);
-    if (close == MK_CLOSE_OTHER_DEPLOYMENT)
+    /* A member that cannot serve may still hold the certificate of a successor. */
+    if (close == MK_CLOSE_OTHER_DEPLOYMENT || close == MK_CLOSE_NOT_READY || close == MK_CLOSE_NONE)
         mk_carried_doubt(b);
     if (close == MK_CLOSE_OTHER_DEPLOYMENT && !b->probe.elsewhere && !b->probe.asking)
         mk_timer_start(b->network->env, &b->probe.again, mk_now(b->network->env));
@@ -309,7 +314,7 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
         mk_reader_raise_trust(b->memory, trust);
     }
     b->stored_epoch = 0;
-    b->recalled = false;
+    b->recalled = b->contradicted = false;
     mk_reader_set_live(b->memory);
     mk_bond_recall_rosters(b);
     mk_reader_require_hosts(b->memory, &b->hosts);

@@ -6,11 +6,13 @@
  * not, the deployment is run there, whether or not we are admitted. A member that does not run it
  * refuses the first by name, and the next one is asked. When all that are linked said so, the bond
  * is not ready, and they are asked again every second: the component may be on its way. */
+#include "reader/behind.h"
 #include "reader/client_int.h"
 #include "node/client/carried.h"
 #include "node/network.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define AGAIN_MS 1000u
 #define NOBODYS "any?" /* no service has this name */
@@ -46,6 +48,8 @@ static void probe_greeting_closed(struct mk_conv *c, unsigned close, const char 
     p->greeting = NULL;
     p->close = close;
     snprintf(p->detail, sizeof p->detail, "%s", detail != NULL ? detail : "");
+    if (strstr(p->detail, MK_PHRASE_EARLIER_EPOCH) != NULL)
+        mk_container_of(p, struct mk_bond, probe)->contradicted = true;
 }
 
 static void probe_behind_closed(struct mk_conv *c, unsigned close, const char *detail)

@@ -210,11 +210,12 @@ struct mk_fault mk_bond_advice(const struct mk_bond *b)
         mk_fault(&advice, 0,
                  "the society's later hosts have not confirmed the host that answers (if they are "
                  "lost, fork the society); ");
-    if (b->hosts.n > 0 || !b->recalled)
+    /* The stored rosters keep former members out, and are not why present ones are slow. */
+    if (b->hosts.n > 0 || !b->recalled || (mk_bond_linked(b) > 0 && !b->contradicted))
         return advice;
     mk_fault(&advice, 0,
-             "epoch %" PRIu64 " is known from earlier (if the committee was since restored or "
-             "founded anew, delete %s); ",
+             "epoch %" PRIu64 " is known from earlier (only if the owners say that they "
+             "restored the committee or founded it anew, delete %s); ",
              mk_reader_epoch(b->memory), rosters_bond_folder(b, &a));
     mk_arena_done(&a);
     return advice;
