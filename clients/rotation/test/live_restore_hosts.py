@@ -101,4 +101,19 @@ def all_at_once():
         assert answer.status == 200
 
 
-main([history, one_at_a_time, all_at_once])
+def before_a_rotation():
+    """a backup from before a rotation: the consent of its proposer comes back, and an owner who gave none is told how to"""
+    for name in 'north', 'west':
+        checked('backup', name, '-o', f'{name}.3', '--with-key')
+    rotate(('north', 'south'), 'north', '--component', 'work', '--admit', key('second'), '--key', 'operator.key', '-o', 'july')
+    for name in 'west', 'north':
+        lose(name)
+        checked('restore', f'{name}.3', name)
+        start(name)
+        if name == 'west':
+            agree(name, until(lambda: re.search(r'accept it with `coalition host agree west (\w+)`', start('west')), 'the advice')[1])
+        until(lambda: run('handshake', name, '-o', 'site').status == 0 and run('committee', name).status == 0
+              and len(list(Path(name, 'releases').glob('proposal-*'))) == 2, f'{name} to run the successor')
+
+
+main([history, one_at_a_time, all_at_once, before_a_rotation])

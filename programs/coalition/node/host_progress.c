@@ -6,6 +6,7 @@
 #include "host_change.h"
 #include "host_start.h"
 #include "node_address.h"
+#include "operate/status_proposals.h"
 #include "present.h"
 #include "supervisor/supervisor.h"
 
@@ -183,7 +184,7 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
     for (size_t i = 0; i < json_array_size(json_object_get(status, "wasm")); i++)
         progress_add_code(io, json_array_get(json_object_get(status, "wasm"), i));
     io->unfounded = io->unfounded && !io->ready && io->n_left == 0;
-    json_decref(status);
+    io->status = status;
 }
 
 void host_progress_await(struct host_progress *ret, struct mk_env *loop, const char *dir,
@@ -265,6 +266,19 @@ static void progress_print_waiting(const struct host_progress *p)
              "are open, and that they have the same files.");
 }
 
+/* Retired committees do not count as waiting, so such a node looks ready. */
+static void progress_print_missed(const struct host_progress *p, const char *dir)
+{
+    struct mk_arena a = {0};
+    const char *commands = status_missed_rotations(p->status, dir, &a);
+
+    if (commands != NULL)
+        printf("The other owners have agreed to a rotation, and this node takes no part in it "
+               "until you do. Review and accept it with %s.\n",
+               commands);
+    mk_arena_done(&a);
+}
+
 void host_progress_print(const struct host_progress *p, const char *dir)
 {
     const size_t n_absent = json_array_size(p->absent);
@@ -286,6 +300,7 @@ void host_progress_print(const struct host_progress *p, const char *dir)
         progress_print_joining(p);
     else if (p->n_left == 0 || p->n_waiting > 0)
         progress_print_waiting(p);
+    progress_print_missed(p, dir);
 }
 
 void host_progress_done(struct host_progress *p)
@@ -293,5 +308,6 @@ void host_progress_done(struct host_progress *p)
     json_decref(p->components);
     json_decref(p->absent);
     json_decref(p->code);
+    json_decref(p->status);
     *p = (struct host_progress){0};
 }

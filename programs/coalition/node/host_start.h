@@ -33,6 +33,7 @@ struct host_progress {
     struct mk_peer self;   /* the proposer */
     unsigned n_left;       /* committees of which it is no longer a member */
     unsigned n_waiting;    /* the others that are not ready */
+    json_t *status;        /* the node's last answer; may be NULL */
     json_t *code;          /* {hash, runtime} of its program; may be NULL */
     json_t *components;    /* [{component, ready, why}]; `why` may quote other peers */
     json_t *absent;        /* members without a link: [{peer, name, address, detail}] */

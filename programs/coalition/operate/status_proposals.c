@@ -83,33 +83,36 @@ static const struct health_member *status_own_member(const struct health *h,
     return NULL;
 }
 
-const char *status_missed_successor(const struct health *h, const struct present *node,
-                                    struct mk_arena *a)
+const char *status_missed_rotations(const json_t *node, const char *dir, struct mk_arena *a)
 {
-    const struct health_member *own = status_own_member(h, &node->generations);
-    const json_t *proposals;
+    const json_t *proposals = json_object_get(node, "proposals");
     struct mk_buf out = {0};
-    const char *dir;
-    unsigned n = 0;
 
-    if (own == NULL || !status_is_replaced(h))
-        return NULL;
-    dir = target_fill("@", node->dir);
-    proposals = json_object_get(own->node, "proposals");
-    mk_buf_put_str(&out, "this node does not run the successor");
     for (size_t i = 0; i < json_array_size(proposals); i++) {
         const json_t *p = json_array_get(proposals, i);
-        const char *command = status_proposal_command(p, own->node, dir, a);
+        const char *command = status_proposal_command(p, node, dir, a);
         const size_t agreed = json_array_size(json_object_get(p, "agreed"));
 
         /* One without a quorum cannot have begun. */
         if (command != NULL && strcmp(text_at(p, "kind"), "rotation") == 0 &&
             (long long)agreed >= number_of(p, "needed"))
-            mk_buf_printf(&out, "%s `%s`",
-                          n++ == 0 ? "; to run it, review and accept the rotation with" : " or",
-                          command);
+            mk_buf_printf(&out, "%s`%s`", out.n > 0 ? " or " : "", command);
     }
-    if (n == 0)
-        mk_buf_put_str(&out, "; ask the operator for the rotation's proposal or release");
-    return mk_arena_keep(a, &out).p;
+    return out.n > 0 ? mk_arena_keep(a, &out).p : NULL;
+}
+
+const char *status_missed_successor(const struct health *h, const struct present *node,
+                                    struct mk_arena *a)
+{
+    const struct health_member *own = status_own_member(h, &node->generations);
+    const char *commands;
+
+    if (own == NULL || !status_is_replaced(h))
+        return NULL;
+    commands = status_missed_rotations(own->node, target_fill("@", node->dir), a);
+    return mk_arena_printf(a, "this node does not run the successor; %s%s",
+                           commands != NULL
+                               ? "to run it, review and accept the rotation with "
+                               : "ask the operator for the rotation's proposal or release",
+                           commands != NULL ? commands : "");
 }

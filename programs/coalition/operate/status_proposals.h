@@ -14,6 +14,9 @@ const char *status_proposal_command(const json_t *proposal, const json_t *node, 
                                     struct mk_arena *a);
 /** Prints those of a node, which may be NULL. dir: its directory. */
 void status_print_proposals(const json_t *node, const char *dir);
+/** The commands that accept the rotations which a quorum has agreed to without the node's owner,
+ * each in backquotes; or NULL. The arguments are those of status_proposal_command(). */
+const char *status_missed_rotations(const json_t *node, const char *dir, struct mk_arena *a);
 /** What to tell the owner of a node that has no release for a committee's successor; lent from a.
  * NULL if the committee has no successor, or the node was not among its members. */
 const char *status_missed_successor(const struct health *h, const struct present *node,

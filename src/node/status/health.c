@@ -184,7 +184,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
     else if (m->component == NULL && code != NULL)
         health_say(h, "%.16s %s", peer, code->text);
     else if (m->component == NULL)
-        health_say(h, "%.16s does not run it", peer);
+        health_say(h, "%.16s does not run it: ask its owner to check `coalition status NODE`",
+                   peer);
     else if (health_is_blocked(m) || health_failed_for_space(m))
         return; /* health_check_disk() has named the cause */
     else if (health_is_downgraded(m))
