@@ -7,6 +7,8 @@
 #include "board/listing.h"
 #include "board/state.h"
 
+#include <mosaik/text.h>
+
 #include <inttypes.h>
 #include <string.h>
 

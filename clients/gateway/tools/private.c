@@ -3,6 +3,7 @@
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/names.h"
 #include "gateway/data/folder.h"
+#include "gateway/directory/home.h"
 #include "gateway/directory/pins.h"
 #include "gateway/tools/table.h"
 
