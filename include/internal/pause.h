@@ -4,7 +4,7 @@
 
 #include <mosaik/loop.h>
 
-static inline bool mk_loop_never(void *arg)
+static inline bool loop_pause_never_ends(void *arg)
 {
     (void)arg;
     return false;
@@ -13,7 +13,7 @@ static inline bool mk_loop_never(void *arg)
 /** Runs turns for that long. Do not call it from the loop. */
 static inline void mk_loop_pause(struct mk_env *e, uint32_t ms)
 {
-    mk_loop_run_until(e, mk_loop_never, NULL, ms);
+    mk_loop_run_until(e, loop_pause_never_ends, NULL, ms);
 }
 
 #endif
