@@ -674,20 +674,30 @@ static void test_a_peer_that_only_the_successor_admits_can_use_the_old_file(void
     }
 }
 
-/* Only the successor replaces lost hosts, so sooner or later the old deployment has no majority. */
+/* Only the successor replaces lost hosts, so sooner or later the old deployment has no majority.
+ * A member that restarts then never applies the marker again. */
 static void test_the_old_file_needs_only_one_member_of_its_deployment(void **state)
 {
     enum { COMMAND, QUERY, BARRIER, KINDS };
 
     (void)state;
-    for (unsigned majority = 0; majority < 2; majority++) {
+    for (unsigned how = 0; how < 6; how++) {
+        const bool majority = how % 2, restarts = how >= 2, refuses = how >= 4;
         struct bed *b = bed_new(1, 3, majority);
+        const struct mk_acl_clause only_first = {
+            mk_acl_clause_PeerList, .u.peer_list = {{mk_network_peer(b->client.network), 1}}};
 
         carry_all(b, 0, THREE);
         for (unsigned i = 1; i < 3; i++) {
             b->members[i].oldest = 1;
             reboot(b, i);
         }
+        b->first_acl.clauses = (struct mk_acl_clauses){&only_first, refuses};
+        b->members[0].oldest = refuses;
+        if (restarts)
+            reboot(b, 0);
+        if (refuses) /* the node finds the pair in either order */
+            bed_open_late(b, 0, 0);
         bed_await_client(b, 1);
         for (unsigned kind = 0; kind < (majority ? KINDS : BARRIER); kind++) {
             const unsigned node = BED_CLIENT + 1 + kind;

@@ -10,9 +10,9 @@
 #include "group/requests/exec.h"
 #include "group/transport/admission.h"
 #include "group/requests/barriers.h"
+#include "group/roster/carry.h"
 #include "group/skips/doubts.h"
 #include "reader/behind.h"
-#include "state/carry.h"
 #include "state/writes.h"
 #include "tickets/copy.h"
 
@@ -475,7 +475,7 @@ void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *
         return;
     x->said_ns = mk_now(x->g->env);
     /* Only the successor replaces lost hosts, so this deployment may never have a leader again. */
-    if (x->g->drive.leader == 0 && mk_state_carries(x->g->st, NULL)) {
+    if (x->g->drive.leader == 0 && mk_carry_has_successor(x->g)) {
         mk_fault(&carried, 0, MK_CARRY_RULE "; %s", why);
         why = carried.text;
     }

@@ -11,7 +11,7 @@
 #include "group/member/clocks.h"
 #include "group/requests/exec.h"
 #include "group/signed.h"
-#include "state/carry.h"
+#include "group/roster/carry.h"
 #include "state/retirement.h"
 
 #include <string.h>
@@ -316,10 +316,8 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
     struct mk_fault why;
 
     /* A client that never sends its command here knows that only the successor can apply it. */
-    if (mk_state_carries(g->st, NULL) && mk_link_speaks(x->conv->link, MK_PROTOCOL_CARRY)) {
-        const int rv = mk_state_retired_fault(g->st, &why);
-
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, rv, why.text);
+    if (mk_carry_has_successor(g) && mk_link_speaks(x->conv->link, MK_PROTOCOL_CARRY)) {
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ERETIRED, MK_CARRY_RULE);
         return;
     }
     /* A write follows, so its admission can be on its way meanwhile. */

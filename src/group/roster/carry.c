@@ -56,6 +56,16 @@ bool mk_group_carries_to(const struct mk_group *g, struct mk_id *ret)
     return mk_state_carries(g->st, ret);
 }
 
+void mk_group_note_continued(struct mk_group *g)
+{
+    carry_of(g)->is_continued = true;
+}
+
+bool mk_carry_has_successor(const struct mk_group *g)
+{
+    return mk_state_carries(g->st, NULL) || (g->carry != NULL && g->carry->is_continued);
+}
+
 struct mk_carry_steps mk_group_ancestry(const struct mk_group *g)
 {
     return mk_state_ancestry(g->st);

@@ -9,7 +9,7 @@
 #include "group/readers/serve.h"
 #include "group/roster/prepare.h"
 #include "group/roster/unlisted.h"
-#include "state/carry.h"
+#include "group/roster/carry.h"
 #include "tickets/gate.h"
 
 #include <stdio.h>
@@ -74,7 +74,7 @@ void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io
 {
     static const char hint[] = "; " MK_CARRY_RULE;
 
-    if (!io->admitted && !io->pending && mk_state_carries(g->st, NULL) &&
+    if (!io->admitted && !io->pending && mk_carry_has_successor(g) &&
         strstr(io->reason, hint) == NULL)
         memcpy(io->reason + mk_min(strlen(io->reason), ADMISSION_REASON_KEPT), hint, sizeof hint);
 }

@@ -30,6 +30,34 @@ void mk_host_find_successor(struct mk_host *h)
         mk_group_carry_from(next->group, &h->deployment, h->group);
 }
 
+void mk_host_find_predecessors(struct mk_host *h)
+{
+    const struct mk_carry_steps steps = mk_group_ancestry(h->group);
+
+    h->of->has_successors |= steps.n > 0;
+    for (size_t i = 0; i < steps.n; i++) {
+        const struct mk_host *old = mk_node_host_of(h->of, &steps.v[i].from);
+
+        if (old != NULL && mk_id_eq(&old->stable_id, &h->stable_id))
+            mk_group_note_continued(old->group);
+    }
+}
+
+void mk_host_find_relatives(struct mk_host *h)
+{
+    mk_host_find_predecessors(h);
+    if (!h->of->has_successors) /* spares a node with thousands of groups the search */
+        return;
+    mk_list_each_of (const struct mk_host, next, &h->of->hosts, node) {
+        const struct mk_carry_steps steps = mk_group_ancestry(next->group);
+
+        for (size_t i = 0; mk_id_eq(&next->stable_id, &h->stable_id) && i < steps.n; i++) {
+            if (mk_id_eq(&steps.v[i].from, &h->deployment))
+                mk_group_note_continued(h->group);
+        }
+    }
+}
+
 void mk_node_note_ended(struct mk_node *n,
                         bool (*has_ended)(void *arg, const struct mk_id *stable_id,
                                           const struct mk_id *deployment),

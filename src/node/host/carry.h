@@ -8,6 +8,10 @@
 
 /** If h has a marker that carries its state, the successor takes it, whatever its files say. */
 void mk_host_find_successor(struct mk_host *h);
+/** Tells the node's deployments whose state h has inherited. */
+void mk_host_find_predecessors(struct mk_host *h);
+/** The same in both directions, for a member that has just opened. */
+void mk_host_find_relatives(struct mk_host *h);
 /** Is h a blank successor whose predecessor still does the work? */
 bool mk_host_awaits_marker(const struct mk_host *h);
 /** Adds `carry`, `carried_from` and `ended` to a component's status, where they apply. */

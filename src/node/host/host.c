@@ -488,6 +488,7 @@ static void host_group_changed(struct mk_group_watch *w)
         h->epoch = s.epoch;
         h->state = s.state;
         host_want_newcomers(h);
+        mk_host_find_predecessors(h);
     }
     if (s.state == MK_GROUP_FAILED && !s.removable && !h->failed && !host_awaits_code(h, &s)) {
         h->failed = true;
@@ -591,6 +592,7 @@ int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct
                     h->machine->ops->name, h->machine->ops->version);
     host_log_layouts(h);
     mk_node_list(h);
+    mk_host_find_relatives(h);
     host_want_members(h, o);
     h->watch.changed = host_group_changed;
     mk_group_watch(h->group, &h->watch);
