@@ -13,7 +13,6 @@
 /* A line of Python takes hundreds of instructions. */
 #define PYTHON_FUEL_DEFAULT (10 * WASM_FUEL_DEFAULT)
 #define PYTHON_UTF16 "%s is encoded in UTF-16, which Python cannot read; save it as UTF-8"
-#define PYTHON_BOM "\xef\xbb\xbf"
 
 extern const char *const build_python_files[][2];
 
@@ -144,9 +143,8 @@ static bool python_read_source(struct build *b, struct mk_buf *out, const char *
         found = false;
     }
     if (found) {
-        struct mk_str text = mk_buf_str(&file);
+        const struct mk_bytes text = mk_without_bom(mk_buf_bytes(&file));
 
-        mk_str_skip(&text, PYTHON_BOM);
         mk_buf_put(out, text.p, text.n);
         if (strstr(mk_buf_text(&file), "    print(") != NULL)
             b->prints = mk_arena_printf(&b->arena, "%s", name);
