@@ -91,9 +91,12 @@ def against_native(b: Bench, language: str, needed: str, source: Path, *native: 
     name = f'module in {language}'
     b.compare(f'{name}, {OUTSTANDING} outstanding: rate against native {language}', rounds, 'rate', needed)
     b.compare(f'{name}, {OUTSTANDING} outstanding: server CPU a write (us)', rounds, 'srv_cpu_us_per_op', '')
-    cache = b.dir / f'compiled-{language}'
-    first = start_time(b, keys, cache)
-    b.compare(f'{name}: start with the compile cache against without (s)', [(start_time(b, keys, cache), first)], 'seconds', '')
+    starts = []
+    for i in range(b.rounds):
+        cache = b.dir / f'compiled-{language}-{i}'
+        first = start_time(b, keys, cache)
+        starts.append((start_time(b, keys, cache), first))
+    b.compare(f'{name}: start with the compile cache against without (s)', starts, 'seconds', '')
 
 
 def rows_module_c(b: Bench) -> None:

@@ -8,7 +8,7 @@ from harness import ROOT, Bench, Figures, Skip
 from rows.clients import CERTIFIED, KEYS, MANY, WATCHED_KEYS, WATCHERS, Load, filled
 from servers import Committee
 
-COMMIT, VERSION = 'f1e0b37b', '0.3.0'
+COMMIT, VERSION = '12b695db', '0.4.0'
 NEEDED = '>= 0.95'  # what is closer to 1 is noise
 WARM_S = 0.3
 
