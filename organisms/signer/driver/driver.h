@@ -159,7 +159,7 @@ struct signer_offer {
     struct mk_quoting quoting;
     struct mk_exec exec;
     uint64_t due_ms;
-    bool revised; /* it has vouched at revision 1, with quotes */
+    uint64_t revised_ms; /* when it first vouched at revision 1, with quotes; 0: not yet */
 };
 
 struct signer_driver {

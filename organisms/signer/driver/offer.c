@@ -123,6 +123,14 @@ static struct signer_word offer_word(struct signer_driver *d, const struct mk_pe
     return (struct signer_word){signer_word_Attest, .u.attest = attest};
 }
 
+/* One from before revision 1 has no quote. It stays old until its successor is committed, since
+ * that may be lost, or wait for the peer's link. */
+static bool offer_is_old(const struct signer_driver *d, const struct signer_voucher *given)
+{
+    return given->until_ms < d->now_ms + SIGNER_VOUCH_MS / 2 ||
+           given->until_ms < d->offer.revised_ms + SIGNER_VOUCH_MS;
+}
+
 static void offer_vouch_for(struct signer_driver *d, const struct mk_peer *peer)
 {
     const struct signer_voucher *given;
@@ -137,8 +145,8 @@ static void offer_vouch_for(struct signer_driver *d, const struct mk_peer *peer)
         due = now.level > signer_level_Software ||
               coa_table_find(&d->m->listings, &now.provider) != NULL;
     else
-        due = given->level != now.level || (!d->offer.revised && d->m->base.machine.revision > 0) ||
-              (now.until_ms > given->until_ms && given->until_ms < d->now_ms + SIGNER_VOUCH_MS / 2);
+        due = given->level != now.level || d->offer.revised_ms == d->now_ms ||
+              (now.until_ms > given->until_ms && offer_is_old(d, given));
     if (due)
         signer_say(d, offer_word(d, peer, now));
 }
@@ -150,6 +158,8 @@ void signer_offer_vouch(struct signer_driver *d)
     if (!signer_is_due(d, d->vouch_ms))
         return;
     d->vouch_ms = d->now_ms + OFFER_LOOK_MS;
+    if (d->offer.revised_ms == 0 && d->m->base.machine.revision > 0)
+        d->offer.revised_ms = d->now_ms;
     for (size_t i = 0; i < roster.n; i++)
         offer_vouch_for(d, &roster.v[i]);
     for (size_t i = 0; i < d->m->listings.n; i++) {
@@ -158,5 +168,4 @@ void signer_offer_vouch(struct signer_driver *d)
         if (threshold_number(roster, &l->provider.card.peer) == 0)
             offer_vouch_for(d, &l->provider.card.peer);
     }
-    d->offer.revised = d->m->base.machine.revision > 0;
 }

@@ -35,7 +35,9 @@ def quotes(folder):
     """an outsider recomputes an outcome's level from the stream, with `check tdx`"""
     emulator = folder + '/emulator'
     with created(folder, signer_file(folder, 'vault', ED25519, 2, 3), '--tdx-emulator', emulator) as up:
-        until(lambda: len({(j['peer'], j['judge']) for j in listed('quotes', up.dir) if j['level'] == 3}) == 6, 'vouchers')
+        # A voucher that was sent just before revision 1 began is listed too, without its quote and peer.
+        until(lambda: len({(j['peer'], j['judge']) for j in listed('quotes', up.dir) if j['level'] == 3 and j['peer']}) == 6,
+              'vouchers with quotes')
         sign(up.dir, b'x', '--floor', 3)
         [outcome] = listed('outcomes', up.dir)
         signed, judgements = outcome['result']['Signed'], listed('quotes', up.dir, '--outcome', outcome['seq'])

@@ -292,6 +292,36 @@ static int sign_other(uint8_t chain, enum signer_domain domain)
                                                    .u.other = {signer_domain_bytes(domain)}});
 }
 
+static uint64_t vouched_until_ms(unsigned judge, const struct mk_peer *peer)
+{
+    const struct signer_voucher key = {signer_provider_id(peer), bed.keys[judge].peer};
+    const struct signer_voucher *v = coa_table_find(&bed_machine(3)->vouchers, &key);
+
+    assert_non_null(v);
+    return v->until_ms;
+}
+
+/* A driver cannot tell whether an earlier voucher had a quote, so it renews each. */
+static void test_an_earlier_voucher_is_renewed_when_its_peer_returns(void **state)
+{
+    const struct mk_peer *peer = &bed.keys[2].peer;
+    struct signer_judge earlier;
+
+    (void)state;
+    bed_start(BED_BLS);
+    earlier = (struct signer_judge){signer_provider_id(peer), signer_level_Software,
+                                    bed_machine(1)->state.time_ms + SIGNER_VOUCH_MS};
+    assert_int_equal(bed_say(1, (struct signer_word){signer_word_Judge, .u.judge = earlier}), 0);
+    BED_AWAIT(bed_machine(1)->base.machine.revision > 0);
+    world_crash(bed.w, 1);
+    world_crash(bed.w, 2);
+    bed_boot_from(1, 1, NULL);
+    world_run(bed.w, 10000);
+    earlier.until_ms = vouched_until_ms(1, peer);
+    bed_boot_from(2, 2, NULL);
+    BED_AWAIT(vouched_until_ms(1, peer) > earlier.until_ms);
+}
+
 static void test_nothing_slashable_is_signed(void **state)
 {
     (void)state;
@@ -457,6 +487,7 @@ const struct CMUnitTest request_tests[] = {
     cmocka_unit_test(test_a_seat_takes_a_majority_and_no_operator_gets_the_key),
     cmocka_unit_test(test_only_a_member_passes_a_seat_on),
     cmocka_unit_test(test_a_level_without_a_quote_shows_in_the_stream),
+    cmocka_unit_test(test_an_earlier_voucher_is_renewed_when_its_peer_returns),
     cmocka_unit_test(test_nothing_slashable_is_signed),
     cmocka_unit_test(test_each_members_own_guard_is_freed),
     cmocka_unit_test(test_revision_0_knows_no_chain),
