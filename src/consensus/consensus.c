@@ -203,6 +203,7 @@ void mk_consensus_free(struct mk_consensus *c)
         mk_message_done(&c->out[i]);
     mk_free(c->out);
     mk_core_flow_role(c);
+    mk_free(c->peers);
     mk_free(c);
 }
 

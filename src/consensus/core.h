@@ -110,7 +110,7 @@ struct mk_consensus {
     uint64_t hint_at;      /* stop waiting for a leader then; 0: no hint */
     unsigned hint_tries;   /* since a leader was last heard */
     bool leader_lost;      /* the link to the known leader broke, or its stream did */
-    struct mk_core_peer peers[2 * MK_CONSENSUS_SERVERS_MAX];
+    struct mk_core_peer *peers;
     unsigned n_peers;
 
     /* timing.c */
@@ -227,7 +227,8 @@ void mk_core_heard_leader(struct mk_consensus *c);
 /** May a candidate have our vote although we know a leader? */
 bool mk_core_leader_is_lost(const struct mk_consensus *c);
 uint64_t mk_core_deadline(const struct mk_consensus *c);
-struct mk_core_peer *mk_core_peer(struct mk_consensus *c, uint64_t id); /* NULL: table full */
+/** Adds it if it is new. Lent until the next call. NULL: the table is full. */
+struct mk_core_peer *mk_core_peer(struct mk_consensus *c, uint64_t id);
 
 /** We have granted that server's vote or pre-vote. */
 void mk_core_granted(struct mk_consensus *c, uint64_t id, bool pre_vote);

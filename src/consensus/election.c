@@ -32,12 +32,14 @@
 #define RETRY_MS 60u /* between pre-votes that a hint caused */
 #define TRIES_MAX 8u
 
+#define ELECTION_PEERS_MAX (2 * MK_CONSENSUS_SERVERS_MAX)
+
 struct mk_core_peer *mk_core_peer(struct mk_consensus *c, uint64_t id)
 {
     for (unsigned i = 0; i < c->n_peers; i++)
         if (c->peers[i].id == id)
             return &c->peers[i];
-    if (c->n_peers == sizeof c->peers / sizeof c->peers[0]) { /* forget who left long ago */
+    if (c->n_peers == ELECTION_PEERS_MAX) { /* forget who left long ago */
         unsigned k = 0;
 
         for (unsigned i = 0; i < c->n_peers; i++)
@@ -45,8 +47,9 @@ struct mk_core_peer *mk_core_peer(struct mk_consensus *c, uint64_t id)
                 c->peers[k++] = c->peers[i];
         c->n_peers = k;
     }
-    if (c->n_peers == sizeof c->peers / sizeof c->peers[0])
+    if (c->n_peers == ELECTION_PEERS_MAX)
         return NULL;
+    c->peers = mk_realloc(c->peers, (c->n_peers + 1) * sizeof *c->peers);
     c->peers[c->n_peers] = (struct mk_core_peer){.id = id};
     return &c->peers[c->n_peers++];
 }

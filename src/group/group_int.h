@@ -342,7 +342,7 @@ struct mk_surface_heads {
     struct mk_head own[MK_SIGNATURES_KEPT]; /* ring, computed at marks */
     unsigned n_own;                         /* ever */
     unsigned signed_n;                      /* own heads signed, as n_own counts */
-    struct mk_kept_signature *kept;         /* [member][MK_SIGNATURES_KEPT], ring by kept_n */
+    struct mk_kept_signature *kept;         /* NULL, or [member][MK_SIGNATURES_KEPT] by kept_n */
     unsigned *kept_n;
     bool has_certificate;
     struct mk_certificate certificate;

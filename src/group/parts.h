@@ -51,7 +51,7 @@ struct mk_members_part {
 
 /** The latest refusal by each clause. */
 struct mk_admission_part {
-    struct mk_refusal refusals[MK_REFUSALS_MAX];
+    struct mk_refusal *refusals; /* room for MK_REFUSALS_MAX; NULL before the first */
     unsigned n_refusals;
 };
 

@@ -33,8 +33,8 @@ struct mk_host {
     struct mk_signal signal;
     struct mk_arena arena; /* label, roster */
     struct mk_roster roster;
-    struct mk_bytes config;                    /* of mk_node_describe(), in the arena */
-    struct mk_peer wanted[MK_HOST_WANTED_MAX]; /* members that we keep links to */
+    struct mk_bytes config; /* of mk_node_describe(), in the arena */
+    struct mk_peer *wanted; /* members that we keep links to, up to MK_HOST_WANTED_MAX */
     size_t n_wanted;
     struct mk_net *inner; /* NULL: members speak where everybody does */
     struct inner_dial {

@@ -508,12 +508,15 @@ bool mk_filling_voids(const struct mk_filling *f, uint64_t index)
 {
     struct mk_bytes founding;
     struct mk_reader in;
-    struct mk_tally tally;
+    struct mk_tally tally = {0};
+    bool voids;
 
     if ((image_peek_level(f, &in) & IMAGE_TALLY) == 0)
         return false;
     (void)image_peek_founding(f, &founding, &in);
-    return mk_tally_restore(&tally, image_get_part(&in)) && mk_tally_voids(&tally, index);
+    voids = mk_tally_restore(&tally, image_get_part(&in)) && mk_tally_voids(&tally, index);
+    mk_tally_done(&tally);
+    return voids;
 }
 
 struct heads {
@@ -577,7 +580,7 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
     founding = image_get_part(in);
     if (in->failed || (founding.n > 0 && mk_state_found(s, founding) != 0))
         return MK_EMALFORMED;
-    s->tally = (struct mk_tally){0};
+    s->tally = (struct mk_tally){s->tally.recent, s->tally.ballots};
     if ((flags & IMAGE_TALLY) != 0 &&
         (s->level < MK_PROTOCOL_SKIPS || !mk_tally_restore(&s->tally, image_get_part(in))))
         return MK_EMALFORMED;

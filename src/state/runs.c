@@ -157,12 +157,13 @@ static uint64_t runs_look_ahead(const struct mk_state *s, const struct mk_run_id
     size_t n, first = 0;
     const struct runs_foreseen *v = runs_foreseen(s, &n);
     struct mk_tally tally;
+    uint64_t index = 0;
 
     while (first < n && v[first].ballot.place.index != id->index)
         first++;
     if (first == n)
         return 0;
-    tally = s->tally;
+    tally = mk_tally_copy(&s->tally);
     for (size_t i = 0; i < n; i++) {
         const struct mk_skip *skip = mk_tally_count(&tally, s, v[i].index, &v[i].ballot)
                                          ? mk_tally_decided(&tally, v[i].index)
@@ -171,10 +172,12 @@ static uint64_t runs_look_ahead(const struct mk_state *s, const struct mk_run_id
         if (skip != NULL && skip->place.skips == id->skips) {
             const struct mk_run_id skipped = runs_id_of(&skip->place);
 
-            return memcmp(&skipped, id, sizeof *id) == 0 ? v[i].index : 0;
+            index = memcmp(&skipped, id, sizeof *id) == 0 ? v[i].index : 0;
+            break;
         }
     }
-    return 0;
+    mk_tally_done(&tally);
+    return index;
 }
 
 /* --- doubts ----------------------------------------------------------------------------------- */

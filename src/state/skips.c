@@ -83,6 +83,32 @@ void mk_run_place_rule(const struct mk_run_place *p, char ret[MK_RULE_NAME_MAX])
 
 /* --- the tally -------------------------------------------------------------------------------- */
 
+static void skips_allocate(struct mk_tally *t)
+{
+    if (t->recent != NULL)
+        return;
+    t->recent = mk_alloc(MK_SKIPS_KEPT * sizeof *t->recent);
+    t->ballots = mk_alloc(MK_ROSTER_MAX * sizeof *t->ballots);
+}
+
+struct mk_tally mk_tally_copy(const struct mk_tally *t)
+{
+    struct mk_tally copy = *t;
+
+    if (t->recent != NULL) {
+        copy.recent = mk_memdup(t->recent, MK_SKIPS_KEPT * sizeof *t->recent);
+        copy.ballots = mk_memdup(t->ballots, MK_ROSTER_MAX * sizeof *t->ballots);
+    }
+    return copy;
+}
+
+void mk_tally_done(struct mk_tally *t)
+{
+    mk_free(t->recent);
+    mk_free(t->ballots);
+    *t = (struct mk_tally){0};
+}
+
 static uint64_t skips_count(const struct mk_tally *t)
 {
     return t->n_recent > 0 ? t->recent[t->n_recent - 1].place.skips + 1 : 0;
@@ -116,6 +142,7 @@ static unsigned skips_votes(const struct mk_tally *t, const struct mk_state *s,
 
 void mk_tally_skip(struct mk_tally *t, const struct mk_run_place *place, uint64_t index)
 {
+    skips_allocate(t);
     if (t->n_recent == MK_SKIPS_KEPT)
         memmove(t->recent, t->recent + 1, --t->n_recent * sizeof *t->recent);
     t->recent[t->n_recent++] = (struct mk_skip){*place, index};
@@ -141,6 +168,7 @@ bool mk_tally_count(struct mk_tally *t, const struct mk_state *s, uint64_t index
     if (slot < t->n_ballots && t->ballots[slot].raft_id == b->raft_id &&
         mk_skip_ballot_cmp(b, &t->ballots[slot]) <= 0 && !MK_PLANTED(REPLAYED_BALLOT))
         return false;
+    skips_allocate(t);
     t->ballots[slot] = *b;
     t->n_ballots = mk_max(t->n_ballots, slot + 1);
     if (!b->withdrawn && skips_votes(t, s, &b->place) + MK_PLANTED(FEW_VOTES) >=
@@ -183,7 +211,8 @@ bool mk_tally_restore(struct mk_tally *t, struct mk_bytes pc)
     struct mk_skip_tally all;
     const bool good = mk_decode(&all, &mk_skip_tally_type, pc, &arena, NULL) == 0;
 
-    *t = (struct mk_tally){0};
+    MK_ASSERT(mk_tally_is_empty(t));
+    skips_allocate(t);
     for (; good && t->n_recent < all.recent.n; t->n_recent++)
         t->recent[t->n_recent] = all.recent.v[t->n_recent];
     for (; good && t->n_ballots < all.ballots.n; t->n_ballots++)

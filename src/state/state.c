@@ -62,6 +62,7 @@ void mk_state_free(struct mk_state *s)
     mk_sessions_done(&s->sessions);
     mk_writes_done(s);
     mk_runs_done(s);
+    mk_tally_done(&s->tally);
     s->machine->ops->free(s->machine);
     mk_buf_done(&s->corrections);
     mk_buf_done(&s->room_votes);

@@ -78,12 +78,12 @@ static void epochs_note_signatures(struct epochs *t, unsigned member, const stru
         return;
     t->signatures[member] = g->heads.n_signed;
     for (unsigned s = 0; s < mk_state_n_signed(g->st); s++) {
-        const struct mk_kept_signature *own =
-            g->heads.surfaces[s].kept + (size_t)g->members.self * MK_SIGNATURES_KEPT;
+        const struct mk_kept_signature *kept = g->heads.surfaces[s].kept;
+        const size_t own = (size_t)g->members.self * MK_SIGNATURES_KEPT;
 
-        for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-            if (own[k].have)
-                epochs_note(t, member, s, &own[k].head);
+        for (size_t k = own; kept != NULL && k < own + MK_SIGNATURES_KEPT; k++)
+            if (kept[k].have)
+                epochs_note(t, member, s, &kept[k].head);
     }
 }
 

@@ -32,10 +32,15 @@
 #define BUSY_NS \
     (2500u * 1000u) /* less than the 3 ms after which an idle leader tells of a commit */
 
+/* The rings are allocated on first use, since most committees never sign the receipts. */
 static struct mk_kept_signature *heads_kept_of(struct mk_group *g, unsigned surface,
                                                unsigned member, unsigned i)
 {
-    return &g->heads.surfaces[surface].kept[member * MK_SIGNATURES_KEPT + i];
+    struct mk_surface_heads *s = &g->heads.surfaces[surface];
+
+    if (s->kept == NULL)
+        s->kept = mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *s->kept);
+    return &s->kept[member * MK_SIGNATURES_KEPT + i];
 }
 
 /* Its signature counts for heads of the present epoch. */
@@ -628,11 +633,8 @@ void mk_heads_open(struct mk_group *g)
     unsigned n = heads_n_kept(g);
 
     g->heads.surfaces = mk_alloc(n * sizeof *g->heads.surfaces);
-    for (unsigned i = 0; i < n; i++) {
-        g->heads.surfaces[i].kept =
-            mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *g->heads.surfaces[i].kept);
+    for (unsigned i = 0; i < n; i++)
         g->heads.surfaces[i].kept_n = mk_alloc(g->members.n * sizeof *g->heads.surfaces[i].kept_n);
-    }
 }
 
 void mk_heads_members(struct mk_group *g, unsigned before)
@@ -642,10 +644,12 @@ void mk_heads_members(struct mk_group *g, unsigned before)
     for (unsigned i = 0; g->heads.surfaces != NULL && i < heads_n_kept(g); i++) {
         struct mk_surface_heads *s = &g->heads.surfaces[i];
 
-        s->kept = mk_realloc(s->kept, n * sizeof *s->kept);
         s->kept_n = mk_realloc(s->kept_n, g->members.n * sizeof *s->kept_n);
-        memset(s->kept + old, 0, (n - old) * sizeof *s->kept);
         memset(s->kept_n + before, 0, (g->members.n - before) * sizeof *s->kept_n);
+        if (s->kept == NULL)
+            continue;
+        s->kept = mk_realloc(s->kept, n * sizeof *s->kept);
+        memset(s->kept + old, 0, (n - old) * sizeof *s->kept);
     }
 }
 

@@ -14,6 +14,7 @@
 #include "group/member/written.h"
 #include "group/member/purge.h"
 #include "group/skips/doubts.h"
+#include "group/transport/admission.h"
 #include "state/retirement.h"
 #include "tickets/copy.h"
 
@@ -426,6 +427,7 @@ static void group_close_parts(struct mk_group *g)
     mk_overdue_close(g);
     for (unsigned i = 0; i < g->members.n; i++)
         mk_free(g->members.v[i]);
+    mk_admission_close(g);
 }
 
 void mk_group_reopen(struct mk_group *g, const char *halt)

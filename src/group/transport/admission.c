@@ -23,6 +23,8 @@ void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
 
     if (v->admitted || v->pending)
         return;
+    if (g->admission.refusals == NULL)
+        g->admission.refusals = mk_alloc(MK_REFUSALS_MAX * sizeof *r);
     for (unsigned i = 0; i < g->admission.n_refusals && r == NULL; i++) {
         if (g->admission.refusals[i].clause == v->clause)
             r = &g->admission.refusals[i];
@@ -34,6 +36,12 @@ void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
     r->clause = v->clause;
     r->count++;
     snprintf(r->reason, sizeof r->reason, "%s", v->reason);
+}
+
+void mk_admission_close(struct mk_group *g)
+{
+    mk_free(g->admission.refusals);
+    g->admission = (struct mk_admission_part){0};
 }
 
 static bool admission_is_behind(const struct mk_group *g)

@@ -10,6 +10,7 @@ struct mk_member;
 
 /** Counts the verdict if it is a refusal. */
 void mk_admission_note(struct mk_group *g, const struct mk_verdict *v);
+void mk_admission_close(struct mk_group *g);
 /** As mk_group_judge(), without counting a refusal. */
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
                           const struct mk_bearer *b, enum mk_scope scope);

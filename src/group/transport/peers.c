@@ -39,7 +39,7 @@
 static void peers_keep_tickets(struct mk_member *m, const struct mk_wire_tickets *t)
 {
     mk_arena_done(&m->tickets_mem);
-    m->tickets = mk_tickets_copy(t->v, t->n, &m->tickets_mem);
+    m->tickets = t->n > 0 ? mk_tickets_copy(t->v, t->n, &m->tickets_mem) : NULL;
     m->n_tickets = t->n;
 }
 

@@ -417,6 +417,7 @@ static void host_want(struct mk_host *h, const struct mk_peer *peer, const char 
         return;
     if (mk_peer_among(peer, h->wanted, h->n_wanted))
         return;
+    h->wanted = mk_realloc(h->wanted, (h->n_wanted + 1) * sizeof *h->wanted);
     h->wanted[h->n_wanted++] = *peer;
     mk_discovery_want(h->of->network->discovery, peer, hint);
     host_dial_inner(h, h->n_wanted - 1);
@@ -614,6 +615,7 @@ void mk_host_free(struct mk_host *h)
     mk_list_each_of (struct queued_exec, q, &h->queue, node)
         mk_free(q);
     mk_free(h->citations);
+    mk_free(h->wanted);
     mk_arena_done(&h->arena);
     mk_free(h);
 }
