@@ -119,7 +119,8 @@ struct board_brief board_brief_of(const struct board_card *card, const struct bo
         brief.parent = detail->parent;
         brief.changed = mk_max(card->seq, detail->updated);
         brief.priority = (uint8_t)mk_min(detail->priority, BOARD_PRIORITY_MAX);
-        brief.restricted = detail->assignee.some || detail->open_children > 0;
+        brief.has_children = detail->open_children > 0;
+        brief.restricted = detail->assignee.some || brief.has_children;
     }
     return brief;
 }
@@ -270,6 +271,9 @@ static inline struct board_brief listing_brief(const struct board_copy *c, size_
     struct board_brief brief =
         c->briefs != NULL ? c->briefs[i] : board_brief_of(&c->cards[i], NULL);
 
+    /* An epic is usually older than its subtasks, so this saves looking it up for them. */
+    if (brief.has_children && c->family != NULL)
+        board_family_add(c->family, &c->cards[i], &brief.parent);
     if (brief.stage == board_stage_Held && brief.until_ms <= c->now_ms)
         brief.stage = board_stage_Open;
     if (brief.stage <= board_stage_Blocked && c->family != NULL &&

@@ -68,7 +68,8 @@ struct board_brief {
     uint64_t posted, until_ms;
     uint64_t changed; /* the trace of its last change, edit or note */
     uint8_t stage, priority;
-    bool restricted; /* its detail says to whom it is offered */
+    bool restricted;   /* its detail says to whom it is offered */
+    bool has_children; /* that are open */
     struct mk_opt_id parent;
     uint64_t postponed_ms;
 };

@@ -169,6 +169,20 @@ static struct board_family_node **withholding_place(struct board_family_node **a
     return at;
 }
 
+static struct board_family_node *
+withholding_new_node(struct board_family *f, const struct mk_id *id, const struct board_relative *r)
+{
+    struct board_family_node *x = mk_arena_take(f->arena, sizeof *x);
+
+    f->n++;
+    *x = (struct board_family_node){*id, .parent_id = r->parent, .postponed_ms = r->postponed_ms,
+                                    .cancelled = r->cancelled};
+    if (r->n_blockers > 0)
+        x->blockers = (struct board_after){
+            mk_arena_copy(f->arena, r->blockers, r->n_blockers * sizeof *id), r->n_blockers};
+    return x;
+}
+
 static struct board_family_node *withholding_node(struct board_family *f, const struct mk_id *id)
 {
     struct board_family_node **at = withholding_place(&f->root, id);
@@ -178,15 +192,22 @@ static struct board_family_node *withholding_node(struct board_family *f, const 
         const int rv = f->read(f->arg, &r, id);
 
         f->status = f->status != 0 ? f->status : rv;
-        f->n++;
-        *at = mk_arena_take(f->arena, sizeof **at);
-        **at = (struct board_family_node){*id, .parent_id = r.parent,
-                                          .postponed_ms = r.postponed_ms, .cancelled = r.cancelled};
-        if (r.n_blockers > 0)
-            (*at)->blockers = (struct board_after){
-                mk_arena_copy(f->arena, r.blockers, r.n_blockers * sizeof *id), r.n_blockers};
+        *at = withholding_new_node(f, id, &r);
     }
     return *at;
+}
+
+void board_family_add(struct board_family *f, const struct board_card *card,
+                      const struct mk_opt_id *parent)
+{
+    struct board_family_node **at = withholding_place(&f->root, &card->id);
+
+    if (*at == NULL) {
+        const struct board_relative r =
+            board_relative_of(card, &(struct board_detail){.parent = *parent});
+
+        *at = withholding_new_node(f, &card->id, &r);
+    }
 }
 
 bool board_family_is_outdated(const struct board_family *f, const struct mk_id *task,

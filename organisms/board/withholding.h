@@ -68,6 +68,9 @@ struct board_family {
     size_t n;               /* tasks that have been read */
     struct board_family_node *root;
 };
+/** Supplies a task of the backlog as `read` would give it, unless it has been read already. */
+void board_family_add(struct board_family *f, const struct board_card *card,
+                      const struct mk_opt_id *parent);
 /** Why the subtasks of that task are withheld; until_ms is 0 if they are not. */
 struct board_withholding board_family_stop(struct board_family *f, const struct mk_id *parent);
 /** The same for a task with that board_postponed_until() and that parent. */
