@@ -30,6 +30,10 @@ def _report_missing_main(advice: str) -> None:
         os._exit(2)
 
 
+if _CHOSEN in os.environ:  # those that define() registers run first
+    atexit.register(_report_missing_main, 'define a subclass of coalition.organism.Organism, and call its main()')
+
+
 def _own_command() -> list[str]:
     """The words that start this program again, from any working directory."""
     script = getattr(sys.modules['__main__'], '__file__', '')
