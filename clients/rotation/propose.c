@@ -16,6 +16,7 @@ struct rotation_proposal {
     struct mk_id hash;
     struct rotation_terms terms;
     struct mk_bytes content, update; /* that the record names */
+    bool has_no_folder;              /* it was fetched from the members */
 };
 
 /* --- the folder ------------------------------------------------------------------------------- */
@@ -28,6 +29,19 @@ static int propose_parse(struct rotation *r, struct rotation_proposal *p)
     p->hash = mk_proposal_hash(&p->record.header);
     if (rv == 0 && mk_decode(&p->terms, &rotation_terms_type, p->content, &r->arena, NULL) != 0)
         return mk_fault(r->fault, MK_EMALFORMED, "%s is damaged", path);
+    return rv;
+}
+
+/* The journal, which records the choice, is written only after the owners have agreed. */
+static int propose_plan_as_proposed(struct rotation *r, const struct rotation_terms *terms)
+{
+    int rv;
+
+    if (r->keeps == terms->keeps_state || r->o->state != ROTATION_STATE_PREFERRED)
+        return 0;
+    r->keeps = terms->keeps_state;
+    rv = rotation_plan(r);
+    r->journal.plan = r->plan;
     return rv;
 }
 
@@ -49,14 +63,7 @@ int rotation_read_proposal(struct rotation *r)
     if (rv == MK_ENOTFOUND)
         return 0;
     rv = rv != 0 ? rv : propose_parse(r, p);
-    if (rv != 0)
-        return rv;
-    /* The journal, which records the choice, is written only after the owners have agreed. */
-    if (r->keeps != p->terms.keeps_state && r->o->state == ROTATION_STATE_PREFERRED) {
-        r->keeps = p->terms.keeps_state;
-        rv = rotation_plan(r);
-        r->journal.plan = r->plan;
-    }
+    rv = rv != 0 ? rv : propose_plan_as_proposed(r, &p->terms);
     if (rv != 0)
         return rv;
     outcome = rotation_outcome(r);
@@ -333,15 +340,17 @@ static const char *propose_progress(struct rotation *r, struct propose_round *x)
                            propose_list(r, x, /* agreed= */ false));
 }
 
+static bool propose_is_cancelled(const struct mk_proposal_record *record)
+{
+    return record->update.some && record->update.v.cancels;
+}
+
 static int propose_check_open(struct rotation *r, const struct propose_round *x)
 {
-    bool cancelled = r->proposal->record.update.some && r->proposal->record.update.v.cancels;
+    bool cancelled = propose_is_cancelled(&r->proposal->record);
 
-    for (size_t i = 0; i < x->n; i++) {
-        const struct mk_opt_proposal_update *u = &x->hosts[i].view.record.update;
-
-        cancelled |= x->hosts[i].status == 0 && u->some && u->v.cancels;
-    }
+    for (size_t i = 0; i < x->n; i++)
+        cancelled |= x->hosts[i].status == 0 && propose_is_cancelled(&x->hosts[i].view.record);
     if (!cancelled && mk_wall_ms(r->o->loop) < r->proposal->record.header.expires_ms)
         return 0;
     return mk_fault(r->fault, MK_EREFUSED, "the proposal %s; propose it again in another folder",
@@ -552,7 +561,8 @@ static int propose_send(struct rotation *r, struct mk_bytes update, bool cancels
         u.content = mk_proposal_content_of(update);
     p->update = update;
     mk_proposal_sign_update(&p->record, u, &r->o->keys.v[0]);
-    rv = rotation_write_json(r, ROTATION_PROPOSAL, &mk_proposal_record_type, &p->record);
+    if (!p->has_no_folder)
+        rv = rotation_write_json(r, ROTATION_PROPOSAL, &mk_proposal_record_type, &p->record);
     if (rv == 0)
         rv = propose_hand_until_taken(r, &x);
     propose_round_done(&x);
@@ -593,13 +603,153 @@ int rotation_request_marker(struct rotation *r, const struct mk_reference *old)
     return rv != 0 ? rv : rotation_await(r, old, propose_is_marked, NULL);
 }
 
+/* --- withdrawal ------------------------------------------------------------------------------- */
+
+static int propose_fetch(struct rotation *r, struct mk_bytes *ret,
+                         const struct mk_proposals_client *c, const struct mk_id *hash,
+                         const struct mk_proposal_content *content)
+{
+    struct mk_buf bytes = {0};
+    const int rv = mk_proposals_fetch(c, &bytes, hash, content, r->fault);
+
+    *ret = mk_arena_keep_bytes(&r->arena, &bytes);
+    return rv;
+}
+
+static uint64_t propose_update_number(const struct mk_proposal_record *record)
+{
+    return propose_is_cancelled(record) ? UINT64_MAX
+           : record->update.some        ? record->update.v.number
+                                        : 0;
+}
+
+/** Adds a member's copy to a list of struct rotation_proposal, unless that has a newer one. */
+static int propose_keep_copy(struct rotation *r, struct mk_buf *list,
+                             const struct mk_proposals_client *c,
+                             const struct mk_proposal_record *record)
+{
+    struct rotation_proposal p = {*record, mk_proposal_hash(&record->header),
+                                  .has_no_folder = true};
+    struct rotation_proposal *all = (void *)list->p;
+    const size_t n = list->n / sizeof p;
+    size_t i = 0;
+    int rv = 0;
+
+    while (i < n && !mk_id_eq(&all[i].hash, &p.hash))
+        i++;
+    if (i < n && propose_update_number(&all[i].record) >= propose_update_number(record))
+        return 0;
+    if (!propose_is_cancelled(record))
+        rv = propose_fetch(r, &p.content, c, &p.hash, &record->header.content);
+    if (rv == 0 && !propose_is_cancelled(record) && record->update.some)
+        rv = propose_fetch(r, &p.update, c, &p.hash, &record->update.v.content);
+    if (rv == 0 && i < n)
+        all[i] = p;
+    else if (rv == 0)
+        mk_buf_put(list, &p, sizeof p);
+    return rv;
+}
+
+static int propose_list_own(struct rotation *r, const struct rotation_view *v, void *list)
+{
+    unsigned n_listed = 0;
+
+    for (unsigned i = 0; i < v->health.n; i++) {
+        const struct mk_proposals_client c = {r->o->network, mk_survey_route(v->survey, 0, i),
+                                              &r->o->keys.v[0], PROPOSE_REQUEST_MS};
+        struct mk_proposal_views views = {0};
+        int rv = mk_survey_member(v->survey, 0, i)->status;
+
+        rv = rv != 0 ? rv : mk_proposals_list(&c, &views, &r->arena, r->fault);
+        for (size_t k = 0; rv == 0 && k < views.n; k++) {
+            const struct mk_proposal_record *record = &views.v[k].record;
+
+            if (mk_str_is(record->header.kind, ROTATION_KIND) &&
+                mk_peer_eq(&record->header.proposer, &c.as->peer) &&
+                (!views.v[k].ended || propose_is_cancelled(record)))
+                rv = propose_keep_copy(r, list, &c, record);
+        }
+        n_listed += rv == 0;
+    }
+    return 2 * n_listed > v->health.n
+               ? 0
+               : mk_fault(r->fault, MK_ETIMEDOUT,
+                          "too few members of %s list their proposals; check `coalition status`",
+                          v->of->label.p);
+}
+
+/** Sets r->proposal to the oldest open one of this key that makes the same change. */
+static int propose_find_without_folder(struct rotation *r)
+{
+    const struct rotation_move *m = r->moves;
+    struct rotation_proposal *all;
+    struct mk_buf list = {0};
+    size_t n;
+    int rv = 0;
+
+    while (m < r->moves_end && !m->ends)
+        m++;
+    if (m < r->moves_end)
+        rv = rotation_await(r, &m->change.before->component.reference, propose_list_own, &list);
+    n = list.n / sizeof *all;
+    all = mk_arena_take(&r->arena, (n + 1) * sizeof *all);
+    for (size_t i = 0; rv == 0 && r->proposal == NULL && i < n; i++) {
+        struct rotation_proposal *p = &all[i];
+        struct mk_id outcome;
+
+        *p = ((const struct rotation_proposal *)(const void *)list.p)[i];
+        if (propose_is_cancelled(&p->record) ||
+            mk_decode(&p->terms, &rotation_terms_type, p->content, &r->arena, NULL) != 0 ||
+            propose_plan_as_proposed(r, &p->terms) != 0)
+            continue;
+        outcome = rotation_outcome(r);
+        if (mk_id_eq(&outcome, &p->terms.outcome))
+            r->proposal = p;
+    }
+    mk_buf_done(&list);
+    if (rv != 0 || r->proposal != NULL)
+        return rv;
+    return mk_fault(r->fault, MK_EINVALID,
+                    "%s has no proposal, and the members have no open one of this key for this "
+                    "change; give the same key and options as when you proposed it",
+                    r->o->folder);
+}
+
+/* Without the journal, the last update and the markers show how far the rotation has come. */
+static int propose_is_retiring(struct rotation *r, bool *ret)
+{
+    const struct rotation_proposal *p = r->proposal;
+    struct rotation_update u = {0};
+    bool retires;
+    int rv = 0;
+
+    if (p->record.update.some)
+        rv = mk_decode(&u, &rotation_update_type, p->update, &r->arena, r->fault);
+    retires = u.due.some || u.stage.tag == rotation_stage_Complete;
+    for (const struct rotation_move *m = r->moves; rv == 0 && !retires && m < r->moves_end; m++) {
+        if (m->ends)
+            rv = rotation_is_marked(r, &retires, &m->change.before->component.reference);
+    }
+    if (rv == 0)
+        *ret = retires;
+    return rv;
+}
+
 int rotation_cancel_proposal(struct rotation *r)
 {
-    if (r->proposal == NULL)
-        return mk_fault(r->fault, MK_EINVALID, "%s has no proposal", r->o->folder);
-    if (r->journal.steps_done > ROTATION_DRAIN)
+    bool retires = r->journal.steps_done > ROTATION_DRAIN;
+    int rv = r->proposal == NULL ? propose_find_without_folder(r) : 0;
+
+    if (rv == 0 && !retires && r->proposal->has_no_folder)
+        rv = propose_is_retiring(r, &retires);
+    if (rv != 0)
+        return rv;
+    if (retires)
         return mk_fault(
             r->fault, MK_EREFUSED,
             "the old deployments are being retired, or have retired; finish the rotation");
+    if (r->proposal->has_no_folder)
+        rotation_note(r, "%s has no proposal, but the members have this one for the change: %s",
+                      r->o->folder, MK_HEX(&r->proposal->hash));
     return propose_send(r, MK_BYTES(NULL, 0), /* cancels= */ true);
 }

@@ -99,7 +99,8 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr);
  * key, which leaves the operator's free meanwhile. MK_ETIMEDOUT; MK_EREFUSED: it has ended. */
 int rotation_await_consent(const struct rotation_options *o, uint64_t wait_ms,
                            struct mk_fault *reterr);
-/** Ends the folder's proposal on every node. Fails as rotation_run(). */
+/** Ends the folder's proposal on every node; if it has none, the first key's oldest open one for
+ * the same change. Fails as rotation_run(). */
 int rotation_withdraw(const struct rotation_options *o, struct mk_fault *reterr);
 
 /** A deployment whose state a rotation does not carry over. Lent for the call. */

@@ -187,6 +187,7 @@ def add():
         edit_json(Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json'), ready_ms=1)
     start('south')
     says('south', 'retiring atlas: waits until the new')
+    fails(1, 'being retired', 'rotate', *(word.replace('june', 'lost') for word in words), '--withdraw', *WAIT)
     assert releases('west') == [] and 'the rotation has begun without this node' in Path('west.log').read_text(encoding='utf-8')
     checked('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example/2', *WAIT)
     souths.write_bytes(kept)
@@ -205,13 +206,19 @@ def cards():
 
 
 def remove():
-    """from a handshake: a withdrawn proposal ends, and nodes refuse a Deployment that was not agreed"""
+    """from a handshake: a withdrawn proposal ends, also without its folder, and nodes refuse a Deployment that was not agreed"""
     checked('handshake', 'north', '-o', 'laptop')
     words = 'laptop', '--remove', 'tides', '--key', 'north.key', '--window', '0', '--force'
     withdrawn = propose(*words, '-o', 'mistake')
     checked('rotate', *words, '-o', 'mistake', '--withdraw', *WAIT)
     fails(1, 'cancelled', 'host', 'agree', 'south', withdrawn, '--yes')
     fails(1, 'was withdrawn', 'rotate', *words, '-o', 'mistake')
+    withdrawn = propose(*words, '-o', 'lost')
+    shutil.rmtree('lost')
+    fails(2, 'no open one', 'rotate', 'laptop', '--remove', 'pledges', '--key', 'north.key', '-o', 'lost', '--withdraw', *WAIT)
+    assert withdrawn in checked('rotate', *words, '-o', 'lost', '--withdraw', *WAIT) and not Path('lost').exists()
+    fails(1, 'cancelled', 'host', 'agree', 'south', withdrawn, '--yes')
+    fails(2, 'no open one', 'rotate', *words, '-o', 'lost', '--withdraw', *WAIT)
 
     words += '-o', 'july'
     keys['july'] = proposal = propose(*words)

@@ -367,7 +367,7 @@ int cmd_rotate(int argc, char **argv)
         status = rotate_open(&in, &a);
     if (status == 0 && !in.withdraw)
         status = rotate_confirm(&in);
-    if (status == 0 && !in.o.dry_run)
+    if (status == 0 && !in.o.dry_run && (!in.withdraw || path_exists(in.o.folder)))
         status = rotate_lock(in.o.folder);
     if (status == 0 && !in.o.dry_run && !in.withdraw && in.words.n > 1)
         status = rotate_offer_code(in.words.v[0], in.words.v[1], in.o.propose);
