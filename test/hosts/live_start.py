@@ -256,6 +256,30 @@ def refusals(_):
         assert busy.facts(*NOTES, '--http', free_port(), '--force', '--wait', *WAIT)['ready'] and busy.processes() != first
 
 
+def differing_files(_):
+    """owners whose coalition files differ are both told what to compare, and --force corrects one"""
+    pair = Owner('left'), Owner('right')
+    try:
+        for owner in pair:
+            owner.init()
+            owner.send(f'{owner.name}.host', *(other for other in pair if other is not owner))
+        started = []
+        for owner in pair:
+            owner.does('key', 'new', 'own.key')
+            owner.does('compose', 'coalition', owner.name, '--module', 'atlas', '--key', 'own.key', '--hosts', 'left.host', 'right.host',
+                       '-o', 'harbour.json')
+            started.append(owner.does(*START, '--timeout', 1))
+        for owner in pair:
+            until(lambda: 'compare the digests' in owner.run('status', 'node').stdout, 'the advice')
+        again = pair[0].does(*START, '--timeout', 1)
+        assert 'same digests' in again and digests(again) == digests(started[0]) != digests(started[1]), again
+        pair[0].send('harbour.json', pair[1])
+        assert pair[1].facts(*START, '--force', '--wait', *WAIT)['ready']
+    finally:
+        for owner in pair:
+            owner.run('host', 'stop', 'node')
+
+
 def other_user(_):
     """another user's directory is not started"""
     with alone('guest') as guest:
@@ -292,7 +316,7 @@ def society(_):
 write(TOP, 'bin/systemctl', SYSTEMCTL, 0o755)
 write(TOP, 'bin/loginctl', '#!/bin/sh\nexit 1\n', 0o755)
 try:
-    main(founding, closed, crash, moved, joined, composite, programs, founds_once, refusals, other_user, unit, society)
+    main(founding, closed, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit, society)
 finally:
     for each in owners:
         each.run('host', 'stop', 'node')

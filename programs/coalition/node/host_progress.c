@@ -263,7 +263,8 @@ static void progress_print_waiting(const struct host_progress *p)
         progress_print_absent(json_array_get(p->absent, i));
     if (n_absent > 0 && !p->ready)
         puts("It continues by itself when they start. If they run already, check that their ports "
-             "are open, and that they have the same files.");
+             "are open, and that `host start FILE` prints the same digests for "
+             "every owner. If not, the files differ.");
 }
 
 /* Retired committees do not count as waiting, so such a node looks ready. */

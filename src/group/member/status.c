@@ -50,13 +50,24 @@ static bool status_hears(const struct mk_member *m)
     return m->up && !mk_link_is_silent(m->conv->link);
 }
 
+/* Only the member that dials learns that the other runs another deployment, so this is a guess. */
+#define STATUS_FILES_MAY_DIFFER \
+    "; if all hosts run, their files may differ: compare the digests that `host start` printed"
+
 /* Blank: whom the founder still waits for, or that there is no Founding yet. */
 static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 {
     char peer[17];
     struct mk_carry_status carry;
+    const char *advice = "";
     size_t at;
 
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && m->used && !m->up && !m->refused)
+            advice = STATUS_FILES_MAY_DIFFER;
+    }
     if (mk_group_carry_status(g, &carry)) {
         snprintf(out, n, "%s", carry.why);
         return;
@@ -72,7 +83,8 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
     }
     if (!g->options.found || g->members.self != 0) {
         mk_hex(peer, &g->reseat.roster.peers.v[0], 8);
-        snprintf(out, n, "waits for the founding from %s (the founder) or any member", peer);
+        snprintf(out, n, "waits for the founding from %s (the founder) or any member%s", peer,
+                 advice);
         return;
     }
     at = (size_t)snprintf(out, n, "waits for all members to link before founding:");
@@ -87,6 +99,8 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
                                : m->founded ? " (not blank)"
                                             : "");
     }
+    if (at + strlen(advice) < n)
+        snprintf(out + at, n - at, "%s", advice);
 }
 
 /* Up, with nothing to vote with. */
