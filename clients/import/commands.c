@@ -272,14 +272,27 @@ static int commands_read_board(struct run *r, struct import_snapshot *io)
     return status;
 }
 
-/* That of the source, or of the current directory if the source is outside git. */
-static const char *commands_repository(struct coa_tool *t)
+/* In the repository of the source, or the current directory if the source is outside git. */
+static const char *commands_place(struct coa_tool *t)
 {
     const char *path = coa_tool_word(t, "PATH", 0);
     struct door_checkout checkout;
 
-    return door_project_tag(
-        t->loop, door_checkout_find(t->loop, &checkout, path, &t->arena) ? path : ".", &t->arena);
+    return door_checkout_find(t->loop, &checkout, path, &t->arena) ? path : ".";
+}
+
+static void commands_warn_of_no_tag(const struct run *r)
+{
+    struct coa_tool *t = r->tool;
+    struct door_checkout checkout;
+
+    if (r->plan.tasks > 0 && r->plan.repository == NULL &&
+        door_checkout_find(t->loop, &checkout, commands_place(t), &t->arena))
+        coa_tool_note(t,
+                      "warning: the tasks get no repository tag, so agents in any repository may "
+                      "take them; to tag them, run `coalition agent setup %s git` in %s before "
+                      "you import",
+                      door_path_absolute(&t->arena, coa_tool_word(t, "HOME", 0)), checkout.root);
 }
 
 static int commands_import(struct coa_tool *t)
@@ -292,19 +305,22 @@ static int commands_import(struct coa_tool *t)
     int status = import_session_open(&r.session, t);
 
     r.backlog.progress = commands_show_loading;
-    r.plan = (struct import_plan){&r.backlog,
-                                  &board,
-                                  &r.known,
-                                  coa_tool_word(t, "--source", 0),
-                                  .progress = commands_show_planning,
-                                  .update = coa_tool_has(t, "--update"),
-                                  .repository = commands_repository(t)};
+    r.plan =
+        (struct import_plan){&r.backlog,
+                             &board,
+                             &r.known,
+                             coa_tool_word(t, "--source", 0),
+                             .progress = commands_show_planning,
+                             .update = coa_tool_has(t, "--update"),
+                             .repository = door_project_tag(t->loop, commands_place(t), &t->arena)};
     if (status == 0)
         status = commands_load(t, &r.backlog);
     if (status == 0)
         status = commands_read_board(&r, &board);
     if (status == 0)
         status = coa_tool_fail(t, import_plan_make(&r.plan, &fault), &fault);
+    if (status == 0)
+        commands_warn_of_no_tag(&r);
     if (status == 0 && !dry_run && r.plan.items.n > 0)
         status = commands_ask(&r, permit);
     if (status == 0 && !dry_run)

@@ -16,7 +16,7 @@ import tempfile
 import unicodedata
 
 from door_bed import Door, WebDoor, door_pid
-from program import run
+from program import PROGRAM, run
 from tap import PATIENCE, play, until
 from team_bed import Team
 
@@ -219,7 +219,7 @@ def planning(team):
 
 
 def imports(team):
-    """imported tasks get the tag, unless they have one, and keep it through an update from elsewhere"""
+    """imported tasks get the tag, unless they have one, and keep it through an update from elsewhere; no setup gets a warning"""
     def load(folder, labels, *options):
         (folder / 'issues.jsonl').write_text(''.join(json.dumps({'id': id, 'title': 'Imported', 'status': 'closed', 'labels': tags}) + '\n'
                                                      for id, tags in (('x-1', labels), ('x-2', ['repo:api']))))
@@ -228,6 +228,14 @@ def imports(team):
         return [shown(team, id)['tags'] for id in ('x-1', 'x-2')]
     assert load(team.web, ['bug']) == [[team.tag, 'bug'], ['repo:api']]
     assert load(team.folder, ['easy'], '--update') == [[team.tag, 'easy'], ['repo:api']]
+
+    def warns(folder):
+        (folder / 'new.jsonl').write_text(json.dumps({'id': 'y-1', 'title': 'New', 'status': 'open'}))
+        ran = subprocess.run([PROGRAM, 'agent', 'import', 'ann', folder / 'new.jsonl', '--dry-run', '--timeout', str(PATIENCE)],
+                             cwd=team.folder, check=True, capture_output=True, text=True)
+        (folder / 'new.jsonl').unlink()
+        return 'coalition agent setup' in ran.stderr
+    assert [warns(folder) for folder in (repository(team, 'not-set-up'), team.web, team.folder)] == [True, False, False]
 
 
 def finish(team, client, result='Done', **arguments):
