@@ -6,12 +6,12 @@
 #include "gateway/calls/acts.h"
 #include "gateway/commands/commands.h"
 #include "gateway/commands/explain.h"
+#include "gateway/commands/interruption.h"
 #include "gateway/commands/task_lines.h"
 #include "gateway/daemon/share.h"
 #include "gateway/directory/home.h"
 #include "prompt.h"
 
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -377,47 +377,9 @@ static int invoke_report(const struct invocation *v, json_t *value)
     return error == NULL ? 0 : door_explain(t, v->options.home, v->arguments, error);
 }
 
-static const char *invoke_once(const json_t *call)
-{
-    const json_t *arguments = json_object_get(call, "arguments");
-
-    return web_has(arguments, "once") ? web_get_text(arguments, "once")
-                                      : web_get_text(call, "word");
-}
-
-static struct mk_str invoke_interruption; /* what the signal handler prints */
-
-static void invoke_interrupted(int signo)
-{
-    const ssize_t written = write(STDERR_FILENO, invoke_interruption.p, invoke_interruption.n);
-
-    (void)written;
-    (void)raise(signo);
-}
-
-/* An action that was sent can arrive after Ctrl-C, and a plain retry would then repeat it. The
- * command still ends by the signal, which a calling shell looks for. */
-static void invoke_await(const struct invocation *v, struct door_link *l, json_t *call)
-{
-    const struct sigaction warn = {.sa_handler = invoke_interrupted, .sa_flags = (int)SA_RESETHAND};
-    struct sigaction before;
-    const bool warns = web_has(invoke_input(v, "properties"), "once") &&
-                       sigaction(SIGINT, NULL, &before) == 0 && before.sa_handler == SIG_DFL;
-
-    if (warns) {
-        invoke_interruption = mk_str_of(mk_arena_printf(
-            &v->tool->arena,
-            "\ninterrupted, but the action may still take effect; to retry safely, add --once %s\n",
-            invoke_once(call)));
-        sigaction(SIGINT, &warn, NULL);
-    }
-    door_link_ask(l, "call", json_incref(call), UINT32_MAX);
-    if (warns)
-        sigaction(SIGINT, &before, NULL);
-}
-
 /* Leaves the answer in l->reply. A call is repeated if its door ends, unless that was stopped. */
-static int invoke_ask(const struct invocation *v, struct door_link *l, json_t *hello, json_t *call)
+static int invoke_ask(const struct invocation *v, struct door_link *l, json_t *hello, json_t *call,
+                      struct door_interruption *interruption)
 {
     struct coa_tool *t = v->tool;
     int status = 0;
@@ -425,8 +387,11 @@ static int invoke_ask(const struct invocation *v, struct door_link *l, json_t *h
     for (unsigned tries = 0; status == 0 && tries < INVOKE_TRIES_MAX; tries++) {
         if (!door_link_is_up(l) || web_has(l->reply, "bye"))
             status = door_link_join(l, t, hello);
-        if (status == 0)
-            invoke_await(v, l, call);
+        if (status == 0) {
+            door_interruption_catch(interruption);
+            door_link_ask(l, "call", json_incref(call), UINT32_MAX);
+            door_interruption_release(interruption);
+        }
         if (web_has(l->reply, "answer"))
             return 0;
         if (web_is(l->reply, "bye", "stopped"))
@@ -436,7 +401,7 @@ static int invoke_ask(const struct invocation *v, struct door_link *l, json_t *h
         return status;
     return coa_tool_error(t, MK_EUNREACHABLE,
                           "the gateway stopped during the call; to retry safely, add --once %s",
-                          invoke_once(call));
+                          door_interruption_key(call));
 }
 
 struct invoke_link {
@@ -461,20 +426,26 @@ static int invoke_call(const struct invocation *v)
     json_t *call = json_pack("{s:s,s:O,s:o}", "tool", v->name, "arguments", v->arguments, "word",
                              door_word_new(t->loop));
     struct invoke_link l = {{.downloaded = invoke_show_download}, t};
+    struct door_interruption interruption = {0};
     int status;
 
+    if (web_has(invoke_input(v, "properties"), "once"))
+        door_interruption_prepare(&interruption, t, &v->options, call);
     json_object_set_new(hello, "kind", json_string("command"));
     json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
     json_object_set_new(call, "progress", json_boolean(isatty(STDERR_FILENO)));
-    status = invoke_ask(v, &l.link, hello, call);
+    status = invoke_ask(v, &l.link, hello, call, &interruption);
     answer = json_object_get(l.link.reply, "answer");
     if (web_has(answer, "question") && invoke_confirm(web_get_text(answer, "question"))) {
         json_object_set_new(call, "confirmed", json_true());
-        status = invoke_ask(v, &l.link, hello, call);
+        status = invoke_ask(v, &l.link, hello, call, &interruption);
     }
-    if (status == 0)
-        status =
-            invoke_report(v, json_object_get(json_object_get(l.link.reply, "answer"), "value"));
+    if (status == 0) {
+        json_t *value = json_object_get(json_object_get(l.link.reply, "answer"), "value");
+
+        door_interruption_settle(&interruption, value);
+        status = invoke_report(v, value);
+    }
     door_link_close(&l.link);
     json_decref(call);
     json_decref(hello);

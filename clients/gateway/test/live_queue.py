@@ -222,27 +222,52 @@ def mistakes(team):
     team.does('agent', 'queue', 'bob', '--drop', 'all')
 
 
+def interrupt(team, text, stdin):
+    """Sends Ctrl-C to a post that waits for the host. Returns its words, and the option that it advises."""
+    journal = team.folder / 'bob/acts.jsonl'
+    before = journal.read_bytes()
+    words = [PROGRAM, 'agent', 'do', 'bob', 'post_task', text, '--timeout', str(PATIENCE)]
+    team.founder.process.send_signal(signal.SIGSTOP)
+    try:
+        command = subprocess.Popen(words, cwd=team.folder, stdin=stdin, stderr=subprocess.PIPE, text=True,
+                                   preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+        until(lambda: journal.read_bytes() != before, 'the post to be sent')
+        command.send_signal(signal.SIGINT)
+        said = command.communicate(timeout=PATIENCE)[1]
+    finally:
+        team.founder.process.send_signal(signal.SIGCONT)
+    assert command.returncode == -signal.SIGINT and said.split()[-2] == '--once', said
+    return words, said.split()[-2:]
+
+
 def interrupted(team):
-    """Ctrl-C names the key with which a retry does not post twice"""
-    with client(team, 'bob', PATIENCE) as bob:
+    """after Ctrl-C, a retry does not post twice if it has the printed key, or is typed at a terminal"""
+    def call(words, stdin):
+        subprocess.run(words, cwd=team.folder, stdin=stdin, check=True, capture_output=True, timeout=2 * PATIENCE)
+        drained(team, 'bob')
+
+    keyboard, terminal = pty.openpty()
+    with client(team, 'bob', PATIENCE) as bob, open(keyboard), open(terminal):
         post(bob, 'Before Ctrl-C')
         bob.tool('tasks')
-        journal = team.folder / 'bob/acts.jsonl'
-        before = journal.read_bytes()
-        words = [PROGRAM, 'agent', 'do', 'bob', 'post_task', 'Interrupted', '--timeout', str(PATIENCE)]
-        team.founder.process.send_signal(signal.SIGSTOP)
-        try:
-            command = subprocess.Popen(words, cwd=team.folder, stderr=subprocess.PIPE, text=True,
-                                       preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
-            until(lambda: journal.read_bytes() != before, 'the post to be sent')
-            command.send_signal(signal.SIGINT)
-            said = command.communicate(timeout=PATIENCE)[1]
-        finally:
-            team.founder.process.send_signal(signal.SIGCONT)
-        assert command.returncode == -signal.SIGINT and said.split()[-2] == '--once', said
-        team.does(*words[1:], *said.split()[-2:])
-        drained(team, 'bob')
-    assert titles('Interrupted') == 1
+        words, once = interrupt(team, 'Interrupted', subprocess.DEVNULL)
+        call(words + once, subprocess.DEVNULL)
+        assert titles('Interrupted') == 1
+
+        words, _ = interrupt(team, 'Retyped', terminal)
+        call([word.replace('Retyped', 'Something else') for word in words], terminal)
+        call(words, terminal)
+        assert titles('Retyped') == 1 == titles('Something else')
+        call(words, terminal)
+        assert titles('Retyped') == 2
+
+        words, once = interrupt(team, 'Scripted', terminal)
+        call(words, subprocess.DEVNULL)
+        call(words + once, terminal)
+        assert titles('Scripted') == 2
+        for row in ann.tool('tasks')['items']:  # titles() reads only one page
+            if row['untrusted']['title'] in ('Retyped', 'Something else', 'Scripted'):
+                bob.tool('review_task', task=row['task'], verdict='cancel')
 
 
 def unseen_edit(team):
