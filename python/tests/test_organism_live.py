@@ -99,16 +99,21 @@ class Mistakes(Project):
         self.assertIn('name the file that calls Poll.main()',
                       self.run_command(STOCK, 'check', 'organism', 'poll.toml', '--program', 'test_poll.py', status=2))
 
-    def test_a_script_without_an_organism_fails(self):
-        check = STOCK, 'check', 'organism', 'poll.toml', '--program', 'other.py'
-        for text in '', 'import os\nfrom coalition import Agent\n', 'from coalition.organism import Organism\n':
+    def test_a_script_without_an_organism_is_reported(self):
+        def run(text, *words):
             Path('other.py').write_text(text)
-            for words in check, (STOCK, 'call', 'poll.toml', 'poll', 'vote', '--program', 'other.py'):
-                self.assertIn('subclass of coalition.organism.Organism', self.run_command(*words, status=2))
+            return subprocess.run([STOCK, *words, '--program', 'other.py'], capture_output=True, text=True, timeout=4 * PATIENCE)
+
+        for text, status in ('', 0), ('from coalition import Agent\n', 0), ('from coalition.organism import Organism\n', 2):
+            for words in ('check', 'organism', 'poll.toml'), ('call', 'poll.toml', 'poll', 'vote'):
+                ran = run(text, *words)
+                self.assertEqual(ran.returncode, status)
+                self.assertIn('subclass of coalition.organism.Organism', ran.stderr)
         for wrapper in ('from poll import Poll\nPoll.main()\n',
                         'import os, sys\nos.execl(sys.executable, sys.executable, "poll.py", *sys.argv[1:])\n'):
-            Path('other.py').write_text(wrapper)
-            self.assertIn('poll', self.run_command(STOCK, 'services', '--program', 'other.py'))
+            ran = run(wrapper, 'services')
+            self.assertIn('poll', ran.stdout)
+            self.assertEqual((ran.returncode, ran.stderr), (0, ''))
 
     def test_up_explains_exceptions_and_edits(self):
         words = 'poll.toml', '--dir', 'run', '--program', 'poll.py'

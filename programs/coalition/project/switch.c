@@ -18,7 +18,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Set for a process whose program was already chosen, so that it does not switch again. Its
@@ -150,21 +149,6 @@ static void switch_execute(const char *file, const char *const *more)
     exit(complain(STATUS_USAGE, "cannot run %s: %s", words[0], strerror(errno)));
 }
 
-/** Runs Python code with one argument, and returns its exit status; -1 if it has none. */
-static int switch_probe(const char *code, const char *argument)
-{
-    const char *const words[] = {project_python(), "-c", code, argument, NULL};
-    const pid_t child = fork();
-    int status;
-
-    if (child == 0) {
-        execvp(words[0], (char *const *)words);
-        _exit(EXIT_FAILURE);
-    }
-    status = child > 0 ? mk_os_wait(child) : -1;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
-
 /* It only warns, since a script may extend its own search path. The current folder is taken off
  * that path before anything is imported. */
 static void switch_check_package(const char *script)
@@ -176,38 +160,37 @@ static void switch_check_package(const char *script)
         "    print('warning:', sys.executable, 'lacks the package `coalition`; install it with "
         "`pipx install .` in a clone and use that command, or with pip in the active virtual "
         "environment', file=sys.stderr)";
+    const char *const words[] = {project_python(), "-c", probe,
+                                 mk_files_beside(&arena, script, MK_STR(".")), NULL};
+    const pid_t child = fork();
 
-    (void)switch_probe(probe, mk_files_beside(&arena, script, MK_STR(".")));
+    if (child == 0) {
+        execvp(words[0], (char *const *)words);
+        _exit(EXIT_FAILURE);
+    }
+    if (child > 0)
+        (void)mk_os_wait(child);
 }
 
-/* Such a script would ignore the command and report success. The package reports one that imports
- * it. Any other is refused only if it shows no way to reach an organism, since it may be a wrapper:
- * it imports no module of the user's, and starts no other code. */
+/* A script without an organism would ignore the command and report success. The package reports one
+ * that imports it. Any other may be a wrapper, so this only warns. */
 static void switch_check_organism(const char *script)
 {
-    static const char probe[] =
-        "import sys; sys.path[0:sys.path[0] == ''] = []; sys.excepthook = lambda *_: None\n"
-        "import ast, re\n"
-        "known = {'coalition', *sys.stdlib_module_names}\n"
-        "for n in ast.walk(ast.parse(open(sys.argv[1], 'rb').read())):\n"
-        "    modules = [a.name for a in n.names] if type(n) is ast.Import else "
-        "[n.module or ''] if type(n) is ast.ImportFrom else []\n"
-        "    name = getattr(n, 'id', '') or getattr(n, 'attr', '') or "
-        "type(n) is ast.alias and n.name or ''\n"
-        "    if any(m.split('.')[0] not in known for m in modules) or "
-        "type(n) in (ast.Attribute, ast.alias) and name == 'main' or "
-        "re.search('organism|exec(?!utable)|eval|system|popen|spawn|subprocess|runpy|import', "
-        "str([name, *modules])): sys.exit()\n"
-        "sys.exit(3)";
-    struct mk_bytes text;
+    static const char *const signs[] = {"organism", ".main(", "exec", "subprocess"};
+    struct mk_bytes bytes;
+    const char *text;
 
-    if (load_kept(&arena, script, &text, NULL) == 0 &&
-        strstr(mk_arena_str(&arena, mk_bytes_str(text)).p, "from coalition.organism ") == NULL &&
-        switch_probe(probe, script) == 3)
-        exit(complain(STATUS_USAGE,
-                      "%s runs no organism; name a script that defines a subclass of "
-                      "coalition.organism.Organism and calls its main()",
-                      script));
+    if (load_kept(&arena, script, &bytes, NULL) != 0)
+        return;
+    text = mk_arena_str(&arena, mk_bytes_str(bytes)).p;
+    for (size_t i = 0; i < MK_COUNT(signs); i++) {
+        if (strstr(text, signs[i]) != NULL)
+            return;
+    }
+    complain(STATUS_DONE,
+             "warning: %s seems to run no organism; name a script that defines a subclass of "
+             "coalition.organism.Organism and calls its main()",
+             script);
 }
 
 /** Never returns. The user named the file. Frequent commands, like `call`, check no package. */
