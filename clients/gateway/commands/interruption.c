@@ -1,6 +1,7 @@
 /* interruption.c - see interruption.h. */
 #include "gateway/commands/interruption.h"
 
+#include <mosaik/world.h>
 #include <mosaik/files.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
