@@ -30,7 +30,7 @@ def cargo(command: str, *args: str, **env: str) -> None:
     """Runs cargo in rust/mosaik."""
     target = str(outside('mosaik').resolve() / 'target')
     p = subprocess.run(['cargo', '--offline', '--locked', command, *args], capture_output=True, text=True,
-                       cwd=Path(__file__).resolve().parents[1] / 'rust' / 'gateway',
+                       cwd=Path(__file__).resolve().parents[1] / 'rust' / 'mosaik',
                        env={**os.environ, 'CARGO_TARGET_DIR': target, **env})
     assert p.returncode == 0, f'cargo {command}: {p.stdout[-4000:]}{p.stderr[-4000:]}'
 
