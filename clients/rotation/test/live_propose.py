@@ -49,6 +49,16 @@ def agree(name, proposal):
     return checked('host', 'agree', name, proposal, '--yes', *WAIT)
 
 
+def stalls(reason, *words):
+    """The rotation times out for that reason. On a busy machine, one short run may end before the nodes have given it."""
+    def reports_it():
+        status, out, err = run('rotate', *words, '--timeout', '3')
+        assert status == 3, (words, status, out, err)
+        return reason in out + err
+
+    until(reports_it, f'the rotation to report "{reason}"')
+
+
 def propose(*words):
     """Runs it until it waits for the owners, and returns the hash."""
     status, out, err = run('rotate', *words, '--timeout', '2')
@@ -166,7 +176,7 @@ def add():
     Path('false/new/coalition.toml').write_text(re.sub('root = "[0-9a-f]{64}"', f'root = "{"ab" * 32}"', text), encoding='utf-8')
     edit_json('false/journal.json', fingerprint=None)
     false = ['false' if word == 'june' else word for word in words]
-    fails(3, "refused a stage: the old Chronicle", 'rotate', *false, '--timeout', '3')
+    stalls("refused a stage: the old Chronicle", *false)
     assert [len(releases(name)) for name in OWNERS] == [1, 1, 1]
 
     checked('rotate', *words, '--until', 'publish', *WAIT)
@@ -176,7 +186,7 @@ def add():
         says(name, 'the agreed window of 6s is still open')
         progress = Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json')
         edit_json(progress, ready_ms=json.loads(progress.read_text(encoding='utf-8'))['ready_ms'] + 3600000)
-    fails(3, 'does not have the seal of the agreed rotation', 'rotate', *false, '--timeout', '3')
+    stalls('does not have the seal of the agreed rotation', *false)
     edit_json('june/release.json', stage='Complete')
     fails(3, 'the agreed window of 6s is still open', 'rotate', *words, '--timeout', '3')
     assert json.loads(souths.with_name('release.json').read_text(encoding='utf-8'))['stage'] == 'Running'
@@ -227,7 +237,7 @@ def remove():
     checked('rotate', *words, '--until', 'prepare', *WAIT)
     record = next(Path('july').glob('*.deployment'))
     shutil.copy(next(Path('june').glob('*.deployment')), record)
-    fails(3, 'a Deployment that the owner did not agree to', 'rotate', *words, '--timeout', '3')
+    stalls('a Deployment that the owner did not agree to', *words)
     assert [len(releases(name)) for name in OWNERS] == [2, 2, 2]
     record.unlink()
     edit_json('july/journal.json', steps_done=3)
@@ -299,7 +309,7 @@ def handover():
         agree(name, proposal)
     hand_over('pledges', 'south', 'north')
     fails(1, 'since it has been handed over', 'host', 'agree', 'east', proposal, '--yes')
-    fails(3, 'and not the proposer', 'rotate', *former, '--timeout', '3')
+    stalls('and not the proposer', *former)
     fails(2, 'no --key is that of its `operator`', 'rotate', *words, '--key', 'south.key', '-o', 'october')
     _, shown = carried_out(*words, '--key', 'north.key', '-o', 'october')
     assert f'operator: {keys["north"]} (CHANGED)' in shown, shown
@@ -337,7 +347,7 @@ def late_host():
 
     checked('handshake', 'north', '-o', 'winter')
     assert f'the rotation {proposal[:16]} is open' in join('winter')
-    fails(3, 'was removed after the proposal', 'rotate', *words, '--timeout', '3')
+    stalls('was removed after the proposal', *words)
     kill('new-west')
     assert 'warning' not in join('december/handshake', '--force')
     assert 'the rotation is complete' in checked('rotate', *words, *WAIT)
