@@ -430,7 +430,7 @@ static int invoke_call(const struct invocation *v)
     int status;
 
     if (web_has(invoke_input(v, "properties"), "once"))
-        door_interruption_prepare(&interruption, t, &v->options, call);
+        door_interruption_prepare(&interruption, t, call);
     json_object_set_new(hello, "kind", json_string("command"));
     json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
     json_object_set_new(call, "progress", json_boolean(isatty(STDERR_FILENO)));
@@ -440,12 +440,9 @@ static int invoke_call(const struct invocation *v)
         json_object_set_new(call, "confirmed", json_true());
         status = invoke_ask(v, &l.link, hello, call, &interruption);
     }
-    if (status == 0) {
-        json_t *value = json_object_get(json_object_get(l.link.reply, "answer"), "value");
-
-        door_interruption_settle(&interruption, value);
-        status = invoke_report(v, value);
-    }
+    if (status == 0)
+        status =
+            invoke_report(v, json_object_get(json_object_get(l.link.reply, "answer"), "value"));
     door_link_close(&l.link);
     json_decref(call);
     json_decref(hello);

@@ -241,7 +241,7 @@ def interrupt(team, text, stdin):
 
 
 def interrupted(team):
-    """after Ctrl-C, a retry does not post twice if it has the printed key, or is typed at a terminal"""
+    """after Ctrl-C, a retry with the printed key posts once; without it, also a terminal posts again, as in 0.4.0"""
     def call(words, stdin):
         subprocess.run(words, cwd=team.folder, stdin=stdin, check=True, capture_output=True, timeout=2 * PATIENCE)
         drained(team, 'bob')
@@ -255,18 +255,10 @@ def interrupted(team):
         assert titles('Interrupted') == 1
 
         words, _ = interrupt(team, 'Retyped', terminal)
-        call([word.replace('Retyped', 'Something else') for word in words], terminal)
-        call(words, terminal)
-        assert titles('Retyped') == 1 == titles('Something else')
         call(words, terminal)
         assert titles('Retyped') == 2
-
-        words, once = interrupt(team, 'Scripted', terminal)
-        call(words, subprocess.DEVNULL)
-        call(words + once, terminal)
-        assert titles('Scripted') == 2
         for row in ann.tool('tasks')['items']:  # titles() reads only one page
-            if row['untrusted']['title'] in ('Retyped', 'Something else', 'Scripted'):
+            if row['untrusted']['title'] == 'Retyped':
                 bob.tool('review_task', task=row['task'], verdict='cancel')
 
 
