@@ -258,6 +258,9 @@ int rotation_request_marker(struct rotation *r, const struct mk_reference *old);
 int rotation_note_members(struct rotation *r);
 /** Names the hosts whose seats in the new committees are empty for lack of consent. */
 void rotation_note_absent_owners(struct rotation *r);
+
+/* --- withdraw.c ------------------------------------------------------------------------------- */
+
 int rotation_cancel_proposal(struct rotation *r);
 
 /* --- tickets.c -------------------------------------------------------------------------------- */

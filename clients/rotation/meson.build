@@ -1,7 +1,7 @@
 organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
                        'steps.c', 'story.c', 'tickets.c')
 organisms_src += files('carry.c', 'markers.c')
-organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'rosters.c', 'terms.c', 'texts.c')
+organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'rosters.c', 'terms.c', 'texts.c', 'withdraw.c')
 organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_outages': files('test/test_outages.c', 'test/hosts.c'),

@@ -1,23 +1,14 @@
 /* propose.c - the operator's part in a rotation that is a proposal (proposal.h): it hands the terms
  * to the members, waits for their owners, and sends each stage. */
-#include "rotation/internal.h"
+#include "rotation/propose.h"
 #include "rotation/rosters.h"
 
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
 #define PROPOSE_TERMS "proposal.terms" /* written before ROTATION_PROPOSAL, which names them */
-#define PROPOSE_REQUEST_MS 10000u
 #define PROPOSE_PAUSE_MIN_MS 250u
 #define PROPOSE_PAUSE_MAX_MS 4000u
-
-struct rotation_proposal {
-    struct mk_proposal_record record;
-    struct mk_id hash;
-    struct rotation_terms terms;
-    struct mk_bytes content, update; /* that the record names */
-    bool has_no_folder;              /* it was fetched from the members */
-};
 
 /* --- the folder ------------------------------------------------------------------------------- */
 
@@ -33,7 +24,7 @@ static int propose_parse(struct rotation *r, struct rotation_proposal *p)
 }
 
 /* The journal, which records the choice, is written only after the owners have agreed. */
-static int propose_plan_as_proposed(struct rotation *r, const struct rotation_terms *terms)
+int rotation_plan_as_proposed(struct rotation *r, const struct rotation_terms *terms)
 {
     int rv;
 
@@ -63,7 +54,7 @@ int rotation_read_proposal(struct rotation *r)
     if (rv == MK_ENOTFOUND)
         return 0;
     rv = rv != 0 ? rv : propose_parse(r, p);
-    rv = rv != 0 ? rv : propose_plan_as_proposed(r, &p->terms);
+    rv = rv != 0 ? rv : rotation_plan_as_proposed(r, &p->terms);
     if (rv != 0)
         return rv;
     outcome = rotation_outcome(r);
@@ -195,7 +186,7 @@ static int propose_hand_to_members(struct rotation *r, const struct rotation_vie
 
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_proposals_client c = {r->o->network, mk_survey_route(v->survey, 0, i),
-                                              &r->o->keys.v[0], PROPOSE_REQUEST_MS};
+                                              &r->o->keys.v[0], ROTATION_PROPOSAL_REQUEST_MS};
         struct propose_host *h = &x->hosts[x->n];
 
         peers[i] = v->health.members[i].peer;
@@ -340,17 +331,18 @@ static const char *propose_progress(struct rotation *r, struct propose_round *x)
                            propose_list(r, x, /* agreed= */ false));
 }
 
-static bool propose_is_cancelled(const struct mk_proposal_record *record)
+bool rotation_proposal_is_cancelled(const struct mk_proposal_record *record)
 {
     return record->update.some && record->update.v.cancels;
 }
 
 static int propose_check_open(struct rotation *r, const struct propose_round *x)
 {
-    bool cancelled = propose_is_cancelled(&r->proposal->record);
+    bool cancelled = rotation_proposal_is_cancelled(&r->proposal->record);
 
     for (size_t i = 0; i < x->n; i++)
-        cancelled |= x->hosts[i].status == 0 && propose_is_cancelled(&x->hosts[i].view.record);
+        cancelled |=
+            x->hosts[i].status == 0 && rotation_proposal_is_cancelled(&x->hosts[i].view.record);
     if (!cancelled && mk_wall_ms(r->o->loop) < r->proposal->record.header.expires_ms)
         return 0;
     return mk_fault(r->fault, MK_EREFUSED, "the proposal %s; propose it again in another folder",
@@ -546,7 +538,7 @@ static int propose_read_stage(struct rotation *r, struct rotation_update *ret)
 }
 
 /* The number is stored before it is sent, so that no two updates have the same. */
-static int propose_send(struct rotation *r, struct mk_bytes update, bool cancels)
+int rotation_send_update(struct rotation *r, struct mk_bytes update, bool cancels)
 {
     struct rotation_proposal *p = r->proposal;
     struct mk_proposal_update u = {
@@ -579,8 +571,8 @@ int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool
     if (due != NULL)
         u.due = (struct rotation_opt_due){true, *due};
     return rv != 0 ? rv
-                   : propose_send(r, mk_encode_in(&r->arena, &rotation_update_type, &u),
-                                  /* cancels= */ false);
+                   : rotation_send_update(r, mk_encode_in(&r->arena, &rotation_update_type, &u),
+                                          /* cancels= */ false);
 }
 
 static int propose_is_marked(struct rotation *r, const struct rotation_view *v, void *unused)
@@ -601,155 +593,4 @@ int rotation_request_marker(struct rotation *r, const struct mk_reference *old)
     const int rv = rotation_send_stage(r, &due, /* complete= */ false);
 
     return rv != 0 ? rv : rotation_await(r, old, propose_is_marked, NULL);
-}
-
-/* --- withdrawal ------------------------------------------------------------------------------- */
-
-static int propose_fetch(struct rotation *r, struct mk_bytes *ret,
-                         const struct mk_proposals_client *c, const struct mk_id *hash,
-                         const struct mk_proposal_content *content)
-{
-    struct mk_buf bytes = {0};
-    const int rv = mk_proposals_fetch(c, &bytes, hash, content, r->fault);
-
-    *ret = mk_arena_keep_bytes(&r->arena, &bytes);
-    return rv;
-}
-
-static uint64_t propose_update_number(const struct mk_proposal_record *record)
-{
-    return propose_is_cancelled(record) ? UINT64_MAX
-           : record->update.some        ? record->update.v.number
-                                        : 0;
-}
-
-/** Adds a member's copy to a list of struct rotation_proposal, unless that has a newer one. */
-static int propose_keep_copy(struct rotation *r, struct mk_buf *list,
-                             const struct mk_proposals_client *c,
-                             const struct mk_proposal_record *record)
-{
-    struct rotation_proposal p = {*record, mk_proposal_hash(&record->header),
-                                  .has_no_folder = true};
-    struct rotation_proposal *all = (void *)list->p;
-    const size_t n = list->n / sizeof p;
-    size_t i = 0;
-    int rv = 0;
-
-    while (i < n && !mk_id_eq(&all[i].hash, &p.hash))
-        i++;
-    if (i < n && propose_update_number(&all[i].record) >= propose_update_number(record))
-        return 0;
-    if (!propose_is_cancelled(record))
-        rv = propose_fetch(r, &p.content, c, &p.hash, &record->header.content);
-    if (rv == 0 && !propose_is_cancelled(record) && record->update.some)
-        rv = propose_fetch(r, &p.update, c, &p.hash, &record->update.v.content);
-    if (rv == 0 && i < n)
-        all[i] = p;
-    else if (rv == 0)
-        mk_buf_put(list, &p, sizeof p);
-    return rv;
-}
-
-static int propose_list_own(struct rotation *r, const struct rotation_view *v, void *list)
-{
-    unsigned n_listed = 0;
-
-    for (unsigned i = 0; i < v->health.n; i++) {
-        const struct mk_proposals_client c = {r->o->network, mk_survey_route(v->survey, 0, i),
-                                              &r->o->keys.v[0], PROPOSE_REQUEST_MS};
-        struct mk_proposal_views views = {0};
-        int rv = mk_survey_member(v->survey, 0, i)->status;
-
-        rv = rv != 0 ? rv : mk_proposals_list(&c, &views, &r->arena, r->fault);
-        for (size_t k = 0; rv == 0 && k < views.n; k++) {
-            const struct mk_proposal_record *record = &views.v[k].record;
-
-            if (mk_str_is(record->header.kind, ROTATION_KIND) &&
-                mk_peer_eq(&record->header.proposer, &c.as->peer) &&
-                (!views.v[k].ended || propose_is_cancelled(record)))
-                rv = propose_keep_copy(r, list, &c, record);
-        }
-        n_listed += rv == 0;
-    }
-    return 2 * n_listed > v->health.n
-               ? 0
-               : mk_fault(r->fault, MK_ETIMEDOUT,
-                          "too few members of %s list their proposals; check `coalition status`",
-                          v->of->label.p);
-}
-
-/** Sets r->proposal to the oldest open one of this key that makes the same change. */
-static int propose_find_without_folder(struct rotation *r)
-{
-    const struct rotation_move *m = r->moves;
-    struct rotation_proposal *all;
-    struct mk_buf list = {0};
-    size_t n;
-    int rv = 0;
-
-    while (m < r->moves_end && !m->ends)
-        m++;
-    if (m < r->moves_end)
-        rv = rotation_await(r, &m->change.before->component.reference, propose_list_own, &list);
-    n = list.n / sizeof *all;
-    all = mk_arena_take(&r->arena, (n + 1) * sizeof *all);
-    for (size_t i = 0; rv == 0 && r->proposal == NULL && i < n; i++) {
-        struct rotation_proposal *p = &all[i];
-        struct mk_id outcome;
-
-        *p = ((const struct rotation_proposal *)(const void *)list.p)[i];
-        if (propose_is_cancelled(&p->record) ||
-            mk_decode(&p->terms, &rotation_terms_type, p->content, &r->arena, NULL) != 0 ||
-            propose_plan_as_proposed(r, &p->terms) != 0)
-            continue;
-        outcome = rotation_outcome(r);
-        if (mk_id_eq(&outcome, &p->terms.outcome))
-            r->proposal = p;
-    }
-    mk_buf_done(&list);
-    if (rv != 0 || r->proposal != NULL)
-        return rv;
-    return mk_fault(r->fault, MK_EINVALID,
-                    "%s has no proposal, and the members have no open one of this key for this "
-                    "change; give the same key and options as when you proposed it",
-                    r->o->folder);
-}
-
-/* Without the journal, the last update and the markers show how far the rotation has come. */
-static int propose_is_retiring(struct rotation *r, bool *ret)
-{
-    const struct rotation_proposal *p = r->proposal;
-    struct rotation_update u = {0};
-    bool retires;
-    int rv = 0;
-
-    if (p->record.update.some)
-        rv = mk_decode(&u, &rotation_update_type, p->update, &r->arena, r->fault);
-    retires = u.due.some || u.stage.tag == rotation_stage_Complete;
-    for (const struct rotation_move *m = r->moves; rv == 0 && !retires && m < r->moves_end; m++) {
-        if (m->ends)
-            rv = rotation_is_marked(r, &retires, &m->change.before->component.reference);
-    }
-    if (rv == 0)
-        *ret = retires;
-    return rv;
-}
-
-int rotation_cancel_proposal(struct rotation *r)
-{
-    bool retires = r->journal.steps_done > ROTATION_DRAIN;
-    int rv = r->proposal == NULL ? propose_find_without_folder(r) : 0;
-
-    if (rv == 0 && !retires && r->proposal->has_no_folder)
-        rv = propose_is_retiring(r, &retires);
-    if (rv != 0)
-        return rv;
-    if (retires)
-        return mk_fault(
-            r->fault, MK_EREFUSED,
-            "the old deployments are being retired, or have retired; finish the rotation");
-    if (r->proposal->has_no_folder)
-        rotation_note(r, "%s has no proposal, but the members have this one for the change: %s",
-                      r->o->folder, MK_HEX(&r->proposal->hash));
-    return propose_send(r, MK_BYTES(NULL, 0), /* cancels= */ true);
 }

@@ -1,0 +1,153 @@
+/* withdraw.c - withdraws a proposed rotation. If its folder is lost, the members have a copy. */
+#include "rotation/propose.h"
+
+#include <mosaik/roster.h>
+#include <mosaik/text.h>
+
+static int withdraw_fetch(struct rotation *r, struct mk_bytes *ret,
+                          const struct mk_proposals_client *c, const struct mk_id *hash,
+                          const struct mk_proposal_content *content)
+{
+    struct mk_buf bytes = {0};
+    const int rv = mk_proposals_fetch(c, &bytes, hash, content, r->fault);
+
+    *ret = mk_arena_keep_bytes(&r->arena, &bytes);
+    return rv;
+}
+
+static uint64_t withdraw_update_number(const struct mk_proposal_record *record)
+{
+    return rotation_proposal_is_cancelled(record) ? UINT64_MAX
+           : record->update.some                  ? record->update.v.number
+                                                  : 0;
+}
+
+/** Adds a member's copy to a list of struct rotation_proposal, unless that has a newer one. */
+static int withdraw_keep_copy(struct rotation *r, struct mk_buf *list,
+                              const struct mk_proposals_client *c,
+                              const struct mk_proposal_record *record)
+{
+    struct rotation_proposal p = {*record, mk_proposal_hash(&record->header),
+                                  .has_no_folder = true};
+    struct rotation_proposal *all = (void *)list->p;
+    const size_t n = list->n / sizeof p;
+    size_t i = 0;
+    int rv = 0;
+
+    while (i < n && !mk_id_eq(&all[i].hash, &p.hash))
+        i++;
+    if (i < n && withdraw_update_number(&all[i].record) >= withdraw_update_number(record))
+        return 0;
+    if (!rotation_proposal_is_cancelled(record))
+        rv = withdraw_fetch(r, &p.content, c, &p.hash, &record->header.content);
+    if (rv == 0 && !rotation_proposal_is_cancelled(record) && record->update.some)
+        rv = withdraw_fetch(r, &p.update, c, &p.hash, &record->update.v.content);
+    if (rv == 0 && i < n)
+        all[i] = p;
+    else if (rv == 0)
+        mk_buf_put(list, &p, sizeof p);
+    return rv;
+}
+
+static int withdraw_list_own(struct rotation *r, const struct rotation_view *v, void *list)
+{
+    unsigned n_listed = 0;
+
+    for (unsigned i = 0; i < v->health.n; i++) {
+        const struct mk_proposals_client c = {r->o->network, mk_survey_route(v->survey, 0, i),
+                                              &r->o->keys.v[0], ROTATION_PROPOSAL_REQUEST_MS};
+        struct mk_proposal_views views = {0};
+        int rv = mk_survey_member(v->survey, 0, i)->status;
+
+        rv = rv != 0 ? rv : mk_proposals_list(&c, &views, &r->arena, r->fault);
+        for (size_t k = 0; rv == 0 && k < views.n; k++) {
+            const struct mk_proposal_record *record = &views.v[k].record;
+
+            if (mk_str_is(record->header.kind, ROTATION_KIND) &&
+                mk_peer_eq(&record->header.proposer, &c.as->peer) &&
+                (!views.v[k].ended || rotation_proposal_is_cancelled(record)))
+                rv = withdraw_keep_copy(r, list, &c, record);
+        }
+        n_listed += rv == 0;
+    }
+    return 2 * n_listed > v->health.n
+               ? 0
+               : mk_fault(r->fault, MK_ETIMEDOUT,
+                          "too few members of %s list their proposals; check `coalition status`",
+                          v->of->label.p);
+}
+
+/** Sets r->proposal to the oldest open one of this key that makes the same change. */
+static int withdraw_find_without_folder(struct rotation *r)
+{
+    const struct rotation_move *m = r->moves;
+    struct rotation_proposal *all;
+    struct mk_buf list = {0};
+    int rv = 0;
+
+    while (m < r->moves_end && !m->ends)
+        m++;
+    if (m < r->moves_end)
+        rv = rotation_await(r, &m->change.before->component.reference, withdraw_list_own, &list);
+    all = (void *)list.p;
+    for (size_t i = 0; rv == 0 && r->proposal == NULL && i < list.n / sizeof *all; i++) {
+        struct rotation_proposal *p = &all[i];
+        struct mk_id outcome;
+
+        if (rotation_proposal_is_cancelled(&p->record) ||
+            mk_decode(&p->terms, &rotation_terms_type, p->content, &r->arena, NULL) != 0 ||
+            rotation_plan_as_proposed(r, &p->terms) != 0)
+            continue;
+        outcome = rotation_outcome(r);
+        if (mk_id_eq(&outcome, &p->terms.outcome)) {
+            r->proposal = mk_arena_take(&r->arena, sizeof *p);
+            *r->proposal = *p;
+        }
+    }
+    mk_buf_done(&list);
+    if (rv != 0 || r->proposal != NULL)
+        return rv;
+    return mk_fault(r->fault, MK_EINVALID,
+                    "%s has no proposal, and the members have no open one of this key for this "
+                    "change; give the same key and options as when you proposed it",
+                    r->o->folder);
+}
+
+/* Without the journal, the last update and the markers show how far the rotation has come. */
+static int withdraw_is_retiring(struct rotation *r, bool *ret)
+{
+    const struct rotation_proposal *p = r->proposal;
+    struct rotation_update u = {0};
+    bool retires;
+    int rv = 0;
+
+    if (p->record.update.some)
+        rv = mk_decode(&u, &rotation_update_type, p->update, &r->arena, r->fault);
+    retires = u.due.some || u.stage.tag == rotation_stage_Complete;
+    for (const struct rotation_move *m = r->moves; rv == 0 && !retires && m < r->moves_end; m++) {
+        if (m->ends)
+            rv = rotation_is_marked(r, &retires, &m->change.before->component.reference);
+    }
+    if (rv == 0)
+        *ret = retires;
+    return rv;
+}
+
+int rotation_cancel_proposal(struct rotation *r)
+{
+    bool retires = r->journal.steps_done > ROTATION_DRAIN;
+    int rv = r->proposal == NULL ? withdraw_find_without_folder(r) : 0;
+
+    if (rv == 0 && !retires && r->proposal->has_no_folder)
+        rv = withdraw_is_retiring(r, &retires);
+    if (rv != 0)
+        return rv;
+    if (retires)
+        return mk_fault(
+            r->fault, MK_EREFUSED,
+            "the old deployments are being retired, or have retired; finish the rotation");
+    if (r->proposal->has_no_folder)
+        rotation_note(r, "%s has no proposal, but the members have this one for the change: %s",
+                      r->o->folder, MK_HEX(&r->proposal->hash));
+    return rotation_send_update(r, MK_BYTES(NULL, 0), /* cancels= */ true);
+}
