@@ -171,7 +171,7 @@ coverage:
 
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
-	@tools/setup test npm sandbox frameworks images systemd dist emulation page interop
+	@tools/setup test npm sandbox frameworks images systemd package dist emulation page interop
 	@tools/npm install
 	@tools/outside install $(ONLY)
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
