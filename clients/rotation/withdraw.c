@@ -1,6 +1,7 @@
 /* withdraw.c - withdraws a proposed rotation. If its folder is lost, the members have a copy. */
 #include "rotation/propose.h"
 
+#include <internal/assert.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
@@ -138,6 +139,7 @@ int rotation_cancel_proposal(struct rotation *r)
     bool retires = r->journal.steps_done > ROTATION_DRAIN;
     int rv = r->proposal == NULL ? withdraw_find_without_folder(r) : 0;
 
+    MK_ASSERT(rv != 0 || r->proposal != NULL);
     if (rv == 0 && !retires && r->proposal->has_no_folder)
         rv = withdraw_is_retiring(r, &retires);
     if (rv != 0)
