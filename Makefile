@@ -151,16 +151,17 @@ practice-market:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/market/practice.py
 
-# STAGES="quick heavy rust sanitized" is what CI runs: docs/development/testing.md.
-# Only the command line sets SUBJECT, so that a variable of that name in the environment hides no test.
+# STAGES="quick checks heavy rust sanitized" is what CI runs, WITHIN the seconds that it has: docs/development/testing.md.
+# Only the command line sets SUBJECT and WITHIN, so that a variable of that name in the environment hides no test.
 SUBJECT =
+WITHIN =
 test:
 	@tools/setup test
 	@# Installing npm takes minutes, so the build runs meanwhile; run-tests reports its failure.
 	@# A pipe lets Ctrl-C reach both. Configuring comes first, because it may use apt too.
 	@if command -v npm >/dev/null || [ -n '$(SUBJECT)' ]; then tools/npm try; else \
 		tools/build build build.ninja && tools/build build -j $(JOBS) >&2 | tools/npm try; fi
-	@tools/run-tests $(SUBJECT:%=--subject=%) $(STAGES)
+	@tools/run-tests $(SUBJECT:%=--subject=%) $(WITHIN:%=--within=%) $(STAGES)
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
 coverage:

@@ -8,7 +8,7 @@ test('released', python,
 # It runs first, because in a later place the tests before it would have to end while no others start.
 test('released_checks', python,
      args: [files('test_checks.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
-     depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'],
+     depends: installed_targets, protocol: 'tap', suite: ['program', 'checks'],
      is_parallel: false, priority: 4, timeout: 600)
 # They build each release from git, which takes minutes.
 foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_hosts', 'upgrade_import', 'upgrade_members',

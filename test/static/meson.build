@@ -5,13 +5,12 @@ foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec
 endforeach
 test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'static')
 foreach tool : ['check-lint', 'check-js', 'check-types']
-  test(tool, find_program(root / 'tools' / tool), suite: ['static', 'heavy'], timeout: 300)
+  test(tool, find_program(root / 'tools' / tool), suite: ['static', 'checks'], timeout: 300)
 endforeach
-# It starts early and at a low priority, so that it uses the cores while other tests wait.
-test('check-c', find_program('nice'), args: ['-n', '19', python.full_path(), root / 'tools' / 'check-c', '--build', meson.project_build_root()],
-     suite: ['static', 'heavy'], priority: 3, timeout: 1500)
-test('check-includes', find_program('nice'), args: ['-n', '19', python.full_path(), root / 'tools' / 'check-includes', meson.project_build_root()],
-     depends: organisms_lib, suite: ['static', 'heavy'], priority: 3, timeout: 900)
+test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root()],
+     suite: ['static', 'checks'], priority: 3, timeout: 1500)
+test('check-includes', python, args: [root / 'tools' / 'check-includes', meson.project_build_root()],
+     depends: organisms_lib, suite: ['static', 'heavy'], priority: 1, timeout: 900)
 test('check-c-deep', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--deep'],
      suite: ['static', 'nightly'], timeout: 3400)
 test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'tap', suite: ['static', 'heavy'],

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""tools/nightly and `make nightly` on a tiny project with real meson and git. Speaks TAP.
+"""tools/nightly, `make nightly` and `make test WITHIN=` on a tiny project with real meson and git. Speaks TAP.
 
 Its tests are one script, which notes each call, and fails, hangs or "takes time" as files in state/ say.
 The budget's clock is the size of a file, a byte for a minute, so nothing depends on this machine's speed.
@@ -45,9 +45,14 @@ test('swarm_2', play, args: 'swarm_2', suite: 'alone')
 test('swarm_range', play, args: ['swarm', 'SIM_FROM', 'SIM_SEEDS'], suite: 'alone')
 test('live_soak', play, args: ['soak', 'SOAK_MINUTES'], suite: 'alone')
 test('live_ledger', play, args: ['writes', 'LEDGER_WRITES'], suite: 'alone')
+foreach name, suite : {'lint': 'checks', 'x': 'heavy', 'y': 'heavy', 'z': 'heavy'}
+  if get_option('ci')
+    test(name, play, args: name, suite: suite)
+  endif
+endforeach
 subdir('test/fuzz')
 ''',
-    'meson_options.txt': "option('fuzz', type: 'boolean', value: false)\n",
+    'meson_options.txt': "option('fuzz', type: 'boolean', value: false)\noption('ci', type: 'boolean', value: false)\n",
     'test/fuzz/meson.build': '''foreach name : ['fuzz', 'fuzz_replay']
   custom_target(name, input: 'both', output: name, command: ['cp', '@INPUT@', '@OUTPUT@'])
 endforeach
@@ -59,7 +64,7 @@ WITH_OUR_CLOCK = '''import os, runpy, sys
 sys.path.insert(0, 'tools')
 from testing import budget
 budget.now = lambda: 60 * os.path.getsize('state/clock')
-runpy.run_path('tools/nightly', run_name='__main__')
+runpy.run_path(sys.argv.pop(1), run_name='__main__')
 '''
 
 
@@ -100,7 +105,7 @@ class Project:
                                 preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
 
     def nightly(self, words: str, **env: str) -> subprocess.Popen[str]:
-        return self.start(sys.executable, '-c', WITH_OUR_CLOCK, '--jobs', '1', *words.split(), **env)
+        return self.start(sys.executable, '-c', WITH_OUR_CLOCK, 'tools/nightly', '--jobs', '1', *words.split(), **env)
 
     def expect(self, process: subprocess.Popen[str], status: int, calls: list[str], last: str, *said: str) -> None:
         """It ends with this status and last line, after these calls of tests."""
@@ -225,7 +230,27 @@ def mistakes(p: Project) -> None:
     p.expect(p.nightly('plain --only d'), 1, [], '0 passed, 0 failed', 'no test or target of these stages is called d')
 
 
+def within(p: Project) -> None:
+    """--within stops the stages after `quick` and `checks`, names what did not run, and hides no failure"""
+    def run() -> subprocess.Popen[str]:
+        p.set('clock')
+        return p.start(sys.executable, '-c', WITH_OUR_CLOCK, 'tools/run-tests', '--jobs=1', '--within=3600', 'quick', 'checks', 'heavy')
+
+    subprocess.run(['meson', 'configure', 'build', '-Dci=true'], cwd=p.root, env=ENV, check=True, capture_output=True)
+    required, rest = ['a', 'b', 'c', 'lint'], "NOT ALL TESTS RAN in the 3600 s; to run the rest: make test STAGES='heavy'"
+    p.expect(run(), 0, [*required, 'x', 'y', 'z'], '7 passed, 0 failed', 'heavy     ok')
+    p.set('y.takes', 60)
+    p.set('y.hangs')
+    p.expect(run(), 0, [*required, 'x', 'y'], '5 passed, 0 failed', '2 of 3 tests did not finish: y z\n', rest)
+    assert p.has_ended('y')
+    p.set('x.fails', 3)
+    p.expect(run(), 1, [*required, 'x', 'y'], '4 passed, 1 failed', 'x broke', rest)
+    p.set('a.takes', 60)
+    p.expect(run(), 0, required, '4 passed, 0 failed', rest)
+    p.expect(p.start('make', 'test', 'WITHIN=0'), 2, [], 'Error 2', 'seconds above 0')
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-nightly-') as home:
     project = Project(Path(home))
-    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes], project,
+    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes, within], project,
                        between=project.reset) else 0)

@@ -241,10 +241,10 @@ def counting():
 
 
 def stages_share_the_tests():
-    """Each test runs in either `quick` or `heavy`, and all of them in `asan`."""
-    for suites, wanted in ((['unit'], 'quick'), (['new'], 'quick'), (['sim', 'heavy'], 'heavy')):
+    """Each test runs in one of `quick`, `checks` and `heavy`, and all of them in `asan`."""
+    for suites, wanted in ((['unit'], 'quick'), (['new'], 'quick'), (['sim', 'heavy'], 'heavy'), (['static', 'checks'], 'checks')):
         test = {'name': 't', 'suite': ['coalition:' + s for s in suites]}
-        stages = [s for s in ('quick', 'heavy', 'asan') if STAGES[s].has(test)]
+        stages = [s for s in ('quick', 'checks', 'heavy', 'asan') if STAGES[s].has(test)]
         if stages != [wanted, 'asan']:
             return f'{suites}: {stages}'
     return None

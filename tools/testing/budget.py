@@ -41,19 +41,21 @@ class Budget:
     def left(self) -> float:
         return 0 if self.interrupted else max(0, self.end - now())
 
-    def call(self, command: list[str]) -> bool:
-        """False: the budget was over before the command. Raises CalledProcessError if it fails."""
-        if not self.left():
-            return False
-        process = start(command)
+    def wait(self, process: subprocess.Popen[bytes]) -> int | None:
+        """The status of a process from start(). None: the budget was over first, and the process is stopped."""
         while process.poll() is None:
             if not self.left():
                 stop(process)
-                return False
+                return None
             time.sleep(POLL)
-        if process.returncode:
-            raise subprocess.CalledProcessError(process.returncode, command)
-        return True
+        return process.returncode
+
+    def call(self, command: list[str]) -> bool:
+        """False: the budget was over before the command. Raises CalledProcessError if it fails."""
+        status = self.wait(start(command)) if self.left() else None
+        if status:
+            raise subprocess.CalledProcessError(status, command)
+        return status is not None
 
 
 def start(command: list[str], env: dict[str, str] | None = None, output: IO[bytes] | None = None) -> subprocess.Popen[bytes]:

@@ -36,9 +36,8 @@ class Stage:
         suites = {s.split(':')[-1] for s in test['suite']}
         if self.tests:
             return test['name'] in self.tests
-        if suites & {'alone', *self.without} or any((own in suites) != (self.name == own) for own in ('interop', 'rust')):
-            return False
-        if self.sampled and ('nightly' in suites or ('heavy' in suites) != (self.name == 'heavy')):
+        with_own_stage = ('interop', 'rust', *(('checks', 'heavy', 'nightly') if self.sampled else ()))
+        if suites & {'alone', *self.without} or any((own in suites) != (self.name == own) for own in with_own_stage):
             return False
         return suite in suites if suite else bool(suites.intersection(self.suites or suites))
 
@@ -60,6 +59,7 @@ class Stage:
 
 STAGES = {stage.name: stage for stage in (
     Stage('quick', sampled=True, builds_all=True),
+    Stage('checks', sampled=True),
     Stage('heavy', sampled=True),
     Stage('sanitized', 'build-asan', suites=('unit', 'sim', 'fuzz'), sampled=True),
     Stage('coverage', 'build-coverage', without=('static', 'model'), sampled=True, builds_all=True),
@@ -86,6 +86,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
+ALWAYS_FINISH = 'quick', 'checks'  # `tools/run-tests --within` stops any other stage
 NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'differential',
            'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
