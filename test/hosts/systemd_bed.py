@@ -102,7 +102,8 @@ def package(folder: Path) -> Path:
     unit = stage / 'usr/lib/systemd/system/coalition.service'
     unit.write_text(unit.read_text().replace(f'"{built_for}/', '"/usr/'))
     must(sys.executable, '-B', ROOT / 'tools/docs', stage / 'usr/share/doc/coalition/html')
-    must(sys.executable, '-B', ROOT / 'tools/package', BUILD, stage, folder, env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none'})
+    must(sys.executable, '-B', ROOT / 'tools/package', '--deb', BUILD, stage, folder,
+         env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none'})
     return next(folder.glob('coalition_*.deb'))
 
 
