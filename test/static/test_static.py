@@ -242,7 +242,7 @@ def counting():
 
 def stages_share_the_tests():
     """Each test runs in one of `quick`, `checks` and `heavy`, and all of them in `asan`."""
-    for suites, wanted in ((['unit'], 'quick'), (['new'], 'quick'), (['sim', 'heavy'], 'heavy'), (['static', 'checks'], 'checks')):
+    for suites, wanted in ((['unit'], 'quick'), (['new'], 'quick'), (['sim', 'heavy'], 'heavy'), (['program', 'checks'], 'checks')):
         test = {'name': 't', 'suite': ['coalition:' + s for s in suites]}
         stages = [s for s in ('quick', 'checks', 'heavy', 'asan') if STAGES[s].has(test)]
         if stages != [wanted, 'asan']:
