@@ -22,6 +22,7 @@ name=$1
 shift
 echo "$name$(for variable; do printf ' %s' "$(printenv "$variable")"; done)" >>calls
 echo $$ >"$name.pid"
+[ ! -e "$name.forks" ] || { setsid sleep 600 >/dev/null 2>&1 & echo $! >server.pid; }
 [ ! -e "$name.takes" ] || truncate -s "+$(cat "$name.takes")" clock
 [ ! -e "$name.hangs" ] || exec sleep 600
 [ ! -e "$name.fails" ] || [ "$(cat "$name.fails")" != "$(grep -c "^$name" calls)" ] || { echo "$name broke"; exit 1; }
@@ -241,8 +242,9 @@ def within(p: Project) -> None:
     p.expect(run(), 0, [*required, 'x', 'y', 'z'], '7 passed, 0 failed', 'heavy     ok')
     p.set('y.takes', 60)
     p.set('y.hangs')
+    p.set('y.forks')
     p.expect(run(), 0, [*required, 'x', 'y'], '5 passed, 0 failed', '2 of 3 tests did not finish: y z\n', rest)
-    assert p.has_ended('y')
+    assert p.has_ended('y') and p.has_ended('server')
     p.set('x.fails', 3)
     p.expect(run(), 1, [*required, 'x', 'y'], '4 passed, 1 failed', 'x broke', rest)
     p.set('a.takes', 60)
