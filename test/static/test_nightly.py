@@ -232,7 +232,7 @@ def mistakes(p: Project) -> None:
 
 
 def within(p: Project) -> None:
-    """--within stops the stages after `quick` and `checks`, names what did not run, and hides no failure"""
+    """--within stops the stages after `quick` and `checks`, names what did not run, and counts the failures before that"""
     def run() -> subprocess.Popen[str]:
         p.set('clock')
         return p.start(sys.executable, '-c', WITH_OUR_CLOCK, 'tools/run-tests', '--jobs=1', '--within=3600', 'quick', 'checks', 'heavy')
