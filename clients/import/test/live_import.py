@@ -325,7 +325,8 @@ def an_import_resumes_after_it_and_its_gateway_were_killed(team, _):
     records = [issue(f'h-{i}', f'h-{i + 1}', comments=[{'text': 'One'}, {'text': 'Two'}]) for i in range(1000)]
     with subprocess.Popen([PROGRAM, 'agent', 'import', 'alice', saved(team, records)], cwd=team.folder,
                           stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
-        assert any('of 1000 tasks' in line for line in process.stderr)
+        # Only sending counts notes. A slow import also counts tasks while it checks them.
+        assert any('of 2000 notes' in line for line in process.stderr)
         process.kill()
     pid = door_pid(team.folder / 'alice')
     os.kill(pid, signal.SIGKILL)
