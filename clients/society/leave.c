@@ -1,5 +1,6 @@
 /* leave.c - `coalition agent leave`. The directory changes first, so leaving depends on nobody. */
 #include "credentials/credentials.h"
+#include "gateway/commands/commands.h"
 #include "gateway/directory/proxy.h"
 #include "gateway/directory/roots.h"
 #include "internal.h"
@@ -52,6 +53,7 @@ int society_leave(struct coa_tool *t)
 {
     const char *home = coa_tool_word(t, "HOME", 0);
     struct leaving l = {0};
+    struct mk_fault fault;
     int status = society_timeout(t, &l.timeout_ms);
 
     if (status == 0)
@@ -62,6 +64,9 @@ int society_leave(struct coa_tool *t)
         (door_proxy_and_roots_recall(t->loop, home, NULL) != 0 || leave_tell_hosts(&l) != 0))
         coa_tool_note(t, "warning: the society's host was not told, so it still lists this agent; "
                          "repeat the command later to tell it");
+    /* The folder is usually deleted next, which fails while a gateway still writes to it. */
+    if (status == 0 && door_stop_if_unused(t->loop, home, &fault) != 0)
+        coa_tool_note(t, "warning: %s", fault.text);
     if (status == 0)
         coa_tool_print(
             t,

@@ -26,6 +26,9 @@ void door_outline(struct coa_tool *t, json_t *value);
 int door_stop(struct mk_env *loop, const char *home, struct mk_fault *reterr);
 /** The same, and no gateway starts until `state`, a descriptor of HOME/state, is closed. */
 int door_stop_and_lock(struct coa_tool *t, const char *home, int state, struct mk_fault *reterr);
+/** Like door_stop(), but only for a gateway that started on demand and has no client or duty.
+ * Returns 0 also if it leaves the gateway running, or none runs. */
+int door_stop_if_unused(struct mk_env *loop, const char *home, struct mk_fault *reterr);
 /** `agent resync HOME`; returns an exit status. */
 int door_resync(struct coa_tool *t);
 /** The command `check trial` (trial.c); returns an exit status. */

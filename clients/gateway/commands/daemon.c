@@ -150,6 +150,21 @@ int door_stop(struct mk_env *loop, const char *home, struct mk_fault *reterr)
     return daemon_end(loop, home, "stop", reterr);
 }
 
+int door_stop_if_unused(struct mk_env *loop, const char *home, struct mk_fault *reterr)
+{
+    struct door_link link = {0};
+    int rv = daemon_ask(&link, loop, home, "status", reterr);
+    const json_t *status = json_object_get(link.reply, "status");
+    const bool unused = web_is(status, "kept_by", "clients") &&
+                        json_array_size(json_object_get(status, "clients")) == 0 &&
+                        json_array_size(json_object_get(status, "duties")) == 0;
+
+    door_link_close(&link);
+    if (rv == 0 && unused)
+        rv = door_stop(loop, home, reterr);
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
 static void daemon_add_notice(json_t *status, struct mk_env *loop, const char *home)
 {
     struct membership m = {0};

@@ -18,7 +18,7 @@ import time
 from clocks import DAY, clock_variables
 from door_bed import Door, door_pid
 from program import PROGRAM, run
-from tap import PATIENCE, free_port, until
+from tap import NEVER, PATIENCE, free_port, until
 from team_bed import Host, play_in_team, running_team
 
 
@@ -218,6 +218,24 @@ def leaving(team):
     assert team.states()['hana'] == 'left' and not list((team.folder / 'hana/tickets').iterdir())
 
 
+def gateway_after_leaving(team):
+    """leaving stops a gateway that started on demand and has no client, so the folder can be deleted"""
+    for name in 'idle', 'used', 'kept':
+        team.join(name)
+        team.stack.callback(team.does, 'agent', 'stop', name)
+    team.does('agent', 'run', 'idle', '--background', '--linger', NEVER)
+    team.does('agent', 'do', 'idle', 'tasks')
+    team.does('agent', 'leave', 'idle')
+    assert door_pid(team.folder / 'idle') is None
+    team.does('agent', 'run', 'kept', '--background')
+    with team.door('used') as client:
+        client.tool('tasks')
+        for name in 'used', 'kept':
+            pid = door_pid(team.folder / name)
+            team.does('agent', 'leave', name)
+            assert pid and door_pid(team.folder / name) == pid, name
+
+
 def eviction(team):
     """however a membership ends, its holds end and its tasks are ready; its results and artifacts stay"""
     def while_stopped(name):
@@ -310,4 +328,5 @@ def mistakes(team):
         team.does(*words, status=2)
 
 
-play_in_team(backlog, closed, asks_first, mail, one_use, secrets, removal, stranger, restart, leaving, eviction, renewal, own_agent, mistakes)
+play_in_team(backlog, closed, asks_first, mail, one_use, secrets, removal, stranger, restart, leaving, gateway_after_leaving,
+             eviction, renewal, own_agent, mistakes)
