@@ -163,6 +163,19 @@ def twice(team):
         until(lambda: holders() == 0, 'the release')
 
 
+def order(team):
+    """reservations are listed in the same order in a repository as outside git, and each time"""
+    def listed(place):
+        with Client(team, 'bob', place) as bob:
+            holds = bob.tool('hold', names=[f'order/{i}.c' for i in range(8)])['holds']
+            bob.release()
+        return [hold['name'] for hold in holds]
+    outside = listed(team.folder)
+    assert len(outside) == 8, outside
+    for place in team.api, team.api, team.web:
+        assert listed(place) == outside, place
+
+
 def spellings(team):
     """a path in a submodule has its prefix, and both forms of Unicode are one name"""
     composed, decomposed = (unicodedata.normalize(form, 'é.txt') for form in ('NFC', 'NFD'))
@@ -476,8 +489,8 @@ def main(folder):
         team.ask('agent', 'join', 'team', '--name', 'ann', '--timeout', PATIENCE)
         team.join('bob')
         team.ann = team.stack.enter_context(Client(team, 'ann', team.api))
-        return play([identity, twice, spellings, tags, planning, imports, results, uncommitted, subagents, moving, roots, programs, hanging,
-                     remote, queued], team, go_on=True)
+        return play([identity, twice, order, spellings, tags, planning, imports, results, uncommitted, subagents, moving, roots, programs,
+                     hanging, remote, queued], team, go_on=True)
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:

@@ -27,24 +27,19 @@ struct hold_state {
 };
 DOOR_CALL_STATE(hold_state, NULL)
 
-static bool hold_next_in_repository(const struct door_call *c, const struct door_surface *placed,
-                                    struct door_held *io)
+/* Completes *io from a value of `repository_holds`. False: that names no repository. */
+static bool hold_read_repository(const struct door_call *c, struct door_held *io,
+                                 struct mk_bytes bytes)
 {
     struct workspace_repository_hold value;
-    struct workspace_hold_key key;
-    struct mk_bytes key_bytes, value_bytes;
     struct mk_arena a = {0};
-    const struct workspace_repository own = door_reservations_repository(c, &a);
-    bool found = false;
+    const bool known = mk_decode(&value, &workspace_repository_hold_type, bytes, &a, NULL) == 0 &&
+                       workspace_repository_is_known(&value.repository);
 
-    while (!found && mk_archive_each(door_present(placed), &io->cursor, &key_bytes, &value_bytes))
-        found = mk_decode(&key, &workspace_hold_key_type, key_bytes, NULL, NULL) == 0 &&
-                mk_decode(&value, &workspace_repository_hold_type, value_bytes, &a, NULL) == 0 &&
-                workspace_repository_is_known(&value.repository);
-    if (found) {
+    if (known) {
+        const struct workspace_repository own = door_reservations_repository(c, &a);
         const struct workspace_repository *r = &value.repository;
 
-        io->name = key.name;
         io->hold = value.hold;
         io->is_elsewhere = workspace_repositories_differ(&own, r);
         if (r->name.n > 0)
@@ -54,35 +49,76 @@ static bool hold_next_in_repository(const struct door_call *c, const struct door
             (void)snprintf(io->repository, sizeof io->repository, "%08" PRIx32, r->roots.v[0]);
     }
     mk_arena_done(&a);
+    return known;
+}
+
+static bool hold_look_up(const struct door_surface *s, struct mk_bytes *ret,
+                         const struct mk_type *key_type, const void *key)
+{
+    struct mk_arena a = {0};
+    const bool found = mk_archive_get(door_present(s), mk_encode_in(&a, key_type, key), ret) == 0;
+
+    mk_arena_done(&a);
     return found;
 }
 
-static bool hold_has_repository(const struct door_surface *placed, const struct door_held *h)
+/* The next entry of `holds`. placed is the copy of `repository_holds`, or NULL. */
+static bool hold_next_listed(const struct door_call *c, const struct door_surface *s,
+                             const struct door_surface *placed, struct door_held *io)
 {
-    struct mk_arena a = {0};
-    const struct workspace_hold_key key = {h->name, h->hold.fence};
-    struct mk_bytes value;
-    const bool has = mk_archive_get(door_present(placed),
-                                    mk_encode_in(&a, &workspace_hold_key_type, &key), &value) == 0;
+    struct mk_bytes key, value;
 
-    mk_arena_done(&a);
-    return has;
+    *io = (struct door_held){io->cursor};
+    while (mk_archive_each(door_present(s), &io->cursor, &key, &value)) {
+        if (mk_decode(&io->name, &workspace_name_type, key, NULL, NULL) != 0 ||
+            mk_decode(&io->hold, &workspace_hold_type, value, NULL, NULL) != 0)
+            continue;
+        if (placed == NULL ||
+            !hold_look_up(placed, &value, &workspace_hold_key_type,
+                          &(struct workspace_hold_key){io->name, io->hold.fence}) ||
+            hold_read_repository(c, io, value))
+            return true;
+    }
+    *io = (struct door_held){.past_holds = true};
+    return false;
 }
 
+static bool hold_is_listed(const struct door_surface *s, const struct workspace_hold_key *key)
+{
+    struct workspace_hold hold;
+    struct mk_bytes value;
+
+    return hold_look_up(s, &value, &workspace_name_type, &key->name) &&
+           mk_decode(&hold, &workspace_hold_type, value, NULL, NULL) == 0 &&
+           hold.fence == key->fence;
+}
+
+/* `holds` has one entry for a name, even if that is reserved in several repositories. */
+static bool hold_next_unlisted(const struct door_call *c, const struct door_surface *s,
+                               const struct door_surface *placed, struct door_held *io)
+{
+    struct workspace_hold_key key;
+    struct mk_bytes key_bytes, value;
+
+    while (mk_archive_each(door_present(placed), &io->cursor, &key_bytes, &value)) {
+        if (mk_decode(&key, &workspace_hold_key_type, key_bytes, NULL, NULL) == 0 &&
+            !hold_is_listed(s, &key) && hold_read_repository(c, io, value)) {
+            io->name = key.name;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `holds` comes first, since its order depends only on the names, and released answers have it. */
 bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io)
 {
     const struct door_surface *placed = door_workspace(c->door, WORKSPACE_REPOSITORY_HOLDS);
     const bool has_copy = placed != NULL && door_has_part(placed, DOOR_WHOLE) &&
                           mk_archive_status(placed->archive)->error == 0;
-    bool found = !io->in_holds && has_copy && hold_next_in_repository(c, placed, io);
-    struct mk_bytes key, value;
+    const bool found = (!io->past_holds && hold_next_listed(c, s, has_copy ? placed : NULL, io)) ||
+                       (has_copy && hold_next_unlisted(c, s, placed, io));
 
-    if (!found && !io->in_holds)
-        *io = (struct door_held){.in_holds = true};
-    while (!found && mk_archive_each(door_present(s), &io->cursor, &key, &value))
-        found = mk_decode(&io->name, &workspace_name_type, key, NULL, NULL) == 0 &&
-                mk_decode(&io->hold, &workspace_hold_type, value, NULL, NULL) == 0 &&
-                !(has_copy && hold_has_repository(placed, io));
     if (found) {
         io->is_own = door_reservation_is_own(c, io->name, &io->hold);
         io->record = door_reservation_record(c->door, io->name, &io->hold);

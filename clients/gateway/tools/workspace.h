@@ -47,7 +47,7 @@ struct door_held {
     const json_t *record;                       /* door_reservation_record() */
     char repository[WORKSPACE_PROJECT_MAX + 1]; /* its name or first commit; "" if it is unknown */
     bool is_elsewhere;                          /* that is certain not to be the call's */
-    bool in_holds;                              /* the cursor has passed `repository_holds` */
+    bool past_holds;                            /* the cursor is in `repository_holds` */
 };
 /** Steps through the copies of `holds` and `repository_holds`, which may have some that have run
  * out. *io begins all zero.
