@@ -14,6 +14,7 @@ IDS = {'task': re.compile(r'\bt-[0-9a-f]{8,}\b'), 'artifact': re.compile(r'\bbla
 REF = re.compile(r'\b([\w.]+:[\w/]+)#(\d+)~[0-9a-f]+')
 HEX = re.compile(r'\b[0-9a-f]{40,}\b')
 ADDRESS = re.compile(r'127\.0\.0\.1:\d+')
+CIPHERTEXT = re.compile(r'(\[Encrypted private message, .*\]\n)([\w-]+)')  # its keys are random
 
 
 class Names:
@@ -44,6 +45,7 @@ class Names:
     def normalize_text(self, text, hide_hashes):
         if text in self.names:
             return self.names[text]
+        text = CIPHERTEXT.sub(lambda found: f'{found[1]}<{len(found[2])} characters>', text)
         for kind, pattern in IDS.items():
             text = pattern.sub(lambda found, kind=kind: self.number(kind, found[0]), text)
         text = ADDRESS.sub('<address>', REF.sub(r'<ref of \1>', text.replace(self.root, '.')))
@@ -64,6 +66,8 @@ class Names:
                 normal[key] = f'<{type(inner).__name__}>'
             elif key == 'untrusted' and 'code' in value and isinstance(inner, str):
                 normal[key] = inner.partition(': ')[0]  # a committee's refusal is the name of its rule, and then a message
+            elif key == 'lease' and isinstance(inner, int):
+                normal[key] = self.names.get(str(inner), inner)
             elif key == 'news' and isinstance(inner, int):
                 continue  # a hint that the gateway counts in the background
             else:

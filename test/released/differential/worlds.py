@@ -213,7 +213,7 @@ class Collections(Served):
             leases = json.loads(self.run('collection', 'lease', 'list', 'run/local.toml', 'store', '--json', *WAIT))['leases']
             return all(lease['remaining_ms'] > 60_000 for lease in leases)
 
-        self.run('put', 'run/local.toml', '--map', 'map', 'slept', minutes, *WAIT)
+        self.run('put', 'run/local.toml', '--map', 'map', 'slept', f'{minutes} minutes', *WAIT)
         until(none_is_about_to_end, 'the leases to end', 2 * PATIENCE)
 
     def effects(self):
