@@ -40,17 +40,18 @@ class History:
         self.caller = last.step.caller
         self.before = self.earlier[-1].old['effects'] if self.earlier else {}
 
-    def calls(self, agent, *tools):
+    def calls(self, agent, *tools, or_failed=False):
         """The agent's earlier calls that succeeded and named no worker."""
         return [turn for turn in self.earlier if turn.step.kind == 'tool' and turn.step.name in (tools or [turn.step.name]) and
-                turn.step.caller.agent == agent and turn.step.caller.worker is None and not error_of(turn.old)]
+                turn.step.caller.agent == agent and turn.step.caller.worker is None and (or_failed or not error_of(turn.old))]
 
     def is_unnamed_call(self, *tools):
         return self.step.kind == 'tool' and self.step.name in (tools or [self.step.name]) and self.caller.worker is None
 
-    def elsewhere(self, *tools):
+    def elsewhere(self, *tools, or_failed=False):
         """Such calls of the present agent from another checkout."""
-        return [turn for turn in self.calls(self.caller.agent, *tools) if checkout(turn.step.caller) != checkout(self.caller)]
+        return [turn for turn in self.calls(self.caller.agent, *tools, or_failed=or_failed)
+                if checkout(turn.step.caller) != checkout(self.caller)]
 
     def task_ended(self, agent):
         """Whether the agent has just lost a task that it held, in any way."""
@@ -90,7 +91,8 @@ def reservation_outlasts_task(h, d):
 def retry_is_repeat(h, d):
     if not h.is_unnamed_call() or 'once' not in h.step.arguments or h.old['answer'].get('repeated'):
         return False
-    return h.new['answer'].get('repeated') and any(turn.step.arguments == h.step.arguments for turn in h.elsewhere(h.step.name))
+    tries = h.elsewhere(h.step.name, or_failed=True)  # a refusal is repeated too
+    return h.new['answer'].get('repeated') and any(turn.step.arguments == h.step.arguments for turn in tries)
 
 
 def news_is_not_repeated(h, d):
@@ -102,6 +104,15 @@ def news_is_not_repeated(h, d):
     read = [item for turn in h.elsewhere('wait') for item in news(turn.old)]
     skipped_mail = [item for item in news(h.old) if item[0] == 'mail' and item not in news(h.new)]
     return bool(h.elsewhere('wait')) and all(item in news(h.old) for item in news(h.new)) and all(item in read for item in skipped_mail)
+
+
+def own_action_is_no_news(h, d):
+    if not h.is_unnamed_call('wait') or d.path != 'answer.items' or h.caller.via != 'do' or h.caller.place in WORKTREES:
+        return False
+    actions = h.elsewhere('post_task', 'update_task', 'finish_task', 'review_task')
+    tasks = {turn.old['answer'].get('task') for turn in actions} - {None}
+    old, new = ([(row['news'], row.get('task')) for row in rows if row.get('task') not in tasks] for rows in (d.old, d.new))
+    return len(d.new) < len(d.old) and old == new
 
 
 def hung_claim_ends(h, d):
@@ -179,7 +190,10 @@ def board_follows_0_2(h, d):
 
 def subtask_is_withheld(h, _):
     old, new = (result['effects'].get('tasks', {}) for result in (h.old, h.new))
-    return any(row['state'] == 'ready' and new.get(task, {}).get('withheld', '').startswith('epic ') for task, row in old.items())
+    offered = [task for task, row in old.items() if row['state'] == 'ready']
+    if h.step.name == 'take_task' and 'task' not in h.step.arguments:
+        offered.append(h.old['answer'].get('task'))  # it was ready until this step
+    return any(new.get(task, {}).get('withheld', '').startswith('epic ') for task in offered)
 
 
 def subtask_is_resumed(h, d):
@@ -200,11 +214,20 @@ def claim_repeats_text(h, d):
     return bool(found) and d.old == '' and h.old['answer']['items'][int(found[1])]['untrusted'].get('event') == 'Claimed'
 
 
+def refused_claim_is_tried_again(h, _):
+    if not h.is_unnamed_call('take_task') or 'once' not in h.step.arguments or not error_of(h.old):
+        return False
+    return any(turn.step.arguments.get('once') == h.step.arguments['once'] and error_of(turn.old) == 'stale'
+               for turn in h.calls(h.caller.agent, 'take_task', or_failed=True))
+
+
 CORRECTIONS = [
     Correction('usage', ((0, 1),), usage_is_checked_first,
                'With an invalid --status and a second mistake it exited with 1, although wrong usage is 2.', changes_state=False),
     Correction('repeated text', ((0, 2),), claim_repeats_text,
                "An addition: a claim's trace had no body, and now repeats the text of a task that was posted long before.", changes_state=False),
+    Correction('refused claim', ((0, 2),), refused_claim_is_tried_again,
+               'A retry said that a task was held when it no longer was. Releases 0.3.0 and 0.4.0 already look again.'),
     Correction('time limit', ((0, 3),), time_limit_is_lifted,
                'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.', changes_state=False),
     Correction('stopped epic', ((0, 4),), subtask_is_withheld, 'Agents did the subtasks of an epic that was blocked or cancelled.'),
@@ -220,6 +243,7 @@ CORRECTIONS = [
                'A reservation for a stated time ended with the task, so another member got the file before the merge.', '0.4'),
     Correction('retry', ((0, 4),), retry_is_repeat, 'A retry from another checkout acted twice.', '0.4'),
     Correction('news', ((0, 4),), news_is_not_repeated, 'Each new clone got the news that the agent had already read.', '0.4', False),
+    Correction('own action', ((0, 4),), own_action_is_no_news, 'A job got its own actions in another clone as news.', '0.4', False),
     Correction('hung claim', ((0, 4),), hung_claim_ends, 'Outside git, a client that hung kept its task for eight hours.', '0.4'),
     Correction('next step', ((0, 4),), work_continues_elsewhere, "A job could not continue its own work in another clone.", '0.4'),
     Correction('own work', ((0, 4),), own_work_is_listed, 'A job did not see its own claims and reservations in another clone.', '0.4', False),
