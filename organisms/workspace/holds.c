@@ -69,6 +69,7 @@ struct mk_cap workspace_holds_cap(const struct workspace_machine *w, const struc
 
 /* --- the table -------------------------------------------------------------------------------- */
 
+/* In the order of `holds`, as before there were repositories, since lapses follow it. */
 static struct holds_table holds_load(const struct workspace_machine *w, struct mk_apply *a)
 {
     const struct workspace_entries shown = workspace_entries_of(a, WORKSPACE_HOLDS);
@@ -83,15 +84,20 @@ static struct holds_table holds_load(const struct workspace_machine *w, struct m
     for (size_t i = 0; i < shown.n; i++) {
         const struct workspace_hold *hold = shown.v[i].value;
         const struct workspace_hold_key key = {*(const struct mk_str *)shown.v[i].key, hold->fence};
+        const struct workspace_repository_hold *value =
+            placed.n > 0 ? mk_apply_get(a, WORKSPACE_REPOSITORY_HOLDS, &key) : NULL;
 
-        if (placed.n == 0 || mk_apply_get(a, WORKSPACE_REPOSITORY_HOLDS, &key) == NULL)
-            t.v[t.n++] = (struct holds_entry){key.name, *hold};
+        t.v[t.n++] = value != NULL ? (struct holds_entry){key.name, value->hold, value->repository}
+                                   : (struct holds_entry){key.name, *hold};
     }
     for (size_t i = 0; i < placed.n; i++) {
         const struct workspace_hold_key *key = placed.v[i].key;
         const struct workspace_repository_hold *value = placed.v[i].value;
+        const struct workspace_hold *oldest = mk_apply_get(a, WORKSPACE_HOLDS, &key->name);
 
-        t.v[t.n++] = (struct holds_entry){key->name, value->hold, value->repository};
+        MK_ASSERT(oldest != NULL && oldest->fence <= key->fence);
+        if (oldest->fence != key->fence)
+            t.v[t.n++] = (struct holds_entry){key->name, value->hold, value->repository};
     }
     return t;
 }

@@ -195,10 +195,41 @@ static void test_every_hold_of_a_name_counts_against_the_cap(void **state)
     assert_true(twins_close(t));
 }
 
+static struct mk_str lapsed_name(uint64_t index)
+{
+    const struct workspace_lapse *lapse;
+    struct mk_bytes item;
+
+    assert_int_equal(mk_stream_get(twins_surfaces(t), WORKSPACE_LAPSES, index, &item), 0);
+    lapse = mk_decode_in(&arena, &workspace_lapse_type, item);
+    return lapse->name;
+}
+
+static void test_holds_lapse_in_the_same_order_in_every_repository(void **state)
+{
+    const struct mk_str files[] = {MK_STR("a"), MK_STR("b"), MK_STR("c"), MK_STR("d"), MK_STR("e")};
+    const size_t n = MK_COUNT(files);
+
+    (void)state;
+    t = twins_open(&workspace_service, NULL);
+    twins_advance(t, 1000);
+    for (unsigned place = 0; place < PLACES; place++) {
+        const struct workspace_take_in in = {{{files, n}, t->now_ms + 1000}, repository(place)};
+
+        assert_int_equal(
+            send_as(0, (struct workspace_command){workspace_command_TakeIn, .u.take_in = in}), 0);
+        twins_advance(t, 2000);
+    }
+    for (uint64_t i = n + 1; i <= PLACES * n; i++)
+        assert_true(mk_str_eq(lapsed_name(i), lapsed_name(i - n)));
+    assert_true(twins_close(t));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_holds_follow_the_model_and_old_readers_see_every_name),
+        cmocka_unit_test(test_holds_lapse_in_the_same_order_in_every_repository),
         cmocka_unit_test(test_every_hold_of_a_name_counts_against_the_cap)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
