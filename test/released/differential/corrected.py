@@ -12,6 +12,8 @@ from .compare import ABSENT
 from .steps import OUTSIDE, WORKTREES
 from .worlds import Board
 
+TASK_ACTIONS = 'post_task', 'update_task', 'finish_task', 'review_task'  # these are news to other workers
+
 
 class Correction(NamedTuple):
     name: str
@@ -109,8 +111,7 @@ def news_is_not_repeated(h, d):
 def own_action_is_no_news(h, d):
     if not h.is_unnamed_call('wait') or d.path != 'answer.items' or h.caller.via != 'do' or h.caller.place in WORKTREES:
         return False
-    actions = h.elsewhere('post_task', 'update_task', 'finish_task', 'review_task')
-    tasks = {turn.old['answer'].get('task') for turn in actions} - {None}
+    tasks = {turn.old['answer'].get('task') for turn in h.elsewhere(*TASK_ACTIONS)} - {None}
     old, new = ([(row['news'], row.get('task')) for row in rows if row.get('task') not in tasks] for rows in (d.old, d.new))
     return len(d.new) < len(d.old) and old == new
 
@@ -146,7 +147,7 @@ def is_worker(caller):
 def workers_are_separate(h, d):
     if not h.is_unnamed_call('take_task', 'finish_task', 'hold', 'wait', 'overview', 'tasks'):
         return False
-    others = h.elsewhere('wait') if h.step.name == 'wait' else h.elsewhere('take_task', 'hold')
+    others = h.elsewhere('wait', *TASK_ACTIONS) if h.step.name == 'wait' else h.elsewhere('take_task', 'hold')
     return any(is_worker(h.caller) or is_worker(turn.step.caller) for turn in others)
 
 
@@ -209,6 +210,10 @@ def usage_is_checked_first(h, d):
     return h.step.name == 'atlas publish' and 'Lost' in h.step.words and d == ('status', 1, 2)
 
 
+def advice_is_reworded(h, d):
+    return h.step.name == 'diff' and bool(re.fullmatch(r'answer\.0\.(advise|steps)(\.\d+)?', d.path)) and d.new != ABSENT
+
+
 def claim_repeats_text(h, d):
     found = re.fullmatch(r'answer\.items\.(\d+)\.untrusted\.body', d.path)
     return bool(found) and d.old == '' and h.old['answer']['items'][int(found[1])]['untrusted'].get('event') == 'Claimed'
@@ -224,6 +229,8 @@ def refused_claim_is_tried_again(h, _):
 CORRECTIONS = [
     Correction('usage', ((0, 1),), usage_is_checked_first,
                'With an invalid --status and a second mistake it exited with 1, although wrong usage is 2.', changes_state=False),
+    Correction('advice', ((0, 1),), advice_is_reworded,
+               'These are sentences for people. Since 0.2.0 they also say to announce a retirement.', changes_state=False),
     Correction('repeated text', ((0, 2),), claim_repeats_text,
                "An addition: a claim's trace had no body, and now repeats the text of a task that was posted long before.", changes_state=False),
     Correction('refused claim', ((0, 2),), refused_claim_is_tried_again,
