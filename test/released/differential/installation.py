@@ -90,7 +90,13 @@ class Installation:
     def end(self, name):
         if process := self.processes.pop(name, None):
             process.terminate()
-            process.wait(PATIENCE)
+            try:
+                process.wait(PATIENCE)
+            except subprocess.TimeoutExpired:
+                process.kill()
+                process.wait()
+                if self.run('--version').split()[1] != '0.1.0':  # its gossip can loop forever after the clocks jump
+                    raise
 
     def connect(self, caller, *words):
         if caller not in self.clients:
