@@ -50,7 +50,8 @@ def replays(folder):
         data = Path(folder, release.name)
         data.mkdir()
         must('tar', '--no-same-owner', '-xzf', release, '-C', data)
-        members, replayed = sorted(path.parent for path in data.rglob('node.toml')), 0
+        custom = set(data.glob('stored/*-organism/**/node.toml'))  # only their authors' programs can replay these
+        members, replayed = sorted(path.parent for path in data.rglob('node.toml') if path not in custom), 0
         for member in members:
             status, out = replay([frame.PROGRAM], member)
             for command in others:
