@@ -17,7 +17,7 @@ from clocks import DAY, clock_variables, set_clock
 from door_bed import PERSON
 from program import PROGRAM, run
 from queue_bed import client, crash_gateway, drained, entries, files_with, news, set_mandate
-from tap import PATIENCE, play, until
+from tap import NEVER, PATIENCE, play, until
 from team_bed import Team
 
 from coalition import aio
@@ -335,6 +335,18 @@ def mandate(team):
     team.does('agent', 'stop', 'cat')
 
 
+def leaving(team):
+    """leaving neither stops a gateway that has queued changes nor deletes them"""
+    team.join('lea')
+    team.stack.callback(team.does, 'agent', 'stop', 'lea')
+    set_mandate(team, 'lea')
+    with outage(team):
+        team.does('agent', 'run', 'lea', '--background', '--linger', NEVER)
+        team.does('agent', 'do', 'lea', 'post_task', 'Unsent', '--timeout', 1)
+        team.does('agent', 'leave', 'lea', '--timeout', 1)
+        assert team.ask('agent', 'status', 'lea')['running'] and len(entries(team, 'lea')) == 1
+
+
 def narrowed(team):
     """what the mandate no longer allows is not sent, not even as a note, until it is allowed again and retried"""
     with client(team, 'bob', PATIENCE) as bob:
@@ -548,6 +560,6 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
-            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, narrowed, new_key, python, bounds, mistakes,
+            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, leaving, narrowed, new_key, python, bounds, mistakes,
                            interrupted, weeks_later, late_date, archived, restored, removal], society, go_on=True)
 sys.exit(1 if failed else 0)
