@@ -2,6 +2,7 @@
 import itertools
 import json
 import os
+import re
 import select
 import subprocess
 import time
@@ -15,6 +16,11 @@ from .steps import OUTSIDE, WORKTREES
 
 WAIT = '--timeout', PATIENCE
 GIT = 'git', '-c', 'user.name=Test', '-c', 'user.email=test@example.com'
+
+
+def version_of(program):
+    text = subprocess.run([program, '--version'], capture_output=True, text=True, check=True).stdout
+    return tuple(map(int, re.search(r'(\d+)\.(\d+)', text).groups()))
 
 
 class Client:
@@ -95,7 +101,7 @@ class Installation:
             except subprocess.TimeoutExpired:
                 process.kill()
                 process.wait()
-                if self.run('--version').split()[1] != '0.1.0':  # its gossip can loop forever after the clocks jump
+                if version_of(self.program) != (0, 1):  # its gossip can loop forever after the clocks jump
                     raise
 
     def connect(self, caller, *words):

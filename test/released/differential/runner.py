@@ -2,8 +2,6 @@
 import contextlib
 import json
 import random
-import re
-import subprocess
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -15,6 +13,7 @@ from tap import until
 from . import generator, tools
 from .compare import differences
 from .corrected import correction_of
+from .installation import version_of
 from .model import Model
 from .steps import DRIFT_MINUTES, Step, Turn
 from .worlds import Society, WithAgents
@@ -27,11 +26,6 @@ LAG_SECONDS = 3  # by which one program's background work may lag behind the oth
 
 def shown(value):
     return json.dumps(value, ensure_ascii=False)
-
-
-def version_of(program):
-    text = subprocess.run([program, '--version'], capture_output=True, text=True, check=True).stdout
-    return tuple(map(int, re.search(r'(\d+)\.(\d+)', text).groups()))
 
 
 @dataclass
