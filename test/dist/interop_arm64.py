@@ -51,14 +51,14 @@ def replays(folder):
         data.mkdir()
         must('tar', '--no-same-owner', '-xzf', release, '-C', data)
         custom = set(data.glob('stored/*-organism/**/node.toml'))  # only their authors' programs can replay these
-        members, replayed = sorted(path.parent for path in data.rglob('node.toml') if path not in custom), 0
+        members, replayed = sorted(path.parent for path in data.rglob('node.toml')), 0
         for member in members:
             status, out = replay([frame.PROGRAM], member)
             for command in others:
                 assert replay(command, member) == (status, out), (command, member)
             replayed += status == 0 and any(one['surfaces'] for one in json.loads(out)['replays'])
         note(f'{release.name}: {replayed} of {len(members)} directories have state, and all agree')
-        assert replayed > len(members) / 2
+        assert replayed > (len(members) - len(custom)) / 2
 
 
 def committee(folder):
