@@ -109,7 +109,7 @@ class Mistakes(Project):
                 ran = run(text, *words)
                 self.assertEqual(ran.returncode, status)
                 self.assertIn('subclass of coalition.organism.Organism', ran.stderr)
-        for wrapper in ('from poll import Poll\nPoll.main()\n',
+        for wrapper in ('from poll import Poll\nPoll.main()\n', 'import runpy\nrunpy.run_path("poll.py", run_name="__main__")\n',
                         'import os, sys\nos.execl(sys.executable, sys.executable, "poll.py", *sys.argv[1:])\n'):
             ran = run(wrapper, 'services')
             self.assertIn('poll', ran.stdout)

@@ -172,19 +172,19 @@ static void switch_check_package(const char *script)
         (void)mk_os_wait(child);
 }
 
-/* A script without an organism would ignore the command and report success. The package reports one
- * that imports it. Any other may be a wrapper, so this only warns. */
+/* A script without an organism would ignore the command and report success. The organism package
+ * reports one that imports it, and one that imports or executes other code may be a wrapper. */
 static void switch_check_organism(const char *script)
 {
-    static const char *const signs[] = {"organism", ".main(", "exec", "subprocess"};
     struct mk_bytes bytes;
-    const char *text;
 
     if (load_kept(&arena, script, &bytes, NULL) != 0)
         return;
-    text = mk_arena_str(&arena, mk_bytes_str(bytes)).p;
-    for (size_t i = 0; i < MK_COUNT(signs); i++) {
-        if (strstr(text, signs[i]) != NULL)
+    for (struct mk_str rest = mk_bytes_str(bytes); rest.n > 0;) {
+        const char *line = mk_arena_str(&arena, mk_str_cut(&rest, '\n')).p;
+
+        if (strstr(line, "organism") != NULL || strstr(line, "exec") != NULL ||
+            (strstr(line, "import") != NULL && strstr(line, "from coalition import") != line))
             return;
     }
     complain(STATUS_DONE,
