@@ -22,11 +22,12 @@ organisms_tests += {'services': [files('test_services.c'), starter[0], starter[1
 
 organisms_tests += {'issuer_transfer': files('test_issuer_transfer.c')}
 organisms_tests += {'issuer': files('test_issuer.c'), 'one_member': files('test_one_member.c')}
-organisms_tests += {'ed25519': files('test_ed25519.c')}
+organisms_tests += {'ed25519': files('test_ed25519.c'), 'trace': files('test_trace.c')}
 
 # Blocking calls run the simulated world there.
 organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until',
                        'rotation_outages': '-Wl,--wrap=mk_loop_run_until',
+                       'trace': '-Wl,--wrap=mk_loop_run_until',
                        'signer': '-Wl,--wrap=mk_loop_run_until',
                        'chronicle_history': '-Wl,--wrap=mk_loop_run_until'}
 # Started last, each of these would run alone at the end of its stage.

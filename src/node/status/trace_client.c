@@ -50,6 +50,32 @@ static json_t *trace_told(struct mk_status_answer *a)
     return o;
 }
 
+/** A member that lags reports an earlier command of this sender. This marks it as not having seen
+ * the last one, and returns whether there was such a member. */
+static bool trace_drop_earlier(json_t *list)
+{
+    json_int_t last = 0;
+    bool dropped = false;
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_int_t index =
+            json_integer_value(json_object_get(json_array_get(list, i), "index"));
+
+        if (index > last)
+            last = index;
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *member = json_array_get(list, i), *index = json_object_get(member, "index");
+
+        if (json_is_integer(index) && json_integer_value(index) < last) {
+            json_integer_set(index, 0);
+            json_object_clear(json_object_get(member, "steps"));
+            dropped = true;
+        }
+    }
+    return dropped;
+}
+
 /** One round of questions. Given; *ret_settled: whether all that answered have applied it. */
 static json_t *trace_ask_round(struct mk_bond *b, const struct mk_peer *peers, size_t n,
                                uint32_t timeout_ms, bool *ret_settled)
@@ -69,6 +95,8 @@ static json_t *trace_ask_round(struct mk_bond *b, const struct mk_peer *peers, s
         json_array_append_new(list, o);
         mk_buf_done(&answers[i].json);
     }
+    if (trace_drop_earlier(list))
+        *ret_settled = false;
     mk_free(answers);
     return list;
 }
