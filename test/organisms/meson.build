@@ -24,18 +24,14 @@ organisms_tests += {'issuer_transfer': files('test_issuer_transfer.c')}
 organisms_tests += {'issuer': files('test_issuer.c'), 'one_member': files('test_one_member.c')}
 organisms_tests += {'ed25519': files('test_ed25519.c'), 'trace': files('test_trace.c')}
 
-# Blocking calls run the simulated world there.
-organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until',
-                       'rotation_outages': '-Wl,--wrap=mk_loop_run_until',
-                       'trace': '-Wl,--wrap=mk_loop_run_until',
-                       'signer': '-Wl,--wrap=mk_loop_run_until',
-                       'chronicle_history': '-Wl,--wrap=mk_loop_run_until'}
+organisms_blocking = ['rotation_year', 'rotation_outages', 'trace', 'signer', 'chronicle_history']
 # Started last, each of these would run alone at the end of its stage.
 organisms_longest = ['compute_revision', 'signer', 'board', 'board_edits', 'board_plans', 'board_archive_model']
 foreach name, sources : organisms_tests
-  replaces = name in organisms_link_args or name in ['services', 'starter']
+  replaces = name in organisms_blocking or name in ['services', 'starter']
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
-                   dependencies: [replaces ? organisms_dep : product_dep, organisms_beds], link_args: organisms_link_args.get(name, []))
+                   dependencies: [replaces ? organisms_dep : product_dep, organisms_beds],
+                   link_args: name in organisms_blocking ? blocking_calls : [])
   test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300, priority: name in organisms_longest ? 1 : 0)
   if name == 'issuer'
     test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'alone', timeout: 1800,

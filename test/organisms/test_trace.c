@@ -8,18 +8,6 @@
 
 extern const struct coa_service chronicle_service;
 
-static struct world *world;
-
-/* The client's blocking calls run the simulator.
- * NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name */
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t ms);
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t ms)
-{
-    (void)e;
-    return world_run_until(world, cond, arg, ms);
-}
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-
 static void append(struct sim_committee *c, uint64_t nonce)
 {
     struct chronicle_command command = {
@@ -57,11 +45,11 @@ static void test_an_earlier_write_is_not_reported(void **state)
     const struct sim_committee_options options = {
         &chronicle_service,
         "schema_version = 1\ninstance_name = 'x'\n[chronicle]\ninstance = 'x'\nacl = []\n"};
+    struct world *world = world_new(1);
     struct sim_committee *c;
     unsigned leader;
 
     (void)state;
-    world = world_new(1);
     c = sim_committee_open(world, &options);
     mk_bond_trace_begin(c->bond, SIM_PATIENCE_MS);
     append(c, 1);

@@ -1,9 +1,11 @@
-sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'hunt.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
+sim_src = files('blocking.c', 'checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'hunt.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
 sim_lib = static_library('sim', sim_src, include_directories: [inc, include_directories('.')],
                          dependencies: headers_dep)
 seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: headers_dep)
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
+# With this, the library's blocking calls run the simulator (blocking.h).
+blocking_calls = ['-Wl,--wrap=mk_loop_run_until']
 # What a program needs that links liars/signatures.c.
 cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message']
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
@@ -31,7 +33,7 @@ test('scenario_proposals',
   executable('scenario_proposals', 'scenario_proposals.c',
              include_directories: [inc, include_directories('../../programs/coalition')],
              dependencies: [program_dep, mosaik_dep, sim_dep, cmocka_dep],
-             link_args: '-Wl,--wrap=mk_loop_run_until'),
+             link_args: blocking_calls),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_carry',
   executable('scenario_carry', 'scenario_carry.c', 'carry_bed.c', 'liars/signatures.c', include_directories: inc,

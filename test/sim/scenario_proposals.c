@@ -44,15 +44,6 @@ static struct scene {
     uint64_t made; /* makes each proposal differ */
 } s;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name */
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t ms);
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t ms)
-{
-    (void)e;
-    return world_run_until(s.w, cond, arg, ms);
-}
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-
 /* --- the scene -------------------------------------------------------------------------------- */
 
 static int admit(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,

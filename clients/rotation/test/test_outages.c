@@ -1,5 +1,6 @@
 /* test_outages.c - the operator's links fail briefly during a rotation, as they do when another
  * process uses the same key. Each case is repeated with the outage at each of its waits in turn. */
+#include "blocking.h"
 #include "hosts.h"
 
 #include <mosaik/collection.h>
@@ -31,11 +32,8 @@ static void outage_end(struct world *w, void *unused)
     world_heal(w);
 }
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name */
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms);
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms)
+static void outage_begin_if_due(void)
 {
-    (void)e;
     if (t.waits_left > 0 && --t.waits_left == 0) {
         t.happened = true;
         for (unsigned i = 0; i < HOSTS; i++)
@@ -43,9 +41,7 @@ bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg,
         world_isolate(t.h.w, OPERATOR);
         world_after(t.h.w, OUTAGE_MS, outage_end, NULL);
     }
-    return world_run_until(t.h.w, cond, arg, ms);
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static void *outage_open_network(struct mk_env *e, unsigned node, void *key)
 {
@@ -196,5 +192,6 @@ int main(void)
         cmocka_unit_test(a_proposal_reaches_the_members_and_names_their_epoch),
         cmocka_unit_test(silence_does_not_mean_that_the_followers_have_left)};
 
+    sim_before_wait = outage_begin_if_due;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

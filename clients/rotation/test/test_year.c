@@ -72,13 +72,6 @@ static struct year {
 #define OK(call) MUST(&y.h, call)
 #define TEXT(...) mk_arena_printf(&y.h.arena, __VA_ARGS__)
 
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms);
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms)
-{
-    (void)e;
-    return world_run_until(y.h.w, cond, arg, ms);
-}
-
 /* --- files ------------------------------------------------------------------------------------ */
 
 static void year_put(const char *path, const char *text)

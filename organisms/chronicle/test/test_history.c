@@ -415,15 +415,6 @@ static void test_a_damaged_file_is_not_served_and_a_lost_one_is_reported(void **
     committee_close(c);
 }
 
-static struct world *blocked; /* that a blocking call runs */
-
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms);
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms)
-{
-    (void)e;
-    return world_run_until(blocked, cond, arg, ms);
-}
-
 static void test_a_client_whose_nonces_are_forgotten_goes_on(void **state)
 {
     enum { SIZE = SMALL_SPAN * CHRONICLE_GENERATIONS + 1 };
@@ -435,7 +426,6 @@ static void test_a_client_whose_nonces_are_forgotten_goes_on(void **state)
     (void)state;
     committee_fill(c, 0, SIZE, 0);
     assert_int_equal(sim_committee_send(c, &chronicle_command_type, &next), MK_EREFUSED);
-    blocked = c->w;
     assert_int_equal(chronicle_append_wait(c->bond, &seq, &next.u.append, 10000, NULL), 0);
     assert_int_equal(seq, SIZE + 2);
     assert_int_equal(chronicle_append_batch_wait(c->bond, &seq, &item, 1,

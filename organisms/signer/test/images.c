@@ -23,15 +23,6 @@ static struct {
     struct signer_image_reply reply;
 } images;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name */
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t ms);
-bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *arg), void *arg, uint32_t ms)
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-{
-    (void)e;
-    return world_run_until(bed.w, cond, arg, ms);
-}
-
 static int images_load(void *arg, struct mk_collateral_put *p, struct mk_fault *reterr)
 {
     const uint64_t now_s = world_wall_ms(bed.w, 0) / 1000;
