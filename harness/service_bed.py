@@ -1,13 +1,15 @@
 """For the live tests of services: a service's example, and `coalition up` for the time of a block."""
 import contextlib
 import os
+import shlex
 import signal
 import sys
+import tempfile
 
 from clocks import clock_variables
 from frame import write
 from live_bed import Up, ask, checked, nodes
-from tap import on_term, until
+from tap import Missing, on_term, until
 
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
@@ -15,6 +17,16 @@ signal.signal(signal.SIGTERM, on_term)
 PYTHON_ENV, PYTHON = dict(os.environ), [sys.executable]
 if 'LD_PRELOAD' in os.environ:
     PYTHON[:0] = 'env', *(f'{name}={os.environ.pop(name, "")}' for name in ('LD_PRELOAD', 'ASAN_OPTIONS'))
+    # The program itself looks for python3 on the PATH, for example for --program.
+    WRAPPERS = tempfile.TemporaryDirectory(prefix='coalition-python-')
+    os.chmod(write(WRAPPERS.name, 'python3', f'#!/bin/sh\nexec {shlex.join(PYTHON)} "$@"\n'), 0o755)
+    os.environ['PATH'] = WRAPPERS.name + os.pathsep + os.environ['PATH']
+
+
+def need_python_library():
+    """Skips the case if Python cannot load this build's library."""
+    if 'MK_NO_PYTHON_LIBRARY' in os.environ:
+        raise Missing("of the sanitizers, Python can load gcc's ASan only")
 
 
 def example(folder, service):

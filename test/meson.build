@@ -29,6 +29,9 @@ if sanitizer.contains('address')
 endif
 # clang keeps its runtime elsewhere, and an interpreter that is not instrumented makes no sense of TSan.
 python_loads_library = sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
+if not python_loads_library
+  python_env += 'MK_NO_PYTHON_LIBRARY=1' # for tests that need it only in some cases
+endif
 subdir('dist')
 subdir('docs')
 subdir('files')

@@ -20,6 +20,7 @@ from pathlib import Path
 
 import wasm_bed
 from frame import PATIENCE, PROGRAM, free_port, until
+from service_bed import need_python_library
 from tap import play
 
 SCRATCH = tempfile.TemporaryDirectory(prefix='coalition-code-')
@@ -166,6 +167,7 @@ def founding(_):
 
 def source_named(_):
     """naming a module's source in place of the module changes nothing"""
+    need_python_library()
     (south.folder / 'poll.py').write_text(wasm_bed.NATIVE)
     before = (south.node / 'node.toml').read_text()
     for words in START, RESTART, ('check', 'upgrade', 'node'):

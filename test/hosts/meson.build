@@ -14,8 +14,9 @@ test('systemd', python,
      protocol: 'tap', suite: ['live', 'interop'], timeout: 1800)
 test('host_configure', python, args: [files('test_configure.py'), coalition_exe], env: hosts_env,
      protocol: 'tap', suite: 'program', timeout: 300)
-test('host_start', python, args: [apart, files('live_start.py'), coalition_exe], depends: mosaik_ffi,
-     env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+if python_loads_library
+  test('host_start', python, args: [apart, files('live_start.py'), coalition_exe], depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+endif
 test('host_code', python, args: [apart, files('live_code.py'), coalition_exe], depends: mosaik_ffi,
-     env: hosts_env + ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path()],
-     protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
+     env: python_env + hosts_env, protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)

@@ -20,6 +20,7 @@ sys.dont_write_bytecode = True
 from build_bed import COMPILE_S, build, use_python
 from door_bed import Door
 from program import PROGRAM, ROOT, run
+from service_bed import PYTHON
 from tap import PATIENCE, free_port, note, play, until
 
 AUTHOR, *OTHERS = OWNERS = 'north', 'south', 'east', 'west'
@@ -142,7 +143,7 @@ def replaying():
 def main():
     if len(sys.argv) > 2:
         import installation  # it reads the other arguments
-        return subprocess.run([sys.executable, __file__, installation.only('bin/coalition')], check=False).returncode
+        return subprocess.run([*PYTHON, __file__, installation.only('bin/coalition')], check=False).returncode
     with tempfile.TemporaryDirectory(prefix='coalition-poll-') as folder:
         os.chdir(folder)
         note(f'the program is {PROGRAM}')

@@ -7,7 +7,6 @@ import json
 import re
 import shlex
 import subprocess
-import sys
 from pathlib import Path
 
 import mosaik
@@ -47,7 +46,7 @@ WRITER = ('--key', 'writer.key', *WAIT)
 
 def authors(*words, statuses=(0,)):
     """Runs a command of the author's program, which knows the types of the files."""
-    ran = subprocess.run([sys.executable, 'books.py', *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    ran = subprocess.run(['python3', 'books.py', *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     assert ran.returncode in statuses, ran
     return ran.stdout
 

@@ -12,6 +12,7 @@ import program
 import wasm_bed
 from frame import PATIENCE, facts, main, refused, until
 from node_bed import Node
+from service_bed import PYTHON, need_python_library
 
 WAIT = '--timeout', int(PATIENCE)
 
@@ -77,6 +78,7 @@ def failing_start(folder):
 
 def installed_engine(folder):
     """the program finds the engine in its own Python environment, never in the working directory, and checks its version"""
+    need_python_library()
     module = composed(folder, 'counter', wasm_bed.counter()).replace('.toml', '.wasm')
     packages = Path(folder, 'venv [1]/lib/python3.11/site-packages')
     for place in packages, Path(folder):
@@ -99,7 +101,7 @@ def installed_engine(folder):
     built = Path(os.environ['MOSAIK_LIBRARY'])
     shutil.copytree(wasm_bed.ROOT / 'python/coalition', packages / 'coalition')
     library = shutil.copy(built, packages / 'coalition')
-    for words, loaded in (([sys.executable, script, 'check', 'organism', toml], library),
+    for words, loaded in (([*PYTHON, script, 'check', 'organism', toml], library),
                           ([copy, 'check', 'organism', toml, '--program', script], built)):
         ran = subprocess.run(words, env=env | {'PYTHONPATH': str(packages), 'MOSAIK_LIBRARY': str(loaded)}, cwd=folder,
                              capture_output=True, text=True)

@@ -6,5 +6,4 @@ foreach name : ['files', 'guests', 'limits', 'reuse']
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
 test('live_wasm_sandbox', python, args: [apart, files('live_sandbox.py'), coalition_exe], depends: mosaik_ffi,
-     env: [organisms_path, 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path()],
-     protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+     env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
