@@ -11,9 +11,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-import service_bed  # noqa: F401 (it prepares signals and sanitizers)
 from live_bed import PROGRAM, ask, checked, run
 from rotation_bed import WAIT, fails, key
+from service_bed import PYTHON_ENV
 from tap import PATIENCE, free_ports, play, until
 
 OWNERS = 'north', 'south', 'east'
@@ -27,7 +27,7 @@ def place():
 
 def start(name):
     with open(f'{name}.log', 'a', encoding='utf-8') as log:
-        nodes[name] = subprocess.Popen([PROGRAM, 'node', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        nodes[name] = subprocess.Popen([PROGRAM, 'node', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=PYTHON_ENV)
 
 
 def kill(name):
