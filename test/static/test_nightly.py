@@ -38,6 +38,9 @@ FILES = {
     'play': PLAY,
     'meson.build': '''project('coalition')
 play = find_program('play')
+if meson.project_build_root().endswith('build-tsan')
+  add_languages('c', native: false) # only a project with a compiler has a sanitizer
+endif
 foreach name : ['a', 'b', 'c']
   test(name, play, args: name, suite: 'unit')
 endforeach
@@ -53,7 +56,7 @@ foreach name, suite : {'lint': 'checks', 'x': 'heavy', 'y': 'heavy', 'z': 'heavy
 endforeach
 subdir('test/fuzz')
 ''',
-    'meson_options.txt': "option('fuzz', type: 'boolean', value: false)\noption('ci', type: 'boolean', value: false)\n",
+    'meson_options.txt': ''.join(f"option('{name}', type: 'boolean', value: false)\n" for name in ('fuzz', 'ci', 'units')),
     'test/fuzz/meson.build': '''foreach name : ['fuzz', 'fuzz_replay']
   custom_target(name, input: 'both', output: name, command: ['cp', '@INPUT@', '@OUTPUT@'])
 endforeach
@@ -231,6 +234,15 @@ def mistakes(p: Project) -> None:
     p.expect(p.nightly('plain --only d'), 1, [], '0 passed, 0 failed', 'no test or target of these stages is called d')
 
 
+def unsanitized(p: Project) -> None:
+    """a sanitizer's stage refuses a build directory that was configured without it"""
+    p.expect(p.start('tools/build', 'build-tsan'), 0, [], 'no work to do.')
+    for run in p.nightly, lambda stage: p.start('tools/run-tests', stage):
+        p.expect(run('tsan'), 1, [], 'delete that directory and try again', '-Db_sanitize=thread')
+    shutil.rmtree(p.root / 'build-tsan')
+    p.expect(p.nightly('tsan'), 0, ['a', 'b', 'c'], '3 passed, 0 failed')
+
+
 def within(p: Project) -> None:
     """--within stops the stages after `quick` and `checks`, names what did not run, and counts the failures before that"""
     def run() -> subprocess.Popen[str]:
@@ -254,5 +266,5 @@ def within(p: Project) -> None:
 
 with tempfile.TemporaryDirectory(prefix='coalition-nightly-') as home:
     project = Project(Path(home))
-    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes, within], project,
+    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes, unsanitized, within], project,
                        between=project.reset) else 0)

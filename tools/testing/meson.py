@@ -36,7 +36,19 @@ def introspect(stage: Stage, what: str) -> Any:
     return json.loads((ROOT / stage.build / f'meson-info/intro-{what}.json').read_text('utf-8'))
 
 
+def check_sanitizer(stage: Stage) -> None:
+    """tools/build keeps the options of an existing directory, so the stage could pass without its sanitizer."""
+    wanted = [option for option in BUILDS[stage.build] if option.startswith('-Db_sanitize=')]
+    for option in introspect(stage, 'buildoptions'):
+        if wanted and option['name'] == 'b_sanitize':
+            value = option['value']  # a list since meson 1.8
+            found = value.split(',') if isinstance(value, str) else value
+            if set(found) != set(wanted[0].partition('=')[2].split(',')):
+                raise SystemExit(f'tests: {stage.build} was configured without {wanted[0]}; delete that directory and try again')
+
+
 def tests_of(stage: Stage, suite: str | None = None) -> list[Test]:
+    check_sanitizer(stage)
     return [test for test in introspect(stage, 'tests') if stage.has(test, suite)]
 
 
