@@ -10,7 +10,7 @@ endforeach
 test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root()],
      suite: ['static', 'checks'], priority: 3, timeout: 1500)
 test('check-includes', python, args: [root / 'tools' / 'check-includes', meson.project_build_root()],
-     depends: organisms_lib, suite: ['static', 'heavy'], priority: 1, timeout: 900)
+     depends: [coalition_exe, mosaik_ffi], suite: ['static', 'heavy'], priority: 1, timeout: 900)
 test('check-c-deep', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--deep'],
      suite: ['static', 'nightly'], timeout: 3400)
 test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'tap', suite: ['static', 'heavy'],

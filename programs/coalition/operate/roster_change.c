@@ -1,6 +1,8 @@
 /* roster_change.c - see roster_change.h. */
 #include "roster_change.h"
 
+#include "agent.h"
+
 #include <internal/libc.h>
 
 #include <stdlib.h>

@@ -10,6 +10,8 @@
 #include "node/evidence.h"
 #include "reader/carried.h"
 
+#include <mosaik/distance.h>
+
 #define CARRIED_ASKED_MAX (2 * MK_ROSTER_MAX)
 #define CARRIED_ROUND_MS 2000u
 #define CARRIED_TRIPS 4u
