@@ -16,6 +16,7 @@ from rotation_bed import WAIT, fails, key
 from service_bed import PYTHON_ENV
 from tap import PATIENCE, free_ports, play, until
 
+os.environ.update(PYTHON_ENV)  # the hosts record the path of their interpreter, and their commands start it
 OWNERS = 'north', 'south', 'east'
 nodes, keys = {}, {}
 
@@ -27,7 +28,7 @@ def place():
 
 def start(name):
     with open(f'{name}.log', 'a', encoding='utf-8') as log:
-        nodes[name] = subprocess.Popen([PROGRAM, 'node', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=PYTHON_ENV)
+        nodes[name] = subprocess.Popen([PROGRAM, 'node', name], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
 
 def kill(name):
