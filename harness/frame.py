@@ -29,7 +29,7 @@ def on_terminal(*args):
 def facts(*args, cwd=None, status=0):
     """The one JSON object that a command prints."""
     got, out, lines = run(*args, '--json', cwd=cwd)
-    assert got == status, (args, got, out, lines)
+    assert got == status and out, (args, got, out, lines)
     return json.loads(out)
 
 

@@ -11,6 +11,8 @@ from frame import write
 from live_bed import Up, ask, checked, nodes
 from tap import Missing, on_term, until
 
+IS_TSAN = 'thread' in os.environ.get('MK_SANITIZERS', '')
+
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
 # Another interpreter gets them back from PYTHON_ENV, or from the words of PYTHON where a node starts it.
@@ -27,6 +29,12 @@ def need_python_library():
     """Skips the case if Python cannot load this build's library."""
     if 'MK_NO_PYTHON_LIBRARY' in os.environ:
         raise Missing("of the sanitizers, Python can load gcc's ASan only")
+
+
+def need_interruptible_loops():
+    """Skips the case if only a restart can end a rule's endless loop."""
+    if IS_TSAN:
+        raise Missing('TSan delays signals until the next library call')
 
 
 def example(folder, service):

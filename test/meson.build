@@ -23,6 +23,7 @@ harness_env = ['PYTHONPATH=' + harness, 'PYTHONDONTWRITEBYTECODE=1']
 python_env = ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'COALITION=' + coalition_exe.full_path(),
               'PYTHONDONTWRITEBYTECODE=1']
 sanitizer = get_option('b_sanitize')
+sanitizers_env = 'MK_SANITIZERS=' + sanitizer
 if sanitizer.contains('address')
   found = run_command(cc.cmd_array() + ['-print-file-name=libasan.so'], check: false).stdout().strip()
   python_env += ['LD_PRELOAD=' + found, 'ASAN_OPTIONS=detect_leaks=0']

@@ -16,7 +16,8 @@ SANITIZER_ENV = {
     'ASAN_OPTIONS': 'detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1'
                     ':abort_on_error=0:allocator_may_return_null=0:quarantine_size_mb=32',
     'UBSAN_OPTIONS': 'halt_on_error=1:print_stacktrace=1',
-    'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:ignore_noninstrumented_modules=1',  # such as Wasmtime
+    # Wasmtime is not instrumented, and its compiler starts threads in a forked child of the node.
+    'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:ignore_noninstrumented_modules=1:die_after_fork=0',
 }
 
 

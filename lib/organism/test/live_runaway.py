@@ -15,7 +15,7 @@ from unittest.mock import patch
 from clocks import HOUR, clock_variables, set_clock
 from frame import PATIENCE, PROGRAM, facts, main, refused, run, until, write
 from live_bed import nodes
-from service_bed import Running, coalition_of, organism
+from service_bed import IS_TSAN, Running, coalition_of, need_interruptible_loops, organism
 
 LIMITS = {'COALITION_RULES_TIME_MS': '1000', 'COALITION_RULES_QUERY_MS': '500', 'COALITION_RULES_MEMORY_MIB': '64'}
 IS_PYTHON = PROGRAM.endswith('.py')
@@ -82,7 +82,7 @@ def commands(folder):
     with start(folder) as up:
         assert len(up.members) == 4
         survive(up, 'loop')
-        assert starts(up) == 4 or IS_RUST, 'a loop needs no restart'
+        assert starts(up) == 4 or IS_RUST or IS_TSAN, 'a loop needs no restart'
         for how in 'crash', 'grow', 'stack':
             survive(up, how)
         assert not up.ended, 'the supervisor must have had no part in it'
@@ -145,6 +145,7 @@ def expect_refusal(up, query, how):
 
 def queries(folder):
     """a query that loops or blocks is refused by name; it runs once, restarts nobody, and writes go on"""
+    need_interruptible_loops()
     configure()
     with start(folder) as up:
         for count, how in enumerate(('read',) if IS_RUST else ('loop', 'block', 'read'), 1):  # Rust unwinds only in a call
@@ -235,6 +236,7 @@ def ended_by_others(folder):
 
 def allowances(folder):
     """a scan earns time, but an endless loop over the same state does not; leaks end in a restart"""
+    need_interruptible_loops()
     configure(COALITION_RULES_MEMORY_MIB='400')
     with start_alone(folder) as up:
         assert answer(up, 'act', 'fill') == 1
@@ -293,6 +295,7 @@ def owner_signals(folder):
 
 def settings(folder):
     """the node file sets the limits, and a bad value there or in the environment is refused"""
+    need_interruptible_loops()
     configure({})
     with start_alone(folder) as up:
         member, = up.members

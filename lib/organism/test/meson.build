@@ -16,7 +16,7 @@ test('live_organism_bursts', python, args: [apart, files('live_bursts.py'), paym
 revised_exe = executable('revised', 'revised.c', dependencies: program_dep)
 foreach name : ['sources', 'upgrade_trials', 'upgrades']
   test('live_organism_' + name, python, args: [apart, files('live_' + name + '.py'), revised_exe],
-       env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+       env: [organisms_path, sanitizers_env], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endforeach
 test('organism_verify', executable('test_verify', 'test_verify.c', root / 'test/unit/proof_bed.c',
                                    include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
@@ -39,7 +39,7 @@ foreach name, cases : {'c': runaway_cases, 'rare': ['rare_commands', 'observed']
                        'alone': ['allowances', 'owner_signals', 'ended_by_others', 'settings'],
                        'restarts': ['one_restart', 'starved']}
   test('live_runaway_' + name, python, args: [apart, files('live_runaway.py'), runaway_exe, cases],
-       depends: clock_shift, env: [organisms_path, 'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
+       depends: clock_shift, env: [organisms_path, sanitizers_env, 'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
        suite: ['live', 'services', 'heavy'], timeout: 600)
 endforeach
 test('live_organism_offline', python, args: [apart, files('live_offline.py'), runaway_exe],
