@@ -54,6 +54,9 @@ struct mk_guard_limits {
  * before that, in a signal handler or on another thread. MK_EIO. */
 int mk_guard_start(const char *const *command, void (*restarting)(struct mk_guard_outcome why),
                    struct mk_fault *reterr);
+/** For a command that cannot restart: memory that ended calls leave behind no longer ends the
+ * process. Each call keeps its own limit. */
+void mk_guard_ignore_leaks(void);
 /** In a process that the guarded thread has forked: starts its own watchdog. MK_EIO. */
 int mk_guard_continue_in_child(void (*restarting)(struct mk_guard_outcome why),
                                struct mk_fault *reterr);

@@ -41,7 +41,7 @@ static struct {
 
 static bool offline_is_limit(enum mk_guard_cause cause)
 {
-    return cause == MK_GUARD_TIME || cause == MK_GUARD_MEMORY || cause == MK_GUARD_LEAKED;
+    return cause == MK_GUARD_TIME || cause == MK_GUARD_MEMORY;
 }
 
 static const char *offline_advice(const struct offline_run *x)
@@ -215,6 +215,7 @@ void organism_offline_run(const struct organism_call *c, const struct mk_id *dep
 void organism_offline_begin(const struct coa_rule_limits *limits, bool probe_all)
 {
     organism_guard_set_limits(limits);
+    mk_guard_ignore_leaks();
     mk_guard_on_overdue(offline_say_overdue);
     offline.limits = *limits;
     offline.probe_all = probe_all;

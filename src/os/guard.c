@@ -52,7 +52,7 @@ static struct {
     _Atomic uint64_t state, ns, bytes;
     _Atomic uint32_t factor;
     _Atomic enum mk_guard_cause cause;
-    atomic_bool may_jump, forgives_load, returns, asleep, stopping;
+    atomic_bool may_jump, forgives_load, returns, asleep, stopping, ignores_leaks;
     void (*_Atomic overdue)(void), (*_Atomic expired)(void);
     pthread_mutex_t lock;
     pthread_cond_t wake;
@@ -181,7 +181,7 @@ static void guard_check_call(struct guard_watch *w, uint64_t state)
     if (!atomic_compare_exchange_strong(&guard.state, &state, marked) || !(marked & GUARD_EXPIRED))
         return;
     guard_end_call(w, marked, memory_limit, returns);
-    if (!w->unsettled && !returns) {
+    if (!w->unsettled && !returns && !guard.ignores_leaks) {
         w->unsettled = true;
         w->resident_before = w->resident;
         w->settle_ticks = GUARD_SECOND_TICKS;
@@ -406,6 +406,11 @@ int mk_guard_continue_in_child(void (*restarting)(struct mk_guard_outcome why),
     guard.asleep = false;
     guard.restarting = restarting;
     return guard_start_thread(reterr);
+}
+
+void mk_guard_ignore_leaks(void)
+{
+    guard.ignores_leaks = true;
 }
 
 void mk_guard_on_overdue(void (*overdue)(void))

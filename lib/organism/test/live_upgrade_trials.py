@@ -2,11 +2,12 @@
 import os
 import shutil
 from pathlib import Path
+from unittest.mock import patch
 
 import program
 from frame import facts, main, refused, run
 from revised_bed import call, eventually, install
-from service_bed import Running, organism
+from service_bed import IS_TSAN, Running, coalition_of, need_interruptible_loops, organism
 
 KEYS = 100000
 LATER = str(2**64 - 2), str(2**64 - 3)  # the timer's time after each upgrade
@@ -48,7 +49,8 @@ def check_failures(folder, target):
     assert fails(folder, target, '2 fail', 'it has a bug') == [1, 2]
     assert fails(folder, target, '1 loop', 'exceeded the time limit', '--timeout', '1s') == [1]
     assert fails(folder, target, '1 crash', 'it crashed') == [1]
-    assert fails(folder, target, '1 large', 'the changes have over', '--timeout', 600) == [1]
+    with patch.dict(os.environ, {'COALITION_RULES_MEMORY_MIB': '8192'} if IS_TSAN else {}):  # its shadow memory counts
+        assert fails(folder, target, '1 large', 'the changes have over', '--timeout', 600) == [1]
 
 
 def trials(folder):
@@ -86,4 +88,19 @@ def trials(folder):
     refused(2, 'is not the directory of a node', 'check', 'upgrade', os.path.join(folder, 'nothing'))
 
 
-main(trials)
+def leaks(folder):
+    """an upgrade that leaks does not end the check of the other organisms"""
+    need_interruptible_loops()
+    install(folder, '0')
+    roles = ['first', 'second', 'third']
+    with coalition_of(folder, [organism(folder, role, 'names') for role in roles]) as up:
+        for _ in range(5):  # the watchdog looks for leaks between rules, so this replay must take some time
+            call(up, 'third', 'fill', n=2000)
+        eventually('committee', up.dir)
+    install(folder, '1 leak loop')
+    with patch.dict(os.environ, COALITION_RULES_MEMORY_MIB='400'):
+        tried = facts('check', 'upgrade', up.dir, '--timeout', '3s', status=1)['upgrades']
+    assert [u['component'] for u in tried] == roles and all('time limit' in u['error'] for u in tried), tried
+
+
+main(trials, leaks)

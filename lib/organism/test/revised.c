@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LEAK_BYTES (300u << 20) /* enough to restart a node whose limit is 400 MiB */
+
 static char version[64];
 
 static uint16_t revised_newest(void)
@@ -56,8 +58,11 @@ static int revised_fill(struct coa_context *c, const void *input)
 static void revised_misbehave(struct coa_context *c)
 {
     static const char zeros[65000];
+    static void *volatile leaked;
     volatile bool loops = revised_upgrade_is("loop");
 
+    if (revised_upgrade_is("leak") && leaked == NULL)
+        leaked = memset(mk_alloc(LEAK_BYTES), 1, LEAK_BYTES);
     while (loops) {
     }
     if (revised_upgrade_is("crash"))
