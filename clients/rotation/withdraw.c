@@ -78,11 +78,25 @@ static int withdraw_list_own(struct rotation *r, const struct rotation_view *v, 
                           v->of->label.p);
 }
 
-/** Sets r->proposal to the oldest open one of this key that makes the same change. */
+/* A plan has the addresses at which the hosts answered. One may have moved since, or be silent. */
+static bool withdraw_differs_only_in_addresses(struct rotation *r,
+                                               const struct rotation_proposal *p)
+{
+    struct rotation_proposed proposed = {.o.loop = r->o->loop};
+    const bool same =
+        rotation_proposed_open(&proposed, &p->record.header, p->content, NULL, NULL) == 0 &&
+        rotation_is_same_but_for_addresses(r, &proposed.r);
+
+    rotation_proposed_close(&proposed);
+    return same;
+}
+
+/** Sets r->proposal to the oldest open one of this key that makes the same change. One with the
+ * same addresses is preferred. */
 static int withdraw_find_without_folder(struct rotation *r)
 {
     const struct rotation_move *m = r->moves;
-    struct rotation_proposal *all;
+    struct rotation_proposal *all, *found = NULL;
     struct mk_buf list = {0};
     int rv = 0;
 
@@ -91,7 +105,7 @@ static int withdraw_find_without_folder(struct rotation *r)
     if (m < r->moves_end)
         rv = rotation_await(r, &m->change.before->component.reference, withdraw_list_own, &list);
     all = (void *)list.p;
-    for (size_t i = 0; rv == 0 && r->proposal == NULL && i < list.n / sizeof *all; i++) {
+    for (size_t i = 0; rv == 0 && i < list.n / sizeof *all; i++) {
         struct rotation_proposal *p = &all[i];
         struct mk_id outcome;
 
@@ -101,9 +115,16 @@ static int withdraw_find_without_folder(struct rotation *r)
             continue;
         outcome = rotation_outcome(r);
         if (mk_id_eq(&outcome, &p->terms.outcome)) {
-            r->proposal = mk_arena_take(&r->arena, sizeof *p);
-            *r->proposal = *p;
+            found = p;
+            break;
         }
+        if (found == NULL && withdraw_differs_only_in_addresses(r, p))
+            found = p;
+    }
+    if (found != NULL) {
+        r->proposal = mk_arena_take(&r->arena, sizeof *found);
+        *r->proposal = *found;
+        rv = rotation_plan_as_proposed(r, &found->terms);
     }
     mk_buf_done(&list);
     if (rv != 0 || r->proposal != NULL)

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -198,7 +199,10 @@ def add():
         edit_json(Path(name, 'releases', f'proposal-{proposal[:16]}', 'progress.json'), ready_ms=1)
     start('south')
     says('south', 'retiring atlas: waits until the new')
-    fails(1, 'being retired', 'rotate', *(word.replace('june', 'lost') for word in words), '--withdraw', *WAIT)
+    nodes['east'].send_signal(signal.SIGSTOP)  # it joined later, so the files lack its address
+    for folder in 'june', 'lost':
+        fails(1, 'being retired', 'rotate', *(word.replace('june', folder) for word in words), '--withdraw', *WAIT)
+    nodes['east'].send_signal(signal.SIGCONT)
     assert releases('west') == [] and 'the rotation has begun without this node' in Path('west.log').read_text(encoding='utf-8')
     checked('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example/2', *WAIT)
     souths.write_bytes(kept)
