@@ -52,8 +52,11 @@ def failure_on_one(up, folder, state):
     victim = member(up, state)
     starts = up.members[victim]['starts']
     write(folder, f'fail-{up.pid(victim)}', '')
-    run(*words(up, 'count', state))  # it fails if the victim is asked
-    up.wait(lambda: up.members[victim]['starts'] > starts, 'the member to stop and restart')
+    called = run(*words(up, 'count', state))  # it fails if the victim is asked
+    try:
+        up.wait(lambda: up.members[victim]['starts'] > starts, 'the member to stop and restart')
+    except AssertionError as e:
+        raise AssertionError((called, dict(up.logs())[victim][-2000:])) from e
     assert 'division by zero' in dict(up.logs())[victim]
     assert answer(up, 'count', state) == 2
     agree(up)
