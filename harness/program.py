@@ -114,7 +114,8 @@ class Up:
         with self.changed:
             there = self.changed.wait_for(
                 lambda: condition() or self.process.poll() is not None, seconds)
-            assert there and condition(), f'waited for {what}: {self.said()}'
+            assert there and condition(), f'waited for {what}: {self.said()}' + ''.join(
+                f'\n--- the log of {member} ends with:\n{log[-1000:]}' for member, log in self.logs())
 
     def event(self, wanted: Callable[[Event], object], what: str, since: int = 0) -> Event:
         """Waits for the first of events[since:] that is wanted."""

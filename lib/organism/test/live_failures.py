@@ -34,6 +34,8 @@ def agree(up):
         return [n['components'][0].get('applied', 0) for n in nodes(up)]
     newest = max(applied())
     until(lambda: min(applied()) >= newest, 'every member to catch up')
+    # A member in doubt applies entries too, but may yet replace its state with another member's snapshot.
+    until(lambda: not any('undecided' in n['components'][0] for n in nodes(up)), 'no member to be in doubt')
     until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
 
 
@@ -52,11 +54,8 @@ def failure_on_one(up, folder, state):
     victim = member(up, state)
     starts = up.members[victim]['starts']
     write(folder, f'fail-{up.pid(victim)}', '')
-    called = run(*words(up, 'count', state))  # it fails if the victim is asked
-    try:
-        up.wait(lambda: up.members[victim]['starts'] > starts, 'the member to stop and restart')
-    except AssertionError as e:
-        raise AssertionError((called, dict(up.logs())[victim][-2000:])) from e
+    run(*words(up, 'count', state))  # it fails if the victim is asked
+    up.wait(lambda: up.members[victim]['starts'] > starts, 'the member to stop and restart')
     assert 'division by zero' in dict(up.logs())[victim]
     assert answer(up, 'count', state) == 2
     agree(up)
