@@ -215,7 +215,7 @@ int rotation_check_committee(struct rotation *r, const struct rotation_view *old
 
 /** A hash of what starts and ends, which stays the same when the seal completes the new file. */
 struct mk_id rotation_outcome(struct rotation *r);
-bool rotation_is_same_but_for_addresses(struct rotation *a, struct rotation *b);
+bool rotation_is_same_but_for_committees(struct rotation *a, struct rotation *b);
 struct mk_proposal_committees rotation_ending(struct rotation *r);
 
 /** A proposal, planned by somebody who has none of its keys. It must stay in place. */

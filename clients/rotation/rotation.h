@@ -81,6 +81,7 @@ struct rotation_options {
     void *arg;
 
     bool propose;          /* the owners are asked first, and their nodes follow by themselves */
+    bool is_draft;         /* `after` was generated, with the present committees */
     bool lists_only;       /* members are listed or dropped, but none is deployed */
     bool news_is_optional; /* it goes on if `coalition` refuses the announcement */
     bool any_old_operator; /* the caller checks who operates the old deployments */

@@ -13,16 +13,16 @@ MK_OPTION_DEFINE(rotation_opt_due, rotation_due)
 MK_SEQ_DEFINE(rotation_blobs, mk_blob, TERMS_ITEMS_MAX, 0)
 MK_STRUCT_DEFINE(rotation_update, "RotationUpdate", ROTATION_UPDATE_TABLE)
 
-static void terms_put_committee(struct mk_buf *out, const struct mk_reference *of, bool addresses)
+static void terms_put_committee(struct mk_buf *out, const struct mk_reference *of)
 {
     mk_encode(out, &mk_peers_type, &of->roster.peers);
     mk_buf_put_u8(out, of->trust.rule);
-    for (size_t i = 0; addresses && i < of->n_addresses; i++)
+    for (size_t i = 0; i < of->n_addresses; i++)
         mk_encode(out, &mk_text_type, &of->addresses[i]);
 }
 
 /* The seal changes the ids of the new modules, so the fingerprint without it stands for them. */
-static struct mk_id terms_hash_plan(struct rotation *r, bool addresses)
+static struct mk_id terms_hash_plan(struct rotation *r, bool committees)
 {
     struct mk_buf all = {0};
 
@@ -37,8 +37,8 @@ static struct mk_id terms_hash_plan(struct rotation *r, bool addresses)
         mk_buf_put_u8(&all, m->carries);
         if (m->ends)
             mk_encode(&all, &mk_id_type, &m->change.before->component.reference.deployment);
-        if (m->starts)
-            terms_put_committee(&all, &m->change.after->component.reference, addresses);
+        if (m->starts && committees)
+            terms_put_committee(&all, &m->change.after->component.reference);
         if (m->starts && !m->change.after->component.is_module)
             mk_encode(&all, &mk_component_ref_type, &m->change.after->ref);
     }
@@ -47,13 +47,13 @@ static struct mk_id terms_hash_plan(struct rotation *r, bool addresses)
 
 struct mk_id rotation_outcome(struct rotation *r)
 {
-    return terms_hash_plan(r, /* addresses= */ true);
+    return terms_hash_plan(r, /* committees= */ true);
 }
 
-bool rotation_is_same_but_for_addresses(struct rotation *a, struct rotation *b)
+bool rotation_is_same_but_for_committees(struct rotation *a, struct rotation *b)
 {
-    const struct mk_id first = terms_hash_plan(a, /* addresses= */ false),
-                       second = terms_hash_plan(b, /* addresses= */ false);
+    const struct mk_id first = terms_hash_plan(a, /* committees= */ false),
+                       second = terms_hash_plan(b, /* committees= */ false);
 
     return mk_id_eq(&first, &second);
 }

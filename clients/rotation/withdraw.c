@@ -78,21 +78,23 @@ static int withdraw_list_own(struct rotation *r, const struct rotation_view *v, 
                           v->of->label.p);
 }
 
-/* A plan has the addresses at which the hosts answered. One may have moved since, or be silent. */
-static bool withdraw_differs_only_in_addresses(struct rotation *r,
-                                               const struct rotation_proposal *p)
+/* A draft has the members and addresses of the moment, which may have changed since the proposal.
+ * In a file that the operator wrote, they are part of the change. */
+static bool withdraw_is_same_change(struct rotation *r, const struct rotation_proposal *p)
 {
+    const struct mk_id outcome = rotation_outcome(r);
     struct rotation_proposed proposed = {.o.loop = r->o->loop};
-    const bool same =
-        rotation_proposed_open(&proposed, &p->record.header, p->content, NULL, NULL) == 0 &&
-        rotation_is_same_but_for_addresses(r, &proposed.r);
+    bool same = mk_id_eq(&outcome, &p->terms.outcome);
 
+    if (same || !r->o->is_draft)
+        return same;
+    same = rotation_proposed_open(&proposed, &p->record.header, p->content, NULL, NULL) == 0 &&
+           rotation_is_same_but_for_committees(r, &proposed.r);
     rotation_proposed_close(&proposed);
     return same;
 }
 
-/** Sets r->proposal to the oldest open one of this key that makes the same change. One with the
- * same addresses is preferred. */
+/** Sets r->proposal to the oldest open one of this key that makes the same change. */
 static int withdraw_find_without_folder(struct rotation *r)
 {
     const struct rotation_move *m = r->moves;
@@ -107,18 +109,13 @@ static int withdraw_find_without_folder(struct rotation *r)
     all = (void *)list.p;
     for (size_t i = 0; rv == 0 && i < list.n / sizeof *all; i++) {
         struct rotation_proposal *p = &all[i];
-        struct mk_id outcome;
 
         if (rotation_proposal_is_cancelled(&p->record) ||
             mk_decode(&p->terms, &rotation_terms_type, p->content, &r->arena, NULL) != 0 ||
             rotation_plan_as_proposed(r, &p->terms) != 0)
             continue;
-        outcome = rotation_outcome(r);
-        if (mk_id_eq(&outcome, &p->terms.outcome)) {
-            found = p;
-            break;
-        }
-        if (found == NULL && withdraw_differs_only_in_addresses(r, p))
+        if ((found == NULL || p->terms.started_ms < found->terms.started_ms) &&
+            withdraw_is_same_change(r, p))
             found = p;
     }
     if (found != NULL) {

@@ -19,6 +19,7 @@ from tap import PATIENCE, free_ports, play, until
 
 os.environ.update(PYTHON_ENV)  # the hosts record the path of their interpreter, and their commands start it
 OWNERS = 'north', 'south', 'east'
+EARLY = '--remove', 'pledges', '--key', 'north.key', '-o', 'early'  # proposed before East's host is replaced
 nodes, keys = {}, {}
 
 
@@ -119,6 +120,9 @@ def founding():
     assert pledge('south', 5)[0] == 0
     checked('atlas', 'publish', 'site', '--member', 'pledges', '--key', 'south.key', '--hint', 'https://south.example', *WAIT)
 
+    keys['early'] = propose('north', *EARLY)
+    shutil.rmtree('early')
+
     kill('first-east')
     address, options = place()
     joining = ask('host', 'join', 'site', '--at', address, '--name', 'east', '--replaces', 'east', '--dir', 'east', *options)
@@ -135,6 +139,18 @@ def founding():
     Path('stale.toml').write_text(Path('harbour.toml').read_text(encoding='utf-8').replace('"harbour"', '"harbour-2"'), encoding='utf-8')
     fails(3, 'the `committee` of the new atlas is out of date', 'rotate', 'north', 'stale.toml', '--propose',
           '--key', 'north.key', '-o', 'stale', '--timeout', '2')
+
+
+def lost_folder():
+    """without its folder, a proposal is withdrawn although the hosts have changed, but not for a file with other addresses"""
+    later = 'north', *EARLY[:-1], 'later'
+    propose(*later)
+    shutil.copytree('later/new', 'edited')
+    file = Path('edited/coalition.toml')
+    file.write_text(file.read_text(encoding='utf-8').replace(keys['moved'], place()[0]), encoding='utf-8')
+    fails(2, 'no open one', 'rotate', 'north', file, '--propose', '--key', 'north.key', '-o', 'none', '--withdraw', *WAIT)
+    assert keys['early'] in checked('rotate', 'north', *EARLY, '--withdraw', *WAIT)
+    checked('rotate', *later, '--withdraw', *WAIT)
 
 
 def admit():
@@ -363,7 +379,7 @@ with tempfile.TemporaryDirectory(prefix='propose-') as scratch:
     os.chdir(scratch)
     os.environ['HOME'] = scratch
     try:
-        failed = play((founding, admit, add, cards, remove, catch_up, exclude, competing, handover, late_host), go_on=False)
+        failed = play((founding, lost_folder, admit, add, cards, remove, catch_up, exclude, competing, handover, late_host), go_on=False)
         for owner in nodes if failed else ():
             print(owner, Path(f'{owner}.log').read_text(encoding='utf-8')[-2500:], file=sys.stderr)
     finally:

@@ -72,6 +72,7 @@ static void rotate_check_input(struct rotate_input *in)
         wrong_usage("--add, --remove, --admit and --exclude write NEW themselves; give only OLD");
     if (!drafts && in->end != (in->words.n == 1))
         wrong_usage("give either NEW or --end, or one of --add, --remove, --admit and --exclude");
+    in->o.is_draft = drafts;
     in->o.propose |= drafts;
     if (in->withdraw && (!in->o.propose || in->o.dry_run))
         wrong_usage("add --withdraw to the command that made the proposal");
