@@ -254,7 +254,8 @@ void mk_snap_watch(struct mk_snap_writer *w, void (*cb)(void *arg), void *arg);
 void mk_snap_finish(struct mk_snap_writer *w, const struct mk_snap_info *expect,
                     void (*cb)(void *arg, int status, const struct mk_snap_info *info), void *arg);
 /** Forgets it; no callback. What was resumed stays for the next time, unless it filled the disk.
- * Not after mk_snap_finish(). */
+ * Also after mk_snap_finish(), until its callback. A writer that is no longer wanted must be
+ * cancelled, or it would rename the unfinished file of the next writer of that index. */
 void mk_snap_cancel(struct mk_snap_writer *w);
 
 /** Deletes a finished file that was never referenced. */

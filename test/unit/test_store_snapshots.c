@@ -179,6 +179,34 @@ static void an_unfinished_snapshot_leaves_nothing(void **state)
     }
 }
 
+/* Cancels after each step of finishing, until the writer gets to its end first. */
+static void a_cancelled_writer_spares_the_next_of_its_index(void **state)
+{
+    bool done = false;
+
+    (void)state;
+    for (unsigned steps = 0; !done; steps++) {
+        struct world *w = world_new(1);
+        const struct mk_id id = group_id(0);
+        struct mk_store_group *g = mk_store_group(boot(w)->store, &id);
+        struct mk_snap_writer *sw;
+
+        assert_int_equal(mk_snap_create(g, &sw, 2), 0);
+        mk_snap_put(sw, MK_BYTES("abandoned", 9), NULL);
+        mk_snap_finish(sw, NULL, snap_cb, &done);
+        for (unsigned k = 0; k < steps && !done; k++)
+            world_step(w);
+        if (!done) {
+            mk_snap_cancel(sw);
+            assert_int_equal(make_snapshot(w, g, 2, 1000, NULL), 0);
+            settle(w);
+            assert_false(done);
+            check_snapshot(g, 2, 1000);
+        }
+        world_free(w);
+    }
+}
+
 static void put_pieces(struct mk_snap_writer *sw, const uint8_t *p, size_t from, size_t to,
                        size_t n, struct mk_id *table)
 {
@@ -273,6 +301,7 @@ int main(void)
         cmocka_unit_test(snapshots_are_files_that_are_whole),
         cmocka_unit_test(a_rotten_snapshot_is_not_loaded),
         cmocka_unit_test(an_unfinished_snapshot_leaves_nothing),
+        cmocka_unit_test(a_cancelled_writer_spares_the_next_of_its_index),
         cmocka_unit_test(a_fetched_snapshot_is_resumed),
         cmocka_unit_test(a_snapshot_outlives_its_store),
     };

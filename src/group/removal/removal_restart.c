@@ -23,7 +23,7 @@
 #define DRAIN_NS (2 * MK_MS)
 
 struct mk_writing {
-    struct mk_removal *r; /* NULL: nobody waits for it any more */
+    struct mk_removal *r;
     struct mk_env *env;
     struct mk_snap_writer *writer;
     struct mk_image *image; /* NULL: it was read, and the file is being finished */
@@ -153,8 +153,7 @@ static void restart_follow_others(struct mk_removal *r)
 
 static void restart_writing_free(struct mk_writing *w)
 {
-    if (w->r != NULL)
-        w->r->restart.writing = NULL;
+    w->r->restart.writing = NULL;
     mk_image_free(w->image);
     mk_buf_done(&w->slice);
     mk_free(w);
@@ -166,8 +165,6 @@ static void restart_written(void *arg, int status, const struct mk_snap_info *in
     struct mk_removal *r = w->r;
 
     restart_writing_free(w);
-    if (r == NULL)
-        return;
     if (status == MK_ENOSPACE) {
         r->restart.step = MK_RESTART_SIGNED;
         mk_full_disk_back_off(r->g, &r->g->full_disk.take, r->g->snap_take.bytes);
@@ -227,9 +224,6 @@ void mk_restart_stop(struct mk_removal *r)
     r->rebuild.tells = false;
     if (w == NULL)
         return;
-    w->r = NULL;
-    if (w->image == NULL && !mk_env_is_dead(w->env))
-        return; /* restart_written() comes */
     mk_snap_cancel(w->writer);
     restart_writing_free(w);
 }

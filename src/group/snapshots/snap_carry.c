@@ -16,7 +16,7 @@ static void copy_release(struct mk_snap_copy *c)
     mk_image_free(c->image);
     c->image = NULL;
     mk_buf_done(&c->slice);
-    if (c->writer != NULL && !c->finishing) {
+    if (c->writer != NULL) {
         mk_snap_cancel(c->writer);
         c->writer = NULL;
     }
@@ -35,7 +35,7 @@ static void copy_go_on(void *arg)
 {
     struct mk_snap_copy *c = arg;
 
-    if (c->g != NULL && !c->finishing)
+    if (!c->finishing)
         mk_timer_start(c->g->env, &c->timer, mk_now(c->g->env));
 }
 
@@ -45,9 +45,7 @@ static void copy_finished(void *arg, int status, const struct mk_snap_info *info
 
     c->writer = NULL;
     c->finishing = false;
-    if (c->g == NULL) {
-        mk_free(c);
-    } else if (status != 0) {
+    if (status != 0) {
         copy_end(c, status);
     } else if (c->filling == NULL) {
         mk_snap_remove(c->g->disk, c->index);
@@ -135,11 +133,7 @@ void mk_snap_copy_free(struct mk_snap_copy *c)
 {
     if (c == NULL)
         return;
-    if (mk_env_is_dead(c->g->env))
-        c->finishing = false; /* no callback comes */
     copy_release(c);
     mk_filling_free(c->filling);
-    c->g = NULL;
-    if (!c->finishing)
-        mk_free(c);
+    mk_free(c);
 }

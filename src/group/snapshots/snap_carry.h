@@ -19,7 +19,7 @@ struct mk_snap_copy {
     struct mk_snap_info info;   /* at the end: of the file, */
     struct mk_id hash;          /* and mk_filling_hash_carried() */
     /* private */
-    struct mk_group *g; /* NULL: it was freed while its file was being finished */
+    struct mk_group *g;
     struct mk_snap_writer *writer;
     bool finishing;
     struct mk_buf slice;

@@ -45,7 +45,7 @@
 enum fetch_stage { FETCH_TABLE, FETCH_KEPT, FETCH_CHUNKS, FETCH_FINISHING, FETCH_WHOLE };
 
 struct mk_fetching {
-    struct mk_group *g; /* NULL: forgotten while the file is finished */
+    struct mk_group *g;
     uint64_t index, from;
     struct mk_snap_info info;
     enum fetch_stage stage;
@@ -97,12 +97,9 @@ static void fetch_forget(struct mk_group *g)
         return;
     g->snap_fetch.running = NULL;
     g->snap_fetch.beside = false;
-    f->g = NULL;
     fetch_close(f);
     if (f->working)
         mk_work_cancel(&f->work);
-    if (f->stage == FETCH_FINISHING && !mk_env_is_dead(g->env))
-        return; /* fetch_finished() comes */
     if (f->writer != NULL)
         mk_snap_cancel(f->writer);
     fetch_free(f);
@@ -165,10 +162,6 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
     (void)info;
     f->writer = NULL;
     f->stage = FETCH_WHOLE;
-    if (g == NULL) {
-        fetch_free(f);
-        return;
-    }
     if (status == 0)
         mk_full_disk_reset(g, &g->full_disk.fetch);
     if (status == MK_ENOSPACE) {
@@ -300,9 +293,9 @@ static void fetch_drained(void *arg)
 {
     struct mk_fetching *f = arg;
 
-    if (f->g != NULL && f->stage == FETCH_KEPT)
+    if (f->stage == FETCH_KEPT)
         fetch_kept_next(f);
-    else if (f->g != NULL && !f->paused)
+    else if (!f->paused)
         fetch_more(f->g);
 }
 

@@ -47,7 +47,7 @@
 #define PHASES 4u /* members take their first at different times: one busy disk at a time */
 
 struct mk_snapping {
-    struct mk_group *g; /* NULL: nobody waits for it any more */
+    struct mk_group *g; /* NULL: it has not begun */
     struct mk_snapshot_meta meta;
     unsigned trailing;             /* entries below it that are kept */
     uint64_t bytes;                /* given to the writer so far */
@@ -175,14 +175,13 @@ static void take_written(void *arg, int status, const struct mk_snap_info *info)
     struct mk_group *g = s->g;
 
     s->writer = NULL;
-    if (g != NULL && status != 0)
+    MK_ASSERT(g->snap_take.running == s);
+    if (status != 0) {
         take_failed(g, s, status);
-    else if (g != NULL)
-        mk_full_disk_reset(g, &g->full_disk.take);
-    if (g == NULL || status != 0) {
         take_end(s);
         return;
     }
+    mk_full_disk_reset(g, &g->full_disk.take);
     s->info = *info;
     s->held = true;
     mk_snap_release(g);
@@ -478,14 +477,10 @@ void mk_snap_take_stop(struct mk_group *g)
     mk_carry_release(g);
     if (s == NULL)
         return;
-    g->snap_take.running = NULL;
     if (s->working)
         mk_work_cancel(&s->work);
     if (s->waiting)
         mk_store_wait_cancel(&s->wait);
-    s->g = NULL;
-    if (s->finishing && s->writer != NULL && !mk_env_is_dead(g->env))
-        return; /* take_written() comes */
     if (s->writer != NULL)
         mk_snap_cancel(s->writer);
     take_end(s);
