@@ -252,6 +252,8 @@ int rotation_propose(struct rotation *r);
 int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms);
 /** Sends the stage of the folder's release. due may be NULL. */
 int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool complete);
+/** MK_EREFUSED if the proposal has ended since the last run, perhaps through another folder. */
+int rotation_check_resumed(struct rotation *r);
 /** Asks the members to sign the marker, and waits until they have committed it. */
 int rotation_request_marker(struct rotation *r, const struct mk_reference *old);
 /** After a timeout, reports what each member waits for. Returns MK_ETIMEDOUT with the same fault,

@@ -47,7 +47,9 @@ static int objections_check_successor(struct rotation *r, const struct rotation_
                         new->label.p);
     if (same && !(ours && rotation_same_committee(running, new)))
         return mk_fault(r->fault, MK_EREFUSED,
-                        "this node already runs the new %s with other hosts, trust or operator; it "
+                        "this node already runs the new %s with other hosts, trust or operator; if "
+                        "that is from a withdrawn rotation, remove its folder from `releases` and "
+                        "restart the node; otherwise it "
                         "must be another deployment, such as one with one more key in its ACL",
                         new->label.p);
     return 0;

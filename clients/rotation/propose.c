@@ -336,17 +336,37 @@ bool rotation_proposal_is_cancelled(const struct mk_proposal_record *record)
     return record->update.some && record->update.v.cancels;
 }
 
-static int propose_check_open(struct rotation *r, const struct propose_round *x)
+static bool propose_is_withdrawn(const struct rotation *r, const struct propose_round *x)
 {
     bool cancelled = rotation_proposal_is_cancelled(&r->proposal->record);
 
     for (size_t i = 0; i < x->n; i++)
         cancelled |=
             x->hosts[i].status == 0 && rotation_proposal_is_cancelled(&x->hosts[i].view.record);
+    return cancelled;
+}
+
+static int propose_check_open(struct rotation *r, const struct propose_round *x)
+{
+    const bool cancelled = propose_is_withdrawn(r, x);
+
     if (!cancelled && mk_wall_ms(r->o->loop) < r->proposal->record.header.expires_ms)
         return 0;
     return mk_fault(r->fault, MK_EREFUSED, "the proposal %s; propose it again in another folder",
                     cancelled ? "was withdrawn" : "has expired");
+}
+
+/* The last markers may have been committed long ago, so silence and expiry do not stop `retire`. */
+int rotation_check_resumed(struct rotation *r)
+{
+    struct propose_round x = {0};
+    int rv = 0;
+
+    (void)propose_hand(r, &x);
+    if (r->journal.steps_done < ROTATION_RETIRE || propose_is_withdrawn(r, &x))
+        rv = propose_check_open(r, &x);
+    propose_round_done(&x);
+    return rv;
 }
 
 /* --- consent ---------------------------------------------------------------------------------- */
@@ -557,6 +577,8 @@ int rotation_send_update(struct rotation *r, struct mk_bytes update, bool cancel
         rv = rotation_write_json(r, ROTATION_PROPOSAL, &mk_proposal_record_type, &p->record);
     if (rv == 0)
         rv = propose_hand_until_taken(r, &x);
+    if (rv == 0 && !cancels)
+        rv = propose_check_open(r, &x);
     propose_round_done(&x);
     return rv;
 }

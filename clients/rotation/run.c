@@ -184,6 +184,9 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
 
     if (rv == 0 && !o->dry_run)
         rv = rotation_introduce(&r);
+    if (rv == 0 && !o->dry_run && r.proposal != NULL && r.journal.steps_done > ROTATION_CHECK &&
+        r.journal.steps_done <= ROTATION_RETIRE)
+        rv = rotation_check_resumed(&r);
     for (unsigned step = 0; rv == 0 && step <= o->until && step < ROTATION_STEPS; step++) {
         r.step = step;
         rv = run_step(&r);

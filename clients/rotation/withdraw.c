@@ -128,7 +128,8 @@ static int withdraw_find_without_folder(struct rotation *r)
         return rv;
     return mk_fault(r->fault, MK_EINVALID,
                     "%s has no proposal, and the members have no open one of this key for this "
-                    "change; give the same key and options as when you proposed it",
+                    "change; unless it is already withdrawn, give the same key and options as when "
+                    "you proposed it",
                     r->o->folder);
 }
 
@@ -169,5 +170,12 @@ int rotation_cancel_proposal(struct rotation *r)
     if (r->proposal->has_no_folder)
         rotation_note(r, "%s has no proposal, but the members have this one for the change: %s",
                       r->o->folder, MK_HEX(&r->proposal->hash));
-    return rotation_send_update(r, MK_BYTES(NULL, 0), /* cancels= */ true);
+    rv = rotation_send_update(r, MK_BYTES(NULL, 0), /* cancels= */ true);
+    /* Nodes do not stop them, or the operator alone could end a deployment that holds data. */
+    if (rv == 0 && r->starts)
+        rotation_note(r,
+                      "new deployments that have started keep running: each owner whose node has "
+                      "releases/proposal-%.16s must remove that folder and restart the node",
+                      MK_HEX(&r->proposal->hash));
+    return rv;
 }

@@ -142,15 +142,22 @@ def founding():
 
 
 def lost_folder():
-    """without its folder, a proposal is withdrawn although the hosts have changed, but not for a file with other addresses"""
+    """without its folder, a proposal is withdrawn although the hosts have changed, but not for a file with other addresses; no copy goes on"""
     later = 'north', *EARLY[:-1], 'later'
-    propose(*later)
+    proposal = propose(*later)
     shutil.copytree('later/new', 'edited')
     file = Path('edited/coalition.toml')
     file.write_text(file.read_text(encoding='utf-8').replace(keys['moved'], place()[0]), encoding='utf-8')
     fails(2, 'no open one', 'rotate', 'north', file, '--propose', '--key', 'north.key', '-o', 'none', '--withdraw', *WAIT)
     assert keys['early'] in checked('rotate', 'north', *EARLY, '--withdraw', *WAIT)
-    checked('rotate', *later, '--withdraw', *WAIT)
+
+    for name in OWNERS:
+        agree(name, proposal)
+    checked('rotate', *later, '--until', 'check', *WAIT)
+    shutil.copytree('later', 'copy')
+    assert f'proposal-{proposal[:16]}' in checked('rotate', *later, '--withdraw', *WAIT)
+    for folder in 'later', 'copy':
+        fails(1, 'was withdrawn', 'rotate', *later[:-1], folder, '--until', 'announce', *WAIT)
 
 
 def admit():

@@ -338,7 +338,8 @@ static void agree_warn_of_rotations(struct agreeing *a, const struct mk_proposal
             agree_share_a_committee(change, &v->record.header))
             complain(STATUS_DONE,
                      "warning: the rotation %.16s is open, and its new committees keep the former "
-                     "hosts; repeat this change with its new handshake (docs/how-to/rotation.md)",
+                     "hosts; repeat this change with its new handshake, or have it withdrawn if it "
+                     "keeps data (docs/how-to/rotation.md)",
                      MK_HEX(&v->hash));
     }
 }

@@ -74,7 +74,9 @@ static void rotate_check_input(struct rotate_input *in)
         wrong_usage("give either NEW or --end, or one of --add, --remove, --admit and --exclude");
     in->o.is_draft = drafts;
     in->o.propose |= drafts;
-    if (in->withdraw && (!in->o.propose || in->o.dry_run))
+    if (in->withdraw && in->o.dry_run)
+        wrong_usage("give either --withdraw or --dry-run");
+    if (in->withdraw && !in->o.propose)
         wrong_usage("add --withdraw to the command that made the proposal");
     if (in->operators.by.n_keys == 0)
         wrong_usage("--key is missing");
@@ -288,8 +290,7 @@ static int rotate_withdraw(struct rotate_input *in)
     const int rv = rotation_withdraw(&in->o, &fault);
 
     if (rv == 0)
-        rotate_report(in, "finished", ROTATION_CHECK,
-                      "the proposal is withdrawn; owners can remove its folder from `releases`");
+        rotate_report(in, "finished", ROTATION_CHECK, "the proposal is withdrawn");
     return complain_of(rv, &fault);
 }
 
