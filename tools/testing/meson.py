@@ -1,6 +1,7 @@
 """The commands that build a stage and run its tests, and what meson knows about them."""
 import json
 import os
+import shlex
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -23,7 +24,8 @@ BUILDS: dict[str, list[str]] = {
 }
 # A WebAssembly guest goes on after a fault (lib/wasm/memory.h), which needs exact registers.
 VALGRIND = ('valgrind --quiet --error-exitcode=99 --leak-check=full --px-default=allregs-at-mem-access '
-            '--errors-for-leak-kinds=definite,indirect --child-silent-after-fork=yes')
+            '--errors-for-leak-kinds=definite,indirect --child-silent-after-fork=yes '
+            + shlex.quote(f'--suppressions={ROOT}/tools/testing/valgrind.supp'))
 
 
 def build_command(stage: Stage, *targets: str) -> list[str]:
