@@ -1,4 +1,4 @@
-releases = ['ecab3b9', '22289b03', 'f1e0b37b', '12b695db']
+releases = ['ecab3b9', '22289b03', 'f1e0b37b', '12b695db', '40b40474']
 # Data and programs of released builds (README.md), against an installation of this one.
 test('released', python,
      args: [apart, files('test_released.py'), coalition_exe, meson.project_build_root(),
@@ -27,7 +27,7 @@ if python_loads_library
   endforeach
 endif
 # 0.2.0 has fixed timeouts and no relays, so the newest release does not cover it.
-foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b695db': '12b695db'}
+foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b695db': '12b695db', 'far_40b40474': '40b40474'}
   test('released_upgrade_' + name, python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire, commit],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
@@ -47,9 +47,6 @@ if get_option('b_sanitize') == 'none' # a sanitizer must be the first preloaded 
        depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 1800)
 endif
 if get_option('b_sanitize') == 'none'
-  # These seeds have collections, an upgraded society, and a new one with a corrected result. It starts first, since it builds the release.
-  test('released_differential', python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, '12b695db', '--seeds=2,4,5'],
-       protocol: 'tap', suite: ['live', 'heavy'], priority: 2, timeout: 1500)
   foreach commit : releases
     test('released_differential_' + commit, python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, commit],
          protocol: 'tap', suite: 'alone', timeout: 3600)

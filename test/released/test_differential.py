@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plays seeded sequences of a release's own commands and MCP calls against it and this build. Speaks TAP.
 
-A difference fails unless differential/corrected.py lists it.
+A difference fails unless differential/corrected.py lists it, even if it does not repeat: a race looks like that.
 """
 import argparse
 import os
@@ -47,8 +47,8 @@ def case_of(seed, old, options):
                 for line in sequence.report() if sequence.found else [sequence.summary()]:
                     note(line)
                 if sequence.found:
-                    assert not repeats(sequence, *programs), 'the programs differ'
-                    note('a second run did not differ, so this was a race')
+                    raise AssertionError('the programs differ' if repeats(sequence, *programs) else
+                                         'the programs differed, but not in a second run; look for a race in either')
         except Exception as error:
             error.add_note(f'to repeat it: {again}')
             raise

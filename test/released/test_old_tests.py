@@ -21,7 +21,7 @@ from tap import Missing, note, play, skip_all
 
 COMMIT, PATTERNS = sys.argv[2], sys.argv[3:] or ['*']
 EXCLUSIONS = tomllib.loads(Path(__file__).with_name('exclusions.toml').read_text()).get(COMMIT, [])
-TESTS = ('python/tests/test_*.py', '*/door/test/live_*.py')
+TESTS = ('python/tests/test_*.py', '*/door/test/live_*.py', 'clients/gateway/test/live_*.py')
 IMPORTS = ('python', 'harness', 'test/organisms', 'test/live', 'test/wire', 'test/program')  # in any release
 FILE_LIMIT_S = 900
 

@@ -32,6 +32,9 @@ SOCIETY = [
     Command((0, 3), 0.2, 'artifact get', lambda m: (m.one_of('artifact', 'blake3:' + '0' * 64), '--home', home(m), *WAIT)),
     Command((0, 3), 0.1, 'artifact rm', lambda m: (m.one_of('artifact', 'blake3:' + '0' * 64), '--home', home(m), *WAIT)),
     Command((0, 4), 0.2, 'agent check-commit', lambda m: (home(m), *WAIT)),
+    Command((0, 5), 0.1, 'society role', lambda m: ('<society>', m.pick('guest', 'nobody'), m.pick('reader', 'member'), *WAIT)),
+    Command((0, 5), 0.1, 'agent queue', lambda m: (home(m), *WAIT)),
+    Command((0, 5), 0.3, 'agent erase', lambda m: (home(m), m.task(), *m.pick((), ('--text', '--yes'), ('--all', '--yes')), *WAIT)),
 ]
 
 

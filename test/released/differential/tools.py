@@ -8,6 +8,7 @@ from .worlds import AGENTS
 FILES = 'src/**', 'src/parse.c', 'src/api/*.h', 'docs/index.md'
 KEYS = 'plan', 'plan/api', 'status'
 TAGS = 'c', 'docs'
+CHECKLIST = '\n- [ ] First\n- [x] Second'
 STATES = 'open', 'ready', 'blocked', 'held', 'review', 'done', 'failed', 'cancelled', 'mine', 'posted', 'all'
 
 
@@ -21,7 +22,7 @@ def constant(*values):
 
 
 def text(m):
-    return m.fresh('Text ') + m.pick('', '', '\nA second line', ' with "quotes" and ümlauts')
+    return m.fresh('Text ') + m.pick('', '', '\nA second line', ' with "quotes" and ümlauts', *(2 * [CHECKLIST] if m.version >= (0, 5) else []))
 
 
 def attachments(m):
@@ -44,6 +45,15 @@ def tags(m):
     return m.some(TAGS)
 
 
+def items(m):
+    return m.some((1, 2, 3))
+
+
+def place(m):
+    """A directory of this sequence. The installation turns it into a path."""
+    return m.caller_for(m.caller.agent).place
+
+
 def unread(m):
     """Rises with each message, and falls a little with each look. A program waits again after it got news."""
     return 15 if m.has_just_got_news() else max(0.5, min(4, 3 * len(m.steps('say')) - len(m.steps('wait'))))
@@ -53,6 +63,7 @@ kind = constant('say', 'handoff', 'delegate', 'accept', 'done', 'retract', 'reco
 member, priority, no_wait = constant(*AGENTS), constant(0, 1, 2, 4), constant(0)
 TASK_FIELDS = {'priority': (0.15, priority), 'parent': (0.08, any_task), 'assignee': (0.08, member), 'reviewer': (0.08, member),
                'after': (0.12, blockers), 'tags': (0.25, tags)}
+WORKTREE = {'worktree': (0.08, place)}
 TOOLS = {
     'overview': Tool(lambda m: 0.7, {}),
     'read': Tool(lambda m: 1, {
@@ -62,24 +73,30 @@ TOOLS = {
     'say': Tool(lambda m: 2, {
         'text': (1, text), 'to': (0.6, constant(*AGENTS, *AGENTS, 'nobody')), 'kind': (0.15, kind), 'private': (0.15, constant(True)),
         'attachments': (0.3, attachments), 'cites': (0.2, messages)}),
-    'wait': Tool(unread, {'wait_s': (1, no_wait), 'after': (0.05, constant('0.0.0'))}),
+    'wait': Tool(unread, {'wait_s': (1, no_wait), 'after': (0.05, constant('0.0.0')), **WORKTREE}),
     'write': Tool(lambda m: 1.5, {'key': (1, constant(*KEYS)), 'value': (0.85, text), 'if_version': (0.4, constant(0, 1, 2, 3))}),
     'hold': Tool(lambda m: 4 if m.own_tasks() else 1.5, {
-        'names': (1, lambda m: m.some(FILES) if m.rng.random() > 0.05 else ['**']), 'minutes': (0.7, constant(0, *MINUTES))}),
+        'names': (1, lambda m: m.some(FILES) if m.rng.random() > 0.05 else ['**']), 'minutes': (0.7, constant(0, *MINUTES)),
+        **WORKTREE}),
     'attach': Tool(lambda m: 0.4, {'path': (1, constant('report.txt', 'patch.diff', 'missing.txt'))}),
     'fetch': Tool(lambda m: 0.5 * bool(m.shown('artifact')), {'artifact': (1, lambda m: m.one_of('artifact', None))}),
     'tasks': Tool(lambda m: 1.2, {
         'state': (0.5, constant(*STATES)), 'tag': (0.15, constant(*TAGS)), 'task': (0.3, any_task), 'query': (0.1, constant('text', 'second')),
-        'parent': (0.05, any_task), 'assignee': (0.05, member)}),
+        'parent': (0.05, any_task), 'assignee': (0.05, member), 'archive': (0.05, constant(True)), 'priority': (0.1, priority),
+        'since': (0.08, constant('2001-01-01', '2099-01-01'))}),
     'post_task': Tool(lambda m: 1 if m.tasks(state='ready') else 5, {
-        'text': (1, text), 'review': (0.3, constant(True)), 'attachments': (0.3, attachments), 'cites': (0.1, messages), **TASK_FIELDS}),
+        'text': (1, text), 'review': (0.3, constant(True)), 'attachments': (0.3, attachments), 'cites': (0.1, messages), **TASK_FIELDS,
+        **WORKTREE}),
     'update_task': Tool(lambda m: 1 * bool(m.tasks()), {
-        'task': (1, any_task), 'note': (0.5, text), 'text': (0.3, text), 'if_version': (0.2, constant(1, 2)), **TASK_FIELDS}),
+        'task': (1, any_task), 'note': (0.5, text), 'text': (0.3, text), 'if_version': (0.2, constant(1, 2)), **TASK_FIELDS,
+        'postpone': (0.25, constant('yes', 'no', '2099-01-01')), 'check': (0.12, items), 'uncheck': (0.06, items), 'hand_to': (0.1, member),
+        'attachments': (0.2, attachments), **WORKTREE}),
     'take_task': Tool(lambda m: 5 if m.tasks(state='ready') else 1, {
-        'task': (0.5, lambda m: m.task(state=m.pick('ready', 'ready', 'held'))), 'tags': (0.1, tags), 'minutes': (0.45, constant(*MINUTES))}),
+        'task': (0.5, lambda m: m.task(state=m.pick('ready', 'ready', 'held'))), 'tags': (0.1, tags), 'minutes': (0.45, constant(*MINUTES)),
+        **WORKTREE}),
     'finish_task': Tool(lambda m: 3 if m.own_tasks() else 0.3, {
         'task': (1, lambda m: m.task(state='held', worker=m.caller.agent)), 'outcome': (0.35, constant('done', 'failed', 'give_back')), 'result': (0.8, text),
-        'attachments': (0.3, attachments), 'cites': (0.1, messages)}),
+        'attachments': (0.3, attachments), 'cites': (0.1, messages), **WORKTREE}),
     'review_task': Tool(lambda m: 4 if m.tasks(state='review', by=m.caller.agent) else 0.5, {
         'task': (1, lambda m: m.task(state='review', by=m.caller.agent)), 'verdict': (1, constant('accept', 'redo', 'cancel')), 'text': (0.6, text)}),
 }

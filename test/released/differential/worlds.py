@@ -52,6 +52,8 @@ class WithAgents(Installation):
 
     def tool(self, step):
         arguments = self.names.resolve(step.arguments)
+        if 'worktree' in arguments:
+            arguments['worktree'] = str(self.directory(arguments['worktree']))
         if step.caller.via == 'mcp':
             return self.client(step.caller).call(step.name, **arguments)
         ran = self.attempt(*self.shell_words(step, arguments), place=step.caller.place)
