@@ -3,6 +3,7 @@
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
 #     make test SUBJECT=team    builds and runs only one subject's tests (layers.txt)
+#     make test-slow   the tutorials, browsers, packages and other slow tests that CI leaves out; also takes SUBJECT
 #     make coverage the tests under gcov: coverage by folder, and the refusals that no test reaches
 #     make interop  tests against outside programs that are slow to build (tools/outside)
 #     make nightly STAGE=asan MINUTES=60    a long stage, or all; the same command goes on where it stopped
@@ -39,7 +40,7 @@ INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/li
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format docs clean help
+.PHONY: all setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-slow coverage interop nightly soak year day bench screenshot check format docs clean help
 
 all: build
 
@@ -151,17 +152,23 @@ practice-market:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/market/practice.py
 
-# STAGES="quick checks heavy rust sanitized" is what CI runs, WITHIN the seconds that it has: docs/development/testing.md.
-# Only the command line sets SUBJECT and WITHIN, so that a variable of that name in the environment hides no test.
+# .ci/run passes STAGES, and STRICT=1 so that no case is skipped for lack of a tool: docs/development/testing.md.
+# Only the command line sets SUBJECT, so that a variable of that name in the environment hides no test.
 SUBJECT =
-WITHIN =
 test:
 	@tools/setup test
 	@# Installing npm takes minutes, so the build runs meanwhile; run-tests reports its failure.
 	@# A pipe lets Ctrl-C reach both. Configuring comes first, because it may use apt too.
 	@if command -v npm >/dev/null || [ -n '$(SUBJECT)' ]; then tools/npm try; else \
 		tools/build build build.ninja && tools/build build -j $(JOBS) >&2 | tools/npm try; fi
-	@tools/run-tests $(SUBJECT:%=--subject=%) $(WITHIN:%=--within=%) $(STAGES)
+	@tools/run-tests $(SUBJECT:%=--subject=%) $(if $(STRICT),--strict) $(STAGES)
+
+# It installs every tool that these tests need, so none of them is skipped.
+test-slow:
+	@tools/setup test frameworks npm format page lint types coverage sandbox go interop spin rust docs
+	@tools/npm install
+	@tools/outside install wasmtime zig python-wasm frameworks rust-wasm
+	@tools/run-tests $(SUBJECT:%=--subject=%) heavy rust
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
 coverage:

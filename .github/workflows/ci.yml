@@ -13,6 +13,21 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # The formatter and the linters are those of Debian 12. The tests need root for their namespaces and FUSE.
+  ci:
+    runs-on: ubuntu-24.04
+    container: {image: 'debian:12', options: --privileged --init}
+    timeout-minutes: 90
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
+
+  # What a user runs, on other systems.
   test:
     strategy:
       fail-fast: false

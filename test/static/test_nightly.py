@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""tools/nightly, `make nightly` and `make test WITHIN=` on a tiny project with real meson and git. Speaks TAP.
+"""tools/nightly, `make nightly` and `make test STRICT=1` on a tiny project with real meson and git. Speaks TAP.
 
 Its tests are one script, which notes each call, and fails, hangs or "takes time" as files in state/ say.
 The budget's clock is the size of a file, a byte for a minute, so nothing depends on this machine's speed.
@@ -22,7 +22,8 @@ name=$1
 shift
 echo "$name$(for variable; do printf ' %s' "$(printenv "$variable")"; done)" >>calls
 echo $$ >"$name.pid"
-[ ! -e "$name.forks" ] || { setsid sleep 600 >/dev/null 2>&1 & echo $! >server.pid; }
+[ ! -e "$name.ends_meson" ] || kill -KILL "$PPID"
+[ ! -e "$name.skips" ] || { echo "$name: skipped, a tool is missing"; exit 77; }
 [ ! -e "$name.takes" ] || truncate -s "+$(cat "$name.takes")" clock
 [ ! -e "$name.hangs" ] || exec sleep 600
 [ ! -e "$name.fails" ] || [ "$(cat "$name.fails")" != "$(grep -c "^$name" calls)" ] || { echo "$name broke"; exit 1; }
@@ -49,11 +50,9 @@ test('swarm_2', play, args: 'swarm_2', suite: 'alone')
 test('swarm_range', play, args: ['swarm', 'SIM_FROM', 'SIM_SEEDS'], suite: 'alone')
 test('live_soak', play, args: ['soak', 'SOAK_MINUTES'], suite: 'alone')
 test('live_ledger', play, args: ['writes', 'LEDGER_WRITES'], suite: 'alone')
-foreach name, suite : {'lint': 'checks', 'x': 'heavy', 'y': 'heavy', 'z': 'heavy'}
-  if get_option('ci')
-    test(name, play, args: name, suite: suite)
-  endif
-endforeach
+if get_option('ci')
+  test('lint', play, args: ['lint', 'SIM_SEEDS'], suite: 'checks')
+endif
 subdir('test/fuzz')
 ''',
     'meson_options.txt': ''.join(f"option('{name}', type: 'boolean', value: false)\n" for name in ('fuzz', 'ci', 'units')),
@@ -243,28 +242,29 @@ def unsanitized(p: Project) -> None:
     p.expect(p.nightly('tsan'), 0, ['a', 'b', 'c'], '3 passed, 0 failed')
 
 
-def within(p: Project) -> None:
-    """--within stops the stages after `quick` and `checks`, names what did not run, and counts the failures before that"""
-    def run() -> subprocess.Popen[str]:
-        p.set('clock')
-        return p.start(sys.executable, '-c', WITH_OUR_CLOCK, 'tools/run-tests', '--jobs=1', '--within=3600', 'quick', 'checks', 'heavy')
+def unfinished(p: Project) -> None:
+    """a test without a result fails, and is named"""
+    p.set('b.ends_meson')
+    p.expect(p.start('tools/run-tests', '--jobs=1'), 1, ['a', 'b'], ' failed', '--- b: ERROR\n    it did not finish', '--- c: ERROR')
 
+
+def strict(p: Project) -> None:
+    """with STRICT, a skipped test, a missing test and an empty stage fail, and a variable shrinks no test"""
+    def make(stage: str, *words: str) -> subprocess.Popen[str]:
+        return p.start('make', '--silent', 'test', f'STAGES={stage}', *words, SIM_SEEDS='1')
+
+    p.expect(make('checks', 'STRICT=1'), 2, [], 'Error 1', 'the stage has no tests')
     subprocess.run(['meson', 'configure', 'build', '-Dci=true'], cwd=p.root, env=ENV, check=True, capture_output=True)
-    required, rest = ['a', 'b', 'c', 'lint'], "NOT ALL TESTS RAN in the 3600 s; to run the rest: make test STAGES='heavy'"
-    p.expect(run(), 0, [*required, 'x', 'y', 'z'], '7 passed, 0 failed', 'heavy     ok')
-    p.set('y.takes', 60)
-    p.set('y.hangs')
-    p.set('y.forks')
-    p.expect(run(), 0, [*required, 'x', 'y'], '5 passed, 0 failed', '2 of 3 tests did not finish: y z\n', rest)
-    assert p.has_ended('y') and p.has_ended('server')
-    p.set('x.fails', 3)
-    p.expect(run(), 1, [*required, 'x', 'y'], '4 passed, 1 failed', 'x broke', rest)
-    p.set('a.takes', 60)
-    p.expect(run(), 0, required, '4 passed, 0 failed', rest)
-    p.expect(p.start('make', 'test', 'WITHIN=0'), 2, [], 'Error 2', 'seconds above 0')
+    p.expect(make('checks'), 0, ['lint 1'], '1 passed, 0 failed')
+    p.expect(make('checks', 'STRICT=1'), 0, ['lint 24'], '1 passed, 0 failed')
+    p.expect(make('year', 'STRICT=1'), 2, [], 'Error 1', '--- year_odd: ERROR\n    this build has no such test')
+    p.set('lint.skips')
+    p.expect(p.start('tools/run-tests', '--jobs=1', 'quick', 'checks'), 0, ['a', 'b', 'c', 'lint 24'], '3 passed, 0 failed')
+    p.expect(p.start('tools/run-tests', '--jobs=1', '--strict', 'quick', 'checks'), 1, ['a', 'b', 'c', 'lint 24'], '3 passed, 1 failed',
+             'it skipped a case that must run: lint: skipped, a tool is missing')
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-nightly-') as home:
     project = Project(Path(home))
-    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes, unsanitized, within], project,
-                       between=project.reset) else 0)
+    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes, unsanitized, unfinished, strict],
+                       project, between=project.reset) else 0)

@@ -5,7 +5,6 @@ import os
 import signal
 import subprocess
 import time
-from pathlib import Path
 from types import FrameType
 from typing import IO
 
@@ -72,11 +71,3 @@ def stop(process: subprocess.Popen[bytes]) -> None:
             os.killpg(process.pid, number)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(GRACE)
-
-
-def kill_marked(variable: str, value: str) -> None:
-    """Kills the processes that inherited this variable. A test that is stopped has no time to end its servers."""
-    for environ in Path('/proc').glob('[0-9]*/environ'):
-        with contextlib.suppress(OSError):
-            if f'{variable}={value}'.encode() in environ.read_bytes().split(b'\0'):
-                os.kill(int(environ.parent.name), signal.SIGKILL)

@@ -83,8 +83,23 @@ def name_of(test: Test) -> str:
     return str(test['name']).removeprefix('coalition:')
 
 
+def short_name_of(test: Test) -> str:
+    """Without the suites, which the log puts before it."""
+    return re.split('[ :]', str(test['name']))[-1]
+
+
+def skips_of(test: Test) -> list[str]:
+    """The line of each skipped case, or the one that says why the whole test is skipped."""
+    lines = [line.strip() for line in (test.get('stdout') or '').splitlines()]
+    cases = [line for line in lines if count_tap(line).skipped]
+    if cases or not count_test(test).skipped:
+        return cases
+    return [next((line for line in lines if re.search(r'#\s*skip|(^|: )skipped', line, re.I)), 'no reason given')]
+
+
 def show_failure(test: Test) -> None:
-    print(f'\n--- {name_of(test)}: {test["result"]} (status {test.get("returncode")})')
+    status = f' (status {test["returncode"]})' if 'returncode' in test else ''
+    print(f'\n--- {name_of(test)}: {test["result"]}{status}')
     for stream in ('stdout', 'stderr'):
         lines = (test.get(stream) or '').splitlines()
         if stream == 'stdout':
@@ -112,8 +127,7 @@ def summarise(tests: list[Test]) -> Counts:
         if c.failed:
             show_failure(test)
         elif c.skipped:
-            why = [x for x in (test.get('stdout') or '').splitlines() if re.search(r'#\s*skip|(^|: )skipped', x, re.I)]
-            say(f'skipped in {name_of(test)}: {why[0].strip() if why else "no reason given"}')
+            say(f'skipped in {name_of(test)}: {skips_of(test)[0]}')
     return total
 
 

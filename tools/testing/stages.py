@@ -20,6 +20,16 @@ SANITIZER_ENV = {
     'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:ignore_noninstrumented_modules=1:die_after_fork=0',
 }
 
+# The slow tests that CI runs, because they guard against lost data, forged results and escapes from the sandbox.
+CRITICAL = (
+    'model',
+    'store', 'store_crash', 'store_damage', 'store_snapshots', 'store_crash_encrypted', 'store_purge_encrypted',
+    'live_kills', 'live_disks', 'live_ledger',
+    'swarm_trust', 'liars_four', 'liars_three',
+    'live_wasm_sandbox',
+    'rust_lint',
+)
+
 
 @dataclass(frozen=True)
 class Stage:
@@ -61,6 +71,7 @@ class Stage:
 STAGES = {stage.name: stage for stage in (
     Stage('quick', sampled=True, builds_all=True),
     Stage('checks', sampled=True),
+    Stage('critical', tests=CRITICAL, sampled=True),
     Stage('heavy', sampled=True),
     Stage('sanitized', 'build-asan', suites=('unit', 'sim', 'fuzz'), sampled=True),
     Stage('coverage', 'build-coverage', without=('static', 'model'), sampled=True, builds_all=True),
@@ -87,7 +98,6 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-ALWAYS_FINISH = 'quick', 'checks'  # `tools/run-tests --within` stops any other stage
 NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'differential',
            'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
