@@ -38,7 +38,6 @@ BREAKS = {
         {'docs/subjects/s.md': index('../../lib/b/README.md', '../a.md')},
     'docs/subjects/x.md: is an index that cannot be reached':
         {'docs/subjects/x.md': index('y.md'), 'docs/subjects/y.md': index('x.md')},
-    'docs/paths/p.md: the path has 12001 words': {'docs/a.md': '# A\n' + 'word ' * (11999 - len(index('a').split()))},
 }
 
 

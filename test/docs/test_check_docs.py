@@ -2,16 +2,15 @@
 """tools/check-docs accepts a sound manual, and names each kind of break. Speaks TAP."""
 import sys
 
-from small_manual import BREAKS, index, run
+from small_manual import BREAKS, run
 from tap import play
 
 
 def sound():
-    """GitHub's anchors, code that resembles a link, and a path of exactly 12,000 words pass"""
-    for changes in {}, {'docs/a.md': '# A\n' + 'word ' * (11998 - len(index('a').split()))}:
+    """GitHub's anchors, code that resembles a link, and a page of any length pass"""
+    for changes in {}, {'docs/a.md': '# A\n' + 'word ' * 20000}:
         status, output = run('check-docs', changes)
         assert status == 0, output
-    assert 'p.md has 12000 words' in output, output
 
 
 def broken():

@@ -10,7 +10,6 @@ HOME = 'docs/README.md'
 PATHS = 'docs/paths/*'
 INDEXES = ('docs/README.md', 'docs/*/README.md', PATHS, 'docs/subjects/*')
 NOT_IN_MANUAL = 'test/conformance/*'
-MOST_WORDS_OF_A_PATH = 12_000
 
 
 class Contents:
@@ -45,10 +44,6 @@ class Contents:
             found += [page for page in self.indexes.get(name, {}) if page not in found]
         return found
 
-    def words_of_paths(self) -> dict[str, int]:
-        return {index: sum(self.tree.pages[name].words for name in (index, *listed))
-                for index, listed in self.indexes.items() if fnmatch(index, PATHS)}
-
     def faults(self) -> list[str]:
         if HOME not in self.pages:
             return [f'{HOME}: the home page is missing']
@@ -68,6 +63,3 @@ class Contents:
                 yield f'{name}: is in more than one index: {" and ".join(places)}; keep it in one first column'
             elif name in self.indexes and name not in reachable:
                 yield f'{name}: is an index that cannot be reached from {HOME}'
-        for index, words in self.words_of_paths().items():
-            if words > MOST_WORDS_OF_A_PATH:
-                yield f'{index}: the path has {words} words, and may have {MOST_WORDS_OF_A_PATH}'

@@ -29,7 +29,6 @@ class Page(NamedTuple):
     anchors: list[str]
     links: list[Link]
     sections: dict[int, str]  # the headings of the second level, by their line
-    words: int
 
 
 def markdown_files(root: Path) -> Iterator[str]:
@@ -71,7 +70,7 @@ def parse(text: str) -> Page:
              for found in LINK.finditer(prose)]
     return Page(title=next((plain(title) for _, level, title in headings if level == 1), ''),
                 anchors=anchors_of(title for _, _, title in headings), links=links,
-                sections={line: plain(title) for line, level, title in headings if level == 2}, words=len(text.split()))
+                sections={line: plain(title) for line, level, title in headings if level == 2})
 
 
 def is_external(address: str) -> bool:
