@@ -73,7 +73,7 @@ def _source(role, *surface):
 
 
 def seal(code, type, surfaces, commands=(), queries=(), *, about='A test.', revision=0, content='', defaults='',
-         sources=(), n_added=0, fuel=100_000_000, memory_mib=64, state_mib=256):
+         sources=(), gaps=False, n_added=0, fuel=100_000_000, memory_mib=64, state_mib=256):
     """Adds a manifest to text or bytes, without checking either.
 
     A surface is (name, layout[, since[, ordered]]), and a command or query (name[, input[, answer[, since]]]).
@@ -81,7 +81,7 @@ def seal(code, type, surfaces, commands=(), queries=(), *, about='A test.', revi
     """
     manifest = (_number(1) + _text(type) + _text(about) + _number(revision) + _text(content) + _text(defaults) +
                 _number(n_added) + _list(_surface, surfaces) + _list(_handler, commands) + _list(_handler, queries) +
-                _list(_source, sources) + b'\0' +
+                _list(_source, sources) + bytes([gaps]) +
                 _number(fuel) + _number(memory_mib) + _number(state_mib) + _text('wat') + _text('none') + b'\0')
     section = _text('coalition.manifest') + manifest
     return (assemble(code) if isinstance(code, str) else code) + b'\0' + _number(len(section)) + section

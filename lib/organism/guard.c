@@ -180,9 +180,6 @@ static void guard_set_fuel(struct organism_run *r, const struct mk_attempt *atte
         attempt->factor == 0 || (attempt->factor == GUARD_LAST_FACTOR && organism_offline_is_on());
 
     r->factor = completed ? GUARD_COMPLETED_FUEL : attempt->factor;
-    r->time_factor = completed ? GUARD_COMPLETED_FUEL : guard_factor_of(r, attempt);
-    if (r->machine->spent.index != attempt->id.index)
-        r->machine->spent = (struct organism_spent){attempt->id.index};
 }
 
 void organism_guard_start(const struct organism_call *c, const struct mk_id *deployment,

@@ -533,7 +533,6 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
     const uint8_t started = mk_read_u8(&in);
 
     m->started = started != 0;
-    m->spent = (struct organism_spent){0};
     m->halted = false; /* a member in doubt puts that off, and may rewind instead */
     m->time_ms = mk_read_varint(&in);
     organism_failures_load(&m->failures, &in);

@@ -18,12 +18,6 @@ struct organism_watch {
     void (*ended)(struct organism_watch *w, struct organism_run *r);
 };
 
-/** What the runs of one entry have used of a WebAssembly module's limits. */
-struct organism_spent {
-    uint64_t index, fuel, ns;
-    uint64_t ended_ns; /* CPU time after the last run, if making its changes counts too; or 0 */
-};
-
 struct organism_machine {
     struct mk_machine base;
     const struct organism *organism;
@@ -46,7 +40,6 @@ struct organism_machine {
     bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */
     struct mk_fault error; /* the last of them */
-    struct organism_spent spent;
 
     bool starting;                 /* `start` and a new committee's upgrades are running */
     uint16_t failed_revision;      /* whose upgrade was abandoned last; 0: none, or it is logged */

@@ -35,7 +35,6 @@ struct organism_run {
     uint64_t decoded_bytes;   /* of memory that checking its encoded values has taken */
     uint32_t n_set_timers;    /* how often a WebAssembly module has set one */
     uint32_t factor;          /* for a WebAssembly module's limits; 0 counts as 1 */
-    uint32_t time_factor;     /* likewise, for the time of its entry */
     bool expensive;           /* the module used over a hundredth of its fuel */
     struct mk_arena arena;
 };

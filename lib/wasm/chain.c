@@ -8,9 +8,6 @@
 #include <mosaik/text.h>
 
 #include <inttypes.h>
-#include <time.h>
-
-#define CHAIN_ENTRY_SHARES 10u /* all runs of one entry together get the fuel of so many */
 
 _Static_assert(WASM_CHAIN_MAX == CODE_MODULES_MAX, "a host can run all that a code map holds");
 
@@ -48,7 +45,7 @@ static struct mk_bytes chain_content(struct organism_run *r, const struct wasm_l
 }
 
 static void chain_conclude(struct organism_run *r, const struct wasm_call *c, enum wasm_end end,
-                           const char *out_of_fuel)
+                           uint64_t limit)
 {
     switch (end) {
     case WASM_RETURNED:
@@ -58,7 +55,9 @@ static void chain_conclude(struct organism_run *r, const struct wasm_call *c, en
         break;
     case WASM_STOPPED:
         if (c->host.stop == WASM_STOP_FUEL)
-            chain_halt(r, MK_RUN_TIME, out_of_fuel);
+            chain_halt(
+                r, MK_RUN_TIME,
+                mk_arena_printf(&r->arena, "it ran out of fuel (fuel = %" PRIu64 ")", limit));
         else if (c->host.stop == WASM_STOP_GUARD && mk_guard_expired() == MK_GUARD_FINISHED)
             chain_halt(r, MK_RUN_TIME, "it was interrupted"); /* else the guard says why */
         break;
@@ -89,68 +88,24 @@ static enum wasm_end chain_call(struct wasm_call *c, struct wasm_loaded *m)
     return end;
 }
 
-/* Returns the fuel that it has used beyond what it has earned. */
-static uint64_t chain_run(struct organism_run *r, struct wasm_loaded *m, uint64_t spent)
+/* Each run has its own fuel, so that its outcome does not depend on how inputs were batched. */
+static void chain_run(struct organism_run *r, struct wasm_loaded *m)
 {
     const uint32_t factor = (uint32_t)mk_max(r->factor, 1);
-    const uint64_t limit = m->shown.manifest.limits.fuel, own = limit * factor;
-    const uint64_t given = mk_min(own, mk_sub_sat(CHAIN_ENTRY_SHARES * own, spent));
+    const uint64_t limit = m->shown.manifest.limits.fuel;
     const struct wasm_loaded *runner = wasm_runner_of(&m->shown);
-    struct wasm_call c = {{r, .fuel = given, .factor = factor},
+    struct wasm_call c = {{r, .fuel = limit * factor, .factor = factor},
                           runner->code,
                           &runner->outline.effects,
                           &m->instance,
                           factor > 1};
-    const char *out_of_fuel = "the rules of one entry have used ten times the module's fuel";
-    enum wasm_end end;
-    uint64_t used;
+    uint64_t allowed;
 
     c.host.slots[WASM_SLOT_INPUT] = r->input;
     c.host.slots[WASM_SLOT_CONTENT] = chain_content(r, m);
-    end = chain_call(&c, m);
-    if (end == WASM_STOPPED && given == own)
-        out_of_fuel = mk_arena_printf(&r->arena, "it ran out of fuel (fuel = %" PRIu64 ")", limit);
-    chain_conclude(r, &c, end, out_of_fuel);
-    used = mk_sub_sat(given + c.host.earned * factor, c.host.fuel);
-    r->expensive |=
-        used > (limit + c.host.earned) / 100 || spent + used > CHAIN_ENTRY_SHARES * limit / 100;
-    return mk_sub_sat(used, c.host.earned);
-}
-
-static uint64_t chain_cpu_ns(void)
-{
-    struct timespec t = {0};
-
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t); /* tidy: ok, a local limit decides no result */
-    return (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
-}
-
-/* One entry can run a thousand timers, and fuel does not cover all that takes time, such as making
- * their changes. An upgrade's may take long, and must not count against the timers after it. */
-static void chain_run_among_others(struct organism_run *r, struct wasm_loaded *m)
-{
-    struct organism_spent *spent = &r->machine->spent;
-    const struct mk_attempt attempt = {.factor = (unsigned)mk_max(r->time_factor, 1)};
-    const uint64_t began_ns = chain_cpu_ns(), earned_ns = organism_run_earned_ns(r);
-    uint64_t ended_ns;
-
-    if (spent->ended_ns != 0)
-        spent->ns += mk_sub_sat(began_ns, spent->ended_ns);
-    spent->ended_ns = 0;
-    if (spent->ns / 1000000 > organism_guard_entry_ms(r, &attempt)) {
-        chain_halt(r, MK_RUN_TIME, "the rules of one entry have exceeded the time limit together");
-        return;
-    }
-    spent->fuel += chain_run(r, m, spent->fuel);
-    ended_ns = chain_cpu_ns();
-    spent->ns += mk_sub_sat(ended_ns - began_ns, organism_run_earned_ns(r) - earned_ns);
-    spent->ended_ns = r->kind != ORGANISM_UPGRADE ? ended_ns : 0;
-}
-
-static void chain_run_alone(struct organism_run *r, struct wasm_loaded *m)
-{
-    r->machine->spent.ended_ns = 0;
-    (void)chain_run(r, m, 0);
+    chain_conclude(r, &c, chain_call(&c, m), limit);
+    allowed = limit + c.host.earned;
+    r->expensive |= mk_sub_sat(allowed * factor, c.host.fuel) > allowed / 100;
 }
 
 /* Otherwise a replay would keep the memory of every module of the chain. */
@@ -189,10 +144,8 @@ int wasm_rule(struct coa_context *c, const void *input)
     if (!wasm_is_prepared(&m->shown) &&
         (wasm_has_failed(&m->shown, &why) || wasm_prepare(&m->shown, &why) != 0))
         chain_halt(r, MK_RUN_HALT, why.text);
-    else if (r->kind == ORGANISM_COMMAND || r->kind == ORGANISM_QUERY)
-        chain_run_alone(r, m);
     else
-        chain_run_among_others(r, m);
+        chain_run(r, m);
     return 0;
 }
 

@@ -26,7 +26,7 @@ CRITICAL = (
     'store', 'store_crash', 'store_damage', 'store_snapshots', 'store_crash_encrypted', 'store_purge_encrypted',
     'live_kills', 'live_disks', 'live_ledger',
     'swarm_trust', 'liars_four', 'liars_three',
-    'live_wasm_sandbox',
+    'live_wasm_sandbox', 'live_wasm_bursts',
     'rust_lint',
 )
 

@@ -34,7 +34,7 @@ enum { PAYMENTS, NEWEST };
         }                                                                        \
     }
 static const struct mk_surface_spec usual[] = SURFACES(0, 0), brief[] = SURFACES(1500, 0),
-                                    roomy[] = SURFACES(0, 128u << 20);
+                                    roomy[] = SURFACES(131072, 128u << 20);
 static const struct mk_surface_spec books_surfaces[] = {
     {MK_SURFACE_MAP, "seen", &mk_u32_type, &seen_type}};
 

@@ -7,3 +7,7 @@ foreach name : ['files', 'guests', 'limits', 'reuse']
 endforeach
 test('live_wasm_sandbox', python, args: [apart, files('live_sandbox.py'), coalition_exe], depends: mosaik_ffi,
      env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+foreach name, long : {'live_wasm_bursts': '0', 'live_wasm_bursts_full': '1'}
+  test(name, python, args: [apart, files('live_bursts.py'), payments_exe], env: [organisms_path, 'TEST_LONG=' + long],
+       protocol: 'tap', suite: ['live', 'services', long == '1' ? 'nightly' : 'heavy'], timeout: 1800)
+endforeach

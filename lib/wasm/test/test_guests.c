@@ -4,6 +4,7 @@
 
 #include "organism/code.h"
 #include "organism/guard.h"
+#include "organism/testing.h"
 
 #include <coalition/file.h>
 #include <mosaik/text.h>
@@ -361,15 +362,15 @@ static void a_scan_earns_fuel_except_in_a_query(void **state)
     bed_close(t);
 }
 
-static void the_timers_of_one_entry_share_a_limit(void **state)
+static void each_timer_of_an_entry_has_its_own_fuel(void **state)
 {
     struct coa_test *t = bed_open(NULL, ARM_TIMERS(REPEAT(500000, "")));
 
     (void)state;
     assert_int_equal(bed_run(t, BED_TRY), 0);
-    assert_int_not_equal(coa_test_advance(t, 1000, &bed_fault), 0);
-    BED_SAYS("the rules of one entry have used ten times");
-    assert_int_equal(bed_run(t, BED_PUT), 1);
+    assert_int_equal(t->machine->timers.by_name.n, 100);
+    assert_int_equal(coa_test_advance(t, 1000, &bed_fault), 0);
+    assert_int_equal(t->machine->timers.by_name.n, 0);
     bed_close(t);
 }
 
@@ -459,7 +460,7 @@ int main(void)
         cmocka_unit_test(a_digest_cannot_be_blown_up),
         cmocka_unit_test(nan_is_canonical),
         cmocka_unit_test(a_scan_earns_fuel_except_in_a_query),
-        cmocka_unit_test(the_timers_of_one_entry_share_a_limit),
+        cmocka_unit_test(each_timer_of_an_entry_has_its_own_fuel),
         cmocka_unit_test(start_has_limits_too),
         cmocka_unit_test(a_guest_cannot_ask_its_host_for_another_module),
         cmocka_unit_test(the_guard_ends_a_guest_without_a_restart),

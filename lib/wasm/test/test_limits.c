@@ -11,7 +11,6 @@
 #include <internal/anchor.h>
 #include <mosaik/text.h>
 
-#include <time.h>
 #include <unistd.h>
 
 #define EMPTY_MODULE "(module (memory 1) (func (export \"rule\") (param i32 i32)))"
@@ -214,42 +213,6 @@ static void one_run_cannot_set_timers_without_end(void **state)
     (void)state;
     assert_int_equal(bed_run(t, BED_TRY), MK_EREFUSED);
     BED_SAYS("size: a rule may set timers 200000 times");
-    bed_close(t);
-}
-
-static struct coa_test *limits_open_timers(const char *rule)
-{
-    struct coa_test *t = limits_open(
-        "", mk_arena_printf(&arena, "(if (local.get $kind) (then %s) (else %s))", rule,
-                            limits_repeat(20, "(i32.store8 #8 (local.get $i))"
-                                              "(call $set_timer #8 #1 (i64.const 1))")));
-
-    assert_int_equal(bed_run(t, BED_TRY), 0);
-    return t;
-}
-
-static void the_time_of_an_entry_includes_making_its_changes(void **state)
-{
-    struct coa_test *t = limits_open_timers(limits_repeat(
-        2000,
-        "(call $set_timer #8 #2 (i64.sub (i64.const -2) (i64.extend_i32_u (local.get $i))))"));
-    const clock_t before = clock();
-
-    (void)state;
-    assert_int_equal(coa_test_advance(t, 1000, &bed_fault), 0);
-    assert_true(t->machine->spent.ns >
-                (uint64_t)(clock() - before) * (1000000000 / CLOCKS_PER_SEC) * 2 / 3);
-    bed_close(t);
-}
-
-static void the_timers_of_one_entry_share_the_time(void **state)
-{
-    struct coa_test *t = limits_open_timers(limits_repeat(2000000, ""));
-
-    (void)state;
-    organism_guard_set_limits(&(struct coa_rule_limits){.time_ms = 1});
-    assert_int_not_equal(coa_test_advance(t, 1000, &bed_fault), 0);
-    BED_SAYS("the rules of one entry have exceeded the time limit together");
     bed_close(t);
 }
 
@@ -483,8 +446,6 @@ int main(void)
         cmocka_unit_test(a_guest_verifies_signatures),
         cmocka_unit_test(a_guest_verifies_a_proof),
         cmocka_unit_test(one_run_cannot_set_timers_without_end),
-        cmocka_unit_test(the_time_of_an_entry_includes_making_its_changes),
-        cmocka_unit_test(the_timers_of_one_entry_share_the_time),
         cmocka_unit_test(a_small_host_does_not_supply_a_large_memory),
         cmocka_unit_test(a_second_attempt_has_a_larger_stack),
         cmocka_unit_test(attempts_get_at_most_ten_times_the_time),
