@@ -12,7 +12,7 @@ static bool prompt_is_blank(int c)
 
 /* It reads to the end of the line however long that is, so that no rest answers a later question.
  */
-static bool prompt_read_yes(FILE *answers)
+static bool prompt_read_yes(FILE *answers, bool by_default)
 {
     char word[sizeof "yes"] = {0};
     bool ended = false, other = false;
@@ -27,13 +27,24 @@ static bool prompt_read_yes(FILE *answers)
             word[n++] = (char)c;
     }
     return !other && !ferror(answers) &&
-           (strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0);
+           ((by_default && n == 0 && !feof(answers)) || strcasecmp(word, "y") == 0 ||
+            strcasecmp(word, "yes") == 0);
+}
+
+static bool prompt_ask(FILE *answers, const char *question, bool by_default)
+{
+    (void)fflush(stdout); /* what the question is about comes first */
+    (void)fprintf(stderr, "%s %s ", question, by_default ? "[Y/n]" : "[y/N]");
+    (void)fflush(stderr);
+    return prompt_read_yes(answers, by_default);
 }
 
 bool coa_prompt_ask(FILE *answers, const char *question)
 {
-    (void)fflush(stdout); /* what the question is about comes first */
-    (void)fprintf(stderr, "%s [y/N] ", question);
-    (void)fflush(stderr);
-    return prompt_read_yes(answers);
+    return prompt_ask(answers, question, /* by_default= */ false);
+}
+
+bool coa_prompt_offer(FILE *answers, const char *question)
+{
+    return prompt_ask(answers, question, /* by_default= */ true);
 }
