@@ -20,7 +20,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: Too few members have a right clock or seal the log. `coalition status FILE` names the cause.
+          summary: Writes are refused, or wait too long for certificates. `coalition status FILE` names the cause.
       - alert: ClockWrong
         expr: abs(coalition_component_clock_seconds - timestamp(coalition_component_clock_seconds)) > 120
         for: 1m

@@ -144,8 +144,7 @@ static const char *carry_old_lacks(const json_t *old, const struct mk_reference 
     if (!carry_is_roster(old, &new->roster.peers))
         return "the new `committee` must be the present members, as `coalition committee` lists "
                "them; change hosts before or after this rotation";
-    if (strcmp(web_get_text(json_object_get(old, "trust"), "rule"), mk_trust_name(&new->trust)) !=
-        0)
+    if (strcmp(rotation_rule_of(old), mk_trust_name(&new->trust)) != 0)
         return "the new file must have the committee's present `trust` and `quorum`";
     if (carry_lists(json_object_get(old, "carried_from"), MK_HEX(&new->deployment)))
         return "the new file must differ from all earlier ones, which are retired for good; list "

@@ -5,6 +5,7 @@
 #ifndef ROTATION_INTERNAL_H
 #define ROTATION_INTERNAL_H
 
+#include "web/json.h"
 #include "rotation/placeholder.h"
 #include "rotation/proposal.h"
 #include "disk.h"
@@ -237,6 +238,8 @@ void rotation_proposed_close(struct rotation_proposed *p);
 /* --- objections.c ----------------------------------------------------------------------------- */
 
 struct rotation_roster;
+/** The name of the trust that is in force, by a member's status; lent from it. */
+const char *rotation_rule_of(const json_t *component);
 /** Have both the same first roster and trust? */
 bool rotation_same_committee(const struct mk_reference *a, const struct mk_reference *b);
 /** MK_EREFUSED if this owner must not agree. present has one item for each move that ends. */

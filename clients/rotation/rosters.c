@@ -65,6 +65,13 @@ static struct coa_contact rosters_contact(const struct mk_survey *s, size_t comm
     return c;
 }
 
+const char *rotation_rule_of(const json_t *component)
+{
+    const json_t *trust = json_object_get(component, "trust");
+
+    return web_has(trust, "raised") ? "two-thirds" : web_get_text(trust, "rule");
+}
+
 struct rosters_tally {
     size_t running, retired, trusts[MK_TRUST_TWO_THIRDS + 1];
     struct mk_peer operators[MK_ROSTER_MAX];
@@ -75,7 +82,7 @@ static void rosters_hear(struct rosters_tally *t, const struct mk_status_answer 
 {
     json_t *node = web_parse(mk_buf_bytes(&a->json), NULL);
     const json_t *c = json_array_get(json_object_get(node, "components"), index);
-    const char *rule = web_get_text(json_object_get(c, "trust"), "rule");
+    const char *rule = rotation_rule_of(c);
 
     t->running++;
     if (mk_peer_unhex(&t->operators[t->n_operators], mk_str_of(web_get_text(c, "operator"))) == 0)

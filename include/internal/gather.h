@@ -43,5 +43,14 @@ bool mk_seating_roster(struct mk_node *n, const struct mk_roster **ret,
  * a quorum agree to r, and the new host is linked. Also MK_EEXISTS: it is done; MK_ERETIRED. */
 int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
                       const struct mk_proposal_record *r, struct mk_fault *reterr);
+/** mk_gather_roster() for the present peers with a quorum of two thirds. It signs only while the
+ * change is possible, and this member and a quorum agree to r. r is NULL where the caller has its
+ * owner's consent. Also MK_EEXISTS: two thirds sign already; MK_ERETIRED. */
+int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
+                    const struct mk_proposal_record *r, struct mk_fault *reterr);
+/** Can that committee certify a write? Also 0 if the node is not its member, or it is retired.
+ * MK_ETIMEDOUT: it is stalled, with the cause and the next command; MK_ENOMAJORITY: not yet. */
+int mk_seating_check_service(struct mk_node *n, const struct mk_id *deployment,
+                             struct mk_fault *reterr);
 
 #endif

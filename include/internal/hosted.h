@@ -12,6 +12,7 @@ struct mk_hosted {
     struct mk_trust trust;
     bool leads;
     bool replaying; /* after a restart, the state is not yet as new as it was */
+    bool raised;    /* a roster change has raised the quorum of `trust`; files do not state that */
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);

@@ -31,7 +31,7 @@ struct mk_health {
     bool edited;             /* the reference's first roster differs from the members' */
     bool retired;            /* a retirement is in effect */
     char why[1024];          /* what is wrong; empty: the committee is healthy */
-    bool writes_blocked;     /* a member reports that writes cannot succeed; `why` has the cause */
+    bool writes_blocked;     /* writes fail, or wait too long for certificates; see `why` */
 };
 
 /** Judges the last answers of a committee, which was added to the survey as r. With any_deployment

@@ -31,7 +31,8 @@ subdir('build')
 coalition_src += files('code/code_allowed.c', 'code/code_files.c', 'code/code_service.c', 'code/code_view.c')
 subdir('determinism')
 coalition_src += files('node/host_agree.c', 'node/host_change.c', 'node/host_owner.c', 'node/host_remove.c',
-  'node/host_join.c', 'node/join_survey.c', 'node/node_proposals.c', 'node/proposal_kinds.c')
+  'node/host_join.c', 'node/join_survey.c', 'node/node_proposals.c', 'node/proposal_kinds.c',
+  'node/host_quorum.c', 'node/quorum_kind.c')
 coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/fork_code.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',
   'fork/source.c', 'fork/stage.c', 'fork/state.c', 'fork/survey.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',

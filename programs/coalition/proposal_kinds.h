@@ -24,7 +24,21 @@ struct proposal_site {
     struct mk_proposals *proposals; /* likewise */
     struct proposal_files *files;
     struct upgrade_members *upgrades; /* NULL in `host agree` */
+    json_t *status;                   /* the node's, in `host agree`; otherwise NULL */
 };
+/** That committee in s->status, unless it is retired; lent, or NULL. */
+const json_t *proposal_site_component(const struct proposal_site *s,
+                                      const struct mk_id *deployment);
+/** The name of a committee. NULL: the node does not run it, or a rotation has retired it. */
+const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment);
+/** Appends the names of h's committees. */
+void proposal_site_put_committees(const struct proposal_site *s, struct mk_buf *out,
+                                  const struct mk_proposal_header *h);
+/** Ends a proposal whose roster changes are all made, once each committee can certify a write.
+ * Until then its note begins with PROPOSAL_UNCERTIFIED, or PROPOSAL_STALLED and the remedy. */
+void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v);
+#define PROPOSAL_UNCERTIFIED "the change is made, but "
+#define PROPOSAL_STALLED PROPOSAL_UNCERTIFIED "writes are blocked in "
 /** What the node's files said at most a few seconds ago; lent until the loop runs. */
 const struct present *proposal_site_present(const struct proposal_site *s);
 /** MK_ESTALE if h names an epoch that the node has not reached. Consent to such a proposal could

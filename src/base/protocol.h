@@ -23,7 +23,9 @@
  *      credit grows, and snapshots have a conversation of their own; Handover
  *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
  *   6  results are compared before they are signed; unlisted members; reserved seats;
- *      Ballot: a quorum skips an input whose rule does not finish; erased commits */
+ *      Ballot: a quorum skips an input whose rule does not finish; erased commits
+ *   7  a Propose raises the quorum. A group enters this level only for such a change, so all others
+ *      can still admit a member of release 0.5.0, or go back to it */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -31,7 +33,7 @@
 #include <stdint.h>
 
 #define MK_PROTOCOL_OLDEST 1u
-#define MK_PROTOCOL_NEWEST 6u
+#define MK_PROTOCOL_NEWEST 7u
 #define MK_PROTOCOL_CHECK 2u
 #define MK_PROTOCOL_SESSIONS 2u
 #define MK_PROTOCOL_TRANSACTIONS 3u
@@ -48,12 +50,19 @@
 #define MK_PROTOCOL_SKIPS 6u
 #define MK_PROTOCOL_ROOM 6u
 #define MK_PROTOCOL_ERASURE 6u
+#define MK_PROTOCOL_RAISE 7u
 
 struct mk_protocols {
     uint16_t oldest, newest;
 };
 /** Of this build. In a file of its own, so that a test links a program of another age. */
 extern const struct mk_protocols mk_protocols;
+
+/** The highest level that a group of such members enters by itself. */
+static inline uint16_t mk_protocols_automatic(struct mk_protocols p)
+{
+    return p.newest == MK_PROTOCOL_RAISE ? MK_PROTOCOL_RAISE - 1 : p.newest;
+}
 
 static inline bool mk_protocols_meet(struct mk_protocols a, struct mk_protocols b)
 {

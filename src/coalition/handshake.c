@@ -9,6 +9,7 @@
 #include "coalition/handshake.h"
 #include "coalition/neutral.h"
 
+#include <internal/tolerance.h>
 #include <coalition/service.h>
 #include <internal/code_key.h>
 #include <mosaik/pins.h>
@@ -184,15 +185,15 @@ static void handshake_describe_operator(struct part *p)
 /* The numbers are those of a roster as large as the first. */
 static json_t *handshake_trust(const struct coa_notes *n)
 {
-    const struct mk_roster r = {.epoch = n->trust.since, .peers.n = n->committee.n};
+    const struct mk_tolerance t = mk_tolerance_of(n->trust.rule, n->committee.n);
     json_t *o = json_pack("{s:s, s:I}", "rule", mk_trust_name(&n->trust), "since",
                           (json_int_t)n->trust.since);
 
-    if (r.peers.n >= (n->trust.rule == MK_TRUST_ALL ? 1 : MK_TRUST_MEMBERS_MIN)) {
-        mk_json_u64(o, "members", r.peers.n);
-        mk_json_u64(o, "quorum", mk_trust_quorum(&n->trust, &r));
-        mk_json_u64(o, "to_forge", mk_trust_to_forge(&n->trust, &r));
-        mk_json_u64(o, "to_fork", mk_trust_to_fork(&n->trust, &r));
+    if (t.members >= (t.rule == MK_TRUST_ALL ? 1 : MK_TRUST_MEMBERS_MIN)) {
+        mk_json_u64(o, "members", t.members);
+        mk_json_u64(o, "quorum", t.quorum);
+        mk_json_u64(o, "to_forge", t.to_forge);
+        mk_json_u64(o, "to_fork", t.to_fork);
     }
     return o;
 }

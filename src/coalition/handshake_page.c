@@ -6,6 +6,7 @@
  * scrolls sideways; in print the text is small and in two columns, for one sheet. */
 #include "coalition/handshake.h"
 
+#include <internal/tolerance.h>
 #include <mosaik/display.h>
 #include <stdio.h>
 #include <string.h>
@@ -189,14 +190,20 @@ static bool page_is_short(const json_t *v)
            (json_is_string(v) && json_string_length(v) <= 40);
 }
 
-/* The rule and its two numbers fit a line; the JSON has the rest. */
 static void page_put_trust(struct mk_buf *out, const json_t *trust)
 {
-    page_put_string(out, json_object_get(trust, "rule"));
-    if (json_object_get(trust, "to_forge") != NULL)
-        mk_buf_printf(out, " (members to forge: %lld, to fork: %lld)",
-                      (long long)json_integer_value(json_object_get(trust, "to_forge")),
-                      (long long)json_integer_value(json_object_get(trust, "to_fork")));
+    const json_t *rule = json_object_get(trust, "rule");
+    const json_int_t members = json_integer_value(json_object_get(trust, "members"));
+
+    page_put_string(out, rule);
+    for (unsigned k = MK_TRUST_ALL; members > 0 && k <= MK_TRUST_TWO_THIRDS; k++) {
+        const struct mk_tolerance t = mk_tolerance_of(k, (size_t)members);
+
+        if (strcmp(json_string_value(rule), mk_trust_name(&(struct mk_trust){(uint8_t)k, 1})) != 0)
+            continue;
+        mk_buf_put_str(out, ". With the first roster: ");
+        mk_tolerance_describe(out, MK_TOLERANCE_SENTENCES, &t, NULL);
+    }
 }
 
 static void page_put_row(struct mk_buf *out, const char *key, const json_t *v)

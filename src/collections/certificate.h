@@ -39,6 +39,12 @@ int mk_trust_count_change(struct mk_trust *io, const struct mk_roster_change *ch
 struct mk_head mk_trust_head(const struct mk_roster *old, enum mk_trust_rule rule);
 /** The trust that a change takes; the default for any other change. */
 struct mk_trust mk_change_trust(const struct mk_roster_change *change);
+/** The same for a change that raises the quorum to two thirds (spec/trust.md, "Raising the
+ * quorum"). Only members act on it. */
+struct mk_head mk_raise_head(const struct mk_roster *old);
+bool mk_change_raises(const struct mk_roster_change *change);
+/** The trust that files state: t, without the raise of that epoch. 0: there was none. */
+struct mk_trust mk_trust_stated(const struct mk_trust *t, uint64_t raised);
 
 /* --- proof of conflict -------------------------------------------------------------- */
 

@@ -90,6 +90,36 @@ struct mk_trust mk_change_trust(const struct mk_roster_change *change)
     return (struct mk_trust){0};
 }
 
+/* --- the change that raises the quorum ----------------------------------------------------- */
+
+/* It is not the trust's surface, since readers would apply that rule to earlier epochs too. */
+static struct mk_id trust_raise_surface(void)
+{
+    return mk_hash(MK_BYTES("mosaik.quorum.v1", sizeof "mosaik.quorum.v1" - 1));
+}
+
+struct mk_head mk_raise_head(const struct mk_roster *old)
+{
+    return (struct mk_head){old->deployment, old->epoch, trust_raise_surface(),
+                            .index = MK_TRUST_TWO_THIRDS};
+}
+
+bool mk_change_raises(const struct mk_roster_change *change)
+{
+    const struct mk_id surface = trust_raise_surface();
+
+    for (size_t i = 0; i < change->heads.n; i++) {
+        if (mk_id_eq(&change->heads.v[i].surface, &surface))
+            return true;
+    }
+    return false;
+}
+
+struct mk_trust mk_trust_stated(const struct mk_trust *t, uint64_t raised)
+{
+    return raised != 0 ? (struct mk_trust){MK_TRUST_MAJORITY, t->since} : *t;
+}
+
 /* --- quorums ------------------------------------------------------------------------------- */
 
 int mk_trust_check_count(const struct mk_trust *t, const struct mk_roster *r, size_t signatures,

@@ -210,6 +210,10 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to);
 /** The newest roster applied here; lent until the loop is entered again. */
 /** The trust that the log has come to, else the stored one, else the file's. */
 const struct mk_trust *mk_group_trust(const struct mk_group *g);
+/** The epoch from which a roster change has raised that trust's quorum; 0 if none has. */
+uint64_t mk_group_raised(const struct mk_group *g);
+/** Do the members' releases allow that now? MK_EREFUSED, with what to do. */
+int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr);
 const struct mk_acl_composition *mk_group_acl(const struct mk_group *g); /* lent */
 struct mk_sighting;
 /** mk_host_sealed() of mosaik/distrust.h. */

@@ -336,6 +336,9 @@ void mk_overdue_close(struct mk_group *g);
 void mk_overdue_forget(struct mk_group *g);
 /** Entries were applied in this turn. */
 void mk_overdue_applied(struct mk_group *g);
+/** For how long somebody has waited here for the certificate of a commit, which is *ret_commit. It
+ * counts as waiting itself. 0: every commit of the surface has one. */
+uint64_t mk_overdue_awaited_ms(struct mk_group *g, uint64_t *ret_commit, unsigned surface);
 
 /** What is known of one surface's heads. */
 struct mk_surface_heads {

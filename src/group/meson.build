@@ -1,6 +1,6 @@
 mosaik_src += files('byzantine/intake.c', 'byzantine/seals.c', 'byzantine/sightings.c')
 mosaik_src += files('certificates/conflicts.c', 'certificates/heads.c', 'certificates/marks.c',
-  'certificates/overdue.c', 'certificates/recorded.c', 'certificates/results.c', 'certificates/testimony.c',
+  'certificates/overdue.c', 'certificates/recorded.c', 'certificates/results.c', 'certificates/stall.c', 'certificates/testimony.c',
   'certificates/withheld.c')
 mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fetch.c', 'files/index.c',
   'files/offline.c', 'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c',

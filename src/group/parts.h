@@ -515,7 +515,9 @@ struct mk_sightings_part {
 
 /** The trust that is stored, or else the file's. */
 struct mk_trusted_part {
-    struct mk_trust known;
+    struct mk_trust known; /* as files state it */
+    uint64_t raised;       /* the epoch from which two thirds seal; 0: no such change is known */
+    struct mk_trust after; /* the trust from that epoch on */
 };
 
 /** The state at the last Check, until it is sealed and written. */
@@ -530,6 +532,8 @@ struct mk_snap_check_part {
 /** Commits that wait for a certificate. */
 struct mk_overdue_part {
     struct mk_waiting *surfaces;
+    uint64_t unmarked_ns; /* when the first entry after the last mark was applied; 0: none was */
+    uint64_t mark_epoch, mark_index; /* the first mark that a leader set in the newest epoch */
 };
 
 /** The others run code that this member lacks (code_in_force.h). */

@@ -1,8 +1,9 @@
 /* page.h - the operators' page: static files (page/), and the JSON that they fetch with a token.
  *
  * The JSON holds counts, and names and ids of components. It holds no peer id, address or payload,
- * and none of the explanations of `status`, because those quote peers. The exception is
- * mk_page_coalition(), which has the hosts, and the proposals' summaries. */
+ * and none of the explanations of `status`, because those quote peers. The exceptions are
+ * the cause of a stall, and mk_page_coalition(), which has the hosts and the proposals' summaries.
+ */
 #ifndef NODE_PAGE_H
 #define NODE_PAGE_H
 

@@ -10,8 +10,9 @@
 
 /** What a network handle says of itself. Given. */
 json_t *mk_network_json(struct mk_network *n);
-/** The rule and its epoch, and how many members of r sign, forge and fork. Given. */
-json_t *mk_trust_json(const struct mk_trust *t, const struct mk_roster *r);
+/** The rule as files state it, its epoch, and what r tolerates. t is in force, after a raise of the
+ * quorum in that epoch, or 0. Given. */
+json_t *mk_trust_json(const struct mk_trust *t, uint64_t raised, const struct mk_roster *r);
 struct mk_node;
 /** Serves MK_STATUS_OF (forward.c), and ends that. */
 int mk_status_forward_serve(struct mk_node *n);

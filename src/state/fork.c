@@ -80,6 +80,7 @@ int mk_state_fork(struct mk_state *s, const struct mk_fork_options *o, struct mk
     s->stable_id = o->stable_id;
     s->index = mk_max(s->index, 2); /* a log starts with its configuration and its Founding */
     s->trust = (struct mk_trust){0};
+    s->raised = 0;
     s->log = MK_ZERO_ID;
     s->n_handovers = 0;
     mk_buf_clear(&s->corrections);

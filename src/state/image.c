@@ -6,6 +6,7 @@
  * machine could write must be read again, and memory is only taken for bytes that have come. */
 #include "state/image.h"
 #include "base/protocol.h"
+#include "collections/certificate.h"
 #include "collections/versions.h"
 #include "state/readings.h"
 #include "state/revision.h"
@@ -85,7 +86,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (mk_tally_is_empty(&s->tally) ? 0 : IMAGE_TALLY));
     mk_revisions_snapshot(s, out);
     if (sealed) {
-        mk_buf_put_u8(out, s->trust.rule);
+        mk_buf_put_u8(out, mk_trust_stated(&s->trust, s->raised).rule);
         mk_buf_put_u64le(out, s->trust.since);
         mk_buf_put(out, s->log.b, sizeof s->log.b);
     }
@@ -569,6 +570,7 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
     if (!sealed && mk_trust_tolerates_liars(&s->trust, s->first.epoch))
         return MK_EMALFORMED;
     s->trust = (struct mk_trust){0};
+    s->raised = 0;
     s->log = MK_ZERO_ID;
     if (sealed)
         image_get_trust(in, &s->trust, &s->log);

@@ -179,10 +179,21 @@ static bool roster_is_authorised(const struct mk_state *s, const struct mk_propo
     return authorised;
 }
 
+uint64_t mk_state_raised(const struct mk_state *s)
+{
+    return s->raised;
+}
+
+bool mk_state_would_raise(const struct mk_state *s, enum mk_trust_rule takes)
+{
+    return takes == MK_TRUST_TWO_THIRDS && s->trust.rule == MK_TRUST_MAJORITY &&
+           mk_state_tolerates_liars(s);
+}
+
 static int roster_check_trust(const struct mk_state *s, const struct mk_roster *next,
                               enum mk_trust_rule takes, struct mk_fault *reterr)
 {
-    if (takes != MK_TRUST_ALL && mk_state_tolerates_liars(s))
+    if (takes != MK_TRUST_ALL && mk_state_tolerates_liars(s) && !mk_state_would_raise(s, takes))
         return mk_fault(reterr, MK_EREFUSED,
                         "roster: the committee has its trust since epoch %llu, and that is final",
                         (unsigned long long)s->trust.since);
@@ -280,9 +291,8 @@ static void roster_ending_heads(struct mk_state *s, struct mk_heads *ret)
 }
 
 /* The draft says so among its heads, which stay sorted. */
-static void roster_take_trust(struct mk_state *s, enum mk_trust_rule rule)
+static void roster_add_head(struct mk_state *s, struct mk_head head)
 {
-    const struct mk_head head = mk_trust_head(&s->before, rule);
     struct mk_heads *heads = &s->draft.heads;
     struct mk_head *v = mk_arena_take(&s->rosters, (heads->n + 1) * sizeof *v);
     size_t at = 0;
@@ -295,7 +305,26 @@ static void roster_take_trust(struct mk_state *s, enum mk_trust_rule rule)
     }
     v[at] = head;
     *heads = (struct mk_heads){v, heads->n + 1};
-    s->trust = (struct mk_trust){(uint8_t)rule, s->roster.epoch};
+}
+
+static void roster_note_raise(struct mk_state *s, const struct mk_roster_change *c)
+{
+    if (!mk_change_raises(c))
+        return;
+    s->trust.rule = MK_TRUST_TWO_THIRDS;
+    s->raised = c->roster.epoch;
+}
+
+static void roster_take_trust(struct mk_state *s, enum mk_trust_rule rule)
+{
+    if (mk_state_would_raise(s, rule)) {
+        MK_ASSERT(s->level >= MK_PROTOCOL_RAISE && s->raised == 0);
+        roster_add_head(s, mk_raise_head(&s->before));
+        roster_note_raise(s, &s->draft);
+    } else {
+        roster_add_head(s, mk_trust_head(&s->before, rule));
+        s->trust = (struct mk_trust){(uint8_t)rule, s->roster.epoch};
+    }
 }
 
 /* A member that stays keeps its seat and its clock. */
@@ -338,7 +367,9 @@ void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk
 {
     enum mk_trust_rule takes = MK_TRUST_ALL;
 
-    if (!mk_state_is_settled_for(s, s->index) || roster_check_proposal(s, p, &takes, NULL) != 0) {
+    /* The leader raises the level once it has accepted a raise, so only this check needs it. */
+    if (!mk_state_is_settled_for(s, s->index) || roster_check_proposal(s, p, &takes, NULL) != 0 ||
+        (mk_state_would_raise(s, takes) && s->level < MK_PROTOCOL_RAISE)) {
         ret->refused = true;
         return;
     }
@@ -498,6 +529,7 @@ static int roster_restore_changes(struct mk_state *s, struct mk_reader *in)
             return MK_EMALFORMED;
         roster_keep_change(s, &c);
         s->roster = c.roster;
+        roster_note_raise(s, &c);
     }
     return 0;
 }
@@ -518,6 +550,7 @@ int mk_rosters_restore(struct mk_state *s, struct mk_reader *in)
         s->before = s->roster;
         s->roster = s->draft.roster;
         s->changing = true;
+        roster_note_raise(s, &s->draft);
     }
     if (mk_read_u64le(in) != s->roster.peers.n)
         return MK_EMALFORMED;

@@ -107,6 +107,10 @@ uint64_t mk_state_waits_for(const struct mk_state *s); /* machine time; UINT64_M
 const struct mk_roster *mk_state_roster(const struct mk_state *s);
 /** The trust that the log has come to, and whether a minority may lie in the present epoch. */
 const struct mk_trust *mk_state_trust(const struct mk_state *s);
+/** The epoch from which a roster change has raised the quorum; 0 if none has. */
+uint64_t mk_state_raised(const struct mk_state *s);
+/** Would taking that rule raise the quorum of the trust that the committee has? */
+bool mk_state_would_raise(const struct mk_state *s, enum mk_trust_rule takes);
 bool mk_state_tolerates_liars(const struct mk_state *s);
 /** Where a minority may lie: the hash chain over all entries, and the point of the last one. While
  * a change of the roster is under way, that point is of the epoch before. */

@@ -48,8 +48,9 @@ struct mk_state {
     struct mk_machine *machine;
     struct mk_arena rosters; /* what roster and founding point into */
     struct mk_roster first, roster;
-    struct mk_trust trust;
-    struct mk_id log; /* points.c */
+    struct mk_trust trust; /* of the present epoch */
+    uint64_t raised;       /* the epoch from which a change raised the quorum; 0: none did */
+    struct mk_id log;      /* points.c */
     bool founded;
     struct mk_founding founding;
     struct mk_buf founding_pc; /* its bytes, borrowed by founding */

@@ -88,7 +88,7 @@ def taken(o):
     out = checked('committee', o.file, '--trust', '--add', o.peer['d'], '--wait', *o.operator, *WAIT)
     assert out.endswith(TRUST + 'trust_since = 2\n'), out
     assert 'trust_since = 2' in checked('committee', o.file, '--trust', *o.operator)
-    refused('final', 'committee', o.file, '--trust', '--quorum', 'two-thirds', *o.operator)
+    refused('3 of the 4 members must sign', 'committee', o.file, '--trust', '--quorum', 'two-thirds', *o.operator)
     o.shows('before', 'kept')
     o.put('old', 'file')  # the writer learns the trust from the chain
     o.write('notes.toml', TRUST + 'trust_since = 2')

@@ -11,12 +11,19 @@ ledger_clients = executable('ledger_clients', 'ledger_clients.c', 'ledger.c', '.
   dependencies: [mosaik_dep])
 # Programs of other ages: the same objects, but for the one that says which protocols are spoken.
 ages = []
-foreach age : ['before', 'far']
+foreach age : ['before', 'far', 'previous']
   ages += executable('coalition-' + age, '../versions/' + age + '.c',
                      objects: coalition_objects,
                      include_directories: inc,
                      dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 endforeach
+faulty_wraps = []
+foreach name : ['mk_placement_turn', 'mk_consensus_transfer', 'mk_marks_set', 'mk_seals_turn', 'mk_group_stall',
+                'mk_group_writes_blocked']
+  faulty_wraps += '-Wl,--wrap=' + name
+endforeach
+faulty_member = executable('coalition-faulty', 'faulty_member.c', objects: coalition_objects, link_args: faulty_wraps,
+                           include_directories: inc, dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 
 # Real processes, sockets, TLS and kill -9: live_NAME.py, with the program and these others. Each has a
 # network of its own (harness/apart.py), so they run side by side.
@@ -38,23 +45,25 @@ live_tests = {
   'metrics': [],
   'newcomer': [],
   'owners': [],
+  'quorum': [ages[2]],
   'removal': [],
   'replicas': [],
   'retire': [ages[0]],
   'roster_changes': [],
   'rosters': [],
   'soak': [ledger_node, ledger_clients],
+  'stalls': [faulty_member],
   'tdx': [],
   'tickets': [],
   'timeouts': [clock_shift],
   'upgrade_edges': [],
   'upgrades': [],
-  'versions': ages,
+  'versions': [ages[0], ages[1]],
   'wire': [kv_node, history_clients, wire],
 }
 # These search schedules under constant load, or judge memory. The longest start first.
 heavy_live = ['damage', 'disks', 'distance', 'forks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
-              'newcomer', 'replicas', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire']
+              'newcomer', 'replicas', 'stalls', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire']
 long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests
   stage = name in heavy_live ? ['heavy'] : []

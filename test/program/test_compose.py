@@ -108,6 +108,10 @@ def for_hosts(folder):
         assert (made['name'], made['operator'], len(made['committee']), made.get('trust')) == ('notes', ours, n, trust)
         assert made['acl'] == [{'require': 'peers', 'peers': [ours, PEER]}] and made['committee'][0].startswith('a=')
     assert composed(folder, *organism, '--hosts', *hosts, '--admit', 'all')['acl'] == []
+    plain, raised = (composed(folder, *organism, '--hosts', *hosts, *more) for more in ((), ('--quorum', 'two-thirds')))
+    assert 'quorum' not in plain and raised == {**plain, 'quorum': 'two-thirds'}, raised
+    for mistake in ('--quorum', 'half', '--hosts', *hosts), ('--quorum', 'two-thirds'):
+        assert run('compose', *organism, *mistake, cwd=folder)[0] == 2
     # A committee that took its trust later has such a file. The new one must have it from its founding.
     used = write(folder, 'used.toml', 'trust_since = 3\nquorum = "two-thirds"\n' + Path(folder, 'map.toml').read_text())
     for n, expected in (3, {'trust': 'majority', 'quorum': 'two-thirds'}), (2, {}):

@@ -19,7 +19,7 @@ scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'ended', 'erasure', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
-                'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'rosters', 'seals', 'shapes', 'slow',
+                'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
   test('scenario_' + name,
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),

@@ -10,6 +10,7 @@ unit_tests = {
   'measure': ['vectors.c'],
   'atlas': [],
   'certificate': [],
+  'tolerance': [],
   'judge': [],
   'client': ['reader_bed.c', 'reader_bed_client.c'],
   'clock': [],

@@ -53,6 +53,7 @@ const struct command builtin_commands[] = {
     {"host configure", cmd_host_configure},
     {"host init", cmd_host_init},
     {"host join", cmd_host_join},
+    {"host quorum", cmd_host_quorum},
     {"host remove", cmd_host_remove},
     {"host start", cmd_host_start},
     {"host stop", cmd_host_stop},

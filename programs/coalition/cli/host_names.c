@@ -58,6 +58,15 @@ static bool host_is_named_before(const char *text, const char *at, const char *n
            memcmp(at - 2 - n, name, n) == 0;
 }
 
+/* It is part of a path, or an argument of a command that the text advises. */
+static bool host_is_to_be_typed(const char *text, const char *at)
+{
+    static const char option[] = "--remove ";
+    const size_t before = (size_t)(at - text), n = sizeof option - 1;
+
+    return (before > 0 && at[-1] == '/') || (before >= n && memcmp(at - n, option, n) == 0);
+}
+
 void host_names_put(struct mk_buf *out, const char *text)
 {
     for (const char *at = text; *at != '\0';) {
@@ -66,7 +75,7 @@ void host_names_put(struct mk_buf *out, const char *text)
 
         while (isalnum((unsigned char)at[n]))
             n++;
-        if (n == HOST_SHORT_ID && (at == text || at[-1] != '/')) /* not in a path */
+        if (n == HOST_SHORT_ID && !host_is_to_be_typed(text, at))
             name = host_name_by_digits(at, n);
         n += n == 0;
         if (name != NULL && !host_is_named_before(text, at, name))

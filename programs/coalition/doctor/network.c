@@ -1,5 +1,6 @@
 /* network.c - the checks that ask the hosts. They use the survey and the health verdict behind
  * `coalition status`, under a fresh key, so that a running node or gateway keeps its links. */
+#include "operate/owners.h"
 #include "doctor.h"
 #include "known_services.h"
 #include "gateway/directory/proxy.h"
@@ -383,6 +384,22 @@ static const char *network_committee_advice(const struct doctor *d, const struct
                : "see `coalition status @`";
 }
 
+static void network_check_tolerance(struct doctor *d, const char *name, const json_t *component)
+{
+    const struct mk_tolerance t = owners_tolerance(component);
+    struct mk_buf text = {0};
+
+    if (t.to_fork > 1 || !mk_tolerance_gains_by_raise(&t))
+        return;
+    mk_tolerance_describe(&text, MK_TOLERANCE_BRIEF, &t, NULL);
+    doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
+                d->membership.charter != NULL
+                    ? "the hosts' owners can run `coalition society quorum DIR two-thirds`"
+                    : "an owner can propose `coalition host quorum NODE two-thirds`",
+                "one dishonest member of %s can show two histories: %s", name, mk_buf_text(&text));
+    mk_buf_done(&text);
+}
+
 static void network_check_committee(struct doctor *d, struct round *r, const struct health *h,
                                     const struct examined_committee *c)
 {
@@ -412,6 +429,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
                                                                     : DOCTOR_PROBLEM,
                     network_committee_advice(d, h), "%s: %s", name, v->why);
     if (h->best != NULL && !retired) {
+        network_check_tolerance(d, name, h->best->component);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         doctor_check_older_readers(d, name, h->members, h->n);
         network_check_component(d, h->best->component);

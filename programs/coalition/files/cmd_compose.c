@@ -61,6 +61,9 @@ static void compose_parse(struct composing *c, int argc, char **argv)
         {"hosts", 0, "FILE...", "The hosts that run it: the contacts that `host init` printed",
          .text = c->hosts.words, .count = &c->hosts.n_words, .max = MK_ROSTER_MAX,
          .takes_list = true},
+        {"quorum", 0, "Q",
+         "With --hosts: `two-thirds` requires two thirds of them to sign (default: a majority)",
+         .text = &c->hosts.quorum},
         {"module", 'm', "KIND", "Ship this module, such as atlas or chronicle; may be repeated",
          .text = c->modules, .count = &c->n_modules, .max = COA_MODULE_KINDS},
         {"admit", 'a', "PEER", "Let this key write too, or everybody with `all`; may be repeated",
@@ -83,6 +86,9 @@ static void compose_parse(struct composing *c, int argc, char **argv)
     if (c->is_coalition && c->n_modules == 0 && c->hosts.n_admits > 0)
         wrong_usage("--admit names a coalition's writers only for a --module; each organism has "
                     "its own list");
+    if (c->hosts.quorum != NULL &&
+        (c->hosts.n_words == 0 || strcmp(c->hosts.quorum, "two-thirds") != 0))
+        wrong_usage("--quorum goes with --hosts, and must be two-thirds");
     if (c->key != NULL && c->operator_ != NULL)
         wrong_usage("--key and --operator exclude each other");
 }
@@ -301,6 +307,10 @@ static int compose_list(struct composing *c, const struct member *m)
     own = compose_put_member(&c->span, m->role, &m->file, path);
     if (own->operator.some)
         compose_hosts_admit(&c->hosts, &own->operator.v);
+    if (c->hosts.quorum != NULL && m->file.alone != NULL && own->trust.rule == MK_TRUST_MAJORITY)
+        complain(STATUS_DONE,
+                 "warning: --quorum applies only to the modules, and a member's own file has a "
+                 "quorum of a majority; compose that organism with --quorum too");
     if (c->hosts.n > 0 && m->file.alone != NULL && own->committee.n == 0)
         complain(
             STATUS_DONE,
@@ -341,8 +351,7 @@ static void compose_put_module(struct composing *c, const char *name)
     mk_buf_printf(&c->text, "acl = %s\n", compose_hosts_acl(&c->hosts));
     if (c->hosts.n > 0)
         mk_buf_printf(&c->text, "committee = %s\n", compose_hosts_committee(&c->hosts));
-    if (compose_hosts_distrust(&c->hosts))
-        mk_buf_put_str(&c->text, "trust = \"majority\"\n");
+    mk_trust_put_toml(&c->text, (const struct mk_trust[]){compose_hosts_trust(&c->hosts)});
 }
 
 /* --- a composite ------------------------------------------------------------------------------ */
@@ -577,11 +586,11 @@ static int compose_report(const struct composing *c)
     digests = digests_of(&written);
     digests_print(digests);
     json_decref(digests);
-    coa_coalition_file_done(&written);
     if (!c->is_coalition || c->n_modules > 0) {
-        compose_hosts_explain(&c->hosts);
+        compose_hosts_explain(&c->hosts, &written);
         compose_explain_writers(c);
     }
+    coa_coalition_file_done(&written);
     if (c->is_coalition && c->words.n > 2 && !compose_writes_handshake(c))
         puts("The hosts also need its members' files. With `-o NAME.json`, one file has them all.");
     return 0;

@@ -12,6 +12,7 @@ struct compose_hosts {
     unsigned n_words;
     const char *admits[COMPOSE_ADMITS_MAX]; /* of --admit */
     unsigned n_admits;
+    const char *quorum; /* of --quorum; may be NULL */
 
     struct coa_contact v[MK_ROSTER_MAX];
     size_t n;
@@ -26,10 +27,10 @@ void compose_hosts_admit(struct compose_hosts *h, const struct mk_peer *writer);
 /** The values of `committee` and `acl`, as TOML; lent from the arena. */
 const char *compose_hosts_committee(const struct compose_hosts *h);
 const char *compose_hosts_acl(const struct compose_hosts *h);
-/** Are they enough for trust = "majority"? */
-bool compose_hosts_distrust(const struct compose_hosts *h);
-/** Says what so many hosts survive. */
-void compose_hosts_explain(const struct compose_hosts *h);
+/** The trust that so many hosts get, with --quorum. */
+struct mk_trust compose_hosts_trust(const struct compose_hosts *h);
+/** Says what these hosts tolerate in the file that was written. */
+void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coalition_file *written);
 /** Sets `committee`, and the trust that it has from its founding, in an organism file. */
 int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text);
 

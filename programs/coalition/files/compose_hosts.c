@@ -5,6 +5,7 @@
 
 #include <coalition/changes.h>
 #include <internal/contacts.h>
+#include <internal/tolerance.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -80,6 +81,11 @@ int compose_hosts_read(struct compose_hosts *h)
         status = compose_read_hosts(h, h->words[i]);
     if (status == 0 && coa_contacts_check((struct coa_contacts){h->v, h->n}, &second, &fault) != 0)
         status = complain(STATUS_USAGE, "--hosts: %s", fault.text);
+    if (status == 0 && h->quorum != NULL && h->n < MK_TRUST_MEMBERS_MIN)
+        complain(STATUS_DONE,
+                 "warning: --quorum has no effect with fewer than %u hosts; once there are enough, "
+                 "`coalition host quorum` raises it",
+                 MK_TRUST_MEMBERS_MIN);
     for (unsigned i = 0; status == 0 && i < h->n_admits; i++) {
         struct mk_peer writer;
 
@@ -120,24 +126,28 @@ const char *compose_hosts_acl(const struct compose_hosts *h)
     return mk_arena_keep(h->arena, &out).p;
 }
 
-bool compose_hosts_distrust(const struct compose_hosts *h)
+struct mk_trust compose_hosts_trust(const struct compose_hosts *h)
 {
-    return h->n >= MK_TRUST_MEMBERS_MIN;
+    if (h->n < MK_TRUST_MEMBERS_MIN)
+        return (struct mk_trust){0};
+    return (struct mk_trust){h->quorum != NULL ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY, 1};
 }
 
-void compose_hosts_explain(const struct compose_hosts *h)
+void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coalition_file *written)
 {
-    if (h->n == 1)
-        puts("One host runs it. You must trust its owner, and its disk has the only copy.");
-    else if (h->n == 2)
-        puts("Two hosts run it. You must trust both owners, and it stops while either host is "
-             "down. Three would survive the loss of one.");
-    else if (h->n == 3)
-        puts("Three hosts run it. One may be down, and none can forge data alone. One dishonest "
-             "host could still show two histories; a fourth host prevents that.");
-    else if (h->n > 3)
-        printf("%zu hosts run it. %zu may be down, and it takes a majority to forge data.\n", h->n,
-               (h->n - 1) / 2);
+    /* An author's file may state a quorum of its own. */
+    const struct mk_trust trust =
+        written->alone != NULL ? written->alone->notes.trust : compose_hosts_trust(h);
+    const struct mk_tolerance t = mk_tolerance_of(trust.rule, h->n);
+    struct mk_buf text = {0};
+
+    if (h->n == 0)
+        return;
+    mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &t, NULL);
+    fputs(mk_buf_text(&text), stdout);
+    if (mk_tolerance_gains_by_raise(&t))
+        puts("For a quorum of two thirds, compose it again with --quorum two-thirds.");
+    mk_buf_done(&text);
 }
 
 /* coa_text_set() cannot remove a key. The parser checks the result. */
@@ -160,6 +170,7 @@ static void compose_drop_key(struct mk_buf *io_text, const char *key)
 
 int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)
 {
+    const enum mk_trust_rule rule = compose_hosts_trust(h).rule;
     struct mk_fault fault;
     int rv;
 
@@ -167,12 +178,14 @@ int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)
         return 0;
     /* It is an epoch of the file's former committee. Until then, one new host could forge data. */
     compose_drop_key(io_text, "trust_since");
-    if (!compose_hosts_distrust(h)) {
+    if (rule == MK_TRUST_ALL) {
         compose_drop_key(io_text, "trust");
         compose_drop_key(io_text, "quorum");
     }
     rv = coa_text_set(io_text, "committee", compose_hosts_committee(h), &fault);
-    if (rv == 0 && compose_hosts_distrust(h))
+    if (rv == 0 && rule != MK_TRUST_ALL)
         rv = coa_text_set(io_text, "trust", "\"majority\"", &fault);
+    if (rv == 0 && rule == MK_TRUST_TWO_THIRDS)
+        rv = coa_text_set(io_text, "quorum", "\"two-thirds\"", &fault);
     return complain_of(rv, &fault);
 }

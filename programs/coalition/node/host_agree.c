@@ -10,6 +10,7 @@
 #include "host_code.h"
 #include "host_owner.h"
 #include "prompt.h"
+#include "quorum_kind.h"
 #include "rotation/proposal.h"
 #include "target.h"
 #include "upgrade/upgrade.h"
@@ -261,7 +262,8 @@ static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
     int rv = 0;
 
     agree_say(a, "You agree, and so does a quorum. Waiting for the change.");
-    while (rv == 0 && !io->ended && left_until(deadline) > 1) {
+    while (rv == 0 && !io->ended && !mk_str_starts(io->note, PROPOSAL_STALLED) &&
+           left_until(deadline) > 1) {
         host_owner_pause(&a->owner);
         rv = mk_proposals_show(&a->owner.client, io, &hash, &a->arena, &why);
     }
@@ -269,6 +271,12 @@ static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
         return host_owner_complain(&a->owner, rv, &why);
     if (io->ended)
         return agree_report_end(a, io);
+    if (mk_str_starts(io->note, PROPOSAL_UNCERTIFIED))
+        return complain(mk_str_starts(io->note, PROPOSAL_STALLED) ? STATUS_CHECK : STATUS_TIMEOUT,
+                        "%.*s%s", (int)io->note.n, io->note.p,
+                        mk_str_starts(io->note, PROPOSAL_STALLED)
+                            ? ""
+                            : target_fill("; `coalition status @` says why", a->owner.dir));
     agree_say(a, mk_arena_printf(&a->arena, "It is not done yet (%.*s).\n%s", (int)io->note.n,
                                  io->note.p,
                                  target_fill("Your node continues by itself; `coalition host agree "
@@ -349,16 +357,20 @@ static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool co
 {
     struct mk_fault why = {{0}};
     const int rv = agree_show(a, io, &why);
+    int status = 0;
 
     if (io->ended)
         return agree_report_end(a, io);
     if (rv != 0 && !a->refuse)
         return confirmed ? complain(STATUS_CHECK, "you cannot agree to it: %s", why.text) : 0;
     agree_warn_of_rotations(a, &io->record.header);
-    if (confirmed || coa_prompt_ask(stdin, a->refuse ? "Refuse it?" : "Agree?"))
-        return agree_store(a, io);
-    agree_say(a, "Nothing was stored.");
-    return 0;
+    if (!confirmed && !coa_prompt_ask(stdin, a->refuse ? "Refuse it?" : "Agree?")) {
+        agree_say(a, "Nothing was stored.");
+        return 0;
+    }
+    if (!a->refuse) /* first, so that the raise tends to come before the change that needs it */
+        status = quorum_offer(&a->owner, &io->record.header, !a->yes && !a->words.json);
+    return status != 0 ? status : agree_store(a, io);
 }
 
 static bool agree_is_pending(const struct agreeing *a, const struct mk_proposal_view *v)
@@ -503,6 +515,8 @@ int cmd_host_agree(int argc, char **argv)
         status = agree_to_missed(&a, &done);
     if (status == 0 && !done)
         status = agree_fetch(&a);
+    if (status == 0 && !done && a.n > 0)
+        status = host_owner_read_status(&a.owner);
     if (status == 0 && !done)
         status = agree_run(&a);
     if (status == 0 && a.words.json)

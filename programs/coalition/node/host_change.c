@@ -2,6 +2,7 @@
 #include "host_change.h"
 #include "later_hosts.h"
 #include "node_address.h"
+#include "operate/owners.h"
 
 #include <internal/gather.h>
 #include <internal/hosted.h>
@@ -112,31 +113,9 @@ int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts 
 
 /* --- in words --------------------------------------------------------------------------------- */
 
-/* NULL: the node does not run it, or a rotation has retired it. */
 static const char *change_label(const struct change *c, size_t i)
 {
-    const struct present *p = proposal_site_present(c->site);
-
-    for (size_t k = 0; k < p->n; k++) {
-        if (mk_id_eq(&p->v[k].deployment, &c->header->committees.v[i].deployment))
-            return p->v[k].name;
-    }
-    return NULL;
-}
-
-static void change_put_committees(struct mk_buf *out, const struct change *c)
-{
-    size_t known = 0;
-
-    for (size_t i = 0; i < c->header->committees.n; i++) {
-        const char *label = change_label(c, i);
-
-        if (label != NULL)
-            mk_buf_printf(out, "%s%s", known++ > 0 ? ", " : "", label);
-    }
-    if (known < c->header->committees.n)
-        mk_buf_printf(out, "%s%zu that this node does not run", known > 0 ? ", and " : "",
-                      c->header->committees.n - known);
+    return proposal_site_label(c->site, &c->header->committees.v[i].deployment);
 }
 
 static const char *change_leaver(struct change *c)
@@ -215,9 +194,66 @@ static int change_summarise(const struct proposal_site *s, struct mk_buf *out,
     else if (rv == 0)
         mk_buf_printf(out, "add the new host %s to ", c.joins.name.p);
     if (rv == 0)
-        change_put_committees(out, &c);
+        proposal_site_put_committees(s, out, h);
     mk_arena_done(&c.arena);
     return rv;
+}
+
+struct mk_tolerance host_change_tolerance(const struct host_change *c,
+                                          const struct mk_tolerance *now, bool adds, bool removes)
+{
+    const size_t members = now->members + adds - removes;
+    const bool takes = c->takes_trust && now->rule == MK_TRUST_ALL &&
+                       now->members < MK_TRUST_MEMBERS_MIN && members >= MK_TRUST_MEMBERS_MIN;
+
+    return mk_tolerance_of(takes ? MK_TRUST_MAJORITY : now->rule, members);
+}
+
+static bool change_status_lists(const json_t *component, const struct mk_peer *peer)
+{
+    const json_t *roster = json_object_get(component, "roster");
+
+    for (size_t i = 0; i < json_array_size(roster); i++) {
+        const char *hex = json_string_value(json_array_get(roster, i));
+
+        if (hex != NULL && strcmp(hex, MK_HEX(peer)) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,
+                        struct mk_tolerance *ret_next, const struct mk_proposal_header *h, size_t i)
+{
+    const json_t *component = proposal_site_component(s, &h->committees.v[i].deployment);
+    struct change c;
+    const bool known = change_read(&c, s, h, NULL) == 0 && component != NULL;
+    const bool adds =
+        known && change_has_newcomer(&c) && !change_status_lists(component, &c.joins.peer);
+    const bool removes =
+        known && c.body.leaves.some && change_status_lists(component, &c.body.leaves.v);
+
+    if (adds || removes) {
+        *ret_now = owners_tolerance(component);
+        *ret_next = host_change_tolerance(&c.body, ret_now, adds, removes);
+    }
+    mk_arena_done(&c.arena);
+    return adds || removes;
+}
+
+void host_change_put_effects(const struct proposal_site *s, struct mk_buf *out,
+                             const struct mk_proposal_header *h)
+{
+    struct owners_effects all = {0};
+    struct mk_tolerance now, next;
+
+    for (size_t i = 0; i < h->committees.n; i++) {
+        const char *label = proposal_site_label(s, &h->committees.v[i].deployment);
+
+        if (label != NULL && host_change_effect(s, &now, &next, h, i))
+            owners_effects_add(&all, label, &now, &next);
+    }
+    owners_effects_finish(&all, out);
 }
 
 static void change_put_description(struct mk_buf *out, struct change *c)
@@ -247,6 +283,7 @@ static void change_put_description(struct mk_buf *out, struct change *c)
         mk_buf_put_str(out, "A committee that gets its third member takes trust = \"majority\" "
                             "permanently: no host can\nthen forge alone, and its operator's key no "
                             "longer changes its members.\n");
+    host_change_put_effects(c->site, out, c->header);
 }
 
 static int change_describe(const struct proposal_site *s, struct mk_buf *out,
@@ -357,11 +394,12 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
     } else if (x.agreed && change_record_name(c, &why) != 0) {
         mk_buf_printf(&text, "the new host's name is not stored: %s", why.text);
         mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&text));
+    } else if (x.open == 0 && x.done > 0) {
+        proposal_site_finish(s, v);
     } else if (x.open == 0) {
         mk_proposals_end(s->proposals, &v->hash,
-                         x.done > 0 ? "done in every committee"
-                                    : MK_PROPOSAL_NOT_DONE "its committees are retired, or no "
-                                                           "longer have that host");
+                         MK_PROPOSAL_NOT_DONE
+                         "its committees are retired, or no longer have that host");
     } else if (x.undone) {
         mk_proposals_end(s->proposals, &v->hash,
                          MK_PROPOSAL_NOT_DONE "the new host has been removed again");

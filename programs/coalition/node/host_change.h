@@ -5,6 +5,8 @@
 
 #include "proposal_kinds.h"
 
+#include <internal/tolerance.h>
+
 #define HOST_CHANGE_DAYS 30u /* until such a proposal expires */
 
 #define HOST_CHANGE_TABLE(F, S)                                                   \
@@ -24,6 +26,17 @@ struct mk_proposal_record host_change_propose(const struct host_change *c,
 bool host_change_seats(const struct mk_proposal_header *h, const struct mk_peer *peer);
 /** Is it such a proposal, and done in every committee that the running node has not retired? */
 bool host_change_is_done(const struct proposal_site *s, const struct mk_proposal_header *h);
+
+/** What a committee tolerates after c, which adds a host to it, removes one, or both. */
+struct mk_tolerance host_change_tolerance(const struct host_change *c,
+                                          const struct mk_tolerance *now, bool adds, bool removes);
+/** The same for the i-th committee of h, by s->status. False: h does not change it. */
+bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,
+                        struct mk_tolerance *ret_next, const struct mk_proposal_header *h,
+                        size_t i);
+/** Appends that for all its committees, as lines. */
+void host_change_put_effects(const struct proposal_site *s, struct mk_buf *out,
+                             const struct mk_proposal_header *h);
 
 /** Finds a host by its name, or its peer id or the start of that. A status, after a complaint. */
 int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts names,

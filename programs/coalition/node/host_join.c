@@ -7,6 +7,7 @@
 #include "host_code.h"
 #include "join_survey.h"
 #include "later_hosts.h"
+#include "operate/owners.h"
 #include "target.h"
 
 #include <mosaik/text.h>
@@ -22,6 +23,7 @@ struct joining {
     const char *at, *name;
     bool keep_trust, force;
     struct join_survey survey;
+    struct host_change change;
     struct mk_proposal_record proposal;
     const char *file;   /* the copy of the handshake's first file */
     json_t *names;      /* of the components that the node runs */
@@ -157,6 +159,7 @@ static int join_write_proposal(struct joining *j)
         change.takes_trust |= !j->keep_trust && !s->leaves.some && c->trust.rule == MK_TRUST_ALL &&
                               c->roster.n < MK_TRUST_MEMBERS_MIN;
     }
+    j->change = change;
     j->proposal = host_change_propose(&change, (struct mk_proposal_committees){v, n}, &key, now_ms,
                                       &j->arena);
     mk_key_done(&key);
@@ -184,6 +187,26 @@ static int join_write(struct joining *j)
                        : save_file(join_path(j, HOST_CONFIG), mk_buf_bytes(&j->text), 0644);
 }
 
+static void join_print_effects(const struct joining *j)
+{
+    const struct join_survey *s = &j->survey;
+    struct owners_effects all = {0};
+    struct mk_buf text = {0};
+
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        const struct mk_tolerance now = mk_tolerance_of(c->trust.rule, c->roster.n);
+        const struct mk_tolerance next = host_change_tolerance(
+            &j->change, &now, /* adds= */ true,
+            s->leaves.some && mk_peer_among(&s->leaves.v, c->roster.v, c->roster.n));
+
+        if (c->chosen && !c->seated)
+            owners_effects_add(&all, c->name, &now, &next);
+    }
+    owners_effects_finish(&all, &text);
+    printf("%s", mk_buf_text(&text));
+    mk_buf_done(&text);
+}
+
 static void join_report(struct joining *j)
 {
     const struct mk_id hash = mk_proposal_hash(&j->proposal.header);
@@ -207,10 +230,11 @@ static void join_report(struct joining *j)
             separator = ", ";
         }
     }
-    printf(
-        ".\nStart this host:\n  %s\nThen send the owners this command. A quorum of them must run "
-        "it within %u days:\n  coalition host agree NODE %s\n",
-        host_start_command(j->plan.dir), HOST_CHANGE_DAYS, MK_HEX(&hash));
+    puts(".");
+    join_print_effects(j);
+    printf("Start this host:\n  %s\nThen send the owners this command. A quorum of them must run "
+           "it within %u days:\n  coalition host agree NODE %s\n",
+           host_start_command(j->plan.dir), HOST_CHANGE_DAYS, MK_HEX(&hash));
 }
 
 /* An issuer's signers are fixed by the coalition's file, and have no roster that could change. */

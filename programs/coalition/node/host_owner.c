@@ -70,9 +70,23 @@ void host_owner_close(struct host_owner *o)
 {
     mk_network_close(o->client.network);
     mk_loop_free(o->site.loop);
+    json_decref(o->site.status);
     present_done(&o->files.present);
     mk_key_done(&o->key);
     mk_arena_done(&o->arena);
+}
+
+int host_owner_read_status(struct host_owner *o)
+{
+    const struct mk_proposals_client *c = &o->client;
+    struct mk_fault why = {{0}};
+    struct mk_buf text = {0};
+    const int rv = mk_node_ask_status(c->network, c->address, c->timeout_ms, &text, &why);
+
+    json_decref(o->site.status);
+    o->site.status = rv == 0 ? json_loadb((const char *)text.p, text.n, 0, NULL) : NULL;
+    mk_buf_done(&text);
+    return host_owner_complain(o, rv, &why);
 }
 
 int host_owner_complain(const struct host_owner *o, int error, const struct mk_fault *why)

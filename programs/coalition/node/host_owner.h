@@ -1,4 +1,4 @@
-/* host_owner.h - an owner's connection to its own running node, for `host agree` and `host remove`.
+/* host_owner.h - an owner's connection to its own running node, for the commands on proposals.
  * Functions return a status, after a complaint. */
 #ifndef PROGRAMS_HOST_OWNER_H
 #define PROGRAMS_HOST_OWNER_H
@@ -17,6 +17,8 @@ struct host_owner {
 /** Always end with host_owner_close(). */
 int host_owner_open(struct host_owner *ret, const char *dir);
 void host_owner_close(struct host_owner *o);
+/** Asks the node for o->site.status. */
+int host_owner_read_status(struct host_owner *o);
 /** The status for an error of a request to the node; 0 for none. */
 int host_owner_complain(const struct host_owner *o, int error, const struct mk_fault *why);
 /** Runs the loop for a moment, between two requests. */

@@ -5,6 +5,7 @@
 #include "host_change.h"
 #include "host_owner.h"
 #include "operate/owners.h"
+#include "quorum_kind.h"
 
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -18,7 +19,7 @@ struct removing {
     unsigned n_components;
     bool yes;
     struct host_owner owner;
-    json_t *status, *labels;
+    json_t *labels;
     struct mk_peer leaves;
     struct mk_proposal_committee committees[MK_PROPOSAL_COMMITTEES_MAX];
     size_t n;
@@ -50,7 +51,7 @@ static struct mk_peers remove_add_roster(struct mk_buf *io, const json_t *compon
 
 static int remove_find_host(struct removing *r)
 {
-    const json_t *all = json_object_get(r->status, "components");
+    const json_t *all = json_object_get(r->owner.site.status, "components");
     struct mk_peers members = {0};
     struct mk_buf peers = {0};
     int status;
@@ -103,17 +104,11 @@ static int remove_check_named(const struct removing *r, const char *name)
 
 static int remove_plan(struct removing *r)
 {
-    const struct mk_proposals_client *c = &r->owner.client;
-    struct mk_fault why = {{0}};
-    struct mk_buf text = {0};
-    const int rv = mk_node_ask_status(c->network, c->address, c->timeout_ms, &text, &why);
-    const json_t *all;
-    int status;
+    int status = host_owner_read_status(&r->owner);
+    const json_t *all = json_object_get(r->owner.site.status, "components");
 
-    r->status = rv == 0 ? json_loadb((const char *)text.p, text.n, 0, NULL) : NULL;
-    mk_buf_done(&text);
-    status = rv != 0 ? host_owner_complain(&r->owner, rv, &why) : remove_find_host(r);
-    all = json_object_get(r->status, "components");
+    if (status == 0)
+        status = remove_find_host(r);
     for (size_t i = 0; status == 0 && i < json_array_size(all); i++) {
         if (remove_is_chosen(r, json_array_get(all, i)))
             status = remove_add_committee(r, json_array_get(all, i));
@@ -123,6 +118,19 @@ static int remove_plan(struct removing *r)
     return status;
 }
 
+static int remove_confirm(struct removing *r, const struct mk_proposal_header *h)
+{
+    struct mk_buf effects = {0};
+    int status;
+
+    host_change_put_effects(&r->owner.site, &effects, h);
+    fprintf(stderr, "%s", mk_buf_text(&effects));
+    mk_buf_done(&effects);
+    status = confirm(r->yes, "This proposes and agrees to remove %s from %zu of your committees.",
+                     r->words.v[1], r->n);
+    return status != 0 ? status : quorum_offer(&r->owner, h, !r->yes && !r->words.json);
+}
+
 static int remove_propose(struct removing *r)
 {
     struct host_owner *o = &r->owner;
@@ -130,11 +138,15 @@ static int remove_propose(struct removing *r)
         host_change_propose(&(struct host_change){.leaves = {true, r->leaves}},
                             (struct mk_proposal_committees){r->committees, r->n}, &o->key,
                             mk_wall_ms(o->site.loop), &o->arena);
+    const int status = remove_confirm(r, &record.header);
     struct mk_proposal_view v;
     struct mk_fault why = {{0}};
-    const int rv = mk_proposals_hand(&o->client, &v, &record, (struct mk_bytes){0},
-                                     (struct mk_bytes){0}, &o->arena, &why);
+    int rv;
 
+    if (status != 0)
+        return status;
+    rv = mk_proposals_hand(&o->client, &v, &record, (struct mk_bytes){0}, (struct mk_bytes){0},
+                           &o->arena, &why);
     if (rv != 0)
         return host_owner_complain(o, rv, &why);
     if (r->words.json)
@@ -167,12 +179,7 @@ int cmd_host_remove(int argc, char **argv)
     if (status == 0)
         status = remove_plan(&r);
     if (status == 0)
-        status =
-            confirm(r.yes, "This proposes and agrees to remove %s from %zu of your committees.",
-                    r.words.v[1], r.n);
-    if (status == 0)
         status = remove_propose(&r);
-    json_decref(r.status);
     json_decref(r.labels);
     host_owner_close(&r.owner);
     return status;

@@ -1,6 +1,7 @@
 /* proposal_kinds.c - see proposal_kinds.h. */
 #include "proposal_kinds.h"
 #include "host_change.h"
+#include "quorum_kind.h"
 #include "rotation/rosters.h"
 #include "rotation_kind.h"
 #include "upgrade/upgrade.h"
@@ -9,10 +10,13 @@
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
+#include <string.h>
+
 #define KINDS_FILES_NS (5 * MK_S) /* strangers must not make a node parse its files at will */
 
 static const struct proposal_kind *const proposal_kinds[] = {
     &host_change_kind,
+    &quorum_kind,
     &rotation_kind,
     &upgrade_kind,
 };
@@ -55,4 +59,70 @@ const char *proposal_site_name(const struct proposal_site *s, const struct mk_pe
                                struct mk_arena *a)
 {
     return rotation_host_name(proposal_site_present(s)->hosts, peer, a);
+}
+
+const json_t *proposal_site_component(const struct proposal_site *s, const struct mk_id *deployment)
+{
+    const json_t *all = json_object_get(s->status, "components");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+
+        if (strcmp(text_at(c, "deployment"), MK_HEX(deployment)) == 0 &&
+            !json_is_object(json_object_get(c, "retired")))
+            return c;
+    }
+    return NULL;
+}
+
+const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment)
+{
+    const struct present *p = proposal_site_present(s);
+
+    for (size_t k = 0; k < p->n; k++) {
+        if (mk_id_eq(&p->v[k].deployment, deployment))
+            return p->v[k].name;
+    }
+    return NULL;
+}
+
+void proposal_site_put_committees(const struct proposal_site *s, struct mk_buf *text,
+                                  const struct mk_proposal_header *h)
+{
+    size_t known = 0;
+
+    for (size_t i = 0; i < h->committees.n; i++) {
+        const char *label = proposal_site_label(s, &h->committees.v[i].deployment);
+
+        if (label != NULL)
+            mk_buf_printf(text, "%s%s", known++ > 0 ? ", " : "", label);
+    }
+    if (known < h->committees.n)
+        mk_buf_printf(text, "%s%zu that this node does not run", known > 0 ? ", and " : "",
+                      h->committees.n - known);
+}
+
+void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v)
+{
+    const struct mk_proposal_committees *all = &v->record.header.committees;
+    struct mk_buf note = {0};
+    int rv = 0;
+
+    for (size_t i = 0; i < all->n && rv != MK_ETIMEDOUT; i++) {
+        const char *label = proposal_site_label(s, &all->v[i].deployment);
+        struct mk_fault why = {{0}};
+
+        rv = mk_seating_check_service(s->node, &all->v[i].deployment, &why);
+        if (rv == 0)
+            continue;
+        mk_buf_clear(&note);
+        mk_buf_printf(&note, "%s%s: %s",
+                      rv == MK_ETIMEDOUT ? PROPOSAL_STALLED : PROPOSAL_UNCERTIFIED "it waits for ",
+                      label != NULL ? label : "a committee", why.text);
+    }
+    if (note.n > 0)
+        mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&note));
+    else
+        mk_proposals_end(s->proposals, &v->hash, "done in every committee");
+    mk_buf_done(&note);
 }

@@ -13,15 +13,20 @@
 #define WAIT_CHECK_MS 10000u
 #define ADVICE_FILE "give the file that its members run, or the directory of `coalition up`"
 
-static void committee_take_peer(const struct cli_option *o, const char *value)
+/** Call it once the files are open, since they may name the host. */
+static void committee_read_newcomer(struct mk_peer *ret, const char *word)
 {
-    struct mk_peer *peers = o->to;
+    const struct coa_contact *named = host_named(word);
     struct coa_contact contact;
 
-    if (coa_contact_parse(&contact, mk_str_of(value), NULL) == 0)
-        value = contact.address.p;
-    if (mk_peer_unhex(&peers[*o->count], (struct mk_str){value, strcspn(value, "@")}) != 0)
-        wrong_usage("\"%s\" is not a peer id: expected all 64 hex digits", value);
+    if (named != NULL)
+        *ret = named->peer;
+    else if (coa_contact_parse(&contact, mk_str_of(word), NULL) == 0)
+        *ret = contact.peer;
+    else if (mk_peer_unhex(ret, (struct mk_str){word, strcspn(word, "@")}) != 0)
+        wrong_usage("\"%s\" is not a peer id: expected all 64 hex digits, a contact, or the name "
+                    "of a host that FILE knows",
+                    word);
 }
 
 /* A peer id, or the start of one as `status` and the log print it; an address may follow. */
@@ -82,7 +87,7 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
          "A module's kind, or an organism's role or name (default: show all)",
          .text = &in->component},
         {"add", 'a', "PEER", "Add this peer to the roster; its node must be running with --join",
-         .take = committee_take_peer, .to = in->add, .count = &in->n_add, .max = MK_ROSTER_MAX},
+         .text = in->adding, .count = &in->n_add, .max = MK_ROSTER_MAX},
         {"remove", 'r', "PEER", "Remove this member from the roster", .text = in->remove,
          .count = &in->n_remove, .max = MK_ROSTER_MAX},
         {"cancel", 0, NULL, "Cancel a roster change whose new members are still catching up",
@@ -90,7 +95,8 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
         {"trust", 0, NULL,
          "Switch to trust = \"majority\" permanently, and print the lines to add to your files",
          .given = &trust},
-        {"quorum", 0, "Q", "With --trust: `two-thirds` requires two thirds of the members to sign",
+        {"quorum", 0, "Q",
+         "With --trust: `two-thirds` requires two thirds of the members to sign, permanently",
          .text = &quorum},
         {"force", 0, NULL,
          "With trust = \"majority\", change the roster without a leader; a quorum of owners must "
@@ -187,6 +193,8 @@ static int committee_run_chosen(struct committee_input *in, struct examined *e)
     int status = 0;
 
     committee_resolve_peer(&in->to, &e->node.generations.arena);
+    for (unsigned i = 0; i < in->n_add; i++)
+        committee_read_newcomer(&in->add[i], in->adding[i]);
     for (unsigned i = 0; i < in->n_remove; i++)
         committee_resolve_peer(&in->remove[i], &e->node.generations.arena);
     if (in->component != NULL) {

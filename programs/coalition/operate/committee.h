@@ -16,8 +16,9 @@
 struct committee_input {
     const char *file, *component;
     struct signing signing;
-    struct mk_peer add[MK_ROSTER_MAX], leaving[MK_ROSTER_MAX], leader;
-    const char *remove[MK_ROSTER_MAX], *to; /* leaving and leader as they were typed */
+    struct mk_peer add[MK_ROSTER_MAX], leaving[MK_ROSTER_MAX];
+    struct mk_peer leader; /* of --transfer PEER; without PEER, the one that is to give way */
+    const char *adding[MK_ROSTER_MAX], *remove[MK_ROSTER_MAX], *to; /* as they were typed */
     unsigned n_add, n_remove;
     const char *order;
     bool force, yes, cancel;

@@ -66,8 +66,21 @@ static int committee_next_roster(const struct committee_input *in, const struct 
     if (status == 0)
         status = roster_change_check_unlisted(&change, c, v->component, &present);
     if (status == 0 && !in->cancel)
-        roster_change_warn(&change, v->component, &present, ret);
+        roster_change_warn(&change, v->component, ret);
     return status;
+}
+
+/* No member decides alone: the leader may lie, and one that lags need not hold the command up. */
+static bool committee_certifies(const struct committee_view *v)
+{
+    const struct health *h = &v->health;
+    size_t certifying = 0;
+
+    for (const struct health_member *m = h->members; m < h->members + h->n; m++)
+        certifying += m->component != NULL &&
+                      !json_is_false(json_object_get(m->component, "certifies")) &&
+                      number_of(m->component, "epoch") >= number_of(v->component, "epoch");
+    return !h->verdict.writes_blocked && 2 * certifying > h->n;
 }
 
 static bool committee_is_done(const struct committee_view *v, uint64_t epoch,
@@ -75,9 +88,34 @@ static bool committee_is_done(const struct committee_view *v, uint64_t epoch,
 {
     const char *leader = text_at(v->component, "leader");
 
+    if (in->transfer && in->to != NULL)
+        return strcmp(leader, MK_HEX(&in->leader)) == 0;
     if (in->transfer)
-        return in->to != NULL ? strcmp(leader, MK_HEX(&in->leader)) == 0 : leader[0] != '\0';
-    return (uint64_t)number_of(v->component, "epoch") >= epoch && flag_at(v->component, "settled");
+        return leader[0] != '\0' && (strcmp(leader, MK_HEX(&in->leader)) != 0 || v->health.n == 1);
+    return (uint64_t)number_of(v->component, "epoch") >= epoch &&
+           flag_at(v->component, "settled") &&
+           (committee_certifies(v) || health_is_retired(&v->health));
+}
+
+static int committee_complain_undone(const struct committee_view *v,
+                                     const struct committee_input *in, const struct mk_roster *next)
+{
+    const char *leader = text_at(v->component, "leader"), *why = v->health.verdict.why;
+
+    if (in->transfer && leader[0] != '\0')
+        return complain(STATUS_TIMEOUT,
+                        "%.16s still leads after %u ms; name a member that is up to date, or have "
+                        "the leader's owner restart its node",
+                        leader, in->timeout_ms);
+    if (!in->transfer && v->health.verdict.writes_blocked &&
+        (uint64_t)number_of(v->component, "epoch") >= next->epoch)
+        return complain(STATUS_TIMEOUT,
+                        "the roster has changed, but the committee does not work: %s", why);
+    return complain(
+        STATUS_TIMEOUT,
+        "the change was accepted, but not done within %u ms: %s; follow it with --wait%s",
+        in->timeout_ms, why[0] != '\0' ? why : "nothing is certified yet",
+        roster_change_advice(v->component, next).text);
 }
 
 static int committee_wait_done(struct agent *a, const struct component *c, struct committee_view *v,
@@ -86,11 +124,7 @@ static int committee_wait_done(struct agent *a, const struct component *c, struc
 {
     while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, next->epoch, in)) {
         if (left_until(deadline) <= 1)
-            return complain(
-                STATUS_TIMEOUT,
-                "the change was accepted, but not done within %u ms: %s; follow it with --wait%s",
-                in->timeout_ms, v->health.verdict.why,
-                roster_change_advice(v->component, next).text);
+            return committee_complain_undone(v, in, next);
         agent_pause(a, COMMITTEE_AGAIN_MS);
     }
     return in->transfer ? 0 : roster_change_verify(v->component, next);
@@ -134,11 +168,18 @@ static bool committee_wait_epoch(struct agent *a, const struct component *c,
     return left_until(deadline) <= 1;
 }
 
+/* Signatures that were made elsewhere cover only the change that their owners saw. */
+static bool committee_may_offer(const struct committee_input *in)
+{
+    return in->n_add + in->n_remove > 0 && in->takes == MK_TRUST_ALL &&
+           in->signing.by.n_made == 0 && !in->yes && !in->json;
+}
+
 /* A member that does not lead passes a proposal on, and the leader may refuse it for what passes (a
  * peer is not linked yet, a replacement is under way) without anybody's hearing of it: so it is
  * asked again until the epoch begins. Asking twice does no harm. */
 static int committee_request(struct agent *a, struct mk_network *asker, const struct component *c,
-                             struct committee_view *v, const struct committee_input *in,
+                             struct committee_view *v, struct committee_input *in,
                              uint64_t deadline)
 {
     struct mk_peer peers[2 * MK_ROSTER_MAX];
@@ -149,6 +190,13 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
 
     if (status != 0)
         return status;
+    if (committee_may_offer(in)) {
+        const uint32_t left_ms = left_until(deadline);
+
+        if (roster_change_offer_raise(v->component, &next))
+            in->takes = MK_TRUST_TWO_THIRDS;
+        deadline = deadline_in(left_ms); /* the time for the answer does not count */
+    }
     do {
         rv = committee_ask_once(a, asker, c, v, in, &next, deadline, &fault);
         if (in->cancel)
@@ -166,7 +214,7 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
                                    deadline_in(rv == 0 ? ASK_AGAIN_MS : COMMITTEE_AGAIN_MS),
                                    deadline));
     if (!asked)
-        return complain_of(rv, &fault);
+        return roster_change_refused(rv, &fault, v->component, in->takes);
     return committee_wait_done(a, c, v, in, &next, deadline);
 }
 
@@ -235,7 +283,7 @@ static int committee_act(struct committee_input *in, struct agent *a, const stru
 
     if (status != 0)
         return status;
-    if (in->takes == stated.rule) /* it is done already, or not asked for */
+    if (in->takes <= stated.rule) /* it is done already, or not asked for */
         in->takes = MK_TRUST_ALL;
     if (in->recover && !trusts &&
         (in->signing.message || (in->accept_loss && in->signing.by.n_keys != 1)))
@@ -283,6 +331,8 @@ int committee_change(struct committee_input *in, struct agent *a, const struct c
         status = committee_await_step_down(in, a, c, v, deadline);
     if (status == 0 && in->to != NULL)
         status = committee_find_member(&in->leader, v, in->to);
+    else if (in->transfer)
+        (void)mk_peer_unhex(&in->leader, mk_str_of(text_at(v->component, "leader")));
     for (unsigned i = 0; status == 0 && i < in->n_remove; i++)
         status = committee_find_member(&in->leaving[i], v, in->remove[i]);
     if (status == 0)

@@ -1,12 +1,18 @@
 /* owners.c - see owners.h. */
 #include "owners.h"
+#include "prompt.h"
+
+#include <internal/output.h>
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
 
 #define OWNERS_PROTOCOL 4 /* the first with a trust */
+#define OWNERS_RAISE_PROTOCOL 7
 
-struct mk_trust owners_trust(const json_t *component)
+/* As files state it, which a raise of the quorum does not change. */
+static struct mk_trust owners_stated_trust(const json_t *component)
 {
     const json_t *stated = json_object_get(component, "trust");
     struct mk_trust t = {MK_TRUST_TWO_THIRDS, (uint64_t)number_of(stated, "since")};
@@ -16,23 +22,82 @@ struct mk_trust owners_trust(const json_t *component)
     return t;
 }
 
-void owners_print_trust(const char *indent, const json_t *component)
+struct mk_trust owners_trust(const json_t *component)
+{
+    struct mk_trust t = owners_stated_trust(component);
+
+    if (number_of(json_object_get(component, "trust"), "raised") > 0)
+        t.rule = MK_TRUST_TWO_THIRDS;
+    return t;
+}
+
+struct mk_tolerance owners_tolerance(const json_t *component)
 {
     const json_t *t = json_object_get(component, "trust");
-    const bool liars = owners_trust(component).rule != MK_TRUST_ALL;
+    const size_t members = t != NULL ? (size_t)number_of(t, "members")
+                                     : json_array_size(json_object_get(component, "roster"));
 
-    if (t == NULL)
+    return mk_tolerance_of(owners_trust(component).rule, mk_min(members, MK_ROSTER_MAX));
+}
+
+void owners_print_trust(const char *indent, const json_t *component)
+{
+    const struct mk_tolerance t = owners_tolerance(component);
+    struct mk_buf text = {0};
+
+    if (json_object_get(component, "trust") == NULL)
         return;
-    printf("%strust: %s; %lld of %lld sign, it takes %lld to forge and %lld to fork%s\n", indent,
-           liars ? "a minority may lie" : "every member must be honest", number_of(t, "quorum"),
-           number_of(t, "members"), number_of(t, "to_forge"), number_of(t, "to_fork"),
-           liars && number_of(t, "to_fork") == 1 ? " (2 with one member more)" : "");
+    mk_tolerance_describe(&text, MK_TOLERANCE_BRIEF, &t, NULL);
+    printf("%strust: %s; %s\n", indent,
+           t.rule != MK_TRUST_ALL ? "a minority may lie" : "every member must be honest",
+           mk_buf_text(&text));
+    mk_buf_done(&text);
+}
+
+void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next)
+{
+    struct mk_buf text = {0};
+
+    mk_tolerance_describe(&text, MK_TOLERANCE_WARNINGS, next, now);
+    for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;) {
+        const struct mk_str line = mk_str_cut(&rest, '\n');
+
+        complain(STATUS_DONE, "%.*s", (int)line.n, line.p);
+    }
+    mk_buf_done(&text);
+}
+
+bool owners_offer_raise(const struct mk_tolerance *next)
+{
+    struct mk_buf question = {0};
+    bool agrees;
+
+    if (!mk_os_is_interactive())
+        return false;
+    mk_tolerance_describe(&question, MK_TOLERANCE_OFFER, next, NULL);
+    flush_output();
+    agrees = coa_prompt_offer(stdin, mk_buf_text(&question));
+    mk_buf_done(&question);
+    return agrees;
+}
+
+const char *owners_raise_blocker(const json_t *component)
+{
+    const json_t *members = json_object_get(component, "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *m = json_array_get(members, i);
+
+        if (flag_at(m, "linked") && number_of(m, "protocol") < OWNERS_RAISE_PROTOCOL)
+            return text_at(m, "peer");
+    }
+    return NULL;
 }
 
 const char *owners_missing_lines(struct mk_buf *out, const json_t *component,
                                  const struct mk_reference *r)
 {
-    const struct mk_trust t = owners_trust(component);
+    const struct mk_trust t = owners_stated_trust(component);
 
     if (t.rule != r->trust.rule || t.since != r->trust.since)
         mk_trust_put_toml(out, &t);
@@ -75,9 +140,15 @@ int owners_roster(struct mk_roster *ret, struct mk_id *ret_id, struct mk_peer pe
 
 int owners_can_take(const json_t *component, enum mk_trust_rule rule)
 {
-    const struct mk_trust has = owners_trust(component);
+    const struct mk_trust has = owners_stated_trust(component);
+    const char *older = owners_raise_blocker(component);
 
-    if (has.rule != MK_TRUST_ALL && has.rule != rule)
+    if (has.rule == MK_TRUST_MAJORITY && rule == MK_TRUST_TWO_THIRDS && older != NULL)
+        return complain(STATUS_CHECK,
+                        "member %.16s runs release 0.5.0 or earlier, which cannot raise the "
+                        "quorum; its owner must upgrade it first",
+                        older);
+    if (has.rule > rule)
         return complain(STATUS_CHECK,
                         "it has taken the trust with the quorum \"%s\" in epoch %llu, and that is "
                         "final",
@@ -88,4 +159,33 @@ int owners_can_take(const json_t *component, enum mk_trust_rule rule)
                         "start every member first",
                         number_of(component, "protocol"), OWNERS_PROTOCOL);
     return 0;
+}
+
+void owners_effects_add(struct owners_effects *e, const char *name, const struct mk_tolerance *now,
+                        const struct mk_tolerance *next)
+{
+    struct mk_buf text = {0};
+    const char *before;
+
+    mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, next, NULL);
+    mk_tolerance_describe(&text, MK_TOLERANCE_WARNINGS, next, now);
+    if (e->names == NULL)
+        e->names = json_object();
+    before = text_at(e->names, mk_buf_text(&text));
+    json_object_set_new(e->names, mk_buf_text(&text),
+                        json_sprintf("%s%s%s", before, before[0] != '\0' ? ", " : "", name));
+    mk_buf_done(&text);
+}
+
+void owners_effects_finish(struct owners_effects *e, struct mk_buf *out)
+{
+    const char *text;
+    json_t *names;
+
+    json_object_foreach(e->names, text, names)
+    {
+        mk_buf_printf(out, "Afterwards, in %s:\n%s", json_string_value(names), text);
+    }
+    json_decref(e->names);
+    e->names = NULL;
 }

@@ -5,8 +5,18 @@
 
 #include "health.h"
 
-/** The trust that a component's status states. */
+#include <internal/tolerance.h>
+
+/** The trust that is in force, by a component's status. */
 struct mk_trust owners_trust(const json_t *component);
+/** What its present roster tolerates. */
+struct mk_tolerance owners_tolerance(const json_t *component);
+/** Warns of each thing that `next` tolerates less than `now`. */
+void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next);
+/** Asks a person whether two thirds of `next` are to sign. False without a terminal. */
+bool owners_offer_raise(const struct mk_tolerance *next);
+/** The peer id of a linked member whose release cannot raise the quorum, or NULL; lent. */
+const char *owners_raise_blocker(const json_t *component);
 /** A line on how many members it takes to forge and to fork; none if the status does not say. */
 void owners_print_trust(const char *indent, const json_t *component);
 /** The lines that the files need, if the members have a trust that this reference lacks. Lent from
@@ -16,7 +26,17 @@ const char *owners_missing_lines(struct mk_buf *out, const json_t *component,
 /** The present roster and its id, as the member at that address reports them. A status. */
 int owners_roster(struct mk_roster *ret, struct mk_id *ret_id, struct mk_peer peers[MK_ROSTER_MAX],
                   const json_t *component, const struct mk_reference *r, struct mk_str address);
-/** Can the committee take the rule now? A status. */
+/** Can the committee take the rule now, or raise its quorum to it? A status. */
 int owners_can_take(const json_t *component, enum mk_trust_rule rule);
+
+/** Collects what a change does to several committees, so that equal ones are described once. All
+ * zero is empty. */
+struct owners_effects {
+    json_t *names; /* by description */
+};
+void owners_effects_add(struct owners_effects *e, const char *name, const struct mk_tolerance *now,
+                        const struct mk_tolerance *next);
+/** Appends the descriptions and their warnings as lines, and empties e. */
+void owners_effects_finish(struct owners_effects *e, struct mk_buf *out);
 
 #endif

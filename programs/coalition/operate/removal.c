@@ -4,7 +4,7 @@
  * keeps all that matters, so the command repeats its request until the change is done, also across
  * a restart of the node, and may itself be run again at any time. */
 #include "removal.h"
-#include "health.h"
+#include "owners.h"
 #include "prompt.h"
 
 #include <stdio.h>
@@ -122,6 +122,28 @@ static int removal_find_leaving(struct asking *a, unsigned k)
                     a->r->leaving[k], found, (unsigned long long)a->progress.roster.epoch);
 }
 
+/* The owner's member says which quorum is in force. */
+static void removal_warn(const struct asking *a)
+{
+    struct mk_buf text = {0};
+    json_t *node = mk_node_ask_status(a->r->agent->net, a->address, ANSWER_MS, &text, NULL) == 0
+                       ? json_loadb((const char *)text.p, text.n, 0, NULL)
+                       : NULL;
+    const json_t *all = json_object_get(node, "components");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+        const enum mk_trust_rule rule = owners_trust(c).rule;
+        const struct mk_tolerance now = mk_tolerance_of(rule, a->progress.roster.peers.n);
+        const struct mk_tolerance next = mk_tolerance_of(rule, a->progress.next.n);
+
+        if (strcmp(text_at(c, "deployment"), MK_HEX(&a->request.deployment)) == 0)
+            owners_warn(&now, &next);
+    }
+    json_decref(node);
+    mk_buf_done(&text);
+}
+
 static void removal_print_order(const struct asking *a)
 {
     const struct mk_removal_progress *p = &a->progress;
@@ -141,6 +163,8 @@ static void removal_print_order(const struct asking *a)
             fprintf(out, "  this completes an earlier change; a second order removes %.16s\n",
                     MK_HEX(&a->leaving[i]));
     fflush(out);
+    if (p->next.n != now->n)
+        removal_warn(a);
 }
 
 static bool removal_is_agreed(const struct asking *a)

@@ -87,10 +87,10 @@ int roster_change_check_unlisted(const struct roster_change *x, const struct com
 }
 
 /* How many more of its members may fail; negative if too many are away already. */
-static int change_margin(const json_t *component, const struct mk_trust *trust,
-                         const struct mk_roster *r, const struct mk_peers *add)
+static int change_margin(const json_t *component, size_t quorum, const struct mk_roster *r,
+                         const struct mk_peers *add)
 {
-    int margin = -(int)mk_trust_quorum(trust, r);
+    int margin = -(int)quorum;
 
     for (size_t i = 0; i < r->peers.n; i++)
         margin += mk_peer_among(&r->peers.v[i], add->v, add->n) ||
@@ -99,32 +99,28 @@ static int change_margin(const json_t *component, const struct mk_trust *trust,
 }
 
 void roster_change_warn(const struct roster_change *x, const json_t *component,
-                        const struct mk_roster *present, const struct mk_roster *next)
+                        const struct mk_roster *next)
 {
-    const struct mk_trust now = owners_trust(component);
-    const struct mk_trust then =
-        x->takes != MK_TRUST_ALL ? (struct mk_trust){(uint8_t)x->takes, next->epoch} : now;
-    const size_t spare[2] = {present->peers.n - mk_trust_quorum(&now, present),
-                             next->peers.n - mk_trust_quorum(&then, next)};
-    const size_t to_fork[2] = {mk_trust_to_fork(&now, present), mk_trust_to_fork(&then, next)};
-    const int margin = change_margin(component, &then, next, &x->add);
+    const struct mk_tolerance now = owners_tolerance(component);
+    const struct mk_tolerance then =
+        mk_tolerance_of(x->takes != MK_TRUST_ALL ? x->takes : now.rule, next->peers.n);
+    const int margin = change_margin(component, then.quorum, next, &x->add);
 
-    if (to_fork[1] < to_fork[0])
-        complain(STATUS_DONE,
-                 "warning: after this change %zu of the %zu members can fork the committee; now it "
-                 "takes %zu of %zu",
-                 to_fork[1], next->peers.n, to_fork[0], present->peers.n);
-    if (spare[1] < spare[0])
-        complain(
-            STATUS_DONE,
-            "warning: after this change the committee can spare %zu of its %zu members; now it "
-            "can spare %zu of %zu",
-            spare[1], next->peers.n, spare[0], present->peers.n);
-    else if (margin >= 0 && (size_t)margin < spare[1])
+    owners_warn(&now, &then);
+    if (then.spare >= now.spare && margin >= 0 && (size_t)margin < then.spare)
         complain(STATUS_DONE,
                  "warning: the next roster keeps members that are away, so it can spare %d more "
                  "instead of %zu; --remove any that will not return",
-                 margin, spare[1]);
+                 margin, then.spare);
+}
+
+bool roster_change_offer_raise(const json_t *component, const struct mk_roster *next)
+{
+    const struct mk_tolerance now = owners_tolerance(component);
+    const struct mk_tolerance then = mk_tolerance_of(now.rule, next->peers.n);
+
+    return mk_tolerance_wants_raise(&now, &then) && owners_raise_blocker(component) == NULL &&
+           owners_offer_raise(&then);
 }
 
 struct mk_fault roster_change_advice(const json_t *component, const struct mk_roster *next)
@@ -160,6 +156,20 @@ int roster_change_verify(const json_t *component, const struct mk_roster *next)
         return 0;
     return complain(STATUS_CHECK,
                     "another change has replaced this one; `coalition committee` shows the roster");
+}
+
+/* A member cannot tell an unauthorised change of the trust from a change of nothing. */
+int roster_change_refused(int rv, const struct mk_fault *why, const json_t *component,
+                          enum mk_trust_rule takes)
+{
+    const struct mk_tolerance t = owners_tolerance(component);
+
+    if (takes == MK_TRUST_ALL || t.rule == MK_TRUST_ALL || strstr(why->text, SAME_ROSTER) == NULL)
+        return complain_of(rv, why);
+    return complain(STATUS_CHECK,
+                    "%zu of the %zu members must sign this, and the operator's key does not count; "
+                    "an owner can propose it with `coalition host quorum NODE two-thirds`",
+                    t.quorum, t.members);
 }
 
 int roster_change_cancelled(int rv, const struct mk_fault *why)

@@ -141,6 +141,23 @@ bool mk_seals_stalled(const struct mk_group *g)
                                 s->n >= POINTS_MAX / 2 || mk_now(g->env) > s->waits_ns + STALL_NS);
 }
 
+uint64_t mk_seals_waited_ns(const struct mk_group *g)
+{
+    return g->seals.waits_ns != 0 ? mk_sub_sat(mk_now(g->env), g->seals.waits_ns) : 0;
+}
+
+bool mk_seals_has_open(const struct mk_group *g, const struct mk_peer *peer)
+{
+    for (unsigned i = 0; i < g->seals.n; i++) {
+        const struct mk_open_point *p = g->seals.v[i];
+
+        for (size_t k = 0; p->got.point.index > g->seals.sealed.point.index && k < p->got.n; k++)
+            if (mk_peer_eq(&p->got.v[k].peer, peer))
+                return true;
+    }
+    return false;
+}
+
 /* --- points ----------------------------------------------------------------------------------- */
 
 static void seals_drop_if(struct mk_group *g,
@@ -270,10 +287,16 @@ static bool seals_is_wanted(const struct mk_group *g, const struct mk_open_point
            p->got.point.index == g->snap_check.index;
 }
 
+static const struct mk_trust *seals_trust_of(const struct mk_group *g,
+                                             const struct mk_open_point *p)
+{
+    return mk_trusted_at(g, p->roster.epoch);
+}
+
 /* Verifies no more seals than the quorum needs, and forgets bad ones. */
 static void seals_try(struct mk_group *g, struct mk_open_point *p)
 {
-    size_t quorum = mk_trust_quorum(mk_state_trust(g->st), &p->roster);
+    size_t quorum = mk_trust_quorum(seals_trust_of(g, p), &p->roster);
     struct mk_sealed_copy good;
 
     if (p->got.n < quorum || !seals_is_wanted(g, p))
@@ -295,7 +318,7 @@ static void seals_try(struct mk_group *g, struct mk_open_point *p)
 static void seals_adopt(struct mk_group *g, struct mk_open_point *p, const struct mk_sealed *s)
 {
     if (!mk_log_point_eq(&s->point, &p->got.point) || !seals_is_wanted(g, p) ||
-        mk_sealed_check(s, &p->roster, mk_state_trust(g->st), NULL) != 0)
+        mk_sealed_check(s, &p->roster, seals_trust_of(g, p), NULL) != 0)
         return;
     mk_sealed_copy(&p->got, s);
     seals_reached(g, p);

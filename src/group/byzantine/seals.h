@@ -32,6 +32,10 @@ bool mk_seals_heard(const struct mk_member *m);
 bool mk_seals_cover(const struct mk_group *g, uint64_t index);
 /** Sealing is so far behind that no commands are proposed. */
 bool mk_seals_stalled(const struct mk_group *g);
+/** For how long a mark has waited for its seals; 0 if none waits. */
+uint64_t mk_seals_waited_ns(const struct mk_group *g);
+/** Has the peer sealed a point that is still open here? */
+bool mk_seals_has_open(const struct mk_group *g, const struct mk_peer *peer);
 /** While paused, the member takes no seal, and signs no seal, head or roster change. Not stored. */
 void mk_seals_pause(struct mk_group *g, bool paused);
 /** Takes the seals of a log that is dropped from the store. The member must open again. */
@@ -100,6 +104,9 @@ int mk_snap_judge_whole(const struct mk_group *g, uint64_t index, const struct m
 
 /** The best that is known: the state's, else the stored one, else the file's. */
 const struct mk_trust *mk_seals_trust(const struct mk_group *g);
+/** The trust by which the seals and orders of that epoch count, which the state may not have
+ * reached. Epoch 0 gives the trust that files state. */
+const struct mk_trust *mk_trusted_at(const struct mk_group *g, uint64_t epoch);
 /** Does that tolerate liars, now or from a later epoch on? Then no member's word is enough. */
 bool mk_trusted_doubts(const struct mk_group *g);
 void mk_trusted_init(struct mk_group *g, const struct mk_trust *file);

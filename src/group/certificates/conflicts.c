@@ -234,7 +234,7 @@ static void conflicts_judge(const struct mk_group *g, const struct mk_dossier *d
     if (mk_reseat_epoch(g) > g->reseat.roster.epoch)
         mk_buf_put(&rosters, mk_reseat_newest(g), sizeof g->plan.roster);
     mk_dossier_judge(d, ret, (const struct mk_roster *)(const void *)rosters.p,
-                     rosters.n / sizeof g->plan.roster, mk_seals_trust(g));
+                     rosters.n / sizeof g->plan.roster, mk_trusted_at(g, 0));
     mk_buf_done(&rosters);
 }
 

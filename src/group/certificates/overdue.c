@@ -20,6 +20,7 @@ struct mk_waiting {
     uint64_t seen;              /* the newest commit that was noted */
     uint64_t oldest, oldest_ns; /* the oldest without a certificate, when it came; 0: none */
     uint64_t newest, newest_ns; /* the first of the last turn's, when they came */
+    uint64_t wanted, wanted_ns; /* the newest when somebody began to wait, and when that was */
 };
 
 void mk_overdue_open(struct mk_group *g)
@@ -38,26 +39,7 @@ void mk_overdue_forget(struct mk_group *g)
 
     for (unsigned i = 0; i < s->n; i++)
         g->overdue.surfaces[i] = (struct mk_waiting){.seen = s->v[i].index};
-}
-
-void mk_overdue_applied(struct mk_group *g)
-{
-    const struct mk_surfaces *s = mk_state_surfaces(g->st);
-    uint64_t now = mk_now(g->env);
-
-    for (unsigned i = 0; i < s->n; i++) {
-        struct mk_waiting *w = &g->overdue.surfaces[i];
-
-        if (s->v[i].index <= w->seen)
-            continue;
-        w->newest = w->seen + 1;
-        w->newest_ns = now;
-        w->seen = s->v[i].index;
-        if (w->oldest == 0) {
-            w->oldest = w->newest;
-            w->oldest_ns = now;
-        }
-    }
+    g->overdue.unmarked_ns = g->overdue.mark_epoch = 0;
 }
 
 /* The oldest that waited is covered: when the next one came is known of the newest only; of one
@@ -74,6 +56,39 @@ static void overdue_covered_to(struct mk_waiting *w, uint64_t index, uint64_t no
     w->oldest_ns = w->oldest >= w->newest ? w->newest_ns : now;
 }
 
+static void overdue_want(struct mk_waiting *w, uint64_t now)
+{
+    if (w->wanted >= w->oldest)
+        return;
+    w->wanted = w->seen;
+    w->wanted_ns = now;
+}
+
+void mk_overdue_applied(struct mk_group *g)
+{
+    const struct mk_surfaces *s = mk_state_surfaces(g->st);
+    uint64_t now = mk_now(g->env);
+
+    for (unsigned i = 0; i < s->n; i++) {
+        const struct mk_surface_heads *known = &g->heads.surfaces[i];
+        struct mk_waiting *w = &g->overdue.surfaces[i];
+
+        if (s->v[i].index <= w->seen)
+            continue;
+        if (known->has_certificate)
+            overdue_covered_to(w, known->certificate.head.index, now);
+        w->newest = w->seen + 1;
+        w->newest_ns = now;
+        w->seen = s->v[i].index;
+        if (w->oldest == 0) {
+            w->oldest = w->newest;
+            w->oldest_ns = now;
+        }
+        if (known->interest > 0)
+            overdue_want(w, now);
+    }
+}
+
 uint64_t mk_group_uncertified_ms(struct mk_group *g, unsigned surface)
 {
     const struct mk_surface_heads *known = &g->heads.surfaces[surface];
@@ -88,4 +103,16 @@ uint64_t mk_group_uncertified_ms(struct mk_group *g, unsigned surface)
     if (now >= w->oldest_ns + mk_members_patience_ns(g, PATIENCE_MS, 3))
         mk_time_want(g);
     return (now - w->oldest_ns) / MK_MS;
+}
+
+uint64_t mk_overdue_awaited_ms(struct mk_group *g, uint64_t *ret_commit, unsigned surface)
+{
+    struct mk_waiting *w = &g->overdue.surfaces[surface];
+
+    (void)mk_group_uncertified_ms(g, surface);
+    *ret_commit = w->oldest;
+    if (w->oldest == 0)
+        return 0;
+    overdue_want(w, mk_now(g->env));
+    return (mk_now(g->env) - w->wanted_ns) / MK_MS;
 }

@@ -19,6 +19,8 @@ void mk_time_holds_write(struct mk_group *g);
 bool mk_time_blocks_writes(struct mk_group *g);
 
 /** True if writes cannot succeed although there is a leader; ret then names the cause. */
+bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX]);
+/** The same, or they wait too long for certificates (certificates/stall.h). */
 bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX]);
 
 #endif

@@ -432,7 +432,7 @@ static void group_close_parts(struct mk_group *g)
 
 void mk_group_reopen(struct mk_group *g, const char *halt)
 {
-    struct mk_trust trust = *mk_seals_trust(g);
+    struct mk_trust trust = *mk_trusted_at(g, 0);
     struct mk_fault why = {{0}};
     int rv;
 

@@ -56,6 +56,36 @@ static const struct mk_member *level_behind(const struct mk_group *g, uint16_t n
     return NULL;
 }
 
+static uint16_t level_automatic(const struct mk_group *g)
+{
+    return mk_protocols_automatic(mk_net_protocols(g->net));
+}
+
+int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr)
+{
+    const uint16_t level = mk_state_level(g->st);
+    const struct mk_member *late = level_behind(g, MK_PROTOCOL_RAISE);
+
+    if (level >= MK_PROTOCOL_RAISE)
+        return 0;
+    if (late != NULL && late->up)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "member %.16s runs release 0.5.0 or earlier, which cannot raise the "
+                        "quorum; its owner must upgrade it first",
+                        MK_HEX(&late->peer));
+    if (late != NULL)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "raising the quorum needs every member, and %.16s " MK_PHRASE_UNLINKED
+                        "; start it or replace it first",
+                        MK_HEX(&late->peer));
+    if (level < MK_PROTOCOL_RAISE - 1 || mk_net_protocols(g->net).newest < MK_PROTOCOL_RAISE)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "the group works at protocol %u, and raising the quorum needs %u; upgrade "
+                        "and start every member first",
+                        level, MK_PROTOCOL_RAISE);
+    return 0;
+}
+
 /* As leader: do all members know a later protocol, or later rules of the machine? */
 static bool level_due(const struct mk_group *g)
 {
@@ -64,7 +94,7 @@ static bool level_due(const struct mk_group *g)
     /* Either entry would keep the earlier program from taking over again. */
     if (!mk_group_leads(g) || mk_results_in_doubt(g))
         return false;
-    return (level < mk_net_protocols(g->net).newest && level_behind(g, level + 1) == NULL) ||
+    return (level < level_automatic(g) && level_behind(g, level + 1) == NULL) ||
            (level >= MK_PROTOCOL_REVISIONS && mk_revise_due(g));
 }
 
@@ -78,7 +108,7 @@ void mk_level_turn(struct mk_group *g)
         return;
     g->level.propose_ns = now + mk_members_patience_ns(g, AGAIN_MS, 2);
     /* All steps in one batch, so that a new committee takes the newest commands at once. */
-    while (e.u.level.protocol < mk_net_protocols(g->net).newest &&
+    while (e.u.level.protocol < level_automatic(g) &&
            level_behind(g, e.u.level.protocol + 1) == NULL) {
         e.u.level.protocol++;
         mk_level_propose(g, &e);

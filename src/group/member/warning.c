@@ -3,6 +3,7 @@
  * is not believed, and an observer that must be upgraded. */
 #include "group/member/clocks.h"
 #include "group/certificates/results.h"
+#include "group/certificates/stall.h"
 #include "group/group_int.h"
 #include "group/member/code_in_force.h"
 #include "group/member/full_disk.h"
@@ -187,7 +188,7 @@ static const struct mk_peer *warning_slowest(const struct mk_group *g, unsigned 
     return slowest;
 }
 
-bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
+bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX])
 {
     const unsigned quorum =
         (unsigned)mk_trust_quorum(mk_state_trust(g->st), mk_state_roster(g->st));
@@ -203,8 +204,6 @@ bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
     if (mk_group_leads(g) && linked < quorum)
         snprintf(ret, MK_REASON_MAX, "%u members are linked and the quorum is %u: start the others",
                  linked, quorum);
-    else if (mk_group_leads(g) && mk_seals_stalled(g))
-        snprintf(ret, MK_REASON_MAX, "no quorum seals the log");
     else if (mk_time_blocks_writes(g))
         snprintf(ret, MK_REASON_MAX,
                  "the committee's time is %" PRIu64 " s behind: set the clock of member %.16s, and "
@@ -213,6 +212,21 @@ bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
                  MK_HEX(slowest));
     else
         return false;
+    return true;
+}
+
+bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    struct mk_buf cause = {0};
+    struct mk_stall stall;
+
+    if (mk_group_writes_refused(g, ret))
+        return true;
+    if (!mk_group_stall(g, &stall))
+        return false;
+    mk_stall_put_cause(&cause, &stall);
+    snprintf(ret, MK_REASON_MAX, "%s", mk_buf_text(&cause));
+    mk_buf_done(&cause);
     return true;
 }
 

@@ -19,9 +19,14 @@ const struct mk_roster *mk_removal_roster(const struct mk_removal *r)
     return r->record.change.some ? &r->record.change.v.roster : &r->g->plan.roster;
 }
 
+const struct mk_trust *mk_removal_trust(const struct mk_removal *r)
+{
+    return mk_trusted_at(r->g, mk_removal_roster(r)->epoch);
+}
+
 size_t mk_removal_quorum(const struct mk_removal *r)
 {
-    return mk_trust_quorum(mk_seals_trust(r->g), mk_removal_roster(r));
+    return mk_trust_quorum(mk_removal_trust(r), mk_removal_roster(r));
 }
 
 const struct mk_ballot *mk_removal_current(const struct mk_removal *r,
@@ -91,7 +96,7 @@ void mk_removal_store(struct mk_removal *r, const struct mk_removal_record *next
 bool mk_removal_is_change(const struct mk_removal *r, const struct mk_roster *old,
                           const struct mk_roster_change *c)
 {
-    struct mk_trust trust = *mk_seals_trust(r->g);
+    struct mk_trust trust = *mk_trusted_at(r->g, old->epoch);
 
     return mk_change_end_head(c) != NULL && mk_trust_check_change(&trust, c, old, NULL) == 0;
 }

@@ -74,7 +74,7 @@ bool mk_agree_is_sound(const struct mk_removal *r, const struct mk_ballot *b)
         return false;
     if (!o->change.some)
         return mk_sealed_check(&(struct mk_sealed){o->point, b->seals}, mk_removal_roster(r),
-                               mk_seals_trust(r->g), NULL) == 0;
+                               mk_removal_trust(r), NULL) == 0;
     return r->record.before.some && mk_removal_is_change(r, &r->record.before.v, &o->change.v) &&
            mk_change_end(&o->change.v, &end) && mk_log_point_eq(&end, &o->point);
 }
@@ -383,7 +383,7 @@ void mk_agree_offered(struct mk_removal *r, const struct mk_ballot *decision)
     if (r->record.before.some && decision->order.next.epoch == roster->epoch)
         roster = &r->record.before.v;
     if (agree_is_news(r, &decision->order) &&
-        mk_ballot_has_quorum(decision, MK_VOTE_ACCEPT, roster, mk_seals_trust(r->g)))
+        mk_ballot_has_quorum(decision, MK_VOTE_ACCEPT, roster, mk_trusted_at(r->g, roster->epoch)))
         agree_decide(r, decision);
 }
 

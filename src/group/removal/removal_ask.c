@@ -3,6 +3,8 @@
  * A request names who leaves and who joins, not a roster, so the same one serves again when an
  * earlier change had to be completed first. It is repeated until it is done, and each answer is
  * computed afresh: a crash of the member or of the command loses nothing. */
+#include "group/certificates/stall.h"
+#include "group/member/clocks.h"
 #include "group/roster/prepare.h"
 #include "group/roster/unlisted.h"
 #include "group/removal/removal_int.h"
@@ -54,7 +56,7 @@ static int ask_next_roster(const struct asking *a, struct mk_roster *ret,
                         MK_TRUST_MEMBERS_MIN, MK_ROSTER_MAX, n);
     mk_sort(v, n, sizeof *v, ask_peer_cmp);
     *ret = (struct mk_roster){roster->deployment, roster->epoch + 1, mk_roster_id(roster), {v, n}};
-    quorum = mk_trust_quorum(mk_seals_trust(a->r->g), ret);
+    quorum = mk_trust_quorum(mk_removal_trust(a->r), ret);
     if (staying < quorum)
         return mk_fault(reterr, MK_EREFUSED,
                         "%zu members would stay, and the next roster needs %zu to sign: add fewer "
@@ -112,19 +114,38 @@ static void ask_tell_rebuilding(const struct asking *a)
 
 static void ask_tell_granted(const struct asking *a)
 {
-    const struct mk_group *g = a->r->g;
+    struct mk_group *g = a->r->g;
     const struct mk_roster *roster = mk_removal_roster(a->r);
+    char cause[MK_REASON_MAX];
 
     if (!mk_roster_has(roster, mk_net_self(g->net)))
         ask_answer(a, MK_REMOVAL_DONE, "this member has left the roster");
     else if (g->life.state == MK_GROUP_FAILED)
         ask_answer(a, MK_REMOVAL_RESUMING, g->life.failure);
-    else if (g->seals.durable_epoch >= roster->epoch && mk_state_index(g->st) >= g->seals.durable)
+    else if (mk_group_writes_blocked(g, cause))
+        ask_answer(a, MK_REMOVAL_RESUMING,
+                   "the roster has changed, but writes are blocked; `coalition status` "
+                   "names the cause and the next command");
+    else if (g->seals.durable_epoch >= roster->epoch && mk_state_index(g->st) >= g->seals.durable &&
+             mk_group_certifies(g))
         ask_answer(a, MK_REMOVAL_DONE, "the new roster seals");
     else
         ask_answer(a, MK_REMOVAL_RESUMING,
                    "the change is certified, and a quorum of the new roster is to seal; if all of "
                    "them run and do not, another member lies: remove that one too");
+}
+
+/* The roster was already the one asked for, but its leader prevents certificates: it may be the
+ * removed member. Then only an order helps, which restarts the group with the same peers. Once this
+ * member has paused for that order, it no longer sees the stall. */
+static bool ask_needs_restart(const struct asking *a)
+{
+    const struct mk_roster *roster = mk_removal_roster(a->r);
+    struct mk_stall stall;
+
+    if (roster->epoch != a->request->epoch || !mk_roster_has(roster, mk_net_self(a->r->g->net)))
+        return false;
+    return a->r->g->seals.paused || (mk_group_stall(a->r->g, &stall) && stall.by_leader);
 }
 
 static void ask_tell_order(const struct asking *a, const struct mk_ballot *b)
@@ -249,7 +270,7 @@ int mk_group_remove(struct mk_group *g, struct mk_removal_progress *ret,
         ask_withdraw(&a);
     else if (ask_check_leaving(&a, reterr) != 0)
         rv = MK_EREFUSED;
-    else if (ask_is_granted(&a))
+    else if (ask_is_granted(&a) && !ask_needs_restart(&a))
         ask_tell_granted(&a);
     else
         rv = ask_change(&a, reterr);

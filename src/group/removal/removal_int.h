@@ -105,6 +105,7 @@ struct mk_stances {
 /** The newest roster whose change is certified. The state's may be one that only a liar proposed.
  */
 const struct mk_roster *mk_removal_roster(const struct mk_removal *r);
+const struct mk_trust *mk_removal_trust(const struct mk_removal *r);
 size_t mk_removal_quorum(const struct mk_removal *r);
 /** The ballot, if it is of that roster's epoch; otherwise NULL. */
 const struct mk_ballot *mk_removal_current(const struct mk_removal *r,

@@ -293,7 +293,7 @@ static void log_take_entries(struct mk_party *p, const struct mk_log_slice *slic
 /* The end of the epoch before needs no seals: the change names it. */
 static bool log_is_believed(const struct mk_removal *r, const struct mk_sealed *s)
 {
-    const struct mk_trust *trust = mk_seals_trust(r->g);
+    const struct mk_trust *trust = mk_trusted_at(r->g, s->point.epoch);
     struct mk_log_point end;
 
     if (s->point.index > r->rebuild.target.index || mk_id_is_zero(&s->point.state))

@@ -92,7 +92,7 @@ static void talk_drop_untrue(const struct mk_party *p, struct mk_stance *s)
 {
     const struct mk_removal *r = p->r;
     const struct mk_roster *roster = mk_removal_roster(r);
-    const struct mk_trust *trust = mk_seals_trust(r->g);
+    const struct mk_trust *trust = mk_removal_trust(r);
     struct mk_removal_record *x = &s->record;
 
     x->confirmed.some = talk_is_confirmation(p, mk_removal_current(r, &x->confirmed));

@@ -12,6 +12,7 @@
  * together. */
 #include "base/planted.h"
 #include "collections/versions.h"
+#include "group/certificates/stall.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
 #include "group/leader/leader_checks.h"
@@ -104,6 +105,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_group_note_operator(g);
     if (mk_state_tolerates_liars(g->st))
         mk_seals_applied(g, &a, e->blob->n);
+    mk_stall_applied(g, MK_BYTES(e->blob->p, e->blob->n), a.marked);
     if (a.heads != 0 && !mk_state_must_rewind(g->st))
         mk_heads_marked(g, a.heads);
     if (a.kind == mk_logged_Execute && a.outcome.n > 0) {

@@ -182,7 +182,7 @@ void mk_carry_received(struct mk_member *m, const struct mk_carried *c)
     if (g->found.known || g->life.state != MK_GROUP_BLANK || carry_certificate(g) != NULL)
         return;
     if (mk_found_as_planned(g, &c->carry.founding) &&
-        mk_carried_check(c, &g->plan.roster.peers, mk_seals_trust(g)->rule, NULL) == 0)
+        mk_carried_check(c, &g->plan.roster.peers, mk_trusted_at(g, 0)->rule, NULL) == 0)
         carry_keep_certificate(carry_of(g), c);
     else
         carry_take_vote(m, c);

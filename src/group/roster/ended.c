@@ -174,7 +174,7 @@ static bool ended_certificate_exceeds(struct mk_group *g, const struct mk_roster
     for (const struct mk_statement *s = all.v; s < all.v + all.n && !found; s++)
         found = s->tag == mk_statement_Certificate && s->u.certificate.head.epoch == old->epoch &&
                 ended_is_exceeded(c, &s->u.certificate.head) &&
-                mk_trust_check_certificate(mk_seals_trust(g), &s->u.certificate, old, NULL) == 0;
+                mk_trust_check_certificate(mk_trusted_at(g, 0), &s->u.certificate, old, NULL) == 0;
     mk_arena_done(&arena);
     return found;
 }

@@ -68,6 +68,9 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
     if (rv != 0)
         return mk_prepare_is_cancel(g, p) ? mk_prepare_cancel(g, reterr) : rv;
     rv = mk_unlisted_check_proposal(g, p, reterr);
+    /* A follower checks too, since a leader of an earlier release would refuse it silently. */
+    if (rv == 0 && mk_state_would_raise(g->st, mk_proposal_takes(g->st, p)))
+        rv = mk_group_can_raise(g, reterr);
     if (rv != 0)
         return rv;
     if (!mk_group_leads(g)) {
@@ -185,6 +188,11 @@ bool mk_group_obeys(const struct mk_group *g, const struct mk_peer *peer)
 const struct mk_acl_composition *mk_group_acl(const struct mk_group *g)
 {
     return &g->acl;
+}
+
+uint64_t mk_group_raised(const struct mk_group *g)
+{
+    return mk_state_raised(g->st);
 }
 
 const struct mk_trust *mk_group_trust(const struct mk_group *g)

@@ -81,10 +81,10 @@ static bool prepare_can_sign(const struct mk_group *g, const struct mk_member *m
 }
 
 /* New peers count, since the change waits for every one of them. */
-static int prepare_check_quorum(const struct mk_group *g, const struct mk_roster *r, uint64_t index,
-                                struct mk_fault *reterr)
+static int prepare_check_quorum(const struct mk_group *g, const struct mk_trust *trust,
+                                const struct mk_roster *r, uint64_t index, struct mk_fault *reterr)
 {
-    const size_t quorum = mk_trust_quorum(mk_state_trust(g->st), r);
+    const size_t quorum = mk_trust_quorum(trust, r);
     const struct mk_peer *absent = NULL;
     size_t signers = 0;
 
@@ -110,11 +110,18 @@ static int prepare_check_quorum(const struct mk_group *g, const struct mk_roster
 static int prepare_check(struct mk_group *g, const struct mk_roster *next, enum mk_trust_rule takes,
                          uint64_t index, struct mk_fault *reterr)
 {
-    int rv = mk_rejoin_check_signers(g, next, takes, reterr);
+    struct mk_trust trust = *mk_state_trust(g->st);
+    int rv;
 
+    if (mk_state_would_raise(g->st, takes)) {
+        trust.rule = MK_TRUST_TWO_THIRDS;
+        rv = mk_group_can_raise(g, reterr);
+    } else {
+        rv = mk_rejoin_check_signers(g, next, takes, reterr);
+    }
     if (rv == 0)
-        rv = prepare_check_quorum(g, &g->reseat.roster, index, reterr);
-    return rv != 0 ? rv : prepare_check_quorum(g, next, index, reterr);
+        rv = prepare_check_quorum(g, &trust, &g->reseat.roster, index, reterr);
+    return rv != 0 ? rv : prepare_check_quorum(g, &trust, next, index, reterr);
 }
 
 /* --- requests --------------------------------------------------------------------------------- */
@@ -224,13 +231,16 @@ static bool prepare_are_filled(const struct mk_group *g, const struct newcomers 
 }
 
 /* A link outlives its peer for some seconds, and says nothing about the peer's disk. Storing a new
- * entry shows both. A repeated Level changes nothing, in every build. */
+ * entry shows both. A repeated Level changes nothing, in every build. For a raise of the quorum,
+ * the same entry brings the level that it needs. */
 static void prepare_probe(struct mk_group *g, struct mk_prepared *x)
 {
+    const uint16_t level =
+        mk_state_would_raise(g->st, x->takes) ? MK_PROTOCOL_RAISE : mk_state_level(g->st);
+
     x->probe = mk_consensus_last(g->drive.raft) + 1;
     x->again_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 4);
-    mk_level_propose(
-        g, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {mk_state_level(g->st)}});
+    mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {level}});
 }
 
 static void prepare_log(struct mk_group *g, struct mk_prepared *x, const struct newcomers *all)

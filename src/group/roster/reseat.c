@@ -137,7 +137,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
 {
     struct mk_buf pc = {0};
     const void *copy;
-    struct mk_trust trust = *mk_seals_trust(g);
+    struct mk_trust trust = *mk_trusted_at(g, mk_reseat_epoch(g));
     int rv = mk_trust_check_change(&trust, c, mk_reseat_newest(g), reterr);
 
     if (rv != 0)

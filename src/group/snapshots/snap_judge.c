@@ -47,7 +47,7 @@ static int judge_ended(const struct mk_group *g, const struct mk_sealed *s, stru
         (mk_log_point_eq(&end, &s->point) || MK_PLANTED(ENDED_SNAPSHOT)))
         rv = mk_log_point_eq(&end, &s->point) /* after a removal it has no seals */
                  ? 0
-                 : mk_sealed_check(s, &roster, mk_seals_trust(g), reterr);
+                 : mk_sealed_check(s, &roster, mk_trusted_at(g, roster.epoch), reterr);
     else
         rv =
             mk_fault(reterr, MK_ESTALE, "it is of epoch %" PRIu64 ", and %" PRIu64 " is the newest",
@@ -73,7 +73,8 @@ int mk_snap_judge_seals(const struct mk_group *g, uint64_t index, const struct m
         return mk_fault(reterr, MK_ESTALE, "this member has sealed a later entry, or is paused");
     if (s->point.epoch != mk_reseat_epoch(g))
         return judge_ended(g, &sealed, reterr);
-    return mk_sealed_check(&sealed, mk_reseat_newest(g), mk_seals_trust(g), reterr);
+    return mk_sealed_check(&sealed, mk_reseat_newest(g), mk_trusted_at(g, sealed.point.epoch),
+                           reterr);
 }
 
 int mk_snap_judge_whole(const struct mk_group *g, uint64_t index, const struct mk_sealed_copy *s,

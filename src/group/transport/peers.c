@@ -329,7 +329,7 @@ static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
     };
     /* An earlier build is refused for its protocol, which it must be able to read. */
     if (mk_trusted_doubts(g) && mk_link_protocols(l).newest >= MK_PROTOCOL_TRUST) {
-        struct mk_trust_hello whole = {ret->u.hello, *mk_seals_trust(g)};
+        struct mk_trust_hello whole = {ret->u.hello, *mk_trusted_at(g, 0)};
 
         ret->tag = mk_member_message_TrustHello;
         ret->u.trust_hello = whole;

@@ -1,4 +1,5 @@
 /* member.c - see mosaik/member.h, mosaik/ask.h and mosaik/redeploy.h. */
+#include "collections/certificate.h"
 #include "group/roster/handover.h"
 #include "group/requests/ask.h"
 #include "node/node.h"
@@ -39,14 +40,15 @@ struct mk_bytes mk_host_marker(const struct mk_host *h)
 
 struct mk_reference mk_host_reference(const struct mk_host *h)
 {
-    return (struct mk_reference){.label = h->label,
-                                 .stable_id = h->stable_id,
-                                 .has_version0 = true,
-                                 .deployment = h->deployment,
-                                 .deployed_content = h->content_hash,
-                                 .roster = h->roster,
-                                 .acl = mk_group_gate(h->group)->acl,
-                                 .trust = *mk_group_trust(h->group)};
+    return (struct mk_reference){
+        .label = h->label,
+        .stable_id = h->stable_id,
+        .has_version0 = true,
+        .deployment = h->deployment,
+        .deployed_content = h->content_hash,
+        .roster = h->roster,
+        .acl = mk_group_gate(h->group)->acl,
+        .trust = mk_trust_stated(mk_group_trust(h->group), mk_group_raised(h->group))};
 }
 
 const struct mk_roster *mk_bond_roster(const struct mk_bond *b, uint64_t epoch)

@@ -1,10 +1,12 @@
 /* page_overview.c - the present state of a node for the operators' page (page.h). */
 #include "codec/scalar.h"
+#include "node/status/stall.h"
 #include "node/caps.h"
 #include "node/code/report.h"
 #include "node/page.h"
 #include "node/status.h"
 
+#include <internal/tolerance.h>
 #include <mosaik/issuance.h>
 
 #include <string.h>
@@ -77,6 +79,33 @@ static json_t *overview_refusals(const struct mk_host *h)
     return list;
 }
 
+/* As an exception this names peers, since the owner needs them for the next command. */
+static void overview_put_stall(json_t *o, const struct mk_host *h)
+{
+    struct mk_buf cause = {0}, advice = {0};
+
+    if (mk_stall_explain(h, &cause, &advice))
+        json_object_set_new(o, "stall",
+                            json_pack("{s:s, s:o}", "cause", mk_buf_text(&cause), "advice",
+                                      mk_json_string(mk_buf_text(&advice))));
+    mk_buf_done(&cause);
+    mk_buf_done(&advice);
+}
+
+static void overview_put_tolerance(json_t *o, const struct mk_host *h)
+{
+    const struct mk_trust *trust = mk_group_trust(h->group);
+    const struct mk_roster *roster = mk_group_roster(h->group);
+    const struct mk_tolerance t =
+        mk_tolerance_of(mk_trust_tolerates_liars(trust, roster->epoch) ? trust->rule : MK_TRUST_ALL,
+                        roster->peers.n);
+    struct mk_buf text = {0};
+
+    mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &t, NULL);
+    json_object_set_new(o, "tolerance", json_string(mk_buf_text(&text)));
+    mk_buf_done(&text);
+}
+
 static void overview_put_health(json_t *o, const struct mk_host *h,
                                 const struct mk_group_status *st)
 {
@@ -90,6 +119,7 @@ static void overview_put_health(json_t *o, const struct mk_host *h,
         uncertified_ms = ms > uncertified_ms ? ms : uncertified_ms;
     }
     mk_json_u64(o, "uncertified_ms", uncertified_ms);
+    overview_put_stall(o, h);
     mk_json_u64(o, "members", roster->peers.n);
     mk_json_u64(o, "linked", st->links + mk_roster_has(roster, mk_host_peer(h)));
     mk_json_u64(o, "members_refused", st->refused);
@@ -121,12 +151,14 @@ static json_t *overview_member(const struct mk_host *h, const struct mk_group_st
 
     overview_put_id(o, "stable_id", &h->stable_id);
     overview_put_health(o, h, st);
+    overview_put_tolerance(o, h);
     mk_json_u64(o, "term", st->term);
     mk_json_u64(o, "election_timeout_ms", st->timeout_ms);
     json_object_set_new(o, "paths", overview_paths(h));
     mk_json_u64(o, "epoch", st->epoch);
     json_object_set_new(o, "trust",
-                        mk_trust_json(mk_group_trust(h->group), mk_group_roster(h->group)));
+                        mk_trust_json(mk_group_trust(h->group), mk_group_raised(h->group),
+                                      mk_group_roster(h->group)));
     mk_json_u64(o, "protocol", mk_group_level(h->group));
     mk_json_u64(o, "commits", st->commits);
     mk_json_u64(o, "clients", st->clients);
@@ -153,7 +185,8 @@ static json_t *overview_replica(const struct mk_mirror *m)
     mk_json_u64(o, "linked", st.linked);
     mk_json_u64(o, "epoch", st.epoch);
     if (m->bond->bound)
-        json_object_set_new(o, "trust", mk_trust_json(&st.trust, mk_bond_newest_roster(m->bond)));
+        json_object_set_new(o, "trust",
+                            mk_trust_json(&st.trust, 0, mk_bond_newest_roster(m->bond)));
     json_object_set_new(o, "caps", mk_caps_json(m->host));
     if (m->replica == NULL)
         return o;

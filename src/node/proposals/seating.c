@@ -1,10 +1,12 @@
-/* seating.c - turns the owners' consent to a change of hosts into one committee's next roster.
+/* seating.c - turns the owners' consent to a change of hosts, or of the quorum, into one
+ * committee's next roster.
  *
  * Whether a change is done is read from the committee's chain of rosters, and not from a file of
  * this node. So a restored backup or a lost disk cannot make old consent count again. */
 #include <internal/gather.h>
 
 #include "node/proposals/parts.h"
+#include "node/status/stall.h"
 
 #include <internal/hosted.h>
 #include <internal/libc.h>
@@ -164,4 +166,53 @@ int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
     takes = s->takes_trust && c.trust.rule == MK_TRUST_ALL &&
             c.roster->peers.n < MK_TRUST_MEMBERS_MIN && next.peers.n >= MK_TRUST_MEMBERS_MIN;
     return mk_gather_roster(n, &next, takes ? MK_TRUST_MAJORITY : MK_TRUST_ALL, reterr);
+}
+
+int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
+                    const struct mk_proposal_record *r, struct mk_fault *reterr)
+{
+    const struct mk_roster *present;
+    struct mk_roster next;
+    struct mk_hosted c;
+    int rv;
+
+    if (!mk_hosted_state(n, &c, deployment) || c.replaying)
+        return mk_fault(reterr, MK_ENOTFOUND, "this node is not a current member of the committee");
+    if (c.trust.rule == MK_TRUST_TWO_THIRDS)
+        return mk_fault(reterr, MK_EEXISTS, "two thirds sign already");
+    if (!mk_seating_roster(n, &present, deployment))
+        return mk_fault(reterr, MK_ERETIRED, "the committee is retired");
+    if (c.trust.rule != MK_TRUST_MAJORITY)
+        return mk_fault(reterr, MK_EREFUSED, "the committee lacks trust = \"majority\"");
+    rv = r != NULL ? seating_check_consent(n, &c, r, reterr) : 0;
+    /* A raise that cannot be made must not hold up the change of hosts that would allow it. */
+    if (rv == 0)
+        rv = mk_group_can_raise(mk_node_host_of(n, deployment)->group, reterr);
+    if (rv != 0)
+        return rv;
+    next =
+        (struct mk_roster){*deployment, present->epoch + 1, mk_roster_id(present), present->peers};
+    if (mk_signature_pool_has_rival(n, &next))
+        return mk_fault(reterr, MK_EFULL, "a change of its hosts comes first");
+    return mk_gather_roster(n, &next, MK_TRUST_TWO_THIRDS, reterr);
+}
+
+int mk_seating_check_service(struct mk_node *n, const struct mk_id *deployment,
+                             struct mk_fault *reterr)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_buf cause = {0}, advice = {0};
+    const struct mk_roster *roster;
+    int rv;
+
+    if (!mk_seating_roster(n, &roster, deployment) ||
+        !mk_roster_has(roster, mk_network_peer(n->network)) || mk_group_certifies(h->group))
+        return 0;
+    if (mk_stall_explain(h, &cause, &advice))
+        rv = mk_fault(reterr, MK_ETIMEDOUT, "%s; %s", mk_buf_text(&cause), mk_buf_text(&advice));
+    else
+        rv = mk_fault(reterr, MK_ENOMAJORITY, "the new roster has not certified anything yet");
+    mk_buf_done(&cause);
+    mk_buf_done(&advice);
+    return rv;
 }

@@ -9,6 +9,7 @@
 #include <internal/stored_files.h>
 #include <mosaik/health.h>
 
+#include "node/status/stall.h"
 #include "state/writes.h"
 
 #include <inttypes.h>
@@ -156,15 +157,20 @@ static void health_judge_links(struct mk_health *h, const struct health_member *
 
 static void health_judge_leaderless(struct mk_health *h, const struct health_member *members)
 {
-    const json_t *best = members[h->best].component;
+    const char *leader = health_text(members[h->best].component, "leader");
+    bool is_member = false;
 
     for (unsigned i = 0; i < h->n; i++) {
-        if (members[i].node == NULL && health_is(&members[i], health_text(best, "leader"))) {
+        if (members[i].node == NULL && health_is(&members[i], leader)) {
             health_say(h, "no leader answers");
             return;
         }
+        is_member |= health_is(&members[i], leader);
     }
-    health_say(h, "it has no leader");
+    if (leader[0] != '\0' && !is_member)
+        health_say(h, "its leader %.16s is not a member", leader);
+    else
+        health_say(h, "it has no leader");
 }
 
 static void health_judge_member(struct mk_health *h, const struct health_member *m,
@@ -300,11 +306,56 @@ static const struct health_member *health_blocking_clock(const struct mk_health 
     return NULL;
 }
 
+/* A stall has its own verdict. */
+static const char *health_refusal(const struct health_member *m)
+{
+    return json_object_get(m->component, "stall") == NULL
+               ? health_text(m->component, "writes_blocked")
+               : "";
+}
+
+/* Where a minority may lie, one member's claim counts only if something else is wrong too. */
+static bool health_believes_blocked(const struct mk_health *h, const struct health_member *members,
+                                    const struct mk_reference *r)
+{
+    struct mk_health other = *h;
+    size_t claims = 0;
+
+    for (unsigned i = 0; i < h->n; i++) {
+        const json_t *c = members[i].component;
+
+        if (json_object_get(c, "results_differ") != NULL || json_object_get(c, "undecided") != NULL)
+            return true;
+        claims += health_refusal(&members[i])[0] != '\0';
+        health_check_clock(&other, members, &members[i]);
+    }
+    return r->trust.rule == MK_TRUST_ALL || other.why[0] != '\0' ||
+           claims >= mk_stall_witnesses(h->n);
+}
+
+static void health_check_stall(struct mk_health *h, const struct health_member *members,
+                               const struct mk_reference *r)
+{
+    const json_t *components[MK_ROSTER_MAX];
+    struct mk_peer peers[MK_ROSTER_MAX];
+    struct mk_buf text = {0};
+
+    for (unsigned i = 0; i < h->n; i++) {
+        components[i] = members[i].component;
+        peers[i] = h->members[i].peer;
+    }
+    h->writes_blocked = mk_stall_verdict(&text, components, h->n, peers, r->label);
+    if (h->writes_blocked)
+        health_say(h, "writes are blocked: %s", mk_buf_text(&text));
+    mk_buf_done(&text);
+}
+
 static void health_check_writes(struct mk_health *h, const struct health_member *members,
                                 const struct mk_reference *r)
 {
     const struct health_member *slow =
         r->trust.rule != MK_TRUST_ALL && h->majority ? health_blocking_clock(h, members) : NULL;
+    const bool believed = h->majority && health_believes_blocked(h, members, r);
 
     h->writes_blocked = slow != NULL;
     if (slow != NULL)
@@ -312,13 +363,15 @@ static void health_check_writes(struct mk_health *h, const struct health_member 
             h,
             "writes are blocked: set the clock of member %.16s, and start any member that is down",
             slow->address.p);
-    for (unsigned i = 0; i < h->n && h->majority && !h->writes_blocked; i++) {
-        const char *cause = health_text(members[i].component, "writes_blocked");
+    for (unsigned i = 0; i < h->n && believed && !h->writes_blocked; i++) {
+        const char *cause = health_refusal(&members[i]);
 
         h->writes_blocked = cause[0] != '\0';
         if (h->writes_blocked)
             health_say(h, "writes are blocked: %.255s", cause);
     }
+    if (h->majority && !h->writes_blocked)
+        health_check_stall(h, members, r);
     for (unsigned i = 0; i < h->n && r->trust.rule != MK_TRUST_ALL; i++)
         health_check_clock(h, members, &members[i]);
 }

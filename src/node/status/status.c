@@ -1,6 +1,8 @@
 /* status.c - what a node says of itself, as one JSON object: what its network handle says
  * (status_network.c), and each component as it runs here. */
 #include "collections/certificate.h"
+#include "collections/certificate.h"
+#include "node/status/stall.h"
 #include "node/host/carry.h"
 #include "collections/surface.h"
 #include "group/member/clocks.h"
@@ -19,6 +21,7 @@
 #include "state/headroom.h"
 #include "state/retirement.h"
 
+#include <internal/tolerance.h>
 #include <mosaik/version.h>
 #include <mosaik/pins.h>
 
@@ -274,15 +277,20 @@ static json_t *status_revisions_of(const struct mk_host *h)
     return list;
 }
 
-json_t *mk_trust_json(const struct mk_trust *t, const struct mk_roster *r)
+json_t *mk_trust_json(const struct mk_trust *t, uint64_t raised, const struct mk_roster *r)
 {
-    json_t *o = json_pack("{s:s}", "rule", mk_trust_name(t));
+    const struct mk_trust stated = mk_trust_stated(t, raised);
+    const struct mk_tolerance x =
+        mk_tolerance_of(mk_trust_tolerates_liars(t, r->epoch) ? t->rule : MK_TRUST_ALL, r->peers.n);
+    json_t *o = json_pack("{s:s}", "rule", mk_trust_name(&stated));
 
     mk_json_u64(o, "since", t->since);
-    mk_json_u64(o, "members", r->peers.n);
-    mk_json_u64(o, "quorum", mk_trust_quorum(t, r));
-    mk_json_u64(o, "to_forge", mk_trust_to_forge(t, r));
-    mk_json_u64(o, "to_fork", mk_trust_to_fork(t, r));
+    if (raised != 0)
+        mk_json_u64(o, "raised", raised);
+    mk_json_u64(o, "members", x.members);
+    mk_json_u64(o, "quorum", x.quorum);
+    mk_json_u64(o, "to_forge", x.to_forge);
+    mk_json_u64(o, "to_fork", x.to_fork);
     return o;
 }
 
@@ -292,7 +300,8 @@ static void status_put_trust(json_t *o, const struct mk_host *h)
     bool silent;
     const uint64_t raft_id = mk_group_disk(h->group, &silent);
 
-    json_object_set_new(o, "trust", mk_trust_json(mk_group_trust(h->group), roster));
+    json_object_set_new(o, "trust",
+                        mk_trust_json(mk_group_trust(h->group), mk_group_raised(h->group), roster));
     json_object_set_new(o, "previous_roster_id", json_id(&roster->previous));
     json_object_set_new(o, "raft_id", json_sprintf("%llu", (unsigned long long)raft_id));
     json_object_set_new(o, "silent", json_boolean(silent));
@@ -368,8 +377,7 @@ static json_t *status_component_of(const struct mk_host *h)
         json_object_set_new(o, "lacks_room", json_string(warning));
     if (mk_headroom_refusal(h->group->st, refusal))
         json_object_set_new(o, "refuses_growth", json_string(refusal));
-    if (mk_group_writes_blocked(h->group, warning))
-        json_object_set_new(o, "writes_blocked", json_string(warning));
+    mk_stall_put_status(o, h);
     mk_json_u64(o, "clock_ms", mk_time_own_ms(h->group));
     if (unpinned != NULL)
         json_object_set_new(o, "unpinned", json_string(unpinned));
@@ -447,7 +455,8 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     json_object_set_new(o, "own_program", json_boolean(status_runs_own_program(n)));
     json_object_set_new(o, "code", status_code_of(&code));
     mk_json_u64(o, "oldest_protocol", mk_net_protocols(n->network->net).oldest);
-    mk_json_u64(o, "newest_protocol", mk_net_protocols(n->network->net).newest);
+    /* Scripts wait until a committee's `protocol` has reached it. */
+    mk_json_u64(o, "newest_protocol", mk_protocols_automatic(mk_net_protocols(n->network->net)));
     json_object_set_new(o, "damaged",
                         n->aside.n > 0 ? json_stringn((const char *)n->aside.p, n->aside.n)
                                        : json_null());

@@ -9,6 +9,7 @@ const ASK_STATUS = '“coalition status” says why.';
 
 const critical = (text, advice) => ({level: 'critical', text, advice});
 const warning = (text, advice) => ({level: 'warning', text, advice});
+const sentence = (clause) => `${clause[0].toUpperCase()}${clause.slice(1)}.`;
 
 const STATES = {
   'blank': warning('is not initialized', 'A new committee needs all its members running, with --found.'),
@@ -22,7 +23,7 @@ const STATES = {
 function availability(c) {
   if (c.state === 'replica') return c.shut_out && critical('is refused by its committee', 'Check this node’s tickets.');
   if (c.state in STATES) return STATES[c.state];
-  if (2 * c.linked <= c.members) return critical('has no majority', 'Start or reconnect the other members.');
+  if (2 * c.linked <= c.members || c.linked < c.trust?.quorum) return critical('has no majority', 'Start or reconnect the other members.');
   if (!c.has_leader) return critical('has no leader', ASK_STATUS);
   return c.linked < c.members && warning(`cannot reach ${plural(c.members - c.linked, 'member')}`, 'Do not stop another member.');
 }
@@ -39,7 +40,8 @@ export function componentProblems(c) {
   return [
     availability(c),
     c.members_refused > 0 && warning(`refuses ${plural(c.members_refused, 'member')}`, ASK_STATUS),
-    c.uncertified_ms > UNCERTIFIED_MS && warning('has uncertified commits', 'Run “coalition committee --check”.'),
+    c.stall && critical(`is blocked: ${c.stall.cause}`, sentence(c.stall.advice.replace(/`(.*?)`/g, '“$1”'))),
+    !c.stall && c.uncertified_ms > UNCERTIFIED_MS && warning('has uncertified commits', 'Run “coalition committee --check”.'),
     c.behind > BEHIND_ENTRIES && warning('has a member far behind', 'Check that member’s disk and link.'),
     c.damages > 0 && warning('found damaged data', 'Replace this disk.'),
     c.warning && warning('sees a wrong clock, a copied key or failing elections', '“coalition status” names it.'),
@@ -49,7 +51,7 @@ export function componentProblems(c) {
 
 export function codeProblems(code) {
   const problem = code.lasts ? critical : warning;
-  return code.problem ? [problem(code.problem, `${code.advice[0].toUpperCase()}${code.advice.slice(1)}.`)] : [];
+  return code.problem ? [problem(code.problem, sentence(code.advice))] : [];
 }
 
 // One row for each member that a component observes, and one for each other bond.

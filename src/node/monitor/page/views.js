@@ -38,6 +38,15 @@ function componentState(c) {
   return badge(levelOf(componentProblems(c)), c.state === 'following' && !c.has_leader ? 'no leader' : c.state);
 }
 
+// Committees of the same size and trust share a paragraph.
+function tolerances(node) {
+  const names = new Map();
+  for (const c of node.components.filter((c) => c.tolerance && !c.retired)) {
+    names.set(c.tolerance, [...names.get(c.tolerance) ?? [], nameOf(node, c.id)]);
+  }
+  return h('div', {}, ...[...names].map(([text, all]) => hint(`${all.join(', ')}: ${text}`)));
+}
+
 export function components({node, recent}) {
   return [
     table('Components', node.components, {
@@ -56,6 +65,7 @@ export function components({node, recent}) {
       'Clients': (c) => number(c.clients),
       'Readers': (c) => number(c.readers),
     }, 'This node runs no component.'),
+    tolerances(node),
     node.wasm && table('WebAssembly modules', node.wasm, {
       'Component': (code) => code.component,
       'Code': (code) => h('code', {}, short(code.module)),

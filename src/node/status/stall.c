@@ -1,0 +1,200 @@
+/* stall.c - see stall.h.
+ *
+ * A verdict takes only numbers and peer ids from the reports, so no member chooses the command that
+ * an owner is told to run. */
+#include "node/status/stall.h"
+#include "group/member/clocks.h"
+#include "node/node.h"
+
+#include <internal/tolerance.h>
+
+#include <string.h>
+
+/* The advice is pasted into a shell, so a name that would need quotes gets a placeholder. */
+static struct mk_str stall_typed_name(struct mk_str label)
+{
+    for (size_t i = 0; i < label.n; i++) {
+        const char c = label.p[i];
+
+        if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+              c == '.' || c == '-' || c == '_' || c == '/' || c == '@'))
+            return MK_STR("COMPONENT");
+    }
+    return label;
+}
+
+static void stall_put_advice(struct mk_buf *out, const struct mk_stall *s, struct mk_str label,
+                             const struct mk_tolerance *t, bool leader_is_member)
+{
+    if (!s->by_leader && s->n_unsigning == 0) {
+        mk_buf_put_str(out, "repeat this command in ten seconds to see the cause");
+    } else if (!s->by_leader) {
+        mk_buf_put_str(out, "their owners run `coalition doctor NODE`, or restart those nodes; if "
+                            "they refuse, `coalition fork` continues without them");
+    } else if (t->rule == MK_TRUST_ALL) {
+        mk_buf_printf(out,
+                      "the operator runs `coalition committee FILE -c %.*s --transfer --key KEY`",
+                      (int)label.n, label.p);
+    } else {
+        mk_buf_printf(out,
+                      "%zu owners run this together: `coalition committee NODE -c %.*s --force",
+                      t->quorum, (int)label.n, label.p);
+        if (leader_is_member)
+            mk_buf_printf(out, " --remove %.16s%s", MK_HEX(&s->leader),
+                          t->members <= MK_TRUST_MEMBERS_MIN ? " --add PEER" : "");
+        mk_buf_put_str(out, " --key NODE/node.key`");
+        if (leader_is_member)
+            mk_buf_printf(out, "%s PEER is a new host that has run `coalition host join`",
+                          t->members <= MK_TRUST_MEMBERS_MIN
+                              ? ", where"
+                              : "; to replace that host, append `--add PEER`, where");
+    }
+}
+
+/* --- one member ------------------------------------------------------------------------------- */
+
+bool mk_stall_explain(const struct mk_host *h, struct mk_buf *cause, struct mk_buf *advice)
+{
+    const struct mk_roster *roster = mk_group_roster(h->group);
+    const struct mk_tolerance t = mk_tolerance_of(mk_group_trust(h->group)->rule, roster->peers.n);
+    struct mk_stall s;
+
+    if (!mk_group_stall(h->group, &s))
+        return false;
+    mk_stall_put_cause(cause, &s);
+    stall_put_advice(advice, &s, stall_typed_name(h->label), &t, mk_roster_has(roster, &s.leader));
+    return true;
+}
+
+static json_t *stall_json_of(const struct mk_stall *s)
+{
+    json_t *o = json_object(), *unsigning = json_array();
+
+    for (size_t i = 0; i < s->n_unsigning; i++)
+        json_array_append_new(unsigning, json_string(MK_HEX(&s->unsigning[i])));
+    mk_json_u64(o, "waited_ms", s->waited_ms);
+    json_object_set_new(o, "leader", s->by_leader ? json_string(MK_HEX(&s->leader)) : json_null());
+    json_object_set_new(o, "not_signing", unsigning);
+    return o;
+}
+
+void mk_stall_put_status(json_t *io, const struct mk_host *h)
+{
+    char cause[MK_REASON_MAX];
+    struct mk_stall s;
+
+    json_object_set_new(io, "certifies", json_boolean(mk_group_certifies(h->group)));
+    if (!mk_group_writes_blocked(h->group, cause))
+        return;
+    json_object_set_new(io, "writes_blocked", json_string(cause));
+    if (!mk_group_writes_refused(h->group, cause) && mk_group_stall(h->group, &s))
+        json_object_set_new(io, "stall", stall_json_of(&s));
+}
+
+/* --- all members ------------------------------------------------------------------------------ */
+
+size_t mk_stall_witnesses(size_t n)
+{
+    return mk_min(n, mk_max(2, mk_tolerance_of(MK_TRUST_MAJORITY, n).to_forge));
+}
+
+static uint64_t stall_number(const json_t *o, const char *key)
+{
+    const json_int_t n = json_integer_value(json_object_get(o, key));
+
+    return n > 0 ? (uint64_t)n : 0;
+}
+
+/* A member that nobody has asked for a certificate, or one of release 0.5.0, has only the ages. */
+static uint64_t stall_waited_ms(const json_t *component)
+{
+    const json_t *surfaces = json_object_get(component, "surfaces");
+    uint64_t ms = stall_number(json_object_get(component, "stall"), "waited_ms");
+
+    for (size_t i = 0; i < json_array_size(surfaces); i++)
+        ms = mk_max(ms, stall_number(json_array_get(surfaces, i), "uncertified_ms"));
+    return ms;
+}
+
+static bool stall_lists(const json_t *list, const json_t *peer)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (json_equal(json_array_get(list, i), peer))
+            return true;
+    }
+    return false;
+}
+
+/* Do enough reports name that peer under the key? Then it is in *ret. */
+static bool stall_is_named(struct mk_peer *ret, const json_t *const *components, size_t n,
+                           const char *key, const json_t *peer)
+{
+    size_t named = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        const json_t *x = json_object_get(json_object_get(components[i], "stall"), key);
+
+        named += json_equal(x, peer) || stall_lists(x, peer);
+    }
+    return json_is_string(peer) && named >= mk_stall_witnesses(n) &&
+           mk_peer_unhex(ret, mk_str_of(json_string_value(peer))) == 0;
+}
+
+static void stall_find_cause(struct mk_stall *io, const json_t *const *components, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        const json_t *report = json_object_get(components[i], "stall");
+        const json_t *unsigning = json_object_get(report, "not_signing");
+        struct mk_peer p;
+
+        io->by_leader = io->by_leader || stall_is_named(&io->leader, components, n, "leader",
+                                                        json_object_get(report, "leader"));
+        for (size_t k = 0; k < mk_min(json_array_size(unsigning), MK_ROSTER_MAX); k++) {
+            if (io->n_unsigning < MK_ROSTER_MAX &&
+                stall_is_named(&p, components, n, "not_signing", json_array_get(unsigning, k)) &&
+                !mk_peer_among(&p, io->unsigning, io->n_unsigning))
+                io->unsigning[io->n_unsigning++] = p;
+        }
+    }
+}
+
+static enum mk_trust_rule stall_rule_of(const json_t *component)
+{
+    const json_t *trust = json_object_get(component, "trust");
+    const char *rule = json_string_value(json_object_get(trust, "rule"));
+
+    if (rule == NULL || strcmp(rule, "all") == 0)
+        return MK_TRUST_ALL;
+    return strcmp(rule, "majority") == 0 && stall_number(trust, "raised") == 0
+               ? MK_TRUST_MAJORITY
+               : MK_TRUST_TWO_THIRDS;
+}
+
+bool mk_stall_verdict(struct mk_buf *out, const json_t *const *components, size_t n,
+                      const struct mk_peer *peers, struct mk_str label)
+{
+    struct mk_stall s = {.waited_ms = UINT64_MAX};
+    size_t reports = 0, waiting = 0, rules[MK_TRUST_TWO_THIRDS + 1] = {0};
+    enum mk_trust_rule rule = MK_TRUST_ALL;
+    struct mk_tolerance t;
+
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t ms = stall_waited_ms(components[i]);
+
+        if (ms <= MK_STALL_MS)
+            continue;
+        waiting++;
+        reports += json_is_object(json_object_get(components[i], "stall"));
+        s.waited_ms = mk_min(s.waited_ms, ms);
+        if (++rules[stall_rule_of(components[i])] > rules[rule])
+            rule = stall_rule_of(components[i]);
+    }
+    if (reports == 0 || waiting < mk_stall_witnesses(n))
+        return false;
+    t = mk_tolerance_of(rule, n);
+    stall_find_cause(&s, components, n);
+    mk_stall_put_cause(out, &s);
+    mk_buf_put_str(out, "; ");
+    stall_put_advice(out, &s, stall_typed_name(label), &t, mk_peer_among(&s.leader, peers, n));
+    return true;
+}
