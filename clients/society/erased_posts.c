@@ -119,8 +119,8 @@ static int posts_serve_notes(struct society_node *s, const struct society_local 
     versions = mk_collections_versions(machine);
     if (versions == NULL || machine->revision < MK_AUTHORED_ARCHIVED_SINCE)
         return 0;
-    if (!mk_authored_has_admins(
-            versions, memory.trust.rule == MK_TRUST_MAJORITY ? &s->o.key->peer : NULL, admins))
+    if (!mk_authored_has_admins(versions,
+                                memory.trust.rule != MK_TRUST_ALL ? &s->o.key->peer : NULL, admins))
         return posts_list_admins(s, admins, reterr);
     c.u.notes_erased.count = mk_authored_erasures(versions);
     if (c.u.notes_erased.count <= workspace_notes_erased_of(l->workspace.machine) ||

@@ -1,6 +1,7 @@
 /* hosts.c - which hosts answer, and how many may fail. See hosts.h. */
 #include "host_files.h"
 #include "internal.h"
+#include "quorum.h"
 
 #define SURVEY_MS 2000u
 
@@ -109,13 +110,14 @@ struct society_availability society_hosts_survey(struct coa_tool *t, json_t *row
             all.replicas++;
         }
     }
+    all.tolerance = society_tolerance(m, all.voters, s.components);
     json_decref(s.components);
     return all;
 }
 
 int society_may_fail(const struct society_availability *x)
 {
-    return (int)x->answering - (int)(x->voters / 2 + 1);
+    return (int)x->answering - (int)mk_max(x->tolerance.quorum, 1);
 }
 
 void society_print_availability(struct coa_tool *t, const struct society_availability *x)

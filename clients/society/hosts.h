@@ -6,6 +6,8 @@
 #include "change.h"
 #include "web/json.h"
 
+#include <internal/tolerance.h>
+
 struct society_node;
 
 /** The command `society admin`. */
@@ -35,6 +37,7 @@ const char *society_note_awaited(struct coa_tool *t, const struct membership *m,
 struct society_availability {
     size_t voters, answering; /* of those */
     size_t replicas;
+    struct mk_tolerance tolerance;
 };
 /** Asks the hosts for their status, and adds `votes` and `answers` to their rows, which are the
  * first of `rows`. */

@@ -1,6 +1,7 @@
 /* invite.c - `society invite` and `society add-host`. */
 #include "gateway/directory/mandate.h"
 #include "internal.h"
+#include "quorum.h"
 #include "lookup.h"
 #include "membership/names.h"
 #include "roles.h"
@@ -420,6 +421,19 @@ static bool invite_is_vote(struct coa_tool *t, const struct membership *m, struc
     return vote;
 }
 
+/* The invitation is also its author's vote. */
+static int invite_review_host(struct coa_tool *t, const struct membership *m)
+{
+    struct membership_list list = {0};
+    struct mk_fault skipped;
+    int status = society_list_stored(t, &list, m, &skipped);
+
+    if (status == 0)
+        status = society_quorum_review(t, m, &list, /* adds= */ true);
+    membership_list_done(&list);
+    return status;
+}
+
 static int invite_run(struct coa_tool *t, struct society_invitation *x, const struct membership *m)
 {
     const char *path = NULL, *code = NULL;
@@ -427,6 +441,9 @@ static int invite_run(struct coa_tool *t, struct society_invitation *x, const st
 
     if (x->host && invite_is_vote(t, m, x->name))
         return society_agree(t, m, x->name, true);
+    status = x->host ? invite_review_host(t, m) : 0;
+    if (status != 0)
+        return status;
     if (!coa_tool_has(t, "--extend"))
         path = coa_tool_word_or(t, "-o", mk_arena_printf(&t->arena, "%s.invite", x->name.p));
     status = path != NULL ? invite_offer(t, &code, x, m, path) : invite_extend(t, x, m);

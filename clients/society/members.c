@@ -1,6 +1,7 @@
 /* members.c - `society members` and `society remove`. */
 #include "host_files.h"
 #include "internal.h"
+#include "quorum.h"
 #include "left_behind.h"
 #include "membership/advice.h"
 #include "membership/roles.h"
@@ -117,35 +118,44 @@ static json_t *members_record(const struct membership_list *l, const struct memb
     return row;
 }
 
-static void members_print_trust(struct coa_tool *t, const struct membership *m,
-                                const struct membership_hosts *hosts)
+/* Scripts may match these sentences, which earlier releases printed. */
+static void members_print_piped_trust(struct coa_tool *t, const struct mk_tolerance *x,
+                                      bool founder_hosts)
 {
-    /* Scripts may match the piped text. */
-    const char *needs = isatty(STDOUT_FILENO) ? "is signed by" : "is the word of";
-    bool founder_hosts = hosts->n == 0;
-    size_t n = 0;
-
-    for (size_t i = 0; i < hosts->n; i++) {
-        n += hosts->v[i].seated;
-        founder_hosts |= mk_peer_eq(&hosts->v[i].peer, &m->charter->founder.peer);
-    }
-    if (membership_charter_tolerates_liars(m->charter))
+    if (x->rule != MK_TRUST_ALL)
         coa_tool_print(t,
-                       "A certificate %s %zu of the %zu hosts (trust = \"majority\"). "
+                       "A certificate is the word of %zu of the %zu hosts (trust = \"majority\"). "
                        "It takes %zu to forge one, and %zu to show two histories.",
-                       needs, n / 2 + 1, n, (n + 1) / 2, 2 * (n / 2 + 1) - n);
-    else if (n > 1)
-        coa_tool_print(t,
-                       "A certificate %s any one host: each can forge or withhold anything. With "
-                       "three hosts none can forge alone.",
-                       needs);
-    else if (!founder_hosts || isatty(STDOUT_FILENO))
+                       x->quorum, x->members, x->to_forge, x->to_fork);
+    else if (x->members > 1)
+        coa_tool_print(t, "A certificate is the word of any one host: each can forge or withhold "
+                          "anything. With three hosts none can forge alone.");
+    else if (!founder_hosts)
         coa_tool_print(t, "You must trust the one voting host, which can forge or withhold "
                           "anything. With three hosts (`society add-host`) none can forge alone.");
-    else /* scripts may match this */
+    else
         coa_tool_print(t, "A certificate is the founder's word alone: its host can forge or "
                           "withhold anything. With three hosts (`society add-host`) none can "
                           "forge alone.");
+}
+
+static void members_print_trust(struct coa_tool *t, const struct membership *m,
+                                const struct membership_hosts *hosts, const struct mk_tolerance *x)
+{
+    const struct mk_tolerance shown = mk_tolerance_of(x->rule, mk_max(x->members, 1));
+    bool founder_hosts = hosts->n == 0;
+    struct mk_buf text = {0};
+
+    for (size_t i = 0; i < hosts->n; i++)
+        founder_hosts |= mk_peer_eq(&hosts->v[i].peer, &m->charter->founder.peer);
+    mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &shown, NULL);
+    if (x->rule == MK_TRUST_ALL)
+        mk_buf_put_str(&text, "With three hosts (`society add-host`) none can forge alone.\n");
+    if (isatty(STDOUT_FILENO))
+        coa_tool_print(t, "%.*s", (int)text.n - 1, mk_buf_text(&text));
+    else
+        members_print_piped_trust(t, x, founder_hosts);
+    mk_buf_done(&text);
     coa_tool_print(t, "Admins invite and remove agents. Every host can read everything.");
 }
 
@@ -230,16 +240,20 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     if (m->state.status.standing != membership_standing_Member)
         coa_tool_note(t, "warning: %s", membership_explain(m, why));
     if (t->json) {
-        web_print(t, json_pack("{s:s%, s:s, s:s, s:o, s:i, s:o*}", "society", society.p, society.n,
-                               "fingerprint", MK_HEX(&m->charter->ids.coalition_id), "trust",
+        web_print(t, json_pack("{s:s%, s:s, s:s, s:i, s:i, s:i, s:o, s:i, s:o*}", "society",
+                               society.p, society.n, "fingerprint",
+                               MK_HEX(&m->charter->ids.coalition_id), "trust",
                                membership_charter_tolerates_liars(m->charter) ? "majority" : "all",
-                               "members", rows, "may_fail", society_may_fail(&availability),
-                               "approvals", society_approval_rows(r, now_s)));
+                               "quorum", (int)availability.tolerance.quorum, "to_forge",
+                               (int)availability.tolerance.to_forge, "to_fork",
+                               (int)availability.tolerance.to_fork, "members", rows, "may_fail",
+                               society_may_fail(&availability), "approvals",
+                               society_approval_rows(r, now_s)));
         return;
     }
     members_print(t, m, rows);
     society_print_availability(t, &availability);
-    members_print_trust(t, m, &hosts);
+    members_print_trust(t, m, &hosts, &availability.tolerance);
     society_put_motions(&motions, r, m->folder, NULL);
     society_put_approvals(&motions, r, m->folder, NULL, now_s);
     if (motions.n > 0)

@@ -1,10 +1,11 @@
 organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'leave.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
-organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'rosters.c', 'votes.c')
+organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'quorum.c', 'rosters.c', 'votes.c')
 organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'old_notes.c')
 organisms_src += files('archive_streams.c', 'missing_files.c', 'old_files.c', 'keep_workspace.c')
 organisms_heavy += {'society_files': files('test/live_files.py')}
-organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
+organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py'),
+                    'society_quorum': files('test/live_quorum.py')}
 organisms_heavy += {'society_replica': files('test/live_replica.py')}
 organisms_long += {'society_succession': files('test/live_succession.py')}
 organisms_heavy += {'society_former_founder': files('test/live_former_founder.py')}

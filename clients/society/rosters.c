@@ -5,6 +5,7 @@
  * signs the changes that its own list calls for, and the node gathers the signatures
  * (internal/gather.h). */
 #include "internal.h"
+#include "quorum.h"
 
 #include <internal/gather.h>
 #include <internal/libc.h>
@@ -154,6 +155,18 @@ static int rosters_propose(struct society_node *s, const struct mk_trust *trust,
     return rv;
 }
 
+/* 0: the raise is on its way, and comes before any change of hosts. */
+static int rosters_raise(struct society_node *s, const struct mk_hosted *c, struct mk_fault *reterr)
+{
+    struct mk_fault why = {{0}};
+    int rv;
+
+    if (c->trust.rule != MK_TRUST_MAJORITY || !society_quorum_is_wanted(s->o.folder))
+        return MK_ENOTFOUND;
+    rv = mk_gather_raise(s->o.node, &c->roster->deployment, NULL, &why);
+    return rv == MK_EREFUSED ? mk_fault(reterr, rv, "%s", why.text) : rv;
+}
+
 int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
 {
     const struct membership_charter *charter = s->renewer.m.charter;
@@ -170,6 +183,7 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
     for (size_t i = 0; i < charter->n_organisms; i++) {
         struct mk_hosted c;
         size_t n;
+        int raising;
 
         if (!mk_hosted_state(s->o.node, &c, &charter->deployments[i]) ||
             !mk_roster_has(c.roster, &s->o.key->peer))
@@ -177,7 +191,10 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
         n = rosters_plan(s, all + count, &c);
         for (size_t k = count; k < count + n; k++)
             mk_datum_copy(&all[k].present, &mk_roster_type, c.roster, &s->seats_arena);
-        failed |= rosters_propose(s, &c.trust, all + count, n, &why) != 0;
+        raising = rosters_raise(s, &c, &why);
+        failed |= raising == MK_EREFUSED;
+        if (raising != 0)
+            failed |= rosters_propose(s, &c.trust, all + count, n, &why) != 0;
         count += c.trust.rule != MK_TRUST_ALL ? n : 0;
     }
     s->proposals = (struct membership_proposals){all, s->view.in_files ? count : 0};

@@ -57,9 +57,12 @@ static int seats_note_files(struct society_node *s, const struct mk_hosted *v, s
     int rv;
 
     for (size_t i = 0; i < m->charter->n_organisms; i++) {
-        if (v[i].trust.rule <= m->charter->organisms[i].notes.trust.rule)
+        const struct mk_trust stated = {v[i].raised ? MK_TRUST_MAJORITY : v[i].trust.rule,
+                                        v[i].trust.since};
+
+        if (stated.rule <= m->charter->organisms[i].notes.trust.rule)
             continue;
-        mk_trust_put_toml(&lines, &v[i].trust);
+        mk_trust_put_toml(&lines, &stated);
         files[1 + i].text = society_edit(files[1 + i].text, "trust", &lines, a);
     }
     rv = membership_charter_parse(&next, &(struct membership_files){files, m->charter->files.n},

@@ -2,6 +2,7 @@
 #include "fork.h"
 #include "gateway/directory/roots.h"
 #include "internal.h"
+#include "quorum.h"
 #include "roles.h"
 
 #include <stdlib.h>
@@ -206,7 +207,8 @@ static const struct coa_command commands[] = {
      "Write an invitation for one agent, or for CI jobs.",
      "name, file, fingerprint, expires_s, until_s", society_invite, invite_help, true},
     {"society members", "DIR", "List the members, which hosts answer, and whom you must trust.",
-     "society, fingerprint, trust, members, may_fail", society_members, NULL, true},
+     "society, fingerprint, trust, quorum, to_forge, to_fork, members, may_fail", society_members,
+     NULL, true},
     {"society remove",
      "DIR NAME [--reason TEXT] [--host] "
      "[--with-agents | --keep-agents] [--hold-tasks] [--free-space] [--timeout S]",
@@ -225,6 +227,11 @@ static const struct coa_command commands[] = {
      "Vote to make a member an admin, who invites and removes agents.\n"
      "DIR is your host's directory. A majority of the voting hosts decides.",
      "name, decided, left_behind", society_admin, admin_help, true},
+    {"society quorum", "DIR QUORUM",
+     "Agree that two thirds of the hosts must sign.\n"
+     "DIR is your host's directory. QUORUM is two-thirds, or majority to withdraw your consent. "
+     "The owners of a majority of the voting hosts must run this.",
+     "agreed, raised", society_quorum, NULL, true},
     {"society approve", "DIR NAME CODE [--timeout S]",
      "Vote that an invitation may give a present or former member's name to a new key.\n"
      "DIR is your host's directory, and `society members` shows the CODE.",

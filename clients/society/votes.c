@@ -1,5 +1,6 @@
 /* votes.c - the owners of the hosts decide on hosts and admins. See hosts.h. */
 #include "internal.h"
+#include "quorum.h"
 #include "left_behind.h"
 
 static const struct {
@@ -144,6 +145,9 @@ int society_vote(struct coa_tool *t, const struct membership *m, const struct me
     struct mk_fault skipped;
     int status = society_timeout(t, &timeout_ms);
 
+    if (status == 0 &&
+        motion == (x->seated ? membership_motion_RemoveHost : membership_motion_AddHost))
+        status = society_quorum_review(t, m, l, /* adds= */ !x->seated);
     if (status == 0 &&
         (motion == membership_motion_RemoveHost || motion == membership_motion_RemoveAdmin))
         status = society_plan_removal(t, &vote, facts, m, l, x);

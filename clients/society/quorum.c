@@ -1,0 +1,226 @@
+/* quorum.c - see quorum.h.
+ *
+ * An owner's consent is a file in its host's folder. That host then signs the raise (rosters.c),
+ * and each committee makes it once a quorum of its members has signed. */
+#include "quorum.h"
+#include "internal.h"
+#include "prompt.h"
+
+#include <internal/output.h>
+
+#include <string.h>
+
+#define QUORUM_CONSENT "consent/two-thirds"
+#define QUORUM_PROTOCOL 7
+
+static const char *quorum_path(struct mk_arena *a, const char *folder)
+{
+    return mk_arena_printf(a, "%s/" QUORUM_CONSENT, folder);
+}
+
+bool society_quorum_is_wanted(const char *folder)
+{
+    struct mk_arena a = {0};
+    const bool wanted = door_path_exists(quorum_path(&a, folder));
+
+    mk_arena_done(&a);
+    return wanted;
+}
+
+static bool quorum_host_has_raised(const json_t *components)
+{
+    for (size_t i = 0; i < json_array_size(components); i++) {
+        const json_t *trust = json_object_get(json_array_get(components, i), "trust");
+
+        if (!web_has(trust, "raised") && !web_is(trust, "rule", "two-thirds"))
+            return false;
+    }
+    return json_array_size(components) > 0;
+}
+
+struct mk_tolerance society_tolerance(const struct membership *m, size_t voters,
+                                      const json_t *components)
+{
+    const struct mk_tolerance t = mk_tolerance_of(
+        membership_charter_tolerates_liars(m->charter) ? MK_TRUST_MAJORITY : MK_TRUST_ALL, voters);
+    size_t raised = 0;
+
+    for (size_t i = 0; i < json_array_size(components); i++)
+        raised += quorum_host_has_raised(json_array_get(components, i));
+    /* Among so many hosts, one is honest. */
+    return t.rule == MK_TRUST_MAJORITY && raised > 0 && raised >= t.to_forge
+               ? mk_tolerance_of(MK_TRUST_TWO_THIRDS, voters)
+               : t;
+}
+
+struct quorum_survey {
+    struct mk_tolerance now;
+    const struct membership_host *older; /* one whose release cannot raise the quorum, or NULL */
+};
+
+/* A host lists itself among the members of each committee, with the protocol that it knows. */
+static bool quorum_host_is_older(const json_t *components, const struct mk_peer *peer)
+{
+    const json_t *members = json_object_get(json_array_get(components, 0), "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        if (web_is(json_array_get(members, i), "peer", MK_HEX(peer)))
+            return web_get_number(json_array_get(members, i), "protocol") < QUORUM_PROTOCOL;
+    }
+    return false;
+}
+
+static size_t quorum_count_voters(const struct membership_hosts *hosts)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < hosts->n; i++)
+        n += hosts->v[i].seated;
+    return n;
+}
+
+static struct quorum_survey quorum_ask(struct coa_tool *t, const struct membership *m,
+                                       const struct membership_hosts *hosts)
+{
+    json_t *components = society_hosts_components(t, m, hosts);
+    struct quorum_survey s = {society_tolerance(m, quorum_count_voters(hosts), components)};
+
+    for (size_t i = 0; i < hosts->n; i++) {
+        if (hosts->v[i].seated &&
+            quorum_host_is_older(json_array_get(components, i), &hosts->v[i].peer))
+            s.older = &hosts->v[i];
+    }
+    json_decref(components);
+    return s;
+}
+
+static int quorum_agree(struct coa_tool *t, const struct membership *m,
+                        const struct mk_tolerance *now)
+{
+    struct mk_fault fault;
+    const int rv = mk_files_write(t->loop, quorum_path(&t->arena, m->folder), 0,
+                                  mk_str_bytes(MK_STR("two-thirds\n")), &fault);
+
+    if (rv == 0 && !t->json)
+        coa_tool_print(
+            t,
+            "You agree to a quorum of two thirds. It comes once %s have agreed, and "
+            "all hosts run. Each of them runs:\n  coalition society quorum DIR two-thirds",
+            now->rule == MK_TRUST_ALL
+                ? "there are three hosts, two of their owners"
+                : mk_arena_printf(&t->arena, "the owners of %zu of the %zu hosts", now->quorum,
+                                  now->members));
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static void quorum_warn(struct coa_tool *t, const struct mk_tolerance *now,
+                        const struct mk_tolerance *next)
+{
+    struct mk_buf text = {0};
+
+    mk_tolerance_describe(&text, MK_TOLERANCE_WARNINGS, next, now);
+    for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;) {
+        const struct mk_str line = mk_str_cut(&rest, '\n');
+
+        coa_tool_note(t, "%.*s", SOCIETY_STR(line));
+    }
+    mk_buf_done(&text);
+}
+
+static bool quorum_offer(struct coa_tool *t, const struct mk_tolerance *next)
+{
+    struct mk_buf question = {0};
+    bool agrees;
+
+    if (t->json || !mk_os_is_interactive())
+        return false;
+    mk_tolerance_describe(&question, MK_TOLERANCE_OFFER, next, NULL);
+    agrees = coa_prompt_offer(stdin, mk_buf_text(&question));
+    mk_buf_done(&question);
+    return agrees;
+}
+
+int society_quorum_review(struct coa_tool *t, const struct membership *m,
+                          const struct membership_list *l, bool adds)
+{
+    const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
+    const size_t voters = quorum_count_voters(&hosts), then = adds ? voters + 1 : voters - 1;
+    struct quorum_survey s = {society_tolerance(m, voters, NULL)};
+    struct mk_tolerance next = mk_tolerance_of(s.now.rule, then);
+
+    if (s.now.rule == MK_TRUST_ALL || voters == 0 || then < MK_TRUST_MEMBERS_MIN)
+        return 0;
+    /* Otherwise both quorums give the same numbers, and no host need be asked. */
+    if (mk_tolerance_gains_by_raise(&s.now) || mk_tolerance_gains_by_raise(&next))
+        s = quorum_ask(t, m, &hosts);
+    next = mk_tolerance_of(s.now.rule, then);
+    quorum_warn(t, &s.now, &next);
+    if (!mk_tolerance_wants_raise(&s.now, &next) || society_quorum_is_wanted(m->folder))
+        return 0;
+    if (s.older == NULL && society_is_host(t, m->folder) && quorum_offer(t, &next))
+        return quorum_agree(t, m, &s.now);
+    coa_tool_note(t, "warning: this change lets fewer hosts show two histories; their owners can "
+                     "make up for it with `coalition society quorum DIR two-thirds`");
+    return 0;
+}
+
+static int quorum_decide(struct coa_tool *t, const struct membership *m,
+                         const struct membership_list *l, bool agrees)
+{
+    const struct membership_hosts hosts =
+        l->v != NULL ? membership_list_hosts(l, &t->arena) : m->state.status.hosts;
+    const struct quorum_survey s = quorum_ask(t, m, &hosts);
+    const bool raised = s.now.rule == MK_TRUST_TWO_THIRDS;
+    const struct mk_tolerance next = mk_tolerance_of(MK_TRUST_TWO_THIRDS, s.now.members);
+    struct mk_buf text = {0};
+    int status = 0;
+
+    if (raised && !agrees)
+        return coa_tool_error(t, MK_EREFUSED, "two thirds sign already, and that is permanent");
+    if (agrees && s.older != NULL)
+        return coa_tool_error(t, MK_ENOTSUP,
+                              "the host %.*s runs release 0.5.0 or earlier, which cannot raise the "
+                              "quorum; its owner must upgrade it first",
+                              SOCIETY_STR(s.older->name));
+    if (agrees && s.now.rule != MK_TRUST_ALL && !t->json) {
+        mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &next, NULL);
+        coa_tool_print(t, "%s\n%.*s",
+                       raised ? "Two thirds sign already." : "With two thirds:", (int)text.n - 1,
+                       mk_buf_text(&text));
+    }
+    mk_buf_done(&text);
+    if (!agrees)
+        mk_files_remove(t->loop, quorum_path(&t->arena, m->folder), 0);
+    else if (!raised)
+        status = quorum_agree(t, m, &s.now);
+    if (status == 0 && t->json)
+        web_print(t, json_pack("{s:b, s:b}", "agreed", agrees, "raised", raised));
+    else if (!agrees)
+        coa_tool_print(t, "Your host signs no raise any more. What it has signed may still count.");
+    return status;
+}
+
+int society_quorum(struct coa_tool *t)
+{
+    const char *word = coa_tool_word(t, "QUORUM", 0);
+    const bool agrees = strcmp(word, "two-thirds") == 0;
+    struct membership_list list = {0};
+    struct membership m = {0};
+    struct mk_fault skipped;
+    int status = agrees || strcmp(word, "majority") == 0
+                     ? society_open(t, &m, coa_tool_word(t, "DIR", 0))
+                     : coa_tool_misuse(t, "QUORUM must be two-thirds, or majority to withdraw");
+
+    if (status == 0 && !society_is_host(t, m.folder))
+        status = coa_tool_error(t, MK_EREFUSED,
+                                "%s is an agent directory, and only hosts decide on the quorum; "
+                                "name your host's directory",
+                                m.folder);
+    if (status == 0)
+        status = society_list_stored(t, &list, &m, &skipped);
+    if (status == 0)
+        status = quorum_decide(t, &m, &list, agrees);
+    membership_list_done(&list);
+    membership_done(&m);
+    return status;
+}

@@ -1,0 +1,24 @@
+/* quorum.h - what a society's hosts tolerate, and their owners' consent to a quorum of two thirds.
+ * Functions of a coa_tool that return an int return an exit status. */
+#ifndef SOCIETY_QUORUM_H
+#define SOCIETY_QUORUM_H
+
+#include "change.h"
+#include "web/json.h"
+
+#include <internal/tolerance.h>
+
+/** The command `society quorum`. */
+int society_quorum(struct coa_tool *t);
+/** Has the owner of the host in that folder agreed to the raise? */
+bool society_quorum_is_wanted(const char *folder);
+/** What so many voting hosts tolerate. components is as society_host_files_ask() gives it, and says
+ * whether the quorum is raised; it may be NULL. */
+struct mk_tolerance society_tolerance(const struct membership *m, size_t voters,
+                                      const json_t *components);
+/** Warns if one voting host more, or one fewer, tolerates less. Where a raise would help, it offers
+ * one to a host's owner on a terminal. */
+int society_quorum_review(struct coa_tool *t, const struct membership *m,
+                          const struct membership_list *l, bool adds);
+
+#endif
