@@ -167,7 +167,7 @@ static void a_healthy_committee_reports_no_stall(void **state)
     }
     assert_true(cluster_write_many(c, 2));
     raise_quorum(c); /* heads that nobody has assembled are lost with their epoch */
-    world_run(c->w, 6 * MK_STALL_MS);
+    world_run(c->w, UINT64_C(6) * MK_STALL_MS);
     nobody_stalls(c);
     for (unsigned i = 0; i < c->n; i++)
         world_crash(c->w, i);

@@ -141,7 +141,7 @@ int quorum_offer(struct host_owner *o, const struct mk_proposal_header *change, 
 {
     struct mk_proposal_committee v[MK_PROPOSAL_COMMITTEES_MAX];
     struct mk_tolerance now, next, offered = {0};
-    struct mk_proposal_view raise;
+    struct mk_proposal_view raise = {0};
     size_t n = 0;
     int status;
 
