@@ -651,6 +651,8 @@ MKF int mkf_follower_open(struct mk_bond *b, struct mkf_follower **ret, const st
                           int from, const char *after, mkf_event *event, void *arg, char *err);
 /** Of a stream: does it know where it begins, or has it ended? */
 MKF bool mkf_follower_placed(const struct mkf_follower *f);
+/** mk_map_current() of a map that is not paused; false otherwise. */
+MKF bool mkf_follower_current(struct mkf_follower *f);
 MKF void mkf_follower_resume(struct mkf_follower *f);
 MKF void mkf_follower_close(struct mkf_follower *f);
 /** Call it right after mkf_consumer_open(): items and refusals then go to event, as a stream's. */

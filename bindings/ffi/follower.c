@@ -1,6 +1,7 @@
 /* follower.c - a committee's stream or map, followed through one callback (ffi.h). */
 #include "ffi/private.h"
 
+#include <mosaik/consistency.h>
 #include <mosaik/map.h>
 
 #include <string.h>
@@ -113,6 +114,11 @@ bool mkf_follower_placed(const struct mkf_follower *f)
     struct mk_feed_cursor cursor;
 
     return f->ended || (f->feed != NULL && mk_feed_cursor(f->feed, &cursor));
+}
+
+bool mkf_follower_current(struct mkf_follower *f)
+{
+    return f->map != NULL && mk_map_current(f->map);
 }
 
 void mkf_follower_resume(struct mkf_follower *f)

@@ -347,9 +347,11 @@ void mkf_bond_trace_begin(struct mk_bond *b, uint32_t timeout_ms)
 void mkf_bond_trace_end(struct mkf_agent *a, struct mk_bond *b, uint32_t timeout_ms,
                         struct mkf_bytes *ret)
 {
-    mk_buf_clear(&a->lent);
-    mk_bond_trace_end(b, timeout_ms, &a->lent);
-    *ret = mkf_bytes(mk_buf_bytes(&a->lent));
+    struct mk_buf json = {0}; /* not a->lent, which other threads may use during the wait */
+
+    mk_bond_trace_end(b, timeout_ms, &json);
+    mkf_lend(a, mk_buf_bytes(&json), ret);
+    mk_buf_done(&json);
 }
 
 /* --- surfaces -------------------------------------------------------------------------------- */

@@ -36,9 +36,9 @@ int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect
     struct mk_ticket_request r = {.life_s = life_s};
     struct coa_coalition_file file;
     struct mk_claims c = {0};
+    struct mk_buf ticket = {0}; /* not a->lent, which other threads may use during the wait */
     int rv = mkf_file_open(&file, path, expect, err);
 
-    mk_buf_clear(&a->lent);
     if (rv == 0)
         rv = mk_scope_parse(&c, mk_str_of(scope), mkf_fault(err));
     r.read = c.read;
@@ -47,9 +47,10 @@ int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect
     if (rv == 0)
         rv = tickets_address(a, &r, &file, component, mkf_fault(err));
     if (rv == 0)
-        rv = mk_issuer_request_wait(a->net, &a->lent, &r, timeout_ms, mkf_fault(err));
+        rv = mk_issuer_request_wait(a->net, &ticket, &r, timeout_ms, mkf_fault(err));
     if (rv == 0)
-        *ret = mkf_bytes(mk_buf_bytes(&a->lent));
+        mkf_lend(a, mk_buf_bytes(&ticket), ret);
+    mk_buf_done(&ticket);
     coa_coalition_file_done(&file);
     return rv;
 }

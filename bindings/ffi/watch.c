@@ -4,6 +4,7 @@
 
 #include "ffi/private.h"
 
+#include <mosaik/consistency.h>
 #include <mosaik/watch.h>
 
 #include <string.h>
@@ -89,6 +90,12 @@ int mkf_watch_open(struct mk_bond *b, struct mkf_watch **ret, const struct mkf_s
 int mkf_watch_wait(struct mkf_watch *w, uint32_t timeout_ms, char *err)
 {
     return mk_map_wait(w->map, 0, timeout_ms, mkf_fault(err));
+}
+
+bool mkf_watch_current(struct mkf_agent *a, struct mkf_watch *w)
+{
+    mk_loop_turn(a->loop, 0);
+    return w->status == 0 && mk_map_wait_current(w->map, 0, NULL) == 0;
 }
 
 static bool watch_has_news(void *arg)

@@ -11,6 +11,9 @@ MKF int mkf_watch_open(struct mk_bond *b, struct mkf_watch **ret, const struct m
                        bool prefix, const uint8_t *key, size_t n, char *err);
 /** Blocks until the first entries have arrived. */
 MKF int mkf_watch_wait(struct mkf_watch *w, uint32_t timeout_ms, char *err);
+/** Does a member serve it? It handles what has arrived, and waits as mk_map_wait_current() does
+ * with a timeout of 0. */
+MKF bool mkf_watch_current(struct mkf_agent *a, struct mkf_watch *w);
 /** The next change, lent until the next call for w. ret_value->p is NULL for a removal.
  * MK_ETIMEDOUT; after the last change, the reason why the watch has ended. */
 MKF int mkf_watch_next(struct mkf_agent *a, struct mkf_watch *w, uint32_t timeout_ms,

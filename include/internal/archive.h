@@ -40,6 +40,10 @@ uint64_t mk_archive_extension_bytes(const struct mk_archive *a, uint64_t from);
 /** The bytes received so far of a download that is still making progress; 0: there is none. */
 uint64_t mk_archive_downloading(const struct mk_archive *a);
 
+/** Has this process just paused, and is the archive still catching up? That lasts 2 s at most, and
+ * no callback marks its end. */
+bool mk_archive_is_resuming(struct mk_archive *a);
+
 /** An entry of a map, partial or not, as it is at version `least` or later. *ret is lent until the
  * loop is entered again. MK_ENOTFOUND: it is proven absent. MK_ESTALE: it is on its way; ask again
  * after changed(), and once a second in case the look-up has failed. */

@@ -24,6 +24,17 @@ uint64_t mk_bond_expected(const struct mk_bond *b, const struct mk_head *head);
 bool mk_map_lags(const struct mk_map *m);
 /** The same of a collection; mk_collection_wait() waits for that. */
 bool mk_collection_lags(const struct mk_collection *c);
+/** Is the copy current? It is while a member serves it, it has all that the member had when it was
+ * asked, and a new certificate has come within 15 s. It is not after the loop has stood still for
+ * over a second, until it has run again and the member has answered. The functions that read a copy
+ * do not check this: they give what was verified last, however old. */
+bool mk_map_current(struct mk_map *m);
+bool mk_collection_current(struct mk_collection *c);
+/** Blocks until the copy is current. Just after a pause of the program, that may take up to 2 s
+ * even with a shorter timeout. MK_ESTALE, with the reason: it is not current, or has ended. */
+int mk_map_wait_current(struct mk_map *m, uint32_t timeout_ms, struct mk_fault *reterr);
+int mk_collection_wait_current(struct mk_collection *c, uint32_t timeout_ms,
+                               struct mk_fault *reterr);
 /** Asks the committee for the surface's newest version, so that later reads include what anybody
  * has written until now. Blocks for a few seconds at most, and for at most half of timeout_ms, the
  * time of the whole read. false: no majority confirmed one, the leader's build is too old, or the

@@ -9,7 +9,15 @@
  *     ... close them ...
  *     mk_loop_free(e);
  *
- * A process may have several; each belongs to the thread that runs it. */
+ * Threads. A loop, and everything that is opened on it, is used by one thread at a time. A process
+ * may have many loops, which different threads open, run and free at the same time. Between two
+ * calls a loop may pass to another thread, if a mutex or pthread_join() orders the two. Only
+ * mk_loop_wake() may be called beside another thread's call. A thread that runs the loop, or starts
+ * a request or a timer on it, during another thread's turn ends the process with a message. That
+ * check is cheap, and does not find every overlap.
+ *
+ * Pauses. Nothing happens while the loop does not run. A call's timeout counts from the call,
+ * however long ago the last turn was. An open map is then behind: see mk_map_current(). */
 #ifndef MOSAIK_LOOP_H
 #define MOSAIK_LOOP_H
 

@@ -33,12 +33,13 @@ void mk_map_close(struct mk_map *m);
 /** The owner that was passed to mk_map_open(). */
 void *mk_map_owner(const struct mk_map *m);
 
-/** Has a verified copy arrived? */
+/** Has a verified copy arrived? It may be old: mk_map_current() of consistency.h tells. */
 bool mk_map_synced(const struct mk_map *m);
 uint64_t mk_map_version(const struct mk_map *m); /* index of the last certified commit */
 uint64_t mk_map_time_ms(const struct mk_map *m); /* machine time of the newest certificate */
 size_t mk_map_size(const struct mk_map *m);
-/** Gets the value of a key, lent until the loop is entered again. MK_ENOTFOUND. */
+/** Gets the value of a key, lent until the loop is entered again. MK_ENOTFOUND: it is absent,
+ * or the map is not synced. */
 int mk_map_read(const struct mk_map *m, struct mk_bytes key, struct mk_bytes *ret_value);
 /** Iterates in the order of H(key). Start with *cursor zero; returns false at the end. Lent as
  * above. */

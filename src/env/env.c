@@ -34,6 +34,40 @@ struct mk_list *mk_env_sources(struct mk_env *e)
     return &e->sources;
 }
 
+const void *mk_env_this_thread(void)
+{
+    static _Thread_local char mark;
+
+    return &mark;
+}
+
+void mk_env_check_thread(const struct mk_env *e)
+{
+    const void *turner = atomic_load_explicit(&e->turner, memory_order_relaxed);
+
+    if (turner != NULL && turner != mk_env_this_thread())
+        mk_assert_failed("two threads use one loop at the same time; give each its own "
+                         "(mosaik/loop.h)",
+                         __FILE__, __LINE__);
+}
+
+bool mk_env_is_overdue(const struct mk_env *e, uint64_t now_ns)
+{
+    return e->due_ns != 0 && mk_sub_sat(now_ns, e->due_ns) > MK_S;
+}
+
+uint64_t mk_env_resumed_ns(struct mk_env *e)
+{
+    const uint64_t now = mk_clock(e);
+
+    return mk_env_is_overdue(e, now) ? now : e->resumed_ns;
+}
+
+unsigned mk_env_forks(const struct mk_env *e)
+{
+    return e->forks;
+}
+
 const char *mk_env_user_state(const struct mk_env *e)
 {
     return e->user_state;
@@ -75,6 +109,7 @@ void mk_timer_start(struct mk_env *e, struct mk_timer *t, uint64_t at_ns)
 {
     MK_ASSERT(t->cb != NULL);
     MK_ASSERT(!t->armed || t->env == e);
+    mk_env_check_thread(e);
     t->env = e;
     t->at_ns = at_ns;
     t->armed = true;
@@ -95,6 +130,7 @@ void mk_later(struct mk_env *e, struct mk_task *t)
 {
     bool first = mk_list_empty(&e->tasks);
 
+    mk_env_check_thread(e);
     if (t->queued)
         return;
     MK_ASSERT(t->cb != NULL);

@@ -8,6 +8,8 @@
 
 #include "env/env.h"
 
+#include <stdatomic.h>
+
 /** What the impl of every open mk_input begins with. */
 struct mk_input_impl {
     void (*pause)(struct mk_input *in, bool paused);
@@ -117,7 +119,19 @@ struct mk_env {
         bool on;
         uint8_t key[32], fingerprint[16];
     } cipher; /* see cipher.h */
+    /* Only the real world sets these. */
+    _Atomic(const void *) turner; /* the thread that is in a turn; NULL: none is */
+    uint64_t due_ns;              /* when the loop needs its next turn; 0: never */
+    uint64_t resumed_ns;          /* see mk_env_resumed_ns() */
+    unsigned forks;               /* see mk_env_forks() */
 };
+
+/** Tells the calling thread from all others that run. */
+const void *mk_env_this_thread(void);
+/** Ends the process with a message if another thread is in a turn of this loop. */
+void mk_env_check_thread(const struct mk_env *e);
+/** Is the loop's next turn so overdue that the process must have paused? */
+bool mk_env_is_overdue(const struct mk_env *e, uint64_t now_ns);
 
 struct mk_file {
     struct mk_env *env;

@@ -114,7 +114,7 @@ static void answers_on_applied(struct mk_client_call *k, const struct mk_outcome
 {
     if (o->status != (uint32_t)-MK_ETIMEDOUT || !mk_str_is(o->rule, MK_WRITE_ENDED)) {
         if (!k->barrier)
-            mk_signing_in_time(k->client);
+            mk_writer_time_confirm(k->client);
         answers_call_answer(k, o);
     } else {
         k->end_ms = proven ? 0 : k->end_ms;
@@ -131,7 +131,7 @@ static void answers_on_turned_away(struct mk_client_call *k, const struct mk_out
     int status = -(int)o->status;
 
     if (status == MK_EUNKNOWN)
-        c->time_known_ns = 0;
+        c->time.known_ns = 0;
     if (!answers_is_again(status) && !answers_is_carried(k, o) &&
         mk_signing_turned_away(k, status)) {
         mk_client_session_give(c, k->session, /* known= */ false);
@@ -246,7 +246,7 @@ static void answers_on_time(struct mk_client_call *k, const struct mk_exec_answe
     if (answers_is_carried(k, &a->outcome))
         answers_call_again(k, MK_ERETIRED, a->outcome.rule);
     else if (a->outcome.status == 0 || a->outcome.status == (uint32_t)-MK_ERETIRED)
-        mk_signing_time_known(k->client);
+        mk_writer_time_answered(k, mk_str_is(a->outcome.rule, MK_TIME_PROVEN));
     else
         answers_call_again(k, MK_ETIMEDOUT, a->outcome.rule);
 }

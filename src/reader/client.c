@@ -283,6 +283,8 @@ static void client_send(struct mk_client *c)
             !c->moving) {
             bool signs = c->component.trust.rule != MK_TRUST_ALL && !k->query;
 
+            if (signs && !mk_signing_can_send(k))
+                continue;
             if ((signs ? mk_signing_send(k) : mk_conv_send(c->conv, mk_buf_bytes(&k->request))) !=
                 0) {
                 c->blocked = true;
@@ -542,7 +544,7 @@ static int client_call_start(struct mk_client *c, struct mk_call *user, struct m
     k->id = ++c->ids;
     k->timeout_ms = timeout_ms;
     k->began_ns = mk_now(c->env);
-    k->deadline_ns = k->began_ns + timeout_ms * MK_MS;
+    k->deadline_ns = mk_clock(c->env) + timeout_ms * MK_MS; /* a callback may have taken long */
     if (c->n_calls == 0)
         c->oldest_ns = k->began_ns;
     user->impl = k;
@@ -635,6 +637,8 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
     }
     mk_buf_clear(&c->receipts);
     mk_buf_clear(&c->proven);
+    if (c->time.is_fast) /* it went by the certificates of the old memory */
+        c->time.known_ns = 0;
     c->stuck = 0;
     c->memory = memory;
     mk_chooser_done(&c->chooser);

@@ -173,6 +173,11 @@ void mk_follow_pause(struct mk_follow *f, bool paused);
 const struct mk_trie *mk_follow_map(const struct mk_follow *f);
 /** The newest certificate that it has reached; NULL before the first. */
 const struct mk_certificate *mk_follow_certificate(const struct mk_follow *f);
+/** Does a member serve it, and has it all that the member had? After a pause of this process, the
+ * first call makes it ask its member again. */
+bool mk_follow_is_current(struct mk_follow *f);
+/** For how much longer a pause of this process may be why it is not current; 0: it is not why. */
+uint32_t mk_follow_resuming_ms(const struct mk_follow *f);
 
 /** One key, with a proof of presence or absence against a certificate at most max_age_ms old
  * (0: of any age). */

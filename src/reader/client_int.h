@@ -32,6 +32,13 @@ struct mk_lookups {
     struct mk_timer timer;
 };
 
+/** See writer_time.c. */
+struct mk_writer_time {
+    uint64_t known_ns; /* until when ends are chosen without a Time request */
+    int64_t offset_ms; /* of the wall clock from the monotonic one, when it was compared */
+    bool is_fast;      /* the wall clock does not count */
+};
+
 struct mk_client {
     struct mk_env *env;
     struct mk_net *net;
@@ -58,9 +65,9 @@ struct mk_client {
     struct mk_buf receipts;             /* the hashes of those that were proven last */
     struct mk_buf proven;               /* the commits that the last step 2 covered (proof.h) */
     struct mk_proof_pieces pieces;      /* of the proof of the next step 2 */
-    uint64_t time_known_ns;             /* until when ends are chosen without a Time request */
-    struct mk_list calls;               /* oldest first */
-    struct mk_list sessions;            /* idle ones */
+    struct mk_writer_time time;
+    struct mk_list calls;    /* oldest first */
+    struct mk_list sessions; /* idle ones */
     unsigned n_calls, n_sessions;
     uint64_t ids;
     struct mk_list lookups;
@@ -72,6 +79,7 @@ struct mk_client {
 struct mk_client_session {
     struct mk_list node;
     uint64_t id, number, used_ns;
+    unsigned forks; /* mk_env_forks() when it was made */
 };
 
 /** A query that a member has begun (begun.c). */
@@ -114,6 +122,7 @@ struct mk_client_call {
     bool is_signed; /* when it was last sent */
     bool asks_time; /* a Time request was sent in its place */
     uint64_t end_ms;
+    uint64_t alone_ns;    /* since when it finds no further member to ask for the time */
     struct mk_buf turned; /* the members that turned it away, */
     int turned_status;    /* all with this */
 };
@@ -131,10 +140,8 @@ struct mk_bytes mk_client_call_command(const struct mk_client_call *k);
 
 /** Sends this call, and the next ones that are ready, under one signature. As mk_conv_send(). */
 int mk_signing_send(struct mk_client_call *first);
-/** A Time request was answered: the calls that waited for it are signed next. */
-void mk_signing_time_known(struct mk_client *c);
-/** A command was applied before its end. */
-void mk_signing_in_time(struct mk_client *c);
+/** False: the call needs the time, and goes to another member because this one cannot be asked. */
+bool mk_signing_can_send(struct mk_client_call *k);
 /** A member's proof of receipts or of a head. As mk_commit_proofs_check(), but never MK_EUNKNOWN.
  */
 int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
@@ -146,6 +153,15 @@ int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o
                            struct mk_fault *reterr);
 /** The member in use turned the call away. Have so many done that, alike, that one is honest? */
 bool mk_signing_turned_away(struct mk_client_call *k, int status);
+
+/** Must a member be asked for the time before this call is signed? */
+bool mk_writer_time_is_needed(const struct mk_client_call *k);
+/** The member in use has answered k's Time request. is_proven: it says that its proof was recent.
+ * The calls that waited are signed next, or ask another member. */
+void mk_writer_time_answered(struct mk_client_call *k, bool is_proven);
+/** A command was applied before its end. */
+void mk_writer_time_confirm(struct mk_client *c);
+uint64_t mk_writer_time_ms(const struct mk_client *c);
 
 /** step is the answer of a MK_EXEC_STEP_BEGUN. */
 void mk_begun_note(struct mk_client_call *k, const struct mk_peer *member, struct mk_bytes step);

@@ -191,6 +191,7 @@ static void follow_keep_certificate(struct mk_follow *f, const struct mk_certifi
     f->certificate.signatures = (struct mk_peer_signatures){f->signatures, c->signatures.n};
     f->has_certificate = true;
     f->due_certified = true;
+    f->renewed_ns = mk_now(f->env);
 }
 
 static bool follow_is_known(const struct mk_follow *f, const struct mk_certificate *c)

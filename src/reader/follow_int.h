@@ -7,6 +7,7 @@
  *   follow_gap.c      what a thorough follower tries before it accepts a gap
  *   follow_stored.c   continuing from a stored copy
  *   follow_erased.c   verifying and reporting erasures
+ *   follow_current.c  whether it has what the committee has now
  *   follow_share.c    one subscription for the followers of a bond */
 #ifndef READER_FOLLOW_INT_H
 #define READER_FOLLOW_INT_H
@@ -81,6 +82,11 @@ struct mk_follow {
     uint64_t welcomed;  /* the index that the member's welcome named */
     uint64_t snap_left; /* items to come */
     size_t owed;        /* credit not given back while paused */
+    struct mk_follow *source; /* while it is SUBSCRIBED */
+    uint64_t asked_ns;        /* when the conversation was opened */
+    uint64_t owed_index;      /* the index that the last welcome named */
+    uint64_t renewed_ns;      /* when it last reached a new certificate */
+    bool must_ask;            /* again, because this process has paused */
     struct follow_gap gap;
     struct follow_erased erased;
     struct mk_from_after remembered; /* the head to check; index 0: none */

@@ -55,6 +55,8 @@ void mk_follow_ask(struct mk_follow *f, struct mk_link *link)
     }
     mk_follow_probe(f, &hello.from, link);
     f->peer = *mk_link_peer(link);
+    f->asked_ns = mk_clock(f->env);
+    f->must_ask = false;
     rv = mk_conv_open_datum(link, &f->conv, "surface", &mk_surface_hello_type, &hello,
                             &mk_follow_conv_cbs, f);
     if (replaced != NULL) /* only now: a member frees its certified map with the last reader */
@@ -164,6 +166,10 @@ void mk_follow_advance(struct mk_follow *f)
         mk_follow_deliver(f); /* what was verified before the pause */
         mk_follow_certify(f);
         mk_follow_wake(f);
+        return;
+    }
+    if (f->must_ask && f->state == FOLLOW_FOLLOWS && !mk_rooting_busy(&f->rooting)) {
+        mk_follow_ask(f, f->conv->link);
         return;
     }
     switch (f->state) {

@@ -11,6 +11,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         mk_follow_reject_liar(f, "a welcome that begins at commit 0");
         return;
     }
+    f->owed_index = w->index;
     if (c->partial != NULL && mk_follow_partial_welcome(f, w))
         return;
     if (f->o.thorough && mk_follow_avoids_gap(f, w))

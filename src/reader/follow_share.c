@@ -33,6 +33,9 @@ static void share_subscribe(struct mk_follow *f, struct mk_follow *source)
     f->state = FOLLOW_SUBSCRIBED;
     mk_timer_stop(&f->timer);
     mk_chain_continue(&f->chain);
+    f->source = source;
+    mk_list_each_of (struct mk_follow, subscriber, &f->subscribers, shared)
+        subscriber->source = source;
     mk_list_add_tail(&source->subscribers, &f->shared);
     share_move_all(&source->subscribers, &f->subscribers);
 }

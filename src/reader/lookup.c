@@ -631,7 +631,7 @@ static struct get *lookup_get_new(struct mk_lookups *l, struct mk_get *user, uin
     g->max_age_ms = max_age_ms;
     g->ack = mk_acks_newest(l->client->component.acks, &l->surface);
     g->timeout_ms = timeout_ms;
-    g->deadline_ns = mk_now(l->client->env) + timeout_ms * MK_MS;
+    g->deadline_ns = mk_clock(l->client->env) + timeout_ms * MK_MS;
     user->impl = g;
     mk_list_add_tail(&l->gets, &g->node);
     g->of = l;

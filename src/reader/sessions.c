@@ -1,4 +1,5 @@
 /* sessions.c - the sessions of a client's calls. Idle ones are used again. */
+#include "env/shared.h"
 #include "reader/client_int.h"
 #include "state/sessions.h"
 
@@ -7,6 +8,7 @@ struct mk_client_session *mk_client_session_new(struct mk_client *c)
     struct mk_client_session *s = mk_alloc(sizeof *s);
 
     mk_list_init(&s->node);
+    s->forks = mk_env_forks(c->env);
     while (s->id == 0)
         mk_entropy(c->env, &s->id, sizeof s->id);
     return s;
@@ -21,7 +23,8 @@ struct mk_client_session *mk_client_session_take(struct mk_client *c)
     while ((at = mk_list_pop(&c->sessions)) != NULL) {
         s = mk_container_of(at, struct mk_client_session, node);
         c->n_sessions--;
-        if (now - s->used_ns < MK_SESSION_IDLE_NS)
+        /* After a fork, the parent's next command has the same number in this session. */
+        if (now - s->used_ns < MK_SESSION_IDLE_NS && s->forks == mk_env_forks(c->env))
             return s;
         mk_free(s);
     }

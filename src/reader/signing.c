@@ -7,20 +7,6 @@
 #include "reader/proof.h"
 #include "state/writes.h"
 
-/* After a jump of machine time, late commands get a receipt until the first sessions expire. */
-#define CLOCK_KNOWN_NS (MK_SESSION_LIFE_MS / 2 * MK_MS)
-#define CERTIFICATE_KNOWN_NS (MK_WRITE_LIFE_MS / 2 * MK_MS)
-
-/* Machine time may be far ahead of a right clock. A writer must know that before it signs: once a
- * member has had a command, an end that passed long ago leaves its outcome unknown for good. */
-static bool signing_needs_time(const struct mk_client_call *k)
-{
-    const struct mk_client *c = k->client;
-
-    return k->end_ms == 0 && !k->barrier && mk_now(c->env) >= c->time_known_ns &&
-           mk_link_speaks(c->conv->link, MK_PROTOCOL_LIVENESS);
-}
-
 static int signing_ask_time(struct mk_client_call *k)
 {
     const struct mk_exec_request r = {mk_exec_request_Time,
@@ -35,23 +21,13 @@ static int signing_ask_time(struct mk_client_call *k)
     return rv;
 }
 
-void mk_signing_time_known(struct mk_client *c)
+/* A member that claims an old protocol must not spare the writer the question. */
+bool mk_signing_can_send(struct mk_client_call *k)
 {
-    c->time_known_ns = mk_now(c->env) + CERTIFICATE_KNOWN_NS;
-    mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
-        if (k->asks_time) {
-            k->asks_time = k->with_member = false;
-            k->again_ns = 0;
-        }
-    }
-    mk_client_wake(c);
-}
-
-/* So a steady writer asks only once, unless its ends come from a certificate, which ages. */
-void mk_signing_in_time(struct mk_client *c)
-{
-    if (mk_reader_newest_ms(c->memory) <= mk_wall_ms(c->env) + MK_FUTURE_MS)
-        c->time_known_ns = mk_now(c->env) + CLOCK_KNOWN_NS;
+    if (!mk_writer_time_is_needed(k) || mk_link_speaks(k->client->conv->link, MK_PROTOCOL_LIVENESS))
+        return true;
+    mk_writer_time_answered(k, /* is_proven= */ false);
+    return !mk_writer_time_is_needed(k);
 }
 
 /* What is sent again is signed again, but with its first end: with a later one it could be applied
@@ -60,8 +36,7 @@ static struct mk_write_command signing_command(struct mk_client_call *k)
 {
     k->asks_time = false;
     if (k->end_ms == 0 && !k->barrier)
-        k->end_ms = mk_max(mk_wall_ms(k->client->env), mk_reader_newest_ms(k->client->memory)) +
-                    MK_WRITE_LIFE_MS;
+        k->end_ms = mk_writer_time_ms(k->client) + MK_WRITE_LIFE_MS;
     return (struct mk_write_command){k->session->id, k->session->number, k->end_ms,
                                      mk_client_call_command(k)};
 }
@@ -79,7 +54,7 @@ static size_t signing_gather(struct mk_client_call *first, struct mk_client_call
             continue;
         bytes += k->command_len;
         if (n == MK_WRITE_COMMANDS_MAX || bytes > MK_COMMAND_MAX || k->query ||
-            signing_needs_time(k) || k->barrier != first->barrier ||
+            mk_writer_time_is_needed(k) || k->barrier != first->barrier ||
             k->certified != first->certified)
             break;
         ret[n++] = k;
@@ -100,7 +75,7 @@ int mk_signing_send(struct mk_client_call *first)
     struct mk_buf pc = {0};
     int rv;
 
-    if (signing_needs_time(first))
+    if (n == 0) /* it needs the time */
         return signing_ask_time(first);
     for (size_t i = 0; i < n; i++) {
         ids[i] = calls[i]->id;

@@ -90,8 +90,10 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 /* One proof for the signed commands whose steps 2 follow it, and have none of their own. Either its
  * links are their receipts, or its certificate covers their commits to another surface. */
 #define MK_EXEC_STEP_PROOF 6u
-/* Answers Time. If it is ahead, a step 6 with a recent head came first. MK_ETIMEDOUT: ask again. */
+/* Answers Time. With the rule below, a step 6 with a recent head came first. Members up to 0.5.0
+ * give no rule, and send that head only if it is ahead of the writer. MK_ETIMEDOUT: ask again. */
 #define MK_EXEC_STEP_TIME 7u
+#define MK_TIME_PROVEN "proven"
 /* From protocol 5 on, in the place of an unsigned command's step 2, and without proofs: those of
  * the last step 2 that had any cover its commits too. */
 #define MK_EXEC_STEP_SHARED 8u

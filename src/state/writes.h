@@ -15,6 +15,8 @@
 #define MK_WRITE_AHEAD_MS 600000u /* an end lies at most so far ahead of machine time */
 /* What writers ask for, so that their clocks may be wrong by as much either way. */
 #define MK_WRITE_LIFE_MS (MK_WRITE_AHEAD_MS / 2)
+/* A writer uses its own clock while that is at most so far ahead of a certified time. */
+#define MK_WRITE_CLOCK_AHEAD_MS 270000u
 
 /** The rule of an MK_ETIMEDOUT with a receipt: the command may be signed again with a later end. */
 #define MK_WRITE_ENDED "not applied: its end had passed"

@@ -6,7 +6,8 @@
  * system call each. Sending may call back (writable), which may queue tasks, so tasks
  * and sends alternate until both are empty. Then the next wait begins.
  *
- * The clock is read when it is first asked for after a wait, at most twice a turn.
+ * In a turn, the clock is read when it is first asked for after the wait. Between turns it is read
+ * each time.
  * Our timers sit in one heap; a single uv_timer wakes the poll for the earliest, so a
  * thousand timers cost libuv nothing and moving one costs no system call. Nothing
  * polls: with no timer armed the process sleeps in epoll_wait for ever.
@@ -19,6 +20,7 @@
 #include "env/proxy.h"
 #include <errno.h>
 #include <internal/os.h>
+#include <internal/sharing.h>
 #include <mosaik/embed.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -258,8 +260,7 @@ static void env_prepare_cb(uv_prepare_t *p)
     mk_container_of(p, struct mk_uv_env, prepare)->now_stale = true;
 }
 
-/* What would not wait for a poll, which counts whole milliseconds. The clock is the one by
- * which the last turn set its timers. */
+/* What would not wait for a poll, which counts whole milliseconds. */
 static bool env_is_due(struct mk_uv_env *e)
 {
     const struct mk_heap_slot *top = mk_heap_top(&e->timers);
@@ -267,10 +268,15 @@ static bool env_is_due(struct mk_uv_env *e)
     return top != NULL && top->at <= env_now(&e->base) + 1;
 }
 
-static bool env_is_busy(struct mk_uv_env *e)
+static bool env_has_work(const struct mk_uv_env *e)
 {
     return !mk_list_empty(&e->deferred) || !mk_list_empty(&e->base.tasks) ||
-           !mk_list_empty(&e->dirty) || env_is_due(e);
+           !mk_list_empty(&e->dirty);
+}
+
+static bool env_is_busy(struct mk_uv_env *e)
+{
+    return env_has_work(e) || env_is_due(e);
 }
 
 int mk_loop_fd(struct mk_env *base)
@@ -283,25 +289,72 @@ int mk_loop_timeout(struct mk_env *base)
     struct mk_uv_env *e = mk_uv_env_of(base);
     bool busy = env_is_busy(e);
 
-    e->now_stale = true; /* the caller is about to wait */
     uv_update_time(&e->loop);
     env_arm(e, UINT32_MAX);
     return busy ? 0 : uv_backend_timeout(&e->loop);
 }
 
-void mk_loop_turn(struct mk_env *base, uint32_t wait_ms_max)
+uint64_t mk_uv_next_work_ns(struct mk_uv_env *e)
 {
-    struct mk_uv_env *e = mk_uv_env_of(base);
-    bool busy = wait_ms_max == 0 || env_is_busy(e);
+    const struct mk_heap_slot *top = mk_heap_top(&e->timers);
 
+    if (env_has_work(e) || uv_backend_timeout(&e->loop) == 0)
+        return 0;
+    return top != NULL ? top->at : UINT64_MAX;
+}
+
+static void env_note_pause(struct mk_uv_env *e)
+{
+    if (mk_env_is_overdue(&e->base, env_now(&e->base)))
+        e->base.resumed_ns = env_now(&e->base);
+    e->base.due_ns = 0;
+}
+
+static void env_note_due(struct mk_uv_env *e)
+{
+    const struct mk_heap_slot *top = mk_heap_top(&e->timers);
+
+    e->base.due_ns = top != NULL ? mk_max(top->at, e->now_ns) : 0;
+}
+
+/* The two flags are restored, not cleared, because a callback may have made a blocking call. */
+void mk_uv_turn(struct mk_uv_env *e, uint32_t wait_ms_max)
+{
+    const bool was_turning = e->turning;
+    bool busy;
+
+    mk_env_check_thread(&e->base);
+    atomic_store_explicit(&e->base.turner, mk_env_this_thread(), memory_order_relaxed);
+    busy = wait_ms_max == 0 || env_is_busy(e);
     e->turning = true;
     uv_update_time(&e->loop); /* libuv since 1.45 would count from before the last turn's work */
     env_arm(e, wait_ms_max);
     uv_run(&e->loop, busy ? UV_RUN_NOWAIT : UV_RUN_ONCE);
+    env_note_pause(e);
     env_run_deferred(e);
     env_fire_timers(e);
     env_end_turn(e);
-    e->turning = false;
+    env_note_due(e);
+    e->turning = was_turning;
+    e->now_stale = true;
+    if (!was_turning)
+        atomic_store_explicit(&e->base.turner, NULL, memory_order_relaxed);
+}
+
+/* A callback's thread runs the loop already, and cannot hand it over in the middle of a turn. */
+static bool env_waits_with_others(const struct mk_uv_env *e)
+{
+    return e->share != NULL && !mk_share_in_callback(e->share);
+}
+
+void mk_loop_turn(struct mk_env *base, uint32_t wait_ms_max)
+{
+    struct mk_uv_env *e = mk_uv_env_of(base);
+
+    if (env_waits_with_others(e))
+        mk_uv_share_wait(e->share, NULL, NULL, env_clock(base) + wait_ms_max * MK_MS);
+    else
+        mk_uv_turn(e, wait_ms_max);
 }
 
 void mk_loop_run(struct mk_env *base)
@@ -325,13 +378,17 @@ void mk_loop_wake(struct mk_env *base)
 
 bool mk_loop_run_until(struct mk_env *base, bool (*cond)(void *arg), void *arg, uint32_t timeout_ms)
 {
+    struct mk_uv_env *e = mk_uv_env_of(base);
     uint64_t end = env_clock(base) + timeout_ms * MK_MS, now;
 
     while (!cond(arg)) {
         now = env_clock(base);
         if (now >= end)
             return false;
-        mk_loop_turn(base, (uint32_t)((end - now) / MK_MS + 1));
+        if (env_waits_with_others(e))
+            mk_uv_share_wait(e->share, cond, arg, end);
+        else
+            mk_uv_turn(e, (uint32_t)((end - now) / MK_MS + 1));
     }
     return true;
 }
@@ -440,11 +497,6 @@ static const struct mk_env_ops mk_uv_ops = {
  * SIGPIPE or SIGXFSZ: what cannot be written is an error. */
 static void env_process_settle(void)
 {
-    static bool settled;
-
-    if (settled)
-        return;
-    settled = true;
     mk_os_share_heap();
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
@@ -480,10 +532,11 @@ static struct mk_id env_folder_id(struct mk_str file)
 
 int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
 {
+    static pthread_once_t settled = PTHREAD_ONCE_INIT;
     struct mk_uv_env *e;
     int rv;
 
-    env_process_settle();
+    pthread_once(&settled, env_process_settle);
     e = mk_alloc(sizeof(*e));
     mk_env_base_init(&e->base, &mk_uv_ops);
     mk_list_init(&e->deferred);
@@ -555,34 +608,12 @@ static void env_end_writes(struct mk_uv_env *e)
         mk_loop_turn(&e->base, 1000);
 }
 
-static void env_close_dir(struct mk_uv_env *e)
+void mk_uv_close_dir(struct mk_uv_env *e)
 {
     if (e->dirfd >= 0)
         close(e->dirfd);
     if (e->lockfd >= 0)
         close(e->lockfd);
-}
-
-/* Not uv_close(): that would take the socket out of the epoll set that the parent shares. */
-static void env_abandon_handle(uv_handle_t *h, void *arg)
-{
-    uv_os_fd_t fd;
-
-    (void)arg;
-    if (uv_fileno(h, &fd) == 0 && fd > STDERR_FILENO)
-        close(fd);
-}
-
-void mk_loop_abandon(struct mk_env *base)
-{
-    uv_walk(&mk_uv_env_of(base)->loop, env_abandon_handle, NULL);
-    env_close_dir(mk_uv_env_of(base));
-}
-
-int mk_loop_adopt(struct mk_env *e)
-{
-    errno = -uv_loop_fork(&mk_uv_env_of(e)->loop);
-    return errno == 0 ? 0 : -1;
 }
 
 void mk_loop_free(struct mk_env *base)
@@ -595,6 +626,8 @@ void mk_loop_free(struct mk_env *base)
         mk_assert_failed("a node is still open on this loop: mk_node_close() comes first", __FILE__,
                          __LINE__);
     e = mk_uv_env_of(base);
+    if (e->share != NULL)
+        mk_uv_share_detach(e->share);
     env_end_writes(e);
     mk_uv_pool_done(&e->disk);
     mk_uv_pool_done(&e->work);
@@ -618,7 +651,7 @@ void mk_loop_free(struct mk_env *base)
     mk_heap_done(&e->timers);
     pthread_cond_destroy(&e->finished);
     pthread_mutex_destroy(&e->done_lock);
-    env_close_dir(e);
+    mk_uv_close_dir(e);
     mk_free(e->read_buf);
     mk_free(e->base.user_state);
     mk_free(e);

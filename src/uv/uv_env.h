@@ -8,7 +8,8 @@
  * uv_dial.c  dialing                                    uv_input.c lines from outside
  * uv_lookup.c names                                     uv_child.c child processes
  * uv_cast.c  multicast                                  uv_tsm.c   quotes of this machine
- * uv_watch.c a program's own descriptors */
+ * uv_watch.c a program's own descriptors                uv_share.c one loop for several threads
+ * uv_fork.c  the child of a fork() */
 #ifndef UV_UV_ENV_H
 #define UV_UV_ENV_H
 
@@ -43,7 +44,8 @@ struct mk_uv_pool {
     struct mk_list queue;
     pthread_t threads[MK_UV_DISK_THREADS];
     unsigned n_threads, n_threads_max;
-    size_t n_jobs; /* queued or running */
+    size_t n_jobs;        /* queued or running */
+    unsigned n_finishing; /* threads that are reporting a job's end */
     bool quit;
 };
 
@@ -57,6 +59,8 @@ void mk_uv_pool_init(struct mk_uv_pool *p, struct mk_uv_env *env, unsigned n_thr
 void mk_uv_pool_add(struct mk_uv_pool *p, struct mk_uv_job *j);
 /** Takes j back: its done() is not called any more. Waits while it runs. */
 void mk_uv_pool_cancel(struct mk_uv_pool *p, struct mk_uv_job *j);
+/** Does no thread have a job? */
+bool mk_uv_pool_is_idle(struct mk_uv_pool *p);
 /** Waits for the threads; their work is done or dropped without a callback. */
 void mk_uv_pool_done(struct mk_uv_pool *p);
 
@@ -130,12 +134,30 @@ struct mk_uv_env {
     uint8_t *read_buf;
     const struct mk_unsealer *unsealer; /* NULL: sealed files do not open */
     bool lacked_local_route;            /* see internal/local_network.h */
+    struct mk_share *share;             /* NULL: one thread at a time uses the loop */
+    bool forks_at_work;                 /* a pool had a job at the last fork() */
 };
 
 static inline struct mk_uv_env *mk_uv_env_of(struct mk_env *e)
 {
     return mk_container_of(e, struct mk_uv_env, base);
 }
+
+/** One turn by the calling thread, whether or not the loop is shared. */
+void mk_uv_turn(struct mk_uv_env *e, uint32_t wait_ms_max);
+/** When the loop has work even if no event comes; 0: now; UINT64_MAX: never. */
+uint64_t mk_uv_next_work_ns(struct mk_uv_env *e);
+void mk_uv_close_dir(struct mk_uv_env *e);
+
+/* uv_share.c */
+/** Waits until cond(arg) has held after a turn, or until end_ns. cond NULL: for one turn. */
+void mk_uv_share_wait(struct mk_share *s, bool (*cond)(void *arg), void *arg, uint64_t end_ns);
+/** The loop is being freed. */
+void mk_uv_share_detach(struct mk_share *s);
+
+/* uv_fork.c: see mk_share_before_fork() and mk_share_adopt() */
+void mk_uv_fork_prepare(struct mk_uv_env *e);
+int mk_uv_fork_adopt(struct mk_uv_env *e, struct mk_fault *reterr);
 
 /* uv_reserve.c */
 void mk_uv_reserve_fill(struct mk_uv_env *e);

@@ -51,9 +51,11 @@ static void *pool_thread(void *arg)
         j->run(j);
         pthread_mutex_lock(&p->lock);
         p->n_jobs--; /* before the loop can know: its next job needs no further thread */
+        p->n_finishing++;
         pthread_mutex_unlock(&p->lock);
         mk_uv_job_finish(p->env, j);
         pthread_mutex_lock(&p->lock);
+        p->n_finishing--;
     }
     pthread_mutex_unlock(&p->lock);
     return NULL;
@@ -121,6 +123,16 @@ void mk_uv_pool_cancel(struct mk_uv_pool *p, struct mk_uv_job *j)
         pthread_cond_wait(&p->env->finished, &p->env->done_lock);
     mk_list_del(&j->node);
     pthread_mutex_unlock(&p->env->done_lock);
+}
+
+bool mk_uv_pool_is_idle(struct mk_uv_pool *p)
+{
+    bool idle;
+
+    pthread_mutex_lock(&p->lock);
+    idle = p->n_jobs == 0 && p->n_finishing == 0;
+    pthread_mutex_unlock(&p->lock);
+    return idle;
 }
 
 void mk_uv_pool_done(struct mk_uv_pool *p)

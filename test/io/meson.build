@@ -8,6 +8,9 @@ foreach name : ['guard', 'http_client', 'http_server', 'https', 'loop', 'process
                         dependencies: [name in io_link_args ? mosaik_dep : product_dep, sim_dep, cmocka_dep]),
        protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
 endforeach
+test('threads', executable('test_threads', 'test_threads.c', '../unit/node_bed.c',
+                           include_directories: include_directories('../unit', '../sim'), dependencies: [mosaik_dep, cmocka_dep]),
+     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
 test_os = executable('test_os', 'test_os.c', dependencies: [mosaik_dep, cmocka_dep])
 foreach name, forced : {'os': '0', 'os_portable': '1'}
   test(name, test_os, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'COALITION_PORTABLE=' + forced], suite: 'unit',

@@ -43,6 +43,10 @@ test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_writer_time',
+  executable('scenario_writer_time', 'scenario_writer_time.c', include_directories: inc, link_with: readers_lib,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_conv_sendv,--wrap=mk_write_sign'),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 scenario_results = executable('scenario_results', 'scenario_results.c', 'edited.c', 'liars/signatures.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)
 test('scenario_results', scenario_results, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)

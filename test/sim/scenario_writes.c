@@ -252,12 +252,11 @@ static void test_rest_and_wrong_clocks(void **state)
     world_clock_jump(c->w, READER_NODE, 4 * MINUTE_MS);
     assert_int_equal(reader_execute(r, &x, "set a 3", MK_WANT_CERTIFIED), 0);
     world_clock_jump(c->w, READER_NODE, 4 * MINUTE_MS);
-    assert_int_equal(reader_execute(r, &x, "set a fast", MK_WANT_CERTIFIED), MK_EREFUSED);
-    assert_non_null(strstr(x.text, "check the writer's clock"));
+    assert_int_equal(reader_execute(r, &x, "set a fast", MK_WANT_CERTIFIED), 0);
     world_clock_jump(c->w, READER_NODE, -16 * (int64_t)MINUTE_MS);
     assert_int_equal(reader_execute(r, &x, "set b slow", MK_WANT_COMMITTED), 0);
     assert_true(cluster_until_equal(c, 5000));
-    assert_string_equal(cluster_value(c, 0, "a"), "3");
+    assert_string_equal(cluster_value(c, 0, "a"), "fast");
     assert_string_equal(cluster_value(c, 0, "b"), "slow");
     reader_free(r);
     cluster_free(c);

@@ -13,8 +13,9 @@
 #include <string.h>
 
 #define STARTING_MS 10000u /* until then, a committee without a link may just not be found yet */
-#define SILENT_MS 7000u    /* members renew a followed head every 5 s */
-#define LAG_COMMITS 1024u  /* a ref that is so far ahead of our copy is waited for */
+#define RESUMING_POLL_MS 5u
+#define SILENT_MS 7000u         /* members renew a followed head every 5 s */
+#define LAG_COMMITS 1024u       /* a ref that is so far ahead of our copy is waited for */
 #define LARGE_BYTES (32u << 10) /* of a download that is worth reporting */
 
 static void surfaces_bond_changed(struct mk_bond_watch *w, struct mk_bond *b)
@@ -267,6 +268,9 @@ bool door_need_current_part(struct door_call *c, struct door_surface *s, uint64_
     status = mk_archive_status(s->archive);
     if (status->error == 0 && surfaces_lacks_own_write(c, s) &&
         door_before(c, c->door->timeout_ms / 2))
+        return false;
+    if (mk_archive_is_resuming(s->archive) &&
+        door_before(c, mk_min(c->elapsed_ms + RESUMING_POLL_MS, c->door->timeout_ms / 2)))
         return false;
     mk_bond_status(s->component->bond, &bond);
     return status->error == MK_ERETIRED || 2 * bond.linked > bond.members ||

@@ -13,6 +13,7 @@
 #include "group/signed.h"
 #include "group/roster/carry.h"
 #include "state/retirement.h"
+#include "state/writes.h"
 
 #include <string.h>
 
@@ -309,10 +310,36 @@ static void proving_answer_unsigned(struct proving_round *r, const struct mk_wai
     mk_buf_done(&proofs);
 }
 
+/* The oldest head that tells the writer enough: either that its clock is not far ahead, or what the
+ * time is. A writer whose clock is right does not wait for a committee that rested a short while.
+ */
+static uint64_t proving_least_time_ms(struct mk_group *g, uint64_t wall_ms)
+{
+    const uint64_t continued_ms = mk_sub_sat(mk_time_continued_ms(g), TIME_NEAR_MS);
+
+    if (wall_ms < continued_ms)
+        return continued_ms;
+    return mk_min(mk_sub_sat(mk_time_reading_ms(g), TIME_NEAR_MS),
+                  mk_sub_sat(wall_ms, MK_WRITE_CLOCK_AHEAD_MS - TIME_NEAR_MS / 2));
+}
+
+static void proving_send_time(struct mk_exec_conv *x, uint64_t id, const struct mk_head *h)
+{
+    struct proving_round r;
+
+    mk_exec_send_chain(x, id);
+    proving_round_begin(&r, x->g);
+    proving_send_proof(&r, &(struct mk_waiter){.client = x, .id = id},
+                       &(struct mk_commit_ref){h->surface, h->index, h->commit});
+    proving_round_end(&r);
+    x->proven_after = x->proven_to = 0; /* a client keeps only the last proof's receipts */
+    mk_exec_error(x, id, MK_EXEC_STEP_TIME, 0, MK_TIME_PROVEN);
+}
+
 void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
 {
     struct mk_group *g = x->g;
-    const uint64_t least_ms = mk_sub_sat(mk_time_continued_ms(g), TIME_NEAR_MS);
+    const struct mk_surface_heads *heads;
     struct mk_fault why;
 
     /* A client that never sends its command here knows that only the successor can apply it. */
@@ -320,31 +347,25 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
         mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ERETIRED, MK_CARRY_RULE);
         return;
     }
-    /* A write follows, so its admission can be on its way meanwhile. */
-    if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st))
-        mk_admit_ready(g, x, &why);
-    if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st) &&
-        request->wall_ms < least_ms) {
-        const struct mk_surface_heads *heads = &g->heads.surfaces[proving_receipts(g)];
-        const struct mk_head *h = &heads->certificate.head;
-        struct proving_round r;
-
-        mk_heads_assemble(g, proving_receipts(g));
-        if (!heads->has_certificate || h->time_ms < least_ms) {
-            mk_time_want(g);
-            mk_exec_error(
-                x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT,
-                "the committee's time is ahead of this host's clock, and not certified yet");
-            return;
-        }
-        mk_exec_send_chain(x, request->id);
-        proving_round_begin(&r, g);
-        proving_send_proof(&r, &(struct mk_waiter){.client = x, .id = request->id},
-                           &(struct mk_commit_ref){h->surface, h->index, h->commit});
-        proving_round_end(&r);
-        x->proven_after = x->proven_to = 0; /* a client keeps only the last proof's receipts */
+    if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st)) {
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
+        return;
     }
-    mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
+    mk_admit_ready(g, x, &why); /* a write follows, so its admission can be on its way meanwhile */
+    mk_heads_assemble(g, proving_receipts(g));
+    heads = &g->heads.surfaces[proving_receipts(g)];
+    if (heads->has_certificate &&
+        heads->certificate.head.time_ms >= proving_least_time_ms(g, request->wall_ms)) {
+        proving_send_time(x, request->id, &heads->certificate.head);
+    } else if (request->wall_ms < mk_sub_sat(mk_time_continued_ms(g), TIME_NEAR_MS)) {
+        mk_time_want(g);
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT,
+                      "the committee's time is ahead of this host's clock, and not certified yet");
+    } else {
+        mk_time_holds_write(g);
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT,
+                      "the committee's time is behind; waiting for members' clocks");
+    }
 }
 
 void mk_proving_stop(struct mk_group *g, struct mk_waiter *w)

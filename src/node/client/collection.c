@@ -132,6 +132,11 @@ bool mk_collection_lags(const struct mk_collection *c)
     return mk_map_lags(c->map);
 }
 
+bool mk_collection_current(struct mk_collection *c)
+{
+    return mk_map_current(c->map);
+}
+
 uint64_t mk_collection_version(const struct mk_collection *c)
 {
     return c->version;
@@ -181,6 +186,12 @@ int mk_collection_wait(struct mk_collection *c, uint64_t version, uint32_t timeo
     return mk_fault(reterr, MK_ETIMEDOUT, "%s is at version %llu, not at %llu, after %u ms",
                     c->map->spec->name, (unsigned long long)c->version, (unsigned long long)version,
                     timeout_ms);
+}
+
+int mk_collection_wait_current(struct mk_collection *c, uint32_t timeout_ms,
+                               struct mk_fault *reterr)
+{
+    return mk_map_wait_current(c->map, timeout_ms, reterr);
 }
 
 int mk_collection_lookup_wait(struct mk_bond *b, const struct mk_surface_spec *spec,

@@ -348,6 +348,11 @@ bool mk_map_lags(const struct mk_map *m)
            mk_bond_expected(m->bond, &mk_follow_certificate(m->follow)->head) != 0;
 }
 
+bool mk_map_current(struct mk_map *m)
+{
+    return mk_map_synced(m) && mk_follow_is_current(m->follow);
+}
+
 /* --- blocking ------------------------------------------------------------------------------- */
 
 struct fresh_wait {
@@ -408,6 +413,35 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
                     st.text[0] != '\0'            ? st.text
                     : m->bond->said[0][0] != '\0' ? m->bond->said[0]
                                                   : "members are linked, but none served one");
+}
+
+static bool map_current_or_ended(void *arg)
+{
+    struct mk_map *m = arg;
+
+    return m->ended != 0 || mk_map_current(m);
+}
+
+int mk_map_wait_current(struct mk_map *m, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    const uint32_t resuming_ms = mk_map_synced(m) ? mk_follow_resuming_ms(m->follow) : 0;
+    const bool is_over = mk_loop_run_until(m->env, map_current_or_ended, m,
+                                           (uint32_t)mk_max(timeout_ms, resuming_ms));
+    struct mk_bond_status st;
+
+    if (m->ended != 0)
+        return mk_fault(reterr, MK_ESTALE, "the copy of %s has ended; open it again: %.300s",
+                        m->spec->name,
+                        m->why.text[0] != '\0' ? m->why.text : mk_strerror(m->ended));
+    if (is_over)
+        return 0;
+    mk_bond_status(m->bond, &st);
+    return mk_fault(reterr, MK_ESTALE,
+                    "no member has confirmed the copy of %s within %u ms: %.280s", m->spec->name,
+                    timeout_ms,
+                    st.text[0] != '\0' ? st.text
+                                       : "members are linked, but may lack a majority; see "
+                                         "`coalition status`");
 }
 
 struct get_wait {

@@ -6,6 +6,8 @@
 
 #include "node/network.h"
 
+#include <mosaik/clock.h>
+
 #include <string.h>
 
 #define REQUEST_PAUSE_MIN_MS 20u
@@ -54,10 +56,10 @@ int mk_request_wait(struct mk_bond *b, struct mk_bytes command, enum mk_step ste
 
 /* --- leases ----------------------------------------------------------------------------------- */
 
-/* Machine time stands still while a committee rests; our own clock does not. */
+/* Machine time stands still while a committee rests; the bond's estimate does not. */
 static struct mk_lease_info request_lease_info(struct mk_bond *b, const struct mk_lease_report *r)
 {
-    uint64_t now = mk_wall_ms(b->network->env);
+    uint64_t now = mk_bond_time(b).ms;
     uint64_t left = r->deadline_ms > now ? r->deadline_ms - now : 0;
     struct mk_lease_info info = r->info;
 

@@ -396,6 +396,12 @@ void mk_archive_close(struct mk_archive *a)
     mk_free(a);
 }
 
+bool mk_archive_is_resuming(struct mk_archive *a)
+{
+    return a->follow != NULL && mk_follow_resuming_ms(a->follow) > 0 &&
+           !mk_follow_is_current(a->follow);
+}
+
 const struct mk_archive_status *mk_archive_status(const struct mk_archive *a)
 {
     return &a->status;
