@@ -112,7 +112,7 @@ class _Plan:
     """What a function's arguments must be; made at the first call, when all modules are there."""
 
     def __init__(self, function: Callable[..., Any]) -> None:
-        names = {**vars(sys.modules[__name__.rpartition('.')[0]]), **function.__globals__}
+        names = {**vars(sys.modules[__name__.rpartition('.')[0]]), **inspect.unwrap(function).__globals__}
         hints = typing.get_type_hints(function, names)
         self.order, self.rest = [], None  # type: list[str], Optional[str]
         for p in inspect.signature(function).parameters.values():

@@ -14,12 +14,15 @@ import sysconfig
 import threading
 from ctypes import (POINTER, byref, c_bool, c_char_p, c_int, c_size_t, c_uint, c_uint16,
                     c_uint8, c_uint32, c_uint64, c_void_p)
-from typing import Any, Callable, Iterator, Optional, Sequence
+from typing import TYPE_CHECKING, Any, Callable, Iterator, Optional, Sequence, cast
 
 from ._errors import (BadSignature as BadSignature, Closed as Closed, Malformed as Malformed, MosaikError as MosaikError,
                       NotFound as NotFound, Refused as Refused, Stale as Stale, TimedOut as TimedOut,
                       Unreachable as Unreachable)
 from ._os import LIBRARY
+
+if TYPE_CHECKING:
+    from ._guard import Guard
 
 ERR_ROOM = 400  # MK_FAULT_MAX
 ID_ROOM = 65    # MK_ID_HEX
@@ -29,36 +32,59 @@ class Bytes(ctypes.Structure):
     """struct mkf_bytes: lent by the agent until its next call."""
     _fields_ = [('p', c_void_p), ('n', c_size_t)]
     p: Any
+    kept: Optional[bytes] = None
 
     def take(self) -> bytes:
+        if self.kept is not None:
+            return self.kept
         return ctypes.string_at(self.p, self.n) if self.n else b''
 
     def keep(self) -> None:
-        """Points at a copy of its own from now on. NULL stays NULL, since it can mean "absent"."""
-        if self.p:
-            self.copy = self.take()
-            self.p = ctypes.cast(c_char_p(self.copy), c_void_p)
+        """Copies the bytes for take(). From now on p only tells whether it was NULL, which can mean "absent"."""
+        self.kept = ctypes.string_at(self.p, self.n) if self.n else b''
 
 
 class Guarded(int):
-    """The handle of an agent or of something on it, with that agent's lock."""
-    guard: threading.RLock
+    """The handle of an agent or of something on it. closer: the thread that closes it; 0 while it is open."""
+    guard: Guard
+    closer = 0
 
 
-def _serialized(function: Callable[..., Any]) -> Callable[..., Any]:
-    """The function under the lock of the agent that it is called for; what it lends is copied
-    before another thread can change it."""
+class Handles:
+    """An array of handles, as an argument."""
+
+    def __init__(self, handles: Sequence[int]) -> None:
+        self.guarded = [handle for handle in handles if isinstance(handle, Guarded)]
+        self._as_parameter_ = ctypes.cast((c_void_p * max(len(handles), 1))(*handles), POINTER(c_void_p))
+
+
+def _guarding(function: Callable[..., Any], types: Sequence[Any]) -> Callable[..., Any]:
+    """The function, under the guard of the agent whose handles it is given."""
+    singles = [i for i, kind in enumerate(types) if kind is c_void_p]
+    arrays = [i for i, kind in enumerate(types) if kind is POINTER(c_void_p)]
+    lent = [i for i, kind in enumerate(types) if kind is POINTER(Bytes)]
+
     def call(*arguments: Any) -> Any:
-        on = next((a for a in arguments if isinstance(a, Guarded)), None)
-        if on is None:
+        handles, outputs = [], []
+        for i in singles:
+            if type(arguments[i]) is Guarded:
+                handles.append(arguments[i])
+        for i in arrays:
+            if type(arguments[i]) is Handles:
+                handles += arguments[i].guarded
+        if not handles:
             return function(*arguments)
-        with on.guard:
-            result = function(*arguments)
-            for argument in arguments:
-                if isinstance(getattr(argument, '_obj', None), Bytes):  # byref(Bytes())
-                    argument._obj.keep()
-            return result
-    return call
+        guard = handles[0].guard
+        if handles[-1].guard is not guard:
+            raise ValueError('these objects belong to different agents')
+        for i in lent:
+            if isinstance(out := getattr(arguments[i], '_obj', None), Bytes):  # byref(Bytes())
+                out.p, out.n, out.kept = None, 0, None
+                outputs.append(out)
+        return guard.call(handles, function, arguments, outputs)
+    if singles or arrays:
+        return call
+    return function
 
 
 class Limits(ctypes.Structure):
@@ -89,7 +115,19 @@ _SIGNATURES = {
     'agent_status': (None, [_A, POINTER(Bytes)]),
     'agent_loop': (_A, [_A]),
     'agent_on_wait': (None, [_A, c_void_p]),
-    'agent_asking': (c_bool, [_A]),
+    'skip_cleanup_at_exit': (None, []),
+    'share_new': (_A, []),
+    'share_free': (None, [_A]),
+    'share_attach': (None, [_A, _A]),
+    'share_enter': (None, [_A]),
+    'share_yield': (None, [_A, c_uint32]),
+    'share_in_callback': (c_bool, [_A]),
+    'share_is_idle': (c_bool, [_A]),
+    'share_next_term': (c_uint64, [_A]),
+    'share_serve': (None, [_A, c_uint64]),
+    'share_before_fork': (None, [_A]),
+    'share_forked': (None, [_A]),
+    'share_adopt': (c_int, [_A, _S]),
     'loop_fd': (c_int, [_A]),
     'loop_timeout': (c_int, [_A]),
     'loop_turn': (None, [_A]),
@@ -149,6 +187,8 @@ _SIGNATURES = {
                       _S]),
     'collection_open': (c_int, [_A, POINTER(_A), _A, _S]),
     'collection_close': (None, [_A]),
+    'collection_ready': (c_bool, [_A, _A]),
+    'collection_wait_current': (c_int, [_A, _A, c_uint32, _S]),
     'collection_online': (c_bool, [_A]),
     'collection_version': (c_uint64, [_A]),
     'collection_wait': (c_int, [_A, c_uint64, c_uint32, _S]),
@@ -161,6 +201,7 @@ _SIGNATURES = {
     'watch_open': (c_int, [_A, POINTER(_A), _A, c_bool, _S, c_size_t, _S]),
     'watch_wait': (c_int, [_A, c_uint32, _S]),
     'watch_next': (c_int, [_A, _A, c_uint32, POINTER(c_uint64), POINTER(Bytes), POINTER(Bytes), _S]),
+    'watch_current': (c_bool, [_A, _A]),
     'watch_close': (None, [_A]),
     'collection_lags': (c_bool, [_A]),
     'expect_newest': (c_bool, [_A, _A, c_uint32]),
@@ -318,32 +359,32 @@ def find_program() -> str:
     return 'coalition'
 
 
+def _load() -> ctypes.CDLL:
+    try:
+        return ctypes.CDLL(_find())
+    except OSError as error:
+        raise OSError(f'the C library of coalition cannot be loaded ({error}). Run `pip install .` '
+                      'or `make install` at the root of its checkout, or set MOSAIK_LIBRARY to '
+                      f'the path of {LIBRARY}') from None
+
+
 class _Library:
     """Attributes are the functions, without the prefix mkf_."""
 
-    def __init__(self) -> None:
-        try:
-            self._c = ctypes.CDLL(_find())
-        except OSError as error:
-            raise OSError(f'the C library of coalition cannot be loaded ({error}). Run `pip install .` '
-                          'or `make install` at the root of its checkout, or set MOSAIK_LIBRARY to '
-                          f'the path of {LIBRARY}') from None
+    def __init__(self, c: ctypes.CDLL, *, guarded: bool) -> None:
+        self._c = c
         for name, (result, arguments) in _SIGNATURES.items():
-            function = getattr(self._c, 'mkf_' + name)
+            function = getattr(c, 'mkf_' + name)
             function.restype = result
             function.argtypes = arguments
-            setattr(self, name, function)
-
-    def serialize(self) -> None:
-        """From now on two threads may call for one agent. Programs without leases never pay for it."""
-        for name in _SIGNATURES:
-            setattr(self, name, _serialized(getattr(self._c, 'mkf_' + name)))
+            setattr(self, name, _guarding(function, cast(Sequence[Any], arguments)) if guarded else function)
 
     def __getattr__(self, name: str) -> Callable[..., Any]:  # for type checkers
         raise AttributeError(name)
 
 
-library = _Library()
+library = _Library(_load(), guarded=True)
+direct = _Library(library._c, guarded=False)  # for code that is under the guard already
 
 
 def fail(code: int, text: str = '') -> MosaikError:
@@ -370,15 +411,18 @@ def check(function: Callable[..., int], *arguments: Any) -> None:
     """Calls a function whose last argument is err; raises what it says."""
     err = ctypes.create_string_buffer(ERR_ROOM)
     code = function(*arguments, err)
-    if after_call.steps:
-        after_call.run()
     if code != 0:
         raise fail(code, err.value.decode(errors='replace'))
 
 
+def keeping_gil(name: str, result: Any, *arguments: Any) -> Any:
+    """A function that never blocks, without the cost of giving up the GIL."""
+    return ctypes.PYFUNCTYPE(result, *arguments)(('mkf_' + name, library._c))
+
+
 def bind_for_rules(name: str, result: Any, *arguments: Any) -> Any:
     """A function that never blocks. It keeps the GIL, which a busy driver would be slow to return."""
-    return ctypes.PYFUNCTYPE(result, *arguments)(('mkf_' + name, library._c))
+    return keeping_gil(name, result, *arguments)
 
 
 def check_for_rules(function: Callable[..., int], *arguments: Any) -> None:

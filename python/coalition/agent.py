@@ -2,21 +2,22 @@
 from __future__ import annotations
 
 import ctypes
+import functools
 import json
 import math
 import os
-import threading
 import time
 import warnings
 from ctypes import byref
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union
+from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union, cast
 
 from . import _calls, _growth
-from ._checked import checked, judge, named, whole
-from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, fail,
-                       handle, library, text, texts)
-from ._process import hear_signals, on_fork
+from ._background import Background
+from ._checked import F, checked, judge, named, whole
+from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, direct,
+                       fail, handle, library, text, texts)
+from ._process import hear_signals, new_guard, on_fork
 from .codec import BYTES, Type
 from .layout import type_of
 from .values import decode
@@ -98,7 +99,7 @@ def milliseconds(seconds: float) -> int:
     return int(min(max(seconds * 1000, 0), 0xffffffff))
 
 
-def _slices(seconds: float) -> Iterator[int]:
+def slices(seconds: float) -> Iterator[int]:
     """A time as several short ones, in ms. Python handles Ctrl-C only between calls into C."""
     left = milliseconds(seconds)
     end = time.monotonic() + left / 1000
@@ -110,7 +111,7 @@ def _slices(seconds: float) -> Iterator[int]:
 
 def wait_in_slices(timeout: float, wait: Callable[[int], None]) -> None:
     """Repeats wait(ms), which must lose nothing by timing out, until the whole time is over."""
-    for ms in _slices(timeout):
+    for ms in slices(timeout):
         began = time.monotonic()
         try:
             return wait(ms)
@@ -202,7 +203,7 @@ def _trust(trust: Optional[str], quorum: Optional[str], since: int) -> tuple[int
 
 
 class Agent:
-    """One identity on the network, with a loop of its own; belongs to the thread that made it.
+    """One identity on the network, with a loop of its own. Threads may share it and all that is opened on it.
 
     key: the secret key (new_key(), read_key()), or None for a fresh one that is forgotten at the end.
     dir: where memory of what was certified is kept; None: only rosters are kept, per user. listen: "host:port" where
@@ -210,7 +211,8 @@ class Agent:
     others see in its entry. components: it may run members of committees (key, listen and dir are then needed).
     proxy: "http://..." or "socks5://..." instead of HTTPS_PROXY and ALL_PROXY, or "none".
 
-    Nothing happens on the network but in calls that wait, in run(), and while it has a Lease.
+    The loop runs in calls that wait, and in run(). A background thread runs it between them while a
+    Lease is held, and while a collection is open unless the agent has members, poll() or filters.
     Use it with `with`.
     """
 
@@ -225,28 +227,28 @@ class Agent:
                 raise ValueError(f'Agent(): {name}: components=True needs it: a member keeps its key, '
                                  'its address and its disk')
         shown = blobs(tickets)
-        self._guard = threading.RLock()  # shared with the thread that keeps its leases alive
-        self._handle: Optional[int] = self._guarded(handle(
+        self._guard = new_guard()
+        self._background, self._polled = Background(self, self._guard), False
+        self._handle: Optional[Guarded] = self._guard.handle(handle(
             library.agent_open, OUT, None if dir is None else text(os.fspath(dir)), None if key is None else _key(key),
             text(listen), texts(hints), len(hints), shown, len(tickets), components))
-        self._pid, self._signals = os.getpid(), hear_signals(self.handle)
+        self._pid, self._signals = os.getpid(), hear_signals(self.handle, self._guard)
         self._loop = library.agent_loop(self.handle)
+        use_proxy(self._loop, proxy, self.close)
+        with self._guard.lock:
+            direct.share_attach(self._guard.share, self._loop)
         if components:
             on_fork[self] = self._abandon
-        use_proxy(self._loop, proxy, self.close)
+            self._background.count('manual', +1)
         if tags:
             self.tag(*tags)
 
-    def _guarded(self, value: int) -> int:
-        guarded = Guarded(value)
-        guarded.guard = self._guard
-        return guarded
-
     @property
     def handle(self) -> int:
-        if not self._handle:
+        value = self._handle
+        if not value:
             raise ValueError('the agent was closed')
-        return self._handle
+        return value
 
     def __enter__(self) -> Agent:
         return self
@@ -258,28 +260,39 @@ class Agent:
         library.loop_abandon(self._loop)
         self._handle = None
         for part in self._parts:
-            part._handle = 0
+            part._handle = None
 
-    def _may_free(self, close: Callable[[], None]) -> bool:
-        """A forked child would end its parent's links. A signal handler would pull memory from under
-        the write that it interrupted, so it ends that write and closes afterwards."""
-        if os.getpid() != self._pid:
+    def _may_free(self, close: Callable[[], None], only: Optional[Guarded] = None) -> bool:
+        """A forked child would end its parent's leases. A signal handler would pull memory from under
+        the call that it interrupted, so it ends that call and closes afterwards. only: the one handle
+        that is to be freed."""
+        if os.getpid() != self._pid or self._guard.is_stranded():
             return False
-        if self._handle and library.agent_asking(self._handle):
+        if self._guard.is_in_call(only):
             after_call.steps.append(close)
             return False
         return True
 
+    def _close_parts(self) -> None:
+        while last := self._parts[-1:]:
+            last[0].close()
+
     def close(self) -> None:
-        """Closes it and all that hangs on it."""
+        """Closes it and all that hangs on it. Other threads' calls on it end with Closed or ValueError."""
         if not self._may_free(self.close):
             return
         on_fork.pop(self, None)
-        while self._parts:
-            self._parts[-1].close()
-        if self._handle:
-            value, self._handle = self._handle, None
-            library.agent_close(value)
+        self._close_parts()
+        if value := self._handle:
+            self._guard.close(value, self._free, everything=True)
+
+    def _free(self) -> None:
+        for part in self._parts[::-1]:  # other threads have opened them while this one waited
+            if part._handle:
+                self._guard.close(part._handle, part._release)
+        value, self._handle = self._handle, None
+        self._background.stop()
+        library.agent_close(value)
 
     @property
     def peer(self) -> str:
@@ -322,22 +335,31 @@ class Agent:
     @checked
     def run(self, seconds: float) -> None:
         """Lets the network happen for so long. MosaikError: it is a member whose disk failed."""
-        for ms in _slices(seconds):
+        for ms in slices(seconds):
             library.agent_run(self.handle, ms)
             check(library.agent_check, self.handle)
 
     def fileno(self) -> int:
         """A descriptor for select() or an event loop: when it is readable, call poll()."""
+        self._note_polling()
         return int(library.loop_fd(library.agent_loop(self.handle)))
+
+    def _note_polling(self) -> None:
+        if not self._polled:
+            self._polled = True
+            self._background.count('manual', +1)
 
     def poll(self) -> Optional[float]:
         """Handles what has happened, without waiting. Returns the seconds until it must be called
         again even if fileno() stays quiet; None: never. Call it last before each wait."""
+        self._note_polling()
         check(library.agent_check, self.handle)
-        with self._guard:
-            library.loop_turn(self._loop)
-            ms: int = library.loop_timeout(self._loop)
+        ms: int = self._guard.call([cast(Guarded, self.handle)], self._turn)
         return None if ms < 0 else ms / 1000
+
+    def _turn(self) -> int:
+        direct.loop_turn(self._loop)
+        return int(direct.loop_timeout(self._loop))
 
     def status(self) -> dict[str, Any]:
         """What `coalition status` shows: links, bonds, streams, lags, components (docs/reference/cli.md)."""
@@ -355,8 +377,11 @@ class Agent:
         component: a module ("atlas"), or an organism by its role; None: the file's only one.
         expect: the fingerprint that the file must have; without it, the file is believed.
         """
-        bond = Bond(self, handle(library.bind_file, self.handle, OUT, text(os.fspath(path)),
-                                 text(component), text(expect)))
+        with self._guard.lock:  # the agent keeps only the last binding's description
+            return self._describe(Bond(self, handle(library.bind_file, self.handle, OUT, text(os.fspath(path)),
+                                                    text(component), text(expect))))
+
+    def _describe(self, bond: Bond) -> Bond:
         out = Bytes()
         library.bound_surfaces(self.handle, byref(out))
         for line in out.take().splitlines():
@@ -411,11 +436,23 @@ class Agent:
               *_trust(trust, quorum, trust_since))
 
 
+def opening(init: F) -> F:
+    """For the __init__ of a Part whose first argument is an Agent or a Bond. No other thread can close
+    that argument between the moment when C opens the part and the moment when the part is listed."""
+    @functools.wraps(init)
+    def call(self: Part, *args: Any, **named: Any) -> None:
+        on = args[0] if args else named.get('agent') or named['bond']
+        with (on if isinstance(on, Agent) else on.agent)._guard.lock:
+            init(self, *args, **named)
+    return cast(F, call)
+
+
 class Part:
     """Something that hangs on an agent: closed by close(), by `with`, or with the agent."""
 
     def __init__(self, agent: Agent, value: int) -> None:
-        self.agent, self._handle = agent, agent._guarded(value)
+        self.agent = agent
+        self._handle: Optional[Guarded] = agent._guard.handle(value)
         agent._parts.append(self)
 
     def __enter__(self) -> Any:
@@ -426,18 +463,25 @@ class Part:
 
     @property
     def handle(self) -> int:
-        if not self._handle:
+        value = self._handle
+        if not value:
             raise ValueError('it was closed')
-        return self._handle
+        return value
 
     def _free(self, value: int) -> None:
         raise NotImplementedError
 
     def close(self) -> None:
-        if self._handle and self.agent._may_free(self.close):
-            value, self._handle = self._handle, 0
+        value = self._handle
+        if value and self.agent._may_free(self.close, value):
+            self.agent._guard.close(value, self._release)
+
+    def _release(self) -> None:
+        try:
+            self._free(self.handle)
+        finally:
+            self._handle = None
             self.agent._parts.remove(self)
-            self._free(value)
 
 
 @dataclass(frozen=True)
@@ -563,11 +607,16 @@ class Bond(Part):
         return Trace(self, timeout)
 
     def close(self) -> None:
-        while self._on:
-            self._on.pop().close()
+        if not self._handle or not self.agent._may_free(self.close):
+            return
+        for part in self._on[::-1]:
+            part.close()
         super().close()
 
     def _free(self, value: int) -> None:
+        for part in self._on[::-1]:  # other threads have opened them while this one waited
+            if part._handle:
+                self.agent._guard.close(part._handle, part._release)
         library.bond_close(value)
 
 

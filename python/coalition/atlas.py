@@ -94,6 +94,7 @@ class Atlas:
         """All cards, then the newest version of each that changes, until none does for so long."""
         seen: dict[str, int] = {}
         with self.bond.open('cards', self.timeout) as cards:
+            cards.allow_stale = True  # it waits through an outage
             while True:
                 version = cards.version
                 for member, card in list(cards.items()):

@@ -14,7 +14,7 @@ from typing import Any, Optional, Sequence
 
 from ._board_archive import Archive
 from ._checked import checked
-from ._library import MosaikError, Refused, fail, library
+from ._library import MosaikError, Refused, fail
 from ._society import POINTER, REFUSED, ask, poll
 from .agent import Bond, hash_of
 from .codec import Type
@@ -423,7 +423,6 @@ class Task:
 
     def __enter__(self) -> Task:
         every = self.board.terms['lease'] / 1000 / _RENEWALS_PER_LEASE
-        library.serialize()
         self._keeper = threading.Thread(target=self._keep, args=(every,), name='mosaik task', daemon=True)
         self._keeper.start()
         return self

@@ -13,6 +13,7 @@ from __future__ import annotations
 import json
 import os
 import secrets
+import threading
 from ctypes import byref, c_uint64
 from typing import Any, Callable, Optional, Sequence, Union
 
@@ -45,6 +46,7 @@ class Chronicle(Part):
                                        text(expect), deployment, len(deployment)))
         self._file, self._source, self._expect, self._timeout = file, source, expect, timeout
         self._bond: Optional[Bond] = None
+        self._reading = threading.RLock()  # C has room for one answer at a time
 
     def _free(self, value: int) -> None:
         if self._bond is not None:
@@ -55,12 +57,14 @@ class Chronicle(Part):
     def bond(self) -> Bond:
         """The committee; bond.open('entries') follows its stream."""
         if self._bond is None:
-            self._bond = self.agent.bind_file(self._file, 'chronicle', expect=self._expect)
+            with self._reading:
+                self._bond = self._bond or self.agent.bind_file(self._file, 'chronicle', expect=self._expect)
         return self._bond.wait(self._timeout)
 
     def _read(self, function: Callable[..., int], *arguments: Any) -> None:
         source = (self.bond.handle, None) if self._source is None else (None, text(os.fspath(self._source)))
-        check(function, self.handle, *source, milliseconds(self._timeout), *arguments)
+        with self._reading:
+            check(function, self.handle, *source, milliseconds(self._timeout), *arguments)
 
     @checked
     def append(self, kind: str, payload: Union[bytes, str, dict[str, Any]], *, nonce: Optional[int] = None) -> int:
@@ -110,7 +114,8 @@ class Chronicle(Part):
     def check(self, proof: str) -> dict[str, Any]:
         """The entry that a proof proves; it needs no network. BadSignature, Malformed."""
         out, data = Bytes(), proof.encode()
-        check(library.chronicle_check, self.handle, data, len(data), byref(out))
+        with self._reading:
+            check(library.chronicle_check, self.handle, data, len(data), byref(out))
         return dict(json.loads(out.take()))
 
     @checked

@@ -2,8 +2,8 @@
 writes to them.
 
 A collection object reads a copy that this agent keeps and verifies; a write goes to the
-committee. A read first waits until the copy has this agent's own writes. Another agent waits for
-the version that the write returns:
+committee. A read first waits until the copy is current and has this agent's own writes. It raises
+Stale if no member confirms the copy in time. Another agent waits for the version that the write returns:
 
     written = jobs.insert('k', 'v')
     jobs['k']                       # 'v'
@@ -12,6 +12,7 @@ the version that the write returns:
 from __future__ import annotations
 
 import functools
+import math
 import time
 from ctypes import byref, c_bool, c_uint64, create_string_buffer
 from dataclasses import dataclass
@@ -20,8 +21,8 @@ from typing import TYPE_CHECKING, Any, Iterable, Iterator, Mapping, Optional, Tu
 from ._builder import THEN, Builder
 from ._checked import F, checked, whole
 from ._hashable import hashable
-from ._library import OUT, Bytes, MosaikError, NotFound, check, handle, library
-from .agent import _OPENERS, Agent, Bond, Part, Surface, milliseconds, wait_in_slices
+from ._library import ERR_ROOM, OUT, Bytes, Guarded, MosaikError, NotFound, Refused, Stale, check, direct, handle, library
+from .agent import _OPENERS, Agent, Bond, Part, Surface, milliseconds, opening, slices, wait_in_slices
 from .codec import option, sequence, sized, varint
 from .values import decode
 
@@ -30,6 +31,11 @@ if TYPE_CHECKING:
 
 __all__ = ['Written', 'Collection', 'Map', 'Vec', 'Set', 'Cell', 'Once', 'PriorityQueue',
            'lookup']
+
+_NOT_READY = object()
+# A program that polls `online` for its first copy may read meanwhile. It has just been told that there is none, so
+# for this long an empty result misleads nobody.
+_TOLD_S = 1.0
 
 
 @dataclass(frozen=True)
@@ -49,23 +55,37 @@ def write(bond: Bond, surface: Surface, tag: int, payload: bytes, timeout: float
     return Written(version.value, changed.value)
 
 
-def _at_one_version(method: F) -> F:
-    """For a read of several calls: a lease's thread must not move the copy between them."""
+def _reading(method: F) -> F:
+    """For a read. It finds the copy current, and no thread moves or closes that until it returns. So it
+    may call the library directly."""
+    def read(self: Collection, args: Any, named: Any) -> Any:
+        return method(self, *args, **named) if self._is_ready() else _NOT_READY
+
     @functools.wraps(method)
     def call(self: Collection, *args: Any, **named: Any) -> Any:
-        with self.agent._guard:
-            self._await_own_writes()
-            return method(self, *args, **named)
+        guard = self.agent._guard
+        result = guard.call([cast(Guarded, self.handle)], read, (self, args, named))
+        if result is not _NOT_READY:
+            return result
+        with guard.lock:
+            self._await_ready()
+            self._keep_current()
+            return guard.call([cast(Guarded, self.handle)], functools.partial(method, self, *args, **named))
     return cast(F, call)
 
 
 class Collection(Part):
-    """What all shapes have. timeout: seconds for each write. A write's lease: what it sets ends
-    with that Lease, or with the lease of that id."""
+    """What all shapes have. timeout: seconds for each write, and for which a read waits for a current copy.
+    A write's lease: what it sets ends with that Lease, or with the lease of that id.
+
+    Set allow_stale to read the last verified copy, however old, while no member serves it.
+    """
 
     kind = ''
+    allow_stale = False
 
     @checked
+    @opening
     def __init__(self, bond: Bond, surface: Surface, *, timeout: float = 10,
                  certified: bool = True) -> None:
         if self.kind != ('map' if surface.kind == 'ordered' else surface.kind):
@@ -74,40 +94,99 @@ class Collection(Part):
         super().__init__(bond.agent, handle(library.collection_open, bond.handle, OUT,
                                             surface.handle))
         bond._on.append(self)
-        self._there = False
+        self._there = self._is_kept = False
+        self._said_absent = -math.inf  # when the program was last told that no copy has arrived
         self.bond, self.surface, self.timeout, self.certified = bond, surface, timeout, certified
+
+    def _keep_current(self) -> None:
+        """Once the program has its first copy, the background thread follows it."""
+        with self.agent._guard.lock:
+            if not self._is_kept and self._handle:
+                self._is_kept = True
+                self.agent._background.count('copies', +1)
 
     def _free(self, value: int) -> None:
         if self in self.bond._on:
             self.bond._on.remove(self)
         library.collection_close(value)
+        self.agent._background.count('copies', -self._is_kept)
+
+    @property
+    def _share(self) -> Optional[int]:
+        """With it, a read first handles what has arrived. A program that polls does that itself."""
+        return None if self.agent._polled else self.agent._guard.share
 
     @property
     def online(self) -> bool:
-        """Is a verified copy here?"""
-        return bool(library.collection_online(self.handle))
+        """Is a verified copy here, and is it current?"""
+        if self._in_callback():
+            return bool(library.collection_online(self.handle))
+        if library.collection_wait_current(self.handle, self._share, 0, create_string_buffer(ERR_ROOM)) == 0:
+            self._keep_current()
+            return True
+        if not self._is_kept:
+            self._said_absent = max(self._said_absent, time.monotonic())
+        return False
 
     @property
     def version(self) -> int:
-        """Of this copy."""
+        """Of this copy, current or not."""
+        library.collection_ready(self.handle, self._share)
         return int(library.collection_version(self.handle))
 
     @checked
     def wait(self, version: int = 0, timeout: float = 10) -> None:
         """Until the copy is here and has this version."""
         whole('wait', 'version', version)
+        try:
+            self._wait(version, timeout)
+        except Refused:
+            self._said_absent = math.inf  # none will ever arrive
+            raise
+
+    def _wait(self, version: int, timeout: float) -> None:
         wait_in_slices(timeout, lambda ms: check(library.collection_wait, self.handle, version, ms))
+        self._keep_current()
 
     def clear(self) -> Written:
         return self._write(0, b'')
 
-    def _await_own_writes(self) -> None:
+    def _in_callback(self) -> bool:
+        """A filter runs in the middle of a turn, where nothing can wait."""
+        with self.agent._guard.lock:
+            return bool(direct.share_in_callback(self.agent._guard.share))
+
+    def _is_ready(self) -> bool:
+        if not self._is_kept and time.monotonic() < self._said_absent + _TOLD_S and not direct.collection_online(self.handle):
+            return True
+        if direct.collection_ready(self.handle, self._share):
+            if not self._is_kept:
+                self._keep_current()
+            return True
+        return bool((self.allow_stale or self._in_callback()) and direct.collection_online(self.handle) and
+                    not direct.collection_lags(self.handle))
+
+    def _await_ready(self) -> None:
         if library.collection_lags(self.handle):
             self.wait(0, self.timeout)
+            if self.allow_stale:
+                return
+        for ms in slices(0 if self._in_callback() else self.timeout):
+            began = time.monotonic()
+            try:
+                return check(library.collection_wait_current, self.handle, None, ms)
+            except Stale as e:
+                stale = Stale(e.code, str(e).replace(f' {ms} ms', f' {milliseconds(self.timeout)} ms', 1))
+                if time.monotonic() - began < ms / 1000:  # it has ended
+                    break
+        raise stale
 
+    @_reading
     def __len__(self) -> int:
-        self._await_own_writes()
-        return int(library.collection_count(self.handle))
+        return self._count()
+
+    def _count(self) -> int:
+        return int(direct.collection_count(self.handle))
 
     def _write(self, tag: int, payload: bytes, lease: Union[Lease, int, None] = None) -> Written:
         if not self._there:
@@ -123,26 +202,32 @@ class Collection(Part):
         """A write goes to a surface by its name, and nobody looks into its bytes: so before the
         first one this copy must be served, which a surface of other types is not."""
         try:
-            self.wait(0, min(self.timeout, 2))
+            self._wait(0, min(self.timeout, 2))
         except MosaikError as e:
             if 'is not one of this component' in str(e):
                 raise NotFound(-5, f'no {self.kind} "{self.surface.name}" of these types: '
                                f'{e}') from None
         self._there = True  # or we may not read, or not yet: the write tells
 
+    @_reading
     def _get(self, key: bytes) -> Optional[bytes]:
-        self._await_own_writes()
         out = Bytes()
-        if library.collection_get(self.handle, key, len(key), byref(out)) != 0:
+        if direct.collection_get(self.handle, key, len(key), byref(out)) != 0:
             return None
         return out.take()
 
-    @_at_one_version
+    def _lacks(self, key: bytes) -> bool:
+        """In the copy as it is, without waiting. False if there is no copy."""
+        with self.agent._guard.lock:
+            return bool(library.collection_online(self.handle) and
+                        library.collection_get(self.handle, key, len(key), byref(Bytes())) != 0)
+
+    @_reading
     def _entries(self) -> Iterator[Tuple[bytes, bytes]]:
         """A point in time: taken whole, before the network happens again."""
         cursor, key, value = create_string_buffer(32), Bytes(), Bytes()
         found = []
-        while library.collection_next(self.handle, cursor, byref(key), byref(value)):
+        while direct.collection_next(self.handle, cursor, byref(key), byref(value)):
             found.append((key.take(), value.take()))
         return iter(found)
 
@@ -288,18 +373,18 @@ class Vec(Collection):
     kind = 'vec'
 
     @checked
-    @_at_one_version
+    @_reading
     def __getitem__(self, index: int) -> Any:
         out = Bytes()
-        at = index if index >= 0 else len(self) + index
-        if at < 0 or library.vec_at(self.handle, at, byref(out)) != 0:
+        at = index if index >= 0 else self._count() + index
+        if at < 0 or direct.vec_at(self.handle, at, byref(out)) != 0:
             raise IndexError(index)
         return self._value(out.take())
 
-    @_at_one_version
+    @_reading
     def __iter__(self) -> Iterator[Any]:
         found, out, at = [], Bytes(), 0
-        while library.vec_at(self.handle, at, byref(out)) == 0:
+        while direct.vec_at(self.handle, at, byref(out)) == 0:
             found.append(out.take())
             at += 1
         return (self._value(data) for data in found)
@@ -351,35 +436,38 @@ class PriorityQueue(Collection):
     def __contains__(self, key: Any) -> bool:
         return self._get(self.surface.encode_key(key)) is not None
 
+    @_reading
     def priority(self, key: Any) -> Optional[int]:
-        self._await_own_writes()
         encoded, out = self.surface.encode_key(key), c_uint64()
-        found = library.queue_priority(self.handle, encoded, len(encoded), byref(out)) == 0
+        found = direct.queue_priority(self.handle, encoded, len(encoded), byref(out)) == 0
         return out.value if found else None
 
     @checked
-    @_at_one_version
+    @_reading
     def at(self, rank: int) -> Tuple[int, Any, Any]:
         """(priority, key, value); 0 is the lowest, -1 the highest."""
+        return self._at(rank)
+
+    def _at(self, rank: int) -> Tuple[int, Any, Any]:
         priority, key, value = c_uint64(), Bytes(), Bytes()
-        place = rank if rank >= 0 else len(self) + rank
-        if place < 0 or library.queue_at(self.handle, place, byref(priority), byref(key),
-                                         byref(value)) != 0:
+        place = rank if rank >= 0 else self._count() + rank
+        if place < 0 or direct.queue_at(self.handle, place, byref(priority), byref(key),
+                                        byref(value)) != 0:
             raise IndexError(rank)
         k, v = key.take(), value.take()
         return priority.value, decode(self.agent, self.surface.key, k), self._value(v)
 
-    @_at_one_version
+    @_reading
     def min(self) -> Optional[Tuple[int, Any, Any]]:
-        return self.at(0) if len(self) else None
+        return self._at(0) if self._count() else None
 
-    @_at_one_version
+    @_reading
     def max(self) -> Optional[Tuple[int, Any, Any]]:
-        return self.at(-1) if len(self) else None
+        return self._at(-1) if self._count() else None
 
-    @_at_one_version
+    @_reading
     def __iter__(self) -> Iterator[Tuple[int, Any, Any]]:
-        return iter([self.at(i) for i in range(len(self))])
+        return iter([self._at(i) for i in range(self._count())])
 
     @checked
     def insert(self, priority: int, key: Any, value: Any, *,

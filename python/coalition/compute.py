@@ -14,7 +14,7 @@ from typing import Any, Optional, Sequence
 
 from ._checked import checked, whole
 from ._library import OUT, Bytes, MosaikError, check, handle, library, text
-from .agent import Agent, Bond, Part, milliseconds, wait_in_slices
+from .agent import Agent, Bond, Part, milliseconds, opening, wait_in_slices
 from .codec import Type
 from .layout import type_of
 from .values import decode
@@ -51,6 +51,7 @@ class Renter(Part):
     """Requests that are under way. It works while the agent's loop runs, until it is closed.
     Closing withdraws an open request; a RuntimeWarning says if that came too late or failed."""
 
+    @opening
     def __init__(self, bond: Bond, ask: bytes, renew_ms: int, needs: bytes = b'', limits: bytes = b'') -> None:
         super().__init__(bond.agent, handle(library.renter_open, bond.agent.handle, bond.handle, OUT,
                                             ask, len(ask), renew_ms))
@@ -66,14 +67,14 @@ class Renter(Part):
             raise
 
     def _free(self, value: int) -> None:
-        if self in self.bond._on:
-            self.bond._on.remove(self)
         try:
             check(library.renter_withdraw, value, _WITHDRAW_MS)
         except MosaikError as e:
             warnings.warn(str(e), RuntimeWarning)
         finally:
             library.renter_close(value)
+            if self in self.bond._on:
+                self.bond._on.remove(self)
         self.bond.time_ms()  # it names a clock that is far off
 
     @checked

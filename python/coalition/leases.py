@@ -9,10 +9,8 @@
 """
 from __future__ import annotations
 
-import atexit
 import json
 import math
-import threading
 import time
 from contextlib import suppress
 from ctypes import byref, c_uint64
@@ -21,48 +19,14 @@ from typing import Any, Optional, Union
 
 from ._checked import checked, whole
 from ._library import Bytes, MosaikError, NotFound, TimedOut, Unreachable, check, library
-from .agent import Agent, Bond, Part, milliseconds
+from .agent import Bond, Part, milliseconds, opening
 from .collections import Cell, Map
 from .transactions import Transaction
 
 __all__ = ['Lease', 'LeaseInfo', 'Lock', 'lease_info', 'revoke_lease']
 
-_TURN_EVERY = 0.02  # seconds; well below the silence after which a client leaves a member
-_WAIT_SLICE = 0.2   # seconds; Ctrl-C is heard between two
+_WAIT_SLICE = 0.2  # seconds; Ctrl-C is heard between two
 _IN_USE, _TIMED_OUT = -27, -7
-
-
-class _Keeper(threading.Thread):
-    """Turns the loop of an agent that has leases, whenever its own thread is not in the library."""
-
-    of: dict[Agent, _Keeper] = {}
-
-    def __init__(self, agent: Agent) -> None:
-        super().__init__(name='mosaik leases', daemon=True)
-        self.agent, self.leases, self.over = agent, 0, threading.Event()
-        library.serialize()
-        atexit.register(self.stop)
-        self.start()
-
-    def run(self) -> None:
-        while not self.over.wait(_TURN_EVERY):
-            if self.agent._guard.acquire(timeout=_WAIT_SLICE):
-                try:
-                    library.agent_run(self.agent.handle, 1)
-                finally:
-                    self.agent._guard.release()
-
-    def stop(self) -> None:
-        self.over.set()
-        self.join()
-
-    @classmethod
-    def count(cls, agent: Agent, more: int) -> None:
-        keeper = cls.of[agent] = cls.of.get(agent) or cls(agent)
-        keeper.leases += more
-        if keeper.leases == 0:
-            cls.of.pop(agent).stop()
-            atexit.unregister(keeper.stop)
 
 
 @dataclass(frozen=True)
@@ -100,13 +64,14 @@ class Lease(Part):
     """
 
     @checked
+    @opening
     def __init__(self, bond: Bond, ttl: float = 10, *, id: int = 0, timeout: float = 10) -> None:
         super().__init__(bond.agent, library.lease_open(bond.handle, milliseconds(ttl),
                                                         whole('Lease', 'id', id)))
         bond._on.append(self)
         self.bond, self.timeout, self.id = bond, timeout, id
-        _Keeper.count(self.agent, +1)
         try:
+            self.agent._background.count('duties', +1)
             self.wait(timeout)
         except BaseException:
             self.detach()
@@ -116,18 +81,27 @@ class Lease(Part):
         if self in self.bond._on:
             self.bond._on.remove(self)
         library.lease_close(value)
-        _Keeper.count(self.agent, -1)
+        self.agent._background.count('duties', -1)
 
     @property
     def held(self) -> bool:
         """Did the committee confirm it within its ttl? If not, others may have its locks."""
-        return bool(self._handle and library.lease_held(self._handle))
+        with suppress(ValueError):  # it was closed
+            return bool(library.lease_held(self.handle))
+        return False
 
     @checked
     def wait(self, timeout: float = 10) -> None:
         """Until it is held, as it may be again after an outage. NotFound: it has ended."""
-        granted = c_uint64()
-        check(library.lease_wait, self.handle, milliseconds(timeout), byref(granted))
+        granted, deadline = c_uint64(), time.monotonic() + milliseconds(timeout) / 1000
+        while True:
+            until = min(time.monotonic() + _WAIT_SLICE, deadline)
+            try:
+                check(library.lease_wait, self.handle, milliseconds(until - time.monotonic() + 0.001), byref(granted))
+                break
+            except MosaikError:
+                if until == deadline or time.monotonic() < until:  # the second: it has ended
+                    raise
         self.id = granted.value
 
     def info(self) -> LeaseInfo:
@@ -146,7 +120,7 @@ class Lease(Part):
     def close(self) -> None:
         """Revokes it if the committee can be reached; else it runs out."""
         if self._handle and self.agent._may_free(self.close):
-            with suppress(MosaikError):
+            with suppress(MosaikError, ValueError):  # another thread may close the bond meanwhile
                 self.revoke()
 
 
@@ -216,7 +190,7 @@ class Lock:
         """Until the copy lacks the key at a version after the one it had before the attempt."""
         while (left := deadline - time.monotonic()) > 0:
             version = self.collection.version
-            if version > seen and self.collection._get(self._key) is None:
+            if version > seen and self.collection._lacks(self._key):
                 return True
             with suppress(TimedOut, Unreachable):
                 self.collection.wait(version + 1, min(left, _WAIT_SLICE))

@@ -110,10 +110,9 @@ def _read(bond: Bond, surface: Surface, query: bytes, proof: bool, max_age: floa
         except MosaikError:
             timeout = max(timeout / 2, timeout - (time.monotonic() - began))
     out = Bytes()
-    with bond.agent._guard:
-        check(library.range_read, bond.agent.handle, bond.handle, surface.handle, query, len(query), proof,
-              milliseconds(max_age), milliseconds(timeout), byref(out))
-        return _take_page(_Reader(out.take()))
+    check(library.range_read, bond.agent.handle, bond.handle, surface.handle, query, len(query), proof,
+          milliseconds(max_age), milliseconds(timeout), byref(out))
+    return _take_page(_Reader(out.take()))
 
 
 def _decoded(bond: Bond, surface: Surface, page: Page) -> list[tuple[Any, Any]]:

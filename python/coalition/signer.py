@@ -8,13 +8,13 @@
 from __future__ import annotations
 
 import os
-from ctypes import byref, c_void_p
+from ctypes import byref
 from dataclasses import dataclass
 from typing import Any, Optional, Sequence
 
 from ._checked import checked, whole
-from ._library import OUT, Bytes, check, handle, library, text
-from .agent import Agent, Part, Path, milliseconds
+from ._library import OUT, Bytes, Handles, check, handle, library, text
+from .agent import Agent, Part, Path, milliseconds, opening
 from .layout import type_of
 from .values import decode
 
@@ -38,6 +38,7 @@ class Signer(Part):
     its ACL. `key` is its public key."""
 
     @checked
+    @opening
     def __init__(self, agent: Agent, file: Path, component: Optional[str] = None, *,
                  expect: Optional[str] = None) -> None:
         key = Bytes()
@@ -67,7 +68,7 @@ def sign_any(signers: Sequence[Signer], body: bytes, *, need: int = 1, floor: in
     if not 1 <= need <= len(signers) or any(s.agent is not signers[0].agent for s in signers):
         raise ValueError('sign_any(): it takes at least `need` signers, all of one agent')
     agent, out = signers[0].agent, Bytes()
-    handles = (c_void_p * len(signers))(*[s.handle for s in signers])
+    handles = Handles([s.handle for s in signers])
     check(library.signer_request, agent.handle, handles, len(signers), need, body, len(body),
           whole('sign_any', 'floor', floor, 8), milliseconds(timeout), byref(out))
     answers = decode(agent, type_of(_ANSWERS), out.take())

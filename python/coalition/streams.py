@@ -20,7 +20,7 @@ from typing import Any, Iterator, Optional
 from ._checked import checked, named, whole
 from ._library import OUT, Bytes, Limits, TimedOut, check, fail, handle, library, text
 from .admission import Acl
-from .agent import _OPENERS, Agent, Bond, Part, Surface, id_of, milliseconds, wait_in_slices
+from .agent import _OPENERS, Agent, Bond, Part, Surface, id_of, milliseconds, opening, wait_in_slices
 from .codec import BYTES, Type, sequence, sized
 from .collections import Written, write
 from .values import decode
@@ -56,6 +56,7 @@ class Feed(Part):
     with from_newest: what comes from now on, with after (a cursor): what followed that."""
 
     @checked
+    @opening
     def __init__(self, bond: Bond, surface: Surface, *, from_newest: bool = False,
                  after: Optional[str] = None) -> None:
         surface = bond._for_reading(surface)
@@ -74,11 +75,12 @@ class Feed(Part):
     def next(self, timeout: float = 10) -> Item:
         """TimedOut when none comes."""
         index, lost, anew, out = c_uint64(), c_uint64(), c_bool(), Bytes()
-        wait_in_slices(timeout, lambda ms: check(
-            library.feed_next, self.agent.handle, self.handle, ms,
-            byref(index), byref(lost), byref(anew), byref(out)))
-        value = decode(self.agent, self.surface.value, out.take())
-        return Item(index.value, value, lost.value, anew.value, self._pointer(value))
+        with self.agent._guard.lock:  # the pointer comes from the cursor, which another thread may move
+            wait_in_slices(timeout, lambda ms: check(
+                library.feed_next, self.agent.handle, self.handle, ms,
+                byref(index), byref(lost), byref(anew), byref(out)))
+            value = decode(self.agent, self.surface.value, out.take())
+            return Item(index.value, value, lost.value, anew.value, self._pointer(value))
 
     def _pointer(self, value: Any) -> Optional[dict[str, Any]]:
         if not isinstance(value, dict) or 'seq' not in value:
@@ -119,6 +121,7 @@ class Producer(Part):
     """
 
     @checked
+    @opening
     def __init__(self, agent: Agent, name: str, value: Type = BYTES, *,
                  stable_id: Optional[str] = None, acl: Optional[Acl] = None,
                  retain_items: int = 0, retain_bytes: int = 0, retain_seconds: float = 0,
@@ -187,6 +190,7 @@ class Consumer(Part):
     followed that."""
 
     @checked
+    @opening
     def __init__(self, agent: Agent, name: str, peer: str, value: Type = BYTES, *,
                  address: Optional[str] = None, stable_id: Optional[str] = None,
                  from_newest: bool = False, after: Optional[str] = None,

@@ -6,15 +6,15 @@
 """
 from __future__ import annotations
 
+import threading
 from ctypes import byref
 from typing import Any, Optional
 
 from . import span
 from ._checked import checked, whole
 from ._library import OUT, Bytes, check, handle, library, text
-from .agent import Agent, Bond, Part, Surface, _key, milliseconds
+from .agent import Agent, Bond, Part, Surface, _key, milliseconds, opening
 from .layout import type_of
-from .leases import _Keeper
 from .streams import MEMBER_DIGITS
 from .values import decode
 
@@ -43,6 +43,7 @@ class Voice(Part):
     """
 
     @checked
+    @opening
     def __init__(self, agent: Agent, name: str, stream: str, *, operator: Optional[bytes] = None,
                  version: int = 1) -> None:
         self.surface, self.peer = surface(agent, stream), agent.peer
@@ -55,10 +56,11 @@ class Voice(Part):
         for i, field in enumerate(('stable_id', 'deployment', 'content')):
             self.reference[field] = self.record[i * _ID_SIZE:(i + 1) * _ID_SIZE].hex()
         self.member = self.reference['stable_id'][:MEMBER_DIGITS]
-        _Keeper.count(agent, +1)
+        self._saying = threading.RLock()  # C has room for one item at a time
+        agent._background.count('duties', +1)
 
     def _free(self, value: int) -> None:
-        _Keeper.count(self.agent, -1)  # the component runs until the agent closes
+        self.agent._background.count('duties', -1)  # the component runs until the agent closes
 
     @checked
     def enrol(self, bond: Bond, role: str = 'voice', timeout: float = 10) -> None:
@@ -72,5 +74,6 @@ class Voice(Part):
         if 'cites:' in on.value.name:
             fields.setdefault('cites', [])
         item, out = on.encode_value({**fields, 'seq': 0}), Bytes()
-        check(library.voice_say, self.handle, text(on.name), item, len(item), milliseconds(timeout), byref(out))
+        with self._saying:
+            check(library.voice_say, self.handle, text(on.name), item, len(item), milliseconds(timeout), byref(out))
         return dict(decode(self.agent, type_of('EvidencePointer' + span.POINTER), out.take()))

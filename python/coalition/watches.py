@@ -13,7 +13,7 @@ from typing import Any, Iterator, Union
 
 from ._checked import checked
 from ._library import OUT, Bytes, TimedOut, check, handle, library
-from .agent import Bond, Part, Surface, wait_in_slices
+from .agent import Bond, Part, Surface, opening, wait_in_slices
 from .values import decode
 
 __all__ = ['Change', 'Watch']
@@ -40,6 +40,7 @@ class Watch(Part):
     all keys. It waits up to `timeout` seconds for the entries. Iterating waits without a limit."""
 
     @checked
+    @opening
     def __init__(self, bond: Bond, surface: Union[Surface, str], key: Any = None, *,
                  prefix: Union[str, bytes] = '', timeout: float = 10) -> None:
         surface = bond.surface(surface) if isinstance(surface, str) else bond._for_reading(surface)
@@ -62,6 +63,11 @@ class Watch(Part):
         if self in self.bond._on:
             self.bond._on.remove(self)
         library.watch_close(value)
+
+    @property
+    def online(self) -> bool:
+        """Does a member serve it now? If not, the silence of next() does not mean that nothing has changed."""
+        return bool(library.watch_current(self.agent.handle, self.handle))
 
     @checked
     def next(self, timeout: float = 10) -> Change:

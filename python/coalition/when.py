@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import ctypes
 from ctypes import byref
-from typing import Any, Callable, Optional, Union
+from typing import Any, Callable, Optional, Union, cast
 
 from ._checked import checked, whole
-from ._library import FILTER, Bytes, MosaikError, check, library, text
+from ._library import FILTER, Bytes, Guarded, Handles, MosaikError, check, library, text
 from .agent import Agent, Bond, Part, id_of, milliseconds, wait_in_slices
 from .collections import Collection
 from .streams import Consumer, Feed, Producer
@@ -52,6 +52,12 @@ class Condition(Part):
     def __init__(self, agent: Agent, value: int, keeps: tuple[_Judge, ...] = ()) -> None:
         super().__init__(agent, value)
         self._keeps = keeps
+        self._count_filters(+1)
+
+    def _count_filters(self, more: int) -> None:
+        """A filter expects to run in the program's own calls, and not on the background thread."""
+        if filters := sum(bool(judge.function) for judge in self._keeps):
+            self.agent._background.count('manual', more * filters)
 
     def _raise(self) -> None:
         """What a filter raised, once."""
@@ -63,12 +69,18 @@ class Condition(Part):
 
     def _free(self, value: int) -> None:
         library.when_free(value)
+        self._count_filters(-1)
 
     def _give(self) -> int:
         """The handle, for a condition that takes it."""
-        value, self._handle = self.handle, 0
-        self.agent._parts.remove(self)
-        return value
+        value = self.handle
+
+        def forget() -> None:
+            self._handle = None
+            self.agent._parts.remove(self)
+            self._count_filters(-1)
+        self.agent._guard.close(cast(Guarded, value), forget)
+        return int(value)
 
     def __bool__(self) -> bool:
         """Does it hold now?"""
@@ -94,7 +106,8 @@ class Condition(Part):
         return out.take().decode()
 
     def __invert__(self) -> Condition:
-        return Condition(self.agent, library.when_not(self._give()), self._keeps)
+        with self.agent._guard.lock:
+            return Condition(self.agent, library.when_not(self._give()), self._keeps)
 
     @checked
     def __and__(self, other: Condition) -> Condition:
@@ -109,9 +122,8 @@ def _combine(function: Callable[..., int], parts: tuple[Condition, ...]) -> Cond
     if not parts or len(parts) > 64:
         raise ValueError('1 to 64 conditions')
     agent, keeps = parts[0].agent, tuple(j for p in parts for j in p._keeps)
-    handles = (ctypes.c_void_p * len(parts))(*[p._give() for p in parts])
-    with agent._guard:
-        return Condition(agent, function(handles, len(parts)), keeps)
+    with agent._guard.lock:
+        return Condition(agent, function(Handles([p._give() for p in parts]), len(parts)), keeps)
 
 
 @checked
@@ -182,7 +194,8 @@ def appended(source: Union[Feed, Consumer], accept: Optional[Filter] = None) -> 
     """The next item that `accept` takes; of a Feed, one that waits to be taken counts, too, once."""
     judge = _Judge(source, accept)
     make = library.when_appended if isinstance(source, Feed) else library.when_received
-    return _judged(source, judge, make(source.handle, judge.pointer))
+    with source.agent._guard.lock:
+        return _judged(source, judge, make(source.handle, judge.pointer))
 
 
 @checked
@@ -194,4 +207,5 @@ def window(source: Union[Feed, Consumer], seconds: float, count: int,
     judge = _Judge(source, accept)
     make = (library.when_feed_window if isinstance(source, Feed)
             else library.when_consumer_window)
-    return _judged(source, judge, make(source.handle, milliseconds(seconds), count, judge.pointer))
+    with source.agent._guard.lock:
+        return _judged(source, judge, make(source.handle, milliseconds(seconds), count, judge.pointer))

@@ -21,8 +21,7 @@ from .agent import Agent, Part, Path
 
 __all__ = ['Client']
 
-_RUN_S = 0.02    # for which the thread holds the agent
-_YIELD_S = 0.001  # in which callers get it
+_POLL_S = 0.02  # between two looks at a message that is being sent
 _TIMED_OUT = -7
 
 
@@ -48,20 +47,15 @@ class Client(Part):
             agent.close()
             raise
         self._closing, self._sending = threading.Event(), threading.Lock()
-        self._thread = threading.Thread(target=self._cover, name='zipnet', daemon=True)
-        self._thread.start()
-
-    def _cover(self) -> None:
-        while not self._closing.wait(_YIELD_S):
-            self.agent.run(_RUN_S)
+        agent._background.count('duties', +1)
 
     def _free(self, value: int) -> None:
         library.zipnet_close(value)
+        self.agent._background.count('duties', -1)
 
     def close(self) -> None:
         """Leaves zipnet. A send() in another thread ends with ValueError."""
         self._closing.set()
-        self._thread.join()
         with self._sending:
             super().close()
         self.agent.close()
@@ -78,7 +72,7 @@ class Client(Part):
         with self._sending:
             try:
                 post()
-                while not self._closing.wait(_RUN_S):
+                while not self._closing.wait(_POLL_S):
                     status = self.status()
                     if not status['sending'] and status['sent']:
                         return int(status['sent'])
