@@ -119,6 +119,11 @@ impl Source {
         }
     }
 
+    fn is_current(&self, on: &Local) -> bool {
+        // SAFETY: a handle gives an open object, on its thread.
+        matches!(self, Self::Committee(map) if unsafe { sys::mkf_follower_current(map.get(on)) })
+    }
+
     fn resume(&self, on: &Local) {
         // SAFETY: a handle gives an open object, on its thread.
         unsafe {
@@ -194,6 +199,23 @@ impl Follower {
                 placed.ok_or_else(|| Error::new(ErrorKind::TimedOut, "no member served the stream"))
             }
         }
+    }
+
+    /// Waits until a member serves the map. A follower that has paused is resumed by `recv()`.
+    pub async fn current(&self, deadline: Instant) -> Result<()> {
+        let (source, shared) = (self.source.clone(), self.shared.clone());
+        let settled = move |on: &Local| {
+            let waits = !shared.events.is_closed() && !shared.paused.load(SeqCst);
+            let is_current = source.is_current(on);
+            (is_current || !waits).then_some(is_current)
+        };
+        let why = match (self.source.agent().poll(deadline, settled).await?, self.error()) {
+            (_, Some(why)) => return Err(why),
+            (Some(true), None) => return Ok(()),
+            (Some(false), None) => "too many changes are unread; call recv() to catch up",
+            (None, None) => "no member has confirmed the map; see `coalition status`",
+        };
+        Err(Error::new(ErrorKind::Stale, why))
     }
 
     /// Cancel-safe. After the last event it gives the error that ended the follower.

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use std::pin::pin;
 use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::agent::{Completion, POLL};
 use crate::bond::BoundSurface;
@@ -142,6 +142,13 @@ pub struct Watch<K, V> {
 }
 
 impl<K: Datum, V: Datum> Watch<K, V> {
+    /// Tells a quiet map from an outage, in which [`recv`](Self::recv) just waits. It succeeds once a
+    /// member serves the watch, and all that the member had is ready for `recv()`. After the timeout
+    /// it fails with [`ErrorKind::Stale`].
+    pub async fn current(&self, timeout: Duration) -> Result<()> {
+        self.follower.current(Instant::now() + timeout).await
+    }
+
     /// The next change. It is safe to cancel. Errors other than [`ErrorKind::Malformed`] are final.
     pub async fn recv(&self) -> Result<Change<K, V>> {
         let grows = self.can_grow;
@@ -196,7 +203,13 @@ impl<T> Updates<T> {
         }
     }
 
-    /// The same, but any error ends it with `None`, and is kept for [`error`](Self::error).
+    /// As [`Watch::current`].
+    pub async fn current(&self, timeout: Duration) -> Result<()> {
+        self.follower.current(Instant::now() + timeout).await
+    }
+
+    /// The same as [`recv`](Self::recv), but any error ends it with `None`, and is kept for
+    /// [`error`](Self::error).
     pub async fn next(&self) -> Option<T> {
         self.follower.or_end(self.recv().await)
     }

@@ -165,6 +165,7 @@ unsafe extern "C" {
 
     pub fn mkf_follower_open(b: *mut Bond, ret: *mut *mut Follower, s: *const Surface, from: c_int, after: Text, event: Event, arg: Arg, err: Err) -> c_int;
     pub fn mkf_follower_placed(f: *const Follower) -> bool;
+    pub fn mkf_follower_current(f: *mut Follower) -> bool;
     pub fn mkf_follower_resume(f: *mut Follower);
     pub fn mkf_follower_close(f: *mut Follower);
 

@@ -50,6 +50,55 @@ fn shop(folder: &Folder) -> Up {
 }
 
 #[tokio::test]
+async fn a_watch_says_when_no_member_serves_it() {
+    let folder = Folder::new("current");
+    let up = shop(&folder);
+    let stock = up.network().await.bind("shop").await.unwrap().map::<String, u64>("stock").unwrap();
+    let watch = stock.watch().await.unwrap();
+    assert_eq!(watch.current(PATIENCE).await, Ok(()));
+    up.signal_all("STOP");
+    let outage = tokio::time::timeout(PATIENCE, async {
+        while watch.current(Duration::ZERO).await.is_ok() {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        watch.current(Duration::ZERO).await
+    })
+    .await;
+    up.signal_all("CONT");
+    fails(outage.unwrap(), ErrorKind::Stale, "no member has confirmed");
+    assert_eq!(watch.current(PATIENCE).await, Ok(()));
+}
+
+#[tokio::test]
+async fn threads_share_a_map_and_call_after_a_pause() {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    let folder = Folder::new("threads");
+    let up = shop(&folder);
+    let network = up.builder().timeout(TIMEOUT).open().await.unwrap();
+    let stock = network.bind("shop").await.unwrap().map::<String, u64>("stock").unwrap();
+    let work = |n: u64| {
+        let (stock, key) = (&stock, n.to_string());
+        async move {
+            for value in [n, n + 100] {
+                stock.insert(&key, &value).await.unwrap();
+                assert_eq!(stock.get(&key).await, Ok(Some(value)));
+                stock.sync().await.unwrap();
+                assert!(stock.entries().await.unwrap().contains(&(key.clone(), value)));
+                if value == n {
+                    thread::sleep(TIMEOUT + Duration::from_secs(1));
+                }
+            }
+        }
+    };
+    thread::scope(|scope| {
+        for n in 0..8 {
+            let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+            scope.spawn(move || runtime.block_on(work(n)));
+        }
+    });
+}
+
+#[tokio::test]
 async fn a_map_is_written_read_and_proven_offline() {
     let folder = Folder::new("map");
     let up = shop(&folder);

@@ -147,6 +147,10 @@ impl Up {
         self.members.values().skip(1).for_each(|&pid| signal(name, pid));
     }
 
+    pub fn signal_all(&self, name: &str) {
+        self.members.values().for_each(|&pid| signal(name, pid));
+    }
+
     /// `up` starts them again.
     pub fn kill_members(&mut self) {
         assert!(!self.members.is_empty());
