@@ -30,6 +30,10 @@ struct mk_fault mk_bond_advice(const struct mk_bond *b);
  * only through a file in another folder. */
 struct mk_fault mk_network_roster_warning(struct mk_network *n);
 
+/** Deletes the changes of that first roster which this user has stored for the folder of `file`.
+ * e is a loop without a directory. */
+void mk_rosters_forget(struct mk_env *e, struct mk_str file, const struct mk_roster *first);
+
 /** Moves a reference's roster and trust to the newest ones that are stored for this user, and drops
  * its operator if they change. Lent from a. MK_ESTALE: its `hosts` have not confirmed those. */
 int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_arena *a);

@@ -16,6 +16,8 @@ struct mk_hosted {
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);
+/** Has that member taken part in founding its committee since the node started? */
+bool mk_hosted_began_log(struct mk_node *n, const struct mk_id *deployment);
 /** That member's retirement marker, lent as above. False: it has applied none. */
 bool mk_hosted_marker(struct mk_node *n, struct mk_retirement_marker *ret,
                       const struct mk_id *deployment);

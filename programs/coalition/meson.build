@@ -23,7 +23,7 @@ coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_d
 coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console.c', 'image/boot_input.c', 'image/check.c')
 coalition_src += files('image/assemble.c', 'image/build.c', 'image/contents.c',
   'image/debian.c', 'image/firmware.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
-coalition_src += files('node/cmd_relay.c', 'node/node_guard.c', 'node/node_tickets.c')
+coalition_src += files('node/cmd_relay.c', 'node/node_founding.c', 'node/node_guard.c', 'node/node_tickets.c')
 coalition_src += files('node/host_configure.c', 'node/host_dir.c', 'node/host_init.c')
 coalition_src += files('node/host_founding.c', 'node/host_ports.c', 'node/host_public.c', 'node/host_progress.c', 'node/host_setup.c', 'node/host_start.c')
 coalition_src += files('files/compose_hosts.c', 'files/digests.c')

@@ -160,15 +160,27 @@ bool mk_reader_is_confirmed(const struct mk_reader_memory *m)
     return m->hosts.n == 0 || m->confirmed != 0;
 }
 
-void mk_reader_drop_unconfirmed(struct mk_reader_memory *m, const struct mk_trust *trust)
+static void reader_drop_changes(struct mk_reader_memory *m, const struct mk_trust *trust)
 {
-    if (mk_reader_is_confirmed(m) || m->conflict)
-        return;
     m->retractions += m->n_newest > 0;
     if (m->n_epochs > 1) /* the chain may have raised it */
         m->trust = *trust;
     reader_truncate(m, 1);
     mk_signal_raise(&m->learned, NULL);
+}
+
+void mk_reader_drop_unconfirmed(struct mk_reader_memory *m, const struct mk_trust *trust)
+{
+    if (!mk_reader_is_confirmed(m) && !m->conflict)
+        reader_drop_changes(m, trust);
+}
+
+bool mk_reader_drop_unused(struct mk_reader_memory *m, const struct mk_trust *trust)
+{
+    if (m->n_newest > 0 || m->conflict)
+        return false;
+    reader_drop_changes(m, trust);
+    return true;
 }
 
 /* Answers to queries have no certificate, so a former host is not even asked. */

@@ -84,6 +84,8 @@ bool mk_group_expects(const struct mk_group *g, const struct mk_peer *peer);
 /** An earlier build wrote the log and named no machine in it: it was taken for this machine's, and
  * says so from now on. */
 bool mk_group_adopted(const struct mk_group *g);
+/** Has the member taken part in founding its committee since it was opened? */
+bool mk_group_began_log(const struct mk_group *g);
 /** A line for each change to the stored layouts that affects only clients; lent. */
 const char *mk_group_layout_warnings(struct mk_group *g);
 

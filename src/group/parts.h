@@ -61,6 +61,7 @@ struct mk_found_part {
     bool named;     /* the Raft id is durable: it may be named on links */
     bool undecided; /* it may still take its reserved seat, and names Raft id 0 until then */
     bool known;     /* the Founding is durable here, or being made so */
+    bool is_new;    /* this process has begun the log with the Founding, instead of joining */
     bool sign_wait; /* the member came with an empty disk, and signs nothing yet */
     struct mk_founding founding;
     struct mk_id offer; /* unless known: the hash of that, which waits for a quorum; ZERO: none */

@@ -193,6 +193,8 @@ struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *de
 /** The user's store of roster changes (rosters.c). Both do nothing on a loop with a directory. */
 void mk_bond_recall_rosters(struct mk_bond *b);
 void mk_bond_store_rosters(struct mk_bond *b);
+/** Returns to the first roster if the stored chain is gone, and the bond has read nothing yet. */
+void mk_bond_drop_deleted_rosters(struct mk_bond *b);
 /** Sets the network's roster_warning if another folder's chain goes beyond the bond's. */
 void mk_bond_compare_rosters(struct mk_bond *b);
 /** The highest Deployment version ever used for a stable id, durably. */

@@ -192,6 +192,37 @@ def founded_anew(o):
     assert not (ran := run('get', o.folder / 'trial' / o.file.name, 'k', *WAIT)).err, ran
 
 
+def own_founding(o):
+    """a user's own founding forgets that folder's rosters, even for a command that has begun; a restart with --found does not"""
+    store = become(o, 'tester')
+    o.stop('a')
+    for host in 'bc':
+        shutil.rmtree(o.folder / host / 'state')
+    o.start('ab')
+    assert (ran := run('committee', o.file, '--add', o.peer['b'], *o.operator, *WAIT)).status == 0, ran
+    for file in o.file, o.folder / 'trial' / o.file.name:
+        until(lambda file=file: run('put', file, 'k', 'first run', *WAIT).status == 0, 'a write')
+        assert run('get', file, 'k', *WAIT).status == 0
+    chains = set(store.glob('*/*'))
+    assert len(chains) == 2, chains
+    o.stop('ab')
+    o.start('ab', '--found')
+    become(o, 'newcomer')  # who cannot write the tester's store again
+    o.shows('k', 'first run')
+    o.stop('ab')
+    assert set(store.glob('*/*')) == chains
+    become(o, 'tester')
+    for host in 'ab':
+        shutil.rmtree(o.folder / host / 'state')
+    with coalition.Agent() as agent:
+        bond = agent.bind_file(o.file)  # it has read the old chain
+        o.start('a', '--found')
+        until(lambda: (agent.run(0.1), len(set(store.glob('*/*'))))[1] == 1, 'one chain')
+        o.put('k', 'second run')
+        assert coalition.lookup(bond, bond.surface('notes'), 'k', timeout=PATIENCE) == 'second run'
+    assert len(set(store.glob('*/*'))) == 1
+
+
 CASES = [grows, absent, copy_alone, commands, other_folder, python, proofs, exported, damaged_store, running_readers, repaired_store,
-         founded_anew]
+         founded_anew, own_founding]
 sys.exit(play_on_owners(CASES, 'a'))

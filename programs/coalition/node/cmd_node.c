@@ -3,6 +3,7 @@
 #include "components.h"
 #include "host.h"
 #include "node_code.h"
+#include "node_founding.h"
 #include "node_guard.h"
 #include "node_log.h"
 #include "node_keys.h"
@@ -60,6 +61,7 @@ struct running {
     struct node_code *code;
     size_t n_unread; /* entries of the node file that were left out for a missing module */
     struct node_tickets tickets;
+    struct node_founding founding;
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
     struct society_replica *replica;
@@ -106,7 +108,7 @@ static bool node_is_wanted(void *arg)
     const struct running *r = arg;
 
     return r->stop || society_node_is_due(r->society) || node_proposals_are_due(r->proposals) ||
-           node_code_is_due(r->code);
+           node_code_is_due(r->code) || node_founding_is_due(&r->founding, r->node);
 }
 
 /* --- while it runs ---------------------------------------------------------------------------- */
@@ -198,6 +200,7 @@ static void node_run_until_stopped(struct running *r)
     for (;;) {
         mk_loop_run_until(r->loop, node_is_wanted, r,
                           node_log_flush() ? NODE_ROUND_MS : LOG_RETRY_MS);
+        node_founding_work(&r->founding, r->node, r->config, &r->file);
         if (r->stop)
             return;
         node_proposals_work(r->proposals);
@@ -276,6 +279,7 @@ static int node_add_component(void *arg, struct mk_component_options *o, struct 
     node_warn_of_mismatches(r, o);
     o->found |= r->found;
     o->join = r->join;
+    node_founding_note(&r->founding, o);
     rv = code_is_type(o->type) ? node_open_guard(r, fault) : 0;
     if (rv == 0)
         rv = mk_node_add(r->node, o, fault);
@@ -419,6 +423,7 @@ static void node_close_all(struct running *r)
 {
     while (r->n_signers > 0)
         mk_issuer_signer_close(r->signers[--r->n_signers]);
+    node_founding_done(&r->founding);
     node_code_close(r->code);
     r->code = NULL;
     node_proposals_close(r->proposals);

@@ -208,7 +208,7 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
 
     mk_encode(&pc, &mk_founding_type, f);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
-    g->found.known = true;
+    g->found.known = g->found.is_new = true;
     found_entry_configuration(&g->found.founding, &one);
     found_entry_genesis(&g->found.founding, &two);
     mk_store_append(g->disk, NULL,
@@ -224,6 +224,11 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
     mk_buf_done(&pc);
     mk_buf_done(&one);
     mk_buf_done(&two);
+}
+
+bool mk_group_began_log(const struct mk_group *g)
+{
+    return g->found.is_new;
 }
 
 /* --- reserved seats -------------------------------------------------------------------------- */

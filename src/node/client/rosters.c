@@ -10,8 +10,9 @@
  * moved or copied looks the same, so another chain's change causes a warning.
  *
  * A reader follows the files from its own first roster and verifies each change as if a peer had
- * sent it, so the store needs no trust, and a damaged file only ends the chain early. Files are
- * added and never removed, so concurrent readers need no lock. */
+ * sent it, so the store needs no trust, and a damaged file only ends the chain early. Readers
+ * only add files, so they need no lock. A chain is deleted only by its user, or by a node of that
+ * user which founds the committee anew, and never because of what a peer says. */
 #include "collections/hosts.h"
 #include "env/shared.h"
 #include "node/network.h"
@@ -110,10 +111,45 @@ static bool rosters_follow(struct mk_env *e, struct mk_reader_memory *m, const c
 void mk_bond_recall_rosters(struct mk_bond *b)
 {
     struct mk_env *e = b->network->env;
+    const bool is_stored =
+        mk_max(b->stored_epoch, b->component.roster.epoch) >= mk_reader_epoch(b->memory);
     struct mk_arena a = {0};
 
     b->recalled_ns = mk_now(e);
     b->recalled |= rosters_follow(e, b->memory, rosters_bond_folder(b, &a));
+    if (is_stored) /* or the bond would write back a chain that is being deleted */
+        b->stored_epoch = mk_reader_epoch(b->memory);
+    mk_arena_done(&a);
+}
+
+/* A command that starts together with the nodes reads the old chain before they have deleted it. */
+void mk_bond_drop_deleted_rosters(struct mk_bond *b)
+{
+    struct mk_arena a = {0};
+
+    if (b->recalled && b->version == 0 && b->hosts.n == 0 &&
+        !mk_files_exists(b->network->env,
+                         rosters_path(rosters_bond_folder(b, &a), &b->component.roster, &a), 0) &&
+        mk_reader_drop_unused(b->memory, &b->reference.trust)) {
+        b->recalled = b->contradicted = false;
+        b->stored_epoch = 0;
+    }
+    mk_arena_done(&a);
+}
+
+void mk_rosters_forget(struct mk_env *e, struct mk_str file, const struct mk_roster *first)
+{
+    struct mk_arena a = {0};
+    const char *folder = rosters_folder(e, mk_env_folder_id(e, file), first, &a);
+    struct mk_roster_change change = {.roster = *first};
+
+    for (bool goes_on = folder != NULL; goes_on;) {
+        const char *path = rosters_path(folder, &change.roster, &a);
+        const uint64_t epoch = change.roster.epoch;
+
+        goes_on = rosters_read(e, &change, path, &a) && change.roster.epoch > epoch;
+        mk_files_remove(e, path, 0);
+    }
     mk_arena_done(&a);
 }
 

@@ -216,6 +216,7 @@ static void succession_round(struct mk_timer *t)
         if (needed)
             succession_scout_begin(&x->scouts[i], (enum scout_set)i);
     }
+    mk_bond_drop_deleted_rosters(x->bond);
     x->doubts -= x->doubts > 0;
     x->pause_ms = 2 * x->pause_ms < PAUSE_MAX_MS ? 2 * x->pause_ms : PAUSE_MAX_MS;
     mk_succession_advance(x->bond);
@@ -224,7 +225,7 @@ static void succession_round(struct mk_timer *t)
 void mk_succession_advance(struct mk_bond *b)
 {
     struct mk_succession *x = b->succession;
-    bool busy = succession_needed(b);
+    bool busy = succession_needed(b) || (b->recalled && !mk_reader_has_present_head(b->memory));
 
     for (unsigned i = 0; i < SCOUT_SETS; i++) {
         succession_scout_ask(&x->scouts[i]);

@@ -23,6 +23,13 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
     return true;
 }
 
+bool mk_hosted_began_log(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    return h != NULL && h->group != NULL && mk_group_began_log(h->group);
+}
+
 bool mk_hosted_marker(struct mk_node *n, struct mk_retirement_marker *ret,
                       const struct mk_id *deployment)
 {
