@@ -255,12 +255,23 @@ struct board_withholding board_copy_withholding(const struct board_copy *c,
     return w.until_ms > c->now_ms ? w : (struct board_withholding){0};
 }
 
+bool board_copy_withholds(const struct board_copy *c, const struct board_card *card)
+{
+    struct board_detail detail;
+
+    if (board_copy_withholding(c, card).until_ms == 0)
+        return false;
+    if (!board_postponed_is_wanted(card->tags, c->asked))
+        return true;
+    return listing_get(c, &detail, BOARD_DETAILS, MK_ID_BYTES(&card->id)) == 0 &&
+           detail.parent.some && board_family_is_stopped(c->family, &detail.parent.v);
+}
+
 enum board_stage_tag board_copy_stage(const struct board_copy *c, const struct board_card *card)
 {
     const enum board_stage_tag stage = board_stage_at(card, c->now_ms);
 
-    return stage == board_stage_Open && board_copy_withholding(c, card).until_ms != 0 &&
-                   !c->lists_withheld_as_open
+    return stage == board_stage_Open && board_copy_withholds(c, card) && !c->lists_withheld_as_open
                ? board_stage_Blocked
                : stage;
 }
@@ -279,7 +290,8 @@ static inline struct board_brief listing_brief(const struct board_copy *c, size_
     if (brief.stage <= board_stage_Blocked && c->family != NULL &&
         (c->briefs != NULL ? board_withholding_of(c->family, brief.postponed_ms, &brief.parent)
                            : board_copy_withholding(c, &c->cards[i]))
-                .until_ms > c->now_ms)
+                .until_ms > c->now_ms &&
+        (c->asked.n == 0 || board_copy_withholds(c, &c->cards[i])))
         brief.stage = board_stage_Blocked;
     return brief;
 }

@@ -92,6 +92,9 @@ struct board_copy {
     struct board_family *family;
     /* Lists show a withheld task as Open, as 0.4.0 did. It is still not picked. */
     bool lists_withheld_as_open;
+    /* The tags that the caller asks for. Lists and picks do not count a task as postponed if
+     * board_postponed_is_wanted(). ClaimNext knows no such exception. */
+    struct board_tags asked;
 };
 /** Lent from c->arena. It reads with c->get, also the archive's index; c is borrowed. */
 struct board_family *board_copy_family(const struct board_copy *c);
@@ -101,6 +104,8 @@ int board_copy_relative(const void *copy, struct board_relative *io, const struc
  * c->family->status before relying on this or the next. */
 struct board_withholding board_copy_withholding(const struct board_copy *c,
                                                 const struct board_card *card);
+/** Is it withheld from this caller, given c->asked? */
+bool board_copy_withholds(const struct board_copy *c, const struct board_card *card);
 /** The stage under which lists show the task. A withheld one is Blocked, unless the copy says not.
  */
 enum board_stage_tag board_copy_stage(const struct board_copy *c, const struct board_card *card);

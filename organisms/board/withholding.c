@@ -61,6 +61,15 @@ bool board_tag_postpones(struct mk_str tag)
     return withholding_skip(&tag, BOARD_DEFERRED) && (tag.n == 0 || tag.p[0] == ':');
 }
 
+bool board_postponed_is_wanted(struct board_tags of_task, struct board_tags asked)
+{
+    for (size_t i = 0; i < asked.n; i++)
+        for (size_t k = 0; k < of_task.n && board_tag_postpones(asked.v[i]); k++)
+            if (board_words_equal(asked.v[i], of_task.v[k]))
+                return true;
+    return false;
+}
+
 bool board_tag_has_bad_date(struct mk_str tag)
 {
     return withholding_skip(&tag, BOARD_DEFERRED ":") && !board_parse_day(&(uint64_t){0}, tag);
@@ -142,6 +151,7 @@ struct board_family_node {
     size_t depth;
     struct board_family_node *to_link, *to_decide; /* the ways back down */
     struct board_withholding stop;
+    enum { WITHHOLDING_UNASKED, WITHHOLDING_GOES_ON, WITHHOLDING_STOPPED } unless_postponed;
 };
 
 struct board_relative board_relative_of(const struct board_card *card,
@@ -284,6 +294,14 @@ static bool withholding_needs_subtask(struct board_family *f, const struct mk_id
     return needs;
 }
 
+static bool withholding_is_blocked(struct board_family *f, const struct board_family_node *x)
+{
+    for (size_t i = 0; i < x->blockers.n; i++)
+        if (!withholding_needs_subtask(f, &x->blockers.v[i], &x->id))
+            return true;
+    return false;
+}
+
 static struct board_withholding withholding_own_stop(struct board_family *f,
                                                      const struct board_family_node *x)
 {
@@ -291,9 +309,8 @@ static struct board_withholding withholding_own_stop(struct board_family *f,
 
     if (x->cancelled)
         return (struct board_withholding){UINT64_MAX, BOARD_STOP_CANCELLED, self};
-    for (size_t i = 0; i < x->blockers.n && x->postponed_ms != UINT64_MAX; i++)
-        if (!withholding_needs_subtask(f, &x->blockers.v[i], &x->id))
-            return (struct board_withholding){UINT64_MAX, BOARD_STOP_BLOCKED, self};
+    if (x->postponed_ms != UINT64_MAX && withholding_is_blocked(f, x))
+        return (struct board_withholding){UINT64_MAX, BOARD_STOP_BLOCKED, self};
     return (struct board_withholding){x->postponed_ms, BOARD_STOP_POSTPONED, self};
 }
 
@@ -313,6 +330,26 @@ struct board_withholding board_family_stop(struct board_family *f, const struct 
         below->step = WITHHOLDING_KNOWN;
     }
     return first->stop;
+}
+
+bool board_family_is_stopped(struct board_family *f, const struct mk_id *parent)
+{
+    struct board_family_node *first = withholding_linked(f, parent), *below = NULL;
+
+    for (struct board_family_node *x = first;
+         x != NULL && x->unless_postponed == WITHHOLDING_UNASKED; x = x->parent) {
+        x->to_decide = below;
+        below = x;
+    }
+    for (; below != NULL; below = below->to_decide) {
+        const bool inherits =
+            below->parent != NULL && below->parent->unless_postponed == WITHHOLDING_STOPPED;
+
+        below->unless_postponed = inherits || below->cancelled || withholding_is_blocked(f, below)
+                                      ? WITHHOLDING_STOPPED
+                                      : WITHHOLDING_GOES_ON;
+    }
+    return first->unless_postponed == WITHHOLDING_STOPPED;
 }
 
 struct board_withholding board_withholding_of(struct board_family *f, uint64_t postponed_ms,

@@ -17,6 +17,8 @@
 bool board_parse_day(uint64_t *ret_ms, struct mk_str text);
 /** Is it `deferred`, or does it begin with `deferred:`? */
 bool board_tag_postpones(struct mk_str tag);
+/** Is one of the tags that a caller asks for such a tag, and among the task's? */
+bool board_postponed_is_wanted(struct board_tags of_task, struct board_tags asked);
 /** Does it begin with `deferred:`, and go on with something other than a day? */
 bool board_tag_has_bad_date(struct mk_str tag);
 /** The time until which these tags postpone a task. 0: they do not. UINT64_MAX: without a date, or
@@ -76,6 +78,8 @@ struct board_withholding board_family_stop(struct board_family *f, const struct 
 /** The same for a task with that board_postponed_until() and that parent. */
 struct board_withholding board_withholding_of(struct board_family *f, uint64_t postponed_ms,
                                               const struct mk_opt_id *parent);
+/** Is that task or an ancestor cancelled or blocked, whether or not any of them is postponed? */
+bool board_family_is_stopped(struct board_family *f, const struct mk_id *parent);
 /** Is the task a subtask of that one, however indirectly? */
 bool board_family_descends(struct board_family *f, const struct mk_id *task,
                            const struct mk_id *ancestor);

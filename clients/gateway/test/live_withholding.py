@@ -94,6 +94,29 @@ def stopped_epics(team):
     assert bob.tool('finish_task', task=epic, result='Early')['open_children'] == 1
 
 
+def asked_for(team):
+    """a call that asks for a tag that postpones gets the tasks with that very tag, unless their epic is stopped"""
+    ann, bob = start(team)
+    dated, later = f'deferred:{TOMORROW}', post(ann, 'Postponed epic', tags=['deferred'])
+    dropped = post(ann, 'Dropped epic')
+    stopped = post(ann, 'Under a cancelled epic', tags=['deferred'], parent=post(ann, 'Part', tags=['deferred'], parent=dropped))
+    ann.tool('review_task', task=dropped, verdict='cancel')
+    post(ann, 'Another tag', tags=['api'], parent=later)
+    wanted = [post(ann, 'Night job', tags=['Deferred']), post(ann, 'Its subtask', tags=['deferred'], parent=later)]
+    tomorrow = post(ann, 'Dated', tags=[dated])
+    for query in {}, {'query': 'job'}:
+        listed = rows(bob, state='ready', tag='deferred', **query)
+        assert listed[wanted[0]]['state'] == 'ready' and listed.keys().isdisjoint({stopped, tomorrow}), listed
+    assert rows(bob, state='ready') == {}
+    bob.fails('not_found', 'take_task')
+    assert [bob.tool('take_task', tags=['api', 'deferred'])['task'] for _ in wanted] == wanted
+    bob.fails('not_found', 'take_task', tags=['api', 'deferred'])
+    assert bob.tool('take_task', tags=[dated])['task'] == tomorrow
+    with ThreadPoolExecutor(1) as pool:
+        waiting = pool.submit(bob.tool, 'take_task', tags=['deferred'], wait_s=50)
+        assert post(ann, 'New', tags=['deferred']) == waiting.result()['task']
+
+
 def own_choice(team):
     """a gateway that chooses by itself, as with older hosts, follows the same rule"""
     ann, _ = start(team)
@@ -227,7 +250,7 @@ def main(folder):
             mandate = folder / name / 'mandate.toml'
             mandate.write_text(mandate.read_text().replace('120/h', '999/h'))
         team.ann, team.bob = (team.stack.enter_context(team.door(name)) for name in ('ann', 'bob'))
-        return play([postponing, stopped_epics, deep_tree, own_choice, bad_input, closing, news_count, brief, python, date_passes], team, go_on=True)
+        return play([postponing, stopped_epics, deep_tree, asked_for, own_choice, bad_input, closing, news_count, brief, python, date_passes], team, go_on=True)
 
 
 if __name__ == '__main__':

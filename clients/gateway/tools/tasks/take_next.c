@@ -9,6 +9,7 @@
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/tasks/take.h"
+#include "gateway/tools/tasks/withheld.h"
 #include "gateway/tools/workspace.h"
 
 #include "board/archive.h"
@@ -365,10 +366,10 @@ bool door_take_next(struct door_call *c)
         return false;
     if (!door_take_match(c, &match) || !door_member_has_renewed(c))
         return true;
-    /* A person confirms the claim of a certain task. */
+    /* A person confirms the claim of a certain task, and ClaimNext gives no postponed one. */
     if (c->record == NULL && !s->began)
         s->declined = c->as_0_2 || door_follow_part(c->door, v.traces, DOOR_HEAD) == NULL ||
-                      door_act_needs_consent(c);
+                      door_act_needs_consent(c) || door_withheld_are_asked_for(c);
     if (c->record == NULL && !s->began && !s->declined && !next_has_revision(&v))
         return true;
     s->began = true;

@@ -31,8 +31,30 @@ static bool withheld_is_shown_as_blocked(const struct door_call *c)
            (c->tool == &door_tasks && web_is(c->arguments, "state", "ready"));
 }
 
+/* The tags that a call for work asks for, if one of them postpones; lent for the step. */
+static struct board_tags withheld_asked(struct door_call *c)
+{
+    const bool lists = c->tool == &door_tasks && web_is(c->arguments, "state", "ready");
+    const json_t *tags = c->tool == &door_take_task ? json_object_get(c->arguments, "tags") : NULL;
+    const size_t given = lists ? 1 : json_array_size(tags);
+    struct mk_str *v = mk_arena_take(&c->arena, (given + 1) * sizeof *v);
+    size_t n = 0;
+
+    for (size_t i = 0; i < given; i++) {
+        v[n] = lists ? web_get_str(c->arguments, "tag") : web_str(json_array_get(tags, i));
+        n += board_tag_postpones(v[n]);
+    }
+    return (struct board_tags){v, n};
+}
+
+bool door_withheld_are_asked_for(struct door_call *c)
+{
+    return withheld_asked(c).n > 0;
+}
+
 void door_withheld_begin(struct door_board *v)
 {
+    v->copy.asked = withheld_asked(v->call);
     v->copy.lists_withheld_as_open = !withheld_is_shown_as_blocked(v->call);
     v->copy.family = board_copy_family(&v->copy);
     v->copy.family->read = withheld_read;
@@ -55,8 +77,10 @@ enum board_stage_tag door_task_stage(const struct door_board *v, const struct bo
 {
     const enum board_stage_tag stage = board_stage_at(card, v->copy.now_ms);
 
-    return stage == board_stage_Open && withheld_of(v, card).until_ms != 0 ? board_stage_Blocked
-                                                                           : stage;
+    return stage == board_stage_Open && withheld_of(v, card).until_ms != 0 &&
+                   board_copy_withholds(&v->copy, card)
+               ? board_stage_Blocked
+               : stage;
 }
 
 json_t *door_withheld_reason(const struct door_board *v, const struct board_card *card)

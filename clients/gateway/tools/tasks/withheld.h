@@ -10,6 +10,8 @@
 #include "gateway/tools/tasks/tasks.h"
 #include "kit/table.h"
 
+/** Does the call ask for work by a tag that postpones? It then gets the tasks with that tag. */
+bool door_withheld_are_asked_for(struct door_call *c);
 /** Sets v->copy.family. Opening a view calls it. */
 void door_withheld_begin(struct door_board *v);
 /** Why the task is withheld, whatever its stage; given. NULL: it is not. */
