@@ -258,7 +258,7 @@ def finish(team, client, result='Done', **arguments):
 
 
 def results(team):
-    """a result names its code without credentials, and a retry after the next commit is a repeat"""
+    """a result names its code without credentials, unless it is data, and a retry after the next commit is a repeat"""
     app = repository(team, 'app')
     line = f'branch=main commit={git(app, "rev-parse", "HEAD")}'
     with Client(team, 'bob', app) as bob:
@@ -275,6 +275,13 @@ def results(team):
         git(app, 'commit', '--allow-empty', '-m', 'Later')
         assert bob.tool('finish_task', task=task, result='Done', once='key')['repeated']
         assert finish(team, bob, 'x' * 65536)[1].startswith('xxx')
+        for data in '{"passed": 12}', ' [1, NaN]\n', '{"a": 1}\n"b"\n', '1e9', '9' * 30, 'null', '<suite failures="0"/>':
+            task = bob.start()
+            assert 'branch=main commit=' in bob.tool('finish_task', task=task, result=data)['git']
+            assert shown(team, task)['result'] == data, data
+        assert 'git:' not in finish(team, bob, '\ufeff{}')[1]  # the byte order mark is shown escaped
+        for prose in '12 tests pass', '[WIP] The parser', 'true to the plan':
+            assert finish(team, bob, prose)[1].startswith(f'{prose}\n\ngit: ')
         with mandate(team, 'git_results = false\n'):
             assert finish(team, bob)[1] == 'Done'
 

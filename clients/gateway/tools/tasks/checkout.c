@@ -96,6 +96,42 @@ void door_tasks_keep_repository(struct door_call *c, struct board_tags *io,
         checkout_add(c, io, card->tags);
 }
 
+/* --- results ---------------------------------------------------------------------------------- */
+
+/* One value, or several as in JSON Lines. */
+static bool checkout_is_json(struct mk_str text)
+{
+    do {
+        json_error_t end;
+        json_t *value = json_loadb(text.p, text.n,
+                                   JSON_DECODE_ANY | JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL |
+                                       JSON_DECODE_INT_AS_REAL,
+                                   &end);
+        const size_t n = value != NULL ? mk_min((size_t)end.position, text.n) : 0;
+
+        json_decref(value);
+        if (n == 0)
+            return false;
+        text = mk_str_trim((struct mk_str){text.p + n, text.n - n});
+    } while (text.n > 0);
+    return true;
+}
+
+/* Would a program that parses it fail on a further line? The brackets cover XML, and JSON that only
+ * a more lenient parser accepts. */
+static bool checkout_is_structured(struct mk_str result)
+{
+    static const char *const brackets[] = {"{}", "[]", "<>"};
+
+    mk_str_skip(&result, "\xef\xbb\xbf"); /* a byte order mark */
+    result = mk_str_trim(result);
+    for (size_t i = 0; result.n > 0 && i < MK_COUNT(brackets); i++) {
+        if (result.p[0] == brackets[i][0] && result.p[result.n - 1] == brackets[i][1])
+            return true;
+    }
+    return result.n > 0 && checkout_is_json(result);
+}
+
 struct mk_str door_result_text(struct door_call *c, size_t most)
 {
     const struct mk_str result = web_get_str(c->arguments, "result");
@@ -103,9 +139,18 @@ struct mk_str door_result_text(struct door_call *c, size_t most)
     const char *gap = result.n == 0 ? "" : result.p[result.n - 1] == '\n' ? "\n" : "\n\n";
     struct mk_buf text = {0};
 
-    if (line.n == 0 || result.n + strlen(gap) + line.n > most)
+    if (line.n == 0 || result.n + strlen(gap) + line.n > most || checkout_is_structured(result))
         return result;
     mk_buf_put(&text, result.p, result.n);
     mk_buf_printf(&text, "%s%s", gap, line.p);
     return mk_arena_keep(&c->arena, &text);
+}
+
+void door_result_report_line(struct door_call *c, size_t most)
+{
+    struct mk_str line = web_get_str(json_object_get(c->arguments, DOOR_CHECKOUT), "line");
+
+    if (mk_str_skip(&line, "git: ") &&
+        door_result_text(c, most).n == web_get_str(c->arguments, "result").n)
+        json_object_set_new(c->result, "git", json_stringn(line.p, line.n));
 }

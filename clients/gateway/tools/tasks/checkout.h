@@ -14,8 +14,10 @@ void door_tasks_warn_if_elsewhere(struct door_call *c, const struct board_card *
 /** Tags that replace those of a card keep its repository, unless they are none. */
 void door_tasks_keep_repository(struct door_call *c, struct board_tags *io,
                                 const struct board_card *card);
-/** The argument `result`, with the line that names its code if that fits into `most` bytes; lent
- * for the step. */
+/** The argument `result`, with the line that names its code if that fits into `most` bytes and the
+ * result is not structured data; lent for the step. */
 struct mk_str door_result_text(struct door_call *c, size_t most);
+/** If the stored result lacks that line, adds it to the call's answer as `git`. */
+void door_result_report_line(struct door_call *c, size_t most);
 
 #endif

@@ -88,10 +88,14 @@ static void finish_warn_if_outdated(const struct door_board *v, const struct mk_
                                          "add a note if your result does not cover it."));
 }
 
+static size_t finish_result_max(const struct door_board *v)
+{
+    return v->has_details ? BOARD_TEXT_MAX : BOARD_BODY_MAX;
+}
+
 static struct mk_bytes finish_result(const struct door_board *v)
 {
-    return mk_str_bytes(
-        door_result_text(v->call, v->has_details ? BOARD_TEXT_MAX : BOARD_BODY_MAX));
+    return mk_str_bytes(door_result_text(v->call, finish_result_max(v)));
 }
 
 /* Since the first call, the agent may have handed in another result under another `once`. */
@@ -124,8 +128,10 @@ static void tasks_finish(struct door_call *c)
     if (traced && !finish_is_of_another_call(&v, &trace)) {
         door_tasks_finished(&v, &trace);
         finish_warn_if_outdated(&v, &trace.task);
-        if (tasks_hands_in(c->arguments))
+        if (tasks_hands_in(c->arguments)) {
+            door_result_report_line(c, finish_result_max(&v));
             door_tasks_warn_of_subtasks(&v, &trace.task);
+        }
         if (!v.revised && trace.body.n < web_get_str(c->arguments, "result").n)
             json_object_set_new(
                 c->result, "note",
