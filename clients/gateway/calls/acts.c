@@ -13,6 +13,7 @@
 #include "gateway/calls/approvals.h"
 #include "gateway/calls/call.h"
 #include "gateway/calls/moves.h"
+#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/queue_files.h"
@@ -165,6 +166,10 @@ static bool acts_repeat(struct door_call *c, json_t *record)
                door_fail(c, "unknown", "the first call is still under way");
     c->record = json_incref(record);
     c->resumed = true;
+    /* A script's retry in a new clone acquires for the worker of its first attempt. */
+    if (c->tool->acquires && web_has(record, "worker") &&
+        door_scope_includes(c, web_str(door_record_worker(record))))
+        (void)snprintf(c->worker, sizeof c->worker, "%s", web_str(door_record_worker(record)).p);
     door_site_resume(c);
     return true;
 }

@@ -38,6 +38,12 @@ bool door_scope_includes(const struct door_call *c, struct mk_str label)
             scope_is_script(c->door, scope_label(label).text));
 }
 
+bool door_scope_has_claim(const struct door_call *c, struct mk_str label)
+{
+    return c->tool->acquires && c->repeated == NULL ? mk_str_is(label, door_worker(c))
+                                                    : door_scope_includes(c, label);
+}
+
 bool door_scope_may_end(const struct door_call *c, struct mk_str label)
 {
     const struct label other = scope_label(label);

@@ -10,8 +10,11 @@
 
 /** The rules that apply to the call's worker. */
 enum door_worker_rules door_scope_rules(const struct door_call *c);
-/** Are the claims and reservations of the worker with this label the call's own? */
+/** Does the work of the worker with this label count as the call's own, in lists and news? */
 bool door_scope_includes(const struct door_call *c, struct mk_str label);
+/** The same for a claim. A call that acquires something shares none, since the other checkout may
+ * be another job, and both would be told that they have it. */
+bool door_scope_has_claim(const struct door_call *c, struct mk_str label);
 /** May the call also finish that worker's task, or release its reservation, by naming it? */
 bool door_scope_may_end(const struct door_call *c, struct mk_str label);
 /** Is the call a retry if that worker has made it with the same idempotency key and arguments? */

@@ -9,6 +9,7 @@ import itertools
 import json
 import os
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from door_bed import Door
 from program import run
@@ -158,19 +159,46 @@ def news(team):
 
 
 def pipeline(team):
-    """each step of a script may run in a new clone, or outside git"""
+    """a later step of a script, in a new clone or outside git, sees its work, finishes it and releases it by name"""
     bob, task = team.bob, post(team)
     bob.do(clone(team), 'take_task', '--task', task, '--minutes', 5)
     bob.do(clone(team), 'hold', 'build/**', '--minutes', 5)
     for place in clone(team), team.folder:
-        bob.do(place, 'take_task', '--task', task, '--minutes', 60)
-        assert bob.do(place, 'hold', 'build/**', '--minutes', 60)['holds'][0]['minutes_left'] > 5
-        assert [(row['task'], row['minutes_left'] > 5) for row in bob.do(place, 'tasks', '--state', 'mine')['items']
-                if row['state'] == 'held'] == [(task, True)]
+        assert [hold['name'] for hold in bob.do(place, 'overview')['you']['holds']] == ['build/**']
+        assert [row['task'] for row in bob.do(place, 'tasks', '--state', 'mine')['items'] if row['state'] == 'held'] == [task]
     assert bob.is_refused(team.left, 'take_task', '--task', task) and bob.is_refused(team.left, 'hold', 'build/a')
     assert bob.do(clone(team), 'finish_task', task, '--result', 'Built')['state'] == 'done'
-    bob.do(clone(team), 'hold', '**', '--minutes', 0)
+    bob.do(clone(team), 'hold', 'build/**', '--minutes', 0)
     team.ann.do(team.folder, 'hold', 'build/a')
+
+
+def jobs(team):
+    """of the jobs in several clones and outside git, only one gets a reservation or a task, and only that one extends it"""
+    bob = team.bob
+    for first, second in (clone(team), clone(team)), (clone(team), team.folder), (team.folder, clone(team)):
+        task = post(team)
+        bob.do(first, 'take_task', '--task', task, '--minutes', 5)
+        bob.do(first, 'hold', 'deploy/**', '--minutes', 5)
+        bob.do(second, 'hold', '**', '--minutes', 0)  # a job that cleans up must not free the other's lock
+        for words in ('hold', 'deploy/**'), ('hold', 'deploy/web'), ('take_task', '--task', task):
+            error = bob.tries(second, *words).get('error', {})
+            assert error.get('code') == 'stale' and '--worker' in error['next'], (words, error)
+        bob.do(first, 'take_task', '--task', task, '--minutes', 60)
+        assert bob.do(first, 'hold', 'deploy/**', '--minutes', 60)['holds'][0]['minutes_left'] > 5
+        bob.do(first, 'finish_task', task, '--result', 'Deployed')
+        bob.do(first, 'hold', '**', '--minutes', 0)
+    task, places = post(team), [clone(team) for _ in range(4)]
+    with ThreadPoolExecutor(len(places)) as pool:
+        for words in ('hold', 'race/**'), ('take_task', '--task', task):
+            assert sorted(pool.map(lambda place, words=words: bob.is_refused(place, *words), places)) == [False, True, True, True]
+    bob.do(team.folder, 'finish_task', task, '--result', 'Won')
+    for words in ('hold', 'again/**', '--once', 'job-7'), ('take_task', '--task', post(team), '--once', 'job-7'):
+        bob.do(clone(team), *words)
+        assert bob.do(clone(team), *words)['repeated']
+        run('agent', 'stop', bob.home)
+        journal = bob.home / 'acts.jsonl'  # as after a crash before the outcome
+        journal.write_text(''.join(line for line in journal.open() if 'job-7' not in line or '"outcome"' not in line))
+        assert 'repeated' not in bob.do(clone(team), *words)
 
 
 def agents_in_clones(team):
@@ -207,4 +235,4 @@ def worktree_steps(team):
 
 
 os.environ.pop('COALITION_WORKER', None)
-play_in_team(joined, reservations, retries, news, pipeline, agents_in_clones, worktree_steps)
+play_in_team(joined, reservations, retries, news, pipeline, jobs, agents_in_clones, worktree_steps)

@@ -120,8 +120,11 @@ bool door_holds_next(const struct door_call *c, const struct door_surface *s, st
                        (has_copy && hold_next_unlisted(c, s, placed, io));
 
     if (found) {
-        io->is_own = door_reservation_is_own(c, io->name, &io->hold);
         io->record = door_reservation_record(c->door, io->name, &io->hold);
+        io->is_listed = door_reservation_is_listed(c, io->name, &io->hold);
+        io->is_own = io->record != NULL
+                         ? mk_str_is(web_str(door_record_worker(io->record)), door_worker(c))
+                         : io->is_listed;
     }
     return found;
 }
@@ -131,7 +134,7 @@ json_t *door_holds_of(struct door_call *c, const struct door_surface *holds)
     json_t *rows = json_array();
 
     for (struct door_held h = {0}; door_holds_next(c, holds, &h);) {
-        if (h.is_own && h.hold.until_ms > door_time_ms(holds))
+        if (h.is_listed && h.hold.until_ms > door_time_ms(holds))
             json_array_append_new(
                 rows, json_pack("{s:s%,s:I,s:I}", "name", h.name.p, h.name.n, "minutes_left",
                                 (json_int_t)door_minutes_until(holds, h.hold.until_ms), "fence",
@@ -211,6 +214,10 @@ static const char *hold_advice(struct door_call *c, const struct door_held *by)
         return "Your client has reserved it without `worktree`. If that was you, take your task "
                "again with `worktree`, which moves its files; or first release it without "
                "`worktree`.";
+    if (by->is_listed)
+        return "Your agent has reserved it from another directory, perhaps for another job. If "
+               "these are steps of one job, give them all the same --worker. Otherwise a new call "
+               "with wait_s waits until it is free.";
     if (door_site_tag(c).n > 0 && door_repository_holds(c, &(bool){false}) == NULL)
         return "Do not edit it yet. The holder may be in another repository, but the hosts can "
                "tell only once all are upgraded. A new call with wait_s waits until it is free.";

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <utf8proc.h>
 
-#define INDEX_SPARE 4096u /* entries of expired records */
+#define INDEX_SPARE 4096u                                        /* entries of expired records */
 #define RESERVATIONS_PATIENCE_MS 1500u
 /* Until hosts that lack `repository_holds` are asked again. */
 #define RESERVATIONS_RETRY_NS (60 * MK_S)
@@ -86,8 +86,8 @@ const json_t *door_reservation_record(struct door *d, struct mk_str name,
     return json_object_get(reservations_index(d), reservations_key(name, hold->until_ms).text);
 }
 
-bool door_reservation_is_own(const struct door_call *c, struct mk_str name,
-                             const struct workspace_hold *hold)
+bool door_reservation_is_listed(const struct door_call *c, struct mk_str name,
+                                const struct workspace_hold *hold)
 {
     const json_t *record = door_reservation_record(c->door, name, hold);
 

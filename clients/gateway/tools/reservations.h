@@ -13,8 +13,9 @@ void door_reservations_note(struct door *d, json_t *record);
  * by an earlier release and so belongs to all workers. */
 const json_t *door_reservation_record(struct door *d, struct mk_str name,
                                       const struct workspace_hold *hold);
-bool door_reservation_is_own(const struct door_call *c, struct mk_str name,
-                             const struct workspace_hold *hold);
+/** Is it shown to the call as its own? Scripts see each other's (calls/scope.h). */
+bool door_reservation_is_listed(const struct door_call *c, struct mk_str name,
+                                const struct workspace_hold *hold);
 /** May the call's worker have a reservation that it made during a task? */
 bool door_reservations_any_for_task(const struct door_call *c);
 

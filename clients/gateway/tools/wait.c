@@ -127,7 +127,7 @@ static json_t *wait_lapse_row(struct door_call *c, const struct door_surface *s,
     struct workspace_lapse lapse;
 
     if (!door_decode(&lapse, s, &workspace_surfaces[WORKSPACE_LAPSES], index, &c->arena) ||
-        !door_reservation_is_own(c, lapse.name, &lapse.hold))
+        !door_reservation_is_listed(c, lapse.name, &lapse.hold))
         return NULL;
     return json_pack("{s:s,s:s%,s:I,s:o}", "news", "hold_lost", "name", lapse.name.p, lapse.name.n,
                      "fence", (json_int_t)lapse.hold.fence, "ref", door_ref_at(s, index));

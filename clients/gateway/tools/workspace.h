@@ -44,6 +44,7 @@ struct door_held {
     struct mk_str name;
     struct workspace_hold hold;
     bool is_own;                                /* of the call's worker */
+    bool is_listed;                             /* door_reservation_is_listed() */
     const json_t *record;                       /* door_reservation_record() */
     char repository[WORKSPACE_PROJECT_MAX + 1]; /* its name or first commit; "" if it is unknown */
     bool is_elsewhere;                          /* that is certain not to be the call's */

@@ -222,9 +222,14 @@ void door_tasks_refuse(const struct door_board *v, const struct board_card *card
                        : next[board_stage_at(card, v->copy.now_ms)]);
     if (card->stage.tag == board_stage_Held && board_is_worker(card, &c->door->key.peer) &&
         !door_task_is_mine(v, card)) {
+        const struct board_opt_label claim = board_copy_detail(&v->copy, &card->id).worker;
+
         door_advise(c, "Another worker of your agent has it. If that is you, pass its `worktree`. "
                        "Otherwise leave it; coalition_take_task without `task` finds a free one.");
         door_moves_advise(c, &card->id, card->fence, board_copy_name(&v->copy, &card->id).text);
+        if (door_task_label_is_own(v, card, &claim))
+            door_advise(c, "Your agent has taken it from another directory, perhaps for another "
+                           "job. If these are steps of one job, give them all the same --worker.");
     }
     if (card->stage.tag == board_stage_Blocked && card->stuck != 0)
         door_advise(c, "A task that it waits for has failed or was cancelled. Its author can "

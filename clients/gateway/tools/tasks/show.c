@@ -96,7 +96,9 @@ bool door_task_is_mine(const struct door_board *v, const struct board_card *card
     if (!board_is_worker(card, &v->call->door->key.peer))
         return false;
     detail = board_copy_detail(&v->copy, &card->id);
-    return door_task_label_is_own(v, card, &detail.worker);
+    return !detail.worker.some ||
+           door_scope_has_claim(v->call, door_moves_claimant(v->call->door, &card->id, card->fence,
+                                                             detail.worker.v));
 }
 
 struct mk_str door_task_label_for(const struct door_board *v, const struct board_card *card)
