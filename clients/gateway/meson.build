@@ -16,6 +16,7 @@ organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/ta
 organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c', 'tools/tasks/source_fields.c')
 organisms_src += files('directory/segment_cache.c', 'tools/tasks/archived.c', 'tools/tasks/bulk_archive.c', 'tools/tasks/older.c',
   'tools/tasks/pieces.c', 'tools/tasks/restore.c', 'tools/tasks/scan.c')
+organisms_src += files('tools/tasks/absence.c')
 organisms_src += files('tools/tasks/erase.c', 'tools/tasks/erased.c', 'tools/tasks/redact.c')
 organisms_heavy += {'gateway_archived': files('../../test/page/test_archived_tasks.py')}
 organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c', 'protocols/oauth.c',
@@ -91,3 +92,4 @@ organisms_src += files('directory/floor.c', 'tools/handover.c')
 organisms_src += files('calls/ranges.c', 'data/bounds.c')
 organisms_live += {'gateway_ranges': files('test/live_ranges.py')}
 organisms_live += {'gateway_claims': files('test/live_claims.py')}
+organisms_live += {'gateway_absence': files('test/live_absence.py')}

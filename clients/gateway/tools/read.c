@@ -6,7 +6,7 @@
 #include "gateway/tools/notes.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/table.h"
-#include "gateway/tools/tasks/tasks.h"
+#include "gateway/tools/tasks/archived.h"
 
 #include <mosaik/clock.h>
 
@@ -285,7 +285,8 @@ static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret, str
     if (state == NULL ? !door_lookup_proof(c, s, ret, key) : !read_prove_at(c, ret, s, state, key))
         return false;
     if (!ret->u.entries.entries.v[0].value.some && !door_before(c, read_wait_ms(c)))
-        return door_fail(c, "not_found", "key: %s has no such entry", s->name);
+        return door_archived_confirm_absence(c, s, key) &&
+               door_fail(c, "not_found", "key: %s has no such entry", s->name);
     return ret->u.entries.entries.v[0].value.some;
 }
 
@@ -318,6 +319,20 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
     }
 }
 
+static void read_first_entries(struct door_call *c, struct door_surface *s)
+{
+    uint64_t archived = 0;
+
+    /* A program that takes the copy as it is must not wait. */
+    if (door_extra(c, "held") == NULL && !door_archived_count_left(c, &archived, s))
+        return;
+    read_entries(c, s, NULL);
+    if (archived > 0 && web_has(c->result, "items"))
+        json_object_update_new(
+            c->result, json_pack("{s:I,s:s}", "archived", (json_int_t)archived, "note",
+                                 "The archived tasks are not here. coalition_tasks lists them."));
+}
+
 static void read_surface(struct door_call *c, struct door_surface *s, const struct door_ref *after)
 {
     const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
@@ -333,6 +348,8 @@ static void read_surface(struct door_call *c, struct door_surface *s, const stru
     } else if (json_object_get(c->arguments, "key") != NULL) {
         if (read_prove_key(c, &proof, s, NULL))
             read_answer(c, s, &proof, door_items(s, &proof, c->raw));
+    } else if (mk_surface_keyed(s->spec.kind) && after == NULL) {
+        read_first_entries(c, s);
     } else if (mk_surface_keyed(s->spec.kind)) {
         read_entries(c, s, after);
     } else {

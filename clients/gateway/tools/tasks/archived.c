@@ -83,8 +83,8 @@ const struct door_archived *door_archived_loaded(const struct door_board *v, con
 }
 
 /* The pages were looked up for the place, so they are here. */
-static struct board_page_key archived_page_of(const struct door_board *v,
-                                              const struct board_place *place)
+struct board_page_key door_archived_page_of(const struct door_board *v,
+                                            const struct board_place *place)
 {
     struct board_page_key key = board_index_key(&place->task);
     struct board_index_page page;
@@ -118,7 +118,7 @@ static int archived_try_load(const struct door_board *v, const struct door_archi
                              has_children == 0 ? &children : NULL, &v->call->arena))
         return MK_ENOTFOUND;
     x->place = *place;
-    x->page = archived_page_of(v, place);
+    x->page = door_archived_page_of(v, place);
     host = board_segment_stated_by(&segment, place->position);
     if (host != NULL)
         x->stated_by = (struct mk_opt_peer){true, *host};

@@ -1,6 +1,7 @@
 /* archived.h - the tasks that have left the board for its archive (board/archive.h).
  *
  *   archived.c  one task, by the certified index
+ *   absence.c   what `read` says of the entries that have left a map
  *   pieces.c    fetching records and segments, and their cache
  *   scan.c      a pass over the segments
  *   older.c     lists that go on into the archive
@@ -33,6 +34,9 @@ int door_archived_tally(const struct door_board *v, struct board_archive_tally *
 /** Where the task with this id or short id is. MK_ENOTFOUND. */
 int door_archived_locate(const struct door_board *v, struct board_place *ret,
                          const struct mk_id *id, unsigned bytes);
+/** The page of the index that has a place which this view has located. */
+struct board_page_key door_archived_page_of(const struct door_board *v,
+                                            const struct board_place *place);
 /** Appends the places of the tasks that may have that imported id. */
 int door_archived_locate_imported(const struct door_board *v, struct mk_buf *io_places,
                                   struct mk_str name);
@@ -66,6 +70,15 @@ bool door_archived_may_change(const struct door_board *v, const struct mk_id *id
 /** Adds `archived`, and for a statement `uncertified` and `stated_by`, to the row of such a task.
  */
 void door_archived_mark(const struct door_board *v, json_t *io, const struct board_card *card);
+
+/* --- reading the board's maps directly -------------------------------------------------------- */
+
+/** For a key that any surface lacks. False: the call must wait, or has failed because the key is
+ * that of an archived task. */
+bool door_archived_confirm_absence(struct door_call *c, const struct door_surface *s,
+                                   struct mk_bytes key);
+/** How many tasks have left any surface for the archive. False: the call must wait. */
+bool door_archived_count_left(struct door_call *c, uint64_t *ret, const struct door_surface *s);
 
 /* --- files ------------------------------------------------------------------------------------ */
 
