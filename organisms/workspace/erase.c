@@ -1,4 +1,4 @@
-/* erase.c - erasing a message (docs/spec/erasure.md).
+/* erase.c - erasing a message or an artifact (docs/spec/erasure.md).
  *
  * `apply` cannot read a stored segment. So the segment lists the erasure, each member computes the
  * file without that message, and the hash that they report becomes a pending file. For the same
@@ -39,7 +39,9 @@ static bool erase_has_room_for_notice(const struct workspace_machine *w)
     return w->totals.mail_bytes < workspace_mail_cap(w).allowed + NOTICES_RESERVE;
 }
 
-static int erase_check_limits(const struct workspace_machine *w, struct mk_apply *a, bool own)
+/* Messages and attachments share the limits. `what` is only for the refusal. */
+static int erase_check_limits(const struct workspace_machine *w, struct mk_apply *a, bool own,
+                              const char *what)
 {
     const struct workspace_allowance *used = coa_table_find(&w->allowances, mk_apply_sender(a));
     uint64_t of_all = 0;
@@ -47,39 +49,66 @@ static int erase_check_limits(const struct workspace_machine *w, struct mk_apply
     for (size_t i = 0; i < w->allowances.n; i++)
         of_all += ((const struct workspace_allowance *)coa_table_at(&w->allowances, i))->of_others;
     if (used != NULL && used->commands >= WORKSPACE_ERASED_DAILY)
-        return mk_refuse(a, "limit: a key may erase %u messages a day; wait",
-                         WORKSPACE_ERASED_DAILY);
+        return mk_refuse(a, "limit: a key may erase %u %s a day; wait", WORKSPACE_ERASED_DAILY,
+                         what);
     if (!own && (of_all >= WORKSPACE_ERASED_BY_ADMINS ||
                  (used != NULL && used->of_others >= WORKSPACE_ERASED_OF_OTHERS)))
         return mk_refuse(a,
-                         "limit: an admin may erase %u messages of others a day, and all admins "
+                         "limit: an admin may erase %u %s of others a day, and all admins "
                          "%u; ask the author, or wait",
-                         WORKSPACE_ERASED_OF_OTHERS, WORKSPACE_ERASED_BY_ADMINS);
-    if (!erase_has_room_for_notice(w))
-        return mk_refuse(a, "full: the mail has no room for the notice; %s",
-                         workspace_mail_cap(w).remedy);
+                         WORKSPACE_ERASED_OF_OTHERS, what, WORKSPACE_ERASED_BY_ADMINS);
     return 0;
+}
+
+static void erase_count(struct workspace_machine *w, struct mk_apply *a, bool own)
+{
+    struct workspace_allowance *used =
+        coa_table_ensure(&w->allowances, &(struct workspace_allowance){*mk_apply_sender(a)});
+
+    used->commands++;
+    used->of_others += !own;
+    workspace_wake_at(w, a, mk_apply_time_ms(a) + 1);
+}
+
+/* Is that key the sender's, or one that the sender's has replaced? */
+static bool erase_is_own(const struct membership_list *list, const struct mk_apply *a,
+                         const struct mk_peer *key)
+{
+    const struct mk_peer *heir = membership_list_heir(list, key);
+
+    return mk_peer_eq(heir != NULL ? heir : key, mk_apply_sender(a));
+}
+
+static bool erase_is_admin(const struct workspace_machine *w, const struct membership_list *list,
+                           const struct mk_apply *a)
+{
+    const struct mk_peer *sender = mk_apply_sender(a);
+
+    return membership_list_founder(list) == NULL
+               ? mk_apply_is_operator(a, sender)
+               : membership_list_acts_as_admin_at(list, membership_list_of(list, sender),
+                                                  mk_apply_time_ms(a) / 1000,
+                                                  w->base.machine.revision);
 }
 
 static int erase_permit(const struct workspace_machine *w, struct mk_apply *a, bool *ret_own,
                         const struct mk_peer *author)
 {
-    const struct mk_peer *sender = mk_apply_sender(a), *heir;
     struct membership_list list = {0};
     bool is_admin;
 
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, mk_apply_roster(a));
-    heir = membership_list_heir(&list, author);
-    *ret_own = mk_peer_eq(heir != NULL ? heir : author, sender);
-    is_admin = membership_list_founder(&list) == NULL
-                   ? mk_apply_is_operator(a, sender)
-                   : membership_list_acts_as_admin_at(&list, membership_list_of(&list, sender),
-                                                      mk_apply_time_ms(a) / 1000,
-                                                      w->base.machine.revision);
+    *ret_own = erase_is_own(&list, a, author);
+    is_admin = erase_is_admin(w, &list, a);
     membership_list_done(&list);
     if (!*ret_own && !is_admin)
         return mk_refuse(a, "author: only a message's author and admins may erase it");
-    return erase_check_limits(w, a, *ret_own);
+    if (erase_check_limits(w, a, *ret_own, "messages") != 0)
+        return MK_EREFUSED;
+    if (!erase_has_room_for_notice(w))
+        return mk_refuse(a, "full: the mail has no room for the notice; %s",
+                         workspace_mail_cap(w).remedy);
+    return 0;
 }
 
 /* --- the command ------------------------------------------------------------------------------ */
@@ -177,7 +206,6 @@ int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct work
     const struct mk_peer *sender = mk_apply_sender(a);
     const bool is_stated = mk_stream_item_size(mk_apply_surfaces(a), WORKSPACE_MAIL, x.index) == 0;
     struct workspace_segment *segment;
-    struct workspace_allowance *used;
     uint64_t first = 0;
     bool own;
 
@@ -188,10 +216,7 @@ int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct work
         return MK_EREFUSED;
     /* The record has that index, or a later one if it waits for the members. */
     mk_apply_answer(a, &mk_u64_type, &(uint64_t){society_next_seq(a, WORKSPACE_ERASURES)});
-    used = coa_table_ensure(&w->allowances, &(struct workspace_allowance){*sender});
-    used->commands++;
-    used->of_others += !own;
-    workspace_wake_at(w, a, mk_apply_time_ms(a) + 1);
+    erase_count(w, a, own);
     if (!is_stated)
         mk_stream_erase(a, WORKSPACE_MAIL, x.index);
     if (segment != NULL)
@@ -199,6 +224,90 @@ int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct work
                            (struct workspace_target){x.index, x.author, {is_stated, *sender}});
     if (!is_stated)
         erase_record(w, a, &x, sender);
+    return 0;
+}
+
+/* --- artifacts -------------------------------------------------------------------------------- */
+
+/* The copies of an artifact that the sender may erase. */
+struct erase_copies {
+    struct workspace_copy *v;
+    size_t n;
+    uint32_t denied;
+    bool by_admin, all_own, has_whole;
+};
+
+/* `usage` has a row for each key with a copy of anything, which is far fewer than the copies. */
+static struct erase_copies erase_find_copies(const struct workspace_machine *w, struct mk_apply *a,
+                                             const struct mk_id *artifact)
+{
+    struct erase_copies found = {
+        mk_arena_take(mk_apply_arena(a), (w->usage.n + 1) * sizeof *found.v), .all_own = true};
+    struct membership_list list = {0};
+
+    membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, mk_apply_roster(a));
+    found.by_admin = erase_is_admin(w, &list, a);
+    for (size_t i = 0; i < w->usage.n; i++) {
+        const struct workspace_usage *usage = coa_table_at(&w->usage, i);
+        const struct workspace_copy copy = {*artifact, usage->owner};
+        const struct workspace_artifact *x = mk_apply_get(a, WORKSPACE_ARTIFACTS, &copy);
+        const struct workspace_adopted *adopted = coa_table_find(&w->adopted, &copy);
+        const bool own =
+            x != NULL && erase_is_own(&list, a, adopted != NULL ? &adopted->named : &copy.owner);
+
+        if (x == NULL)
+            continue;
+        if (!own && !found.by_admin) {
+            found.denied++;
+            continue;
+        }
+        found.v[found.n++] = copy;
+        found.all_own &= own;
+        found.has_whole |= x->whole;
+    }
+    membership_list_done(&list);
+    return found;
+}
+
+static void erase_copy(struct workspace_machine *w, struct mk_apply *a,
+                       const struct workspace_copy *copy)
+{
+    const struct workspace_adopted *adopted = coa_table_find(&w->adopted, copy);
+
+    if (adopted != NULL)
+        workspace_note_removal(w, &adopted->named, &copy->artifact);
+    workspace_note_removal(w, &copy->owner, &copy->artifact);
+    workspace_set_copy(w, a, copy, NULL, WORKSPACE_IN_CHUNKS);
+}
+
+/* Anybody can declare any hash. So hosts and gateways delete their own copies of the file only if
+ * the record says `gone`. */
+int workspace_erase_artifact(struct workspace_machine *w, struct mk_apply *a,
+                             const struct mk_id *artifact)
+{
+    static const unsigned maps[] = {WORKSPACE_ARTIFACTS, WORKSPACE_FILES, WORKSPACE_CHUNKS};
+    const struct erase_copies copies = erase_find_copies(w, a, artifact);
+    const struct workspace_artifact_erased record = {
+        *artifact,           *mk_apply_sender(a),
+        mk_apply_time_ms(a), copies.by_admin,
+        copies.denied,       copies.denied == 0 && (copies.by_admin || copies.has_whole)};
+
+    if (!mk_can_erase(a))
+        return mk_refuse(a, "revision: erasing needs all hosts to be newer than 0.4.0");
+    if (copies.n == 0 && copies.denied == 0)
+        return mk_refuse(a, "nothing: the workspace has no such attachment");
+    if (copies.n == 0)
+        return mk_refuse(a, "owner: only the member who attached a file and admins may remove it");
+    if (erase_check_limits(w, a, copies.all_own, "messages and attachments") != 0)
+        return MK_EREFUSED;
+    erase_count(w, a, copies.all_own);
+    for (size_t i = 0; i < copies.n; i++)
+        erase_copy(w, a, &copies.v[i]);
+    for (size_t i = 0; i < MK_COUNT(maps); i++)
+        mk_map_erase_history(a, maps[i]);
+    MK_ASSERT(copies.denied > 0 || mk_apply_get(a, WORKSPACE_FILES, artifact) == NULL);
+    mk_apply_append(a, WORKSPACE_ERASURES,
+                    &(struct workspace_erasure){workspace_erasure_Artifact, .u.artifact = record});
     return 0;
 }
 

@@ -107,9 +107,10 @@ static int machine_operate(struct workspace_machine *w, struct mk_apply *a,
 static const struct workspace_command *machine_decode(const struct mk_machine *m,
                                                       struct mk_apply *a, struct mk_bytes command)
 {
-    static const uint32_t last[] = {workspace_command_EndHolds, workspace_command_Forget,
-                                    workspace_command_ChangeMembers,
-                                    workspace_command_ImportEntries, workspace_command_NotesErased};
+    static const uint32_t last[] = {
+        workspace_command_EndHolds,      workspace_command_Forget,
+        workspace_command_ChangeMembers, workspace_command_ImportEntries,
+        workspace_command_NotesErased,   workspace_command_EraseArtifact};
     struct workspace_command c;
     struct mk_fault fault;
 
@@ -155,6 +156,9 @@ static int machine_dispatch(struct mk_machine *m, struct mk_apply *a, struct mk_
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_adopt(w, a, &c->u.adopt, command));
     case workspace_command_Erase:
         return workspace_erase(w, a, c->u.erase);
+    case workspace_command_EraseArtifact:
+        return machine_answer(a, WORKSPACE_ERASURES,
+                              workspace_erase_artifact(w, a, &c->u.erase_artifact.artifact));
     case workspace_command_Rewritten:
         return machine_answer(a, WORKSPACE_MAIL_ARCHIVE,
                               workspace_rewritten(w, a, &c->u.rewritten, command));
@@ -332,7 +336,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
-                                              .revision = WORKSPACE_FILES_SINCE,
+                                              .revision = WORKSPACE_ERASES_ARTIFACTS_SINCE,
                                               .revised = machine_revised,
                                               .caps = machine_caps,
                                               .file_hooks = &workspace_file_hooks};

@@ -158,6 +158,8 @@ void workspace_segment_close(struct workspace_machine *w, struct mk_apply *a, ui
                              struct workspace_segment *io);
 
 int workspace_erase(struct workspace_machine *w, struct mk_apply *a, struct workspace_erase x);
+int workspace_erase_artifact(struct workspace_machine *w, struct mk_apply *a,
+                             const struct mk_id *artifact);
 int workspace_announce_notes(struct workspace_machine *w, struct mk_apply *a,
                              struct workspace_notes_erased c, struct mk_bytes command);
 void workspace_expire_allowances(struct workspace_machine *w, struct mk_apply *a);

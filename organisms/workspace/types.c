@@ -45,6 +45,8 @@ MK_STRUCT_DEFINE(workspace_erase, "WorkspaceErase", WORKSPACE_ERASE_TABLE)
 MK_SEQ_DEFINE(workspace_erases, workspace_erase, WORKSPACE_ERASING_MAX, 0)
 MK_STRUCT_DEFINE(workspace_erased, "WorkspaceErased", WORKSPACE_ERASED_TABLE)
 MK_STRUCT_DEFINE(workspace_notes_erased, "WorkspaceNotesErased", WORKSPACE_NOTES_ERASED_TABLE)
+MK_STRUCT_DEFINE(workspace_artifact_erased, "WorkspaceArtifactErased",
+                 WORKSPACE_ARTIFACT_ERASED_TABLE)
 MK_ENUM_DEFINE(workspace_erasure, "WorkspaceErasure", WORKSPACE_ERASURE_TABLE)
 MK_STRUCT_DEFINE(workspace_rewritten, "WorkspaceRewritten", WORKSPACE_REWRITTEN_TABLE)
 MK_STRUCT_DEFINE(workspace_report, "WorkspaceReport", WORKSPACE_REPORT_TABLE)

@@ -85,7 +85,8 @@ bool workspace_repositories_differ(const struct workspace_repository *x,
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(workspace_letter, WORKSPACE_LETTER_TABLE)
 
-/** Each owner has a copy of its own, so nobody can occupy or remove another's. */
+/** Each owner has a copy of its own, so nobody can occupy another's, and only an admin can remove
+ * it. */
 #define WORKSPACE_COPY_TABLE(F, S)                  \
     F(S, mk_id, artifact) /* BLAKE3 of the bytes */ \
     F(S, mk_peer, owner)
@@ -173,9 +174,20 @@ MK_STRUCT_DECLARE(workspace_erased, WORKSPACE_ERASED_TABLE)
 /** The hosts announce erasures of notes here, so that a gateway need not follow the notes. */
 #define WORKSPACE_NOTES_ERASED_TABLE(F, S) F(S, mk_u64, count) /* so far */
 MK_STRUCT_DECLARE(workspace_notes_erased, WORKSPACE_NOTES_ERASED_TABLE)
-#define WORKSPACE_ERASURE_TABLE(F, S)           \
-    F(S, Message, 0, workspace_erased, message) \
-    F(S, Notes, 1, workspace_notes_erased, notes)
+#define WORKSPACE_ERASES_ARTIFACTS_SINCE 5u
+#define WORKSPACE_ARTIFACT_ERASED_TABLE(F, S)      \
+    F(S, mk_id, artifact)                          \
+    F(S, mk_peer, by)                              \
+    F(S, mk_u64, at_ms)                            \
+    F(S, mk_bool, by_admin)                        \
+    F(S, mk_u32, remaining) /* copies of others */ \
+    F(S, mk_bool, gone)     /* none remains, and the sender is an admin or had all of the bytes */
+MK_STRUCT_DECLARE(workspace_artifact_erased, WORKSPACE_ARTIFACT_ERASED_TABLE)
+#define WORKSPACE_ERASURE_TABLE(F, S)                      \
+    F(S, Message, 0, workspace_erased, message)            \
+    F(S, Notes, 1, workspace_notes_erased, notes)          \
+    F(S, Artifact, 2, workspace_artifact_erased, artifact, \
+      .since = WORKSPACE_ERASES_ARTIFACTS_SINCE)
 MK_ENUM_DECLARE(workspace_erasure, WORKSPACE_ERASURE_TABLE)
 
 enum {
@@ -269,31 +281,33 @@ MK_STRUCT_DECLARE(workspace_rewritten, WORKSPACE_REWRITTEN_TABLE)
 
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
-#define WORKSPACE_COMMAND_TABLE(F, S)                                                   \
-    F(S, Take, 0, workspace_take, take)                                                 \
-    F(S, Release, 1, workspace_release, release)                                        \
-    F(S, Post, 2, workspace_letter, post)                                               \
-    F(S, Begin, 3, workspace_begin, begin)                                              \
-    F(S, Put, 4, workspace_put, put)                                                    \
-    F(S, Finish, 5, workspace_which, finish)                                            \
-    F(S, Drop, 6, workspace_which, drop)                                                \
-    F(S, Evict, 7, workspace_whose, evict)                                              \
-    F(S, EndHolds, 8, workspace_whose, end_holds)                                       \
-    F(S, Retain, 9, mk_unit, retain) /* this and the next came with revision 1 */       \
-    F(S, Forget, 10, workspace_forget, forget)                                          \
-    F(S, ImportMembers, 11, workspace_import, import_members)                           \
-    F(S, ChangeMembers, 12, workspace_change, change_members)                           \
-    F(S, ImportEntries, 13, workspace_import_entries, import_entries,                   \
-      .since = MEMBERSHIP_DETAILS_SINCE)                                                \
-    F(S, Declare, 14, workspace_begin, declare, .since = WORKSPACE_FILES_SINCE)         \
-    F(S, Have, 15, workspace_have, have, .since = WORKSPACE_FILES_SINCE)                \
-    F(S, Adopt, 16, workspace_adopt, adopt, .since = WORKSPACE_FILES_SINCE)             \
-    F(S, TakeIn, 17, workspace_take_in, take_in, .since = WORKSPACE_REPOSITORIES_SINCE) \
-    F(S, ReleaseEach, 18, workspace_release_each, release_each,                         \
-      .since = WORKSPACE_REPOSITORIES_SINCE)                                            \
-    F(S, Erase, 19, workspace_erase, erase, .since = WORKSPACE_FILES_SINCE)             \
-    F(S, Rewritten, 20, workspace_rewritten, rewritten, .since = WORKSPACE_FILES_SINCE) \
-    F(S, NotesErased, 21, workspace_notes_erased, notes_erased, .since = WORKSPACE_FILES_SINCE)
+#define WORKSPACE_COMMAND_TABLE(F, S)                                                           \
+    F(S, Take, 0, workspace_take, take)                                                         \
+    F(S, Release, 1, workspace_release, release)                                                \
+    F(S, Post, 2, workspace_letter, post)                                                       \
+    F(S, Begin, 3, workspace_begin, begin)                                                      \
+    F(S, Put, 4, workspace_put, put)                                                            \
+    F(S, Finish, 5, workspace_which, finish)                                                    \
+    F(S, Drop, 6, workspace_which, drop)                                                        \
+    F(S, Evict, 7, workspace_whose, evict)                                                      \
+    F(S, EndHolds, 8, workspace_whose, end_holds)                                               \
+    F(S, Retain, 9, mk_unit, retain) /* this and the next came with revision 1 */               \
+    F(S, Forget, 10, workspace_forget, forget)                                                  \
+    F(S, ImportMembers, 11, workspace_import, import_members)                                   \
+    F(S, ChangeMembers, 12, workspace_change, change_members)                                   \
+    F(S, ImportEntries, 13, workspace_import_entries, import_entries,                           \
+      .since = MEMBERSHIP_DETAILS_SINCE)                                                        \
+    F(S, Declare, 14, workspace_begin, declare, .since = WORKSPACE_FILES_SINCE)                 \
+    F(S, Have, 15, workspace_have, have, .since = WORKSPACE_FILES_SINCE)                        \
+    F(S, Adopt, 16, workspace_adopt, adopt, .since = WORKSPACE_FILES_SINCE)                     \
+    F(S, TakeIn, 17, workspace_take_in, take_in, .since = WORKSPACE_REPOSITORIES_SINCE)         \
+    F(S, ReleaseEach, 18, workspace_release_each, release_each,                                 \
+      .since = WORKSPACE_REPOSITORIES_SINCE)                                                    \
+    F(S, Erase, 19, workspace_erase, erase, .since = WORKSPACE_FILES_SINCE)                     \
+    F(S, Rewritten, 20, workspace_rewritten, rewritten, .since = WORKSPACE_FILES_SINCE)         \
+    F(S, NotesErased, 21, workspace_notes_erased, notes_erased, .since = WORKSPACE_FILES_SINCE) \
+    F(S, EraseArtifact, 22, workspace_which, erase_artifact,                                    \
+      .since = WORKSPACE_ERASES_ARTIFACTS_SINCE)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

@@ -619,6 +619,70 @@ static void test_an_admin_erases_few_messages_of_others_a_day(void **state)
     assert_int_equal(erase(&t->operator_, next, BOB), 0);
 }
 
+static int erase_artifact(const struct mk_key *sender)
+{
+    return send_as(sender, (struct workspace_command){workspace_command_EraseArtifact,
+                                                      .u.erase_artifact = {id}});
+}
+
+static struct workspace_artifact_erased last_erased(void)
+{
+    const struct mk_surfaces *s = twins_surfaces(t);
+    const struct workspace_erasure *e;
+    struct mk_bytes item;
+
+    assert_int_equal(
+        mk_stream_get(s, WORKSPACE_ERASURES, mk_surface_index(s, WORKSPACE_ERASURES), &item), 0);
+    e = mk_decode_in(&arena, &workspace_erasure_type, item);
+    assert_int_equal(e->tag, workspace_erasure_Artifact);
+    return e->u.artifact;
+}
+
+static void test_only_an_admin_erases_the_copies_of_others(void **state)
+{
+    (void)state;
+    open_unrevised(ORGANISM);
+    assert_int_equal(begin(BOB, id, sizeof file) | put_chunks(BOB), 0);
+    assert_int_equal(erase_artifact(BOB), MK_EREFUSED); /* before its revision */
+    revise_and_retain();
+    assert_int_equal(erase_artifact(ALICE), MK_EREFUSED);
+    assert_int_equal(erase_artifact(HOST(0)), MK_EREFUSED);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a"), 0);
+    store((struct workspace_copy){id, ALICE->peer});
+    assert_int_equal(erase_artifact(ALICE), 0);
+    assert_true(last_erased().remaining == 1 && !last_erased().gone &&
+                count(WORKSPACE_CHUNKS) == 2);
+    assert_int_equal(declare(ALICE, id, sizeof file, "a") | erase_artifact(&t->operator_), 0);
+    assert_true(last_erased().gone && last_erased().by_admin);
+    assert_int_equal(count(WORKSPACE_ARTIFACTS) + count(WORKSPACE_CHUNKS) + count(WORKSPACE_FILES) +
+                         count(WORKSPACE_PENDING),
+                     0);
+    assert_int_equal(
+        workspace_adoption_of(&machine()->base.machine, &(struct workspace_copy){id, BOB->peer}),
+        WORKSPACE_REMOVED);
+    assert_int_equal(erase_artifact(&t->operator_), MK_EREFUSED);
+}
+
+static void test_declaring_a_hash_gives_no_right_to_the_saved_copies(void **state)
+{
+    (void)state;
+    open_society(ORGANISM);
+    assert_int_equal(declare(BOB, id, sizeof file, "b") | erase_artifact(BOB), 0);
+    assert_false(last_erased().gone);
+}
+
+static void test_an_admin_erases_few_attachments_of_others_a_day(void **state)
+{
+    (void)state;
+    open_society(ORGANISM);
+    for (unsigned i = 0; i <= WORKSPACE_ERASED_OF_OTHERS; i++) {
+        assert_int_equal(declare(BOB, id, sizeof file, "b"), 0);
+        assert_int_equal(erase_artifact(&t->operator_),
+                         i < WORKSPACE_ERASED_OF_OTHERS ? 0 : MK_EREFUSED);
+    }
+    assert_int_equal(erase_artifact(BOB), 0);
+}
+
 #define CASE(test) cmocka_unit_test_teardown(test, close_twins)
 
 int main(void)
@@ -639,6 +703,9 @@ int main(void)
         CASE(test_a_stored_segment_is_replaced_once_a_quorum_has_the_copy),
         CASE(test_a_stated_author_counts_once_the_members_confirm_it),
         CASE(test_an_admin_erases_few_messages_of_others_a_day),
+        CASE(test_only_an_admin_erases_the_copies_of_others),
+        CASE(test_declaring_a_hash_gives_no_right_to_the_saved_copies),
+        CASE(test_an_admin_erases_few_attachments_of_others_a_day),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
