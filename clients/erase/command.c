@@ -10,11 +10,12 @@
 struct erasing {
     struct coa_tool *tool;
     struct import_session session;
-    json_t *findings; /* as in finding.h */
-    json_t *unsent;   /* earlier findings, in the agent directory */
+    json_t *findings;    /* as in finding.h */
+    json_t *unsent;      /* earlier findings, in the agent directory */
+    json_t *attachments; /* the findings among those; NULL before they are searched */
+    json_t *gaps;        /* the sentences of those that were reported */
     uint64_t erased, denied;
-    bool stale;    /* another search is needed, usually since a task has changed */
-    bool has_gaps; /* as in finding.h */
+    bool stale; /* another search is needed, usually since a task has changed */
 };
 
 static const char *erasing_plural(uint64_t n)
@@ -65,6 +66,18 @@ static int erasing_confirm(struct coa_tool *t, const char *question)
                           "nothing was erased");
 }
 
+/* A later round of searching finds the same gaps again. It takes the sentence. */
+static void erasing_warn(struct erasing *x, json_t *gap)
+{
+    const char *sentence =
+        json_is_string(gap) ? json_string_value(gap) : "a place was not searched";
+
+    if (!web_has(x->gaps, sentence))
+        coa_tool_note(x->tool, "warning: %s", sentence);
+    json_object_set_new(x->gaps, sentence, json_true());
+    json_decref(gap);
+}
+
 /* --- erasing ---------------------------------------------------------------------------------- */
 
 /* A refusal for one task does not keep the secret in the others. */
@@ -93,7 +106,11 @@ static int erasing_send_all(struct erasing *x)
         x->stale |= web_has(finding, "more");
         if (web_has(s->value, "note"))
             coa_tool_note(x->tool, "%s: %s", subject, web_get_text(s->value, "note"));
-        if (denied > 0)
+        if (web_has(s->value, "gap"))
+            erasing_warn(x, json_sprintf("%s: %s", subject, web_get_text(s->value, "gap")));
+        if (denied > 0 && web_is(finding, "tool", "artifact_erase"))
+            coa_tool_note(x->tool, "%s: another member's copy remains", subject);
+        else if (denied > 0)
             coa_tool_note(x->tool, "%s: others wrote %llu of its texts, which remain", subject,
                           (unsigned long long)denied);
         if (web_is(error, "code", "stale")) {
@@ -108,19 +125,21 @@ static int erasing_send_all(struct erasing *x)
     return 0;
 }
 
-/* Reports the gaps among the findings, and removes them. */
+/* Reports the gaps and remarks among the findings, and removes them. */
 static void erasing_take_gaps(struct erasing *x)
 {
     for (size_t i = 0; i < json_array_size(x->findings);) {
         const json_t *finding = json_array_get(x->findings, i);
 
-        if (!web_has(finding, "gap")) {
+        if (web_has(finding, "subject")) {
             i++;
             continue;
         }
-        coa_tool_note(x->tool, "warning: %s", web_get_text(finding, "gap"));
+        if (web_has(finding, "remark"))
+            coa_tool_note(x->tool, "warning: %s", web_get_text(finding, "remark"));
+        else
+            erasing_warn(x, json_incref(json_object_get(finding, "gap")));
         json_array_remove(x->findings, i);
-        x->has_gaps = true;
     }
 }
 
@@ -132,7 +151,7 @@ static int erasing_search_unsent(struct erasing *x, const struct erase_secret *s
     return status;
 }
 
-static int erasing_search(struct erasing *x, const struct erase_secret *secret)
+static int erasing_search_texts(struct erasing *x, const struct erase_secret *secret)
 {
     int status;
 
@@ -142,8 +161,36 @@ static int erasing_search(struct erasing *x, const struct erase_secret *secret)
         status = erase_find_in_messages(&x->session, x->findings, secret, 0);
     if (status == 0)
         status = erase_find_in_notes(&x->session, x->findings, secret, NULL);
+    if (status == 0)
+        status = erase_find_in_reservations(&x->session, x->findings, secret);
+    return status;
+}
+
+/* Attachments never change, and may be large. So each round gets those that the first has found. */
+static int erasing_search(struct erasing *x, const struct erase_secret *secret)
+{
+    int status = erasing_search_texts(x, secret);
+
+    if (status == 0 && x->attachments == NULL) {
+        x->attachments = json_array();
+        status = erase_find_in_attachments(&x->session, x->attachments, secret);
+    }
+    json_array_extend(x->findings, x->attachments);
     erasing_take_gaps(x);
     return status;
+}
+
+/* The user's own files are not the society's, so they are only pointed out. True: there are some.
+ */
+static bool erasing_mention_own_files(struct erasing *x, const struct erase_secret *secret)
+{
+    const size_t before = json_array_size(x->findings);
+    bool found;
+
+    erase_find_in_own_files(x->tool, x->findings, secret);
+    found = json_array_size(x->findings) > before;
+    erasing_take_gaps(x);
+    return found;
 }
 
 /* This comes first, so that it works without the hosts, and the later search finds whatever has
@@ -183,11 +230,6 @@ static int erasing_run_containing(struct erasing *x)
     if (status == 0)
         status = erasing_search(x, &secret);
     n = erasing_count(x->findings);
-    if (status == 0 && n == 0 && !x->has_gaps)
-        coa_tool_note(t,
-                      "No %stext contains it. The search is exact, and skips attachments and other "
-                      "agents' queues.",
-                      x->unsent != NULL ? "other " : "");
     if (status == 0 && n > 0) {
         erasing_show(x);
         status = erasing_confirm(
@@ -200,6 +242,13 @@ static int erasing_run_containing(struct erasing *x)
             break;
         status = erasing_search(x, &secret);
     }
+    if (status == 0 && !erasing_mention_own_files(x, &secret) && n == 0 &&
+        json_object_size(x->gaps) == 0)
+        coa_tool_note(t,
+                      "No %stext contains it, and no attachment. The search is exact. It cannot "
+                      "read images, removed attachments or other "
+                      "agents' queues.",
+                      x->unsent != NULL ? "other " : "");
     erase_secret_done(&secret);
     return status;
 }
@@ -228,6 +277,35 @@ static bool erasing_chooses_texts(struct coa_tool *t)
            coa_tool_has(t, "--entry");
 }
 
+/* Only --all erases the task's attachments. */
+static int erasing_add_attachments(struct erasing *x)
+{
+    json_t *all = json_incref(json_object_get(x->session.value, "attachments")), *added_by;
+    const bool erases = coa_tool_has(x->tool, "--all");
+    const char *id;
+    int status = 0;
+
+    if (all == NULL && erases)
+        erase_add_gap(
+            x->findings,
+            json_string("an older gateway is running, which does not list the task's attachments; "
+                        "end it with `coalition agent stop`, and run this again"));
+    json_object_foreach(all, id, added_by)
+    {
+        if (!erases)
+            erase_add_remark(
+                x->findings,
+                json_sprintf(
+                    "the task names an attachment, which only --all or --attachment %s erases",
+                    id));
+        else if (status == 0)
+            status = erase_find_attachment(&x->session, x->findings, id, added_by);
+    }
+    json_decref(all);
+    erasing_take_gaps(x);
+    return status;
+}
+
 static int erasing_run_named(struct erasing *x)
 {
     struct import_session *s = &x->session;
@@ -247,6 +325,8 @@ static int erasing_run_named(struct erasing *x)
                                                      "erase", "arguments", arguments));
     json_decref(listing);
     json_decref(arguments);
+    if (status == 0)
+        status = erasing_add_attachments(x);
     if (status != 0)
         return status;
     erasing_show(x);
@@ -267,16 +347,22 @@ static int erasing_run_named(struct erasing *x)
 static int erasing_run_post(struct erasing *x, uint64_t message)
 {
     struct coa_tool *t = x->tool;
-    int status = message != 0 ? erase_find_in_messages(&x->session, x->findings, NULL, message)
-                              : erase_find_in_notes(&x->session, x->findings, NULL,
-                                                    coa_tool_word(t, "--note", 0));
+    const char *attachment = coa_tool_word(t, "--attachment", 0);
+    int status =
+        attachment != NULL ? erase_find_attachment(&x->session, x->findings, attachment, NULL)
+        : message != 0
+            ? erase_find_in_messages(&x->session, x->findings, NULL, message)
+            : erase_find_in_notes(&x->session, x->findings, NULL, coa_tool_word(t, "--note", 0));
     const size_t n = erasing_count(x->findings);
 
     if (status != 0)
         return status;
     if (n == 0)
         return coa_tool_error(t, MK_ENOTFOUND, "there is no such %s, or it is erased already",
-                              message != 0 ? "message" : "note");
+                              attachment != NULL ? "attachment"
+                              : message != 0     ? "message"
+                                                 : "note");
+    erasing_take_gaps(x);
     erasing_show(x);
     status =
         erasing_confirm(t, mk_arena_printf(&t->arena, "Erase %zu text%s? This cannot be undone.", n,
@@ -303,6 +389,16 @@ static uint64_t erasing_await_segments(struct erasing *x)
     return segments;
 }
 
+/* The sentences of the gaps; given. */
+static json_t *erasing_warnings(const struct erasing *x)
+{
+    json_t *list = json_array();
+
+    for (void *at = json_object_iter(x->gaps); at != NULL; at = json_object_iter_next(x->gaps, at))
+        json_array_append_new(list, json_string(json_object_iter_key(at)));
+    return list;
+}
+
 static int erasing_report(struct erasing *x, int status)
 {
     struct coa_tool *t = x->tool;
@@ -317,9 +413,9 @@ static int erasing_report(struct erasing *x, int status)
         json_object_del(finding, "arguments");
     }
     if (t->json && status == 0)
-        web_print(t, json_pack("{s:O,s:I,s:I,s:I}", "found", x->findings, "erased",
+        web_print(t, json_pack("{s:O,s:I,s:I,s:I,s:o}", "found", x->findings, "erased",
                                (json_int_t)x->erased, "remaining", (json_int_t)x->denied,
-                               "segments", (json_int_t)segments));
+                               "segments", (json_int_t)segments, "warnings", erasing_warnings(x)));
     if (x->erased > 0)
         (t->json ? coa_tool_note : coa_tool_print)(
             t,
@@ -346,7 +442,7 @@ static int erasing_report(struct erasing *x, int status)
         return coa_tool_error(t, MK_EREFUSED,
                               "%llu text%s could not be erased; ask the writer or an admin",
                               (unsigned long long)x->denied, erasing_plural(x->denied));
-    if (status == 0 && x->has_gaps)
+    if (status == 0 && json_object_size(x->gaps) > 0)
         return coa_tool_error(t, MK_EREFUSED, "it may remain in the places that the warnings name");
     return status;
 }
@@ -354,7 +450,8 @@ static int erasing_report(struct erasing *x, int status)
 static int erasing_run(struct coa_tool *t)
 {
     const bool containing = coa_tool_has(t, "--containing");
-    const unsigned posts = coa_tool_has(t, "--message") + coa_tool_has(t, "--note");
+    const unsigned posts =
+        coa_tool_has(t, "--message") + coa_tool_has(t, "--note") + coa_tool_has(t, "--attachment");
     struct erasing x = {t};
     uint32_t message = 0;
     int status;
@@ -365,13 +462,15 @@ static int erasing_run(struct coa_tool *t)
                                   "from a prompt or standard input");
     if (containing + posts + coa_tool_has(t, "TASK") != 1 ||
         (posts > 0 && erasing_chooses_texts(t)))
-        return coa_tool_misuse(t, "name a task, or use one of --containing, --message and --note");
+        return coa_tool_misuse(
+            t, "name a task, or use one of --containing, --message, --note and --attachment");
     if (coa_tool_has(t, "--message") &&
         (status = coa_tool_value(t, "--message", 0, &mk_u32_type, &message)) != 0)
         return status;
     if (coa_tool_has(t, "--message") && message == 0)
         return coa_tool_misuse(t, "--message: messages are counted from 1");
     x.findings = json_array();
+    x.gaps = json_object();
     status = import_session_open(&x.session, t);
     if (status == 0 && posts > 0)
         status = erasing_run_post(&x, message);
@@ -381,6 +480,8 @@ static int erasing_run(struct coa_tool *t)
     import_session_close(&x.session);
     json_decref(x.findings);
     json_decref(x.unsent);
+    json_decref(x.attachments);
+    json_decref(x.gaps);
     return status;
 }
 
@@ -389,9 +490,10 @@ static const char *const erasing_help[] = {
     "--text: Erase the task's present text and title",
     "--result: Erase the task's present result",
     "--entry: Erase this entry of the task's history",
-    "--all: Erase all of the task's texts and tags",
+    "--all: Erase all of the task's texts, tags and attachments",
     "--message: Erase the message with this number, which follows the # in its ref",
     "--note: Delete the shared note with this key, and erase all of its versions",
+    "--attachment: Erase the attachment with this id",
     "--yes: Erase without asking for confirmation",
     "--file: The coalition's file (default: HOME/coalition.toml)",
     "--timeout: How long each request waits for the board (default: 30s)",
@@ -400,14 +502,16 @@ static const char *const erasing_help[] = {
 static const struct coa_command erasing_commands[] = {
     {"agent erase",
      "HOME [TASK] [--containing] [--text] [--result] [--entry N...] [--all] [--message N] "
-     "[--note KEY] [--yes] [--file COALITION] [--timeout S]",
+     "[--note KEY] [--attachment ID] [--yes] [--file COALITION] [--timeout S]",
      "Erase a text, such as a pasted secret, for all members.\n"
+     "An attachment that contains it is erased as a whole. It fails if a place could not be "
+     "searched.\n"
      "You can erase what you wrote, and an admin any text. The history shows who erased it.\n"
      "With only a TASK, it lists that task's texts.",
-     "found, erased, remaining, segments", erasing_run, erasing_help, true},
+     "found, erased, remaining, segments, warnings", erasing_run, erasing_help, true},
     {0}};
 
 const struct coa_service erase_service = {
-    .about = "Erases texts of tasks, messages and notes.",
+    .about = "Erases texts of tasks, messages, notes and attachments.",
     .commands = erasing_commands,
 };

@@ -28,6 +28,30 @@ void erase_add_gap(json_t *io_findings, json_t *sentence)
     json_array_append_new(io_findings, json_pack("{s:o?}", "gap", sentence));
 }
 
+void erase_add_remark(json_t *io_findings, json_t *sentence)
+{
+    json_array_append_new(io_findings, json_pack("{s:o?}", "remark", sentence));
+}
+
+bool erase_list(struct import_session *s, json_t *io_findings, int *ret_status, const char *tool,
+                json_t *arguments, const char *searched)
+{
+    const json_t *error;
+
+    *ret_status = import_session_try(s, tool, arguments);
+    error = json_object_get(s->value, "error");
+    if (*ret_status != 0 || (error == NULL && s->value != NULL))
+        return *ret_status == 0;
+    /* An older gateway's `not_found` does not mean that there is nothing to search. */
+    if (searched == NULL || s->value == NULL ||
+        web_is(error, "what", "this build has no such tool"))
+        *ret_status = import_session_report(s);
+    else if (!web_is(error, "code", "not_found"))
+        erase_add_gap(io_findings, json_sprintf("not all %s were searched: %s", searched,
+                                                import_session_refusal(s)));
+    return false;
+}
+
 /* --- one task --------------------------------------------------------------------------------- */
 
 static void finding_search(const struct finder *f, struct finding *io,

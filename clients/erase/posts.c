@@ -1,4 +1,4 @@
-/* posts.c - finds messages and versions of notes (finding.h). */
+/* posts.c - finds messages, versions of notes and names of reservations (finding.h). */
 #include "erase/finding.h"
 
 #include "web/json.h"
@@ -9,24 +9,6 @@
 #include <inttypes.h>
 
 #define POSTS_KEY_SHOWN 80u /* bytes */
-
-/* False: the search ends here, with *ret_status. It takes the arguments. */
-static bool posts_call(struct import_session *s, json_t *io_findings, int *ret_status,
-                       const char *tool, json_t *arguments, const char *searched)
-{
-    const json_t *error;
-
-    *ret_status = import_session_try(s, tool, arguments);
-    error = json_object_get(s->value, "error");
-    if (*ret_status != 0 || error == NULL)
-        return *ret_status == 0;
-    if (searched == NULL)
-        *ret_status = import_session_report(s);
-    else if (!web_is(error, "code", "not_found"))
-        erase_add_gap(io_findings, json_sprintf("not all %s were searched: %s", searched,
-                                                import_session_refusal(s)));
-    return false;
-}
 
 /* --- messages --------------------------------------------------------------------------------- */
 
@@ -41,29 +23,92 @@ static void posts_add_message(json_t *io_findings, const json_t *row)
                                     "tool", "message_erase", "arguments", "index", index));
 }
 
+static void posts_mention_attachments(json_t *io_findings, const json_t *row)
+{
+    const json_t *ids = json_object_get(row, "attachments");
+
+    for (size_t i = 0; i < json_array_size(ids); i++)
+        erase_add_remark(io_findings,
+                         json_sprintf("its attachment stays; erase that with --attachment %s",
+                                      json_string_value(json_array_get(ids, i))));
+}
+
+/* Takes the numbers of the private messages that this agent cannot decrypt. */
+static void posts_mention_unreadable(json_t *io_findings, json_t *numbers)
+{
+    const size_t n = json_array_size(numbers);
+    struct mk_buf text = {0};
+
+    mk_buf_printf(
+        &text,
+        "%zu private message%s not searched, since only the author and the recipient can read one:",
+        n, n == 1 ? " was" : "s were");
+    for (size_t i = 0; i < n; i++)
+        mk_buf_printf(&text, "%s %lld", i > 0 ? "," : "",
+                      (long long)json_integer_value(json_array_get(numbers, i)));
+    if (n > 0)
+        erase_add_gap(io_findings, web_json_string(&text));
+    mk_buf_done(&text);
+    json_decref(numbers);
+}
+
 int erase_find_in_messages(struct import_session *s, json_t *io_findings,
                            const struct erase_secret *secret, uint64_t index)
 {
     uint64_t after = secret != NULL ? 0 : index - 1;
+    json_t *unreadable = json_array();
     struct mk_buf text = {0};
     int status;
 
-    while (posts_call(s, io_findings, &status, "message_texts",
+    while (erase_list(s, io_findings, &status, "message_texts",
                       json_pack("{s:I,s:b}", "after", (json_int_t)after, "only", secret == NULL),
                       secret != NULL ? "messages" : NULL)) {
         const json_t *rows = json_object_get(s->value, "texts");
 
         for (size_t i = 0; i < json_array_size(rows); i++) {
+            const json_t *row = json_array_get(rows, i);
+
             mk_buf_clear(&text);
-            (void)mk_base64_get(&text, web_get_str(json_array_get(rows, i), "text"));
+            (void)mk_base64_get(&text, web_get_str(row, "text"));
             if (secret == NULL || erase_secret_find(secret, mk_buf_bytes(&text)).n > 0)
-                posts_add_message(io_findings, json_array_get(rows, i));
+                posts_add_message(io_findings, row);
+            if (secret == NULL)
+                posts_mention_attachments(io_findings, row);
+            else if (web_has(row, "unreadable"))
+                json_array_append(unreadable, json_object_get(row, "index"));
         }
         if (web_get_number(s->value, "next") <= after)
             break;
         after = web_get_number(s->value, "next");
     }
+    posts_mention_unreadable(io_findings, unreadable);
     mk_buf_done(&text);
+    return status;
+}
+
+/* --- reservations ----------------------------------------------------------------------------- */
+
+int erase_find_in_reservations(struct import_session *s, json_t *io_findings,
+                               const struct erase_secret *secret)
+{
+    uint64_t after = 0;
+    bool found = false;
+    int status;
+
+    while (erase_list(s, io_findings, &status, "reserved_names",
+                      json_pack("{s:I}", "after", (json_int_t)after), "reservations")) {
+        const json_t *names = json_object_get(s->value, "names");
+
+        for (size_t i = 0; i < json_array_size(names); i++)
+            found |=
+                erase_secret_find(secret, mk_str_bytes(web_str(json_array_get(names, i)))).n > 0;
+        if (found || web_get_number(s->value, "next") <= after)
+            break;
+        after = web_get_number(s->value, "next");
+    }
+    if (found)
+        erase_add_gap(io_findings,
+                      json_string("the name of a reservation contains it, and cannot be erased"));
     return status;
 }
 
@@ -192,7 +237,7 @@ int erase_find_in_notes(struct import_session *s, json_t *io_findings,
     json_t *rows;
     int status;
 
-    while (posts_call(s, io_findings, &status, "note_texts",
+    while (erase_list(s, io_findings, &status, "note_texts",
                       json_pack("{s:I,s:I,s:o*}", "from", (json_int_t)from, "offset",
                                 (json_int_t)offset, "key",
                                 secret == NULL ? mk_json_string(key) : NULL),

@@ -70,6 +70,20 @@ static int secret_read_input(struct coa_tool *t, struct mk_buf *out)
     return 0;
 }
 
+/* Without a zero at either end, it is the same in both byte orders. */
+static void secret_widen(struct erase_secret *io)
+{
+    for (size_t i = 0; i < io->plain.n; i++) {
+        if (io->plain.p[i] >= 0x80) {
+            mk_buf_clear(&io->wide);
+            return;
+        }
+        if (i > 0)
+            mk_buf_put_u8(&io->wide, 0);
+        mk_buf_put_u8(&io->wide, io->plain.p[i]);
+    }
+}
+
 int erase_secret_read(struct erase_secret *ret, struct coa_tool *t)
 {
     struct termios usual;
@@ -92,6 +106,7 @@ int erase_secret_read(struct erase_secret *ret, struct coa_tool *t)
         memmove(ret->escaped.p, ret->escaped.p + 1, ret->escaped.n);
     }
     json_decref(string);
+    secret_widen(ret);
     return 0;
 }
 
@@ -99,6 +114,7 @@ void erase_secret_done(struct erase_secret *s)
 {
     mk_buf_done(&s->plain);
     mk_buf_done(&s->escaped);
+    mk_buf_done(&s->wide);
 }
 
 static const uint8_t *secret_find_form(const struct mk_buf *form, struct mk_bytes text)
@@ -114,4 +130,9 @@ struct mk_bytes erase_secret_find(const struct erase_secret *s, struct mk_bytes 
     if (escaped != NULL && (plain == NULL || escaped <= plain))
         return MK_BYTES(escaped, s->escaped.n);
     return MK_BYTES(plain, plain != NULL ? s->plain.n : 0);
+}
+
+bool erase_secret_is_in_file(const struct erase_secret *s, struct mk_bytes content)
+{
+    return erase_secret_find(s, content).n > 0 || secret_find_form(&s->wide, content) != NULL;
 }

@@ -64,6 +64,27 @@ static int posts_clean_message(const struct society_local *l, const struct works
     return *path != NULL ? posts_clean_file(l, *path, x, a, reterr) : 0;
 }
 
+/* What 0.4.0 archived. A file that is still to be adopted may be another owner's only copy. */
+static int posts_clean_artifact(const struct society_local *l,
+                                const struct workspace_artifact_erased *x, struct mk_arena *a,
+                                struct mk_fault *reterr)
+{
+    static const char *const endings[] = {".json", "", ".adopted"}; /* the mark goes last */
+    const char *file =
+        mk_arena_printf(a, "%s/" SOCIETY_ARCHIVE "/artifacts/%s", l->folder, MK_HEX(&x->artifact));
+
+    if (!x->gone || (!x->by_admin && !door_path_exists(mk_arena_printf(a, "%s.adopted", file))))
+        return 0;
+    for (size_t i = 0; i < MK_COUNT(endings); i++) {
+        const char *path = mk_arena_printf(a, "%s%s", file, endings[i]);
+
+        mk_files_remove(l->loop, path, 0);
+        if (door_path_exists(path))
+            return mk_fault(reterr, MK_EIO, "cannot delete %s", path);
+    }
+    return 0;
+}
+
 /* One message at a time, so that the node goes on serving. */
 static int posts_clean_folder(struct society_node *s, const struct society_local *l,
                               struct mk_fault *reterr)
@@ -75,11 +96,14 @@ static int posts_clean_folder(struct society_node *s, const struct society_local
     struct mk_bytes item;
     int rv = 0;
 
-    while (k->cleaned < last && e.tag != workspace_erasure_Message) {
-        if (mk_stream_get(l->workspace.surfaces, WORKSPACE_ERASURES, k->cleaned + 1, &item) == 0 &&
-            mk_decode(&e, &workspace_erasure_type, item, NULL, NULL) == 0 &&
-            e.tag == workspace_erasure_Message)
+    while (rv == 0 && k->cleaned < last && e.tag != workspace_erasure_Message) {
+        if (mk_stream_get(l->workspace.surfaces, WORKSPACE_ERASURES, k->cleaned + 1, &item) != 0 ||
+            mk_decode(&e, &workspace_erasure_type, item, NULL, NULL) != 0)
+            e.tag = workspace_erasure_Notes;
+        if (e.tag == workspace_erasure_Message)
             rv = posts_clean_message(l, &e.u.message.message, &a, reterr);
+        else if (e.tag == workspace_erasure_Artifact)
+            rv = posts_clean_artifact(l, &e.u.artifact, &a, reterr);
         k->cleaned += rv == 0;
     }
     s->due |= rv == 0 && k->cleaned < last;
@@ -143,7 +167,8 @@ int society_erased_posts_work(struct society_node *s, struct board_admins admins
         return 0;
     folder = posts_clean_folder(s, &l, &why);
     if (folder != 0)
-        mk_fault(reterr, folder, "an erased message is still in this host's archive: %s", why.text);
+        mk_fault(reterr, folder,
+                 "an erased message or attachment is still in this host's archive: %s", why.text);
     notes = posts_serve_notes(s, &l, (struct mk_authored_admins){admins.v, admins.n}, &why);
     if (folder != 0 || notes == 0)
         return folder;

@@ -1,8 +1,8 @@
 /* erased_posts.h - a host's part in erasing messages and notes (docs/spec/erasure.md).
  *
  * It tells the notes who the admins are, announces their erasures in the workspace, and takes
- * erased messages out of its folder `archive`. Each step follows from the state, so a host that was
- * off catches up. */
+ * erased messages and attachments out of its folder `archive`. Each step follows from the state, so
+ * a host that was off catches up. */
 #ifndef SOCIETY_ERASED_POSTS_H
 #define SOCIETY_ERASED_POSTS_H
 

@@ -139,6 +139,8 @@ static int old_files_adopt(struct society_node *s, bool *ret_is_done, const char
                                  &(struct workspace_copy){file->artifact, s->o.key->peer}, a);
     is_declared = copy != NULL;
     *ret_is_done = is_declared ? copy->whole : adoption == WORKSPACE_REMOVED;
+    if (!is_declared && *ret_is_done) /* it may have been erased before this host came back */
+        s->keeper.posts.cleaned = 0;
     if (*ret_is_done)
         return mk_files_write(s->o.loop, mk_arena_printf(a, "%s.adopted", path), 0, MK_BYTES("", 0),
                               reterr);

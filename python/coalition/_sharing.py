@@ -133,5 +133,5 @@ class Sharing:
         return pathlib.Path((await self._share('fetch', once, artifact=artifact))['path'])
 
     async def detach(self, artifact: str) -> None:
-        """Removes this agent's copy of an artifact, which frees its quota."""
+        """Removes this agent's copy of an artifact, which frees its quota. It raises an error if the agent has none."""
         await self._call('detach', artifact=artifact)

@@ -529,8 +529,11 @@ static const struct coa_command commands[] = {
     {"artifact get", "ID" USAGE_ARTIFACT,
      "Download and verify an artifact into HOME/inbox; print its path.", "path, bytes, untrusted",
      service_get, artifact_help, true},
-    {"artifact rm", "ID" USAGE_ARTIFACT, "Remove the agent's copy of an artifact.", NULL,
-     service_rm, artifact_help, true},
+    {"artifact rm", "ID" USAGE_ARTIFACT,
+     "Remove the agent's copy of an artifact.\n"
+     "If it has none, an admin's agent removes those of the other members. It fails if it removes "
+     "nothing.",
+     NULL, service_rm, artifact_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",
      "Check offline that a saved MCP result was certified.", "certified, signers, members, names",
      service_check_answer, answer_help, true},

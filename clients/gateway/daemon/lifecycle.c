@@ -283,6 +283,7 @@ void door_close(struct door *d)
     mk_loop_free(d->loop);
     door_approvals_close(d);
     door_board_close(d);
+    mk_buf_done(&d->searched.bytes);
     door_workers_done(&d->workers);
     credentials_attest_done(&d->attest);
     door_journal_close(&d->home.acts_file);

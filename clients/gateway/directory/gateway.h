@@ -69,6 +69,12 @@ struct door_claiming {
     uint64_t spread_ms; /* the longest random delay of a waiting call's query */
 };
 
+/** The attachment that a search is reading in pages. It is kept only in memory. */
+struct door_searched {
+    struct mk_id artifact; /* zero: none */
+    struct mk_buf bytes;
+};
+
 struct door {
     struct mk_env *loop;
     struct mk_network *net;
@@ -91,6 +97,7 @@ struct door {
     struct door_keys *keys;               /* NULL until they are needed */
     struct door_board_state *board;       /* NULL until a call needs the board */
     struct door_claiming claiming;
+    struct door_searched searched;
     struct door_copy_reading *copy_reading; /* NULL outside door_read_copies() */
     uint64_t copies_wanted_ns;              /* until when the owner's page needs whole copies */
     unsigned answers_kept;

@@ -18,7 +18,8 @@ function eraser(label, requests) {
   return h('div', {class: 'confirm', role: 'group', 'aria-label': `Erase ${label}`}, form(key, {action},
     h('p', {}, h('strong', {}, `Erase ${label} for every member? This cannot be undone.`)),
     h('p', {}, 'Members will see that you erased it. Backups, exports and whatever members and their agents have ' +
-      'already read cannot be recalled, so revoke a leaked secret anyway. Other texts may repeat it.'),
+      'already read cannot be recalled, so revoke a leaked secret anyway. Other texts may repeat it, and attachments stay. ' +
+      'The command "coalition agent erase" covers both.'),
     buttons(discardButton(key, 'Keep it'), Boolean(requests.all) && button('Erase all texts of the task', 'all', 'secondary danger'),
       button('Erase this text', 'one', 'primary danger'))));
 }

@@ -1,10 +1,11 @@
-/* artifact.c - attach, fetch and detach, and the argument `attachments`.
+/* artifact.c - attach and fetch, and the argument `attachments`.
  *
  * Entries are looked up, and the bytes travel as a file. With hosts of an earlier release, the map
  * `artifacts` is followed and the bytes travel in chunks. A fetch appends to a hidden file in
  * HOME/inbox, which gets its name once the hash is right. The owner chose the artifact's name, so
  * the file takes only the extension from it. */
 #include "gateway/calls/lookups.h"
+#include "gateway/tools/artifact.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/transfer.h"
@@ -22,7 +23,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NAME_DIGITS 20
 #define EXTENSION_MAX 8u
 
 enum stage {
@@ -62,8 +62,8 @@ static struct door_surface *artifact_target(const struct door *d)
     return door_workspace(d, WORKSPACE_ARTIFACTS);
 }
 
-static bool artifact_parse(struct door_call *c, struct mk_id *ret, const char *argument,
-                           const json_t *text)
+bool door_artifact_parse(struct door_call *c, struct mk_id *ret, const char *argument,
+                         const json_t *text)
 {
     struct mk_str digits = mk_str_trim(web_str(text));
 
@@ -109,13 +109,6 @@ bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
     return ret->whole;
 }
 
-struct artifact_found {
-    struct workspace_copy copy;
-    uint32_t bytes;
-    struct mk_str name; /* lent for the step */
-    bool is_file;
-};
-
 /* These return 0, MK_ENOTFOUND, or MK_ESTALE if the call has failed or must wait. */
 static int artifact_look_up_copy(struct door_call *c, struct workspace_artifact *ret,
                                  const struct workspace_copy *copy, uint64_t least)
@@ -129,7 +122,7 @@ static int artifact_look_up_copy(struct door_call *c, struct workspace_artifact 
     return mk_decode(ret, &workspace_artifact_type, value, NULL, NULL) == 0 ? 0 : MK_ENOTFOUND;
 }
 
-static int artifact_find_in_all(struct door_call *c, struct artifact_found *io)
+static int artifact_find_in_all(struct door_call *c, struct door_artifact *io)
 {
     struct door_surface *s = artifact_target(c->door);
     struct workspace_artifact kept;
@@ -138,12 +131,12 @@ static int artifact_find_in_all(struct door_call *c, struct artifact_found *io)
         return MK_ESTALE;
     if (!door_artifact_kept(s, &io->copy, &kept))
         return MK_ENOTFOUND;
-    *io = (struct artifact_found){io->copy, kept.bytes, kept.name};
+    *io = (struct door_artifact){io->copy, kept.bytes, kept.name};
     return 0;
 }
 
 /* What an older gateway has attached is in chunks until a quorum has it as a file. */
-static int artifact_find_pending(struct door_call *c, struct artifact_found *io)
+static int artifact_find_pending(struct door_call *c, struct door_artifact *io)
 {
     struct door_surface *s = door_workspace(c->door, WORKSPACE_PENDING);
     struct workspace_artifact kept;
@@ -162,12 +155,12 @@ static int artifact_find_pending(struct door_call *c, struct artifact_found *io)
         if (rv == 0 && !kept.whole)
             rv = MK_ENOTFOUND;
         if (rv == 0)
-            *io = (struct artifact_found){copy, kept.bytes, kept.name};
+            *io = (struct door_artifact){copy, kept.bytes, kept.name};
     }
     return rv;
 }
 
-static int artifact_find_file(struct door_call *c, struct artifact_found *io)
+int door_artifact_find(struct door_call *c, struct door_artifact *io)
 {
     struct door_surface *files = door_workspace(c->door, WORKSPACE_FILES);
     const struct mk_bytes key = MK_ID_BYTES(&io->copy.artifact);
@@ -189,14 +182,14 @@ static int artifact_find_file(struct door_call *c, struct artifact_found *io)
         return rv;
     if (rv != 0 || mk_decode(&file, &workspace_file_type, value, NULL, NULL) != 0)
         return artifact_find_pending(c, io);
-    *io = (struct artifact_found){{io->copy.artifact, file.owner}, file.bytes, file.name, true};
+    *io = (struct door_artifact){{io->copy.artifact, file.owner}, file.bytes, file.name, true};
     return 0;
 }
 
 /* It may have been attached a moment ago, so its absence is believed only after a while. */
-static bool artifact_find(struct door_call *c, struct artifact_found *io, const char *argument)
+static bool artifact_find(struct door_call *c, struct door_artifact *io, const char *argument)
 {
-    const int rv = artifact_find_file(c, io);
+    const int rv = door_artifact_find(c, io);
 
     if (rv == MK_ENOTFOUND && door_patience_ended(c))
         door_fail(c, "not_found", "%s: %.8s… was not attached, or has been removed or lost",
@@ -212,8 +205,8 @@ bool door_attachments(struct door_call *c, struct mk_ids *ret)
 
     *ret = (struct mk_ids){v, json_array_size(given)};
     for (size_t i = 0; i < ret->n; i++) {
-        if (!artifact_parse(c, &v[i], "attachments", json_array_get(given, i)) ||
-            (checks && !(artifact_find(c, &(struct artifact_found){{v[i]}}, "attachments") &&
+        if (!door_artifact_parse(c, &v[i], "attachments", json_array_get(given, i)) ||
+            (checks && !(artifact_find(c, &(struct door_artifact){{v[i]}}, "attachments") &&
                          door_private_check_attachment(c, &v[i]))))
             return false;
     }
@@ -226,7 +219,7 @@ bool door_attachments_are_ids(struct door_call *c)
     struct mk_id id;
 
     for (size_t i = 0; i < json_array_size(given); i++) {
-        if (!artifact_parse(c, &id, "attachments", json_array_get(given, i)) ||
+        if (!door_artifact_parse(c, &id, "attachments", json_array_get(given, i)) ||
             !door_private_check_attachment(c, &id))
             return false;
     }
@@ -332,7 +325,8 @@ static bool artifact_needs_upload(struct door_call *c, struct door_surface *s)
         return true;
     if (artifact_state(c)->stage == STAGE_NEW) {
         if (!door_need_time_part(c, s, DOOR_HEAD) ||
-            !artifact_parse(c, &first.artifact, "artifact", json_object_get(c->record, "artifact")))
+            !door_artifact_parse(c, &first.artifact, "artifact",
+                                 json_object_get(c->record, "artifact")))
             return false;
         rv = artifact_look_up_copy(c, &kept, &first, 0);
         if (rv == 0 && kept.whole)
@@ -357,8 +351,7 @@ static void artifact_upload(struct door_call *c, struct door_surface *s)
         artifact_await_whole(c, own->version);
 }
 
-/* Until all hosts are upgraded, the workspace cannot decode Declare. */
-static bool artifact_needs_chunks(const struct door_call *c)
+bool door_workspace_lacks_command(const struct door_call *c)
 {
     struct mk_str rule = mk_str_of(c->fault.text);
 
@@ -376,7 +369,7 @@ static void artifact_attach(struct door_call *c)
         return;
     if (stage == STAGE_NEW) {
         artifact_begin(c, s);
-    } else if (stage == STAGE_DECLARED && artifact_needs_chunks(c)) {
+    } else if (stage == STAGE_DECLARED && door_workspace_lacks_command(c)) {
         artifact_open(c, STAGE_BEGUN, workspace_command_Begin);
     } else if (c->status != 0) {
         door_fail_by(c, s->component, c->status, &c->fault);
@@ -446,8 +439,8 @@ static bool artifact_name_files(struct door_call *c, const struct mk_id *id, str
     artifact_state(c)->name = door_shown(given, WORKSPACE_NAME_MAX, "");
     json_decref(given);
     artifact_state(c)->part = json_sprintf("%s/.%s.part", inbox, MK_HEX(id));
-    artifact_state(c)->path =
-        json_sprintf("%s/%.*s%.*s", inbox, NAME_DIGITS, MK_HEX(id), (int)extension.n, extension.p);
+    artifact_state(c)->path = json_sprintf("%s/%.*s%.*s", inbox, DOOR_INBOX_DIGITS, MK_HEX(id),
+                                           (int)extension.n, extension.p);
     return true;
 }
 
@@ -481,12 +474,12 @@ static bool artifact_has_turn(struct door_call *c, const struct mk_id *id)
 
 static bool artifact_resume(struct door_call *c)
 {
-    struct artifact_found found = {0};
+    struct door_artifact found = {0};
     const struct mk_id *id = &found.copy.artifact;
     struct door_transfer *t;
 
-    if (!artifact_parse(c, &found.copy.artifact, "artifact",
-                        json_object_get(c->arguments, "artifact")) ||
+    if (!door_artifact_parse(c, &found.copy.artifact, "artifact",
+                             json_object_get(c->arguments, "artifact")) ||
         !artifact_has_turn(c, id) || !artifact_find(c, &found, "artifact") ||
         !door_act_begin(c, json_pack("{s:o}", "artifact", artifact_shown(id)), NULL) ||
         !artifact_name_files(c, id, found.name))
@@ -590,27 +583,5 @@ static void artifact_fetch(struct door_call *c)
     }
 }
 
-/* --- detach ----------------------------------------------------------------------------------- */
-
-/* It only undoes what the agent attached, so whoever may attach may do it, as often as they like.
- */
-static void artifact_detach(struct door_call *c)
-{
-    struct workspace_command drop = {workspace_command_Drop};
-    struct door_surface *s = artifact_target(c->door);
-    uint64_t version;
-
-    if (c->sent && door_workspace_shows(c, s, &version))
-        c->result = json_object();
-    else if (!c->sent && !door_offers(c->door, "attach"))
-        door_fail(c, "mandate", "mandate: it needs `attach` in mandate.toml, and a workspace");
-    else if (!c->sent &&
-             artifact_parse(c, &drop.u.drop.artifact, "artifact",
-                            json_object_get(c->arguments, "artifact")) &&
-             door_need_current_part(c, s, DOOR_HEAD))
-        artifact_send(c, STAGE_FINISHED, drop);
-}
-
 const struct door_tool door_attach = {"attach", artifact_attach, artifact_target};
 const struct door_tool door_fetch = {"fetch", artifact_fetch, artifact_target};
-const struct door_tool door_detach = {"detach", artifact_detach};

@@ -159,6 +159,10 @@ static void messages_list(struct door_call *c)
                         door_name_of(c->door, &letter->author));
         json_object_set_new(row, "text",
                             door_base64(door_private_read(c, row, m.mail, letter).text));
+        if (letter->attachments.n > 0)
+            json_object_set_new(row, "attachments",
+                                door_attachments_shown(
+                                    (struct mk_ids){letter->attachments.v, letter->attachments.n}));
         json_array_append_new(texts, row);
         bytes += letter->act.body.n + MESSAGES_ROW_BYTES;
     }

@@ -1,10 +1,9 @@
 /* erase_posts.h - erasing messages and notes (docs/spec/erasure.md). Only programs call these.
  *
- *   message_texts {after, only?}   -> {texts: [{index, by, text}], next?}
- *   message_erase {index}          -> {erased}
- *   note_texts {from, offset, key?} -> {texts: [{version, by, current, key, text, bytes}], from,
- *                                      offset}
- *   note_erase {command}           -> {erased, denied}
+ *   message_texts {after, only?}   -> {texts: [{index, by, text, unreadable?, attachments?}],
+ * next?} reserved_names {after}         -> {names, next?} message_erase {index}          ->
+ * {erased} note_texts {from, offset, key?} -> {texts: [{version, by, current, key, text, bytes}],
+ * from, offset} note_erase {command}           -> {erased, denied}
  *
  * Texts and the command, which is pc(AuthoredErase), are in base64. All may be repeated, so none
  * needs the journal. */
@@ -13,7 +12,7 @@
 
 #include "gateway/calls/call.h"
 
-/** Removes erased messages and notes from the agent directory. */
+/** Removes erased messages, notes and attachments from the agent directory. */
 extern const struct door_tool door_erased_posts_chore;
 
 /** For such a chore: follows a surface of erasures, which may be NULL. It gives that once a whole

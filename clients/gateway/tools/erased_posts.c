@@ -1,13 +1,16 @@
-/* erased_posts.c - the chore that removes erased messages and notes from the agent directory.
+/* erased_posts.c - the chore that removes erased messages, notes and attachments from the agent
+ * directory.
  *
  * It follows the workspace's stream `erasures`. A copy that is followed whole cleans its own file,
  * so the chore deletes the others. It also cleans the stored answers, and erases the agent's own
  * messages from its stream `acts`. Each step can be repeated, and its position is stored last. */
 #include "agent/agent.h"
 #include "gateway/calls/log.h"
+#include "gateway/calls/lookups.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/directory/kept.h"
+#include "gateway/tools/artifact.h"
 #include "gateway/tools/erase_posts.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/tasks/redact.h"
@@ -22,6 +25,7 @@ struct posts_state {
     bool loaded;
     uint64_t stored, dropped, cleaned, retracted; /* items of `erasures` */
     uint64_t clean_to, clean_ms;                  /* those up to that item are cleaned then */
+    uint64_t forget_ms;                           /* when an attachment is tried again */
     uint64_t sent_for, send_ms;                   /* it is sent again for that item, from then on */
 };
 DOOR_CALL_STATE(posts_state, NULL)
@@ -30,7 +34,9 @@ DOOR_CALL_STATE(posts_state, NULL)
 
 static bool posts_repeats_texts(const struct door *d, const struct door_surface *s)
 {
-    return s == door_workspace(d, WORKSPACE_MAIL) || mk_str_is(mk_str_of(s->name), DOOR_MEMORY) ||
+    return s == door_workspace(d, WORKSPACE_MAIL) || s == door_workspace(d, WORKSPACE_ARTIFACTS) ||
+           s == door_workspace(d, WORKSPACE_FILES) || s == door_workspace(d, WORKSPACE_CHUNKS) ||
+           mk_str_is(mk_str_of(s->name), DOOR_MEMORY) ||
            voice_stream_of(mk_str_of(s->spec.name)) == VOICE_ACTS;
 }
 
@@ -142,6 +148,26 @@ static bool posts_retract(struct door_call *c, const struct workspace_erase *x, 
     return false;
 }
 
+/* --- attachments ------------------------------------------------------------------------------ */
+
+/* True once it is done. A file that was attached again may also have been fetched again. */
+static bool posts_forget_artifact(struct door_call *c, const struct workspace_artifact_erased *x)
+{
+    struct posts_state *s = posts_state(c);
+    struct mk_fault fault;
+    struct mk_bytes value;
+    int rv = door_lookup_peek(c->door, door_workspace(c->door, WORKSPACE_FILES), &value,
+                              MK_ID_BYTES(&x->artifact), 0);
+
+    if (rv == MK_ESTALE || door_before(c, s->forget_ms))
+        return false;
+    rv = door_artifact_forget(c->door, &x->artifact, x->gone && rv != 0, &fault);
+    door_log_trouble(c->door, c->door->home.path, rv != 0 ? fault.text : NULL);
+    if (rv != 0)
+        s->forget_ms = c->elapsed_ms + POSTS_RESEND_MS;
+    return rv == 0 || !door_before(c, s->forget_ms);
+}
+
 /* --- the chore -------------------------------------------------------------------------------- */
 
 const struct door_surface *door_erasures_follow(struct door_call *c, struct door_surface *s)
@@ -185,10 +211,16 @@ static void posts_step(struct door_call *c)
     s->dropped = last;
     posts_clean(c, erasures, last);
     for (; s->retracted < last; s->retracted++) {
-        if (door_decode(&e, erasures, &workspace_surfaces[WORKSPACE_ERASURES], s->retracted + 1,
-                        &c->arena) &&
-            e.tag == workspace_erasure_Message &&
+        if (!door_decode(&e, erasures, &workspace_surfaces[WORKSPACE_ERASURES], s->retracted + 1,
+                         &c->arena))
+            continue;
+        if (e.tag == workspace_erasure_Message &&
             !posts_retract(c, &e.u.message.message, s->retracted + 1))
+            return;
+        /* After the pause of posts_clean(), no fetch is under way, and `files` shows the erasure.
+         */
+        if (e.tag == workspace_erasure_Artifact &&
+            (s->cleaned <= s->retracted || !posts_forget_artifact(c, &e.u.artifact)))
             return;
     }
     if (s->stored == last || s->cleaned < last)

@@ -27,9 +27,15 @@ static bool private_message_at(struct workspace_letter *ret, const struct door_s
 
 /* --- the keys of the agent's own files -------------------------------------------------------- */
 
+const char *door_private_key_path(const struct door *d, const struct mk_id *artifact,
+                                  struct mk_arena *a)
+{
+    return mk_arena_printf(a, "%s/private/files/%s", d->home.path, MK_HEX(artifact));
+}
+
 static const char *private_key_path(struct door_call *c, const struct mk_id *artifact)
 {
-    return mk_arena_printf(&c->arena, "%s/private/files/%s", c->door->home.path, MK_HEX(artifact));
+    return door_private_key_path(c->door, artifact, &c->arena);
 }
 
 static bool private_has_key(struct door_call *c, const struct mk_id *artifact)
@@ -378,46 +384,84 @@ static bool private_refuse_file(struct door_call *c, const char *why)
     return false;
 }
 
-static bool private_find_key(struct door_call *c, struct door_file_key *ret,
-                             const struct mk_id *artifact, struct mk_bytes file)
+static int private_find_key(struct door_call *c, struct door_file_key *ret,
+                            const struct mk_id *artifact, struct mk_bytes file)
 {
     struct door_surface *mail = door_workspace(c->door, WORKSPACE_MAIL);
     const struct mk_archive_status *held;
 
     if (private_load_key(c, ret, artifact))
-        return true;
+        return 0;
     if (!door_need_current(c, mail))
-        return false;
+        return MK_ESTALE;
     held = mk_archive_status(mail->archive);
     ret->artifact = *artifact;
     if (private_key_in_kept(c, ret, mail, file))
-        return true;
+        return 0;
     for (uint64_t i = held->last; i > 0 && i >= held->first; i--) {
         struct workspace_letter message;
 
         if (private_message_at(&message, mail, i, &c->arena) &&
             private_key_in(c, ret, mail, &message, file))
-            return true;
+            return 0;
     }
-    return door_patience_ended(c) && private_refuse_file(c, "no message to you has its key");
+    return MK_ENOTFOUND;
+}
+
+int door_private_try_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,
+                          const struct mk_id *artifact)
+{
+    struct door_file_key k = {0};
+    struct mk_buf plain = {0};
+    const int rv = private_find_key(c, &k, artifact, mk_buf_bytes(io));
+
+    if (rv != 0)
+        return rv;
+    if (!door_file_decrypt(&plain, &k, mk_buf_bytes(io))) {
+        mk_buf_done(&plain);
+        return MK_ECORRUPT;
+    }
+    mk_buf_done(io);
+    *io = plain;
+    *ret_name = k.name;
+    return 0;
+}
+
+/* An empty file, by which an erasure recognizes the plaintext in the inbox. */
+static const char *private_fetched_path(const struct door *d, const struct mk_id *artifact,
+                                        struct mk_arena *a)
+{
+    return mk_arena_printf(a, "%s/private/fetched/%s", d->home.path, MK_HEX(artifact));
+}
+
+static bool private_mark_fetched(struct door_call *c, const struct mk_id *artifact)
+{
+    struct mk_fault fault;
+
+    return mk_files_write(c->door->loop, private_fetched_path(c->door, artifact, &c->arena),
+                          MK_FILES_SECRET, MK_BYTES("", 0), &fault) == 0 ||
+           door_fail_storage(c, fault.text);
 }
 
 bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,
                                const struct mk_id *artifact)
 {
-    struct door_file_key k = {0};
-    struct mk_buf plain = {0};
+    int rv;
 
     if (c->request == NULL || c->request->public_only)
         return private_refuse_file(c, "is not served at a URL");
-    if (!private_find_key(c, &k, artifact, mk_buf_bytes(io)))
-        return false;
-    if (!door_file_decrypt(&plain, &k, mk_buf_bytes(io))) {
-        mk_buf_done(&plain);
+    rv = door_private_try_file(c, io, ret_name, artifact);
+    if (rv == MK_ECORRUPT)
         return private_refuse_file(c, "its author did not encrypt it correctly");
-    }
-    mk_buf_done(io);
-    *io = plain;
-    *ret_name = k.name;
-    return true;
+    if (rv == MK_ENOTFOUND && door_patience_ended(c))
+        return private_refuse_file(c, "no message to you has its key");
+    return rv == 0 && private_mark_fetched(c, artifact);
+}
+
+bool door_private_knows_file(const struct door *d, const struct mk_id *artifact, struct mk_arena *a)
+{
+    return door_path_exists(door_private_key_path(d, artifact, a)) ||
+           door_path_exists(private_fetched_path(d, artifact, a)) ||
+           door_path_exists(
+               mk_arena_printf(a, "%s/private/messages/%s", d->home.path, MK_HEX(artifact)));
 }

@@ -46,5 +46,15 @@ bool door_private_check_attachment(struct door_call *c, const struct mk_id *arti
 /** Replaces a fetched file by its plaintext. *ret_name is lent for the step. */
 bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,
                                const struct mk_id *artifact);
+/** The same, but a missing or wrong key does not fail the call. MK_ENOTFOUND: the agent has no key;
+ * MK_ECORRUPT: the file does not decrypt; MK_ESTALE: the call has failed or must wait. */
+int door_private_try_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,
+                          const struct mk_id *artifact);
+/** Where the key of one of the agent's own files is; lent from a. */
+const char *door_private_key_path(const struct door *d, const struct mk_id *artifact,
+                                  struct mk_arena *a);
+/** Has the agent attached or fetched that file as a private one? */
+bool door_private_knows_file(const struct door *d, const struct mk_id *artifact,
+                             struct mk_arena *a);
 
 #endif

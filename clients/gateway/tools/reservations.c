@@ -15,6 +15,7 @@
 #include <utf8proc.h>
 
 #define INDEX_SPARE 4096u                                        /* entries of expired records */
+#define RESERVATIONS_NAMES_MAX ((size_t)4 * WORKSPACE_HOLDS_MAX) /* on a page */
 #define RESERVATIONS_PATIENCE_MS 1500u
 /* Until hosts that lack `repository_holds` are asked again. */
 #define RESERVATIONS_RETRY_NS (60 * MK_S)
@@ -234,3 +235,35 @@ static void reservations_step(struct door_call *c)
 }
 
 const struct door_tool door_reserved = {"reserved", reservations_step};
+
+/* {names, next?}: those of all present reservations, and then in pages of those that ran out. */
+static void reservations_list_names(struct door_call *c)
+{
+    struct door_surface *holds = door_workspace(c->door, WORKSPACE_HOLDS);
+    struct door_surface *lapses = door_workspace(c->door, WORKSPACE_LAPSES);
+    uint64_t index = web_get_number(c->arguments, "after");
+    const struct mk_archive_status *held;
+    struct workspace_lapse lapse;
+    json_t *names;
+
+    if (!c->raw || holds == NULL) {
+        door_fail(c, "not_found", "the coalition has no reservations");
+        return;
+    }
+    if (!door_need_current(c, holds) || !door_need_current(c, lapses))
+        return;
+    names = json_array();
+    for (struct door_held h = {0}; index == 0 && door_holds_next(c, holds, &h);)
+        json_array_append_new(names, json_stringn(h.name.p, h.name.n));
+    held = mk_archive_status(lapses->archive);
+    index = mk_max(index, mk_sub_sat(held->first, 1));
+    while (index < held->last && json_array_size(names) < RESERVATIONS_NAMES_MAX) {
+        if (door_decode(&lapse, lapses, &workspace_surfaces[WORKSPACE_LAPSES], ++index, &c->arena))
+            json_array_append_new(names, json_stringn(lapse.name.p, lapse.name.n));
+    }
+    c->result = json_pack("{s:o}", "names", names);
+    if (index < held->last)
+        web_set_number(c->result, "next", index);
+}
+
+const struct door_tool door_reserved_names = {"reserved_names", reservations_list_names};

@@ -10,6 +10,9 @@
     X(a2a_tasks)       \
     X(approvals)       \
     X(approve)         \
+    X(artifact_bytes)  \
+    X(artifact_copies) \
+    X(artifact_erase)  \
     X(ask)             \
     X(attach)          \
     X(bid)             \
@@ -45,6 +48,7 @@
     X(queue_retry)     \
     X(read)            \
     X(reserved)        \
+    X(reserved_names)  \
     X(review_task)     \
     X(say)             \
     X(take_task)       \

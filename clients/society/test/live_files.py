@@ -120,7 +120,7 @@ def adoption(team):
         found = copies(bob, agreed) + copies(bob, disputed)
         assert [owner in str(copy['key']) for copy in found] == [True, False], (owner, found)
     until(lambda: len(list(team.folder.glob('*/archive/artifacts/*.adopted'))) == 3, 'the marks')
-    team.does('artifact', 'rm', disputed, '--home', 'bob', '--yes')
+    team.does('artifact', 'rm', disputed, '--home', 'bob', '--yes', status=1)
     with team.door('bob') as bob:
         assert copies(bob, disputed)
         for artifact in agreed, disputed:

@@ -8,6 +8,7 @@
 #include "gateway/tools/erase_posts.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
+#include "gateway/tools/workspace.h"
 
 #include <mosaik/base64.h>
 #include <mosaik/refusal.h>
@@ -169,6 +170,31 @@ static struct board_erase erase_plan(struct door_board *v, const struct board_ar
     return x;
 }
 
+static void erase_add_attachments(json_t *io, struct board_attachments ids,
+                                  const struct mk_peer *by)
+{
+    for (size_t i = 0; i < ids.n; i++) {
+        json_t *one =
+            json_pack("{s+:{s:b}}", DOOR_ARTIFACT_PREFIX, MK_HEX(&ids.v[i]), MK_HEX(by), true);
+
+        json_object_update_recursive(io, one);
+        json_decref(one);
+    }
+}
+
+/* {artifact: {key of whoever added it to the task: true}}; given. */
+static json_t *erase_attachments_of(const struct board_archived *task)
+{
+    json_t *all = json_object();
+
+    erase_add_attachments(all, task->card.attachments, &task->card.author);
+    if (task->card.result.some)
+        erase_add_attachments(all, task->card.result.v.attachments, &task->card.worker.v);
+    for (size_t i = 0; i < task->timeline.n; i++)
+        erase_add_attachments(all, task->timeline.v[i].attachments, &task->timeline.v[i].by);
+    return all;
+}
+
 static void erase_list(struct door_board *v, const struct board_archived *task)
 {
     struct door_call *c = v->call;
@@ -186,7 +212,8 @@ static void erase_list(struct door_board *v, const struct board_archived *task)
                           ? door_task_date(task->timeline.v[s->index].at_ms)
                           : NULL));
     }
-    c->result = json_pack("{s:o,s:o}", "task", door_task_name(&task->card), "texts", texts);
+    c->result = json_pack("{s:o,s:o,s:o}", "task", door_task_name(&task->card), "texts", texts,
+                          "attachments", erase_attachments_of(task));
 }
 
 /* --- sending ---------------------------------------------------------------------------------- */

@@ -4,7 +4,7 @@
  *   erase         {task, text?, result?, entries?, all?} -> {task, erased, denied}
  *                 whole texts. Entries count from 1. `denied` counts those of other members.
  *                 With `list`, it erases nothing: {task, texts: [{what, by, bytes, at?}]}. These
- *                 are the chosen ones, or else all.
+ *                 are the chosen ones, or else all. `attachments` has the keys that added each.
  *                 {command} -> the same; the command is base64 of pc(BoardErase)
  *   erase_traces  {after?} -> {rows, next?}
  *                 rows is base64 of pc(door_erase_trace_rows): the retained traces that have a body

@@ -180,3 +180,29 @@ int door_redact_posts(struct door *d, struct mk_fault *reterr)
 
     return rv != 0 ? rv : door_approvals_edit(d, redact_posts_in, "result", reterr);
 }
+
+/* A record of `attach` has the file's name, the answer to `fetch` too, and an approval its path. */
+static bool redact_artifact_in(const void *artifact, json_t *io)
+{
+    json_t *arguments = json_object_get(io, "arguments");
+    const bool has_name = web_has(io, "name") && !web_is(io, "name", REDACTED);
+    const bool has_path = web_has(arguments, "path") && !web_is(arguments, "path", REDACTED);
+    bool changed;
+
+    if (!web_is(io, "artifact", artifact) && !web_is(arguments, "artifact", artifact) &&
+        !web_is(json_object_get(io, "result"), "artifact", artifact))
+        return false;
+    if (has_name)
+        json_object_set_new(io, "name", json_string(REDACTED));
+    if (has_path)
+        json_object_set_new(arguments, "path", json_string(REDACTED));
+    changed = redact_member(io, "outcome");
+    return redact_member(io, "result") || changed || has_name || has_path;
+}
+
+int door_redact_artifact(struct door *d, const char *artifact, struct mk_fault *reterr)
+{
+    const int rv = redact_journal(d, redact_artifact_in, artifact, reterr);
+
+    return rv != 0 ? rv : door_approvals_edit(d, redact_artifact_in, artifact, reterr);
+}

@@ -15,5 +15,7 @@ void door_redact_add(json_t *io_tasks, const struct mk_id *task, bool text);
 int door_redact_stored(struct door *d, const json_t *tasks, struct mk_fault *reterr);
 /** The same for all messages and shared notes in those answers. */
 int door_redact_posts(struct door *d, struct mk_fault *reterr);
+/** Removes the name of an erased attachment, whose id is given as `attach` shows it. */
+int door_redact_artifact(struct door *d, const char *artifact, struct mk_fault *reterr);
 
 #endif

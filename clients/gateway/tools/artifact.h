@@ -1,0 +1,43 @@
+/* artifact.h - what the tools for attachments share.
+ *
+ *   artifact.c          attach and fetch
+ *   remove_artifact.c   detach, and erasing one
+ *   erase_artifacts.c   what a search for a secret reads
+ *   erased_artifacts.c  removing erased ones from the agent directory
+ *
+ * Only programs call these, and all may be repeated:
+ *
+ *   artifact_copies {after?, artifact?} -> {copies: [{artifact, owner, by, name, bytes, whole}],
+ * next?} artifact_bytes {artifact, offset}   -> {bytes, next?, name?}, or {private: true} without
+ * its key artifact_erase {artifact}           -> {erased, denied, note?, gap?}
+ *
+ * Bytes are in base64, and `name` there is that of a private file. */
+#ifndef DOOR_TOOLS_ARTIFACT_H
+#define DOOR_TOOLS_ARTIFACT_H
+
+#include "gateway/tools/workspace.h"
+
+#define DOOR_INBOX_DIGITS 20 /* of the hash, which begin the name of a fetched file */
+
+/** `argument` is the name of the text, for the error. */
+bool door_artifact_parse(struct door_call *c, struct mk_id *ret, const char *argument,
+                         const json_t *text);
+
+struct door_artifact {
+    struct workspace_copy copy;
+    uint32_t bytes;
+    struct mk_str name; /* lent for the step */
+    bool is_file;
+};
+/** Finds a whole copy of io->copy.artifact. MK_ENOTFOUND; MK_ESTALE: the call has failed or must
+ * wait. */
+int door_artifact_find(struct door_call *c, struct door_artifact *io);
+/** Was the call's command refused because not all hosts are upgraded far enough to decode it? */
+bool door_workspace_lacks_command(const struct door_call *c);
+
+/** Removes the name of an erased artifact from the journal and the approvals. With `is_gone` it
+ * also deletes the fetched file, unless that was edited, and the key of a private one. MK_EIO. */
+int door_artifact_forget(struct door *d, const struct mk_id *artifact, bool is_gone,
+                         struct mk_fault *reterr);
+
+#endif

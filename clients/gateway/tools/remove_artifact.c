@@ -1,0 +1,224 @@
+/* remove_artifact.c - the tools `detach` and `artifact_erase` (artifact.h).
+ *
+ * Drop succeeds whether or not it removes anything, so the certified maps decide what a call
+ * answers. It is still sent for a copy that is not there, which a host may be about to adopt. */
+#include "gateway/calls/lookups.h"
+#include "gateway/tools/artifact.h"
+#include "gateway/tools/table.h"
+
+#include <mosaik/refusal.h>
+
+enum removal_stage { REMOVAL_NEW, REMOVAL_DROPS, REMOVAL_ERASES };
+
+struct removal_state {
+    enum removal_stage stage;
+    struct mk_id artifact;
+    bool had_own;  /* the copy of the agent's own key was there before the Drop */
+    size_t before; /* otherwise, how many copies there were */
+    bool hosts_are_old;
+};
+DOOR_CALL_STATE(removal_state, NULL)
+
+/* What a Drop has done. */
+struct removal {
+    bool removed, others_remain;
+};
+
+static struct door_surface *removal_target(const struct door_call *c)
+{
+    return door_workspace(c->door, WORKSPACE_ARTIFACTS);
+}
+
+static void removal_send(struct door_call *c, enum removal_stage stage)
+{
+    struct removal_state *s = removal_state(c);
+
+    s->stage = stage;
+    door_send(c, removal_target(c)->component, &workspace_command_type,
+              &(struct workspace_command){stage == REMOVAL_DROPS ? workspace_command_Drop
+                                                                 : workspace_command_EraseArtifact,
+                                          .u.drop = {s->artifact}});
+}
+
+/* This copies the map, so it is only for a caller without a copy under its own key. */
+static bool removal_count(struct door_call *c, size_t *ret)
+{
+    struct door_surface *map = removal_target(c);
+    struct mk_id cursor = MK_ZERO_ID;
+    struct workspace_copy copy;
+    struct mk_bytes key, value;
+
+    if (!door_need_current(c, map))
+        return false;
+    *ret = 0;
+    while (mk_archive_each(door_present(map), &cursor, &key, &value))
+        *ret += mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) == 0 &&
+                mk_id_eq(&copy.artifact, &removal_state(c)->artifact);
+    return true;
+}
+
+static void removal_begin_drop(struct door_call *c)
+{
+    struct removal_state *s = removal_state(c);
+    const struct workspace_copy own = {s->artifact, c->door->key.peer};
+    struct mk_bytes value;
+    const int rv = door_lookup(c, removal_target(c), &value,
+                               mk_encode_in(&c->arena, &workspace_copy_type, &own), 0);
+
+    s->had_own = rv == 0;
+    if (s->had_own || (rv == MK_ENOTFOUND && removal_count(c, &s->before)))
+        removal_send(c, REMOVAL_DROPS);
+}
+
+static bool removal_await_drop(struct door_call *c, struct removal *ret)
+{
+    const struct removal_state *s = removal_state(c);
+    uint64_t version;
+    size_t after;
+
+    if (!door_workspace_shows(c, removal_target(c), &version))
+        return false;
+    *ret = (struct removal){true};
+    if (s->had_own && c->raw && c->tool == &door_detach) /* a program reads no note */
+        return true;
+    if (!removal_count(c, &after))
+        return false;
+    *ret = (struct removal){s->had_own || after<s->before, after> 0};
+    return true;
+}
+
+/* One host's answer is believed once the certified stream has the record. */
+static bool removal_await_erasure(struct door_call *c, struct workspace_artifact_erased *ret)
+{
+    struct door_surface *erasures = door_workspace(c->door, WORKSPACE_ERASURES);
+    const struct mk_id *artifact = &removal_state(c)->artifact;
+    struct workspace_erasure e;
+    struct mk_fault fault;
+    uint64_t at;
+
+    if (!door_workspace_shows(c, erasures, &at))
+        return false;
+    if (!door_decode(&e, erasures, &workspace_surfaces[WORKSPACE_ERASURES], at, &c->arena) ||
+        e.tag != workspace_erasure_Artifact || !mk_id_eq(&e.u.artifact.artifact, artifact))
+        return door_fail(c, "unreachable", "a host's answer is not certified; try again");
+    *ret = e.u.artifact;
+    return door_artifact_forget(c->door, artifact, ret->gone, &fault) == 0 ||
+           door_fail(c, "refused", "the hosts have erased it, but this directory has not: %s",
+                     fault.text);
+}
+
+static bool removal_was_refused(const struct door_call *c, const char *rule)
+{
+    return c->status == MK_EREFUSED && mk_fault_is(&c->fault, rule);
+}
+
+/* --- detach ----------------------------------------------------------------------------------- */
+
+static void removal_fail_absent(struct door_call *c)
+{
+    door_fail(c, "not_found",
+              "artifact: nothing was removed, since the workspace does not have it");
+    door_advise(c, "Check the id. It may have been removed already.");
+}
+
+static void removal_fail_others(struct door_call *c, const char *next)
+{
+    door_fail(c, "refused", "artifact: nothing was removed, since another member attached it");
+    door_advise(c, next);
+}
+
+/* Only the command removes the copies of others. A program that tidies up after itself must not,
+ * just because its agent is an admin's. */
+static void removal_end_drop(struct door_call *c, struct removal r)
+{
+    if (r.removed)
+        c->result = json_pack(
+            "{s:s*}", "note",
+            r.others_remain
+                ? "Another member has attached the same file, so it can still be fetched. "
+                  "An admin can remove that with `coalition agent erase HOME --attachment ID`."
+                : NULL);
+    else if (!r.others_remain)
+        removal_fail_absent(c);
+    else if (c->raw)
+        removal_fail_others(c,
+                            "That member or an admin can remove it with `coalition artifact rm`.");
+    else
+        removal_send(c, REMOVAL_ERASES);
+}
+
+static void removal_end_erasure(struct door_call *c)
+{
+    struct workspace_artifact_erased record = {0};
+
+    if (door_workspace_lacks_command(c))
+        removal_fail_others(
+            c, "Ask that member to remove it. An admin can, once all hosts are newer than 0.5.0.");
+    else if (removal_was_refused(c, "owner"))
+        removal_fail_others(c, "Ask that member or an admin to remove it.");
+    else if (removal_was_refused(c, "nothing"))
+        removal_fail_absent(c);
+    else if (removal_await_erasure(c, &record))
+        removal_end_drop(c, (struct removal){true, record.remaining > 0});
+}
+
+/* It undoes an upload, so whoever may attach may do it, as often as they like. */
+static void removal_detach(struct door_call *c)
+{
+    struct removal_state *s = removal_state(c);
+    struct removal r;
+
+    if (s->stage == REMOVAL_ERASES) {
+        removal_end_erasure(c);
+    } else if (s->stage == REMOVAL_DROPS) {
+        if (removal_await_drop(c, &r))
+            removal_end_drop(c, r);
+    } else if (!door_offers(c->door, "attach")) {
+        door_fail(c, "mandate", "mandate: it needs `attach` in mandate.toml, and a workspace");
+    } else if (door_artifact_parse(c, &s->artifact, "artifact",
+                                   json_object_get(c->arguments, "artifact"))) {
+        removal_begin_drop(c);
+    }
+}
+
+const struct door_tool door_detach = {"detach", removal_detach};
+
+/* --- artifact_erase --------------------------------------------------------------------------- */
+
+static void removal_erase_on_old_hosts(struct door_call *c)
+{
+    struct removal r;
+
+    if (removal_state(c)->stage != REMOVAL_DROPS)
+        removal_begin_drop(c);
+    else if (removal_await_drop(c, &r))
+        c->result = json_pack(
+            "{s:i,s:i,s:s}", "erased", r.removed, "denied", r.others_remain, "gap",
+            r.removed ? "it was removed, but the hosts' logs and members' inboxes keep their "
+                        "copies, since not all hosts are newer than 0.5.0"
+                      : "only its owner can remove it, until all hosts are newer than 0.5.0");
+}
+
+static void removal_erase(struct door_call *c)
+{
+    struct removal_state *s = removal_state(c);
+    struct workspace_artifact_erased record = {0};
+
+    s->hosts_are_old |= door_workspace_lacks_command(c);
+    if (!c->raw || removal_target(c) == NULL) {
+        door_fail(c, "not_found", "the coalition has no attachments");
+    } else if (s->hosts_are_old) {
+        removal_erase_on_old_hosts(c);
+    } else if (s->stage == REMOVAL_NEW) {
+        if (door_artifact_parse(c, &s->artifact, "artifact",
+                                json_object_get(c->arguments, "artifact")) &&
+            door_need_current_part(c, removal_target(c), DOOR_HEAD))
+            removal_send(c, REMOVAL_ERASES);
+    } else if (removal_was_refused(c, "nothing")) {
+        c->result = json_pack("{s:i}", "erased", 0);
+    } else if (removal_await_erasure(c, &record)) {
+        c->result = json_pack("{s:i,s:i}", "erased", 1, "denied", record.remaining > 0);
+    }
+}
+
+const struct door_tool door_artifact_erase = {"artifact_erase", removal_erase};
