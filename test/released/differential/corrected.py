@@ -3,6 +3,8 @@
 Programs of two releases can make the same calls and expect opposite results. An agent directory that a release has served must
 keep that release's results, so such an entry applies only to a new directory. It also names the `compatibility` of the mandate that
 brings the old result back. The sequence is then played again with that setting, and must not differ.
+
+test_changelog.py checks that CHANGELOG.md lists each entry.
 """
 import re
 from collections.abc import Callable
@@ -20,6 +22,7 @@ class Correction(NamedTuple):
     releases: tuple  # the versions whose result differs
     applies: Callable  # to a History and a Difference
     reason: str
+    changelog: str  # words by which CHANGELOG.md lists it, under the release after the last of `releases`
     setting: str | None = None
     changes_state: bool = True  # the programs now hold different things, so the sequence ends
 
@@ -54,6 +57,17 @@ class History:
         """Such calls of the present agent from another checkout."""
         return [turn for turn in self.calls(self.caller.agent, *tools, or_failed=or_failed)
                 if checkout(turn.step.caller) != checkout(self.caller)]
+
+    def has_attached(self, artifact, home):
+        """Whether the agent with that directory has a copy of the file."""
+        has = False
+        for turn in self.earlier:
+            step = turn.step
+            if step.name == 'artifact rm' and step.words[:3] == (artifact, '--home', home):
+                has = False
+            elif step.name == 'attach' and home == f'<home of {step.caller.agent}>' and not turn.old['answer'].get('repeated'):
+                has |= turn.old['answer'].get('artifact') == artifact
+        return has
 
     def task_ended(self, agent):
         """Whether the agent has just lost a task that it held, in any way."""
@@ -122,8 +136,8 @@ def hung_claim_ends(h, d):
 
 
 def work_continues_elsewhere(h, d):
-    return (h.is_unnamed_call('take_task', 'finish_task', 'hold', 'update_task') and error_of(h.old) == 'stale' and
-            error_of(h.new) != 'stale' and bool(h.elsewhere('hold') if h.step.name == 'hold' else h.elsewhere('take_task')))
+    return (h.is_unnamed_call('finish_task', 'update_task') and error_of(h.old) == 'stale' and
+            error_of(h.new) != 'stale' and bool(h.elsewhere('take_task')))
 
 
 def own_work_is_listed(h, d):
@@ -134,6 +148,7 @@ def own_work_is_listed(h, d):
 
 def own_reservation_is_released(h, d):
     return (h.is_unnamed_call('hold') and h.step.arguments.get('minutes') == 0 and d.new == ABSENT and
+            subject(d, 'holds') in h.step.arguments['names'] and h.step.arguments['names'] != ['**'] and
             any(subject(d, 'holds') in turn.step.arguments['names'] for turn in h.elsewhere('hold')))
 
 
@@ -204,6 +219,33 @@ def subtask_is_resumed(h, d):
     return len(d.new) > len(d.old) and len(others) <= len(d.old)
 
 
+# --- 0.3.0 and 0.5.0 took all scripts for one holder, and 0.5.0 said that files were gone when they were not
+
+def only_one_job_acquires(h, _):
+    """Another script has it, so this one is refused, or its release of `**` leaves that."""
+    if not h.is_unnamed_call('take_task', 'hold') or is_worker(h.caller) or h.caller.via != 'do' or error_of(h.old):
+        return False
+    others = [turn for turn in h.elsewhere(h.step.name) if not is_worker(turn.step.caller)]
+    if h.step.name == 'take_task':
+        return error_of(h.new) == 'stale' and any(turn.old['answer'].get('task') == h.step.arguments.get('task') for turn in others)
+    theirs = {name for turn in others for name in turn.step.arguments['names']} & h.before.get('holds', {}).keys()
+    if h.step.arguments.get('minutes') == 0:
+        left = h.new['effects']['holds'].keys() - h.old['effects']['holds'].keys()
+        return h.step.arguments['names'] == ['**'] and bool(left) and left <= theirs
+    return bool(theirs) and error_of(h.new) == 'stale' and h.new['answer']['error'].get('held_by') == h.caller.agent
+
+
+def empty_removal_fails(h, _):
+    return (h.step.name == 'artifact rm' and (h.old['status'], h.new['status']) == (0, 1) and
+            h.old['effects'] == h.new['effects'] and not h.has_attached(h.step.words[0], h.step.words[2]))
+
+
+def attachments_are_erased(h, _):
+    return h.step.name == 'agent erase' and '--all' in h.step.words and any(
+        turn.step.arguments.get('attachments') and not error_of(turn.old) and
+        h.step.words[1] in (turn.step.arguments.get('task'), turn.old['answer'].get('task')) for turn in h.earlier)
+
+
 # --- results of 0.1.0 and 0.2.0
 
 def usage_is_checked_first(h, d):
@@ -219,42 +261,77 @@ def claim_repeats_text(h, d):
     return bool(found) and d.old == '' and h.old['answer']['items'][int(found[1])]['untrusted'].get('event') == 'Claimed'
 
 
-def refused_claim_is_tried_again(h, _):
-    if not h.is_unnamed_call('take_task') or 'once' not in h.step.arguments or not error_of(h.old):
+def refused_claim_is_tried_again(h, d):
+    """0.2.0 stored the refusal under the key. It repeated that, or refused the key for other arguments."""
+    if not h.is_unnamed_call('take_task') or 'once' not in h.step.arguments or not d.path.startswith(('status', 'answer', 'effects.tasks')):
         return False
-    return any(turn.step.arguments.get('once') == h.step.arguments['once'] and error_of(turn.old) == 'stale'
-               for turn in h.calls(h.caller.agent, 'take_task', or_failed=True))
+    first = next((turn for turn in h.calls(h.caller.agent, 'take_task', or_failed=True)
+                  if turn.step.arguments.get('once') == h.step.arguments['once']), None)
+    if first is None or error_of(first.old) != 'stale':
+        return False
+    if first.step.arguments != h.step.arguments:
+        return error_of(h.old) == 'argument' and error_of(h.new) in (None, 'stale')
+    since = [turn.step for turn in h.earlier[h.earlier.index(first):]]
+    may_be_free = any(step.kind == 'event' or step.name == 'finish_task' for step in since)
+    return may_be_free and error_of(h.old) == 'stale' and error_of(h.new) in (None, 'stale')
 
 
 CORRECTIONS = [
     Correction('usage', ((0, 1),), usage_is_checked_first,
-               'With an invalid --status and a second mistake it exited with 1, although wrong usage is 2.', changes_state=False),
+               'With an invalid --status and a second mistake it exited with 1, although wrong usage is 2.',
+               '`atlas publish` with an invalid `--status`', changes_state=False),
     Correction('advice', ((0, 1),), advice_is_reworded,
-               'These are sentences for people. Since 0.2.0 they also say to announce a retirement.', changes_state=False),
+               'These are sentences for people. Since 0.2.0 they also say to announce a retirement.',
+               'to announce a retirement', changes_state=False),
     Correction('repeated text', ((0, 2),), claim_repeats_text,
-               "An addition: a claim's trace had no body, and now repeats the text of a task that was posted long before.", changes_state=False),
+               "An addition: a claim's trace had no body, and now repeats the text of a task that was posted long before.",
+               "A claim's trace repeats the text", changes_state=False),
     Correction('refused claim', ((0, 2),), refused_claim_is_tried_again,
-               'A retry said that a task was held when it no longer was. Releases 0.3.0 and 0.4.0 already look again.'),
+               'A retry said that a task was held when it no longer was.', 'finds the task held does not use up its `once`'),
     Correction('time limit', ((0, 3),), time_limit_is_lifted,
-               'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.', changes_state=False),
-    Correction('stopped epic', ((0, 4),), subtask_is_withheld, 'Agents did the subtasks of an epic that was blocked or cancelled.'),
-    Correction('resumed subtask', ((0, 4),), subtask_is_resumed,
-               'An addition: the subtasks of an epic that is unblocked or reopened are news.', changes_state=False),
-    Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files and news.", '0.3'),
-    Correction('own keys', ((0, 3),), key_is_separate, 'Agents in several checkouts could not use the same idempotency key.', '0.3'),
-    Correction('own news', ((0, 3),), checkout_has_own_news, "A checkout missed the news that another one had read.", '0.3', False),
-    Correction('untimed reservation', ((0, 3),), untimed_reservation_ends, 'Files stayed reserved after their task.', '0.3'),
-    Correction('extended claim', ((0, 3),), claim_in_git_is_extended, 'An agent lost its task while it worked in a checkout.', '0.3'),
-    Correction('mandate of 0.2.0', ((0, 3),), board_follows_0_2, 'An MCP program with a mandate of 0.2.0 got other answers than from 0.2.0.', '0.3'),
+               'A society deleted attachments after a week, and accepted a result that nobody had reviewed after a day.',
+               'Attachments and results that await a review no longer expire', changes_state=False),
+    Correction('workers', ((0, 3),), workers_are_separate, "Agents in several checkouts took over each other's tasks, files and news.",
+               'Each git checkout is a worker', '0.3'),
+    Correction('own keys', ((0, 3),), key_is_separate, 'Agents in several checkouts could not use the same idempotency key.',
+               'has its own idempotency keys', '0.3'),
+    Correction('own news', ((0, 3),), checkout_has_own_news, 'A checkout missed the news that another one had read.',
+               'gets all news, even if another has read it', '0.3', False),
+    Correction('untimed reservation', ((0, 3),), untimed_reservation_ends, 'Files stayed reserved after their task.',
+               'A reservation that was made during a task ends with it', '0.3'),
+    Correction('extended claim', ((0, 3),), claim_in_git_is_extended, 'An agent lost its task while it worked in a checkout.',
+               'The default claim of 10 minutes is extended', '0.3'),
+    Correction('mandate of 0.2.0', ((0, 3),), board_follows_0_2, 'An MCP program with a mandate of 0.2.0 got other answers than from 0.2.0.',
+               'a mandate with only the tools of 0.2.0', '0.3'),
+    Correction('one job', ((0, 3),), only_one_job_acquires, 'Two jobs in different clones both got a reservation or a task.',
+               "cannot take, extend or release another's claim or reservation", '0.3'),
+    Correction('stopped epic', ((0, 4),), subtask_is_withheld, 'Agents did the subtasks of an epic that was blocked or cancelled.',
+               'subtasks of a blocked or cancelled epic'),
+    Correction('resumed subtask', ((0, 4),), subtask_is_resumed, 'An addition: the subtasks of an epic that is unblocked or reopened are news.',
+               'subtasks of an epic that is unblocked or reopened', changes_state=False),
     Correction('reservation', ((0, 4),), reservation_outlasts_task,
-               'A reservation for a stated time ended with the task, so another member got the file before the merge.', '0.4'),
-    Correction('retry', ((0, 4),), retry_is_repeat, 'A retry from another checkout acted twice.', '0.4'),
-    Correction('news', ((0, 4),), news_is_not_repeated, 'Each new clone got the news that the agent had already read.', '0.4', False),
-    Correction('own action', ((0, 4),), own_action_is_no_news, 'A job got its own actions in another clone as news.', '0.4', False),
-    Correction('hung claim', ((0, 4),), hung_claim_ends, 'Outside git, a client that hung kept its task for eight hours.', '0.4'),
-    Correction('next step', ((0, 4),), work_continues_elsewhere, "A job could not continue its own work in another clone.", '0.4'),
-    Correction('own work', ((0, 4),), own_work_is_listed, 'A job did not see its own claims and reservations in another clone.', '0.4', False),
-    Correction('release', ((0, 4),), own_reservation_is_released, 'A job could not release its own reservation in another clone.', '0.4'),
+               'A reservation for a stated time ended with the task, so another member got the file before the merge.',
+               'A reservation with `minutes` outlasts its task', '0.4'),
+    Correction('retry', ((0, 4),), retry_is_repeat, 'A retry from another checkout acted twice.',
+               'from another checkout is a repeat', '0.4'),
+    Correction('news', ((0, 4),), news_is_not_repeated, 'Each new clone got the news that the agent had already read.',
+               'A new clone skips the news', '0.4', False),
+    Correction('own action', ((0, 4),), own_action_is_no_news, 'A job got its own actions in another clone as news.',
+               'is no news to a script in another clone', '0.4', False),
+    Correction('hung claim', ((0, 4),), hung_claim_ends, 'Outside git, a client that hung kept its task for eight hours.',
+               'Outside git, the default claim of 10 minutes is not extended', '0.4'),
+    Correction('next step', ((0, 4),), work_continues_elsewhere, 'A job could not finish or update its own task in another clone.',
+               'can finish or update a task that it took in another clone', '0.4'),
+    Correction('own work', ((0, 4),), own_work_is_listed, 'A job did not see its own claims and reservations in another clone.',
+               'lists the claims and reservations of the other scripts', '0.4', False),
+    Correction('release', ((0, 4),), own_reservation_is_released, 'A job could not release its own reservation in another clone.',
+               'can release a reservation of another clone by name', '0.4'),
+    Correction('lock', ((0, 5),), only_one_job_acquires, 'Two jobs in different clones both got a reservation or a task.',
+               'Only one of two scripts in different clones'),
+    Correction('empty removal', ((0, 3), (0, 4), (0, 5)), empty_removal_fails, 'It reported success for a file that it had not removed.',
+               'fail if they remove nothing', changes_state=False),
+    Correction('erased attachment', ((0, 5),), attachments_are_erased, "Erasing all of a task left its attachments, and did not say so.",
+               "also erases the task's attachments"),
 ]
 
 
