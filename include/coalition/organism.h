@@ -176,8 +176,8 @@ struct coa_organism {
     /** Returns 0 when it is done. After an error it is started again, with a growing delay. */
     int (*driver)(struct coa_io *io, const void *content, const void *settings,
                   struct mk_fault *reterr);
-    /** Runs just before a source's rule gets the commit after a gap. Its input is a struct coa_gap,
-     * and c->source is the member. */
+    /** Runs before a source's rule gets the commit after a gap. A commit whose rule was skipped is
+     * a gap too. Its input is a struct coa_gap, and c->source is the member. */
     coa_rule *gap;
 };
 #define COA_COMMANDS(array) .commands = (array), .n_commands = MK_COUNT(array)

@@ -16,6 +16,8 @@ bool mk_apply_lacks_room(const struct mk_apply *a, char ret_rule[MK_RULE_MAX]);
 /** From now on the collections retain few commits, and members keep a short log. This one is
  * replicated, so call it only from a revision that no release before 0.5.0 has. */
 void mk_apply_save_memory(struct mk_apply *a);
+/** Do all members count an observed commit as lost if its run is skipped (protocol 7)? */
+bool mk_apply_counts_losses(const struct mk_apply *a);
 /** Names the rule that runs now, for the message if its result differs. name is copied. */
 void mk_apply_name_rule(struct mk_apply *a, const char *name);
 /** Visits, until `visit` returns false, the sender of each session of the last hour whose last

@@ -132,6 +132,13 @@ static bool machine_is_paused(struct organism_run *r)
     return true;
 }
 
+/* A gap's rule follows each skipped commit, so it must not end a row of skips. */
+static bool machine_ends_streak(const struct organism_run *r, const struct mk_apply *a)
+{
+    return r->result == ORGANISM_OK && r->kind != ORGANISM_TIMER &&
+           (r->kind != ORGANISM_GAP || !mk_apply_counts_losses(a));
+}
+
 static void machine_account(const struct organism_run *r, const struct mk_apply *a)
 {
     struct organism_machine *m = r->machine;
@@ -145,7 +152,7 @@ static void machine_account(const struct organism_run *r, const struct mk_apply 
         const struct organism_suspect s = machine_suspect(r);
 
         organism_penalties_charge(&m->penalties, &s, a, m->time_ms);
-    } else if (r->result == ORGANISM_OK && r->kind != ORGANISM_TIMER) {
+    } else if (machine_ends_streak(r, a)) {
         organism_penalties_succeeded(&m->penalties);
     }
 }
@@ -344,6 +351,7 @@ int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, uns
     const struct coa_observed *s = &m->organism->author->sources[source];
     struct organism_run r;
     const void *value;
+    bool lost;
     int rv;
 
     machine_start(m, a);
@@ -356,9 +364,9 @@ int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, uns
         coa_refuse(&r.context, "source: the commit does not fit its layout");
     else
         machine_run(&r, a, s->surface.name, s->rule, value);
-    rv = r.result == ORGANISM_OK
-             ? 0
-             : mk_fault(reterr, r.over_limit ? MK_ELIMIT : MK_EREFUSED, "%s", r.why);
+    lost = r.over_limit || (r.skipped && mk_apply_counts_losses(a));
+    rv =
+        r.result == ORGANISM_OK ? 0 : mk_fault(reterr, lost ? MK_ELIMIT : MK_EREFUSED, "%s", r.why);
     mk_arena_done(&r.arena);
     return rv;
 }

@@ -62,8 +62,8 @@ bool organism_machine_upgrade(struct organism_machine *m, struct mk_apply *a, ui
 struct mk_machine_ops organism_machine_ops(const struct coa_organism *author);
 /** o is borrowed, and content is copied. */
 struct organism_machine *organism_machine_new(const struct organism *o, const void *content);
-/** Runs a source's rule on an item, or on a key followed by its value. MK_ELIMIT: the state limit
- * has refused it; MK_EREFUSED. */
+/** Runs a source's rule on an item, or on a key followed by its value. MK_ELIMIT: it is lost,
+ * since the state limit has refused it or its run is skipped; MK_EREFUSED. */
 int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, unsigned source,
                              const struct mk_id *member, struct mk_bytes input,
                              struct mk_fault *reterr);

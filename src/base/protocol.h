@@ -24,7 +24,8 @@
  *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
  *   6  results are compared before they are signed; unlisted members; reserved seats;
  *      Ballot: a quorum skips an input whose rule does not finish; erased commits
- *   7  a Propose raises the quorum. A group enters this level only for such a change, so all others
+ *   7  a Propose raises the quorum; an observed commit whose run is skipped becomes a gap. A group
+ *      enters this level only for such a change, or if its author's machine observes. So all others
  *      can still admit a member of release 0.5.0, or go back to it */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
@@ -51,6 +52,7 @@
 #define MK_PROTOCOL_ROOM 6u
 #define MK_PROTOCOL_ERASURE 6u
 #define MK_PROTOCOL_RAISE 7u
+#define MK_PROTOCOL_LOSSES 7u
 
 struct mk_protocols {
     uint16_t oldest, newest;
@@ -58,7 +60,7 @@ struct mk_protocols {
 /** Of this build. In a file of its own, so that a test links a program of another age. */
 extern const struct mk_protocols mk_protocols;
 
-/** The highest level that a group of such members enters by itself. */
+/** The highest level that every group of such members enters by itself. */
 static inline uint16_t mk_protocols_automatic(struct mk_protocols p)
 {
     return p.newest == MK_PROTOCOL_RAISE ? MK_PROTOCOL_RAISE - 1 : p.newest;

@@ -468,3 +468,8 @@ bool mk_run_was_skipped(const struct mk_apply *a)
 {
     return a->s->runs.skipped;
 }
+
+bool mk_apply_counts_losses(const struct mk_apply *a)
+{
+    return a->s->level >= MK_PROTOCOL_LOSSES;
+}

@@ -70,7 +70,7 @@ def too_few(h):
     until(lambda: ask('host', 'agree', 'south', '--list')['proposals'], 'the proposal to reach South')
     assert ask('host', 'quorum', 'south', 'two-thirds') == {**first, 'missing': 1}
     until(lambda: '2 of the 3 owners' in must('host', 'agree', 'north', '--list'), 'North to count them')
-    assert trust(h, 'north') == (5, 3, 1) and h.own('north')['protocol'] == 6
+    assert trust(h, 'north') == (5, 3, 1) and 'optional_protocol' not in h.own('north')
 
 
 def raised(h):

@@ -57,18 +57,19 @@ void doctor_check_gaps(struct doctor *d, const json_t *component)
         if (missing <= 0 || !gaps_is_id(id))
             continue;
         exact = gaps_describe(&gaps, driver, id);
-        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
-                    mk_arena_printf(&d->arena,
-                                    "correct what depends on them, %sand then run `coalition "
-                                    "accept-gaps @ %s %s --missing %lld --key FILE`",
-                                    exact ? "consider a longer `retention` at the source, or adopt "
-                                            "the variants that it has added, "
-                                          : "",
-                                    name, id, missing),
-                    "%s %s commits of its source %s (%.16s)%s", name,
-                    exact ? mk_arena_printf(&d->arena, "has missed %lld", missing)
-                          : "may have missed",
-                    text_at(member, "role"), id, mk_buf_text(&gaps));
+        doctor_note(
+            d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
+            mk_arena_printf(&d->arena,
+                            "correct what depends on them, %sand then run `coalition "
+                            "accept-gaps @ %s %s --missing %lld --key FILE`",
+                            exact ? "remove the cause (a rule that was skipped, a full state, "
+                                    "a short `retention` at the source, or a variant that "
+                                    "you have not adopted), "
+                                  : "",
+                            name, id, missing),
+            "%s %s commits of its source %s (%.16s)%s", name,
+            exact ? mk_arena_printf(&d->arena, "has missed %lld", missing) : "may have missed",
+            text_at(member, "role"), id, mk_buf_text(&gaps));
         mk_buf_done(&gaps);
     }
 }

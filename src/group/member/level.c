@@ -18,6 +18,7 @@
 #include "group/group_int.h"
 #include "group/roster/reserved.h"
 #include "group/roster/unlisted.h"
+#include "state/skips.h"
 
 #include <stdio.h>
 
@@ -58,7 +59,9 @@ static const struct mk_member *level_behind(const struct mk_group *g, uint16_t n
 
 static uint16_t level_automatic(const struct mk_group *g)
 {
-    return mk_protocols_automatic(mk_net_protocols(g->net));
+    const struct mk_protocols known = mk_net_protocols(g->net);
+
+    return mk_state_skips_observed(g->st) ? known.newest : mk_protocols_automatic(known);
 }
 
 int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr)
