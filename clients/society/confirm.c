@@ -121,7 +121,6 @@ static int confirm_files(struct confirmation *c, const struct membership_hosts *
     uint32_t timeout_ms;
 
     society_timeout(c->t, &timeout_ms);
-    mk_loop_turn(loop, 0); /* brings mk_now() up to date */
     c->deadline_ns = mk_now(loop) + timeout_ms * MK_MS;
     if (rv == 0)
         rv = confirm_all(c, hosts);

@@ -152,7 +152,6 @@ int compute_send_wait(const struct compute_client *c, struct compute_command *io
     uint64_t end_ns;
     int rv = mk_bond_wait(c->bond, timeout_ms, reterr);
 
-    mk_loop_turn(c->loop, 0); /* the loop's clock stood still while the caller was away */
     end_ns = mk_now(c->loop) + timeout_ms * MK_MS;
     if (rv == 0 && (io->tag == compute_command_Register || io->tag == compute_command_Deregister))
         rv = client_date(c, io, end_ns, reterr);

@@ -74,7 +74,6 @@ int compute_payer_ask(struct compute_payer *p, json_t **ret, const char *method,
 {
     struct payer_question q = {{.done = payer_answered, .retries = true}, p};
 
-    mk_loop_turn(p->loop, 0); /* the loop's clock stood still while the caller was away */
     evm_rpc_start(p->loop, &q.rpc, p->rail.url, method, params,
                   p->reached ? PAYER_READ_MS : COMPUTE_RAIL_CALL_MS);
     while (!q.answered && !payer_is_interrupted(p))

@@ -405,7 +405,6 @@ int compute_renter_withdraw_wait(struct compute_renter *r, uint32_t timeout_ms,
     renter_leave(r);
     if (!asking)
         return 0;
-    mk_loop_turn(r->client.loop, 0); /* the loop's clock stood still while the caller was away */
     end_ns = mk_now(r->client.loop) + timeout_ms * MK_MS;
     if (!renter_has_left(r) && !mk_loop_run_until(r->client.loop, renter_has_left, r, timeout_ms))
         r->status = mk_fault(&r->fault, MK_ETIMEDOUT, "the module does not answer");

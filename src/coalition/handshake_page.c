@@ -190,6 +190,7 @@ static bool page_is_short(const json_t *v)
            (json_is_string(v) && json_string_length(v) <= 40);
 }
 
+/* The brief form, because the page must print on one sheet. */
 static void page_put_trust(struct mk_buf *out, const json_t *trust)
 {
     const json_t *rule = json_object_get(trust, "rule");
@@ -201,8 +202,8 @@ static void page_put_trust(struct mk_buf *out, const json_t *trust)
 
         if (strcmp(json_string_value(rule), mk_trust_name(&(struct mk_trust){(uint8_t)k, 1})) != 0)
             continue;
-        mk_buf_put_str(out, ". With the first roster: ");
-        mk_tolerance_describe(out, MK_TOLERANCE_SENTENCES, &t, NULL);
+        mk_buf_put_str(out, "; at first ");
+        mk_tolerance_describe(out, MK_TOLERANCE_BRIEF, &t, NULL);
     }
 }
 

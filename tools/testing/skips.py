@@ -1,23 +1,21 @@
 """The cases that `tools/run-tests --strict` may skip. Any other skip means that a tool is missing, and fails."""
 from collections.abc import Iterator
-from typing import NamedTuple
 
+from .meson import ROOT
 from .results import Test, short_name_of, skips_of
 
-
-class Allowed(NamedTuple):
-    test: str  # its name, or '' for any
-    text: str  # a part of the skipped case's line
-
-
-ALLOWED: tuple[Allowed, ...] = (
-)
+VECTORS = ROOT.parent / 'shared/vectors'  # public data, which is not in the repository
+# For each test, a part of the skipped case's line.
+ALLOWED = {
+    'install': 'this Python searches nowhere below the prefix',  # the case applies only to the system's own Python
+    'wasm_guests': 'a_host_without_the_promised_memory_halts',  # it cannot run under a sanitizer, so `quick` runs it
+}
 
 
 def unexpected_skips(tests: list[Test]) -> Iterator[tuple[str, str]]:
     """The name of the test, and the line that it printed."""
     for test in tests:
         name = short_name_of(test)
-        for line in skips_of(test):
-            if not any(allowed.test in ('', name) and allowed.text in line for allowed in ALLOWED):
-                yield name, line
+        if not VECTORS.is_dir() and 'vectors' in (test.get('stdout') or '').lower():
+            continue
+        yield from ((name, line) for line in skips_of(test) if name not in ALLOWED or ALLOWED[name] not in line)

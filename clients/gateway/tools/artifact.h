@@ -7,9 +7,10 @@
  *
  * Only programs call these, and all may be repeated:
  *
- *   artifact_copies {after?, artifact?} -> {copies: [{artifact, owner, by, name, bytes, whole}],
- * next?} artifact_bytes {artifact, offset}   -> {bytes, next?, name?}, or {private: true} without
- * its key artifact_erase {artifact}           -> {erased, denied, note?, gap?}
+ *   artifact_copies {after?, artifact?} -> {copies, next?}; each copy is
+ *                                          {artifact, owner, by, name, bytes, whole}
+ *   artifact_bytes {artifact, offset}   -> {bytes, next?, name?}; without its key {private: true}
+ *   artifact_erase {artifact}           -> {erased, denied, note?, gap?}
  *
  * Bytes are in base64, and `name` there is that of a private file. */
 #ifndef DOOR_TOOLS_ARTIFACT_H

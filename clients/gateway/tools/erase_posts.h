@@ -1,9 +1,12 @@
 /* erase_posts.h - erasing messages and notes (docs/spec/erasure.md). Only programs call these.
  *
- *   message_texts {after, only?}   -> {texts: [{index, by, text, unreadable?, attachments?}],
- * next?} reserved_names {after}         -> {names, next?} message_erase {index}          ->
- * {erased} note_texts {from, offset, key?} -> {texts: [{version, by, current, key, text, bytes}],
- * from, offset} note_erase {command}           -> {erased, denied}
+ *   message_texts {after, only?}    -> {texts, next?}; each text is
+ *                                      {index, by, text, unreadable?, attachments?}
+ *   reserved_names {after}          -> {names, next?}
+ *   message_erase {index}           -> {erased}
+ *   note_texts {from, offset, key?} -> {texts, from, offset}; each text is
+ *                                      {version, by, current, key, text, bytes}
+ *   note_erase {command}            -> {erased, denied}
  *
  * Texts and the command, which is pc(AuthoredErase), are in base64. All may be repeated, so none
  * needs the journal. */

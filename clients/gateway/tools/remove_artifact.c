@@ -83,7 +83,8 @@ static bool removal_await_drop(struct door_call *c, struct removal *ret)
         return true;
     if (!removal_count(c, &after))
         return false;
-    *ret = (struct removal){s->had_own || after<s->before, after> 0};
+    ret->removed = s->had_own || after < s->before;
+    ret->others_remain = after > 0;
     return true;
 }
 

@@ -26,8 +26,10 @@ static struct mk_bytes load(const char *name)
 
     snprintf(path, sizeof path, "%s/open/light_client/%s", getenv("MK_VECTORS"), name);
     f = fopen(path, "rb");
-    if (f == NULL)
+    if (f == NULL) {
+        print_message("# skipped: needs vectors/open/light_client\n");
         skip();
+    }
     n = fread(file, 1, sizeof file, f);
     fclose(f);
     return MK_BYTES(file, n);

@@ -111,8 +111,10 @@ static void test_the_entries_of_tessera_give_its_tiles_and_roots(void **state)
     }
     mk_buf_done(&file);
     mk_loop_free(loop);
-    if (size == 1)
+    if (size == 1) {
+        print_message("# skipped: needs vectors/open/tlog\n");
         skip();
+    }
 }
 
 int main(void)

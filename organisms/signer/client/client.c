@@ -389,7 +389,6 @@ int signer_request_any(struct signer_call *calls, size_t n, size_t needed)
 
     if (needed == 0 || needed > n)
         return MK_EINVALID;
-    mk_loop_turn(calls[0].client->loop, 0); /* the loop's clock is that of its last turn */
     for (size_t i = 0; i < n; i++)
         signer_call_start(&calls[i]);
     mk_loop_run_until(calls[0].client->loop, client_fleet_is_decided, &fleet,

@@ -26,7 +26,6 @@ uint32_t signer_session_left_ms(const struct signer_session *s)
 
 void signer_session_extend(struct signer_session *s)
 {
-    mk_loop_turn(s->tool->loop, 0); /* the loop's clock is that of its last turn */
     s->extended_ns = mk_max(s->extended_ns, mk_now(s->tool->loop) + s->step_ms * MK_MS);
 }
 
