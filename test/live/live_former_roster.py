@@ -3,6 +3,7 @@
 
   live_former_roster.py PROGRAM
 """
+import contextlib
 import os
 import shutil
 import sys
@@ -158,15 +159,18 @@ def running_readers(o):
         until(lambda: 'false' in str(gateway.value('read', surface='notes:notes', key='k')), 'the false value')
         shutil.copytree(o.store, store)  # as if another program of that user had met the later members
 
-        def forgets():
+        def value():
             agent.run(0.1)
-            return notes.get('k') != 'false'
-        until(forgets, 'Python to drop its copy')
+            with contextlib.suppress(coalition.Stale):
+                return notes.get('k')
+            return 'stale'
+        notes.timeout = 0.1
+        until(lambda: value() == 'stale', 'Python to drop its copy')
         o.stop('a')
         swap_disk(o)
         o.start('abc')
         until(lambda: "'true'" in str(gateway.value('read', surface='notes:notes', key='k')), 'the true value')
-        until(lambda: (agent.run(0.1), notes.get('k'))[1] == 'true', 'the true value in Python')
+        until(lambda: value() == 'true', 'the true value in Python')
 
 
 def repaired_store(o):
