@@ -20,13 +20,14 @@ SANITIZER_ENV = {
     'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:ignore_noninstrumented_modules=1:die_after_fork=0',
 }
 
-# The slow tests that CI runs, because they guard against lost data, forged results and escapes from the sandbox.
+# The slow tests that CI runs, because they guard against lost data, wrong or forged results, and escapes from the sandbox.
 CRITICAL = (
     'model',
     'store', 'store_crash', 'store_damage', 'store_snapshots', 'store_crash_encrypted', 'store_purge_encrypted',
     'live_kills', 'live_disks', 'live_ledger',
     'swarm_trust', 'liars_four', 'liars_three',
     'live_wasm_sandbox', 'live_wasm_bursts',
+    'python_threads', 'python_pauses',
     'rust_lint',
 )
 

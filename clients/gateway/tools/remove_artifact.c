@@ -21,7 +21,7 @@ DOOR_CALL_STATE(removal_state, NULL)
 
 /* What a Drop has done. */
 struct removal {
-    bool removed, others_remain;
+    bool removed, others_remain, of_others;
 };
 
 static struct door_surface *removal_target(const struct door_call *c)
@@ -138,7 +138,9 @@ static void removal_end_drop(struct door_call *c, struct removal r)
             r.others_remain
                 ? "Another member has attached the same file, so it can still be fetched. "
                   "An admin can remove that with `coalition agent erase HOME --attachment ID`."
-                : NULL);
+            : r.of_others ? "Your agent had no copy of its own, so it removed those of the other "
+                            "members, as an admin's."
+                          : NULL);
     else if (!r.others_remain)
         removal_fail_absent(c);
     else if (c->raw)
@@ -160,7 +162,7 @@ static void removal_end_erasure(struct door_call *c)
     else if (removal_was_refused(c, "nothing"))
         removal_fail_absent(c);
     else if (removal_await_erasure(c, &record))
-        removal_end_drop(c, (struct removal){true, record.remaining > 0});
+        removal_end_drop(c, (struct removal){true, record.remaining > 0, record.by_admin});
 }
 
 /* It undoes an upload, so whoever may attach may do it, as often as they like. */

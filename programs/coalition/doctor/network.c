@@ -131,9 +131,10 @@ static const char *network_start_advice(const struct doctor *d, const json_t *no
     if (d->kind == TARGET_UP)
         return "start the nodes with `coalition up FILE --dir @`; if that is running, see why the "
                "member ends in @/MEMBER/log";
-    return d->kind == TARGET_PROJECT
-               ? "start the nodes with `coalition up @`"
-               : "start `coalition node` on that machine, or ask its owner to";
+    return d->kind == TARGET_PROJECT ? "start the nodes with `coalition up @`"
+                                     : "start `coalition node` on that machine (`coalition host "
+                                       "start NODE`, if `host init` "
+                                       "made it), or ask its owner to";
 }
 
 static void network_explain_silence(struct doctor *d, const json_t *node)

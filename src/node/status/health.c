@@ -402,6 +402,15 @@ static void health_explain_minority(struct mk_health *h, const struct health_mem
             return;
         }
     }
+    /* A majority elects a leader, which then knows that it lacks a quorum of two thirds. */
+    for (unsigned i = 0; i < h->n; i++) {
+        const char *cause = health_text(members[i].component, "writes_blocked");
+
+        if (strstr(cause, "the quorum is") != NULL) {
+            health_say(h, "no majority of the size that it needs: %.200s", cause);
+            return;
+        }
+    }
     health_say(h, "no majority");
 }
 
