@@ -60,7 +60,7 @@ static void test_every_size_and_trust(void **state)
             const struct mk_tolerance t = mk_tolerance_of(rule, n);
 
             assert_int_equal(t.quorum,
-                             (rule == MK_TRUST_TWO_THIRDS ? two_thirds : majority)[n - 1]);
+                             rule == MK_TRUST_TWO_THIRDS ? two_thirds[n - 1] : majority[n - 1]);
             assert_int_equal(t.spare, n - t.quorum);
             assert_int_equal(t.to_forge, rule == MK_TRUST_ALL ? 1 : half[n - 1]);
             assert_int_equal(t.to_fork, rule == MK_TRUST_ALL ? 1 : least_overlap(n, t.quorum));
