@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """clang-tidy and ESLint refuse a new file with a mistake, and spare an old one wherever it goes.
 
-The trees have no git history, as a source archive has none. Speaks TAP.
+Most trees have no git history, as a source archive has none. Speaks TAP.
 """
 import json
 import os
@@ -46,6 +46,22 @@ def new_c_is_refused():
 
 def good_c_passes():
     return expect('check-c', tree({'lib/b.c': '#include <string.h>\nvoid f(char *a) { memset(a, 0, 4); }\n'}))
+
+
+def only_unchanged_c_is_spared_since_a_commit():
+    def refused(root, commit):
+        said = subprocess.run([sys.executable, os.path.join(ROOT, 'tools/check-c'), '--root', root, '--since', commit],
+                              capture_output=True, text=True).stdout
+        return None if 'skipped' in said else [name for name in ('same', 'edited', 'added') if f'{name}.c:' in said]
+
+    with Tree(tree({'lib/same.c': c_file('same'), 'lib/edited.c': 'int a;\n'})) as root:
+        for words in ['init'], ['add', '.'], ['commit', '-m', 'Release']:
+            subprocess.run(['git', '-C', root, '-c', 'user.name=test', '-c', 'user.email=test@example.org', *words], check=True, capture_output=True)
+        for name in 'edited', 'added':
+            with open(os.path.join(root, f'lib/{name}.c'), 'w', encoding='utf-8') as f:
+                f.write(c_file(name))
+        found = [refused(root, commit) for commit in ('HEAD', '0123abcd')]
+    return None if found in ([['edited', 'added'], ['same', 'edited', 'added']], [None, None]) else str(found)
 
 
 def moved_c_is_spared():
@@ -104,7 +120,7 @@ def missing_linter_is_skipped():
 
 
 if __name__ == '__main__':
-    sys.exit(main([new_c_is_refused, good_c_passes, moved_c_is_spared, new_javascript_is_refused,
-                   good_javascript_passes, moved_javascript_is_spared, rewritten_in_place_is_old, copy_is_new,
+    sys.exit(main([new_c_is_refused, good_c_passes, only_unchanged_c_is_spared_since_a_commit, moved_c_is_spared,
+                   new_javascript_is_refused, good_javascript_passes, moved_javascript_is_spared, rewritten_in_place_is_old, copy_is_new,
                    name_alone_exempts_nothing, file_in_a_vacated_place_is_new, followed_move_outlasts_a_rewrite,
                    missing_linter_is_skipped]))

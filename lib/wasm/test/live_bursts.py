@@ -91,7 +91,8 @@ def reach(up, name, wanted):
 def whole_burst(folder, fuel, percent):
     with start(folder, fuel, percent) as up:
         up.wait_for_clocks()
-        call(up, 'payer', 'pay', n=ITEMS, size=0)
+        for _ in range(4):  # one write of all would be too long to prove
+            call(up, 'payer', 'pay', n=ITEMS // 4, size=0)
         reach(up, 'items', ITEMS)
         batches = range(TIMERS // TIMERS_PER_COMMAND)
         began = time.time()
