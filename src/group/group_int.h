@@ -314,6 +314,8 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
                     enum mk_read read, struct mk_bytes query);
 void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index);
 void mk_query_applied(struct mk_group *g);
+void mk_query_answer_held(struct mk_group *g); /* those whose state is agreed now */
+void mk_query_forget_held(struct mk_group *g); /* the state that they saw is replaced */
 void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_outcome *outcome);
 void mk_query_role_changed(struct mk_group *g);
 void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, struct mk_member *m);

@@ -343,6 +343,7 @@ struct mk_query_part {
     unsigned n;
     uint64_t due_ns;
     uint64_t n_leased; /* answered under a lease */
+    size_t held_bytes; /* of answers that wait for agreed results */
     struct mk_list lanes;
     struct mk_query_lane members_lane, driver_lane;
     struct query *begun; /* it runs when the timer ends; or NULL */

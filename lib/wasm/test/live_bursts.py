@@ -80,12 +80,14 @@ def skips(up):
 
 
 def reach(up, name, wanted):
-    """Waits for as long as the counter rises."""
-    seen = 0
+    """Waits for as long as the counter rises. Returns how many values a query has seen on the way."""
+    seen = values = 0
     while seen < wanted:
+        values += 1
         seen = until(lambda: skips(up) or (now := counters(up)[name]) > seen and now, f'{name} to rise from {seen} to {wanted}')
         assert not skips(up), [line for _, log in up.logs() for line in log.splitlines() if 'could not run' in line][:3]
     assert seen == wanted
+    return values
 
 
 def whole_burst(folder, fuel, percent):
@@ -93,7 +95,9 @@ def whole_burst(folder, fuel, percent):
         up.wait_for_clocks()
         for _ in range(4):  # one write of all would be too long to prove
             call(up, 'payer', 'pay', n=ITEMS // 4, size=0)
-        reach(up, 'items', ITEMS)
+        values = reach(up, 'items', ITEMS)
+        print(f'# queries saw {values} counts of items')
+        assert values >= 10 or not LONG, 'queries were not answered during the backlog'
         batches = range(TIMERS // TIMERS_PER_COMMAND)
         began = time.time()
         call(up, 'books', 'Arm', at=struct.pack('<Q', 2 ** 62).hex(), batch=0)

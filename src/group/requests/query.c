@@ -14,7 +14,11 @@
  * follower asks the leader only up to where it must apply. So no member names a sender to another,
  * and a change of leader repeats nothing.
  *
- *   FORWARDED --> APPLYING --> READY --> BEGUN (the client is told) --> answer */
+ *   FORWARDED --> APPLYING --> READY --> BEGUN (the client is told) --> answer
+ *
+ * After an expensive run, the state may be shown only once a quorum has the same result. Under a
+ * steady flow of such runs that is never true of the newest state. So the query runs at once, and
+ * its answer is HELD until the state that it saw is agreed. */
 #include "group/leader/leader_checks.h"
 #include "group/requests/ask.h"
 #include "group/requests/exec.h"
@@ -30,11 +34,13 @@
 #define QUERY_LIFE_NS (10 * MK_S)
 #define QUERY_RETRY_NS (100 * MK_MS)  /* and the client is told that it waits */
 #define QUERY_WITHHELD_NS (5 * MK_MS) /* until the state is looked at again */
+#define QUERY_HELD_NS (3 * MK_S)     /* a client would soon take a begun query for lost (begun.c) */
+#define QUERY_HELD_BYTES (16u << 20) /* of held answers, above which no further query runs */
 #define QUERIES_MAX 65536u
 /* From a member. The answer is the index, as a varint, at which a read is linearizable. */
 #define QUERY_INDEX MK_STR("mosaik.read-index.v1")
 
-enum where { WAITS, FORWARDED, CONFIRMING, APPLYING, ASKED, READY, BEGUN };
+enum where { WAITS, FORWARDED, CONFIRMING, APPLYING, ASKED, READY, BEGUN, HELD };
 
 struct query {
     struct mk_list node;
@@ -51,7 +57,10 @@ struct query {
     bool is_paced, is_local; /* the latter: of this member's driver */
     bool has_sender;
     struct mk_paced paced;
-    struct mk_list in_lane; /* while it is READY */
+    struct mk_list in_lane;          /* while it is READY */
+    struct mk_buf outcome;           /* while it is HELD */
+    uint64_t ran_at, ran_ns, needed; /* see mk_stances_allow() */
+    bool was_slow;
     size_t n;
     uint8_t p[];
 };
@@ -95,8 +104,27 @@ static void query_leave_lane(struct mk_group *g, struct query *q)
     q->where = WAITS;
 }
 
+/* The result is given. */
+static struct mk_buf query_take_outcome(struct mk_group *g, struct query *q)
+{
+    const struct mk_buf outcome = q->outcome;
+
+    MK_ASSERT(g->query.held_bytes >= outcome.n);
+    g->query.held_bytes -= outcome.n;
+    q->outcome = (struct mk_buf){0};
+    return outcome;
+}
+
+static void query_drop_outcome(struct mk_group *g, struct query *q)
+{
+    struct mk_buf outcome = query_take_outcome(g, q);
+
+    mk_buf_done(&outcome);
+}
+
 static void query_free(struct mk_group *g, struct query *q)
 {
+    query_drop_outcome(g, q);
     if (q->where == READY)
         query_leave_lane(g, q);
     if (g->query.begun == q)
@@ -221,6 +249,74 @@ static void query_index(struct mk_group *g, const struct query *q, struct mk_buf
     mk_outcome_put(outcome, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&index));
 }
 
+/* --- held answers ----------------------------------------------------------------------------- */
+
+/* A state in doubt will probably be undone, so it is not worth a run. */
+static bool query_must_wait(const struct mk_group *g)
+{
+    return mk_group_withholds(g) &&
+           (!mk_stances_allow(g, 0) || g->query.held_bytes >= QUERY_HELD_BYTES);
+}
+
+static void query_release(struct mk_group *g, struct query *q)
+{
+    struct mk_kept_outcome *k = &g->query.kept;
+    struct mk_buf b = query_take_outcome(g, q);
+
+    mk_stances_shown(g, q->ran_at);
+    if (q->was_slow && q->x != NULL) {
+        *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};
+        mk_buf_clear(&k->outcome);
+        mk_buf_put(&k->outcome, b.p, b.n);
+    }
+    query_answer(g, q, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+/* q->outcome was just computed from the present state. */
+static void query_conclude(struct mk_group *g, struct query *q)
+{
+    q->where = HELD;
+    q->ran_at = mk_state_index(g->st);
+    q->ran_ns = mk_now(g->env);
+    q->needed = mk_stances_needed(g);
+    g->query.held_bytes += q->outcome.n;
+    if (!mk_group_withholds(g))
+        query_release(g, q);
+}
+
+/* A client that was told of the run asks again itself, so that no query runs twice unannounced. */
+static void query_start_over(struct mk_group *g, struct query *q)
+{
+    query_drop_outcome(g, q);
+    q->where = WAITS;
+    mk_group_wake(g);
+    if (q->is_paced && !q->is_local)
+        query_fail(g, q, MK_ENOTLEADER, "this member cannot show its state at present");
+}
+
+void mk_query_answer_held(struct mk_group *g)
+{
+    if (g->query.held_bytes == 0)
+        return;
+    mk_list_each_of (struct query, q, &g->query.all, node) {
+        if (q->where != HELD)
+            continue;
+        if (mk_stances_allow(g, q->needed))
+            query_release(g, q);
+        else if (q->is_paced && q->x != NULL && mk_now(g->env) >= q->ran_ns + QUERY_HELD_NS)
+            query_start_over(g, q);
+    }
+}
+
+void mk_query_forget_held(struct mk_group *g)
+{
+    mk_list_each_of (struct query, q, &g->query.all, node) {
+        if (q->where == HELD)
+            query_start_over(g, q);
+    }
+}
+
 /* --- paced queries ---------------------------------------------------------------------------- */
 
 static void query_evaluate_paced(struct mk_group *g, const struct query *q, struct mk_buf *outcome)
@@ -251,19 +347,11 @@ static bool query_is_kept(const struct mk_group *g, uint64_t id, const struct mk
 static void query_run_begun(struct mk_group *g, struct query *q)
 {
     const uint64_t began_ns = mk_clock(g->env);
-    struct mk_kept_outcome *k = &g->query.kept;
-    struct mk_buf b = {0};
 
-    mk_stances_shown(g, mk_state_index(g->st));
-    query_evaluate_paced(g, q, &b);
+    query_evaluate_paced(g, q, &q->outcome);
     mk_slow_disk_note_busy(g);
-    if (mk_pacing_end(g, &q->paced, began_ns) && q->x != NULL) {
-        *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};
-        mk_buf_clear(&k->outcome);
-        mk_buf_put(&k->outcome, b.p, b.n);
-    }
-    query_answer(g, q, mk_buf_bytes(&b));
-    mk_buf_done(&b);
+    q->was_slow = mk_pacing_end(g, &q->paced, began_ns);
+    query_conclude(g, q);
 }
 
 bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request)
@@ -327,7 +415,7 @@ static struct query *query_take_ready(struct mk_group *g)
 static void query_begin_next(struct mk_group *g)
 {
     const uint64_t now = mk_now(g->env);
-    const uint64_t next_ns = mk_group_withholds(g) ? now + QUERY_WITHHELD_NS : mk_pacing_next_ns(g);
+    const uint64_t next_ns = query_must_wait(g) ? now + QUERY_WITHHELD_NS : mk_pacing_next_ns(g);
 
     while (next_ns <= now && g->query.begun == NULL && !mk_list_empty(&g->query.lanes)) {
         struct query *q = query_take_ready(g);
@@ -351,7 +439,7 @@ static void query_begin_next(struct mk_group *g)
 /* The state may have changed since the query was announced. */
 static bool query_may_run(struct mk_group *g, const struct query *q)
 {
-    return !mk_group_withholds(g) && q->index <= mk_state_index(g->st) &&
+    return !query_must_wait(g) && q->index <= mk_state_index(g->st) &&
            (q->is_local || g->life.state != MK_GROUP_DAMAGED);
 }
 
@@ -362,15 +450,11 @@ static void query_timer_cb(struct mk_timer *t)
 
     if (g->life.state == MK_GROUP_FAILED)
         return;
-    if (q != NULL && query_may_run(g, q)) {
+    g->query.begun = NULL;
+    if (q != NULL && query_may_run(g, q))
         query_run_begun(g, q);
-    } else if (q != NULL && q->is_local) {
-        g->query.begun = NULL;
-        q->where = WAITS;
-        mk_group_wake(g);
-    } else if (q != NULL) {
-        query_fail(g, q, MK_ENOTLEADER, "this member cannot show its state at present");
-    }
+    else if (q != NULL)
+        query_start_over(g, q);
     query_begin_next(g);
 }
 
@@ -400,15 +484,14 @@ static void query_run(struct mk_group *g, struct query *q)
 
     if (q->is_paced) {
         query_make_ready(g, q);
-        return;
-    }
-    if (mk_group_withholds(g) && !query_asks_index(g, q))
-        return; /* it stays APPLYING */
-    if (query_asks_index(g, q))
+    } else if (query_asks_index(g, q)) {
         query_index(g, q, &b);
-    else if (!query_newest(g, MK_BYTES(q->p, q->n), &b))
-        query_evaluate(g, MK_BYTES(q->p, q->n), &b);
-    query_answer(g, q, mk_buf_bytes(&b));
+        query_answer(g, q, mk_buf_bytes(&b));
+    } else if (!query_must_wait(g)) { /* else it stays APPLYING */
+        if (!query_newest(g, MK_BYTES(q->p, q->n), &q->outcome))
+            query_evaluate(g, MK_BYTES(q->p, q->n), &q->outcome);
+        query_conclude(g, q);
+    }
     mk_buf_done(&b);
 }
 
@@ -452,7 +535,7 @@ static void query_route(struct mk_group *g, struct query *q)
 {
     struct mk_member *leader = mk_member_leader(g);
 
-    if (q->where == ASKED || q->where == READY || q->where == BEGUN)
+    if (q->where == ASKED || q->where == READY || q->where == BEGUN || q->where == HELD)
         return;
     q->where = WAITS;
     if (q->read == MK_READ_WEAK) {

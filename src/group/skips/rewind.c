@@ -84,6 +84,7 @@ void mk_rewind(struct mk_group *g)
     mk_exec_dismiss(g, why);
     mk_serve_dismiss(g->serve, why);
     mk_pending_forget_held(g);
+    mk_query_forget_held(g);
     mk_snap_take_stop(g);
     mk_snap_fetch_stop_beside(g);
     mk_results_rewind(g);

@@ -63,6 +63,7 @@ void mk_stances_turn(struct mk_group *g)
     if (!g->options.skips || g->life.state == MK_GROUP_FAILED)
         return;
     mk_pending_answer_held(g);
+    mk_query_answer_held(g);
     withholds = mk_group_withholds(g);
     if (!withholds && g->stances.shown < mk_state_index(g->st))
         g->stances.withheld = true;

@@ -653,6 +653,7 @@ static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta
     mk_heads_replaced(g);
     mk_doubts_replaced(g);
     mk_pending_forget_held(g);
+    mk_query_forget_held(g);
     if (rv == 0 && seals.point.index != 0) {
         struct mk_sealed sealed = mk_sealed_of(&seals);
 

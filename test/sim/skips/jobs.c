@@ -5,6 +5,7 @@
 #include "outcomes.h"
 
 #include <internal/apply.h>
+#include <internal/queries.h>
 #include <mosaik/values.h>
 
 #include <string.h>
@@ -290,8 +291,23 @@ static void jobs_free(struct mk_machine *m)
     mk_free(m);
 }
 
+static void jobs_set_sender(struct mk_machine *m, const struct mk_peer *sender)
+{
+    (void)m;
+    (void)sender;
+}
+
+static uint32_t jobs_query_deadline_ms(const struct mk_machine *m)
+{
+    (void)m;
+    return 1000;
+}
+
+bool jobs_pace_queries;
+
 static struct jobs_machine *jobs_new(bool upgraded)
 {
+    static const struct mk_query_hooks hooks = {jobs_set_sender, jobs_query_deadline_ms};
     static const struct mk_surface_spec steps = {MK_SURFACE_STREAM, "steps", .value = &mk_u64_type};
     static struct mk_machine_ops ops[2];
     struct jobs_machine *m = mk_alloc(sizeof *m);
@@ -302,6 +318,7 @@ static struct jobs_machine *jobs_new(bool upgraded)
                                             .n_surfaces = 1,
                                             .apply = jobs_apply,
                                             .query = jobs_query,
+                                            .query_hooks = jobs_pace_queries ? &hooks : NULL,
                                             .snapshot = jobs_snapshot,
                                             .restore = jobs_restore,
                                             .advanced = jobs_advanced,

@@ -46,6 +46,9 @@ struct job_counts {
     uint64_t deaths, retries, timers, upgrades, later_runs; /* the last: not an entry's first */
 };
 
+/** Whether the next cluster's queries are paced, like those of an author's organism. */
+extern bool jobs_pace_queries;
+
 /** A cluster of that machine, one at a time. o.applied must be set. counts is added to. */
 struct cluster *jobs_open(struct cluster_options o, uint64_t limit_ms, struct job_counts *counts);
 void jobs_close(void);

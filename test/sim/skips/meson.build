@@ -20,6 +20,6 @@ foreach name, args : {'skips_2100': [], 'skips_2100_liar': ['--liar']}
   test(name, swarm_skips, args: args, protocol: 'tap', env: ['SKIPS_SEEDS=2100'], suite: ['sim', 'nightly'],
        timeout: 3600)
 endforeach
-test('scenario_skips', executable('scenario_skips', 'jobs.c', 'outcomes.c', 'scenarios.c', include_directories: inc,
+test('scenario_skips', executable('scenario_skips', 'jobs.c', 'outcomes.c', 'scenarios.c', 'senders.c', include_directories: inc,
                                   dependencies: [mosaik_dep, sim_dep, cmocka_dep]),
      protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 600)

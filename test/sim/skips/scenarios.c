@@ -2,8 +2,10 @@
 #include "base/protocol.h"
 #include "group/group_int.h"
 #include "group/member/undecided.h"
+#include "group/requests/ask.h"
 #include "jobs.h"
 #include "outcomes.h"
+#include "senders.h"
 #include "state/runs.h"
 
 #include <inttypes.h>
@@ -406,6 +408,78 @@ static void a_member_reports_an_answer_that_only_it_could_compute(void **state)
     end();
 }
 
+/* --- queries ---------------------------------------------------------------------------------- */
+
+static void query_beside_expensive_runs(unsigned n)
+{
+    struct senders *senders;
+    uint32_t query = 0;
+
+    (void)found((struct cluster_options){n, n}, 100);
+    senders = senders_new(c, PATIENCE_MS);
+    /* Several more runs are committed while a result is being compared. */
+    world_link(c->w, WORLD_ALL, WORLD_ALL, (struct world_link){40000, 41000});
+    for (unsigned i = 0; i < 200; i++) {
+        send_job(leader(), (struct job){JOB_GOOD, 15});
+        world_run(c->w, 20);
+        if (i == 50)
+            query = senders_query(senders, 0);
+    }
+    assert_true(senders_was_answered(senders, query));
+    senders_free(senders);
+    end();
+}
+
+static void a_steady_flow_of_expensive_runs_starves_no_query(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 2; i++) {
+        jobs_pace_queries = i == 0;
+        query_beside_expensive_runs(3);
+        query_beside_expensive_runs(5);
+    }
+}
+
+struct asked {
+    struct mk_ask ask;
+    uint64_t step; /* 0: it has no answer yet */
+};
+
+static void asked_ended(struct mk_ask *x, int status, struct mk_bytes answer)
+{
+    struct asked *a = mk_container_of(x, struct asked, ask);
+
+    assert_int_equal(status, 0);
+    assert_int_equal(answer.n, sizeof a->step);
+    memcpy(&a->step, answer.p, sizeof a->step);
+}
+
+static bool has_answer(void *asked)
+{
+    return ((struct asked *)asked)->step != 0;
+}
+
+static void a_query_never_shows_a_run_that_is_then_skipped(void **state)
+{
+    struct asked query = {{asked_ended}};
+    unsigned first;
+    struct sent *x;
+
+    (void)state;
+    jobs_pace_queries = true;
+    (void)found((struct cluster_options){1, 3}, LIMIT_MS);
+    first = leader();
+    jobs_host((first + 1) % 3)->slowness = jobs_host((first + 2) % 3)->slowness = 20;
+    x = send_job(first, (struct job){JOB_GOOD, 15});
+    world_run(c->w, LIMIT_MS / 4); /* only the leader has completed it */
+    assert_int_equal(mk_group_query(cluster_group(c, first), &query.ask, MK_BYTES("", 0)), 0);
+    assert_int_equal(await(x), MK_EREFUSED);
+    run_until(has_answer, &query);
+    assert_int_equal(outcomes_skips(query.step), 1);
+    end();
+    jobs_pace_queries = false;
+}
+
 /* --- leaders and rosters ---------------------------------------------------------------------- */
 
 static void a_leader_that_drops_ballots_is_replaced(void **state)
@@ -487,6 +561,8 @@ int main(void)
         cmocka_unit_test(a_member_whose_snapshot_holds_a_skipped_run_fetches_another),
         cmocka_unit_test(a_fast_member_waits_for_much_slower_ones),
         cmocka_unit_test(a_member_reports_an_answer_that_only_it_could_compute),
+        cmocka_unit_test(a_steady_flow_of_expensive_runs_starves_no_query),
+        cmocka_unit_test(a_query_never_shows_a_run_that_is_then_skipped),
         cmocka_unit_test(a_leader_that_drops_ballots_is_replaced),
         cmocka_unit_test(a_roster_changes_among_bad_inputs),
         cmocka_unit_test(a_removal_decides_a_run_whose_votes_were_never_logged),

@@ -108,15 +108,17 @@ void senders_send(struct senders *s, unsigned sender, uint32_t job, bool certifi
 }
 
 /* It takes the memory of a job that is never sent. */
-void senders_query(struct senders *s, unsigned sender)
+uint32_t senders_query(struct senders *s, unsigned sender)
 {
-    struct sent *x = &s->sent[jobs_add((struct job){JOB_GOOD})];
+    const uint32_t job = jobs_add((struct job){JOB_GOOD});
+    struct sent *x = &s->sent[job];
     int rv;
 
     *x = (struct sent){{senders_answered}, s, "the answer to a query"};
     rv = mk_client_query(s->v[sender].client, &x->call, MK_BYTES("", 0), MK_READ_LINEAR,
                          s->timeout_ms);
     MK_ASSERT(rv == 0);
+    return job;
 }
 
 bool senders_has_ended(const struct senders *s, uint32_t job)

@@ -15,8 +15,9 @@ void senders_free(struct senders *s); /* before the cluster */
 /** Jobs that one sender gets in one moment share an entry, where a minority may lie. Under the
  * default trust, the first answer is taken unless `certified`. */
 void senders_send(struct senders *s, unsigned sender, uint32_t job, bool certified);
-/** Only under the default trust, where the answer counts as acknowledged. */
-void senders_query(struct senders *s, unsigned sender);
+/** Only under the default trust, where the answer counts as acknowledged. Returns a job's number.
+ */
+uint32_t senders_query(struct senders *s, unsigned sender);
 /** Has that job's call ended, in whichever way? */
 bool senders_has_ended(const struct senders *s, uint32_t job);
 bool senders_was_answered(const struct senders *s, uint32_t job);
