@@ -12,6 +12,7 @@ import runpy
 import shlex
 import subprocess
 import time
+from itertools import groupby
 from pathlib import Path
 
 from frame import PROGRAM, ROOT, facts, main, refused, run
@@ -19,6 +20,7 @@ from frame import PROGRAM, ROOT, facts, main, refused, run
 # The walk starts the program a thousand times, and a search for leaks takes longer than the help.
 QUICK = dict(os.environ, ASAN_OPTIONS='detect_leaks=0')
 PRIVATE_TERMS = r'(?i)\b(doors?(?!\.log)|letters?|liars?|mend|purse|for good|whose word|go(es)? on|ends? with \d|judged)\b'
+PURPOSE = 'Run a service together with people whom you need not trust. Each keeps a copy, and anybody can verify the data.'
 MANUAL = runpy.run_path(f'{ROOT}/tools/manual')
 
 
@@ -60,6 +62,31 @@ def overview(_):
     listed = re.findall(r'(?m)^  (.+?)  ', output('help', '--all'))
     assert listed == sorted(page['name'] for page in PAGES)
     assert {c['name'] for s in facts('services')['services'] for c in s['commands']} <= set(listed)
+
+
+def first_commands(_: str) -> None:
+    """the top-level help describes a newcomer's commands, and names each other one once, in its group"""
+    text = output('--help')
+    first, others = (text.split(title)[1].split('\n\n')[0] for title in ('Commands to start with:', 'Other commands:'))
+    described = dict(re.findall(r'(?m)^  (\S+) +(.+)', first))
+    needed = {'new', 'build', 'host', *(words_of(example)[0] for example in TOP['examples'])}
+    assert len(described) == 12 and needed <= set(described), described
+    families = [page for page in PAGES if ' ' not in page['name']]
+    assert described.items() <= {page['name']: page['summary'] for page in families}.items(), described
+    rows = re.findall(r'(?m)^  (.+?)  +(.+)', re.sub(r',\s+', ',', others))
+    assert [(title, name) for title, names in rows for name in names.split(',')] == [
+        (page['group_title'], page['name']) for page in families if page['name'] not in described], rows
+
+
+def same_beginning(_: str) -> None:
+    """the help, the README and the manual begin with the same sentences and the same five commands"""
+    assert len(TOP['examples']) == 5 and Path(ROOT, 'examples/poll.py').is_file()
+    texts = {name: Path(ROOT, name).read_text().partition('\n')[2] for name in ('README.md', 'docs/README.md')}
+    for name, text in {'--help': output('--help'), **texts}.items():
+        assert ' '.join(text.replace('**', '').split()).startswith(PURPOSE), f'{name} must begin with: {PURPOSE}'
+        lines = re.findall(r'(?m)^(?: *\$ | +)(coalition .+)', text)
+        commands = [words for words, _ in groupby(map(words_of, lines))]  # the README votes twice
+        assert commands[:5] == list(map(words_of, TOP['examples'])), (name, commands[:5])
 
 
 def entries(_):
@@ -172,4 +199,5 @@ def completion(_):
     assert {'--at', '--output', '--help'} <= set(offered('society new team --'))
 
 
-main(overview, entries, examples, help_anywhere, reference, suggestions, spellings, durations, completion)
+main(overview, first_commands, same_beginning, entries, examples, help_anywhere, reference, suggestions, spellings,
+     durations, completion)

@@ -10,9 +10,10 @@
 
 extern const char *const help_files[][2]; /* name and text, embedded by meson.build */
 
+static const char catalog_purpose[] = "Run a service together with people whom you need not trust. "
+                                      "Each keeps a copy, and anybody can verify the data";
 static const struct catalog_group other = {"other", "Other"};
-static struct catalog_entry catalog_top = {
-    "", "Coordinate agents without a central authority", "", "", "", &other};
+static struct catalog_entry catalog_top = {"", catalog_purpose, "", "", "", &other, .featured = ""};
 static struct catalog_entry placeholders = {""};
 static struct mk_arena catalog_arena;
 
@@ -99,7 +100,7 @@ static void catalog_read_file(struct mk_str name, struct mk_str text)
 
     group->id = mk_arena_str(&catalog_arena, mk_str_cut(&name, '.')).p;
     group->title = mk_arena_str(&catalog_arena, mk_str_cut(&heading, ':')).p;
-    group->names_only = mk_str_is(heading, " names only");
+    group->related = mk_str_is(heading, " related");
     while (text.n > 0) {
         struct mk_str line = mk_str_cut(&text, '\n');
 
@@ -109,6 +110,8 @@ static void catalog_read_file(struct mk_str name, struct mk_str text)
             catalog_append(&e->summary, " ", mk_str_trim(line));
         } else if (mk_str_skip(&line, "@ ")) {
             e = catalog_add(&placeholders, line);
+        } else if (e == &catalog_top && mk_str_skip(&line, "* ")) {
+            catalog_append(&e->featured, " ", line);
         } else {
             in_paragraph = catalog_read_line(e, line, in_paragraph);
         }

@@ -14,7 +14,7 @@
 struct catalog_group {
     const char *id; /* its file's stem */
     const char *title;
-    bool names_only; /* in the top-level help */
+    bool related; /* a verb typed after one of its families may be meant for another */
 };
 
 /** A command, or a family: the words with which several commands begin. It may be both. */
@@ -28,6 +28,7 @@ struct catalog_entry {
     const struct command *builtin;     /* its own, or that of its family; or NULL */
     const struct coa_command *service; /* or NULL */
     struct catalog_entry *parent, *children, *sibling;
+    const char *featured; /* of the root: the commands that it describes, separated by spaces */
 };
 
 const struct catalog_entry *catalog_root(void);

@@ -15,6 +15,7 @@
 #define WIDTH 80
 #define COLUMN_OVERVIEW 14
 #define COLUMN_NAMES 16
+#define COLUMN_GROUPS 26
 #define COLUMN_OPTIONS 26
 #define USAGE_INDENT 11
 
@@ -79,11 +80,11 @@ static void help_usage(json_t *page)
         help_wrap(printf("%s", i == 0 ? "Usage: " : "   or: "), USAGE_INDENT, line);
 }
 
-static void help_text(json_t *page)
+static void help_text(json_t *page, size_t first)
 {
     const char *line;
 
-    for (size_t i = 0; (line = help_line(page, "text", i)) != NULL; i++) {
+    for (size_t i = first; (line = help_line(page, "text", i)) != NULL; i++) {
         if (line[0] == ' ') {
             puts(line);
         } else {
@@ -93,31 +94,71 @@ static void help_text(json_t *page)
     }
 }
 
-static void help_examples(json_t *page)
+static void help_examples(json_t *page, const char *heading)
 {
     const char *line;
 
     for (size_t i = 0; (line = help_line(page, "examples", i)) != NULL; i++)
-        printf("%s  %s\n", i == 0 ? "\nExamples:\n" : "", line);
+        printf("%s  %s\n", i == 0 ? heading : "", line);
+}
+
+static void help_featured(const struct catalog_entry *root)
+{
+    printf("\nCommands to start with:\n");
+    for (struct mk_str rest = mk_str_of(root->featured); rest.n > 0;) {
+        const struct catalog_entry *e = catalog_child(root, mk_str_cut(&rest, ' '));
+
+        if (e != NULL) /* a build may lack its service */
+            help_row(e->name, COLUMN_OVERVIEW, e->summary);
+    }
+}
+
+static bool help_is_featured(const struct catalog_entry *e)
+{
+    for (struct mk_str rest = mk_str_of(e->parent->featured); rest.n > 0;) {
+        if (mk_str_is(mk_str_cut(&rest, ' '), e->name))
+            return true;
+    }
+    return false;
 }
 
 static void help_groups(const struct catalog_entry *root)
 {
+    printf("\nOther commands:\n");
     for (const struct catalog_entry *e = root->children; e != NULL;) {
         const struct catalog_group *group = e->group;
         struct mk_buf names = {0};
 
-        printf("\n%s:\n", group->title);
         for (; e != NULL && e->group == group; e = e->sibling) {
-            if (group->names_only)
+            if (!help_is_featured(e))
                 mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", e->name);
-            else
-                help_row(e->name, COLUMN_OVERVIEW, e->summary);
         }
-        if (group->names_only)
-            help_wrap(printf("  "), 2, mk_buf_text(&names));
+        if (names.n > 0)
+            help_row(group->title, COLUMN_GROUPS, mk_buf_text(&names));
         mk_buf_done(&names);
     }
+}
+
+static void help_summary(const struct catalog_entry *e)
+{
+    struct mk_arena arena = {0};
+
+    help_wrap(0, 0, mk_arena_printf(&arena, "%s.", e->summary));
+    mk_arena_done(&arena);
+}
+
+/** The top-level help. The first paragraph of its text introduces the examples. */
+static void help_overview(const struct catalog_entry *root, json_t *page)
+{
+    help_summary(root);
+    putchar('\n');
+    help_usage(page);
+    putchar('\n');
+    help_wrap(0, 0, help_line(page, "text", 0));
+    help_examples(page, "");
+    help_featured(root);
+    help_groups(root);
+    help_text(page, 1);
 }
 
 static void help_options(json_t *page)
@@ -133,22 +174,16 @@ static void help_options(json_t *page)
 
 static void help_whole(const struct catalog_entry *e, json_t *page, bool has_options)
 {
-    struct mk_arena arena = {0};
-
     help_usage(page);
-    help_wrap(0, 0, mk_arena_printf(&arena, "%s.", e->summary));
-    if (e->parent == NULL)
-        help_groups(e);
-    else
-        help_rows("Commands", json_object_get(page, "commands"), COLUMN_NAMES);
-    help_examples(page);
-    help_text(page);
+    help_summary(e);
+    help_rows("Commands", json_object_get(page, "commands"), COLUMN_NAMES);
+    help_examples(page, "\nExamples:\n");
+    help_text(page, 0);
     if (has_options)
         help_options(page);
     help_rows("Values", json_object_get(page, "placeholders"), COLUMN_OVERVIEW);
-    if (e->parent != NULL && e->children != NULL)
+    if (e->children != NULL)
         printf("\nSee `coalition %s COMMAND --help` for details.\n", e->name);
-    mk_arena_done(&arena);
 }
 
 static void help_option_names(const struct syntax *s)
@@ -181,6 +216,8 @@ void help_print(enum purpose purpose, const struct catalog_entry *e, const struc
         help_option_names(s);
     else if (purpose == PURPOSE_USAGE)
         help_usage(page);
+    else if (e->parent == NULL)
+        help_overview(e, page);
     else
         help_whole(e, page, s != NULL);
     json_decref(page);

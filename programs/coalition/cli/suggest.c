@@ -68,7 +68,7 @@ static bool suggest_is_called(const struct catalog_entry *e, const char *typed)
 static bool suggest_is_near(const struct catalog_entry *family, const struct catalog_entry *e)
 {
     return family->parent == NULL || e->parent->parent == NULL || e->parent->parent == family ||
-           (e->group == family->group && !e->group->names_only);
+           (e->group == family->group && e->group->related);
 }
 
 const char *suggest_command(struct mk_arena *a, const struct catalog_entry *family,
