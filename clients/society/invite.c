@@ -339,8 +339,6 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
                    x->host ? " --at THEIR_HOST" : "", MK_HEX(fingerprint));
     if (coa_tool_has(t, "--new-key"))
         coa_tool_print(t, "That needs a new directory (-o). The old key stops working then.");
-    if (!coa_tool_has(t, "--long"))
-        coa_tool_print(t, "If %s still runs release 0.3.0, invite again with --long.", x->name.p);
     at = society_addresses(m->charter, &t->arena);
     if (strcmp(at, MK_ADDRESS_RELAYED) == 0)
         coa_tool_print(t, "%s connects through the relay, which must allow this host.", x->name.p);
