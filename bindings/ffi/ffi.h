@@ -103,7 +103,7 @@ struct mkf_door;
 MKF int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, const char *expect,
                       const char *const *tickets, const char *const *with, const char *key,
                       const char *attest, uint32_t timeout_ms, char *err);
-/** A rule of door/data/rules.h, from JSON to JSON; given: mkf_free(). */
+/** A rule of clients/gateway/data/rules.h, from JSON to JSON; given: mkf_free(). */
 MKF void mkf_door_rule(const char *name, const char *arguments, struct mkf_bytes *ret);
 /** program (may be NULL) goes on with the duties that are due. */
 MKF void mkf_door_close(struct mkf_door *d, const char *program);
