@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """pip installs from source. The case that compiles runs only with TEST_PACKAGES=1. Speaks TAP."""
+import fcntl
 import os
 import re
 import shutil
 import subprocess
 import sys
+import termios
 from pathlib import Path
 
 import frame
@@ -18,10 +20,11 @@ ISOLATE = """set -e; ip link set lo up
     exec "$@" """
 
 
-def hook(tree, name, out, **env):
+def hook(tree, name, out, terminal=None, **env):
     return subprocess.run([sys.executable, '-Bc', f'from packages import backend; print(backend.{name}("."))'], cwd=out,
                           env={**os.environ, 'PYTHONPATH': f'{tree}/tools', 'XDG_CACHE_HOME': f'{out}/cache', 'SETUP': 'no', **env},
-                          capture_output=True, text=True)
+                          capture_output=True, text=True, start_new_session=True,
+                          preexec_fn=terminal and (lambda: fcntl.ioctl(terminal, termios.TIOCSCTTY, 0)))
 
 
 def small_copy(folder, name):
@@ -64,6 +67,47 @@ def one_build(folder):
     assert builds_after(second) == 4
 
 
+def only_the_product(folder):
+    """pip builds only the program and the library, and what a build leaves in a checkout causes no second build"""
+    tree = small_copy(folder, 'tree')
+    with open(tree / 'tools/build', 'a') as script:
+        script.write('\nmkdir "$1/../build-deps"; : >"$1/../build-deps/fetched"; shift; echo "$@"')
+    first, second = (hook(tree, 'build_wheel', folder) for _ in range(2))
+    words = first.stdout.splitlines()[0].split()
+    assert {'--buildtype=release', '-Dtests=false'} <= set(words), first
+    assert [Path(word).stem for word in words if word[0] != '-'] == ['coalition', 'libmosaik_ffi'], first
+    assert second.returncode == 0 and Path(folder, 'builds').read_text() == 'x', second
+
+
+def progress(folder):
+    """the terminal shows progress while the installer captures the output, which keeps every line and the failure"""
+    tree = small_copy(folder, 'tree')
+    (tree / 'tools/build').write_text("""#!/bin/sh
+        echo 'build: configuring'
+        seq -f '[%g/200] Compiling' 200
+        echo 'the cause'; exit 1""")
+
+    def shown(**env):
+        screen, terminal = os.openpty()
+        p = hook(tree, 'build_wheel', folder, terminal, **env)
+        assert p.returncode == 1 and 'did not compile' in p.stderr, p
+        assert p.stdout.count('Compiling') == 200 and 'the cause' in p.stdout and 'coalition:' not in p.stdout, p
+        os.write(terminal, b'END')
+        text = ''
+        while not text.endswith('END'):
+            text += os.read(screen, 4096).decode()
+        os.close(terminal)
+        os.close(screen)
+        return text.removesuffix('END')
+
+    text = shown(TERM='xterm', COALITION_PROGRESS='')
+    assert 'coalition: configuring' in text, text
+    assert [int(n) for n in re.findall(r'step (\d+) of 200', text)] == [1, *range(10, 201, 10)], text
+    text = shown(TERM='dumb', COALITION_PROGRESS='')
+    assert 'step 200' in text and '\033' not in text, text
+    assert shown(COALITION_PROGRESS='no') == ''
+
+
 def offline(folder):
     """an ordinary user installs the source archive with only compilers and Python, and no network"""
     if os.geteuid() != 0:
@@ -94,4 +138,4 @@ def offline(folder):
     assert set(loaded) <= {'libc', 'libm', 'libgcc_s', 'libstdc++', 'libllhttp'}, loaded
 
 
-frame.main(without_compilers, one_build, *([offline] if os.environ.get('TEST_PACKAGES') else []))
+frame.main(without_compilers, one_build, only_the_product, progress, *([offline] if os.environ.get('TEST_PACKAGES') else []))

@@ -11,10 +11,11 @@ import sys
 import time
 from pathlib import Path
 
-from . import source, wheel
-from .project import METADATA, ROOT, compile_product
+from . import progress, source, wheel
+from .project import LIBRARY, METADATA, PROGRAM, ROOT
 
 BUILD = ROOT / 'build-wheel'
+OPTIONS = ['-Dwerror=false', '-Dtests=false', '--buildtype=release']
 KEPT_SECONDS = 600
 
 
@@ -23,6 +24,7 @@ def missing_compilers() -> list[str]:
 
 
 def compiled() -> Path:
+    progress.show('building from source, which takes several minutes the first time')
     # pip's isolation would hide meson's own modules from meson.
     env = {k: v for k, v in os.environ.items() if k not in ('PYTHONPATH', 'PYTHONNOUSERSITE')}
     env['PATH'] = os.pathsep.join([*os.get_exec_path(), str(Path(sys.executable).parent)])
@@ -33,7 +35,7 @@ def compiled() -> Path:
     if names := missing_compilers():
         sys.exit(f'missing: {", ".join(names)}\nInstall compilers for C and C++ (Debian and Ubuntu: `sudo apt install g++`; '
                  'tools/setup names the command for other systems). A wheel of a release needs none.')
-    if not compile_product(BUILD, dict(env, SETUP='no'), '-Dwerror=false', '-Dtests=false'):
+    if not progress.follow([ROOT / 'tools/build', BUILD, *OPTIONS, PROGRAM, LIBRARY], dict(env, SETUP='no')):
         sys.exit('coalition did not compile; the cause is above. See docs/development/dependencies.md.')
     return BUILD
 

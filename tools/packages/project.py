@@ -46,11 +46,5 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
     return done.stdout.strip()
 
 
-def compile_product(build: Path, env: dict[str, str], *options: str) -> bool:
-    """A release build of the program and the library; the options are those of tools/build."""
-    return subprocess.run([ROOT / 'tools/build', build, *options, '--buildtype=release', PROGRAM, LIBRARY],
-                          env=env).returncode == 0
-
-
 def files_below(folder: Path) -> list[Path]:
     return sorted(p for p in folder.rglob('*') if p.is_file() and '__pycache__' not in p.parts)
