@@ -1,4 +1,4 @@
-"""Hosts that run the map `notes`, set up with the README's commands. It works in the present directory."""
+"""Hosts that run the map `notes`, set up with the commands of docs/tutorials/hosts.md. It works in the present directory."""
 import json
 import os
 import pty

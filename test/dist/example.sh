@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs the README's example in the working directory, with the `coalition` on PATH. It needs only a POSIX system and
+# Runs a shared backlog in the working directory, with the `coalition` on PATH. It needs only a POSIX system and
 # curl or wget. It writes Codex's settings below HOME, so give it a HOME of its own.
 set -eux
 page=

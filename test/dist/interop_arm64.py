@@ -132,7 +132,7 @@ def modules(folder):
 
 
 def example(home):
-    """an ordinary user runs the README's example from the archive"""
+    """an ordinary user runs a shared backlog from the archive"""
     # The program starts itself, so the kernel must know the emulator. It does so inside this namespace alone.
     private = 'unshare', '--map-root-user', '--mount', 'sh', '-ec'
     mount = 'mount -t binfmt_misc none /proc/sys/fs/binfmt_misc'

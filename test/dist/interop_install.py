@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""An ordinary user with no compiler and no network installs each package, and runs the README's example. Speaks TAP."""
+"""An ordinary user with no compiler and no network installs each package, and runs a shared backlog. Speaks TAP."""
 import json
 import sys
 import time

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import frame
 import program
+import readme_bed
 import wheel_bed
 from frame import PATIENCE
 
@@ -80,22 +81,9 @@ def licences(folder):
 
 def readme_python(folder):
     """the README's Python example runs as written, with only the link that pipx puts on PATH"""
-    readme = Path(frame.ROOT, 'README.md').read_text()
-    source, commands = re.search(r'(?s)```python\n(.*?)```.*?\n\n((?:    [^\n]+\n)+)', readme).groups()
-    compose, up, vote = commands.splitlines()
-    Path(folder, 'poll.py').write_text(source)
     Path(folder, 'bin').mkdir()
     Path(folder, 'bin/coalition').symlink_to(bin() / 'coalition')
-    how = {'cwd': folder, 'env': {'PATH': f'{folder}/bin:/usr/bin:/bin', 'HOME': folder}, 'shell': True, 'text': True}
-    subprocess.run(compose, check=True, timeout=PATIENCE, **how)
-    with subprocess.Popen('exec' + up, stdout=subprocess.PIPE, **how) as members:
-        try:
-            assert any(line.startswith('ready') for line in members.stdout)
-            first, second = (subprocess.run(vote, capture_output=True, timeout=PATIENCE, **how) for _ in range(2))
-        finally:
-            members.terminate()
-            members.communicate(timeout=PATIENCE)
-    assert first.stdout == '1\n' and 'already voted' in second.stderr, (first, second)
+    readme_bed.play(folder, {'PATH': f'{folder}/bin:/usr/bin:/bin', 'HOME': folder})
 
 
 def platform_tags(_):

@@ -23,7 +23,7 @@ class Failure(Exception):
 def say(text: str) -> None:
     """Meson and pip hide what a command prints, so progress also goes to the terminal."""
     print(f'deps: {text}', file=sys.stderr, flush=True)
-    if not sys.stderr.isatty():
+    if not sys.stderr.isatty() and os.environ.get('COALITION_PROGRESS') != 'no':
         with contextlib.suppress(OSError), open(os.open('/dev/tty', os.O_WRONLY), 'w') as terminal:
             print(f'deps: {text}', file=terminal)
 

@@ -1,4 +1,4 @@
-"""The README's example with /proc hidden and COALITION_PORTABLE=1, which is as near to macOS as Linux gets.
+"""A shared backlog with /proc hidden and COALITION_PORTABLE=1, which is as near to macOS as Linux gets.
 
   live_portable.py PROGRAM
 
