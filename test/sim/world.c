@@ -471,12 +471,20 @@ struct world *world_new(uint64_t seed)
     return w;
 }
 
+/* Two builds that print the same lines have sent and stored the same bytes at the same times. */
+static void world_print_hash(const struct world *w)
+{
+    if (getenv("SIM_HASHES") != NULL)
+        (void)fprintf(stderr, "# world %016llx\n", (unsigned long long)w->hash);
+}
+
 void world_free(struct world *w)
 {
     struct mk_list *a;
 
     if (w == NULL)
         return;
+    world_print_hash(w);
     w->on_step = NULL;
     for (unsigned i = 0; i < WORLD_NODES_MAX; i++) {
         if (w->nodes[i] != NULL && w->nodes[i]->life != NULL)
