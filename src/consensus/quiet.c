@@ -7,7 +7,7 @@
  *   then: quiet
  *
  * A quiet member has no deadline: the core's clock stands still. The owner monitors the leader's
- * process, for all groups of a process at once (group/replication/quiet.c), and reports with
+ * process, for all groups of a process at once (group/raft/quiet.c), and reports with
  * mk_consensus_heard(). Whatever happens (a command, a vote, a link that comes or goes, silence)
  * wakes this member, and its clock goes on as if nothing had passed since the leader's process was
  * heard last: a follower that wakes because its leader's process is silent has waited as long as

@@ -13,8 +13,8 @@
 #define GROUP_GROUP_H
 
 #include "net/path.h"
-#include "group/member/code.h"
-#include "group/transport/wire.h"
+#include "group/core/code.h"
+#include "group/core/wire.h"
 #include "state/sessions.h"
 #include "store/store.h"
 #include "tickets/wallet.h"

@@ -9,14 +9,14 @@
 #include "base/assert.h"
 #include "collections/certificate.h"
 #include "consensus/consensus.h"
-#include "group/replication/distance.h"
+#include "group/core/distance.h"
 #include "group/group.h"
 #include "group/transport/hub.h"
 #include "group/parts.h"
 #include "group/readers/serve.h"
 #include "state/state.h"
 #include "state/table.h"
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 
 #define MK_OUTBOX_MAX                                                                             \
     (8u << 20)                    /* bytes held for a conversation; above it the peer is too slow \

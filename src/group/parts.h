@@ -6,7 +6,7 @@
 #include "collections/seal.h"
 #include "consensus/consensus.h"
 #include "group/group.h"
-#include "group/member/described.h"
+#include "group/admin/described.h"
 #include "group/transport/hub.h"
 #include "group/readers/serve.h"
 #include "state/requests.h"

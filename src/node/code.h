@@ -2,7 +2,7 @@
 #ifndef NODE_CODE_H
 #define NODE_CODE_H
 
-#include "group/member/code.h"
+#include "group/core/code.h"
 
 /** What a binding has set (internal/code.h), or else the build id. */
 struct mk_code mk_process_code(void);

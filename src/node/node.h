@@ -3,7 +3,7 @@
 #define NODE_NODE_H
 
 #include "group/group.h"
-#include "group/readers/replica.h"
+#include "group/transport/replica.h"
 #include "net/relay.h"
 #include "node/network.h"
 #include "state/table.h"

@@ -3,7 +3,7 @@
 
 #include "cluster.h"
 #include "group/group_int.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 
 static struct mk_fault fault;
 

@@ -2,7 +2,7 @@
  */
 #include "signers.h"
 
-#include "group/removal/ballot.h"
+#include "group/raft/removal/ballot.h"
 #include "tickets/quorum.h"
 
 #define CLAIMS MK_BYTES("{}", 2)

@@ -4,7 +4,7 @@
 
 #include "almanac/internal.h"
 #include "chronicle/member.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "node/node.h"
 #include "price-feed/price_feed.h"
 #include "price-oracle/internal.h"

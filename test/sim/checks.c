@@ -3,7 +3,7 @@
 #include "checks.h"
 #include "collections/certificate.h"
 #include "collections/surface.h"
-#include "group/removal/removal.h"
+#include "group/raft/removal/removal.h"
 
 #include <stdio.h>
 #include <string.h>

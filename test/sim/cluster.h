@@ -25,7 +25,7 @@
 #define SIM_CLUSTER_H
 
 #include "group/group.h"
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 #include "witness/witness.h"
 #include "world.h"
 

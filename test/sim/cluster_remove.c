@@ -1,6 +1,6 @@
 /* Owners who run the command of a removal, each against their own member. */
 #include "cluster.h"
-#include "group/removal/ballot.h"
+#include "group/raft/removal/ballot.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #include "carry_bed.h"
 
 #include "collections/signatures.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "node/client/carried.h"
 #include "state/retirement.h"
 #include "state/state_int.h"

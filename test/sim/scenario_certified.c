@@ -2,7 +2,7 @@
  * believes only what is proven. */
 #include "readers.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "net/net_int.h"
 #include "reader/client_int.h"
 

@@ -1,7 +1,7 @@
 /* Clients beside a follower that is cut off or hangs; reading one's own writes; readers' barriers.
  */
 #include "group/requests/barriers.h"
-#include "group/leader/leader_checks.h"
+#include "group/raft/leader_checks.h"
 #include "group/signed.h"
 #include "reader/client_int.h"
 #include "reader/newest.h"

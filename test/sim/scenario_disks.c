@@ -2,7 +2,7 @@
  * a full disk it recovers by itself, and after a failure when it is restarted. */
 #include "disks_bed.h"
 
-#include "group/member/full_disk.h"
+#include "group/upkeep/full_disk.h"
 
 static bool has_failed(void *arg)
 {

@@ -1,8 +1,8 @@
 /* An erased text leaves every member's disk by itself, whatever crashes meanwhile, and reaches no
  * new member or reader. */
 #include "collections/surface.h"
-#include "group/member/purge.h"
-#include "group/readers/replica.h"
+#include "group/upkeep/purge.h"
+#include "group/transport/replica.h"
 #include "readers.h"
 #include "sim_disk.h"
 #include "toy.h"

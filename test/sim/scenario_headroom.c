@@ -2,7 +2,7 @@
 #include "disks_bed.h"
 
 #include "collections/history.h"
-#include "group/member/headroom.h"
+#include "group/upkeep/headroom.h"
 #include "state/headroom.h"
 #include "toy.h"
 

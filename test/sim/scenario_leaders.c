@@ -1,7 +1,7 @@
 /* Slow, censoring and flooding leaders (docs/explanation/leaders.md). The faulty leader is the real
  * member, with mk_pending_take() wrapped by the linker. */
 #include "consensus/wire.h"
-#include "group/leader/leader_checks.h"
+#include "group/raft/leader_checks.h"
 #include "group/signed.h"
 #include "readers.h"
 

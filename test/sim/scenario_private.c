@@ -5,7 +5,7 @@
 #include "citer.h"
 #include "shelf.h"
 
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 #include "net/net.h"
 #include "node/node.h"
 

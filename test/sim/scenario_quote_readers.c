@@ -1,6 +1,6 @@
 /* Who is of no committee and shows a quote, or none: clients and readers of a committee that
  * requires TDX, and a read replica of it that judges as its members do. */
-#include "group/readers/replica.h"
+#include "group/transport/replica.h"
 #include "quotes_bed.h"
 #include "readers.h"
 

@@ -1,6 +1,6 @@
 /* Raising the quorum of a running committee, and stalls (spec/trust.md). */
 #include "cluster.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/certificates/stall.h"
 
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* Read replicas: of no committee, believed by nobody, and yet enough to read from. */
 #include "collections/surface.h"
-#include "group/readers/replica.h"
+#include "group/transport/replica.h"
 #include "readers.h"
 
 #include <setjmp.h>

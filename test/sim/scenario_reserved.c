@@ -5,7 +5,7 @@
 
 #include "base/protocol.h"
 #include "group/group_int.h"
-#include "group/roster/prepare.h"
+#include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
 
 #include <setjmp.h>

@@ -4,7 +4,7 @@
 #include "base/planted.h"
 #include "edited.h"
 #include "hunt.h"
-#include "group/member/clocks.h"
+#include "group/core/clocks.h"
 #include "group/certificates/results.h"
 
 #include <inttypes.h>

@@ -6,7 +6,7 @@
 #include "cluster.h"
 #include "collections/history.h"
 #include "collections/versions.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "state/image.h"
 #include "state/state_int.h"
 

@@ -4,7 +4,7 @@
 
 #include "collections/certificate.h"
 #include "group/group_int.h"
-#include "group/roster/prepare.h"
+#include "group/raft/prepare.h"
 #include "group/roster/unlisted.h"
 
 #define PATIENCE_MS 60000u

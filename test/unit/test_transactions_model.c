@@ -327,7 +327,7 @@ static void member_logs_clock(unsigned member)
     expired_keys += model_sweep();
 }
 
-/* Members act as group/member/time.c has it, and now and then one has a reader. */
+/* Members act as group/core/time.c has it, and now and then one has a reader. */
 static void do_time(void)
 {
     if (below(20) == 0) {

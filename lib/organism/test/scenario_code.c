@@ -3,7 +3,7 @@
 #include "code_bed.h"
 #include "group/files/files.h"
 #include "group/group_int.h"
-#include "group/member/code_in_force.h"
+#include "group/admin/code_in_force.h"
 #include "group/member/undecided.h"
 #include "group/signed.h"
 #include "state/runs.h"

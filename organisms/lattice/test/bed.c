@@ -1,7 +1,7 @@
 /* bed.c - see bed.h. */
 #include "bed.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "node/node.h"
 #include "threshold/threshold.h"
 

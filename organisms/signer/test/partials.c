@@ -1,7 +1,7 @@
 /* partials.c - cheats while a signature is made. */
 #include "bed.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "node/node.h"
 
 #include "compute/card.h"

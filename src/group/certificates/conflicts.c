@@ -11,7 +11,7 @@
  * more than what is kept already, which takes real signatures. Only so many messages of a member
  * are read, and a member is sent one file a second. */
 #include "group/certificates/conflicts.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 
 #include <mosaik/files.h>
 

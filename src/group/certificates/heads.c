@@ -22,7 +22,7 @@
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/group_int.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/readers/serve.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #ifndef GROUP_RECORD_H
 #define GROUP_RECORD_H
 
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 
 #define FACT_SIGNED "result" /* pc(RecordedResult) */
 #define MK_TRAIL_MAX 64u

@@ -9,7 +9,7 @@
  */
 #include "group/certificates/results.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/certificates/record.h"
 #include "group/skips/doubts.h"
 

@@ -14,7 +14,7 @@
 #include "group/certificates/results.h"
 
 #include "base/planted.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/skips/doubts.h"
 #include "state/requests.h"
 

@@ -4,9 +4,9 @@
  * cause: the leader marks an entry (marks.c), a quorum seals it (seals.c), and a quorum signs the
  * heads (overdue.c). An idle committee has no step open, so time alone never makes it stalled. */
 #include "group/certificates/stall.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/group_int.h"
-#include "group/roster/prepare.h"
+#include "group/raft/prepare.h"
 #include "state/retirement.h"
 
 #include <inttypes.h>

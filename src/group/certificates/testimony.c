@@ -4,7 +4,7 @@
  * Certificates are stored with the commit index (rollback.c), so never on the path of a write, and
  * unverified: a judge passes over bad signatures. */
 #include "group/certificates/conflicts.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 
 #include <string.h>
 

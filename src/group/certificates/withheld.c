@@ -7,7 +7,7 @@
 #include "group/certificates/results.h"
 
 #include "base/planted.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 
 #define WITHHELD_MAX 4096u
 

@@ -1,6 +1,6 @@
 /* clients.c - who may fetch or upload, and how many at once. */
 #include "group/files/parts.h"
-#include "group/transport/admission.h"
+#include "group/core/admission.h"
 #include "tickets/copy.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
  * Each member opens one conversation Tell to each other. A new one makes the receiver forget what
  * the sender lacked. So a sender that has no room for an announcement only needs to close it. */
 #include "group/files/parts.h"
-#include "group/roster/prepare.h"
+#include "group/raft/prepare.h"
 
 #include <string.h>
 

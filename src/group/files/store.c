@@ -1,6 +1,6 @@
 /* store.c - opens and closes a member's file store, and orders its work. */
 #include "group/files/parts.h"
-#include "group/replication/catch_up.h"
+#include "group/raft/catch_up.h"
 #include "group/skips/doubts.h"
 #include "state/revision.h"
 

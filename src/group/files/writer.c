@@ -5,7 +5,7 @@
  * Each batch of blocks is synced on the disk's thread before the next begins, so a large file never
  * piles up unwritten pages that the log's next sync would have to wait for. */
 #include "group/files/parts.h"
-#include "group/member/headroom.h"
+#include "group/upkeep/headroom.h"
 
 #define WRITER_BATCH (4 * (size_t)MK_FILE_PIECE_MAX)
 

@@ -1,17 +1,17 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/certificates/results.h"
 #include "group/roster/carry.h"
-#include "group/recovery/diverged.h"
+#include "group/roster/diverged.h"
 #include "group/recovery/restored.h"
 #include "group/group_int.h"
-#include "group/member/full_disk.h"
+#include "group/upkeep/full_disk.h"
 #include "group/member/replaying.h"
 #include "group/member/undecided.h"
-#include "group/roster/prepare.h"
+#include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
-#include "group/roster/standby.h"
-#include "group/removal/removal.h"
-#include "group/byzantine/seals.h"
+#include "group/raft/standby.h"
+#include "group/raft/removal/removal.h"
+#include "group/certificates/seals.h"
 #include "group/readers/serve.h"
 
 #include <stdio.h>

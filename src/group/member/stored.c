@@ -1,7 +1,7 @@
 /* stored.c - groups' logs without their groups (mosaik/stored.h). */
 #include <mosaik/stored.h>
 
-#include "group/member/written.h"
+#include "group/core/written.h"
 
 #include <mosaik/files.h>
 

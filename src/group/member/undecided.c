@@ -1,7 +1,7 @@
 /* undecided.c - see undecided.h. */
 #include "group/member/undecided.h"
 
-#include "group/member/code_in_force.h"
+#include "group/admin/code_in_force.h"
 #include "group/skips/doubts.h"
 
 #include <inttypes.h>

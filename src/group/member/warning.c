@@ -1,16 +1,16 @@
 /* warning.c - what an operator must put right although the member goes on working: a key that two
  * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, a member that
  * is not believed, and an observer that must be upgraded. */
-#include "group/member/clocks.h"
+#include "group/core/clocks.h"
 #include "group/certificates/results.h"
 #include "group/certificates/stall.h"
 #include "group/group_int.h"
-#include "group/member/code_in_force.h"
-#include "group/member/full_disk.h"
-#include "group/member/headroom.h"
+#include "group/admin/code_in_force.h"
+#include "group/upkeep/full_disk.h"
+#include "group/upkeep/headroom.h"
 #include "group/member/undecided.h"
-#include "group/leader/leader_checks.h"
-#include "group/byzantine/seals.h"
+#include "group/raft/leader_checks.h"
+#include "group/certificates/seals.h"
 #include "state/retirement.h"
 
 #include <internal/growth.h>

@@ -17,7 +17,7 @@
 
 #include "collections/certificate.h"
 #include "collections/surface.h"
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 #include "net/net.h"
 #include <mosaik/ticket.h>
 

@@ -30,8 +30,8 @@
 #include "group/roster/ended.h"
 #include "group/group_int.h"
 #include "group/recovery/mend.h"
-#include "group/removal/removal.h"
-#include "group/byzantine/seals.h"
+#include "group/raft/removal/removal.h"
+#include "group/certificates/seals.h"
 
 #include <mosaik/outcome.h>
 

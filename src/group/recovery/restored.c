@@ -6,7 +6,7 @@
  * the later members may only have been away. */
 #include "group/recovery/restored.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/roster/carry.h"
 #include "group/roster/ended.h"
 

@@ -8,9 +8,9 @@
 #include "group/signed.h"
 
 #include "base/planted.h"
-#include "group/member/clocks.h"
-#include "group/byzantine/seals.h"
-#include "group/transport/admission.h"
+#include "group/core/clocks.h"
+#include "group/certificates/seals.h"
+#include "group/core/admission.h"
 #include "state/admissions.h"
 
 #include <stdio.h>

@@ -6,9 +6,9 @@
  *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
-#include "group/member/full_disk.h"
+#include "group/upkeep/full_disk.h"
 #include "group/requests/exec.h"
-#include "group/transport/admission.h"
+#include "group/core/admission.h"
 #include "group/requests/barriers.h"
 #include "group/roster/carry.h"
 #include "group/skips/doubts.h"

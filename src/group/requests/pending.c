@@ -15,7 +15,7 @@
 #include "base/planted.h"
 #include "group/requests/barriers.h"
 #include "group/signed.h"
-#include "group/leader/leader_checks.h"
+#include "group/raft/leader_checks.h"
 #include "group/skips/doubts.h"
 #include "state/sessions.h"
 

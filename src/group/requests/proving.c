@@ -8,7 +8,7 @@
  * A signed command always has its receipt to prove. One proof covers all receipts up to the
  * certificate, so the answers that follow it need none of their own. A receipt also vouches for the
  * command's commits, so a surface's certificate is sent once, and without the hashes between. */
-#include "group/member/clocks.h"
+#include "group/core/clocks.h"
 #include "group/requests/exec.h"
 #include "group/signed.h"
 #include "group/roster/carry.h"

@@ -19,7 +19,7 @@
  * After an expensive run, the state may be shown only once a quorum has the same result. Under a
  * steady flow of such runs that is never true of the newest state. So the query runs at once, and
  * its answer is HELD until the state that it saw is agreed. */
-#include "group/leader/leader_checks.h"
+#include "group/raft/leader_checks.h"
 #include "group/requests/ask.h"
 #include "group/requests/exec.h"
 #include "group/requests/pacing.h"

@@ -6,7 +6,7 @@
 #include "group/signed.h"
 
 #include "group/requests/barriers.h"
-#include "group/member/clocks.h"
+#include "group/core/clocks.h"
 #include "state/retirement.h"
 
 /* Writing keeps machine time so close, so that ends pass and sessions can be forgotten. */

@@ -16,8 +16,8 @@
 #include "group/roster/carry_int.h"
 
 #include "collections/signatures.h"
-#include "group/byzantine/seals.h"
-#include "group/member/written.h"
+#include "group/certificates/seals.h"
+#include "group/core/written.h"
 #include "group/roster/reserved.h"
 #include "group/skips/doubts.h"
 #include "state/image.h"

@@ -2,7 +2,7 @@
  * waits for. The marker cannot be undone, so `coalition rotate` asks for this before it. */
 #include "group/roster/carry_int.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "state/retirement.h"
 
 #include <inttypes.h>

@@ -16,9 +16,9 @@
 #include "group/roster/ended.h"
 
 #include "collections/certificate.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/certificates/conflicts.h"
-#include "group/recovery/diverged.h"
+#include "group/roster/diverged.h"
 #include "group/recovery/restored.h"
 #include "group/skips/doubts.h"
 

@@ -10,9 +10,9 @@
 #include "group/certificates/results.h"
 #include "group/roster/ended.h"
 #include "group/group_int.h"
-#include "group/roster/prepare.h"
-#include "group/removal/removal.h"
-#include "group/byzantine/seals.h"
+#include "group/raft/prepare.h"
+#include "group/raft/removal/removal.h"
+#include "group/certificates/seals.h"
 
 #include <string.h>
 

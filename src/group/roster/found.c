@@ -20,8 +20,8 @@
  * A member draws another id between its hello and the Founding: it has lost its disk. */
 #include "base/planted.h"
 #include "group/group_int.h"
-#include "group/byzantine/seals.h"
-#include "group/member/written.h"
+#include "group/certificates/seals.h"
+#include "group/core/written.h"
 #include "group/roster/reserved.h"
 #include "group/roster/carry.h"
 

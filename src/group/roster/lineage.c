@@ -31,7 +31,7 @@
 #include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/group_int.h"
-#include "group/roster/prepare.h"
+#include "group/raft/prepare.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -28,12 +28,12 @@
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
 #include "group/roster/ended.h"
 #include "group/group_int.h"
-#include "group/roster/prepare.h"
-#include "group/roster/standby.h"
-#include "group/removal/removal.h"
-#include "group/byzantine/seals.h"
-#include "group/member/written.h"
-#include "group/transport/admission.h"
+#include "group/raft/prepare.h"
+#include "group/raft/standby.h"
+#include "group/raft/removal/removal.h"
+#include "group/certificates/seals.h"
+#include "group/core/written.h"
+#include "group/core/admission.h"
 
 #include <string.h>
 

@@ -16,10 +16,10 @@
  * so it cannot found while anybody may still take a reserved seat. */
 #include "group/roster/reserved.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/group_int.h"
-#include "group/member/written.h"
-#include "group/roster/prepare.h"
+#include "group/core/written.h"
+#include "group/raft/prepare.h"
 #include "state/carry.h"
 
 #include <stdio.h>

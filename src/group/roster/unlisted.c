@@ -5,7 +5,7 @@
  * that a quorum has signed each change. */
 #include "group/roster/unlisted.h"
 
-#include "group/roster/prepare.h"
+#include "group/raft/prepare.h"
 #include "collections/certificate.h"
 #include "tickets/gate.h"
 

@@ -10,7 +10,7 @@
  * A member that has none that is new enough takes one, but only once a minute for this reason. */
 #include "group/skips/doubts.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 
 #define BYPASS_ASK_NS MK_S
 #define BYPASS_TAKE_NS (60 * MK_S)

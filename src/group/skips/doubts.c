@@ -12,11 +12,11 @@
 #include "group/skips/doubts.h"
 
 #include "base/planted.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/certificates/results.h"
-#include "group/leader/leader_checks.h"
+#include "group/raft/leader_checks.h"
 #include "group/skips/record.h"
-#include "group/member/code_in_force.h"
+#include "group/admin/code_in_force.h"
 
 #include <internal/code_hooks.h>
 

@@ -2,7 +2,7 @@
 #ifndef GROUP_SKIPS_RECORD_H
 #define GROUP_SKIPS_RECORD_H
 
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 
 #define FACT_DOUBTS "doubts"       /* pc(StoredDoubts) */
 #define FACT_COMPLETED "completed" /* pc(u64) */

@@ -6,7 +6,7 @@
  * the state is where it was, and the leader takes no steps that rest on it. */
 #include "group/skips/doubts.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/certificates/results.h"
 #include "group/roster/handover.h"
 #include "state/image.h"

@@ -10,7 +10,7 @@
 #include "group/skips/doubts.h"
 
 #include "base/planted.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/certificates/results.h"
 #include "group/member/undecided.h"
 

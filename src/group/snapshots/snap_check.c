@@ -11,7 +11,7 @@
  * Failure modes: the seals of a Check do not arrive, although later ones do: it is given up for
  * another. Nothing can be sealed while our entries hold the oldest part of the process's log: they
  * are written again at its end. */
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/skips/doubts.h"
 #include "state/image.h"
 

@@ -21,14 +21,14 @@
  * If the disk has no room for it, the file is deleted, and offers are declined for a while. */
 #include "base/assert.h"
 #include "group/group_int.h"
-#include "group/member/full_disk.h"
-#include "group/leader/leader_checks.h"
-#include "group/byzantine/seals.h"
+#include "group/upkeep/full_disk.h"
+#include "group/raft/leader_checks.h"
+#include "group/certificates/seals.h"
 #include "state/image.h"
 #include "group/readers/serve.h"
 #include "group/skips/doubts.h"
 #include "net/bulk.h"
-#include "group/member/code_in_force.h"
+#include "group/admin/code_in_force.h"
 
 #include <internal/code_hooks.h>
 

@@ -21,7 +21,7 @@
  * and a new snapshot is taken of the state in memory, which is whole. The disk cannot be read: this
  * member stops, and another leads. */
 #include "group/group_int.h"
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 
 #include <stdio.h>
 

@@ -8,9 +8,9 @@
  *
  * In every committee it must have the Founding that this member has stored. */
 #include "base/planted.h"
-#include "group/member/written.h"
-#include "group/removal/removal.h"
-#include "group/byzantine/seals.h"
+#include "group/core/written.h"
+#include "group/raft/removal/removal.h"
+#include "group/certificates/seals.h"
 #include "state/image.h"
 
 #include <inttypes.h>

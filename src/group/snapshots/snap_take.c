@@ -26,9 +26,9 @@
 #include "group/certificates/results.h"
 #include "group/roster/carry.h"
 #include "group/group_int.h"
-#include "group/member/full_disk.h"
-#include "group/member/headroom.h"
-#include "group/byzantine/seals.h"
+#include "group/upkeep/full_disk.h"
+#include "group/upkeep/headroom.h"
+#include "group/certificates/seals.h"
 #include "state/image.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 /* dispatch.c - see dispatch.h. */
 #include "group/transport/dispatch.h"
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
-#include "group/leader/leader_checks.h"
+#include "group/raft/leader_checks.h"
 #include "group/requests/ask.h"
 #include "group/requests/pacing.h"
 #include "group/signed.h"
@@ -12,9 +12,9 @@
 #include "group/roster/handover.h"
 #include "group/roster/reserved.h"
 #include "group/skips/doubts.h"
-#include "group/transport/admission.h"
+#include "group/core/admission.h"
 #include "state/retirement.h"
-#include "group/member/code_in_force.h"
+#include "group/admin/code_in_force.h"
 
 static void dispatch_forwarded_in(struct mk_member *m, const struct mk_forward *f)
 {

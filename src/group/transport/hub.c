@@ -1,12 +1,12 @@
 /* The protocols of groups are served once per net; accept finds the group by the deployment in the
  * first message. A first message that is malformed, or names a deployment that is not here, is
  * refused by name, so that a misconfigured peer sees what differs. */
-#include "group/member/full_disk.h"
-#include "group/recovery/diverged.h"
-#include "group/transport/beat.h"
+#include "group/upkeep/full_disk.h"
+#include "group/roster/diverged.h"
+#include "group/raft/beat.h"
 #include "group/group_int.h"
 #include "group/transport/hub_int.h"
-#include "group/removal/removal.h"
+#include "group/raft/removal/removal.h"
 #include "group/readers/serve.h"
 
 #include <stdio.h>

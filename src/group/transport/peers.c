@@ -14,17 +14,17 @@
 #include "group/certificates/conflicts.h"
 #include "group/roster/carry.h"
 #include "group/certificates/results.h"
-#include "group/leader/leader_checks.h"
-#include "group/transport/beat.h"
+#include "group/raft/leader_checks.h"
+#include "group/raft/beat.h"
 #include "group/transport/dispatch.h"
 #include "group/group_int.h"
-#include "group/member/full_disk.h"
-#include "group/byzantine/seals.h"
-#include "group/member/written.h"
+#include "group/upkeep/full_disk.h"
+#include "group/certificates/seals.h"
+#include "group/core/written.h"
 #include "group/roster/reserved.h"
 #include "net/bulk.h"
 #include "tickets/copy.h"
-#include "group/member/code_in_force.h"
+#include "group/admin/code_in_force.h"
 
 #include <mosaik/wallet.h>
 

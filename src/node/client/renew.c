@@ -11,7 +11,7 @@
  * The tickets apply only to the peer on whose link they came, and are judged as usual. Judging
  * costs signatures, so for one peer it is done at once and then once a second at most: what comes
  * in between replaces what waits. */
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 #include "node/network.h"
 #include "tickets/copy.h"
 #include <mosaik/issuance.h>

@@ -11,7 +11,7 @@
  * While later hosts have yet to confirm the chain (collections/hosts.h), each scout collects its
  * peer's changes apart. A false chain would never be confirmed, but would keep the true one out. */
 #include "collections/hosts.h"
-#include "group/transport/wire.h"
+#include "group/core/wire.h"
 #include "node/network.h"
 
 #include <internal/bond_hosts.h>

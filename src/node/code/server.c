@@ -4,7 +4,7 @@
  * here. Reading a file blocks the loop. So the last few are kept, and callers that only the ACL
  * admits share a limit on how much is read for them. */
 #include "group/roster/handover.h"
-#include "group/transport/admission.h"
+#include "group/core/admission.h"
 #include "node/code/wire.h"
 #include "node/node.h"
 

@@ -3,7 +3,7 @@
  * A host is a member's (host.c: it has a group) or a replica's (mirror.c: it has a bond); a driver
  * sees the same interface on both. Requests that are under way when the driver stops are dropped
  * without their callback, since their memory went with it. */
-#include "group/replication/distance.h"
+#include "group/core/distance.h"
 #include "node/node.h"
 #include "node/notes.h"
 

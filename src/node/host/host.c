@@ -8,7 +8,7 @@
 #include "node/code.h"
 #include "group/files/files.h"
 #include "group/roster/handover.h"
-#include "group/roster/standby.h"
+#include "group/raft/standby.h"
 #include "group/certificates/conflicts.h"
 #include "node/host/carry.h"
 #include "node/host/countdown.h"

@@ -1,5 +1,5 @@
 /* mirror.c - a component that this node serves to readers without being in its committee: a read
- * replica (group/readers/replica.h) on a bond of its own.
+ * replica (group/transport/replica.h) on a bond of its own.
  *
  * The bond finds the committee, remembers the chain of epochs durably, and moves on to another
  * deployment; the replica is then opened again there. Readers are judged by the component's ACL as

@@ -12,7 +12,7 @@
 
 #include "collections/certificate.h"
 #include "crypto/shorthash.h"
-#include "group/member/full_disk.h"
+#include "group/upkeep/full_disk.h"
 
 #include <internal/code_status.h>
 #include <internal/hosted.h>

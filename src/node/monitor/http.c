@@ -5,8 +5,8 @@
  * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
  * is not ready should get no traffic; one that is not alive should be started again. */
 #include "group/files/files.h"
-#include "group/replication/catch_up.h"
-#include "group/roster/standby.h"
+#include "group/raft/catch_up.h"
+#include "group/raft/standby.h"
 #include "node/code/report.h"
 #include "node/host/carry.h"
 #include "node/caps.h"

@@ -6,8 +6,8 @@
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
 #include "group/files/files.h"
-#include "group/member/clocks.h"
-#include "group/member/headroom.h"
+#include "group/core/clocks.h"
+#include "group/upkeep/headroom.h"
 #include "group/certificates/conflicts.h"
 #include "group/readers/serve.h"
 #include "node/caps.h"

@@ -3,7 +3,7 @@
  * A verdict takes only numbers and peer ids from the reports, so no member chooses the command that
  * an owner is told to run. */
 #include "node/status/stall.h"
-#include "group/member/clocks.h"
+#include "group/core/clocks.h"
 #include "node/node.h"
 
 #include <internal/tolerance.h>

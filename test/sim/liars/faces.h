@@ -2,7 +2,7 @@
 #ifndef SIM_LIARS_FACES_H
 #define SIM_LIARS_FACES_H
 
-#include "group/byzantine/seals.h"
+#include "group/certificates/seals.h"
 #include "liars.h"
 
 #define TWINS_MAX 4u

@@ -1,6 +1,6 @@
 /* life.c - see life.h. */
 #include "life.h"
-#include "group/removal/removal_int.h"
+#include "group/raft/removal/removal_int.h"
 #include "ledger.h"
 #include "writers.h"
 

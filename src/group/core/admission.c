@@ -1,0 +1,154 @@
+/* admission.c - whom this member lets in: the gate's verdicts, and what is remembered of its
+ * refusals, so that `status` can say which clause keeps whom out.
+ *
+ * An ACL's list of peers is part of the deployment's id, so it cannot follow the roster. Members
+ * therefore need no place in it (spec/committees.md, "Unlisted members"). Whether a peer may become
+ * one is decided before it gets onto a roster, in roster/unlisted.c. */
+#include "group/core/admission.h"
+#include "group/group_int.h"
+#include "group/readers/serve.h"
+#include "group/raft/prepare.h"
+#include "group/roster/unlisted.h"
+#include "group/roster/carry.h"
+#include "tickets/gate.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define ADMISSION_REASON_KEPT 110u /* bytes before a hint, so that both fit an outcome's rule */
+
+void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
+{
+    struct mk_refusal *r = NULL;
+
+    if (v->admitted || v->pending)
+        return;
+    if (g->admission.refusals == NULL)
+        g->admission.refusals = mk_alloc(MK_REFUSALS_MAX * sizeof *r);
+    for (unsigned i = 0; i < g->admission.n_refusals && r == NULL; i++) {
+        if (g->admission.refusals[i].clause == v->clause)
+            r = &g->admission.refusals[i];
+    }
+    if (r == NULL && g->admission.n_refusals == MK_REFUSALS_MAX)
+        return; /* the ACL has more clauses than are told apart: the first ones stay */
+    if (r == NULL)
+        r = &g->admission.refusals[g->admission.n_refusals++];
+    r->clause = v->clause;
+    r->count++;
+    snprintf(r->reason, sizeof r->reason, "%s", v->reason);
+}
+
+void mk_admission_close(struct mk_group *g)
+{
+    mk_free(g->admission.refusals);
+    g->admission = (struct mk_admission_part){0};
+}
+
+static bool admission_is_behind(const struct mk_group *g)
+{
+    return mk_reseat_epoch(g) > g->reseat.roster.epoch;
+}
+
+/* Below the level, a leader of an older release may have put an unlisted peer on the roster by the
+ * operator's key alone. A member that is behind cannot know the level. It relies on the certified
+ * roster until it has caught up, and then checks again. */
+static bool admission_roster_counts(const struct mk_group *g, const struct mk_peer *peer)
+{
+    return mk_state_level(g->st) >= MK_PROTOCOL_UNLISTED || admission_is_behind(g) ||
+           mk_roster_has(&g->plan.roster, peer);
+}
+
+/* Raft may need a former member's vote until its id is removed, so it counts as long as it has a
+ * slot (members.c). */
+static bool admission_takes_part(const struct mk_group *g, const struct mk_peer *peer)
+{
+    const struct mk_member *m = mk_members_find(g, peer);
+
+    if (mk_unlisted_is_proposed(g, peer))
+        return true;
+    return m != NULL && admission_roster_counts(g, peer) &&
+           (mk_lineage_was_member(g, peer) || (m->remembered && admission_is_behind(g)));
+}
+
+static bool admission_is_member(const struct mk_group *g, const struct mk_peer *peer,
+                                enum mk_scope scope)
+{
+    if (mk_roster_has(mk_reseat_newest(g), peer))
+        return admission_roster_counts(g, peer);
+    return scope == MK_SCOPE_COMMITTEE && admission_takes_part(g, peer);
+}
+
+void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io)
+{
+    static const char hint[] = "; " MK_CARRY_RULE;
+
+    if (!io->admitted && !io->pending && mk_carry_has_successor(g) &&
+        strstr(io->reason, hint) == NULL)
+        memcpy(io->reason + mk_min(strlen(io->reason), ADMISSION_REASON_KEPT), hint, sizeof hint);
+}
+
+void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
+                          const struct mk_bearer *b, enum mk_scope scope)
+{
+    if (admission_is_member(g, &b->peer, scope))
+        mk_gate_judge_member(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+    else
+        mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+    mk_admission_name_successor(g, ret);
+}
+
+bool mk_admission_has_lapsed(const struct mk_member *m)
+{
+    return !mk_roster_has(mk_reseat_newest(m->g), &m->peer) && mk_acl_omits(&m->g->acl, &m->peer);
+}
+
+void mk_admission_roster_changed(struct mk_group *g)
+{
+    if (mk_acl_omits(&g->acl, NULL))
+        mk_group_rejudge(g);
+}
+
+void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,
+                    enum mk_scope scope)
+{
+    mk_admission_verdict(g, ret, b, scope);
+    mk_admission_note(g, ret);
+}
+
+bool mk_group_refusal(const struct mk_group *g, unsigned i, struct mk_refusal *ret)
+{
+    if (i >= g->admission.n_refusals)
+        return false;
+    *ret = g->admission.refusals[i];
+    return true;
+}
+
+uint64_t mk_group_expires_ms(const struct mk_group *g)
+{
+    uint64_t at = mk_serve_expires_ms(g->serve);
+
+    if (g->exec.expires_ms < at)
+        at = g->exec.expires_ms;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        if (i != g->members.self && g->members.v[i]->up && g->members.v[i]->expires_ms < at)
+            at = g->members.v[i]->expires_ms;
+    }
+    return at;
+}
+
+void mk_group_retake(struct mk_group *g, const struct mk_peer *peer,
+                     const struct mk_wire_tickets *tickets)
+{
+    mk_peers_retake(g, peer, tickets);
+    mk_exec_retake(g, peer, tickets);
+    mk_serve_retake(g->serve, peer, tickets);
+    mk_group_wake(g);
+}
+
+void mk_group_rejudge(struct mk_group *g)
+{
+    mk_peers_rejudge(g);
+    mk_exec_rejudge(g, NULL);
+    mk_serve_rejudge(g->serve, NULL);
+    mk_group_wake(g);
+}

@@ -1,0 +1,116 @@
+/* A leader's proposals. All that is queued becomes one batch: first the group's own entries, then
+ * commands (pending.c). marks.c says which of its entries are points to sign.
+ *
+ * While a batch of ours is on its way to the disk the next one gathers: the disk takes one write at
+ * a time anyway, and fewer batches mean fewer messages and signatures. It may gather longer
+ * where certificates are costly (gather.c). */
+#include "group/certificates/seals.h"
+#include "group/skips/doubts.h"
+
+#define BATCH_ENTRIES 1024u /* of one proposal at most */
+
+struct extra {
+    struct mk_list node;
+    struct mk_blob *blob;
+};
+
+void mk_batch_add(struct mk_group *g, struct mk_blob *blob)
+{
+    struct extra *x;
+
+    /* A log that cannot be sealed cannot be cut either, so it must not grow with time alone. */
+    if (blob->n > 1 && blob->p[1] == mk_logged_Advance && mk_seals_stalled(g)) {
+        mk_blob_unref(blob);
+        return;
+    }
+    x = mk_alloc(sizeof *x);
+    x->blob = blob;
+    mk_list_add_tail(&g->batch.extras, &x->node);
+    mk_group_wake(g);
+}
+
+void mk_batch_persisted(struct mk_group *g, uint64_t index)
+{
+    if (g->batch.last != 0 && index >= g->batch.last) {
+        g->batch.last = 0;
+        mk_group_wake(g);
+    }
+}
+
+static unsigned batch_gather(struct mk_group *g, struct mk_blob **blobs)
+{
+    struct mk_list *at;
+    unsigned n = 0;
+
+    while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->batch.extras)) != NULL) {
+        struct extra *x = mk_container_of(at, struct extra, node);
+
+        x->blob->p[0] |= MK_ENTRY_MARK;
+        if (mk_settle_permits(g, x->blob, n))
+            blobs[n++] = x->blob;
+        else
+            mk_blob_unref(x->blob);
+        mk_free(x);
+    }
+    /* Commands wait until the Founding is applied. By then the newest protocol and revisions are
+     * queued ahead of them, so a new committee never refuses a command that its members know. */
+    if (mk_state_founding(g->st) == NULL || mk_seals_stalled(g) || mk_settle_holds(g))
+        return n;
+    return n + mk_pending_take(g, blobs + n, BATCH_ENTRIES - n);
+}
+
+/* Not taken (the log is full, or leadership is being handed over): what was gathered goes
+ * back into the queue, all of it in order of arrival, until the next turn that consensus
+ * or a client causes. Asking for one here would spin. Entries of the group's own are dropped:
+ * the code that made them sees that they did not come, and makes them again. */
+static void batch_put_back(struct mk_group *g, struct mk_blob **blobs, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++)
+        mk_blob_unref(blobs[i]);
+    mk_pending_put_back(g);
+}
+
+static void batch_propose(struct mk_group *g)
+{
+    struct mk_blob *blobs[BATCH_ENTRIES];
+    unsigned n = batch_gather(g, blobs), unmarked = g->marks.unmarked;
+    uint64_t first;
+
+    if (n == 0)
+        return;
+    mk_marks_set(g, blobs, n);
+    if (mk_consensus_submit(g->drive.raft, &first, blobs, n, mk_drive_now_ms(g)) != 0) {
+        batch_put_back(g, blobs, n);
+        mk_marks_refused(g, unmarked);
+        return;
+    }
+    g->batch.last = first + n - 1;
+    mk_gather_proposed(g, n);
+}
+
+void mk_batch_turn(struct mk_group *g)
+{
+    if (mk_pending_reroute(g))
+        g->batch.last = 0;
+    if (g->drive.raft == NULL || !mk_group_leads(g) || g->batch.last != 0 || mk_gather_holds(g))
+        return;
+    if (!mk_list_empty(&g->pending.queue) || !mk_list_empty(&g->batch.extras))
+        batch_propose(g);
+}
+
+void mk_batch_init(struct mk_group *g)
+{
+    mk_list_init(&g->batch.extras);
+}
+
+void mk_batch_close(struct mk_group *g)
+{
+    struct mk_list *at;
+
+    while ((at = mk_list_pop(&g->batch.extras)) != NULL) {
+        struct extra *x = mk_container_of(at, struct extra, node);
+
+        mk_blob_unref(x->blob);
+        mk_free(x);
+    }
+}

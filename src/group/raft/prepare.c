@@ -1,0 +1,296 @@
+/* prepare.c - the leader prepares a roster change before it logs it (spec/committees.md, "Rosters
+ * in time").
+ *
+ * The Propose entry ends the epoch and cannot be taken back, and nothing is certified from then on
+ * until a quorum of each roster has signed. So whatever is slow or may fail comes before it:
+ *
+ *   accepted --> each new peer becomes a learner (reseat.c), and applies the log
+ *            --> a probe entry, which all new peers and a quorum of each roster must store
+ *            --> the next roster has the files of those that leave (files/peers.c)
+ *            --> Propose and the new peers' Seats, in one batch
+ *
+ * Until the last step the change is only in the leader's memory, and the committee works as before.
+ * It needs no new entry or message, so it works while an absent member holds the protocol back.
+ *
+ * Failure modes: the leader changes, or a new peer or a quorum stays away for ABSENT_MS. The change
+ * is then dropped, and reseat.c removes its learners. A requester that still waits asks again. */
+#include "group/raft/prepare.h"
+#include "group/files/files.h"
+#include "group/raft/standby.h"
+#include "group/raft/removal/removal.h"
+#include "group/certificates/seals.h"
+#include "group/skips/doubts.h"
+
+#include <string.h>
+
+#define ABSENT_MS 30000u
+#define AGAIN_MS 1000u /* consensus may have refused the batch with our entry */
+
+struct mk_prepared {
+    struct mk_proposal proposal;
+    struct mk_arena mem;
+    enum mk_trust_rule takes;
+    uint64_t term;
+    uint64_t present_ns; /* when all who are needed were last seen */
+    uint64_t probe;      /* an index that the log did not reach before the probe; 0: none yet */
+    uint64_t again_ns;   /* no entry is repeated before then */
+    bool logged;         /* its Propose may be in the log */
+};
+
+void mk_prepare_close(struct mk_group *g)
+{
+    if (g->prepare.change == NULL)
+        return;
+    mk_arena_done(&g->prepare.change->mem);
+    mk_free(g->prepare.change);
+    g->prepare.change = NULL;
+}
+
+static void prepare_drop(struct mk_group *g)
+{
+    mk_prepare_close(g);
+    mk_members_roster(g);
+    mk_reseat_look(g);
+    mk_group_changed(g);
+}
+
+bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer)
+{
+    return mk_standby_names(g, peer) ||
+           (g->prepare.change != NULL && mk_roster_has(&g->prepare.change->proposal.roster, peer));
+}
+
+const struct mk_roster *mk_prepare_roster(const struct mk_group *g)
+{
+    return g->prepare.change != NULL ? &g->prepare.change->proposal.roster : NULL;
+}
+
+/* --- whether it can finish -------------------------------------------------------------------- */
+
+/* A present member that is reachable, has its data, and has stored the log up to index. */
+static bool prepare_can_sign(const struct mk_group *g, const struct mk_member *m, uint64_t index)
+{
+    const bool sealed = mk_state_tolerates_liars(g->st);
+
+    if (!mk_member_is_live(m))
+        return false;
+    if (m->i == g->members.self)
+        return !(sealed && g->found.sign_wait);
+    return m->raft_id != 0 && m->raft_id == mk_state_seat(g->st, &m->peer) &&
+           !(sealed && m->sign_wait) && mk_consensus_match(g->drive.raft, m->raft_id) >= index;
+}
+
+/* New peers count, since the change waits for every one of them. */
+static int prepare_check_quorum(const struct mk_group *g, const struct mk_trust *trust,
+                                const struct mk_roster *r, uint64_t index, struct mk_fault *reterr)
+{
+    const size_t quorum = mk_trust_quorum(trust, r);
+    const struct mk_peer *absent = NULL;
+    size_t signers = 0;
+
+    for (size_t i = 0; i < r->peers.n; i++) {
+        const struct mk_peer *p = &r->peers.v[i];
+
+        if (!mk_roster_has(&g->reseat.roster, p) ||
+            prepare_can_sign(g, mk_members_find(g, p), index))
+            signers++;
+        else
+            absent = p;
+    }
+    if (absent == NULL || signers >= quorum)
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED,
+                    "roster: the change could not finish: %zu members of the %s roster must sign, "
+                    "and %zu can; %.16s " MK_PHRASE_UNLINKED
+                    " or is still catching up; start it%s first",
+                    quorum, r == &g->reseat.roster ? "present" : "next", signers, MK_HEX(absent),
+                    r == &g->reseat.roster ? "" : " or replace it");
+}
+
+static int prepare_check(struct mk_group *g, const struct mk_roster *next, enum mk_trust_rule takes,
+                         uint64_t index, struct mk_fault *reterr)
+{
+    struct mk_trust trust = *mk_state_trust(g->st);
+    int rv;
+
+    if (mk_state_would_raise(g->st, takes)) {
+        trust.rule = MK_TRUST_TWO_THIRDS;
+        rv = mk_group_can_raise(g, reterr);
+    } else {
+        rv = mk_rejoin_check_signers(g, next, takes, reterr);
+    }
+    if (rv == 0)
+        rv = prepare_check_quorum(g, &trust, &g->reseat.roster, index, reterr);
+    return rv != 0 ? rv : prepare_check_quorum(g, &trust, next, index, reterr);
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+static bool prepare_same_peers(const struct mk_roster *a, const struct mk_roster *b)
+{
+    return a->peers.n == b->peers.n &&
+           memcmp(a->peers.v, b->peers.v, a->peers.n * sizeof *a->peers.v) == 0;
+}
+
+bool mk_prepare_is_cancel(const struct mk_group *g, const struct mk_proposal *p)
+{
+    struct mk_buf message = {0};
+    struct mk_roster same;
+    bool authorised;
+
+    if (g->prepare.change == NULL || !prepare_same_peers(&p->roster, &g->reseat.roster))
+        return false;
+    same = g->prepare.change->proposal.roster;
+    same.peers = g->reseat.roster.peers;
+    mk_proposal_message(&message, &same);
+    authorised = mk_state_authorises(g->st, mk_buf_bytes(&message), &p->signatures);
+    mk_buf_done(&message);
+    return authorised;
+}
+
+int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr)
+{
+    if (g->prepare.change == NULL)
+        return 0;
+    if (g->prepare.change->logged)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "roster: a member " MK_PHRASE_REPLACING
+                        ", and that change is in the log already; ask for another one after it");
+    prepare_drop(g);
+    return 0;
+}
+
+int mk_prepare_begin(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr)
+{
+    const enum mk_trust_rule takes = mk_proposal_takes(g->st, p);
+    struct mk_prepared *x = g->prepare.change;
+    int rv = prepare_check(g, &p->roster, takes, 0, reterr);
+
+    if (rv != 0)
+        return rv;
+    if (x != NULL && x->takes == takes && x->proposal.roster.epoch == p->roster.epoch &&
+        prepare_same_peers(&x->proposal.roster, &p->roster))
+        return 0;
+    rv = mk_filestore_check_roster(g->files, &p->roster, MK_ROSTER_ACCEPT, reterr);
+    if (rv == 0)
+        rv = mk_prepare_cancel(g, reterr);
+    if (rv != 0)
+        return rv;
+    x = mk_alloc(sizeof *x);
+    mk_datum_copy(&x->proposal, &mk_proposal_type, p, &x->mem);
+    x->takes = takes;
+    x->term = mk_consensus_term(g->drive.raft);
+    x->present_ns = mk_now(g->env);
+    g->prepare.change = x;
+    mk_reseat_look(g);
+    mk_group_changed(g);
+    return 0;
+}
+
+/* --- steps ------------------------------------------------------------------------------------ */
+
+struct newcomers {
+    struct mk_member *v[MK_ROSTER_MAX];
+    size_t n;
+};
+
+/* Gives each new peer a slot, so that it is greeted. Returns whether all of them answer. */
+static bool prepare_meet(struct mk_group *g, struct newcomers *ret, const struct mk_roster *next)
+{
+    bool live = true;
+
+    ret->n = 0;
+    for (size_t i = 0; i < next->peers.n; i++) {
+        const struct mk_peer *p = &next->peers.v[i];
+
+        if (mk_roster_has(&g->reseat.roster, p))
+            continue;
+        if (mk_members_find(g, p) == NULL && mk_members_slot(g, p) != NULL) {
+            mk_removal_wake(g);
+            mk_group_changed(g);
+        }
+        ret->v[ret->n] = mk_member_of_peer(g, p);
+        live = mk_member_is_live(ret->v[ret->n++]) && live;
+    }
+    return live;
+}
+
+/* Has each applied the configuration that lists it, and stored the log up to index? */
+static bool prepare_are_filled(const struct mk_group *g, const struct newcomers *all,
+                               uint64_t index)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        struct mk_member *m = all->v[i];
+
+        if (mk_configuration_find(mk_consensus_configuration(g->drive.raft), m->raft_id) == NULL ||
+            m->applied < mk_consensus_changed_at(g->drive.raft) ||
+            mk_consensus_match(g->drive.raft, m->raft_id) < index || !mk_reseat_can_seat(m))
+            return false;
+    }
+    return true;
+}
+
+/* A link outlives its peer for some seconds, and says nothing about the peer's disk. Storing a new
+ * entry shows both. A repeated Level changes nothing, in every build. For a raise of the quorum,
+ * the same entry brings the level that it needs. */
+static void prepare_probe(struct mk_group *g, struct mk_prepared *x)
+{
+    const uint16_t level =
+        mk_state_would_raise(g->st, x->takes) ? MK_PROTOCOL_RAISE : mk_state_level(g->st);
+
+    x->probe = mk_consensus_last(g->drive.raft) + 1;
+    x->again_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 4);
+    mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {level}});
+}
+
+static void prepare_log(struct mk_group *g, struct mk_prepared *x, const struct newcomers *all)
+{
+    MK_ASSERT(mk_group_leads(g) && mk_state_draft(g->st) == NULL);
+    mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = x->proposal});
+    for (size_t i = 0; i < all->n; i++)
+        mk_reseat_seat(all->v[i]);
+    x->logged = true;
+    x->probe = 0;
+    x->again_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 4);
+}
+
+/* Returns false if the change is to be dropped. */
+static bool prepare_advance(struct mk_group *g, struct mk_prepared *x)
+{
+    const struct mk_roster *next = &x->proposal.roster;
+    const uint64_t now = mk_now(g->env);
+    struct newcomers all;
+
+    if (!prepare_meet(g, &all, next) || prepare_check(g, next, x->takes, 0, NULL) != 0) {
+        x->probe = 0;
+        return now < x->present_ns + mk_members_patience_ns(g, ABSENT_MS, 30);
+    }
+    x->present_ns = now;
+    if (x->probe == 0 || x->probe > mk_consensus_last(g->drive.raft)) {
+        if (now >= x->again_ns && prepare_are_filled(g, &all, 0))
+            prepare_probe(g, x);
+        return true;
+    }
+    if (mk_state_index(g->st) < x->probe || !prepare_are_filled(g, &all, x->probe) ||
+        prepare_check(g, next, x->takes, x->probe, NULL) != 0)
+        return true;
+    if (!mk_group_proposal_valid(g, &x->proposal))
+        return false; /* the operator has changed meanwhile */
+    if (mk_filestore_check_roster(g->files, next, MK_ROSTER_LOG, NULL) == 0 &&
+        mk_settle_for_change(g))
+        prepare_log(g, x, &all);
+    return true;
+}
+
+bool mk_prepare_step(struct mk_group *g)
+{
+    struct mk_prepared *x = g->prepare.change;
+
+    if (x == NULL)
+        return false;
+    if (mk_group_leads(g) && mk_consensus_term(g->drive.raft) == x->term &&
+        g->reseat.roster.epoch < x->proposal.roster.epoch && prepare_advance(g, x))
+        return true;
+    prepare_drop(g);
+    return false;
+}

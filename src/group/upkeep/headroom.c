@@ -1,0 +1,235 @@
+/* headroom.c - see headroom.h. */
+#include "group/upkeep/headroom.h"
+
+#include "base/protocol.h"
+#include "state/retirement.h"
+#include "state/headroom.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define MEASURE_NS MK_S
+#define MEASURE_BYTES (256u << 10) /* of applied entries */
+#define VOTE_PAUSE_NS (100 * MK_MS)
+#define LOG_BYTES_MIN (4u << 20)
+#define LOG_SHARE 8u            /* the log takes an eighth of what is left */
+#define DISK_MARGIN (64u << 20) /* for the log; an eighth of a smaller disk */
+
+/* Percentages of the memory that the process can have. The rest takes the writes that are under
+ * way, and the copies that a snapshot causes. */
+#define SHORT_PERCENT 75u
+#define RECOVERED_PERCENT 70u
+#define LEAVE_PERCENT 90u
+
+static bool headroom_memory_is_over(const struct mk_headroom *r, unsigned percent)
+{
+    return r->memory_free < r->memory_used / percent * (100 - percent);
+}
+
+static uint64_t headroom_snapshot_bytes(const struct mk_group *g)
+{
+    return mk_max(g->snap_take.bytes, mk_surfaces_bytes(mk_state_surfaces(g->st)));
+}
+
+/* The old snapshot is deleted only after the next one is written. */
+uint64_t mk_headroom_disk_needed(const struct mk_group *g)
+{
+    return headroom_snapshot_bytes(g) + mk_min(DISK_MARGIN, g->headroom.measured.disk_size / 8);
+}
+
+static bool headroom_disk_is_short(const struct mk_group *g)
+{
+    const uint64_t needed = mk_headroom_disk_needed(g);
+
+    /* A snapshot that is being written already uses a part of what is needed. */
+    if (mk_snap_is_busy(g))
+        return g->headroom.lacks_disk ||
+               g->headroom.measured.disk_free < needed - headroom_snapshot_bytes(g);
+    return g->headroom.measured.disk_free < needed + (g->headroom.lacks_disk ? needed / 16 : 0);
+}
+
+/* Deleted data stays on the disk, and in the log, until the next snapshot. */
+static void headroom_drop_deleted(struct mk_group *g)
+{
+    struct mk_headroom_part *r = &g->headroom;
+    const uint64_t bytes = mk_surfaces_bytes(mk_state_surfaces(g->st));
+
+    r->most_bytes = mk_max(r->most_bytes, bytes);
+    if ((r->lacks_memory || r->lacks_disk) && bytes < r->most_bytes - r->most_bytes / 8) {
+        r->most_bytes = bytes;
+        mk_snap_again(g);
+    }
+}
+
+static void headroom_measure(struct mk_group *g)
+{
+    struct mk_headroom_part *r = &g->headroom;
+    const bool lacked_memory = r->lacks_memory, lacked_disk = r->lacks_disk;
+
+    r->measured = mk_env_headroom(g->env);
+    r->due_ns = mk_now(g->env) + MEASURE_NS;
+    r->applied_bytes = 0;
+    r->lacks_memory =
+        headroom_memory_is_over(&r->measured, lacked_memory ? RECOVERED_PERCENT : SHORT_PERCENT);
+    r->lacks_disk = headroom_disk_is_short(g);
+    headroom_drop_deleted(g);
+    if (r->lacks_memory != lacked_memory || r->lacks_disk != lacked_disk)
+        mk_group_changed(g);
+}
+
+void mk_headroom_measure_soon(struct mk_group *g)
+{
+    g->headroom.due_ns = mk_min(g->headroom.due_ns, mk_now(g->env));
+}
+
+void mk_headroom_applied(struct mk_group *g, size_t bytes)
+{
+    g->headroom.applied_bytes += bytes;
+}
+
+uint64_t mk_headroom_log_max(const struct mk_group *g)
+{
+    const struct mk_headroom *m = &g->headroom.measured;
+
+    if (g->headroom.due_ns == 0)
+        return UINT64_MAX;
+    return mk_max(LOG_BYTES_MIN, mk_min(m->memory_free, m->disk_free) / LOG_SHARE);
+}
+
+/* --- voting ----------------------------------------------------------------------------------- */
+
+static bool headroom_is_short(enum mk_headroom_vote vote)
+{
+    return vote == MK_HEADROOM_SHORT_OF_MEMORY || vote == MK_HEADROOM_SHORT_OF_DISK;
+}
+
+/* The other members that are linked. */
+struct headroom_count {
+    size_t with_room, without, quorum;
+};
+
+static struct headroom_count headroom_count_others(const struct mk_group *g)
+{
+    struct headroom_count n = {.quorum =
+                                   mk_trust_quorum(mk_state_trust(g->st), mk_state_roster(g->st))};
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self || !m->in_roster || !m->up)
+            continue;
+        if (headroom_is_short(mk_headroom_vote_of(g->st, &m->peer)))
+            n.without++;
+        else
+            n.with_room++;
+    }
+    return n;
+}
+
+static enum mk_headroom_vote headroom_wanted_vote(const struct mk_group *g)
+{
+    struct headroom_count others;
+
+    if (g->headroom.lacks_memory)
+        return MK_HEADROOM_SHORT_OF_MEMORY;
+    if (g->headroom.lacks_disk)
+        return MK_HEADROOM_SHORT_OF_DISK;
+    if (!mk_headroom_has_votes(g->st))
+        return MK_HEADROOM_ENOUGH;
+    others = headroom_count_others(g);
+    return others.without > 0 && others.with_room + 1 < others.quorum ? MK_HEADROOM_AGREES
+                                                                      : MK_HEADROOM_ENOUGH;
+}
+
+static enum mk_headroom_vote headroom_own_vote(const struct mk_group *g)
+{
+    return mk_headroom_vote_of(g->st, mk_net_self(g->net));
+}
+
+static bool headroom_owes_vote(const struct mk_group *g)
+{
+    return headroom_wanted_vote(g) != headroom_own_vote(g) && g->headroom.submit.impl == NULL &&
+           mk_state_level(g->st) >= MK_PROTOCOL_ROOM && !mk_state_retired(g->st) &&
+           mk_roster_has(mk_state_roster(g->st), mk_net_self(g->net)) && g->drive.leader != 0 &&
+           !mk_store_is_blocked(g->store) && !g->headroom.has_left;
+}
+
+/* Whatever became of the vote, the next turn compares the state with what is wanted. */
+static void headroom_voted(struct mk_submit *s, int status, const struct mk_outcome *outcome)
+{
+    struct mk_group *g = mk_container_of(s, struct mk_group, headroom.submit);
+
+    (void)status;
+    (void)outcome;
+    g->headroom.vote_ns = mk_now(g->env) + VOTE_PAUSE_NS;
+    if (g->life.state != MK_GROUP_FAILED)
+        mk_group_changed(g);
+}
+
+static void headroom_vote(struct mk_group *g)
+{
+    struct mk_buf command = {0};
+    uint64_t session;
+
+    mk_entropy(g->env, &session, sizeof session);
+    mk_headroom_vote_put(&command, headroom_wanted_vote(g));
+    g->headroom.submit = (struct mk_submit){.cb = headroom_voted};
+    g->headroom.vote_ns = mk_now(g->env) + VOTE_PAUSE_NS;
+    (void)mk_group_submit(g, &g->headroom.submit, session, 1, mk_buf_bytes(&command));
+    mk_buf_done(&command);
+}
+
+/* It leaves only once its vote is in the log, so that growth stops before the others would leave
+ * too. */
+static bool headroom_must_leave(const struct mk_group *g)
+{
+    struct headroom_count others;
+
+    if (g->headroom.has_left)
+        return g->headroom.lacks_memory;
+    if (!headroom_memory_is_over(&g->headroom.measured, LEAVE_PERCENT) ||
+        headroom_own_vote(g) != MK_HEADROOM_SHORT_OF_MEMORY || mk_headroom_stops_growth(g->st))
+        return false;
+    others = headroom_count_others(g);
+    return others.with_room >= others.quorum;
+}
+
+void mk_headroom_turn(struct mk_group *g)
+{
+    if (mk_now(g->env) >= g->headroom.due_ns || g->headroom.applied_bytes >= MEASURE_BYTES)
+        headroom_measure(g);
+    if (headroom_must_leave(g) != g->headroom.has_left) {
+        g->headroom.has_left = !g->headroom.has_left;
+        mk_group_changed(g);
+    }
+    if (headroom_owes_vote(g) && mk_now(g->env) >= g->headroom.vote_ns)
+        headroom_vote(g);
+}
+
+uint64_t mk_headroom_deadline(const struct mk_group *g)
+{
+    if (headroom_owes_vote(g))
+        return g->headroom.vote_ns;
+    return g->headroom.lacks_memory || g->headroom.lacks_disk ? g->headroom.due_ns : UINT64_MAX;
+}
+
+/* --- telling the owner ------------------------------------------------------------------------ */
+
+bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    const struct mk_headroom *m = &g->headroom.measured;
+    const char *self = MK_HEX(mk_net_self(g->net));
+
+    if (g->headroom.lacks_memory)
+        snprintf(out, MK_REASON_MAX,
+                 "member %.16s is short of memory (%" PRIu64 " MiB used, %" PRIu64 " left)%s", self,
+                 m->memory_used >> 20, m->memory_free >> 20,
+                 g->headroom.has_left ? " and has stopped following the others: give it more"
+                                      : ": give it more, or delete data");
+    else if (g->headroom.lacks_disk)
+        snprintf(out, MK_REASON_MAX,
+                 "member %.16s is short of disk space (%" PRIu64 " MiB free, %" PRIu64
+                 " needed for its next snapshot and its log): free some, or delete data",
+                 self, m->disk_free >> 20, mk_headroom_disk_needed(g) >> 20);
+    return g->headroom.lacks_memory || g->headroom.lacks_disk;
+}
