@@ -59,13 +59,13 @@ unsigned faults_take(struct mk_group *g, struct mk_blob **ret, unsigned room)
     static struct mk_peer victim;
     static bool chosen;
 
-    mk_list_each_of (struct mk_pending, p, &g->pending.queue, queue) {
+    mk_list_each_of (struct mk_pending, p, &g->commands.queue, input.queue) {
         if (!chosen && fault == FAULT_CENSORS) {
             victim = p->sender;
             chosen = true;
         }
         if (chosen && mk_peer_eq(&p->sender, &victim))
-            mk_list_del(&p->queue);
+            mk_list_del(&p->input.queue);
     }
     return faults_real_take(g, ret, room);
 }

@@ -33,6 +33,7 @@
 #ifndef CONSENSUS_CONSENSUS_H
 #define CONSENSUS_CONSENSUS_H
 
+#include "base/blob.h"
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
@@ -51,19 +52,6 @@
 #define MK_CONSENSUS_TIMEOUT_MAX_MS 10000u /* of an election timeout that follows the path */
 #define MK_CONSENSUS_HANDLE_MAX 128u       /* bytes that name a snapshot */
 #define MK_CONSENSUS_MESSAGE_MAX (MK_CONSENSUS_ENTRY_MAX + (128u << 10)) /* encoded */
-
-/* --- blobs: bytes that a log, a message and a machine share ----------------------- */
-
-struct mk_blob {
-    uint32_t refs;
-    uint32_t n;
-    uint8_t p[];
-};
-struct mk_blob *mk_blob_new(const void *p, size_t n); /* copied; one reference, the caller's */
-/** As mk_blob_new, of n bytes for the caller to fill. */
-struct mk_blob *mk_blob_take(size_t n);
-struct mk_blob *mk_blob_ref(struct mk_blob *b);
-void mk_blob_unref(struct mk_blob *b); /* NULL is fine */
 
 /* --- entries and configurations --------------------------------------------------- */
 

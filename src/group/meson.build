@@ -3,30 +3,33 @@ mosaik_src += files('certificates/completed.c', 'certificates/conflicts.c', 'cer
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/rejoin.c', 'certificates/results.c',
   'certificates/seals.c', 'certificates/sightings.c', 'certificates/stall.c', 'certificates/testimony.c',
   'certificates/withheld.c')
-mosaik_src += files('core/admission.c', 'core/code.c', 'core/course.c', 'core/life.c', 'core/members.c',
-  'core/outbox.c', 'core/time.c', 'core/trusted.c', 'core/wire.c', 'core/written.c')
+mosaik_src += files('core/admission.c', 'core/code.c', 'core/course.c', 'core/facts.c', 'core/handover.c',
+  'core/life.c', 'core/members.c', 'core/notices.c', 'core/order.c', 'core/outbox.c', 'core/removals.c',
+  'core/restraints.c', 'core/room.c', 'core/rosters.c', 'core/send.c', 'core/shown.c', 'core/time.c', 'core/trusted.c',
+  'core/wake.c', 'core/wire.c', 'core/written.c')
 mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fetch.c', 'files/index.c',
   'files/offline.c', 'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c',
   'files/upkeep.c', 'files/wire.c', 'files/writer.c')
-mosaik_src += files('member/group.c', 'member/status.c', 'member/stored.c', 'member/turn.c', 'member/undecided.c',
-  'member/warning.c')
+mosaik_src += files('member/events.c', 'member/group.c', 'member/status.c', 'member/stored.c', 'member/turn.c')
 mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/catch_up.c', 'raft/censorship.c',
-  'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/intake.c', 'raft/marks.c', 'raft/neglect.c', 'raft/placement.c',
-  'raft/prepare.c', 'raft/quiet.c', 'raft/recover.c', 'raft/reports.c', 'raft/rollback.c', 'raft/settle.c',
-  'raft/slow_disk.c', 'raft/standby.c')
+  'raft/commands.c', 'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/inputs.c', 'raft/intake.c', 'raft/marks.c',
+  'raft/neglect.c', 'raft/placement.c', 'raft/prepare.c', 'raft/quiet.c', 'raft/raft.c', 'raft/reads.c',
+  'raft/recover.c', 'raft/reports.c', 'raft/role.c', 'raft/rollback.c', 'raft/settle.c', 'raft/slow_disk.c',
+  'raft/snapshots.c', 'raft/standby.c', 'raft/start.c', 'raft/status.c', 'raft/voter_news.c', 'raft/voters.c')
 mosaik_src += files('raft/removal/ballot.c', 'raft/removal/removal.c', 'raft/removal/removal_agree.c',
   'raft/removal/removal_ask.c', 'raft/removal/removal_doubt.c', 'raft/removal/removal_log.c',
   'raft/removal/removal_restart.c', 'raft/removal/removal_talk.c')
 mosaik_src += files('readers/serve.c', 'readers/serve_erased.c', 'readers/serve_older.c', 'readers/serve_reader.c')
 mosaik_src += files('recovery/mend.c', 'recovery/restored.c')
-mosaik_src += files('replication/apply.c', 'replication/trace.c')
+mosaik_src += files('replication/apply.c', 'replication/install.c', 'replication/trace.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pacing.c',
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
-  'roster/found.c', 'roster/handover.c', 'roster/lineage.c', 'roster/reseat.c', 'roster/reserved.c',
+  'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
   'roster/unlisted.c')
 mosaik_src += files('skips/bypass.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/stances.c')
 mosaik_src += files('snapshots/snap_carry.c', 'snapshots/snap_check.c', 'snapshots/snap_fetch.c',
   'snapshots/snap_give.c', 'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')
 mosaik_src += files('transport/dispatch.c', 'transport/hub.c', 'transport/peers.c', 'transport/replica.c')
-mosaik_src += files('upkeep/full_disk.c', 'upkeep/headroom.c', 'upkeep/purge.c')
+mosaik_src += files('upkeep/full_disk.c', 'upkeep/headroom.c', 'upkeep/purge.c', 'upkeep/undecided.c',
+  'upkeep/warning.c')

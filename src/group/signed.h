@@ -23,14 +23,7 @@ void mk_signed_forwarded_in(struct mk_member *m, const struct mk_forward_write *
 
 void mk_admit_judge_in(struct mk_member *m, const struct mk_admit_judge *j);
 void mk_admit_judged_in(struct mk_member *m, const struct mk_admit_judged *j);
-void mk_admit_received(struct mk_group *g, const struct mk_admit *a);
 void mk_admit_init(struct mk_group *g);
 void mk_admit_close(struct mk_group *g);
-
-/** Something was given to the leader. */
-void mk_neglect_sent(struct mk_group *g, struct mk_sent *io);
-/** It is not applied yet: should it be sent again? what: "a command", for the warning. */
-bool mk_neglect_due(struct mk_group *g, struct mk_sent *io, const char *what);
-void mk_neglect_applied(struct mk_group *g, size_t bytes); /* an entry of that size */
 
 #endif

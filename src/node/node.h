@@ -2,6 +2,7 @@
 #ifndef NODE_NODE_H
 #define NODE_NODE_H
 
+#include "group/parts/parts.h"
 #include "group/group.h"
 #include "group/transport/replica.h"
 #include "net/relay.h"

@@ -5,6 +5,8 @@
 #include "checks.h"
 #include "toy.h"
 #include "collections/certificate.h"
+#include "group/group.h"
+#include "group/parts/parts.h"
 #include "group/roster/reserved.h"
 #include "state/state.h"
 

@@ -24,6 +24,7 @@
 #ifndef SIM_CLUSTER_H
 #define SIM_CLUSTER_H
 
+#include "group/parts/parts.h"
 #include "group/group.h"
 #include "group/core/wire.h"
 #include "witness/witness.h"

@@ -1,5 +1,7 @@
 /* Owners who run the command of a removal, each against their own member. */
 #include "cluster.h"
+#include "group/group.h"
+#include "group/parts/parts.h"
 #include "group/raft/removal/ballot.h"
 
 #include <stdio.h>

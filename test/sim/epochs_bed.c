@@ -147,7 +147,7 @@ static bool epochs_has_recovered(struct epochs *t, unsigned i)
 
     mk_group_glance(g, &s);
     if ((t->rosters[t->epoch] & MEMBER(i)) != 0)
-        return s.epoch == t->epoch && s.has_leader && mk_group_settled(g) && !g->found.sign_wait &&
+        return s.epoch == t->epoch && s.has_leader && mk_group_settled(g) && !g->rejoin.sign_wait &&
                (s.state == MK_GROUP_FOLLOWING || s.state == MK_GROUP_LEADING);
     mk_group_why(g, s.why);
     return s.state == MK_GROUP_OUTSIDE && strstr(s.why, "not on the roster") != NULL;

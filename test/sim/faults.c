@@ -252,7 +252,7 @@ static bool is_whole(void *arg)
             continue;
         if (s.state != MK_GROUP_LEADING && s.state != MK_GROUP_FOLLOWING)
             return false;
-        if (c->o.trust != MK_TRUST_ALL && cluster_group(c, i)->found.sign_wait)
+        if (c->o.trust != MK_TRUST_ALL && cluster_group(c, i)->rejoin.sign_wait)
             return false;
         if (s.applied + 20 < applied)
             return false;

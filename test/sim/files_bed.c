@@ -1,6 +1,11 @@
 /* files_bed.c - see files_bed.h. */
 #include "files_bed.h"
 
+#include "group/files/disk.h"
+#include "group/files/files.h"
+#include "group/files/parts.h"
+#include "group/files/wire.h"
+#include "group/raft/raft_int.h"
 #include "group/roster/carry.h"
 #include "state/retirement.h"
 

@@ -212,7 +212,7 @@ static bool is_whole(void *arg)
     for (unsigned i = 0, roster = roster_at(c, g); i < c->n; i++) {
         const struct mk_group *m = cluster_group(c, i);
 
-        if ((roster >> i & 1) != 0 && (m == NULL || m->found.sign_wait))
+        if ((roster >> i & 1) != 0 && (m == NULL || m->rejoin.sign_wait))
             return false;
     }
     return true;

@@ -1,5 +1,6 @@
 /* removal_bed.c - see removal_bed.h. */
 #include "removal_bed.h"
+#include "group/group_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -69,7 +70,7 @@ bool votes(const struct bed *t, unsigned members, uint64_t ms)
         for (unsigned i = 0; i < t->c->n; i++) {
             const struct mk_group *g = cluster_group(t->c, i);
 
-            all = all && ((members & BIT(i)) == 0 || (mk_group_settled(g) && !g->found.sign_wait &&
+            all = all && ((members & BIT(i)) == 0 || (mk_group_settled(g) && !g->rejoin.sign_wait &&
                                                       !g->seals.paused && has_writes(t, i)));
         }
         if (all)

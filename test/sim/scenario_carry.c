@@ -3,6 +3,9 @@
 #include "carry_bed.h"
 
 #include "collections/signatures.h"
+#include "group/core/core.h"
+#include "group/roster/carry.h"
+#include "group/roster/carry_int.h"
 #include "group/certificates/seals.h"
 #include "node/client/carried.h"
 #include "state/retirement.h"

@@ -2,6 +2,7 @@
  * believes only what is proven. */
 #include "readers.h"
 
+#include "group/group_int.h"
 #include "group/certificates/seals.h"
 #include "net/net_int.h"
 #include "reader/client_int.h"

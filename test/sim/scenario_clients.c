@@ -1,5 +1,6 @@
 /* Clients beside a follower that is cut off or hangs; reading one's own writes; readers' barriers.
  */
+#include "group/core/core.h"
 #include "group/requests/barriers.h"
 #include "group/raft/leader_checks.h"
 #include "group/signed.h"

@@ -2,6 +2,7 @@
  * the majority and never goes back (cluster.h checks it after every event), sessions
  * keep their memory, and nothing is committed twice. */
 #include "cluster.h"
+#include "group/upkeep/warning.h"
 #include "group/core/clocks.h"
 #include "group/group_int.h"
 #include "readers.h"

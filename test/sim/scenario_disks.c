@@ -2,6 +2,7 @@
  * a full disk it recovers by itself, and after a failure when it is restarted. */
 #include "disks_bed.h"
 
+#include "group/core/room.h"
 #include "group/upkeep/full_disk.h"
 
 static bool has_failed(void *arg)

@@ -319,7 +319,7 @@ static void test_leases_stay_safe_while_timeouts_change(void **state)
         cluster_workload_stop(c);
         assert_true(world_run_until(c->w, idle, c, 60000));
         for (unsigned i = 0; i < c->n; i++)
-            leased += cluster_group(c, i)->query.n_leased;
+            leased += cluster_group(c, i)->reads.n_leased;
         cluster_check_history(c);
         cluster_free(c);
     }

@@ -1,6 +1,7 @@
 /* The file store (spec/files.md), with members that are honest, absent, lying, damaged, full and
  * replaced. */
 #include "files_bed.h"
+#include "group/group_int.h"
 
 #include <internal/hosted.h>
 #include <mosaik/member.h>

@@ -1,6 +1,8 @@
 /* Slow, censoring and flooding leaders (docs/explanation/leaders.md). The faulty leader is the real
  * member, with mk_pending_take() wrapped by the linker. */
 #include "consensus/wire.h"
+#include "group/core/core.h"
+#include "group/raft/raft_int.h"
 #include "group/raft/leader_checks.h"
 #include "group/signed.h"
 #include "readers.h"
@@ -27,9 +29,9 @@ unsigned faulty_take(struct mk_group *g, struct mk_blob **ret,
 
 unsigned faulty_take(struct mk_group *g, struct mk_blob **ret, unsigned room)
 {
-    mk_list_each_of (struct mk_pending, p, &g->pending.queue, queue) {
+    mk_list_each_of (struct mk_pending, p, &g->commands.queue, input.queue) {
         if ((faults.members >> g->members.self & 1) != 0 && mk_peer_eq(&p->sender, &faults.victim))
-            mk_list_del(&p->queue);
+            mk_list_del(&p->input.queue);
     }
     return real_take(g, ret, faults.throttles && room > 0 ? 1 : room);
 }
@@ -357,7 +359,7 @@ static bool fetches(struct cluster *c, struct mk_group *g, uint64_t bytes)
 {
     struct mk_snapshot_meta meta;
 
-    assert_int_equal(mk_consensus_describe(g->drive.raft, &meta, g->drive.commit), 0);
+    assert_int_equal(mk_consensus_describe(g->drive.raft, &meta, g->order.committed), 0);
     meta.index += 1000;
     mk_snap_name(&meta, &(struct mk_snap_info){.size = bytes});
     inject(g, (struct mk_message){.kind = MK_MSG_INSTALL, .snapshot = &meta}, NULL);

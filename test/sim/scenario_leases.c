@@ -27,7 +27,7 @@ static uint64_t leased(struct cluster *c)
     uint64_t n = 0;
 
     for (unsigned i = 0; i < c->n; i++)
-        n += cluster_group(c, i) != NULL ? cluster_group(c, i)->query.n_leased : 0;
+        n += cluster_group(c, i) != NULL ? cluster_group(c, i)->reads.n_leased : 0;
     return n;
 }
 
@@ -134,7 +134,7 @@ static void test_no_lease_after_a_transfer(void **state)
         world_run(c->w, wait);
         world_partition(c->w, c->snatched);
         world_run(c->w, 150);
-        assert_int_equal(cluster_group(c, (unsigned)leader)->query.n_leased, before);
+        assert_int_equal(cluster_group(c, (unsigned)leader)->reads.n_leased, before);
         end(c);
     }
 }

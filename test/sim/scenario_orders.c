@@ -1,6 +1,7 @@
 /* A liar that takes part in a removal (spec/trust.md, "Removal"): what it says in the conversation
  * chooses no roster, and holds no member up. */
 #include "cluster.h"
+#include "group/core/core.h"
 #include "group/raft/removal/removal_int.h"
 
 #include <setjmp.h>

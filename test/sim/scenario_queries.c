@@ -3,6 +3,8 @@
 #include "outsider.h"
 #include "toy.h"
 
+#include "group/core/core.h"
+#include "group/raft/raft_int.h"
 #include "group/requests/ask.h"
 #include "group/requests/pacing.h"
 #include "reader/client_int.h"

@@ -1,5 +1,6 @@
 /* Raising the quorum of a running committee, and stalls (spec/trust.md). */
 #include "cluster.h"
+#include "group/raft/raft_int.h"
 #include "group/certificates/seals.h"
 #include "group/certificates/stall.h"
 

@@ -1,5 +1,6 @@
 /* Removing a liar without a leader (spec/trust.md, "Removal"). */
 #include "base/planted.h"
+#include "group/group_int.h"
 #include "base/protocol.h"
 #include "removal_bed.h"
 

@@ -4,6 +4,8 @@
 #include "base/planted.h"
 #include "edited.h"
 #include "hunt.h"
+#include "group/skips/doubts.h"
+#include "group/upkeep/warning.h"
 #include "group/core/clocks.h"
 #include "group/certificates/results.h"
 
@@ -144,6 +146,7 @@ static void forget_record(struct mk_group *g)
     struct mk_bytes stored;
 
     mk_recorded_erase(g);
+    mk_doubts_erase(g);
     assert_int_equal(mk_store_get(g->disk, &stored, "committed"), 0);
     mk_buf_put(&tips, stored.p, stored.n - 1);
     assert_int_equal(mk_store_put(g->disk, NULL, "committed", mk_buf_bytes(&tips)), 0);

@@ -6,6 +6,10 @@
 #include "cluster.h"
 #include "collections/history.h"
 #include "collections/versions.h"
+#include "group/core/core.h"
+#include "group/raft/raft_int.h"
+#include "group/roster/roster.h"
+#include "group/snapshots/snapshots.h"
 #include "group/certificates/seals.h"
 #include "state/image.h"
 #include "state/state_int.h"
@@ -486,7 +490,7 @@ static void wiped_members_are_not_founded_anew(void **state)
     world_heal(c->w);
     world_run(c->w, 15000);
     for (unsigned k = 0; k < 2; k++)
-        assert_true(cluster_group(c, wiped[k])->found.sign_wait);
+        assert_true(cluster_group(c, wiped[k])->rejoin.sign_wait);
     *shown = real;
     cluster_free(c);
 }

@@ -1,6 +1,6 @@
 /* Which end a writer signs (spec/trust.md), whatever its clock says and whatever one member of four
  * answers. The liar is the first member that gets the chance. */
-#include "group/parts.h"
+#include "group/parts/parts.h"
 #include "readers.h"
 #include "state/writes.h"
 

@@ -1,6 +1,9 @@
 /* Signed commands and certified answers (spec/trust.md), with one member of four that lies. A lie
  * is told twice: with the rule that stops it, and with that rule left out. */
 #include "base/planted.h"
+#include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/raft/raft_int.h"
 #include "group/requests/exec.h"
 #include "group/signed.h"
 #include "readers.h"
@@ -216,7 +219,7 @@ static void test_the_trust_is_refused_until_a_quorum_signs(void **state)
     struct cluster *c = grown_apart(/* new_ones_meet= */ false);
 
     (void)state;
-    assert_true(cluster_group(c, 3)->found.sign_wait);
+    assert_true(cluster_group(c, 3)->rejoin.sign_wait);
     world_kill(c->w, 2);
     world_run(c->w, 100);
     assert_int_equal(cluster_propose_taking(c, 0xf, MK_TRUST_MAJORITY), MK_EREFUSED);
@@ -543,9 +546,9 @@ static void test_a_leader_passes_a_command_over(void **state)
                      0);
     assert_true(world_run_until(c->w, has_pending, leader, 1000));
     p = mk_container_of(leader->pending.all.next, struct mk_pending, order);
-    assert_int_equal(p->where, MK_PENDING_QUEUED);
-    mk_list_del(&p->queue);
-    p->where = MK_PENDING_PROPOSED;
+    assert_int_equal(p->input.where, MK_INPUT_QUEUED);
+    mk_list_del(&p->input.queue);
+    p->input.where = MK_INPUT_PROPOSED;
     leader->batch.last = 0;
     world_run(c->w, 7000);
     assert_false(cluster_warns(c, victim, "passed over")); /* nothing later was logged */

@@ -93,6 +93,35 @@ def layers_upward():
                   'src/base/a.c:2: "net/net.h" belongs to src/net')
 
 
+def member(files, *said):
+    tree = {'parts/core.h': '/** Shared.\n * Also used by\n * skips. */\nstruct mk_life_part {\n/** Private. */\nstruct mk_time_part {\n',
+            'parts/raft.h': '/** Raft.\n * Also used by all. */\nstruct mk_drive_part {\n',
+            'raft/raft.h': 'void mk_exported(void);\n', 'raft/raft_int.h': '', 'skips/skips.h': '', '../consensus/consensus.h': '',
+            'raft/role.c': '#include "consensus/consensus.h"\nbool mk_group_leads(void)\n{\n}\nvoid mk_exported(void)\n{\n}\n',
+            'skips/rewind.c': 'void mk_rewind(void)\n{\n g->life; /* mk_group_leads() */\n}\n', **files}
+    layers = 'src/consensus:\nsrc/group: src/consensus\nmember = parts core skips raft member\n'
+    return expect('check-layers', {'layers.txt': layers, **{'src/group/' + name: text for name, text in tree.items()}},
+                  *said, f' {len(said)} offences')
+
+
+def layers_member_order():
+    return member({'core/a.c': '#include "group/skips/skips.h"\n mk_rewind();\n', 'member/a.c': ' mk_rewind();\n', 'new/a.c': ''},
+                  'core/a.c:1: group/skips/skips.h belongs to skips/', 'core/a.c:2: mk_rewind belongs to skips/',
+                  'new/a.c:1: its folder is not in the line')
+
+
+def layers_member_raft():
+    text = ('#include "consensus/consensus.h"\n#include "group/raft/raft_int.h"\n mk_group_leads();\n mk_consensus_term();\n g->drive;\n'
+            '#include "group/raft/raft.h"\n mk_exported();\n')
+    return member({'member/a.c': text}, *(f'{name} is private to raft/' for name in
+                                          ('consensus.h', 'raft_int.h', 'mk_group_leads', 'mk_consensus_term', 'drive')))
+
+
+def layers_member_parts():
+    return member({'skips/a.c': ' g->time;\n', 'member/a.c': ' m->g->life;\n', 'core/a.c': ' g->time;\n'},
+                  'skips/a.c:1: time is private to core/', 'member/a.c:1: life is private to core/')
+
+
 def layers_privilege():
     return expect('check-layers',
                   dict(BASE, **{'src/net/n.c': '#include <uv.h>\n#include <openssl/ssl.h>\n'}),
@@ -414,7 +443,7 @@ def native_packages_need_no_node():
     return ', '.join(found) or None
 
 
-CASES = [layers_portable, layers_output, layers_upward,
+CASES = [layers_portable, layers_output, layers_upward, layers_member_order, layers_member_raft, layers_member_parts,
          layers_privilege, layers_seam, layers_private_door, layers_public_upward,
          layers_unknown_folder, layers_missing_file, layers_cycle, layers_subjects, layers_internals, layers_of_the_tree,
          layers_good, tidy_words, tidy_notes, tidy_questions,

@@ -1,6 +1,7 @@
 /* meter.c - see meter.h. */
 #include "meter.h"
 
+#include "group/parts/parts.h"
 #include "group/group.h"
 #include "state/state.h"
 #include "table.h"

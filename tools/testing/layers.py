@@ -21,6 +21,7 @@ class Layers:
         self.table: dict[str, set[str]] = {}  # the grants of each folder
         self.subjects: dict[str, list[str]] = {}  # in order, each with the patterns of its other tests
         self.subject: dict[str, str] = {}  # of each folder that has one
+        self.member: list[str] = []  # the folders of src/group, from the lowest
         self.errors: list[str] = []
         self.section = ANY
         with open(path, encoding='utf-8') as f:
@@ -38,6 +39,8 @@ class Layers:
                 self.subjects.setdefault(self.section, [])
         elif line.startswith('tests =') and self.section != ANY:
             self.subjects[self.section] += line.split()[2:]
+        elif line.startswith('member ='):
+            self.member = line.split()[2:]
         elif not colon:
             self.errors.append(f'{where}: no colon')
         else:

@@ -4,7 +4,7 @@
 #include "group/files/files.h"
 #include "group/group_int.h"
 #include "group/admin/code_in_force.h"
-#include "group/member/undecided.h"
+#include "group/upkeep/undecided.h"
 #include "group/signed.h"
 #include "state/runs.h"
 
@@ -50,9 +50,9 @@ unsigned censored_take(struct mk_group *g, struct mk_blob **ret,
 
 unsigned censored_take(struct mk_group *g, struct mk_blob **ret, unsigned room)
 {
-    mk_list_each_of (struct mk_pending, p, &g->pending.queue, queue) {
+    mk_list_each_of (struct mk_pending, p, &g->commands.queue, input.queue) {
         if ((censors >> g->members.self & 1) != 0 && !mk_peer_eq(&p->sender, mk_net_self(g->net))) {
-            mk_list_del(&p->queue);
+            mk_list_del(&p->input.queue);
             n_dropped++;
         }
     }

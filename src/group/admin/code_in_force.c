@@ -1,6 +1,9 @@
 /* code_in_force.c - see code_in_force.h. */
 #include "group/admin/code_in_force.h"
-#include "group/certificates/seals.h"
+
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
 #include "state/revision.h"
 
 #include <internal/code_hooks.h>
@@ -50,11 +53,6 @@ void mk_code_in_force_received(struct mk_member *m, struct mk_bytes code)
     }
 }
 
-const char *mk_code_in_force_lacked(const struct mk_group *g)
-{
-    return g->code_in_force.lacked.text[0] != '\0' ? g->code_in_force.lacked.text : NULL;
-}
-
 bool mk_code_in_force_has_stopped(const struct mk_group *g)
 {
     return g->life.state == MK_GROUP_FAILED &&
@@ -64,23 +62,25 @@ bool mk_code_in_force_has_stopped(const struct mk_group *g)
 
 static void code_hand_over(struct mk_group *g)
 {
+    uint64_t slots = 0;
+
     g->code_in_force.lead_until_ns = mk_now(g->env) + CODE_HAND_OVER_NS;
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *x = g->members.v[i];
 
-        if (x->used && x->up && x->in_roster && !mk_id_is_zero(&x->lacked_code) &&
-            mk_group_transfer(g, &x->peer) == 0)
-            return;
+        if (x->used && x->up && x->in_roster && !mk_id_is_zero(&x->lacked_code))
+            slots |= UINT64_C(1) << i;
     }
+    MK_ORDER_NOTIFY(g, MK_ORDER_STEP_ASIDE, .n = slots);
 }
 
 bool mk_code_in_force_stops(struct mk_group *g)
 {
     if (mk_code_in_force_lacked(g) == NULL)
         return false;
-    if (mk_group_leads(g) && g->code_in_force.lead_until_ns == 0)
+    if (mk_order_is_hub(g) && g->code_in_force.lead_until_ns == 0)
         code_hand_over(g);
-    if (!mk_group_leads(g) || mk_now(g->env) >= g->code_in_force.lead_until_ns)
+    if (!mk_order_is_hub(g) || mk_now(g->env) >= g->code_in_force.lead_until_ns)
         mk_life_stop(g, mk_code_in_force_lacked(g));
     return true;
 }

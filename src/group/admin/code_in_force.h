@@ -7,14 +7,12 @@
 #ifndef GROUP_CODE_IN_FORCE_H
 #define GROUP_CODE_IN_FORCE_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 /** Tells that member, or all if it is NULL, once a quorum has this member's results under the code.
  * It does nothing for a machine without code hooks. */
 void mk_code_in_force_tell(struct mk_group *g, struct mk_member *m);
 void mk_code_in_force_received(struct mk_member *m, struct mk_bytes code);
-/** Why this member cannot go on, if an honest member runs code that it lacks; else NULL. */
-const char *mk_code_in_force_lacked(const struct mk_group *g);
 /** Has it stopped for lack of code? What it last knew of the committee is then out of date. */
 bool mk_code_in_force_has_stopped(const struct mk_group *g);
 /** For a member in doubt: stops it for that reason, once it has handed over the lead. True: it has

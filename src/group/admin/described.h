@@ -11,13 +11,6 @@
 
 struct mk_group;
 
-struct mk_described {
-    bool seen, settled;
-    uint16_t revision; /* that was last seen in force */
-    uint64_t result;   /* the index of the newest result at that time */
-    struct mk_buf warnings;
-};
-
 /** 0 also if nothing is stored. MK_ENOTSUP with the change. Appends lines to warnings, which may be
  * NULL. */
 int mk_described_check(const struct mk_store_group *disk, const struct mk_machine *m,

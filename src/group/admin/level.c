@@ -14,8 +14,11 @@
  * A check: every member takes the hash of its whole state at one entry of the log, on demand, since
  * it costs as much as a snapshot without the surfaces; operators compare what the members say
  * (`coalition committee --check`). */
-#include "group/certificates/results.h"
-#include "group/group_int.h"
+#include "group/admin/admin.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
 #include "group/roster/reserved.h"
 #include "group/roster/unlisted.h"
 #include "state/skips.h"
@@ -24,33 +27,21 @@
 
 #define AGAIN_MS 1000u
 
-void mk_level_propose(struct mk_group *g, const struct mk_logged *e)
+bool mk_level_takes_part(const struct mk_member *m)
 {
-    struct mk_buf b = {0};
-
-    mk_buf_put_u8(&b, 0);
-    mk_encode(&b, &mk_logged_type, e);
-    mk_batch_add(g, mk_blob_new(b.p, b.n));
-    mk_buf_done(&b);
-}
-
-bool mk_level_takes_part(const struct mk_group *g, const struct mk_member *m)
-{
-    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
-
     return m->used && !mk_reserved_is_vacant(m) &&
-           (m->in_roster || (m->raft_id != 0 && mk_configuration_find(c, m->raft_id) != NULL));
+           (m->in_roster || mk_order_member_is(m, MK_ORDER_TAKES_PART));
 }
 
 /* The first peer that must know the next protocol and, as far as we know, does not. */
 static const struct mk_member *level_behind(const struct mk_group *g, uint16_t next)
 {
-    if (g->drive.raft == NULL)
+    if (!g->order.is_open)
         return NULL;
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
-        if (i != g->members.self && mk_level_takes_part(g, m) && (!m->up || m->newest < next) &&
+        if (i != g->members.self && mk_level_takes_part(m) && (!m->up || m->newest < next) &&
             !mk_unlisted_replaces(m))
             return m;
     }
@@ -89,13 +80,13 @@ int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr)
     return 0;
 }
 
-/* As leader: do all members know a later protocol, or later rules of the machine? */
+/* Do all members know a later protocol, or later rules of the machine? */
 static bool level_due(const struct mk_group *g)
 {
     uint16_t level = mk_state_level(g->st);
 
     /* Either entry would keep the earlier program from taking over again. */
-    if (!mk_group_leads(g) || mk_results_in_doubt(g))
+    if (!mk_order_is(g, MK_ORDER_TAKES_DUE) || !mk_group_may(g, MK_SNAPSHOT))
         return false;
     return (level < level_automatic(g) && level_behind(g, level + 1) == NULL) ||
            (level >= MK_PROTOCOL_REVISIONS && mk_revise_due(g));
@@ -106,7 +97,7 @@ void mk_level_turn(struct mk_group *g)
     struct mk_logged e = {.tag = mk_logged_Level, .u.level = {mk_state_level(g->st)}};
     uint64_t now = mk_now(g->env);
 
-    if (!level_due(g) || now < g->level.propose_ns || !mk_consensus_ready(g->drive.raft) ||
+    if (!level_due(g) || now < g->level.propose_ns || !mk_order_is(g, MK_ORDER_READY) ||
         mk_state_founding(g->st) == NULL)
         return;
     g->level.propose_ns = now + mk_members_patience_ns(g, AGAIN_MS, 2);
@@ -114,7 +105,7 @@ void mk_level_turn(struct mk_group *g)
     while (e.u.level.protocol < level_automatic(g) &&
            level_behind(g, e.u.level.protocol + 1) == NULL) {
         e.u.level.protocol++;
-        mk_level_propose(g, &e);
+        (void)mk_order_submit(g, &e, NULL);
     }
     if (e.u.level.protocol >= MK_PROTOCOL_REVISIONS && mk_revise_due(g))
         mk_revise_propose(g);
@@ -159,9 +150,7 @@ void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce)
 
 int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
 {
-    struct mk_member_message msg = {.tag = mk_member_message_Check, .u.check = {nonce}};
     struct mk_logged e = {.tag = mk_logged_Check, .u.check = {nonce}};
-    struct mk_member *leader = mk_member_leader(g);
     const struct mk_member *late;
 
     if (mk_state_level(g->st) < MK_PROTOCOL_CHECK) {
@@ -174,11 +163,7 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
                         : late->up   ? " does not know that yet"
                                      : " is away");
     }
-    if (mk_group_leads(g))
-        mk_level_propose(g, &e);
-    else if (leader == NULL || leader->newest < MK_PROTOCOL_CHECK || !mk_member_send(leader, &msg))
-        return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");
-    return 0;
+    return mk_order_submit(g, &e, reterr);
 }
 
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret)

@@ -10,13 +10,16 @@
  * it says that it knows only the revisions before, until it restarts. It also stores which code
  * failed. As leader it then waits while only some members run that code, so that one which was
  * restarted early does not start the next attempt in the middle of a rolling upgrade. */
-#include "group/group_int.h"
+#include "group/admin/admin.h"
+#include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
 #include "state/retirement.h"
 #include "state/revision.h"
 #include "state/runs.h"
 
 #include <internal/code_hooks.h>
-
 #include <string.h>
 
 /* u16le revision, u8 cause, the code's hash */
@@ -51,7 +54,7 @@ static bool revise_is_half_replaced(const struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
-        if (i != g->members.self && mk_level_takes_part(g, m) &&
+        if (i != g->members.self && mk_level_takes_part(m) &&
             mk_str_is(failure.code, m->results.code.hash) != mk_str_is(failure.code, g->code.hash))
             return true;
     }
@@ -146,7 +149,7 @@ static uint16_t revise_common(const struct mk_group *g, const struct mk_machine 
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
-        if (i != g->members.self && mk_level_takes_part(g, m))
+        if (i != g->members.self && mk_level_takes_part(m))
             common = m->up ? (uint16_t)mk_min(common, m->revisions[layer]) : 0;
     }
     return common;
@@ -173,7 +176,7 @@ void mk_revise_propose(struct mk_group *g)
 
         for (uint16_t last = revise_common(g, x, layer); e.u.revise.revision < last;) {
             e.u.revise.revision++;
-            mk_level_propose(g, &e);
+            (void)mk_order_submit(g, &e, NULL);
         }
     }
 }
@@ -200,7 +203,7 @@ static bool revise_meets_older_build(const struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
-        if (i != g->members.self && mk_level_takes_part(g, m) && m->up &&
+        if (i != g->members.self && mk_level_takes_part(m) && m->up &&
             m->newest < mk_net_protocols(g->net).newest)
             return true;
     }

@@ -5,11 +5,12 @@
  * before a result is reported; it shares the sync of the member's seal. Under the default trust
  * that would cost a sync, so only a result for which answers wait is held back for it. Otherwise
  * the index is stored along with the next entries. */
-#include "group/skips/doubts.h"
-
-#include "group/certificates/seals.h"
+#include "group/certificates/certificates.h"
 #include "group/certificates/results.h"
-#include "group/skips/record.h"
+#include "group/core/core.h"
+#include "group/core/restraints.h"
+#include "group/core/skip_record.h"
+#include "state/runs.h"
 
 void mk_completed_open(struct mk_group *g)
 {
@@ -54,7 +55,7 @@ void mk_completed_store(struct mk_group *g)
 uint64_t mk_completed_before_report(struct mk_group *g)
 {
     if (!g->options.skips ||
-        (!mk_state_tolerates_liars(g->st) && mk_stances_needed(g) <= g->results.agreed))
+        (!mk_state_tolerates_liars(g->st) && !mk_group_is(g, MK_RESTRAINT_AT_RISK)))
         return 0;
     completed_put(g);
     return g->completed.lsn;

@@ -11,10 +11,11 @@
  * more than what is kept already, which takes real signatures. Only so many messages of a member
  * are read, and a member is sent one file a second. */
 #include "group/certificates/conflicts.h"
-#include "group/certificates/seals.h"
+
+#include "group/core/core.h"
+#include "group/core/wake.h"
 
 #include <mosaik/files.h>
-
 #include <stdio.h>
 
 #define ASK_EVERY_NS (3 * MK_S)

@@ -16,21 +16,24 @@
  * A signature over another commit or state at an index that we know is verified at
  * once. Its signer is dropped, and the members look for evidence (conflicts.c). Once a majority
  * signed the other one, two certificates exist: under the default trust this member stops. */
+#include "group/certificates/heads.h"
+
 #include "base/planted.h"
 #include "collections/signatures.h"
-#include "group/roster/ended.h"
+#include "group/certificates/certificates.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
-#include "group/group_int.h"
-#include "group/certificates/seals.h"
+#include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
 #include "group/readers/serve.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define SIGN_LATE_NS (2 * MK_MS) /* a leader that is otherwise idle puts signing off so long */
-#define BUSY_NS \
-    (2500u * 1000u) /* less than the 3 ms after which an idle leader tells of a commit */
 
 /* The rings are allocated on first use, since most committees never sign the receipts. */
 static struct mk_kept_signature *heads_kept_of(struct mk_group *g, unsigned surface,
@@ -208,7 +211,7 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
     if (h->time_ms > g->heads.certified_ms)
         g->heads.certified_ms = h->time_ms;
     mk_serve_certified(g->serve, surface, &known->certificate);
-    mk_proving_certified(g, surface);
+    MK_GROUP_REPORT(g, MK_EVENT_CERTIFIED, .surface = surface);
     mk_group_changed(g);
 }
 
@@ -266,7 +269,8 @@ void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
     struct mk_surface_heads *known = &g->heads.surfaces[surface];
 
     known->interest += (unsigned)more;
-    mk_marks_interest(g, more);
+    MK_ASSERT(more == 1 || more == -1);
+    MK_ORDER_NOTIFY(g, more > 0 ? MK_ORDER_WAITER_CAME : MK_ORDER_WAITER_WENT);
     if (more > 0) {
         known->ask = true;
         mk_heads_hurry(g);
@@ -284,17 +288,6 @@ static void heads_add_signature(struct mk_head_signature *v, size_t *n, const st
     ++*n;
 }
 
-/* A leader has its own signature where clients ask for certificates, and speaks to all within
- * NUDGE_NS. A follower that writes entries will soon answer for some more. But once the whole log
- * is committed no other message is to come, so a member that waits gets the signature now. */
-static bool heads_may_wait(struct mk_group *g, const struct mk_member *to)
-{
-    if (to->waits && mk_consensus_last(g->drive.raft) == g->drive.commit)
-        return false;
-    return mk_group_leads(g) || to != mk_member_leader(g) || !mk_list_empty(&g->drive.persists) ||
-           mk_now(g->env) < g->drive.persisted_ns + BUSY_NS;
-}
-
 static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
                                   const struct mk_head_signature *v, size_t n)
 {
@@ -307,7 +300,7 @@ static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
 
         if (i == g->members.self || (to != NULL && m != to))
             continue;
-        if (to == NULL && heads_may_wait(g, m))
+        if (to == NULL && mk_order_member_is(m, MK_ORDER_SENDS_SOON))
             mk_member_send_late(m, &msg);
         else
             mk_member_send(m, &msg);
@@ -345,8 +338,7 @@ static bool heads_is_replaying(struct mk_group *g)
 {
     uint64_t next = mk_state_index(g->st) + 1;
 
-    return next <= mk_min(g->heads.caught_up, g->drive.commit) &&
-           mk_consensus_entry(g->drive.raft, next) != NULL;
+    return next <= mk_min(g->heads.caught_up, g->order.committed) && mk_order_entry(g, next).exists;
 }
 
 static void heads_sign_due(struct mk_timer *t)
@@ -354,7 +346,7 @@ static void heads_sign_due(struct mk_timer *t)
     struct mk_group *g = mk_container_of(t, struct mk_group, heads.sign_timer);
     struct mk_head_signature v[MK_SIGNATURES_KEPT + 1];
 
-    if (g->life.state == MK_GROUP_FAILED || g->seals.paused || mk_ended_forbids_signing(g))
+    if (!mk_group_may(g, MK_SIGN_HEAD))
         return;
     if (heads_is_replaying(g)) { /* a certificate of this state would show new readers the past */
         mk_timer_start(g->env, t, mk_now(g->env));
@@ -375,10 +367,10 @@ static void heads_sign_due(struct mk_timer *t)
 /* It was promoted only when it had all that was committed, and so all that it may have signed. */
 static bool heads_was_promoted(const struct mk_group *g)
 {
-    return g->drive.raft != NULL && heads_counts(g, g->members.self) &&
+    return g->order.is_open && heads_counts(g, g->members.self) &&
            (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING) &&
            mk_state_seat(g->st, mk_net_self(g->net)) == g->found.raft_id &&
-           mk_state_index(g->st) >= mk_consensus_changed_at(g->drive.raft);
+           mk_state_index(g->st) >= mk_order_index(g, MK_ORDER_VOTERS_SET);
 }
 
 /* A member that came with an empty disk does not know what it signed before: it signs
@@ -389,7 +381,7 @@ static void heads_try_end_wait(struct mk_group *g)
     unsigned reports = 0, others = (unsigned)g->reseat.roster.peers.n, need;
     uint64_t highest = 0;
 
-    if (!g->found.sign_wait)
+    if (!g->rejoin.sign_wait)
         return;
     if (mk_trusted_doubts(g))
         return; /* rejoin.c decides */
@@ -411,7 +403,7 @@ static void heads_try_end_wait(struct mk_group *g)
 
 static bool heads_may_sign(const struct mk_group *g)
 {
-    return !g->found.sign_wait && heads_counts(g, g->members.self);
+    return !g->rejoin.sign_wait && heads_counts(g, g->members.self);
 }
 
 void mk_heads_turn(struct mk_group *g)
@@ -475,7 +467,7 @@ void mk_heads_settle(struct mk_group *g)
         if (MK_PLANTED(FORGED_HEAD) && h.index % 8 == 0)
             h.state.b[0] ^= 1;
         mk_serve_marked(g->serve, i);
-        if (mk_state_tolerates_liars(g->st) || !g->found.sign_wait || !mk_trusted_doubts(g))
+        if (mk_state_tolerates_liars(g->st) || !g->rejoin.sign_wait || !mk_trusted_doubts(g))
             mk_withheld_add(g, i, &h);
     }
     if (!old)
@@ -489,7 +481,7 @@ static bool heads_may_sign_late(struct mk_group *g, uint64_t surfaces)
     for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
         if ((surfaces >> i & 1) != 0 && g->heads.surfaces[i].interest > 0)
             return false;
-    return mk_group_leads(g);
+    return mk_order_is_hub(g);
 }
 
 void mk_heads_marked(struct mk_group *g, uint64_t surfaces)

@@ -11,7 +11,10 @@
  * nobody had assembled count no more, nor are due again while machine time is stopped. It costs
  * nobody anything until a reader comes, whose Advance makes them due. Asking how long commits wait
  * triggers the same Advance; so what stays overdue is what cannot be certified. */
-#include "group/group_int.h"
+#include "group/certificates/certificates.h"
+#include "group/certificates/heads.h"
+#include "group/core/clocks.h"
+#include "group/core/distance.h"
 
 #define PATIENCE_MS 1000u /* a mark and its signatures come well within */
 

@@ -7,14 +7,14 @@
  * A member that a quorum has outvoted stores that quorum's result too. Otherwise an operator could
  * wipe the members one at a time, give each the edited code, and in the end have a quorum for it.
  */
-#include "group/certificates/results.h"
-
-#include "group/certificates/seals.h"
 #include "group/certificates/record.h"
-#include "group/skips/doubts.h"
+#include "group/certificates/results.h"
+#include "group/core/code.h"
+#include "group/core/core.h"
+#include "group/core/restraints.h"
+#include "state/runs.h"
 
 #include <internal/code.h>
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -185,7 +185,7 @@ static void recorded_sample(struct mk_group *g, uint64_t index, const struct mk_
 uint64_t mk_recorded_put(struct mk_group *g, uint64_t index, const struct mk_id *result,
                          struct mk_bytes tips)
 {
-    MK_ASSERT(!mk_recorded_pending(g) && index > g->recorded.own.index);
+    MK_ASSERT(!mk_group_is(g, MK_RESTRAINT_REPLAYING) && index > g->recorded.own.index);
     g->recorded.own = (struct mk_expected){index, *result, true, g->code};
     recorded_sample(g, index, result);
     return recorded_store(g, FACT_SIGNED, &g->recorded.own, tips);
@@ -196,7 +196,6 @@ void mk_recorded_erase(struct mk_group *g)
     mk_store_put(g->disk, NULL, FACT_SIGNED, MK_BYTES(NULL, 0));
     mk_store_put(g->disk, NULL, FACT_OUTVOTED, MK_BYTES(NULL, 0));
     mk_store_put(g->disk, NULL, FACT_TRAIL, MK_BYTES(NULL, 0));
-    mk_doubts_erase(g);
 }
 
 void mk_recorded_close(struct mk_group *g)
@@ -207,11 +206,6 @@ void mk_recorded_close(struct mk_group *g)
 }
 
 /* --- replaying -------------------------------------------------------------------------------- */
-
-bool mk_recorded_pending(const struct mk_group *g)
-{
-    return mk_state_index(g->st) < g->recorded.until || g->recorded.stops;
-}
 
 enum recorded_finding { RECORDED_NOTHING, RECORDED_SAME, RECORDED_OTHER };
 
@@ -311,4 +305,31 @@ void mk_recorded_outvoted(struct mk_group *g, const struct mk_expected *theirs, 
     r->wait.cb = recorded_outvoted_stored;
     mk_store_wait(g->store, &r->wait,
                   binds ? recorded_store(g, FACT_OUTVOTED, theirs, MK_BYTES(NULL, 0)) : 0);
+}
+
+void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
+{
+    const struct mk_surfaces *s = mk_state_surfaces(g->st);
+
+    mk_buf_put_u64le(out, mk_state_index(g->st));
+    for (unsigned i = 0; i < s->n; i++) {
+        mk_buf_put_u64le(out, s->v[i].index);
+        mk_buf_put(out, s->v[i].commit.b, sizeof s->v[i].commit.b);
+    }
+}
+
+struct mk_bytes mk_rollback_released_tips(const struct mk_group *g)
+{
+    struct mk_bytes v = {0}, tips;
+    struct mk_reader r;
+    uint64_t committed, applied;
+
+    (void)mk_store_get(g->disk, &v, FACT_COMMITTED);
+    r = (struct mk_reader){v.p, v.n, false};
+    committed = mk_read_u64le(&r);
+    tips = MK_BYTES(r.p, r.n);
+    applied = mk_read_u64le(&r);
+    return !r.failed && r.n % TIP_BYTES == 0 && applied != 0 && applied <= committed
+               ? tips
+               : MK_BYTES(NULL, 0);
 }

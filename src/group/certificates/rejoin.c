@@ -13,9 +13,12 @@
  *
  * Failure modes: a new peer stays away. If the others that answer make a quorum, the change goes on
  * after a while, and that peer joins like a member that lost its disk. */
-#include "group/raft/prepare.h"
+#include "group/certificates/certificates.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
 
+#define FACT_JOINED "joined" /* u8 1: with an empty disk, and nothing was signed since */
 #define FACT_VOUCHED                                                             \
     "vouched" /* pc(Position): the new epoch, and our last seal before we signed \
                */
@@ -26,7 +29,7 @@
 static void rejoin_tell(struct mk_member *m)
 {
     struct mk_member_message msg = {.tag = mk_member_message_SignWait,
-                                    .u.sign_wait = m->g->found.sign_wait};
+                                    .u.sign_wait = m->g->rejoin.sign_wait};
 
     if (m->newest >= MK_PROTOCOL_TRUST)
         mk_member_send(m, &msg);
@@ -51,7 +54,7 @@ static int rejoin_check_roster(struct mk_group *g, const struct mk_roster *r,
         const struct mk_member *m = mk_member_of_peer(g, p);
 
         if (!mk_roster_has(&g->reseat.roster, p) ||
-            (mk_peer_eq(p, mk_net_self(g->net)) ? !g->found.sign_wait
+            (mk_peer_eq(p, mk_net_self(g->net)) ? !g->rejoin.sign_wait
                                                 : m != NULL && m->up && !m->sign_wait))
             signers++;
         else
@@ -133,7 +136,7 @@ void mk_rejoin_turn(struct mk_group *g)
 {
     if (!mk_state_tolerates_liars(g->st))
         return;
-    if (g->found.sign_wait) {
+    if (g->rejoin.sign_wait) {
         rejoin_ask(g);
         return;
     }
@@ -145,7 +148,7 @@ void mk_rejoin_greet(struct mk_member *m)
 {
     m->asked_held = m->asks_held = m->held = (struct mk_position){0};
     m->sign_wait = false;
-    if (m->g->found.sign_wait)
+    if (m->g->rejoin.sign_wait)
         rejoin_tell(m);
 }
 
@@ -235,7 +238,7 @@ bool mk_rejoin_may_vouch(struct mk_group *g, const struct mk_roster_change *draf
     struct mk_log_point end;
 
     if (!mk_change_end(draft, &end))
-        return !g->found.sign_wait || !mk_trusted_doubts(g);
+        return !g->rejoin.sign_wait || !mk_trusted_doubts(g);
     if (!mk_seals_cover(g, end.index))
         return false;
     if (!mk_roster_has(mk_state_roster_before(g->st), mk_net_self(g->net)))
@@ -274,4 +277,29 @@ void mk_rejoin_sign_seat(struct mk_group *g, struct mk_member *to)
     mk_sign(g->key, mk_buf_bytes(&b), &msg.u.seat_signature);
     mk_buf_done(&b);
     mk_member_send(to, &msg);
+}
+
+void mk_rejoin_open(struct mk_group *g)
+{
+    struct mk_bytes pc;
+
+    g->rejoin.sign_wait = mk_store_get(g->disk, &pc, FACT_JOINED) == 0 && pc.n == 1 && pc.p[0] == 1;
+}
+
+void mk_rejoin_begin(struct mk_group *g)
+{
+    const uint8_t yes = 1;
+
+    g->rejoin.sign_wait = true;
+    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
+}
+
+void mk_found_joined(struct mk_group *g)
+{
+    uint8_t no = 0;
+
+    g->rejoin.sign_wait = false;
+    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
+    mk_rejoin_announce(g);
+    mk_group_changed(g);
 }

@@ -9,14 +9,19 @@
  * a member its way back, but gets nothing signed twice.
  *
  * A member of a build before protocol 6 reports nothing. While one is linked, no quorum is awaited.
- * Under the default trust followers need no links to each other, so the leader tells them when it
+ * Under the default trust followers need no links to each other, so the hub tells them when it
  * has a quorum. */
 #include "group/certificates/results.h"
 
 #include "base/planted.h"
-#include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
+#include "group/certificates/certificates.h"
+#include "group/core/code.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
 #include "state/requests.h"
+#include "state/runs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -64,16 +69,6 @@ static void results_drop_points(struct mk_group *g, size_t n)
     mk_buf_drop_front(&g->results.points, n * sizeof(struct results_point));
 }
 
-/* A new disk first catches up with its Seat, since the old one may have voted. */
-static bool results_are_withheld(const struct mk_group *g)
-{
-    const struct mk_peer *self = mk_net_self(g->net);
-
-    return mk_recorded_pending(g) || mk_doubts_any(g) ||
-           (mk_state_ran_at(g->st) != 0 && mk_roster_has(mk_state_roster(g->st), self) &&
-            mk_state_seat(g->st, self) != g->found.raft_id);
-}
-
 /* The first points, which may be reported and counted. */
 static const struct results_point *results_ready_points(const struct mk_group *g, size_t *ret_n)
 {
@@ -92,15 +87,15 @@ static bool results_speaks(const struct mk_member *m)
     return mk_min(m->newest, mk_net_protocols(m->g->net).newest) >= MK_PROTOCOL_RESULTS;
 }
 
-/* Under the default trust a follower mostly needs only the leader's report. */
+/* Under the default trust a follower mostly needs only the hub's report. */
 static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
 {
-    return mk_marks_awaited(g) &&
-           (mk_group_leads(g) || to == mk_member_leader(g) || mk_state_tolerates_liars(g->st));
+    return mk_order_is(g, MK_ORDER_MARKS_FAST) &&
+           (mk_order_is_hub(g) || to == mk_order_remote_hub(g) || mk_state_tolerates_liars(g->st));
 }
 
-/* Could a quorum skip an input that the leader and one follower have completed? Then that follower
- * presumes nothing, and waits for the leader to say that it has a quorum. */
+/* Could a quorum skip an input that the hub and one follower have completed? Then that follower
+ * presumes nothing, and waits for the hub to say that it has a quorum. */
 static bool results_need_confirmation(const struct mk_group *g)
 {
     return g->options.skips && mk_state_roster(g->st)->peers.n >= mk_group_quorum(g) + 2;
@@ -174,7 +169,7 @@ static void results_compare(struct mk_member *m, struct results_point *p,
         p->certain |= theirs->kind == MK_RESULT_AGREED ? bit : 0;
     }
     /* It may be too far ahead to find that out from our own reports. */
-    if (m->results.differs_at == 0 && !results_are_withheld(g))
+    if (m->results.differs_at == 0 && mk_group_may(g, MK_REPORT))
         results_send(m, p, MK_RESULT_DIFFERS);
     results_note_difference(m, &p->at);
 }
@@ -245,7 +240,7 @@ void mk_results_greet(struct mk_member *m)
 
 void mk_results_repeat(struct mk_member *m)
 {
-    if (!results_are_withheld(m->g))
+    if (mk_group_may(m->g, MK_REPORT))
         results_send_points(m, 0);
 }
 
@@ -258,16 +253,16 @@ void mk_results_forget(struct mk_member *m)
 /* --- applying --------------------------------------------------------------------------------- */
 
 /* Equal for members that have the same log up to e. Under the default trust there is no hash of the
- * log, but by Raft's rules the term is enough, and the entry's start tells most forks apart. */
-static struct mk_id results_log_id(const struct mk_group *g, const struct mk_entry *e)
+ * log, but the entry's branch is enough, and the entry's start tells most forks apart. */
+static struct mk_id results_log_id(const struct mk_group *g, const struct mk_order_entry *e)
 {
     struct mk_hasher h;
 
     if (mk_state_tolerates_liars(g->st))
         return *mk_state_log_hash(g->st);
     mk_hasher_init(&h);
-    mk_hasher_put_u64le(&h, e->term);
-    mk_hasher_put(&h, e->blob->p, mk_min(e->blob->n, ENTRY_START));
+    mk_hasher_put_u64le(&h, e->branch);
+    mk_hasher_put(&h, e->bytes.p, mk_min(e->bytes.n, ENTRY_START));
     return mk_hasher_end(&h);
 }
 
@@ -302,7 +297,8 @@ static void results_note_activity(struct mk_group *g, const struct mk_applied *a
     memcpy(now->rule, mk_state_rule(g->st), sizeof now->rule);
 }
 
-void mk_results_applied(struct mk_group *g, const struct mk_entry *e, const struct mk_applied *a)
+void mk_results_applied(struct mk_group *g, const struct mk_order_entry *e,
+                        const struct mk_applied *a)
 {
     results_note_activity(g, a);
     if (!MK_PLANTED(UNCHECKED_REPLAY) && !mk_recorded_verify(g, &g->results.now))
@@ -404,18 +400,18 @@ static void results_stop_outvoted(struct mk_group *g, const struct results_point
                          m->results.place, m->results.equal.index >= g->recorded.own.index);
 }
 
-/* Reports between followers would cost half a round trip. So once the leader has our result, honest
+/* Reports between followers would cost half a round trip. So once the hub has our result, honest
  * members that run our code are presumed to have it too. */
 static uint32_t results_presumed(struct mk_group *g, const struct results_point *p)
 {
-    const struct mk_member *leader = mk_member_leader(g);
+    const struct mk_member *hub = mk_order_remote_hub(g);
     uint32_t slots = 0;
 
-    if (leader == NULL || (p->same >> leader->i & 1) == 0 || mk_trusted_doubts(g) ||
+    if (hub == NULL || (p->same >> hub->i & 1) == 0 || mk_trusted_doubts(g) ||
         g->recorded.own.index == 0)
         return 0;
     if (mk_state_takes_ballots(g->st) &&
-        (mk_stances_needed(g) > g->results.agreed ||
+        (mk_group_is(g, MK_RESTRAINT_AT_RISK) ||
          mk_state_roster(g->st)->peers.n >= results_count(g, p->same) + mk_group_quorum(g)))
         return 0; /* answers wait for a real quorum, or the rest could still skip an input */
     for (unsigned i = 0; i < g->members.n; i++) {
@@ -431,7 +427,7 @@ static uint32_t results_presumed(struct mk_group *g, const struct results_point 
 
 static void results_tell_agreed(struct mk_group *g, const struct results_point *p)
 {
-    if (!mk_group_leads(g) || mk_trusted_doubts(g))
+    if (!mk_order_is_hub(g) || mk_trusted_doubts(g))
         return;
     for (unsigned i = 0; i < g->members.n; i++) /* unless our report and its own are a quorum */
         if (mk_group_quorum(g) > (g->members.v[i]->in_roster ? 2u : 1u))
@@ -495,7 +491,7 @@ void mk_results_turn(struct mk_group *g)
     const struct results_point *v;
     size_t n;
 
-    if (g->results.points.n == 0 || results_are_withheld(g))
+    if (g->results.points.n == 0 || !mk_group_may(g, MK_REPORT))
         return;
     results_note_new_points(g);
     v = results_ready_points(g, &n);
@@ -512,7 +508,7 @@ void mk_results_turn(struct mk_group *g)
 
 bool mk_results_agreed(const struct mk_group *g, uint64_t index)
 {
-    return index <= g->results.agreed && !mk_recorded_pending(g) && !mk_doubts_any(g);
+    return index <= g->results.agreed && mk_group_may(g, MK_ENDORSE);
 }
 
 /* --- recording -------------------------------------------------------------------------------- */
@@ -578,7 +574,7 @@ void mk_results_record(struct mk_group *g)
 {
     uint64_t index = g->results.agreed;
 
-    if (g->life.state == MK_GROUP_FAILED || mk_recorded_pending(g) || mk_doubts_any(g))
+    if (g->life.state == MK_GROUP_FAILED || !mk_group_may(g, MK_ENDORSE))
         return;
     if (mk_state_tolerates_liars(g->st)) /* entries beyond it may still be replaced */
         index = mk_min(index, g->seals.sealed.point.index);
@@ -600,13 +596,14 @@ bool mk_results_may_sign_change(struct mk_group *g)
     const struct results_point *v = results_points(g, &n);
 
     if (mk_state_tolerates_liars(g->st))
-        return !mk_recorded_pending(g);
-    if (mk_results_in_doubt(g))
+        return true;
+    if (!mk_group_may(g, MK_SNAPSHOT))
         return false;
     if (g->results.change_epoch != epoch) {
         g->results.change_epoch = epoch;
         g->results.change_index = mk_state_index(g->st);
-        for (size_t i = 0; i < n && mk_doubts_possible(g); i++) /* later runs may yet be skipped */
+        for (size_t i = 0; i < n && !mk_group_may(g, MK_RELY);
+             i++) /* later runs may yet be skipped */
             if (v[i].at.index == g->results.proposed_at)
                 g->results.change_index = v[i].at.index;
         if (n == 0 || v[n - 1].at.index < g->results.change_index)
@@ -619,38 +616,20 @@ bool mk_results_may_sign_change(struct mk_group *g)
 
 /* --- differences ------------------------------------------------------------------------------ */
 
-/* A member whose results differ from ours at an entry on which we have no quorum; NULL: none. */
-static const struct mk_member *results_disputer(const struct mk_group *g)
-{
-    for (unsigned i = 0; i < g->members.n; i++) {
-        const struct mk_member *m = g->members.v[i];
-
-        if (m->used && m->in_roster && m->results.differs_at > g->results.agreed)
-            return m;
-    }
-    return NULL;
-}
-
-bool mk_results_in_doubt(const struct mk_group *g)
-{
-    return mk_recorded_pending(g) || mk_doubts_any(g) || mk_rewind_runs(g) ||
-           results_disputer(g) != NULL;
-}
-
 bool mk_results_may_differ(const struct mk_member *m)
 {
     size_t n;
     const struct results_point *v = results_points(m->g, &n);
     const bool unreported = m->g->results.now.n_entries > (n > 0 ? v[n - 1].at.n_entries : 0);
 
-    return m->results.differs_at != 0 || mk_recorded_pending(m->g) || mk_doubts_possible(m->g) ||
-           (unreported && m->results.early.n > 0);
+    return m->results.differs_at != 0 || !mk_group_may(m->g, MK_ENDORSE) ||
+           !mk_group_may(m->g, MK_RELY) || (unreported && m->results.early.n > 0);
 }
 
 bool mk_results_block(const struct mk_group *g, char ret[MK_REASON_MAX])
 {
     /* A member that has stopped for its own result cannot tell: the others may have a quorum. */
-    const struct mk_member *m = g->recorded.stops ? NULL : results_disputer(g);
+    const struct mk_member *m = g->recorded.stops ? NULL : mk_results_disputer(g);
 
     if (m != NULL)
         (void)snprintf(ret, MK_REASON_MAX,

@@ -9,12 +9,17 @@
 #ifndef GROUP_RESULTS_H
 #define GROUP_RESULTS_H
 
-#include "group/group_int.h"
+#include "group/core/order.h"
+#include "group/parts/parts.h"
+
+#define FACT_COMMITTED "committed" /* raft/rollback.c */
+#define TIP_BYTES (8u + sizeof(struct mk_id))
 
 /* --- results.c: comparing with the other members ---------------------------------------------- */
 
 /** An entry was applied; a is NULL for one of consensus' own. The member may fail. */
-void mk_results_applied(struct mk_group *g, const struct mk_entry *e, const struct mk_applied *a);
+void mk_results_applied(struct mk_group *g, const struct mk_order_entry *e,
+                        const struct mk_applied *a);
 /** Reports new results, and looks for a quorum. Before the seals' turn. */
 void mk_results_turn(struct mk_group *g);
 /** Records what may be signed next. After the seals' turn, so that both share one sync. */
@@ -25,8 +30,6 @@ bool mk_results_agreed(const struct mk_group *g, uint64_t index);
 bool mk_results_cover(const struct mk_group *g, uint64_t index);
 /** May the roster change under way be signed? If not, a turn comes when that may be different. */
 bool mk_results_may_sign_change(struct mk_group *g);
-/** Might the present state come from wrong code? A snapshot would then remove the way back. */
-bool mk_results_in_doubt(const struct mk_group *g);
 /** Would other code explain it if that member had signed another commit than ours? */
 bool mk_results_may_differ(const struct mk_member *m);
 /** Says why nothing is certified, if differing results are the cause. */
@@ -61,8 +64,6 @@ void mk_result_place(char ret[MK_PLACE_TEXT], const struct mk_activity *equal,
 
 void mk_recorded_open(struct mk_group *g);
 void mk_recorded_rewind(struct mk_group *g);
-/** Is there a recorded result that the replay has not reached? Nothing is signed until then. */
-bool mk_recorded_pending(const struct mk_group *g);
 /** Does the present state contradict a recorded result? */
 bool mk_recorded_contradicts(const struct mk_group *g);
 /** Compares the present state with the record, and stops the member if it differs. */

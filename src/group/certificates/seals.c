@@ -13,14 +13,17 @@
  *
  * Failure modes: without a quorum points pile up to a limit, and the leader proposes no commands.
  * A seal on another log is not counted. */
-#include "group/roster/ended.h"
-#include "group/certificates/conflicts.h"
-#include "group/certificates/results.h"
-#include "group/raft/removal/removal.h"
 #include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
+
 #include "base/planted.h"
 #include "collections/signatures.h"
+#include "group/certificates/certificates.h"
+#include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
+#include "group/core/core.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
+#include "state/runs.h"
 
 #include <string.h>
 
@@ -65,42 +68,7 @@ static bool seals_is_special(const struct mk_open_point *p)
     return p->first_seat || seals_has_state(&p->got.point);
 }
 
-static bool seals_is_silent(const struct mk_group *g)
-{
-    return g->seals.paused || mk_recorded_pending(g) || mk_ended_forbids_signing(g) ||
-           (g->found.sign_wait && !MK_PLANTED(EAGER_REJOIN));
-}
-
 /* --- what is stored --------------------------------------------------------------------------- */
-
-uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type *type,
-                      const void *value)
-{
-    struct mk_buf pc = {0};
-    uint64_t lsn = UINT64_MAX;
-    int rv;
-
-    mk_encode(&pc, type, value);
-    rv = mk_store_put(g->disk, &lsn, fact, mk_buf_bytes(&pc));
-    mk_buf_done(&pc);
-    if (rv != 0)
-        mk_group_fail(g, rv, "the disk failed");
-    return lsn;
-}
-
-bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact)
-{
-    struct mk_arena arena = {0};
-    struct mk_sealed s;
-    struct mk_bytes pc;
-    bool there = mk_store_get(g->disk, &pc, fact) == 0 &&
-                 mk_decode(&s, &mk_sealed_type, pc, &arena, NULL) == 0;
-
-    if (there)
-        mk_sealed_copy(ret, &s);
-    mk_arena_done(&arena);
-    return there;
-}
 
 static void seals_note_durable(struct mk_group *g, const struct mk_log_point *p)
 {
@@ -129,7 +97,7 @@ bool mk_seals_cover(const struct mk_group *g, uint64_t index)
     /* What is stored counts once the log was applied up to it again, and had that hash. */
     bool sealed = index <= g->seals.durable && g->seals.durable <= mk_state_index(g->st);
 
-    return !seals_is_silent(g) && (sealed || MK_PLANTED(UNSEALED_HEADS));
+    return mk_group_may(g, MK_SEAL) && (sealed || MK_PLANTED(UNSEALED_HEADS));
 }
 
 bool mk_seals_stalled(const struct mk_group *g)
@@ -270,7 +238,7 @@ static void seals_reached(struct mk_group *g, struct mk_open_point *p)
         p->sealed_lsn = mk_seals_put(g, FACT_SEALED, &mk_sealed_type, &msg.u.sealed);
     }
     if (seals_has_state(&p->got.point)) {
-        mk_snap_check_sealed(g, &msg.u.sealed);
+        MK_GROUP_REPORT(g, MK_EVENT_SEALED, .sealed = &msg.u.sealed);
         mk_member_send_all(g, &msg);
     }
     if (stalled)
@@ -282,7 +250,7 @@ static bool seals_is_wanted(const struct mk_group *g, const struct mk_open_point
     if (p->sealed || g->seals.paused)
         return false;
     if (p->first_seat)
-        return p->frees && g->found.sign_wait;
+        return p->frees && g->rejoin.sign_wait;
     return p->got.point.index > g->seals.sealed.point.index ||
            p->got.point.index == g->snap_check.index;
 }
@@ -370,8 +338,6 @@ void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t byt
         g->seals.sealed_bytes = g->seals.bytes;
     else if (g->seals.waits_ns == 0)
         g->seals.waits_ns = mk_now(g->env);
-    if (a->certified_change)
-        mk_snap_again(g); /* who knows of this change believes no older snapshot but its Propose */
     if (!seals_point_of(g, a, &point))
         return;
     if (seals_contradicts(&g->seals.own, &point) ||
@@ -385,7 +351,7 @@ void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t byt
     p->frees = a->first_seat && mk_peer_eq(&a->sender, mk_net_self(g->net)) &&
                mk_state_seat(g->st, &a->sender) == g->found.raft_id;
     if (seals_has_state(&point))
-        mk_snap_check_freeze(g);
+        MK_GROUP_REPORT(g, MK_EVENT_CHECKPOINT);
     if (point.index == g->seals.sealed.point.index) {
         struct mk_sealed stored = mk_sealed_of(&g->seals.sealed);
 
@@ -545,7 +511,7 @@ void mk_seals_turn(struct mk_group *g)
 {
     if (g->seals.n == 0 || g->life.state == MK_GROUP_FAILED)
         return;
-    if (!seals_is_silent(g)) {
+    if (mk_group_may(g, MK_SEAL)) {
         seals_store_own(g);
         seals_sign(g);
     }
@@ -585,7 +551,7 @@ void mk_seals_repeat(struct mk_member *m)
     struct mk_sealed_copy snapshot;
     struct mk_buf seals = {0};
 
-    if (g->drive.raft == NULL)
+    if (!g->order.is_open)
         return;
     if (mk_seals_stored(g, &snapshot, FACT_SNAPSHOT_SEALS))
         seals_offer(m, &snapshot);

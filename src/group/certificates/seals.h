@@ -3,7 +3,7 @@
 #ifndef GROUP_SEALS_H
 #define GROUP_SEALS_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 /* Facts, each a pc(Sealed). */
 #define FACT_SEALED "sealed"                 /* the highest sealed point of this log */
@@ -40,12 +40,6 @@ bool mk_seals_has_open(const struct mk_group *g, const struct mk_peer *peer);
 void mk_seals_pause(struct mk_group *g, bool paused);
 /** Takes the seals of a log that is dropped from the store. The member must open again. */
 void mk_seals_erase(struct mk_group *g);
-/** Puts a fact, and returns its lsn. If the store refuses, the member fails and the lsn never
- * comes. */
-uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type *type,
-                      const void *value);
-/** Reads one of the facts above. false: there is none. */
-bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact);
 
 /* --- sightings.c ---------------------------------------------------------------------------- */
 
@@ -75,49 +69,5 @@ void mk_rejoin_sign_seat(struct mk_group *g, struct mk_member *to);
 bool mk_rejoin_may_seat(const struct mk_group *g, const struct mk_log_point *p);
 /** May it sign the change now? If not, a turn comes when that may be different. */
 bool mk_rejoin_may_vouch(struct mk_group *g, const struct mk_roster_change *draft);
-
-/* --- snap_check.c --------------------------------------------------------------------------- */
-
-/** The state stands at a Check or a Propose. */
-void mk_snap_check_freeze(struct mk_group *g);
-void mk_snap_check_sealed(struct mk_group *g, const struct mk_sealed *s);
-bool mk_snap_check_can_seal(const struct mk_group *g); /* a Check would be, as far as we know */
-void mk_snap_check_turn(struct mk_group *g);
-uint64_t mk_snap_check_deadline(const struct mk_group *g);
-void mk_snap_check_stop(struct mk_group *g); /* forgets what is frozen */
-
-/* --- snap_judge.c --------------------------------------------------------------------------- */
-
-/** A verified change ends the epoch of `old`, and is the newest that is known. */
-void mk_snap_judge_learn(struct mk_group *g, const struct mk_roster *old,
-                         const struct mk_roster_change *c);
-/** May a snapshot of that index come with these seals? s->point.index 0: it comes with none.
- * 0, or MK_ESIGNATURE or MK_ESTALE with the reason. */
-int mk_snap_judge_seals(const struct mk_group *g, uint64_t index, const struct mk_sealed_copy *s,
-                        struct mk_fault *reterr);
-/** The same, and is the whole snapshot what they seal, with our Founding? Also MK_EMALFORMED,
- * MK_ECONFLICT. */
-int mk_snap_judge_whole(const struct mk_group *g, uint64_t index, const struct mk_sealed_copy *s,
-                        struct mk_filling *f, struct mk_fault *reterr);
-
-/* --- trusted.c ------------------------------------------------------------------------------ */
-
-/** The best that is known: the state's, else the stored one, else the file's. */
-const struct mk_trust *mk_seals_trust(const struct mk_group *g);
-/** The trust by which the seals and orders of that epoch count, which the state may not have
- * reached. Epoch 0 gives the trust that files state. */
-const struct mk_trust *mk_trusted_at(const struct mk_group *g, uint64_t epoch);
-/** Does that tolerate liars, now or from a later epoch on? Then no member's word is enough. */
-bool mk_trusted_doubts(const struct mk_group *g);
-void mk_trusted_init(struct mk_group *g, const struct mk_trust *file);
-/** Compares the file's trust with the stored one. MK_EINVALID with what to do. */
-int mk_trusted_open(struct mk_group *g, struct mk_fault *reterr);
-/** Stores the state's trust, if it has one that is not stored. */
-void mk_trusted_store(struct mk_group *g);
-/** The same for one that a verified change brings. */
-void mk_trusted_learn(struct mk_group *g, const struct mk_roster_change *c);
-/** The trust in a member's hello. 0, or the close code that refuses it. */
-unsigned mk_trusted_judge(const struct mk_member *m, const struct mk_trust *theirs,
-                          char detail[MK_REASON_MAX]);
 
 #endif

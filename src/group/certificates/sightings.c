@@ -4,6 +4,8 @@
  * snapshot or is rewound, and the same index is then sealed with other entries. So a sighting also
  * names the history in which it was made. */
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
 
 #include <mosaik/distrust.h>
 

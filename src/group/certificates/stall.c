@@ -4,9 +4,13 @@
  * cause: the leader marks an entry (marks.c), a quorum seals it (seals.c), and a quorum signs the
  * heads (overdue.c). An idle committee has no step open, so time alone never makes it stalled. */
 #include "group/certificates/stall.h"
+
+#include "group/certificates/certificates.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/seals.h"
-#include "group/group_int.h"
-#include "group/raft/prepare.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
 #include "state/retirement.h"
 
 #include <inttypes.h>
@@ -40,11 +44,11 @@ static bool stall_mark_is_committed(const struct mk_group *g)
 {
     const uint64_t applied = mk_state_index(g->st);
 
-    for (uint64_t i = applied + 1; i <= mk_min(g->drive.commit, applied + STALL_LOOK_AHEAD); i++) {
-        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
+    for (uint64_t i = applied + 1; i <= mk_min(g->order.committed, applied + STALL_LOOK_AHEAD);
+         i++) {
+        const struct mk_order_entry e = mk_order_entry(g, i);
 
-        if (e == NULL ||
-            (e->type == MK_ENTRY_COMMAND && stall_has_mark(MK_BYTES(e->blob->p, e->blob->n))))
+        if (!e.exists || (e.is_input && stall_has_mark(e.bytes)))
             return true;
     }
     return false;
@@ -52,10 +56,8 @@ static bool stall_mark_is_committed(const struct mk_group *g)
 
 static const struct mk_peer *stall_leader(struct mk_group *g)
 {
-    const struct mk_member *leader = mk_member_leader(g);
+    const struct mk_member *leader = g->ordering->hub(g);
 
-    if (mk_group_leads(g))
-        return mk_net_self(g->net);
     return leader != NULL ? &leader->peer : NULL;
 }
 
@@ -120,7 +122,7 @@ static bool stall_find(struct mk_group *g, struct mk_stall *io)
 
 static bool stall_takes_part(const struct mk_group *g)
 {
-    return g->drive.raft != NULL &&
+    return g->order.is_open &&
            (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING);
 }
 

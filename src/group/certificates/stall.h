@@ -4,6 +4,7 @@
 #define GROUP_STALL_H
 
 #include "group/group.h"
+#include "group/parts/parts.h"
 
 #define MK_STALL_MS 10000u /* the least wait that counts; long round trips extend it */
 

@@ -4,7 +4,10 @@
  * Certificates are stored with the commit index (rollback.c), so never on the path of a write, and
  * unverified: a judge passes over bad signatures. */
 #include "group/certificates/conflicts.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
 
 #include <string.h>
 
@@ -105,11 +108,11 @@ void mk_testimony_store(struct mk_group *g)
 
 static bool testimony_entry_hash(const struct mk_group *g, uint64_t index, struct mk_id *ret)
 {
-    const struct mk_entry *e = mk_consensus_entry(g->drive.raft, index);
+    const struct mk_order_entry e = mk_order_entry(g, index);
 
-    if (e != NULL)
-        *ret = e->type == MK_ENTRY_COMMAND ? mk_hash(MK_BYTES(e->blob->p, e->blob->n)) : MK_ZERO_ID;
-    return e != NULL;
+    if (e.exists)
+        *ret = mk_order_entry_hash(e);
+    return e.exists;
 }
 
 /* The chain is known at the snapshot, or else begins with the log. */
@@ -118,7 +121,7 @@ static bool testimony_log_hash(const struct mk_group *g, uint64_t index, struct 
     struct mk_sealed_copy start = {0};
     struct mk_id entry;
 
-    if (g->drive.raft == NULL || index > mk_state_index(g->st) ||
+    if (!g->order.is_open || index > mk_state_index(g->st) ||
         (!mk_seals_stored(g, &start, FACT_SNAPSHOT_SEALS) && mk_seals_trust(g)->since != 1) ||
         index < start.point.index)
         return false;

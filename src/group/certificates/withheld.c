@@ -4,9 +4,9 @@
  * agreed and recorded. Where a minority may lie, the log must also be sealed up to there, with the
  * seals durable. Where too many wait, the older half keeps only the last head of each surface,
  * which certifies the commits of those before it. */
-#include "group/certificates/results.h"
-
 #include "base/planted.h"
+#include "group/certificates/heads.h"
+#include "group/certificates/results.h"
 #include "group/certificates/seals.h"
 
 #define WITHHELD_MAX 4096u

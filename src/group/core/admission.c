@@ -5,11 +5,10 @@
  * therefore need no place in it (spec/committees.md, "Unlisted members"). Whether a peer may become
  * one is decided before it gets onto a roster, in roster/unlisted.c. */
 #include "group/core/admission.h"
-#include "group/group_int.h"
-#include "group/readers/serve.h"
-#include "group/raft/prepare.h"
+
+#include "group/core/core.h"
 #include "group/roster/unlisted.h"
-#include "group/roster/carry.h"
+#include "state/carry.h"
 #include "tickets/gate.h"
 
 #include <stdio.h>
@@ -102,12 +101,6 @@ bool mk_admission_has_lapsed(const struct mk_member *m)
     return !mk_roster_has(mk_reseat_newest(m->g), &m->peer) && mk_acl_omits(&m->g->acl, &m->peer);
 }
 
-void mk_admission_roster_changed(struct mk_group *g)
-{
-    if (mk_acl_omits(&g->acl, NULL))
-        mk_group_rejudge(g);
-}
-
 void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,
                     enum mk_scope scope)
 {
@@ -121,34 +114,4 @@ bool mk_group_refusal(const struct mk_group *g, unsigned i, struct mk_refusal *r
         return false;
     *ret = g->admission.refusals[i];
     return true;
-}
-
-uint64_t mk_group_expires_ms(const struct mk_group *g)
-{
-    uint64_t at = mk_serve_expires_ms(g->serve);
-
-    if (g->exec.expires_ms < at)
-        at = g->exec.expires_ms;
-    for (unsigned i = 0; i < g->members.n; i++) {
-        if (i != g->members.self && g->members.v[i]->up && g->members.v[i]->expires_ms < at)
-            at = g->members.v[i]->expires_ms;
-    }
-    return at;
-}
-
-void mk_group_retake(struct mk_group *g, const struct mk_peer *peer,
-                     const struct mk_wire_tickets *tickets)
-{
-    mk_peers_retake(g, peer, tickets);
-    mk_exec_retake(g, peer, tickets);
-    mk_serve_retake(g->serve, peer, tickets);
-    mk_group_wake(g);
-}
-
-void mk_group_rejudge(struct mk_group *g)
-{
-    mk_peers_rejudge(g);
-    mk_exec_rejudge(g, NULL);
-    mk_serve_rejudge(g->serve, NULL);
-    mk_group_wake(g);
 }

@@ -18,7 +18,9 @@ void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
 void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io);
 /** Has it left the roster, with no place in the ACL's list? Then it may no longer read or write. */
 bool mk_admission_has_lapsed(const struct mk_member *m);
-/** The newest known roster has changed: checks everybody again, if that can make a difference. */
-void mk_admission_roster_changed(struct mk_group *g);
+
+/** The gate's verdict now; a refusal is remembered. */
+void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,
+                    enum mk_scope scope);
 
 #endif

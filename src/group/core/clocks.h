@@ -1,9 +1,9 @@
-/* clocks.h - what a member does about clocks that disagree with machine time (time.c), and how it
- * reports that writes cannot succeed (warning.c). */
+/* clocks.h - what a member does about clocks that disagree with machine time (time.c). */
 #ifndef GROUP_CLOCKS_H
 #define GROUP_CLOCKS_H
 
 #include "group/group.h"
+#include "group/parts/parts.h"
 
 /** This member's own clock, in unix ms. Unlike mk_group_clock(), it can be set back. */
 uint64_t mk_time_own_ms(struct mk_group *g);
@@ -18,9 +18,11 @@ void mk_time_holds_write(struct mk_group *g);
 /** Does machine time lag too far for signed commands? It may ask for fresh readings. */
 bool mk_time_blocks_writes(struct mk_group *g);
 
-/** True if writes cannot succeed although there is a leader; ret then names the cause. */
-bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX]);
-/** The same, or they wait too long for certificates (certificates/stall.h). */
-bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX]);
+void mk_time_open(struct mk_group *g);
+void mk_time_want(struct mk_group *g);              /* asks for one Advance */
+void mk_time_readers(struct mk_group *g, int more); /* one came (+1) or went (-1) */
+void mk_time_turn(struct mk_group *g);
+void mk_time_applied(struct mk_group *g);
+uint64_t mk_time_deadline(const struct mk_group *g);
 
 #endif

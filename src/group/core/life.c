@@ -9,7 +9,8 @@
  * A member fails when its disk does, or when its log contradicts consensus. It stays failed until
  * it is closed, and the others go on. Where a minority may lie, a liar may have caused that, so a
  * removal opens it again, unless its disk is the cause. A full disk is no failure (full_disk.h). */
-#include "group/group_int.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
 #include "state/requests.h"
 
 #include <stdio.h>
@@ -78,10 +79,4 @@ void mk_life_stop(struct mk_group *g, const char *why)
 {
     mk_life_halt(g, why);
     g->life.given_up = true;
-}
-
-bool mk_group_leads(const struct mk_group *g)
-{
-    return g->drive.raft != NULL && g->drive.role == MK_ROLE_LEADER &&
-           g->life.state == MK_GROUP_LEADING;
 }

@@ -1,6 +1,6 @@
 /* A conversation takes messages while it has credit; what it does not take is held here
  * in order, with a limit, and goes out when it is writable again. */
-#include "group/group_int.h"
+#include "group/core/core.h"
 
 #include <string.h>
 

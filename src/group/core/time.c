@@ -1,6 +1,6 @@
 /* Machine time: when this member proposes an Advance (spec/committees.md, "Machine time").
  *
- *   first link to a leader -----------------> once
+ *   the ordering is ready ------------------> once
  *   a reader is served here, ours 5 s old --> again
  *   the machine's awaited time has come ----> again
  *   never more than once a second
@@ -22,8 +22,11 @@
  * would end. The member then continues it at nine tenths of real time, until the clock catches up.
  */
 #include "group/core/clocks.h"
-#include "group/signed.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
 #include "state/readings.h"
+#include "state/writes.h"
 
 #define RENEW_MS 5050u /* a little over 5 s, so that a head of the last one is 5 s old */
 #define LEAST_NS (1000 * MK_MS)
@@ -203,32 +206,6 @@ static bool time_defers(struct mk_group *g)
     return true;
 }
 
-static struct mk_blob *time_blob_of(const struct mk_advance *a)
-{
-    struct mk_logged e = {.tag = mk_logged_Advance, .u.advance = *a};
-    struct mk_buf b = {0};
-    struct mk_blob *blob;
-
-    mk_buf_put_u8(&b, MK_ENTRY_MARK);
-    mk_encode(&b, &mk_logged_type, &e);
-    blob = mk_blob_new(b.p, b.n);
-    mk_buf_done(&b);
-    return blob;
-}
-
-static void time_propose(struct mk_group *g, uint64_t unix_ms)
-{
-    struct mk_member_message msg = {.tag = mk_member_message_Advance};
-    struct mk_advance *a = &msg.u.advance;
-    struct mk_member *leader = mk_member_leader(g);
-
-    *a = mk_reading_sign(g->st, g->key, unix_ms);
-    if (mk_group_leads(g))
-        mk_batch_add(g, time_blob_of(a));
-    else if (leader != NULL)
-        mk_member_send(leader, &msg);
-}
-
 /* When the next proposal is due, ns; UINT64_MAX: nothing asks for one. */
 static uint64_t time_due_ns(struct mk_group *g)
 {
@@ -253,11 +230,7 @@ static uint64_t time_due_ns(struct mk_group *g)
 
 static bool time_may_propose(struct mk_group *g)
 {
-    struct mk_member *leader = mk_member_leader(g);
-
-    if (g->drive.raft == NULL || mk_state_founding(g->st) == NULL)
-        return false;
-    return mk_group_leads(g) ? mk_consensus_ready(g->drive.raft) : leader != NULL && leader->up;
+    return mk_state_founding(g->st) != NULL && mk_order_is(g, MK_ORDER_READY);
 }
 
 void mk_time_turn(struct mk_group *g)
@@ -268,7 +241,7 @@ void mk_time_turn(struct mk_group *g)
     if (!time_may_propose(g))
         return;
     if (mk_state_tolerates_liars(g->st) && time_own_last_ms(g) < g->time.last_ms &&
-        mk_neglect_due(g, &g->time.sent, "a clock reading"))
+        g->ordering->is_lost(g, &g->time.reading))
         g->time.advance_wanted = true;
     if (time_due_ns(g) > now || time_defers(g))
         return;
@@ -276,12 +249,15 @@ void mk_time_turn(struct mk_group *g)
     ms = mk_time_reading_ms(g);
     if (ms <= time_own_last_ms(g) && !time_must_correct(g))
         ms = time_own_last_ms(g) + 1;
-    time_propose(g, ms);
     if (time_own_last_ms(g) >= g->time.last_ms || ms < g->time.last_ms) {
-        g->time.sent.passes = 0;
-        mk_neglect_sent(g, &g->time.sent);
+        g->time.reading =
+            (struct mk_order_input){0}; /* else it stands for one that is still awaited */
         g->time.last_ms = ms;
     }
+    (void)mk_order_submit_as(
+        g, &g->time.reading,
+        &(struct mk_logged){mk_logged_Advance, .u.advance = mk_reading_sign(g->st, g->key, ms)},
+        NULL);
     g->time.advance_ns = now;
     if (g->time.first_ms == 0 || ms < g->time.first_ms)
         g->time.first_ms = ms;
@@ -316,18 +292,6 @@ void mk_time_applied(struct mk_group *g)
         m->seen_ms = theirs;
     }
     mk_group_wake(g);
-}
-
-void mk_time_received(struct mk_group *g, struct mk_member *m, const struct mk_advance *a)
-{
-    uint64_t now = mk_now(g->env);
-
-    if (!mk_group_leads(g) || !mk_peer_eq(&a->peer, &m->peer))
-        return;
-    if (m->advance_ns != 0 && now < m->advance_ns + LEAST_NS / 2)
-        return;
-    m->advance_ns = now;
-    mk_batch_add(g, time_blob_of(a));
 }
 
 uint64_t mk_time_deadline(const struct mk_group *g)

@@ -7,9 +7,9 @@
  *
  * A raised quorum is stored apart from the trust. It enters no file and no hello, since the earlier
  * epochs are still verified with a majority. */
-#include "group/core/written.h"
-#include "group/certificates/seals.h"
 #include "collections/certificate.h"
+#include "group/core/core.h"
+#include "group/core/written.h"
 
 #include <inttypes.h>
 #include <stdio.h>

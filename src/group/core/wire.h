@@ -15,6 +15,7 @@
 
 #include "collections/seal.h"
 #include "reader/wire.h"
+#include "store/store.h"
 
 #include <mosaik/removal.h>
 

@@ -1,4 +1,5 @@
 /* add.c - files that code beside the member adds, one at a time. */
+#include "group/files/disk.h"
 #include "group/files/parts.h"
 
 struct add_request {

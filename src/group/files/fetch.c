@@ -6,7 +6,9 @@
  *
  * The fetches together have only about a window of bytes under way, so that consensus, which shares
  * their links, does not wait behind them. */
+#include "group/files/disk.h"
 #include "group/files/parts.h"
+#include "group/files/wire.h"
 #include "group/roster/carry.h"
 
 #define FETCH_MAX 8u

@@ -3,6 +3,7 @@
 #define GROUP_FILES_FILES_H
 
 #include "group/group.h"
+#include "group/parts/parts.h"
 
 #include <internal/filestore.h>
 

@@ -2,7 +2,10 @@
  *
  * It keeps a fork of each map that names files, and compares it with the present one. That costs
  * what has changed, and works alike after a command, a snapshot and a rewind. */
+#include "group/core/wake.h"
+#include "group/files/disk.h"
 #include "group/files/parts.h"
+#include "group/files/wire.h"
 
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #include "group/files/disk.h"
 #include "group/files/files.h"
 #include "group/files/wire.h"
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 /* A source of files is a bit: a place in `peers`, or this node's own disk. */
 #define MK_FILE_LOCAL MK_FILE_PEERS_MAX
@@ -78,8 +78,7 @@ struct mk_filestore {
     struct mk_service outer, inner;
     struct mk_filestore_status logged;
     bool was_complete;
-    bool has_caught_up;              /* it has been complete while it was up to date */
-    uint64_t lead_term, lead_commit; /* the commit index when it was first ready in that term */
+    bool has_caught_up; /* it has been complete while it was up to date */
 
     /* index.c */
     struct mk_trie seen[MK_SURFACES_MAX]; /* the maps as they were last read */

@@ -3,8 +3,11 @@
  *
  * Each member opens one conversation Tell to each other. A new one makes the receiver forget what
  * the sender lacked. So a sender that has no room for an announcement only needs to close it. */
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/files/files.h"
 #include "group/files/parts.h"
-#include "group/raft/prepare.h"
+#include "group/files/wire.h"
 
 #include <string.h>
 
@@ -164,7 +167,7 @@ void mk_file_peers_announce(struct mk_filestore *s, const struct mk_file_id *id)
 static struct mk_file_said peers_own_state(struct mk_filestore *s)
 {
     struct mk_file_said now = {s->committed, .has_all = s->counts.missing == 0,
-                               .leads = mk_group_leads(s->g) && mk_filestore_is_current(s)};
+                               .leads = mk_order_is_hub(s->g) && mk_filestore_is_current(s)};
 
     now.n_renames = now.leads ? s->n_renames : 0;
     for (unsigned i = 0; i < MK_FILE_PEERS_MAX && !now.has_all; i++)

@@ -4,6 +4,7 @@
  * disk. So the state's quotas bound the disk, and nobody can spoil another's upload. While this
  * member can get the file from another, the client only waits. */
 #include "group/files/parts.h"
+#include "group/files/wire.h"
 
 #include <stdio.h>
 

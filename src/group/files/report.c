@@ -1,5 +1,8 @@
 /* report.c - what the store tells operators: its status, and lines for the log. */
+#include "group/files/disk.h"
+#include "group/files/files.h"
 #include "group/files/parts.h"
+#include "group/files/wire.h"
 
 #include <inttypes.h>
 

@@ -1,6 +1,9 @@
 /* serve.c - sends pieces of files to members and clients. They take turns, a slice each, and the
  * ACL is checked again before each slice. */
+#include "group/core/core.h"
+#include "group/files/disk.h"
 #include "group/files/parts.h"
+#include "group/files/wire.h"
 
 #include <stdio.h>
 

@@ -1,7 +1,11 @@
 /* store.c - opens and closes a member's file store, and orders its work. */
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
+#include "group/files/disk.h"
+#include "group/files/files.h"
 #include "group/files/parts.h"
-#include "group/raft/catch_up.h"
-#include "group/skips/doubts.h"
+#include "group/files/wire.h"
 #include "state/revision.h"
 
 #include <mosaik/wallet.h>
@@ -33,22 +37,15 @@ bool mk_filestore_is_current(struct mk_filestore *s)
 {
     struct mk_group *g = s->g;
     const uint64_t applied = mk_state_index(g->st);
-    const struct mk_member *leader = mk_member_leader(g);
+    const struct mk_member *leader = mk_order_remote_hub(g);
     const struct mk_file_peer *p = leader != NULL ? mk_file_peer_find(s, &leader->peer) : NULL;
 
-    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED || g->restored.listens ||
-        applied < mk_min(g->heads.caught_up, mk_consensus_last(g->drive.raft)) ||
-        mk_rewind_runs(g) || (g->options.skips && mk_doubts_possible(g)))
+    if (!g->order.is_open || !mk_group_may(g, MK_DELETE_FILES) ||
+        applied < mk_min(g->heads.caught_up, mk_order_index(g, MK_ORDER_LAST)))
         return false;
-    if (!mk_group_leads(g))
+    if (!mk_order_is_hub(g))
         return p != NULL && p->has_summary && p->summary.index != 0 && applied >= p->summary.index;
-    if (!mk_consensus_ready(g->drive.raft))
-        return false;
-    if (s->lead_term != mk_consensus_term(g->drive.raft)) {
-        s->lead_term = mk_consensus_term(g->drive.raft);
-        s->lead_commit = mk_consensus_commit(g->drive.raft);
-    }
-    return applied >= s->lead_commit;
+    return mk_order_is(g, MK_ORDER_INHERITED);
 }
 
 static void store_turn(struct mk_task *t)
@@ -68,7 +65,7 @@ static void store_turn(struct mk_task *t)
         s->was_complete = !s->was_complete;
         mk_group_changed(s->g);
     }
-    if (!s->has_caught_up && s->was_complete && mk_catch_up_is_done(s->g)) {
+    if (!s->has_caught_up && s->was_complete && mk_order_is(s->g, MK_ORDER_CAUGHT_UP)) {
         s->has_caught_up = true;
         mk_group_changed(s->g);
     }

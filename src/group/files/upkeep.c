@@ -2,7 +2,10 @@
  *
  * An old state may not name a file that the present one needs: after a restart, a rewind, a restore
  * or a lost log. So nothing is deleted unless this member is up to date. */
+#include "group/files/disk.h"
+#include "group/files/files.h"
 #include "group/files/parts.h"
+#include "group/files/wire.h"
 
 #define UPKEEP_UNNAMED_NS (10 * MK_S) /* lets a download finish */
 #define UPKEEP_ADDED_NS (600 * MK_S)

@@ -4,8 +4,11 @@
  *
  * Each batch of blocks is synced on the disk's thread before the next begins, so a large file never
  * piles up unwritten pages that the log's next sync would have to wait for. */
+#include "group/core/room.h"
+#include "group/core/wake.h"
+#include "group/files/disk.h"
 #include "group/files/parts.h"
-#include "group/upkeep/headroom.h"
+#include "group/files/wire.h"
 
 #define WRITER_BATCH (4 * (size_t)MK_FILE_PIECE_MAX)
 

@@ -1,20 +1,38 @@
 /* group.c - opening and closing a member, and connecting it to net, store, witness and readers. */
-#include "group/roster/diverged.h"
-#include "group/roster/carry.h"
-#include "group/recovery/restored.h"
-#include "group/roster/ended.h"
+#include "group/admin/described.h"
+#include "group/certificates/certificates.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
-#include "group/files/files.h"
-#include "group/group_int.h"
-#include "group/raft/removal/removal.h"
 #include "group/certificates/seals.h"
-#include "group/readers/serve.h"
-#include "group/signed.h"
-#include "group/core/written.h"
-#include "group/upkeep/purge.h"
-#include "group/skips/doubts.h"
 #include "group/core/admission.h"
+#include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
+#include "group/core/written.h"
+#include "group/files/files.h"
+#include "group/member/member.h"
+#include "group/raft/raft.h"
+#include "group/readers/serve.h"
+#include "group/recovery/mend.h"
+#include "group/recovery/restored.h"
+#include "group/replication/replication.h"
+#include "group/requests/exec.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
+#include "group/requests/requests.h"
+#include "group/roster/carry.h"
+#include "group/roster/diverged.h"
+#include "group/roster/ended.h"
+#include "group/roster/roster.h"
+#include "group/signed.h"
+#include "group/skips/doubts.h"
+#include "group/snapshots/snapshots.h"
+#include "group/transport/hub.h"
+#include "group/transport/transport.h"
+#include "group/upkeep/purge.h"
+#include "group/upkeep/warning.h"
 #include "state/retirement.h"
 #include "tickets/copy.h"
 
@@ -32,7 +50,7 @@ static struct mk_surfaces *group_host_surfaces(struct mk_serve_host *h)
 {
     struct mk_group *g = mk_container_of(h, struct mk_group, serve_host);
 
-    return g->drive.raft == NULL || mk_state_index(g->st) == 0 ? NULL : mk_state_surfaces(g->st);
+    return !g->order.is_open || mk_state_index(g->st) == 0 ? NULL : mk_state_surfaces(g->st);
 }
 
 static void group_host_judge(struct mk_serve_host *h, struct mk_verdict *ret,
@@ -144,7 +162,7 @@ static void group_link_up(struct mk_net_watch *w, struct mk_link *l)
     struct mk_group *g = mk_container_of(w, struct mk_group, net_watch);
 
     mk_peers_link_changed(g, mk_link_peer(l));
-    mk_removal_wake(g);
+    MK_ORDER_NOTIFY(g, MK_ORDER_LINKED);
     if (mk_member_of_peer(g, mk_link_peer(l)) == NULL)
         mk_lineage_meet(g, l);
 }
@@ -186,14 +204,13 @@ static void group_evidence_changed(struct mk_witness_watch *x, const struct mk_p
 
 static void group_open_parts(struct mk_group *g, const struct mk_trust *trust)
 {
-    mk_drive_init(g);
+    g->ordering->run(g, MK_ORDER_CREATE);
     mk_exec_init(g);
     mk_proving_init(g);
     mk_admit_init(g);
     mk_query_init(g);
     mk_lineage_init(g);
     mk_pending_init(g);
-    mk_batch_init(g);
     mk_trusted_init(g, trust);
     mk_reseat_init(g);
     mk_members_open(g);
@@ -217,6 +234,8 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     g->net = o->inner != NULL ? o->inner : net;
     g->outer = net;
     g->store = store;
+    g->ordering = &mk_raft_ordering;
+    g->on_event = mk_events_pass_on;
     mk_list_init(&g->net_watch.node);
     mk_turn_init(g);
     mk_hub_init(g);
@@ -237,13 +256,14 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
 static int group_recover(struct mk_group *g, struct mk_fault *reterr)
 {
     struct mk_fault why = {{0}};
-    int rv = mk_drive_recover(g, &why);
+    int rv = g->ordering->open(g, MK_ORDER_FROM_STORE, NULL, &why);
 
     if (rv == 0) {
-        mk_members_roster(g); /* with the configuration known, former members lose their slots */
+        if (g->order.is_open) /* former members can lose their slots now */
+            mk_members_roster(g);
         return 0;
     }
-    if (rv != MK_ECORRUPT || g->drive.raft != NULL || mk_state_index(g->st) != 0 ||
+    if (rv != MK_ECORRUPT || g->order.is_open || mk_state_index(g->st) != 0 ||
         mk_store_set_damage(g->disk, NULL, why.text) != 0)
         return mk_fault(reterr, rv, "%s", why.text);
     mk_store_forget(g->disk);
@@ -256,7 +276,7 @@ static void group_scrubbed(void *arg, const char *why, bool in_log)
 {
     struct mk_group *g = arg;
 
-    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED)
+    if (!g->order.is_open || g->life.state == MK_GROUP_FAILED)
         return;
     mk_group_damaged(g, why);
     if (in_log)
@@ -314,7 +334,7 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
     mk_diverged_open(g);
     mk_carry_open(g);
     mk_conflicts_open(g);
-    mk_removal_open(g);
+    g->ordering->run(g, MK_ORDER_LOAD);
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
         g->life.state != MK_GROUP_DAMAGED && g->diverged.epoch == 0)
         return mk_fault(reterr, MK_EINVALID,
@@ -328,7 +348,7 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
             rv = group_judge_written(g, reterr);
         if (rv == 0 && halt != NULL)
             mk_life_halt(g, halt);
-        else if (rv == 0 && !mk_removal_halts(g))
+        else if (rv == 0)
             rv = group_recover(g, reterr);
     }
     if (rv == 0)
@@ -387,7 +407,7 @@ bool mk_group_expects(const struct mk_group *g, const struct mk_peer *peer)
 {
     if (g->life.state != MK_GROUP_FOLLOWING && g->life.state != MK_GROUP_LEADING)
         return true;
-    if (g->drive.leader == 0) /* its committee may have gone on without it */
+    if (!mk_order_is(g, MK_ORDER_AVAILABLE)) /* its committee may have gone on without it */
         return true;
     for (unsigned i = 0; i < g->members.n; i++)
         if (g->members.v[i]->used && mk_peer_eq(&g->members.v[i]->peer, peer))
@@ -400,12 +420,11 @@ static void group_close_parts(struct mk_group *g)
     mk_life_move(g, MK_GROUP_FAILED); /* nothing new is taken */
     mk_query_close(g);
     mk_pending_close(g);
-    mk_batch_close(g);
     mk_exec_close(g);
     mk_admit_close(g);
     mk_serve_close(g->serve);
     mk_carry_stop(g);
-    mk_snap_take_stop(g);
+    mk_snap_forget_state(g);
     mk_snap_fetch_stop(g);
     mk_purge_close(g);
     mk_lineage_close(g);
@@ -414,7 +433,7 @@ static void group_close_parts(struct mk_group *g)
     mk_ended_close(g);
     mk_found_close(g);
     mk_mend_close(g);
-    mk_drive_close(g);
+    g->ordering->close(g);
     mk_conflicts_close(g);
     mk_heads_close(g);
     mk_results_close(g);
@@ -436,8 +455,7 @@ void mk_group_reopen(struct mk_group *g, const char *halt)
     struct mk_fault why = {{0}};
     int rv;
 
-    mk_quiet_close(g);
-    mk_candidacy_gone(g);
+    g->ordering->run(g, MK_ORDER_LEAVE);
     group_close_parts(g);
     memset((char *)g + offsetof(struct mk_group, members), 0,
            sizeof *g - offsetof(struct mk_group, members));
@@ -462,12 +480,11 @@ void mk_group_close(struct mk_group *g)
     if (g->disk != NULL)
         mk_store_on_damage(g->disk, NULL, NULL);
     mk_witness_unwatch(&g->witness_watch);
-    mk_quiet_close(g);
     if (g->disk != NULL)
         mk_store_on_behind(g->disk, NULL, NULL);
-    mk_candidacy_gone(g);
+    g->ordering->run(g, MK_ORDER_LEAVE);
     mk_hub_leave(g);
-    mk_removal_close(g);
+    g->ordering->run(g, MK_ORDER_DESTROY);
     group_close_parts(g);
     mk_diverged_close(g);
     mk_carry_close(g);

@@ -1,18 +1,18 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
+#include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/room.h"
+#include "group/member/member.h"
+#include "group/member/replaying.h"
+#include "group/readers/serve.h"
+#include "group/recovery/restored.h"
 #include "group/roster/carry.h"
 #include "group/roster/diverged.h"
-#include "group/recovery/restored.h"
-#include "group/group_int.h"
-#include "group/upkeep/full_disk.h"
-#include "group/member/replaying.h"
-#include "group/member/undecided.h"
-#include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
-#include "group/raft/standby.h"
-#include "group/raft/removal/removal.h"
-#include "group/certificates/seals.h"
-#include "group/readers/serve.h"
+#include "group/upkeep/undecided.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,16 +38,6 @@ const char *mk_group_state_name(enum mk_group_state s)
         return "failed";
     }
     return "unknown";
-}
-
-static bool status_has_lost_disk(const struct mk_group *g, const struct mk_member *m)
-{
-    return g->drive.raft != NULL && mk_reseat_lost_disk(g, m);
-}
-
-static bool status_hears(const struct mk_member *m)
-{
-    return m->up && !mk_link_is_silent(m->conv->link);
 }
 
 /* Only the member that dials learns that the other runs another deployment, so this is a guess. */
@@ -106,7 +96,7 @@ static void status_why_blank(const struct mk_group *g, char *out, size_t n)
 /* Up, with nothing to vote with. */
 static bool status_is_blank(const struct mk_group *g, const struct mk_member *m)
 {
-    return g->drive.raft != NULL && m->i != g->members.self && m->used && m->up && m->raft_id == 0;
+    return g->order.is_open && m->i != g->members.self && m->used && m->up && m->raft_id == 0;
 }
 
 static void status_why_no_majority(const struct mk_group *g, char *out, size_t n,
@@ -120,7 +110,7 @@ static void status_why_no_majority(const struct mk_group *g, char *out, size_t n
 
         if (i != g->members.self && m->used && m->estranged != 0)
             other = m->detail;
-        lost += i != g->members.self && m->up && status_has_lost_disk(g, m);
+        lost += i != g->members.self && m->up && mk_order_member_is(m, MK_ORDER_LOST_DISK);
         blank += status_is_blank(g, m);
         if (i == g->members.self || !m->refused)
             continue;
@@ -152,22 +142,19 @@ static void status_why_no_majority(const struct mk_group *g, char *out, size_t n
  */
 static bool status_is_before_own_roster(const struct mk_group *g)
 {
-    uint64_t term;
-
     if (g->life.state != MK_GROUP_OUTSIDE)
         return false;
     if (mk_reseat_epoch(g) > g->reseat.roster.epoch)
         return mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net));
-    return g->drive.leader == 0 && mk_group_has_log(g, &term) &&
-           mk_state_index(g->st) < mk_consensus_commit(g->drive.raft);
+    return !mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_HAS_LOG) &&
+           mk_state_index(g->st) < mk_order_index(g, MK_ORDER_COMMITTED);
 }
 
 /* Such a member, with neither a log nor a leader that would send one. */
 static bool status_is_wiped_newcomer(const struct mk_group *g)
 {
-    uint64_t term;
-
-    return status_is_before_own_roster(g) && g->drive.leader == 0 && !mk_group_has_log(g, &term);
+    return status_is_before_own_roster(g) && !mk_order_is(g, MK_ORDER_AVAILABLE) &&
+           !mk_order_is(g, MK_ORDER_HAS_LOG);
 }
 
 /* Nobody gives it the Founding, so it would otherwise seem to wait for ever. */
@@ -188,7 +175,7 @@ static void status_why_not(const struct mk_group *g, char out[256])
     if (mk_group_has_withdrawn(g, out))
         return;
     if (g->life.state == MK_GROUP_DAMAGED) {
-        snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->mend.damage);
+        snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->notices.damage);
         return;
     }
     if (g->restored.listens) {
@@ -217,7 +204,7 @@ static void status_why_not(const struct mk_group *g, char out[256])
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
-    if (g->life.state == MK_GROUP_JOINING && g->found.sign_wait &&
+    if (g->life.state == MK_GROUP_JOINING && g->rejoin.sign_wait &&
         mk_state_tolerates_liars(g->st)) {
         snprintf(out, 256,
                  "this member is catching up; it signs nothing until a quorum of the others have "
@@ -236,11 +223,12 @@ static void status_why_not(const struct mk_group *g, char out[256])
         return;
     for (unsigned i = 0; i < g->members.n; i++)
         reachable += g->members.v[i]->in_roster && i != g->members.self &&
-                     status_hears(g->members.v[i]) && !status_has_lost_disk(g, g->members.v[i]) &&
+                     mk_member_is_heard(g->members.v[i]) &&
+                     !mk_order_member_is(g->members.v[i], MK_ORDER_LOST_DISK) &&
                      !status_is_blank(g, g->members.v[i]);
     if (reachable < mk_roster_majority(&g->reseat.roster))
         status_why_no_majority(g, out, 256, reachable);
-    else if (g->drive.leader == 0)
+    else if (!mk_order_is(g, MK_ORDER_AVAILABLE))
         snprintf(out, 256, "an election is under way%s",
                  reachable < g->reseat.roster.peers.n
                      ? ", or the leader is not linked to this member"
@@ -281,8 +269,6 @@ static unsigned status_count_refused(const struct mk_group *g)
 
 void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
 {
-    struct mk_member *leader = mk_member_leader((struct mk_group *)g);
-
     memset(ret, 0, sizeof *ret);
     ret->state = status_is_before_own_roster(g) ? MK_GROUP_JOINING : g->life.state;
     if (status_is_blank_outside(g))
@@ -290,34 +276,18 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
     ret->epoch = g->reseat.roster.epoch;
     ret->generation = mk_removal_generation(g);
     ret->removable =
-        g->life.state == MK_GROUP_FAILED && g->removal != NULL && !mk_life_has_given_up(g);
+        g->life.state == MK_GROUP_FAILED && g->removals.possible && !mk_life_has_given_up(g);
     ret->applied = mk_state_index(g->st);
     ret->time_ms = mk_state_time_ms(g->st);
-    ret->forgot = g->drive.n_forgot;
-    ret->damages = g->mend.n_damages;
+    ret->damages = g->notices.n_damages;
     ret->mended = g->mend.n_mended;
-    if (g->mend.damage[0] != 0)
-        snprintf(ret->damage, sizeof ret->damage, "%s", g->mend.damage);
-    ret->leased = g->query.n_leased;
+    if (g->notices.damage[0] != 0)
+        snprintf(ret->damage, sizeof ret->damage, "%s", g->notices.damage);
     if (g->life.state == MK_GROUP_FAILED)
         snprintf(ret->why, sizeof ret->why, "failed: %s", g->life.failure);
     else if (g->restored.listens)
         mk_restored_why(ret->why);
-    if (g->drive.raft != NULL) {
-        ret->term = mk_consensus_term(g->drive.raft);
-        ret->timeout_ms = mk_consensus_timeout_ms(g->drive.raft);
-        ret->failed_terms = mk_consensus_failed_terms(g->drive.raft);
-        ret->vote = mk_consensus_vote(g->drive.raft);
-        ret->commit = mk_consensus_commit(g->drive.raft);
-        ret->last = mk_consensus_last(g->drive.raft);
-        ret->snapshot = mk_consensus_snapshot(g->drive.raft);
-    }
-    ret->quiet = g->quiet.resting;
-    ret->has_leader = g->drive.raft != NULL && g->drive.leader != 0;
-    if (leader != NULL)
-        ret->leader = leader->peer;
-    else if (ret->has_leader)
-        ret->leader = *mk_net_self(g->net);
+    g->ordering->describe(g, ret);
 }
 
 void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
@@ -327,7 +297,7 @@ void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
     if (status_is_wiped_newcomer(g))
         ret->state = MK_GROUP_LOST_DISK;
     for (unsigned i = 0; i < g->members.n; i++)
-        ret->links += i != g->members.self && status_hears(g->members.v[i]);
+        ret->links += i != g->members.self && mk_member_is_heard(g->members.v[i]);
     ret->refused = status_count_refused(g);
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
         mk_heads_assemble((struct mk_group *)g, i);
@@ -348,17 +318,9 @@ void mk_group_serve_stats(const struct mk_group *g, struct mk_serve_stats *ret)
     mk_serve_stats(g->serve, ret);
 }
 
-static const struct mk_member *status_member_at(const struct mk_group *g, unsigned i)
-{
-    for (unsigned k = 0; k < g->members.n; k++)
-        if (g->members.v[k]->used && i-- == 0)
-            return g->members.v[k];
-    return NULL;
-}
-
 uint16_t mk_group_newest(const struct mk_group *g, unsigned i)
 {
-    const struct mk_member *m = status_member_at(g, i);
+    const struct mk_member *m = mk_member_at(g, i);
 
     if (m == NULL)
         return 0;
@@ -367,7 +329,7 @@ uint16_t mk_group_newest(const struct mk_group *g, unsigned i)
 
 bool mk_group_estranged(const struct mk_group *g, unsigned i, char ret[MK_REASON_MAX])
 {
-    const struct mk_member *m = status_member_at(g, i);
+    const struct mk_member *m = mk_member_at(g, i);
 
     if (m == NULL || m->estranged == 0)
         return false;
@@ -385,55 +347,20 @@ unsigned mk_group_has_estranged(const struct mk_group *g)
     return close;
 }
 
-const char *mk_group_place(const struct mk_group *g, unsigned i)
-{
-    const struct mk_member *m = status_member_at(g, i);
-    const struct mk_server *s = NULL;
-
-    if (m == NULL || g->drive.raft == NULL)
-        return "none";
-    s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
-                              m->i == g->members.self ? g->found.raft_id : m->raft_id);
-    if (s == NULL)
-        s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
-                                  mk_state_seat(g->st, &m->peer));
-    if (s == NULL)
-        return m->in_roster || mk_prepare_names(g, &m->peer) ? "joining" : "none";
-    if (!m->in_roster && s->role == MK_SERVER_VOTER)
-        return "leaving";
-    return s->role == MK_SERVER_VOTER ? "voter" : "learner";
-}
-
 bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_peer,
                      bool *ret_linked, uint64_t *ret_match, char ret_detail[MK_REASON_MAX])
 {
-    const struct mk_member *m = status_member_at(g, i);
+    const struct mk_member *m = mk_member_at(g, i);
 
     if (m == NULL)
         return false;
     *ret_peer = m->peer;
-    *ret_linked = m->i == g->members.self || status_hears(m);
-    *ret_match = 0;
-    if (g->drive.raft != NULL && g->drive.role == MK_ROLE_LEADER)
-        *ret_match = m->i == g->members.self ? mk_consensus_stored(g->drive.raft)
-                                             : mk_consensus_match(g->drive.raft, m->raft_id);
+    *ret_linked = m->i == g->members.self || mk_member_is_heard(m);
+    *ret_match = g->ordering->stored_by(m);
     snprintf(ret_detail, MK_REASON_MAX, "%s",
-             m->up && !status_hears(m)             ? "it does not answer pings"
-             : m->up && status_has_lost_disk(g, m) ? "lost its disk"
-                                                   : m->detail);
-    return true;
-}
-
-bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *ret)
-{
-    const struct mk_member *m = status_member_at(g, i);
-    uint32_t rtt_us;
-
-    if (m == NULL || m->i == g->members.self || !status_hears(m))
-        return false;
-    rtt_us = mk_link_rtt_us(m->conv->link);
-    *ret = (struct mk_group_path){rtt_us > 0 ? rtt_us : 1000 * mk_link_rtt(m->conv->link).srtt_ms,
-                                  mk_link_path(m->conv->link), mk_link_spare_relay(m->conv->link)};
+             m->up && !mk_member_is_heard(m)                      ? "it does not answer pings"
+             : m->up && mk_order_member_is(m, MK_ORDER_LOST_DISK) ? "lost its disk"
+                                                                  : m->detail);
     return true;
 }
 

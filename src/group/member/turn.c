@@ -6,32 +6,34 @@
  * what consensus says, what was committed, certificates, reads, and then watchers are notified. So
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
+#include "group/admin/admin.h"
+#include "group/admin/described.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
+#include "group/certificates/seals.h"
+#include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
+#include "group/member/member.h"
+#include "group/recovery/mend.h"
+#include "group/recovery/restored.h"
+#include "group/replication/replication.h"
+#include "group/requests/exec.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
 #include "group/roster/carry.h"
 #include "group/roster/diverged.h"
-#include "group/recovery/restored.h"
 #include "group/roster/ended.h"
-#include "group/group_int.h"
 #include "group/roster/reserved.h"
+#include "group/roster/roster.h"
+#include "group/skips/doubts.h"
+#include "group/snapshots/snapshots.h"
+#include "group/transport/transport.h"
 #include "group/upkeep/full_disk.h"
 #include "group/upkeep/headroom.h"
 #include "group/upkeep/purge.h"
-#include "group/raft/leader_checks.h"
-#include "group/raft/removal/removal.h"
-#include "group/raft/catch_up.h"
-#include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
-
-void mk_group_wake(struct mk_group *g)
-{
-    mk_later(g->env, &g->turn.task);
-}
-
-void mk_group_changed(struct mk_group *g)
-{
-    g->turn.changed = true;
-    mk_group_wake(g);
-}
 
 static void turn_stop(struct mk_group *g)
 {
@@ -46,41 +48,21 @@ static void turn_stop(struct mk_group *g)
     mk_exec_close(g);
 }
 
-static void turn_tell(struct mk_group *g)
-{
-    if (!g->turn.changed)
-        return;
-    g->turn.changed = false;
-    mk_list_each_of (struct mk_group_watch, w, &g->turn.watches, node)
-        w->changed(w);
-}
-
 static bool turn_runs_consensus(const struct mk_group *g)
 {
-    return g->drive.raft != NULL && !g->restored.listens;
+    return g->order.is_open && !g->restored.listens;
 }
 
 static uint64_t turn_founded_deadline(const struct mk_group *g)
 {
-    uint64_t ms = mk_candidacy_deadline(g), at = ms == UINT64_MAX ? UINT64_MAX : ms * MK_MS;
+    uint64_t at = mk_min(g->ordering->deadline(g), mk_apply_deadline(g));
 
-    if (g->candidacy.waits)
-        at = UINT64_MAX; /* until it is its turn */
-    if (g->drive.nudge_ns != 0)
-        at = mk_min(at, g->drive.nudge_ns);
-    at = mk_min(at, mk_apply_deadline(g));
-    at = mk_min(at, mk_quiet_deadline(g));
-    at = mk_min(at, mk_gather_deadline(g));
-    at = mk_min(at, mk_marks_deadline(g));
-    if (!mk_rewind_runs(g)) {
-        at = mk_min(at, mk_reseat_deadline(g));
+    if (mk_group_may(g, MK_SUBMIT)) {
         at = mk_min(at, mk_level_deadline(g));
         at = mk_min(at, mk_revise_time_deadline(g));
     }
     at = mk_min(at, mk_headroom_deadline(g));
     at = mk_min(at, mk_purge_deadline(g));
-    at = mk_min(at, mk_placement_deadline(g));
-    at = mk_min(at, mk_censorship_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     at = mk_min(at, mk_snap_check_deadline(g));
     at = mk_min(at, mk_rejoin_deadline(g));
@@ -116,33 +98,23 @@ static void turn_run_founded(struct mk_group *g)
 
     mk_snap_stalled(g);
     mk_snap_give_old(g);
-    if (!mk_rewind_runs(g) && !mk_revise_holds_time(g))
+    if (mk_group_may(g, MK_SUBMIT) && !mk_revise_holds_time(g))
         mk_time_turn(g);
-    mk_marks_turn(g);
-    mk_batch_turn(g);
-    mk_drive_turn(g);
+    g->ordering->run(g, MK_ORDER_TURN_COMMITS);
     if (g->life.state == MK_GROUP_FAILED)
         return;
     mk_apply_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
-    mk_catch_up_turn(g);
     mk_headroom_turn(g);
     mk_purge_turn(g);
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);
-    mk_operate_turn(g);
-    mk_slow_disk_turn(g);
-    mk_censorship_turn(g);
-    mk_placement_turn(g);
-    mk_course_turn(g);
-    if (!mk_rewind_runs(g)) {
-        mk_reseat_turn(g);
+    g->ordering->run(g, MK_ORDER_TURN_APPLIED);
+    if (mk_group_may(g, MK_SUBMIT))
         mk_level_turn(g);
-    }
     if (commands_wait && mk_state_founding(g->st) != NULL)
         mk_group_wake(g);
-    mk_removal_turn(g);
     mk_doubts_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
@@ -157,15 +129,30 @@ static void turn_run_founded(struct mk_group *g)
     mk_snap_check_turn(g);
     mk_epoch_turn(g);
     mk_heads_turn(g);
-    mk_quiet_turn(g);
+    g->ordering->run(g, MK_ORDER_TURN_SIGNED);
+}
+
+static void turn_explain_waits(struct mk_group *g)
+{
+    char why[256];
+
+    if (mk_now(g->env) >= mk_query_deadline(g)) {
+        mk_group_why(g, why);
+        mk_query_turn(g, why);
+    }
+    if (mk_now(g->env) >= mk_pending_deadline(g)) {
+        mk_group_why(g, why);
+        mk_pending_old(g, why);
+    }
 }
 
 static void turn_run(struct mk_task *t)
 {
-    struct mk_group *g = mk_container_of(t, struct mk_group, turn.task);
+    struct mk_group *g = mk_container_of(t, struct mk_group, wake.task);
 
     if (g->life.state != MK_GROUP_FAILED) {
         mk_ended_turn(g);
+        g->ordering->run(g, MK_ORDER_TURN_BEGINS);
         if (mk_diverged_turn(g))
             return; /* it has asked for another turn */
         mk_restored_turn(g);
@@ -180,14 +167,12 @@ static void turn_run(struct mk_task *t)
         if (turn_runs_consensus(g))
             turn_run_founded(g);
         else
-            mk_removal_turn(g);
-        mk_query_turn(g);
-        mk_pending_old(g);
-        mk_slow_disk_note_busy(g);
+            g->ordering->run(g, MK_ORDER_TURN_CLOSED);
+        turn_explain_waits(g);
+        MK_ORDER_NOTIFY(g, MK_ORDER_COMPUTED);
     }
     if (g->life.state == MK_GROUP_FAILED) {
-        mk_candidacy_close(g);
-        mk_quiet_close(g);
+        g->ordering->run(g, MK_ORDER_TURN_FAILED);
         turn_stop(g);
         mk_timer_stop(&g->turn.timer);
     } else {
@@ -195,7 +180,7 @@ static void turn_run(struct mk_task *t)
     }
     if (g->trace.active != NULL)
         mk_trace_turn(g);
-    turn_tell(g);
+    mk_wake_watches(g);
 }
 
 static void turn_timer_cb(struct mk_timer *t)
@@ -208,28 +193,16 @@ static void turn_timer_cb(struct mk_timer *t)
 
 void mk_turn_init(struct mk_group *g)
 {
-    g->turn.task.cb = turn_run;
+    mk_wake_init(g, turn_run);
     g->turn.timer.cb = turn_timer_cb;
-    mk_list_init(&g->turn.watches);
 }
 
 void mk_turn_close(struct mk_group *g)
 {
     mk_timer_stop(&g->turn.timer);
-    mk_later_cancel(&g->turn.task);
-    mk_list_each(at, &g->turn.watches)
+    mk_later_cancel(&g->wake.task);
+    mk_list_each(at, &g->wake.watches)
     {
         mk_list_del(at);
     }
-}
-
-void mk_group_watch(struct mk_group *g, struct mk_group_watch *w)
-{
-    mk_list_add_tail(&g->turn.watches, &w->node);
-}
-
-void mk_group_unwatch(struct mk_group_watch *w)
-{
-    if (w->node.next != NULL)
-        mk_list_del(&w->node);
 }

@@ -5,7 +5,10 @@
  * a time anyway, and fewer batches mean fewer messages and signatures. It may gather longer
  * where certificates are costly (gather.c). */
 #include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
+#include "group/raft/raft_int.h"
+#include "group/requests/pending.h"
 
 #define BATCH_ENTRIES 1024u /* of one proposal at most */
 
@@ -94,13 +97,14 @@ void mk_batch_turn(struct mk_group *g)
         g->batch.last = 0;
     if (g->drive.raft == NULL || !mk_group_leads(g) || g->batch.last != 0 || mk_gather_holds(g))
         return;
-    if (!mk_list_empty(&g->pending.queue) || !mk_list_empty(&g->batch.extras))
+    if (!mk_list_empty(&g->commands.queue) || !mk_list_empty(&g->batch.extras))
         batch_propose(g);
 }
 
 void mk_batch_init(struct mk_group *g)
 {
     mk_list_init(&g->batch.extras);
+    mk_list_init(&g->commands.queue);
 }
 
 void mk_batch_close(struct mk_group *g)
@@ -113,4 +117,15 @@ void mk_batch_close(struct mk_group *g)
         mk_blob_unref(x->blob);
         mk_free(x);
     }
+}
+
+void mk_level_propose(struct mk_group *g, const struct mk_logged *e)
+{
+    mk_batch_add(g, mk_input_encode(e));
+}
+
+void mk_admit_received(struct mk_group *g, const struct mk_admit *a)
+{
+    if (mk_group_leads(g) && mk_state_tolerates_liars(g->st) && !mk_seals_stalled(g))
+        mk_level_propose(g, &(struct mk_logged){mk_logged_Admit, .u.admit = *a});
 }

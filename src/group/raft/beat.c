@@ -5,7 +5,12 @@
  * the others said waits in its sockets. It waits another MK_BEAT_SILENT_MS before it takes them
  * for dead, or else thousands of groups would call an election for nothing. */
 #include "group/raft/beat.h"
-#include "group/transport/hub_int.h"
+
+#include "group/core/core.h"
+#include "group/core/hub_int.h"
+#include "group/core/wake.h"
+#include "group/raft/raft.h"
+#include "group/raft/raft_int.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef GROUP_BEAT_H
 #define GROUP_BEAT_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 #define MK_BEAT_MS 100u
 #define MK_BEAT_SILENT_MS 300u
@@ -25,8 +25,6 @@ struct mk_process {
     uint64_t retry_ns;
 };
 
-void mk_beats_open(struct mk_hub *h);
-void mk_beats_close(struct mk_hub *h);
 /** A member of a group came up there: the conversation is opened, if it is ours to open. */
 void mk_beats_meet(struct mk_hub *h, const struct mk_peer *peer);
 /** NULL: not met. */

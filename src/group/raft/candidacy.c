@@ -20,8 +20,10 @@
  * in the line anyway.
  *
  * Safety rests on none of it. */
-#include "group/group_int.h"
-#include "group/transport/hub_int.h"
+#include "group/core/core.h"
+#include "group/core/hub_int.h"
+#include "group/core/wake.h"
+#include "group/raft/raft_int.h"
 
 #define LATE_MS 20u       /* a timer that ended longer ago is late */
 #define LATE_MAX_MS 1000u /* what it is given at most */

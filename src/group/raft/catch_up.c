@@ -3,7 +3,9 @@
  * Under steady writes a follower may always be a little behind. So it works in rounds, each up to
  * the leader's commit index at its start, until one leaves nothing or is short. */
 #include "group/raft/catch_up.h"
-#include "group/group_int.h"
+
+#include "consensus/consensus.h"
+#include "group/core/wake.h"
 
 #define CATCH_UP_SHORT_NS MK_S
 
@@ -14,7 +16,8 @@ void mk_catch_up_turn(struct mk_group *g)
     struct mk_catch_up_part *x = &g->catch_up;
 
     if (commit == 0) {
-        *x = (struct mk_catch_up_part){.ever_reached = x->ever_reached};
+        x->goal = x->goal_ns = 0;
+        x->reached = false;
         return;
     }
     if (x->reached || applied < x->goal)
@@ -35,4 +38,17 @@ bool mk_catch_up_is_done(const struct mk_group *g)
 bool mk_catch_up_was_done(const struct mk_group *g)
 {
     return g->catch_up.ever_reached;
+}
+
+bool mk_catch_up_has_inherited(struct mk_group *g)
+{
+    struct mk_catch_up_part *x = &g->catch_up;
+
+    if (!mk_consensus_ready(g->drive.raft))
+        return false;
+    if (x->lead_term != mk_consensus_term(g->drive.raft)) {
+        x->lead_term = mk_consensus_term(g->drive.raft);
+        x->lead_commit = mk_consensus_commit(g->drive.raft);
+    }
+    return mk_state_index(g->st) >= x->lead_commit;
 }

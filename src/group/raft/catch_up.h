@@ -6,6 +6,7 @@
 #define GROUP_CATCH_UP_H
 
 #include "group/group.h"
+#include "group/parts/parts.h"
 
 /** Part of the turn, after entries are applied. */
 void mk_catch_up_turn(struct mk_group *g);
@@ -13,5 +14,8 @@ void mk_catch_up_turn(struct mk_group *g);
 bool mk_catch_up_is_done(const struct mk_group *g);
 /** Has it done so at any time since it started? */
 bool mk_catch_up_was_done(const struct mk_group *g);
+
+/** As the leader: has it applied what earlier leaders committed? */
+bool mk_catch_up_has_inherited(struct mk_group *g);
 
 #endif

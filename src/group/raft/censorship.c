@@ -9,11 +9,15 @@
  *
  * A barred member keeps its seat, its vote and its signature. The bar ends early if no other leader
  * emerges, and each replacement doubles the patience with the next leader. */
-#include "group/raft/leader_checks.h"
 #include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/wake.h"
+#include "group/raft/leader_checks.h"
+#include "group/raft/raft_int.h"
 #include "net/bulk.h"
 #include "state/sessions.h"
+#include "state/skips.h"
 
 #define TIMEOUT_MS 1000u
 #define TIMEOUT_TRIPS 4u
@@ -191,7 +195,7 @@ void mk_censorship_overdue_received(struct mk_member *m, struct mk_bytes logged)
     if (m->in_roster && mk_decode(&e, &mk_logged_type, logged, &arena, NULL) == 0 &&
         censorship_may_track(g, &e)) {
         if (mk_group_leads(g) && e.tag == mk_logged_Ballot)
-            mk_doubts_ballot_received(m, &e.u.ballot);
+            mk_inputs_take(m, &e);
         else if (mk_group_leads(g))
             mk_pending_expedite(m, &e);
         else if (m->tracked == NULL && censorship_leader(g) != NULL)

@@ -17,13 +17,19 @@
  * certificates it does so at once, to each follower as that acknowledges the last entry. */
 #include "base/planted.h"
 #include "consensus/peek.h"
-#include "group/roster/ended.h"
-#include "group/group_int.h"
+#include "group/certificates/certificates.h"
+#include "group/certificates/heads.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
 #include "group/raft/leader_checks.h"
+#include "group/raft/raft_int.h"
 #include "group/raft/removal/removal.h"
-#include "group/certificates/seals.h"
-#include "group/raft/prepare.h"
+#include "group/replication/replication.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
 #include "group/skips/doubts.h"
+#include "group/snapshots/snapshots.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -32,6 +38,9 @@
 #define NUDGE_NS (3 * MK_MS)        /* an idle leader announces a commit after this long */
 #define NUDGE_AGAIN_NS (12 * MK_MS) /* after a commit; later the next heartbeat tells of it */
 #define NUDGE_IDLE_NS (50 * MK_MS)  /* between commits, for a leader that is not busy */
+
+#define BUSY_NS \
+    (2500u * 1000u) /* less than the 3 ms after which an idle leader tells of a commit */
 
 struct held {
     struct mk_list node;
@@ -47,11 +56,6 @@ struct persist {
     struct mk_group *g;
     uint64_t index, term;
 };
-
-uint64_t mk_drive_now_ms(const struct mk_group *g)
-{
-    return mk_clock(g->env) / MK_MS; /* not the turn's: leases are promises about time */
-}
 
 /* Anything but 0 from consensus that is not the message's fault ends this member. */
 static void drive_input_done(struct mk_group *g, int rv)
@@ -87,64 +91,13 @@ int mk_drive_open(struct mk_group *g, const struct mk_consensus_start *start,
     rv = mk_consensus_open(&g->drive.raft, &o, start, mk_drive_now_ms(g));
     if (rv != 0)
         return mk_fault(reterr, rv, "the stored log is inconsistent");
+    g->order.is_open = true;
     mk_life_move(g, MK_GROUP_FOLLOWING);
     mk_heads_start_after(g, mk_consensus_last(g->drive.raft));
     mk_stances_open(g);
     mk_drive_relink(g);
     mk_group_wake(g);
     return 0;
-}
-
-struct recovery {
-    struct mk_entry *v;
-    unsigned n, room;
-};
-
-static void drive_recover_entry(void *arg, const struct mk_store_entry *e)
-{
-    struct recovery *r = arg;
-
-    if (r->n == r->room) {
-        r->room = r->room > 0 ? 2 * r->room : 256;
-        r->v = mk_realloc(r->v, r->room * sizeof *r->v);
-    }
-    r->v[r->n++] = (struct mk_entry){e->term, (enum mk_entry_type)e->type,
-                                     mk_blob_new(e->bytes.p, e->bytes.n)};
-}
-
-int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr)
-{
-    struct mk_consensus_start start = {0};
-    struct mk_snapshot_meta meta;
-    struct mk_store_state s;
-    struct recovery r = {0};
-    int rv;
-
-    mk_store_state(g->disk, &s);
-    start.term = s.term;
-    mk_seals_open(g);
-    start.committed = mk_rollback_open(g);
-    if (!MK_PLANTED(FORGOTTEN_SEAL))
-        start.committed = mk_max(start.committed, mk_seals_floor(g));
-    start.vote = MK_PLANTED(DOUBLE_VOTE) ? 0 : s.vote;
-    if (s.snapshot_index > 0) {
-        rv = mk_snapshot_meta_decode(&meta, s.snapshot);
-        if (rv != 0)
-            return mk_fault(reterr, MK_ECORRUPT, "the snapshot's description is corrupt");
-        rv = mk_snap_recover(g, &meta, reterr);
-        if (rv != 0)
-            return rv;
-        start.snapshot = &meta;
-    }
-    mk_store_drain(g->disk, drive_recover_entry, &r);
-    start.first_index = s.first_index;
-    start.entries = r.v;
-    start.n_entries = r.n;
-    rv = mk_drive_open(g, &start, reterr);
-    for (unsigned i = 0; i < r.n; i++)
-        mk_blob_unref(r.v[i].blob);
-    mk_free(r.v);
-    return rv;
 }
 
 void mk_drive_close(struct mk_group *g)
@@ -164,6 +117,7 @@ void mk_drive_close(struct mk_group *g)
     }
     mk_consensus_free(g->drive.raft);
     g->drive.raft = NULL;
+    g->order.is_open = false;
     mk_buf_done(&g->drive.scratch);
 }
 
@@ -433,10 +387,13 @@ static void drive_carry_out(struct mk_group *g, const struct mk_effects *fx)
     if (g->life.state == MK_GROUP_FAILED)
         return;
     drive_send_messages(g, fx->n_messages);
-    if (fx->fetch != NULL)
-        mk_snap_fetch(g, fx->fetch, fx->fetch_from);
+    if (fx->fetch != NULL) {
+        const struct mk_order_snapshot offer = mk_raft_snapshot_of(fx->fetch);
+
+        mk_snap_fetch(g, &offer, fx->fetch_from);
+    }
     if (fx->install != NULL)
-        mk_snap_install(g, fx->install);
+        mk_raft_install(g, fx->install);
     if (fx->role_changed)
         drive_role_changed(g);
 }
@@ -484,7 +441,7 @@ void mk_drive_tell_commit(struct mk_group *g, struct mk_member *m)
 static void drive_nudge(struct mk_group *g)
 {
     uint64_t commit = mk_consensus_commit(g->drive.raft);
-    bool recent = g->drive.nudge_ns != 0 || commit > g->drive.commit;
+    bool recent = g->drive.nudge_ns != 0 || commit > g->order.committed;
     bool due = g->drive.nudge_ns != 0 && mk_now(g->env) >= g->drive.nudge_ns;
     bool behind = false;
 
@@ -525,7 +482,7 @@ static void drive_tell_before_applying(struct mk_group *g)
     bool busy;
 
     if (!g->options.skips || !mk_group_leads(g) ||
-        mk_consensus_commit(g->drive.raft) <= g->drive.commit)
+        mk_consensus_commit(g->drive.raft) <= g->order.committed)
         return;
     busy = g->drive.told_term == term && now < g->drive.committed_ns + NUDGE_IDLE_NS;
     g->drive.told_term = term;
@@ -571,8 +528,8 @@ void mk_drive_turn(struct mk_group *g)
         drive_carry_out(g, &fx);
         if (g->life.state == MK_GROUP_FAILED)
             return;
-        if (fx.commit > g->drive.commit) {
-            g->drive.commit = fx.commit;
+        if (fx.commit > g->order.committed) {
+            g->order.committed = fx.commit;
             if (mk_group_leads(g))
                 g->drive.nudge_ns = mk_now(g->env) + NUDGE_NS;
         }
@@ -581,4 +538,23 @@ void mk_drive_turn(struct mk_group *g)
     mk_candidacy_turn(g);
     if (g->drive.busy)
         mk_heads_hurry(g);
+}
+
+/* A leader has its own signature where clients ask for certificates, and speaks to all within
+ * NUDGE_NS. A follower that writes entries will soon answer for some more. But once the whole log
+ * is committed no other message is to come, so a member that waits gets the signature now. */
+bool mk_drive_sends_soon(struct mk_group *g, const struct mk_member *to)
+{
+    if (to->waits && mk_consensus_last(g->drive.raft) == g->order.committed)
+        return false;
+    return mk_group_leads(g) || to != mk_member_leader(g) || !mk_list_empty(&g->drive.persists) ||
+           mk_now(g->env) < g->drive.persisted_ns + BUSY_NS;
+}
+
+void mk_drive_mute_if_ended(struct mk_group *g)
+{
+    if (g->drive.muted == mk_ended_forbids_leading(g))
+        return;
+    g->drive.muted = !g->drive.muted;
+    mk_drive_relink(g); /* without followers it steps down */
 }

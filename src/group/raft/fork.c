@@ -3,8 +3,9 @@
  * The store ends up as that of a founder who has compacted its whole log. So a start needs no
  * special case, and later members get the inherited state as an ordinary snapshot. */
 #include "group/raft/fork.h"
-#include "group/group_int.h"
+
 #include "group/core/written.h"
+#include "group/raft/raft_int.h"
 #include "state/image.h"
 
 #include <mosaik/loop.h>
@@ -54,14 +55,11 @@ static int fork_put_records(struct mk_store_group *disk, uint64_t *ret_lsn, stru
                             const struct mk_snap_info *info)
 {
     const struct mk_founding *f = mk_state_founding(s);
-    struct mk_snapshot_meta meta = {mk_state_index(s), .term = 1, .configuration_index = 1};
+    struct mk_snapshot_meta meta = mk_raft_first_snapshot(f, mk_state_index(s), info);
     struct mk_buf b = {0};
     int rv;
 
     MK_ASSERT(f->raft_ids.n == 1);
-    meta.configuration.n = 1;
-    meta.configuration.servers[0] = (struct mk_server){f->raft_ids.v[0], MK_SERVER_VOTER};
-    mk_snap_name(&meta, info);
     mk_store_set_term(disk, NULL, meta.term, 0);
     mk_written_put(disk, mk_state_machine(s)->ops);
     mk_buf_put_u64le(&b, f->raft_ids.v[0]);

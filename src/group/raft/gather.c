@@ -6,7 +6,9 @@
  * once, and are then awaited for half of the time that it took.
  *
  * An entry that needs no certificate ends the wait, and so does HOLD_NS. */
-#include "group/group_int.h"
+#include "group/core/core.h"
+#include "group/raft/raft_int.h"
+#include "group/requests/pending.h"
 #include "state/writes.h"
 
 #define HOLD_NS (40 * MK_MS)
@@ -30,9 +32,9 @@ static bool gather_may_wait(const struct mk_group *g, unsigned *ret_queued)
     *ret_queued = 0;
     if (l == NULL || mk_link_least_rtt_ms(l) >= FAR_MS || !mk_list_empty(&g->batch.extras))
         return false;
-    mk_list_each_of (struct mk_pending, p, &g->pending.queue, queue) {
-        commands += mk_entry_weight(MK_BYTES(p->entry->p, p->entry->n));
-        bytes += p->entry->n;
+    mk_list_each_of (struct mk_pending, p, &g->commands.queue, input.queue) {
+        commands += mk_entry_weight(MK_BYTES(p->input.entry->p, p->input.entry->n));
+        bytes += p->input.entry->n;
         if (commands >= ENOUGH_COMMANDS || bytes >= ENOUGH_BYTES || mk_list_empty(&p->waiters) ||
             !mk_container_of(p->waiters.next, struct mk_waiter, node)->certified)
             return false;

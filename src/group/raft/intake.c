@@ -8,8 +8,11 @@
  * If the sender could form a quorum with the members that cannot report, it may hold the only copy
  * of sealed data. No limit applies then, because it would stop a correct committee. */
 #include "consensus/peek.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/wake.h"
 #include "group/raft/leader_checks.h"
-#include "group/certificates/seals.h"
+#include "group/raft/raft_int.h"
 
 #define INTAKE_ENTRY_COST 128u /* bytes that an entry counts besides its own */
 /* For each leader, so that a successor can still have a full log sealed. */
@@ -22,7 +25,7 @@
 static bool intake_held(const struct mk_member *sender, struct mk_disk_report *ret)
 {
     const struct mk_group *g = sender->g;
-    size_t known = g->members.v[g->members.self]->in_roster && !g->found.sign_wait;
+    size_t known = g->members.v[g->members.self]->in_roster && !g->rejoin.sign_wait;
 
     *ret = (struct mk_disk_report){.sealed = mk_max(g->seals.sealed.point.index, g->intake.exempt),
                                    .snapshot_bytes = g->snap_take.bytes};

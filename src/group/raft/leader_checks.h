@@ -7,7 +7,7 @@
 #ifndef GROUP_LEADER_CHECKS_H
 #define GROUP_LEADER_CHECKS_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 /** Is it another member of the roster, linked, and of a build that knows these messages? */
 bool mk_reports_reaches(const struct mk_member *m);

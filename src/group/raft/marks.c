@@ -16,7 +16,10 @@
  * later. So over a long path marks are spaced, or every head would be gone before it is certified.
  *
  * A new leader looks at what it inherited: a tail without a mark gets one. */
+#include "group/core/core.h"
+#include "group/core/wake.h"
 #include "group/raft/beat.h"
+#include "group/raft/raft_int.h"
 #include "state/writes.h"
 
 #define MARK_NS (100 * MK_MS)

@@ -6,8 +6,10 @@
  * Round trips are the least of a link's recent pings, because a leader's queues are longer than
  * its followers', and would move with the lead. After a hand-over, also an operator's, the lead
  * stays for HOLD_MS. Every member keeps that time, since any of them may lead next. */
-#include "group/group_int.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
 #include "group/raft/leader_checks.h"
+#include "group/raft/raft_int.h"
 
 #define NEAR_MS 20u /* below this, differences are the scheduler's as much as the path's */
 #define HOLD_MS 300000u
@@ -89,7 +91,7 @@ void mk_placement_turn(struct mk_group *g)
     if (!mk_group_leads(g) || mk_now(g->env) < placement_due_ns(g))
         return;
     g->placement.look_ns = mk_now(g->env) + LOOK_NS;
-    g->placement.commit = g->drive.commit;
+    g->placement.commit = g->order.committed;
     g->placement.far = placement_is_far(g);
     if (g->placement.far)
         placement_send_all(g, /* asks= */ true);
@@ -99,4 +101,33 @@ void mk_placement_turn(struct mk_group *g)
 uint64_t mk_placement_deadline(const struct mk_group *g)
 {
     return mk_group_leads(g) && g->placement.far ? placement_due_ns(g) : UINT64_MAX;
+}
+
+int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_Transfer};
+    struct mk_member *leader = mk_member_leader(g);
+    uint64_t id = 0;
+    int rv;
+
+    if (to != NULL)
+        msg.u.transfer = (struct mk_opt_peer){.some = true, .v = *to};
+    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED)
+        return MK_ENOTLEADER;
+    if (!mk_group_leads(g))
+        return leader != NULL && mk_member_send(leader, &msg) ? 0 : MK_ENOTLEADER;
+    if (to != NULL && mk_peer_eq(to, mk_net_self(g->net))) {
+        mk_placement_hold(g);
+        return 0;
+    }
+    if (to != NULL) {
+        id = mk_state_seat(g->st, to);
+        if (id == 0)
+            return MK_ENOTFOUND;
+    }
+    rv = mk_consensus_transfer(g->drive.raft, id, mk_drive_now_ms(g));
+    if (rv == 0)
+        mk_placement_hold(g);
+    mk_group_wake(g);
+    return rv;
 }

@@ -15,11 +15,15 @@
  * Failure modes: the leader changes, or a new peer or a quorum stays away for ABSENT_MS. The change
  * is then dropped, and reseat.c removes its learners. A requester that still waits asks again. */
 #include "group/raft/prepare.h"
-#include "group/files/files.h"
-#include "group/raft/standby.h"
-#include "group/raft/removal/removal.h"
+
 #include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/wake.h"
+#include "group/files/files.h"
+#include "group/raft/raft_int.h"
+#include "group/raft/removal/removal.h"
+#include "group/roster/roster.h"
 
 #include <string.h>
 
@@ -44,6 +48,7 @@ void mk_prepare_close(struct mk_group *g)
     mk_arena_done(&g->prepare.change->mem);
     mk_free(g->prepare.change);
     g->prepare.change = NULL;
+    g->order.next_roster = NULL;
 }
 
 static void prepare_drop(struct mk_group *g)
@@ -52,17 +57,6 @@ static void prepare_drop(struct mk_group *g)
     mk_members_roster(g);
     mk_reseat_look(g);
     mk_group_changed(g);
-}
-
-bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer)
-{
-    return mk_standby_names(g, peer) ||
-           (g->prepare.change != NULL && mk_roster_has(&g->prepare.change->proposal.roster, peer));
-}
-
-const struct mk_roster *mk_prepare_roster(const struct mk_group *g)
-{
-    return g->prepare.change != NULL ? &g->prepare.change->proposal.roster : NULL;
 }
 
 /* --- whether it can finish -------------------------------------------------------------------- */
@@ -75,7 +69,7 @@ static bool prepare_can_sign(const struct mk_group *g, const struct mk_member *m
     if (!mk_member_is_live(m))
         return false;
     if (m->i == g->members.self)
-        return !(sealed && g->found.sign_wait);
+        return !(sealed && g->rejoin.sign_wait);
     return m->raft_id != 0 && m->raft_id == mk_state_seat(g->st, &m->peer) &&
            !(sealed && m->sign_wait) && mk_consensus_match(g->drive.raft, m->raft_id) >= index;
 }
@@ -126,28 +120,6 @@ static int prepare_check(struct mk_group *g, const struct mk_roster *next, enum 
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-static bool prepare_same_peers(const struct mk_roster *a, const struct mk_roster *b)
-{
-    return a->peers.n == b->peers.n &&
-           memcmp(a->peers.v, b->peers.v, a->peers.n * sizeof *a->peers.v) == 0;
-}
-
-bool mk_prepare_is_cancel(const struct mk_group *g, const struct mk_proposal *p)
-{
-    struct mk_buf message = {0};
-    struct mk_roster same;
-    bool authorised;
-
-    if (g->prepare.change == NULL || !prepare_same_peers(&p->roster, &g->reseat.roster))
-        return false;
-    same = g->prepare.change->proposal.roster;
-    same.peers = g->reseat.roster.peers;
-    mk_proposal_message(&message, &same);
-    authorised = mk_state_authorises(g->st, mk_buf_bytes(&message), &p->signatures);
-    mk_buf_done(&message);
-    return authorised;
-}
-
 int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr)
 {
     if (g->prepare.change == NULL)
@@ -169,7 +141,7 @@ int mk_prepare_begin(struct mk_group *g, const struct mk_proposal *p, struct mk_
     if (rv != 0)
         return rv;
     if (x != NULL && x->takes == takes && x->proposal.roster.epoch == p->roster.epoch &&
-        prepare_same_peers(&x->proposal.roster, &p->roster))
+        mk_rosters_have_same_peers(&x->proposal.roster, &p->roster))
         return 0;
     rv = mk_filestore_check_roster(g->files, &p->roster, MK_ROSTER_ACCEPT, reterr);
     if (rv == 0)
@@ -182,6 +154,7 @@ int mk_prepare_begin(struct mk_group *g, const struct mk_proposal *p, struct mk_
     x->term = mk_consensus_term(g->drive.raft);
     x->present_ns = mk_now(g->env);
     g->prepare.change = x;
+    g->order.next_roster = &x->proposal.roster;
     mk_reseat_look(g);
     mk_group_changed(g);
     return 0;
@@ -293,4 +266,52 @@ bool mk_prepare_step(struct mk_group *g)
         return true;
     prepare_drop(g);
     return false;
+}
+
+/* The peer that is new and that cannot be of this group: it knows too little; NULL: none. */
+static const struct mk_peer *prepare_outdated(const struct mk_group *g, const struct mk_roster *r)
+{
+    for (size_t i = 0; i < r->peers.n; i++) {
+        const struct mk_peer *p = &r->peers.v[i];
+        const struct mk_link *l = mk_net_link(g->outer, p);
+
+        if (!mk_roster_has(&g->reseat.roster, p) && l != NULL &&
+            mk_link_protocols(l).newest < mk_state_level(g->st))
+            return p;
+    }
+    return NULL;
+}
+
+/* The peer that is new and that we have no link to; NULL: none. */
+static const struct mk_peer *prepare_missing(const struct mk_group *g, const struct mk_roster *r)
+{
+    for (size_t i = 0; i < r->peers.n; i++) {
+        const struct mk_peer *p = &r->peers.v[i];
+
+        if (!mk_roster_has(&g->reseat.roster, p) && !mk_peer_eq(p, mk_net_self(g->net)) &&
+            mk_net_link(g->outer, p) == NULL)
+            return p;
+    }
+    return NULL;
+}
+
+int mk_prepare_offer(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr)
+{
+    const struct mk_peer *absent;
+    char hex[17];
+
+    absent = prepare_missing(g, &p->roster);
+    if (absent != NULL) {
+        mk_hex(hex, absent, 8);
+        return mk_fault(reterr, MK_EREFUSED,
+                        "roster: %s is new and " MK_PHRASE_UNLINKED "; start it first", hex);
+    }
+    absent = prepare_outdated(g, &p->roster);
+    if (absent != NULL) {
+        mk_hex(hex, absent, 8);
+        return mk_fault(
+            reterr, MK_EREFUSED, "roster: %s knows protocols up to %u, the group works at %u", hex,
+            mk_link_protocols(mk_net_link(g->outer, absent)).newest, mk_state_level(g->st));
+    }
+    return mk_prepare_begin(g, p, reterr);
 }

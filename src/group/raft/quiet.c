@@ -8,7 +8,9 @@
  * not goes on with heartbeats. Machine time needs nothing more: a member proposes an Advance only
  * while it serves a reader, or when the machine waits for a time (time.c), and that proposal
  * wakes the group like any other. */
+#include "group/core/wake.h"
 #include "group/raft/beat.h"
+#include "group/raft/raft_int.h"
 
 void mk_quiet_stir(struct mk_group *g)
 {
@@ -38,7 +40,7 @@ static bool quiet_is_idle(const struct mk_group *g)
            mk_list_empty(&g->drive.persists) && g->snap_take.running == NULL &&
            g->snap_fetch.running == NULL && g->snap_fetch.installing == NULL &&
            !g->pending.reroute && g->marks.unmarked == 0 &&
-           mk_state_index(g->st) == g->drive.commit;
+           mk_state_index(g->st) == g->order.committed;
 }
 
 /* How long the farthest member's answer takes. */

@@ -14,10 +14,12 @@
  * stay silent until a quorum of others has sealed their return (rejoin.c), which too few are left
  * to do. So each of them verifies the signatures itself, and is freed by them. A damaged member
  * discards its data on the same signatures, which name the Raft id that it takes afterwards. */
-#include "group/group_int.h"
-#include "group/roster/handover.h"
+#include "group/certificates/certificates.h"
+#include "group/certificates/heads.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
+#include "group/raft/raft_int.h"
 #include "group/recovery/mend.h"
-#include "group/certificates/seals.h"
 
 bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
 {
@@ -30,13 +32,6 @@ bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
         return false;
     *ret_last_term = mk_consensus_last_term(g->drive.raft);
     return true;
-}
-
-bool mk_group_is_operator(const struct mk_group *g, const struct mk_peer *peer)
-{
-    const struct mk_opt_peer present = mk_group_operator(g);
-
-    return present.some && mk_peer_eq(&present.v, peer) && !g->operate.ignores_operator;
 }
 
 /* A peer of the newest roster that has no conversation with us; NULL: none. */
@@ -101,7 +96,7 @@ static uint64_t recover_own_disk(const struct mk_group *g)
 
 uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent)
 {
-    *ret_silent = g->found.sign_wait;
+    *ret_silent = g->rejoin.sign_wait;
     return recover_own_disk(g);
 }
 
@@ -209,7 +204,7 @@ int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
     if (rv == 0 && mk_peer_eq(&r->survivor, mk_net_self(g->net)) &&
         (!mk_group_has_log(g, &term) || !mk_candidacy_can_win(g)))
         rv = mk_group_recover(g, reterr);
-    if (rv == 0 && g->found.sign_wait) {
+    if (rv == 0 && g->rejoin.sign_wait) {
         mk_found_joined(g);
         mk_reseat_look(g);
         mk_group_wake(g);

@@ -18,33 +18,20 @@
  * the member only warns, since it is needed to remove that leader. And a sealed snapshot may
  * replace what was applied, though not the heads that were signed at a sealed point. */
 #include "base/planted.h"
-#include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
-#include "group/group_int.h"
-#include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
+#include "group/core/core.h"
+#include "group/core/restraints.h"
+#include "group/raft/raft_int.h"
+#include "group/roster/ended.h"
 #include "state/image.h"
 
 #include <stdio.h>
 
 /* u64le: the stored log is committed at least up to here. The tips follow, unless an earlier build
  * wrote it. A build that records its results (recorded.c) adds one byte after them. */
-#define FACT_COMMITTED "committed"
-#define TIP_BYTES (8u + sizeof(struct mk_id))
 
 #define CONTRADICTED "the leader contradicts entries that it committed"
-
-void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
-{
-    const struct mk_surfaces *s = mk_state_surfaces(g->st);
-
-    mk_buf_put_u64le(out, mk_state_index(g->st));
-    for (unsigned i = 0; i < s->n; i++) {
-        mk_buf_put_u64le(out, s->v[i].index);
-        mk_buf_put(out, s->v[i].commit.b, sizeof s->v[i].commit.b);
-    }
-}
 
 /* The applied index of the tips, if the snapshot of entry `at` lacks one of them; otherwise 0. */
 static uint64_t rollback_lost_tip(struct mk_reader tips, const struct mk_filling *f, uint64_t at)
@@ -80,22 +67,6 @@ uint64_t mk_rollback_open(struct mk_group *g)
     return g->rollback.stored;
 }
 
-struct mk_bytes mk_rollback_released_tips(const struct mk_group *g)
-{
-    struct mk_bytes v = {0}, tips;
-    struct mk_reader r;
-    uint64_t committed, applied;
-
-    (void)mk_store_get(g->disk, &v, FACT_COMMITTED);
-    r = (struct mk_reader){v.p, v.n, false};
-    committed = mk_read_u64le(&r);
-    tips = MK_BYTES(r.p, r.n);
-    applied = mk_read_u64le(&r);
-    return !r.failed && r.n % TIP_BYTES == 0 && applied != 0 && applied <= committed
-               ? tips
-               : MK_BYTES(NULL, 0);
-}
-
 uint64_t mk_group_store_commit(struct mk_group *g)
 {
     struct mk_buf b = {0};
@@ -104,12 +75,12 @@ uint64_t mk_group_store_commit(struct mk_group *g)
     if (g->drive.raft == NULL || g->members.n == 1 || g->life.state == MK_GROUP_FAILED)
         return 0;
     index = mk_consensus_stored(g->drive.raft);
-    index = g->drive.commit < index ? g->drive.commit : index;
+    index = g->order.committed < index ? g->order.committed : index;
     if (index > g->rollback.stored) {
         g->rollback.stored = index;
         g->rollback.stored_ns = mk_now(g->env);
         mk_buf_put_u64le(&b, index);
-        if (!mk_doubts_possible(g)) /* a snapshot need not continue what may be skipped */
+        if (mk_group_may(g, MK_RELY)) /* a snapshot need not continue what may be skipped */
             mk_rollback_put_tips(g, &b);
         mk_buf_put_u8(&b, 1);
         mk_testimony_store(g);
@@ -210,7 +181,7 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
 
     if (rollback_goes_on(g))
         return rollback_lacks_signed(g, from, f, index);
-    if (!mk_doubts_possible(g))
+    if (mk_group_may(g, MK_RELY))
         mk_rollback_put_tips(g, &tips);
     entry = rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, f, index);
     mk_buf_done(&tips);

@@ -12,7 +12,10 @@
  *
  * Failure modes: a quorum does not get there in time. Writes then go on for as long again before
  * the next try, which lasts twice as long. */
-#include "group/skips/doubts.h"
+#include "group/core/distance.h"
+#include "group/core/restraints.h"
+#include "group/raft/raft_int.h"
+#include "state/skips.h"
 
 #define SETTLE_MS 2000u /* less than followers wait for a write before they complain */
 #define SETTLE_MAX_NS (60 * MK_S)
@@ -61,13 +64,13 @@ bool mk_settle_for_change(struct mk_group *g)
 {
     if (!g->options.skips)
         return true;
-    if (mk_doubts_any(g)) { /* the votes must get through */
+    if (mk_group_is(g, MK_RESTRAINT_IN_DOUBT)) { /* the votes must get through */
         g->settle = (struct mk_settle_part){0};
         return false;
     }
     settle_hold(g);
     if (!mk_settle_holds(g) || !settle_is_at_rest(g) ||
-        (mk_state_needs_settled(g->st) ? !settle_prove(g) : mk_doubts_possible(g)))
+        (mk_state_needs_settled(g->st) ? !settle_prove(g) : !mk_group_may(g, MK_RELY)))
         return false;
     g->settle = (struct mk_settle_part){.last = mk_consensus_last(g->drive.raft)};
     return true;

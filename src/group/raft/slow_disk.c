@@ -6,7 +6,10 @@
  *
  * Leading may itself be what slows a disk. So each hand-over doubles the number of comparisons that
  * this member needs for its next one. There is no timer: an idle committee has nothing to gain. */
+#include "group/core/distance.h"
+#include "group/core/wake.h"
 #include "group/raft/leader_checks.h"
+#include "group/raft/raft_int.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -66,7 +69,7 @@ void mk_slow_disk_turn(struct mk_group *g)
         s->streak = 0;
         return;
     }
-    if (now < s->next_ns || g->drive.commit == s->commit)
+    if (now < s->next_ns || g->order.committed == s->commit)
         return;
     if (now >= s->handed_ns + FORGET_NS)
         s->doublings = 0;
@@ -75,7 +78,7 @@ void mk_slow_disk_turn(struct mk_group *g)
     s->streak = to != NULL ? s->streak + 1 : 0;
     s->compared_ns = now;
     s->next_ns = now + mk_members_patience_ns(g, INTERVAL_MS, 2);
-    s->commit = g->drive.commit;
+    s->commit = g->order.committed;
     if (own_ns >= SLOW_NS)
         mk_reports_ask(g);
     if (to != NULL && s->streak >= COMPARISONS << s->doublings)
@@ -113,4 +116,21 @@ bool mk_slow_disk_warning(const struct mk_group *g, char out[MK_REASON_MAX])
     else
         return false;
     return true;
+}
+
+/* A leader whose disk hangs goes on with its heartbeats: nobody stands against it, and nothing is
+ * committed as long as its log does not grow. It cannot know whether the disk comes back, so
+ * a follower that has all that it sent takes over; with its own vote it could not stand again
+ * before it can write. */
+#define HUNG_MS 1000u
+
+void mk_slow_disk_yield(struct mk_group *g)
+{
+    uint64_t since = mk_store_writing_ns(g->store), now = mk_now(g->env);
+
+    if (since == 0 || now < since + HUNG_MS * MK_MS ||
+        now < g->slow_disk.yielded_ns + HUNG_MS * MK_MS || g->members.n < 2 || !mk_group_leads(g))
+        return;
+    g->slow_disk.yielded_ns = now;
+    mk_group_transfer(g, NULL);
 }

@@ -11,9 +11,10 @@
  * budget of bytes; where it is used up the rest goes on in the loop's next turn, and the
  * readers rotate, so that a thousand readers who all take a snapshot neither stop
  * consensus nor each other. */
-#include "group/readers/serve_int.h"
+#include "group/readers/serve.h"
 
 #include "base/assert.h"
+#include "group/readers/serve_int.h"
 #include "tickets/copy.h"
 
 #include <stdio.h>

@@ -17,7 +17,7 @@
 
 #include "collections/certificate.h"
 #include "collections/surface.h"
-#include "group/core/wire.h"
+#include "reader/wire.h"
 #include "net/net.h"
 #include <mosaik/ticket.h>
 
@@ -48,8 +48,7 @@ struct mk_serve_host {
     void (*refused_older)(struct mk_serve_host *h, const struct mk_peer *peer, const char *surface);
 };
 
-int mk_serve_open(struct mk_env *e, struct mk_serve **ret,
-                  struct mk_serve_host *host /* borrowed */);
+int mk_serve_open(struct mk_env *e, struct mk_serve **ret, struct mk_serve_host *host);
 /** Closes every reader's conversation with MK_CLOSE_SHUTDOWN. NULL is fine. */
 void mk_serve_close(struct mk_serve *s);
 

@@ -6,10 +6,10 @@
  *
  * Clients and replicas lose nothing that way, and must still be served. Their hello looks the same,
  * so the peer is asked for its status. That happens once for a reader, and only when it matters. */
+#include "group/readers/serve.h"
 #include "group/readers/serve_int.h"
 
 #include <internal/growth.h>
-
 #include <stdio.h>
 #include <string.h>
 

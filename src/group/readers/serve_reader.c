@@ -8,11 +8,11 @@
  * reader was sent can be proven at the end of each burst. Each step sends one message or
  * none: when the conversation has no credit the step is simply tried again later, since
  * cursors move only after a message was taken. */
+#include "base/assert.h"
+#include "group/readers/serve.h"
 #include "group/readers/serve_int.h"
 #include "reader/stored.h"
 #include "state/retirement.h"
-
-#include "base/assert.h"
 
 #include <stdio.h>
 

@@ -25,26 +25,22 @@
  * (recover.c).
  *
  * Other groups of the process are not concerned. */
+#include "group/recovery/mend.h"
+
 #include "base/planted.h"
 #include "group/certificates/results.h"
-#include "group/roster/ended.h"
-#include "group/group_int.h"
-#include "group/recovery/mend.h"
-#include "group/raft/removal/removal.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
+#include "group/roster/ended.h"
+#include "group/roster/roster.h"
 
 #include <mosaik/outcome.h>
-
 #include <stdio.h>
 
 #define ASK_MS 500u /* at least: only an answer to the newest question counts */
-
-void mk_group_damaged(struct mk_group *g, const char *what)
-{
-    snprintf(g->mend.damage, sizeof g->mend.damage, "%.*s", (int)sizeof g->mend.damage - 1, what);
-    g->mend.n_damages++;
-    mk_group_changed(g);
-}
 
 void mk_mend_begin(struct mk_group *g, const char *why)
 {
@@ -72,7 +68,7 @@ void mk_mend_forgot(struct mk_member *m, const char *detail)
     char why[MK_REASON_MAX];
     uint64_t lsn;
 
-    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED || m != mk_member_leader(g) ||
+    if (!g->order.is_open || g->life.state == MK_GROUP_FAILED || m != g->ordering->hub(g) ||
         g->mend.forgot || mk_ended_contradicted(g, "it lacks entries that it had acknowledged"))
         return;
     if (mk_trusted_doubts(g) && !MK_PLANTED(LEADER_ERASES)) {
@@ -177,7 +173,7 @@ void mk_mend_discard(struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++)
         mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member starts with an empty log");
     mk_found_anew(g);
-    mk_removal_store_again(g);
+    MK_ORDER_NOTIFY(g, MK_ORDER_LOG_DISCARDED);
     mk_group_changed(g);
 }
 

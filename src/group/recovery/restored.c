@@ -6,14 +6,15 @@
  * the later members may only have been away. */
 #include "group/recovery/restored.h"
 
-#include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
 #include "group/roster/carry.h"
 #include "group/roster/ended.h"
 
 #include <internal/code.h>
 #include <mosaik/files.h>
 #include <mosaik/stored.h>
-
 #include <stdio.h>
 
 #define MARKS "listening"        /* a folder; a file in it names a log that has not listened yet */
@@ -58,7 +59,7 @@ void mk_restored_open(struct mk_group *g)
     if (!mk_files_exists(g->env, restored_mark_of(&g->deployment).path, MK_FILES_OWN))
         return;
     g->restored.mark_is_stale = !g->found.known;
-    if (g->drive.raft == NULL)
+    if (!g->order.is_open)
         return;
     g->restored.listens = true;
     mk_carry_restored(g);
@@ -82,7 +83,7 @@ void mk_restored_turn(struct mk_group *g)
     if (g->restored.lsn <= mk_store_durable(g->store))
         restored_unmark(g);
     g->restored.listens = false;
-    mk_drive_relink(g);
+    MK_ORDER_NOTIFY(g, MK_ORDER_RESUMED);
     mk_group_changed(g);
 }
 

@@ -2,7 +2,7 @@
 #ifndef GROUP_RESTORED_H
 #define GROUP_RESTORED_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 /** After the log was recovered. */
 void mk_restored_open(struct mk_group *g);

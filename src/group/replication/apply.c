@@ -12,16 +12,25 @@
  * together. */
 #include "base/planted.h"
 #include "collections/versions.h"
-#include "group/certificates/stall.h"
+#include "group/admin/admin.h"
+#include "group/certificates/certificates.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
-#include "group/group_int.h"
-#include "group/raft/leader_checks.h"
-#include "group/roster/handover.h"
-#include "group/transport/hub_int.h"
 #include "group/certificates/seals.h"
-#include "group/readers/serve.h"
-#include "group/signed.h"
+#include "group/certificates/stall.h"
+#include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/core/handover.h"
+#include "group/core/hub_int.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
+#include "group/replication/replication.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
+#include "group/roster/roster.h"
 #include "group/skips/doubts.h"
+#include "group/snapshots/snapshots.h"
+#include "group/upkeep/headroom.h"
 #include "state/requests.h"
 
 #define APPLY_SLICE 2048u           /* entries of one turn */
@@ -50,26 +59,22 @@ static void apply_stop(struct mk_group *g, const char *why)
         mk_group_fail(g, MK_ENOTSUP, why);
 }
 
-static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entry *e)
+static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_order_entry *e)
 {
     struct mk_applied a;
 
     mk_heads_settle(g);
-    mk_snap_applied(g, e->blob->n);
-    mk_neglect_applied(g, e->blob->n);
-    mk_censorship_applied(g, e->blob);
-    mk_intake_applied(g, index);
-    if (e->type != MK_ENTRY_COMMAND) {
+    mk_snap_applied(g, e->bytes.n);
+    mk_headroom_applied(g, e->bytes.n);
+    MK_ORDER_NOTIFY(g, MK_ORDER_APPLYING, .n = index);
+    if (!e->is_input) {
         mk_state_skip(g->st, index);
         mk_doubts_applied(g);
         mk_results_applied(g, e, NULL);
-        if (e->type == MK_ENTRY_CHANGE) {
-            mk_members_roster(g); /* a peer that left has no id in the configuration any more */
-            mk_reseat_say(g);
-        }
+        MK_ORDER_NOTIFY(g, MK_ORDER_SKIPPED, .n = index);
         return;
     }
-    mk_state_apply(g->st, index, MK_BYTES(e->blob->p, e->blob->n), &a);
+    mk_state_apply(g->st, index, e->bytes, &a);
     if (a.beyond != NULL) {
         apply_stop(g, a.beyond);
         return;
@@ -103,9 +108,11 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_revise_applied(g);
     if (a.kind == mk_logged_Handover)
         mk_group_note_operator(g);
+    if (a.certified_change && mk_state_tolerates_liars(g->st))
+        mk_snap_again(g); /* who knows of this change believes no older snapshot but its Propose */
     if (mk_state_tolerates_liars(g->st))
-        mk_seals_applied(g, &a, e->blob->n);
-    mk_stall_applied(g, MK_BYTES(e->blob->p, e->blob->n), a.marked);
+        mk_seals_applied(g, &a, e->bytes.n);
+    mk_stall_applied(g, e->bytes, a.marked);
     if (a.heads != 0 && !mk_state_must_rewind(g->st))
         mk_heads_marked(g, a.heads);
     if (a.kind == mk_logged_Execute && a.outcome.n > 0) {
@@ -125,11 +132,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
 /* A planted bug: of two commands that are both committed, the second is applied first. */
 static uint64_t apply_reordered(struct mk_group *g, uint64_t index)
 {
-    const struct mk_entry *e = mk_consensus_entry(g->drive.raft, index);
-    const struct mk_entry *f = mk_consensus_entry(g->drive.raft, index ^ 1);
-
-    if (g->members.self != 0 || (index | 1) > g->drive.commit || e == NULL || f == NULL ||
-        e->type != MK_ENTRY_COMMAND || f->type != MK_ENTRY_COMMAND)
+    if (g->members.self != 0 || (index | 1) > g->order.committed ||
+        !mk_order_entry(g, index).is_input || !mk_order_entry(g, index ^ 1).is_input)
         return index;
     return index ^ 1;
 }
@@ -145,10 +149,10 @@ static bool apply_must_yield(struct mk_group *g, uint64_t applied)
 
 /* The state hash at these entries covers the version of every key. They wait until that part is
  * ready, so that heartbeats go on meanwhile. */
-static bool apply_is_prepared(struct mk_group *g, const struct mk_entry *e)
+static bool apply_is_prepared(struct mk_group *g, const struct mk_order_entry *e)
 {
-    if (!mk_state_tolerates_liars(g->st) || e->type != MK_ENTRY_COMMAND || e->blob->n < 2 ||
-        (e->blob->p[1] != mk_logged_Check && e->blob->p[1] != mk_logged_Propose))
+    if (!mk_state_tolerates_liars(g->st) ||
+        (!mk_order_entry_is(*e, mk_logged_Check) && !mk_order_entry_is(*e, mk_logged_Propose)))
         return true;
     return mk_versions_prepare(mk_state_surfaces(g->st), APPLY_SLICE_KEYS);
 }
@@ -156,13 +160,13 @@ static bool apply_is_prepared(struct mk_group *g, const struct mk_entry *e)
 static bool apply_gathers(const struct mk_group *g)
 {
     if (!g->options.gathers || g->hub.joined == NULL ||
-        g->hub.joined->n_awake < GATHER_FROM_GROUPS || g->drive.role != MK_ROLE_FOLLOWER)
+        g->hub.joined->n_awake < GATHER_FROM_GROUPS || !mk_order_is(g, MK_ORDER_PASSIVE))
         return false;
-    if (g->pending.table.n > 0 || g->query.n > 0 || mk_marks_awaited(g) ||
+    if (g->pending.table.n > 0 || g->query.n > 0 || mk_order_is(g, MK_ORDER_MARKS_FAST) ||
         mk_state_tolerates_liars(g->st))
         return false;
-    return mk_consensus_last(g->drive.raft) > g->drive.commit &&
-           g->drive.commit - mk_state_index(g->st) < GATHER_ENTRIES &&
+    return mk_order_index(g, MK_ORDER_LAST) > g->order.committed &&
+           g->order.committed - mk_state_index(g->st) < GATHER_ENTRIES &&
            mk_now(g->env) < g->apply.moved_ns + GATHER_NS;
 }
 
@@ -170,8 +174,7 @@ uint64_t mk_apply_deadline(const struct mk_group *g)
 {
     uint64_t next = mk_state_index(g->st) + 1;
 
-    if (next > g->drive.commit || mk_consensus_entry(g->drive.raft, next) == NULL ||
-        g->doubts.blocked)
+    if (next > g->order.committed || !mk_order_entry(g, next).exists || g->doubts.blocked)
         return UINT64_MAX;
     return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
 }
@@ -180,33 +183,34 @@ void mk_apply_turn(struct mk_group *g)
 {
     uint64_t index = mk_state_index(g->st), from = index, began;
 
-    if (index < g->drive.commit && apply_gathers(g))
+    if (index < g->order.committed && apply_gathers(g))
         return;
-    if (g->drive.busy && index < g->drive.commit && g->apply.waited < APPLY_WAITS) {
+    if (index < g->order.committed && mk_order_is(g, MK_ORDER_BUSY) &&
+        g->apply.waited < APPLY_WAITS) {
         g->apply.waited++;
         return; /* mk_apply_deadline() asks for a turn at once */
     }
     g->apply.waited = 0;
-    if (index >= g->drive.commit)
+    if (index >= g->order.committed)
         return;
     began = mk_clock(g->env);
     mk_doubts_look_ahead(g);
-    while (index < g->drive.commit && !g->apply.yielded && g->life.state != MK_GROUP_FAILED) {
-        const struct mk_entry *e = mk_consensus_entry(
-            g->drive.raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
+    while (index < g->order.committed && !g->apply.yielded && g->life.state != MK_GROUP_FAILED) {
+        const struct mk_order_entry e = mk_order_entry(
+            g, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
 
-        if (e == NULL)
+        if (!e.exists)
             break; /* a snapshot that covers it is being fetched */
-        if (e->type == MK_ENTRY_COMMAND && !mk_doubts_allow(g, MK_BYTES(e->blob->p, e->blob->n)))
+        if (e.is_input && !mk_doubts_allow(g, e.bytes))
             break;
-        g->apply.yielded = !apply_is_prepared(g, e);
+        g->apply.yielded = !apply_is_prepared(g, &e);
         if (g->apply.yielded)
             break;
-        apply_entry(g, ++index, e);
+        apply_entry(g, ++index, &e);
         if (g->options.applied != NULL)
             g->options.applied(g->options.applied_arg, index);
         g->apply.yielded =
-            index < g->drive.commit && (g->apply.yielded || apply_must_yield(g, index - from));
+            index < g->order.committed && (g->apply.yielded || apply_must_yield(g, index - from));
     }
     /* A state that stopped the member must reach no query or snapshot. */
     if (index == from || mk_state_halted(g->st) || g->recorded.stops)

@@ -4,7 +4,9 @@
  * disk, commit and state are then noted at the end of each turn in which one of them moved, with
  * the time; when a command of that sender is applied, its entry's index says which note was the
  * first to cover it at each step. A group that nobody asked pays a comparison per turn. */
-#include "group/group_int.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
+#include "group/replication/replication.h"
 
 #include <string.h>
 
@@ -61,10 +63,10 @@ void mk_group_trace(struct mk_group *g, const struct mk_peer *sender)
 static void trace_note_now(struct mk_group *g, struct note *ret)
 {
     *ret = (struct note){.at_us = trace_now_us(g)};
-    if (g->drive.raft != NULL) {
-        ret->v[MK_TRACE_LOGGED] = mk_consensus_last(g->drive.raft);
-        ret->v[MK_TRACE_DURABLE] = mk_consensus_stored(g->drive.raft);
-        ret->v[MK_TRACE_COMMITTED] = mk_consensus_commit(g->drive.raft);
+    if (g->order.is_open) {
+        ret->v[MK_TRACE_LOGGED] = mk_order_index(g, MK_ORDER_LAST);
+        ret->v[MK_TRACE_DURABLE] = mk_order_index(g, MK_ORDER_DURABLE);
+        ret->v[MK_TRACE_COMMITTED] = mk_order_index(g, MK_ORDER_COMMITTED);
     }
     ret->v[MK_TRACE_APPLIED] = mk_state_index(g->st);
     ret->v[MK_TRACE_CERTIFIED] = g->heads.n_certificates;

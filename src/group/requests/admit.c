@@ -5,12 +5,15 @@
  *
  * Nothing here has a timer. A Write that is held asks again, and begins a new round once the last
  * one has had its time. So only writing renews an admission. */
-#include "group/signed.h"
-
 #include "base/planted.h"
-#include "group/core/clocks.h"
-#include "group/certificates/seals.h"
 #include "group/core/admission.h"
+#include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/requests/exec.h"
+#include "group/requests/pending.h"
+#include "group/signed.h"
 #include "state/admissions.h"
 
 #include <stdio.h>
@@ -100,32 +103,22 @@ static bool admit_is_hopeless(const struct mk_group *g, const struct round *r)
     return r->n_refusals + mk_trust_to_forge(mk_state_trust(g->st), roster) > roster->peers.n;
 }
 
-void mk_admit_received(struct mk_group *g, const struct mk_admit *a)
-{
-    if (mk_group_leads(g) && mk_state_tolerates_liars(g->st) && !mk_seals_stalled(g))
-        mk_level_propose(g, &(struct mk_logged){mk_logged_Admit, .u.admit = *a});
-}
-
 static void admit_add_share(struct mk_group *g, struct round *r, const struct mk_admit_share *share)
 {
-    struct mk_member_message msg = {mk_member_message_Admit,
-                                    .u.admit = {r->writer, {r->shares, r->n_shares + 1}}};
-    struct mk_member *leader = mk_member_leader(g);
+    const struct mk_logged e = {mk_logged_Admit,
+                                .u.admit = {r->writer, {r->shares, r->n_shares + 1}}};
     size_t at = r->n_shares++;
     uint64_t until_ms;
 
     for (; at > 0 && mk_peer_cmp(&r->shares[at - 1].member, &share->member) > 0; at--)
         r->shares[at] = r->shares[at - 1];
     r->shares[at] = *share;
-    until_ms = mk_admit_until_ms(g->st, &msg.u.admit.shares);
+    until_ms = mk_admit_until_ms(g->st, &e.u.admit.shares);
     if (until_ms <= mk_max(mk_state_admitted_ms(g->st, &r->writer), mk_state_time_ms(g->st)) ||
         (r->sent_ms != 0 && until_ms - r->sent_ms < BETTER_MS))
         return;
     r->sent_ms = until_ms;
-    if (leader != NULL)
-        mk_member_send(leader, &msg);
-    else
-        mk_admit_received(g, &msg.u.admit);
+    (void)mk_order_submit(g, &e, NULL);
 }
 
 static void admit_count(struct round *r, struct mk_member *m, const struct mk_admit_judged *j)

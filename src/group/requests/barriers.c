@@ -5,6 +5,8 @@
  * is refused asks again, here or at another member. */
 #include "group/requests/barriers.h"
 
+#include "group/requests/exec.h"
+
 static bool barriers_is_surface(const struct mk_surfaces *surfaces, struct mk_bytes id)
 {
     for (unsigned i = 0; i < surfaces->n; i++) {

@@ -6,15 +6,25 @@
  *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
-#include "group/upkeep/full_disk.h"
 #include "group/requests/exec.h"
+
 #include "group/core/admission.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/room.h"
+#include "group/core/wake.h"
+#include "group/readers/serve.h"
 #include "group/requests/barriers.h"
-#include "group/roster/carry.h"
-#include "group/skips/doubts.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
+#include "group/requests/requests.h"
 #include "reader/behind.h"
+#include "state/carry.h"
 #include "state/writes.h"
 #include "tickets/copy.h"
+#include "tickets/gate.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -73,7 +83,7 @@ static void exec_free(struct mk_exec_conv *x)
 
     mk_waiters_forget(g, &x->waiters);
     if (x->n_waiting > 0)
-        mk_marks_abandoned(g);
+        MK_ORDER_NOTIFY(g, MK_ORDER_CLIENT_LEFT);
     mk_query_forget(g, x, NULL);
     mk_list_del(&x->node);
     mk_list_del(&x->dead);
@@ -250,7 +260,7 @@ static struct mk_waiter *exec_waiter_new(struct mk_exec_conv *x, uint64_t id, bo
     w->client = x;
     w->since_ns = mk_now(x->g->env);
     if (certified) /* before its batch is proposed, so that the batch is marked */
-        mk_marks_interest(x->g, 1);
+        MK_ORDER_NOTIFY(x->g, MK_ORDER_WAITER_CAME);
     mk_list_add_tail(&x->waiters, &w->owner);
     x->n_waiting++;
     return w;
@@ -341,7 +351,8 @@ static int exec_write_check(struct mk_exec_conv *x, const struct mk_exec_write *
         return mk_fault(reterr, MK_EFULL, "too many commands of this client in flight");
     if (mk_state_tolerates_liars(g->st))
         return w->write.barrier ? mk_barriers_admit(x, &g->exec.barriers_ns, &w->write, reterr) : 0;
-    if (g->drive.leader == 0 || mk_state_index(g->st) < mk_consensus_last(g->drive.raft))
+    if (!mk_order_is(g, MK_ORDER_AVAILABLE) ||
+        mk_state_index(g->st) < mk_order_index(g, MK_ORDER_LAST))
         return mk_fault(reterr, MK_ENOTLEADER, "this member is behind, or " MK_WRITE_UNTRUSTED);
     return mk_fault(reterr, MK_EREFUSED, MK_WRITE_UNTRUSTED);
 }
@@ -475,7 +486,7 @@ void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *
         return;
     x->said_ns = mk_now(x->g->env);
     /* Only the successor replaces lost hosts, so this deployment may never have a leader again. */
-    if (x->g->drive.leader == 0 && mk_carry_has_successor(x->g)) {
+    if (!mk_order_is(x->g, MK_ORDER_AVAILABLE) && mk_carry_has_successor(x->g)) {
         mk_fault(&carried, 0, MK_CARRY_RULE "; %s", why);
         why = carried.text;
     }
@@ -516,4 +527,18 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
         mk_exec_waiter_done(w);
     }
     mk_arena_done(&arena);
+}
+
+void mk_group_rejudge(struct mk_group *g)
+{
+    mk_peers_rejudge(g);
+    mk_exec_rejudge(g, NULL);
+    mk_serve_rejudge(g->serve, NULL);
+    mk_group_wake(g);
+}
+
+void mk_admission_roster_changed(struct mk_group *g)
+{
+    if (mk_acl_omits(&g->acl, NULL))
+        mk_group_rejudge(g);
 }

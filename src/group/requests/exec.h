@@ -2,7 +2,8 @@
 #ifndef GROUP_EXEC_H
 #define GROUP_EXEC_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
+#include "group/requests/pending.h"
 
 struct mk_exec_conv {
     struct mk_group *g;
@@ -41,5 +42,30 @@ bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request
 void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request);
 /** Frees a client's waiter, which makes room for another of its requests. */
 void mk_exec_waiter_done(struct mk_waiter *w);
+
+unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_exec_hello *h,
+                        char detail[MK_REASON_MAX]);
+/** Step one; takes w: frees it, or keeps it for step two. */
+void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome);
+/** Tells a client, once, who leads: its command was passed on. */
+void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader);
+/** A step one, or an answer of a query, that no waiter stands for. */
+void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome);
+/** Step 0, of the request that is nth in line. in_time: the paths explain its wait so far. */
+void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *why, bool in_time);
+/** Do the round trips between members explain a wait since then? */
+bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns);
+void mk_exec_init(struct mk_group *g);
+void mk_exec_close(struct mk_group *g);
+/** Every client is told to find another member. */
+void mk_exec_dismiss(struct mk_group *g, const char *detail);
+/** What is known of a peer changed: its conversations are judged again in the next turn. */
+void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer);
+void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
+                    const struct mk_wire_tickets *tickets);
+void mk_exec_turn(struct mk_group *g); /* expiries, and memory of those that ended */
+uint64_t mk_exec_deadline(const struct mk_group *g);
+/** The newest known roster has changed: checks everybody again, if that can make a difference. */
+void mk_admission_roster_changed(struct mk_group *g);
 
 #endif

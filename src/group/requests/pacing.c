@@ -1,5 +1,7 @@
 /* pacing.c - see pacing.h. */
 #include "group/requests/pacing.h"
+
+#include "group/core/core.h"
 #include "state/revision.h"
 
 #include <string.h>

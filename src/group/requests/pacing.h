@@ -20,7 +20,7 @@
 #ifndef GROUP_PACING_H
 #define GROUP_PACING_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 #include <internal/queries.h>
 

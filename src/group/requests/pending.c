@@ -2,21 +2,22 @@
  * waiting.
  *
  *   add --session knows it--> answer at once
- *      \--we lead-----------> QUEUED --batch.c--> PROPOSED --applied--> answers
- *      \--leader linked-----> FORWARDED ---its answer, or applied here---> answers
- *      \--neither-----------> WAITS, told why every 100 ms
+ *      \--else--> submitted (core/order.h) --applied--> answers; told why every 100 ms until then
  *
- * When leadership or a link changes nobody knows what became of the proposed and the
- * forwarded ones. They are simply sent again: the session makes a second commit impossible. Those
- * that only other members asked for are dropped instead: those members send them to the new leader.
+ * One that the ordering may have lost is submitted again: the session makes a second commit
+ * impossible.
  *
  * A Write is one item here, however many commands it has. It WAITS also while the log would turn it
  * away (signed.c), and is answered only from this member's own log. */
+#include "group/requests/pending.h"
+
 #include "base/planted.h"
-#include "group/requests/barriers.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/requests/exec.h"
+#include "group/requests/requests.h"
 #include "group/signed.h"
-#include "group/raft/leader_checks.h"
-#include "group/skips/doubts.h"
 #include "state/sessions.h"
 
 #include <stdio.h>
@@ -25,9 +26,7 @@
 #define TRANSFER_MAX_NS \
     (120 * MK_S) /* for which transfers excuse a wait: they may be of other groups */
 #define TRANSFER_GAP_NS (500 * MK_MS)
-#define OVERDUE_ID UINT64_MAX /* of the waiter for an overdue write; no request has it */
 #define REROUTE_NS (100 * MK_MS)
-#define WRITE_MAX (MK_COMMAND_MAX + 4096u) /* bytes of a Write: its commands, and their numbers */
 
 /* --- waiters ------------------------------------------------------------------------- */
 
@@ -46,7 +45,7 @@ struct mk_waiter *mk_waiter_new(enum mk_waiter_kind kind, uint64_t id, bool cert
 void mk_waiter_free(struct mk_waiter *w)
 {
     if (w->certified)
-        mk_marks_interest(w->client->g, -1);
+        MK_ORDER_NOTIFY(w->client->g, MK_ORDER_WAITER_WENT);
     mk_list_del(&w->node);
     mk_list_del(&w->owner);
     mk_buf_done(&w->outcome);
@@ -111,8 +110,8 @@ void mk_waiter_answer(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
 
 /* --- the table ------------------------------------------------------------------------------ */
 
-static struct mk_pending *pending_find(const struct mk_group *g, const struct mk_peer *sender,
-                                       uint64_t session, uint64_t number, bool is_signed)
+struct mk_pending *mk_pending_find(const struct mk_group *g, const struct mk_peer *sender,
+                                   uint64_t session, uint64_t number, bool is_signed)
 {
     uint64_t hash = mk_table_hash(&g->pending.table, sender, session, number);
 
@@ -157,11 +156,11 @@ static void pending_free(struct mk_group *g, struct mk_pending *p)
     pending_free_held(pending_take_held(g, p));
     while ((at = mk_list_pop(&p->waiters)) != NULL)
         mk_waiter_free(mk_container_of(at, struct mk_waiter, node));
-    g->pending.bytes -= p->entry->n;
+    g->pending.bytes -= p->input.entry->n;
     mk_table_del(&g->pending.table, &p->node);
     mk_list_del(&p->order);
-    mk_list_del(&p->queue);
-    mk_blob_unref(p->entry);
+    mk_list_del(&p->input.queue);
+    mk_blob_unref(p->input.entry);
     mk_free(p);
 }
 
@@ -177,8 +176,7 @@ static void pending_take_waiters(struct mk_group *g, struct mk_pending *p, struc
     pending_free(g, p);
 }
 
-/* All waiters get the outcome; p is gone. */
-static void pending_answer(struct mk_group *g, struct mk_pending *p, struct mk_bytes outcome)
+void mk_pending_conclude(struct mk_group *g, struct mk_pending *p, struct mk_bytes outcome)
 {
     struct mk_list waiters, *at;
 
@@ -196,7 +194,7 @@ static void pending_give_up(struct mk_group *g, struct mk_pending *p, int err, c
     struct mk_buf b = {0};
 
     mk_outcome_plain(&b, err, why);
-    pending_answer(g, p, mk_buf_bytes(&b));
+    mk_pending_conclude(g, p, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
@@ -230,8 +228,8 @@ static void pending_hold_answer(struct mk_group *g, struct mk_pending *p,
             (struct mk_applied){.outcome = mk_arena_bytes(&h->mem, commands[i].outcome),
                                 .receipt = commands[i].receipt};
     pending_free_held(pending_take_held(g, p));
-    mk_list_del(&p->queue);
-    p->where = MK_PENDING_HELD;
+    mk_list_del(&p->input.queue);
+    p->input.where = MK_INPUT_HELD;
     p->held = h;
     g->pending.n_held++;
 }
@@ -243,17 +241,17 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
 
     if (g->pending.table.n == 0)
         return;
-    p = pending_find(g, sender, session, number, /* is_signed= */ false);
+    p = mk_pending_find(g, sender, session, number, /* is_signed= */ false);
     if (p != NULL && mk_group_withholds(g))
         pending_hold_answer(g, p, &(struct mk_applied){.outcome = outcome}, 1);
     else if (p != NULL)
-        pending_answer(g, p, outcome);
+        mk_pending_conclude(g, p, outcome);
 }
 
 void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
 {
     struct mk_pending *p =
-        pending_find(g, &a->sender, a->session, a->number, /* is_signed= */ true);
+        mk_pending_find(g, &a->sender, a->session, a->number, /* is_signed= */ true);
 
     if (p != NULL && mk_group_withholds(g))
         pending_hold_answer(g, p, a->commands, a->n_commands);
@@ -275,7 +273,7 @@ void mk_pending_answer_held(struct mk_group *g)
         if (p->is_signed)
             pending_answer_write(g, p, h->commands);
         else
-            pending_answer(g, p, h->commands->outcome);
+            mk_pending_conclude(g, p, h->commands->outcome);
         pending_free_held(h);
     }
 }
@@ -284,74 +282,12 @@ void mk_pending_forget_held(struct mk_group *g)
 {
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         pending_free_held(pending_take_held(g, p));
-        if (p->where == MK_PENDING_HELD)
-            p->where = MK_PENDING_WAITS;
+        if (p->input.where == MK_INPUT_HELD)
+            p->input.where = MK_INPUT_WAITS;
     }
 }
 
 /* --- finding its way ------------------------------------------------------------------------- */
-
-/* The node before which p goes. What the first leader's driver sends at once begins the history,
- * such as a Chronicle's first entry, although clients may have waited longer for the Founding.
- * A member that is alone may have applied the Founding before its driver learns that it leads. */
-static struct mk_list *pending_place(struct mk_group *g, const struct mk_pending *p)
-{
-    const struct mk_peer *self = mk_net_self(g->net);
-
-    if (!g->pending.has_proposed && mk_peer_eq(&p->sender, self)) {
-        mk_list_each_of (struct mk_pending, other, &g->pending.queue, queue) {
-            if (!mk_peer_eq(&other->sender, self))
-                return &other->queue;
-        }
-    }
-    return &g->pending.queue;
-}
-
-static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
-{
-    struct mk_blob *fresh;
-
-    if (p->entry->refs > 1) { /* an earlier proposal shares it, with its mark */
-        fresh = mk_blob_new(p->entry->p, p->entry->n);
-        mk_blob_unref(p->entry);
-        p->entry = fresh;
-    }
-    p->entry->p[0] = 0;
-    p->where = MK_PENDING_QUEUED;
-    mk_list_del(&p->queue);
-    mk_list_add_tail(pending_place(g, p), &p->queue);
-}
-
-/* Both messages end with what follows the entry's frame byte and tag. */
-static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_member *leader)
-{
-    uint8_t head[16];
-    struct mk_buf h = {.p = head, .cap = sizeof head};
-    struct mk_bytes parts[2] = {[1] = MK_BYTES(p->entry->p + 2, p->entry->n - 2)};
-
-    p->forward_id = mk_members_forward_id(g);
-    mk_put_varint(&h, p->is_signed ? mk_member_message_Write : mk_member_message_Forward);
-    mk_put_varint(&h, p->forward_id);
-    mk_neglect_sent(g, &p->sent);
-    if (!p->is_signed)
-        mk_buf_put_u8(&h, 0); /* no query */
-    parts[0] = mk_buf_bytes(&h);
-    mk_member_put(leader, parts, 2);
-    p->where = MK_PENDING_FORWARDED;
-    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
-        if (w->kind == MK_WAITER_CLIENT)
-            mk_exec_hint(w->client, &leader->peer);
-    }
-}
-
-static bool pending_wanted_here(const struct mk_pending *p)
-{
-    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
-        if (w->kind != MK_WAITER_MEMBER)
-            return true;
-    }
-    return false;
-}
 
 /* true: it stays here, or was turned away. */
 static bool pending_hold(struct mk_group *g, struct mk_pending *p)
@@ -367,21 +303,19 @@ static bool pending_hold(struct mk_group *g, struct mk_pending *p)
 
 static void pending_route(struct mk_group *g, struct mk_pending *p)
 {
-    struct mk_member *leader = mk_member_leader(g);
+    struct mk_fault why;
+    int rv;
 
-    if (p->where == MK_PENDING_HELD)
+    if (p->input.where == MK_INPUT_HELD)
         return;
-    mk_list_del(&p->queue);
-    p->where = MK_PENDING_WAITS;
+    mk_list_del(&p->input.queue);
+    p->input.where = MK_INPUT_WAITS;
     if (p->is_signed && pending_hold(g, p))
         return;
-    if (mk_group_leads(g)) {
-        pending_enqueue(g, p);
-        mk_group_wake(g);
-    } else if (!pending_wanted_here(p))
-        pending_give_up(g, p, MK_ENOTLEADER, "not the leader");
-    else if (leader != NULL && leader->up)
-        pending_forward(g, p, leader);
+    p->input.kind = p->is_signed ? mk_logged_Write : mk_logged_Execute;
+    rv = g->ordering->submit(g, &p->input, &why);
+    if (rv != 0)
+        pending_give_up(g, p, rv, why.text);
 }
 
 bool mk_pending_reroute(struct mk_group *g)
@@ -397,7 +331,7 @@ bool mk_pending_reroute(struct mk_group *g)
 void mk_pending_release(struct mk_group *g)
 {
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
-        if (p->is_signed && p->where == MK_PENDING_WAITS)
+        if (p->is_signed && p->input.where == MK_INPUT_WAITS)
             pending_route(g, p);
     }
 }
@@ -432,15 +366,15 @@ static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execut
     p->sender = x->sender;
     p->session = x->session;
     p->number = x->number;
-    p->entry = entry;
+    p->input.entry = entry;
     p->since_ns = mk_now(g->env);
     mk_list_init(&p->waiters);
-    mk_list_init(&p->queue);
+    mk_list_init(&p->input.queue);
     mk_list_init(&p->order);
     mk_list_add_tail(&g->pending.all, &p->order);
     mk_table_add(&g->pending.table, &p->node,
                  mk_table_hash(&g->pending.table, &x->sender, x->session, x->number));
-    g->pending.bytes += p->entry->n;
+    g->pending.bytes += p->input.entry->n;
     return p;
 }
 
@@ -471,7 +405,7 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
                    uint64_t number, struct mk_bytes command, struct mk_waiter *w)
 {
     struct mk_execute x = {*sender, session, number, command};
-    struct mk_pending *p = pending_find(g, sender, session, number, /* is_signed= */ false);
+    struct mk_pending *p = mk_pending_find(g, sender, session, number, /* is_signed= */ false);
     bool fresh = p == NULL;
 
     if (command.n > MK_COMMAND_MAX)
@@ -519,7 +453,7 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
     if (bytes > WRITE_MAX)
         return MK_ELIMIT;
     mk_write_name(write, &name.session, &name.number);
-    p = pending_find(g, &name.sender, name.session, name.number, /* is_signed= */ true);
+    p = mk_pending_find(g, &name.sender, name.session, name.number, /* is_signed= */ true);
     fresh = p == NULL;
     if (fresh && g->pending.bytes + bytes > pending_room(n > 0 ? waiters[0] : NULL))
         return MK_EFULL;
@@ -535,65 +469,6 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
     return 0;
 }
 
-bool mk_pending_is_write(const struct mk_group *g, const struct mk_logged *e)
-{
-    if (!mk_state_tolerates_liars(g->st))
-        return e->tag == mk_logged_Execute && e->u.execute.command.n <= MK_COMMAND_MAX;
-    return e->tag == mk_logged_Write && e->u.write.commands.n > 0 &&
-           (!e->u.write.barrier || mk_barriers_are_valid(g, &e->u.write)) &&
-           mk_encoded_len(&mk_signed_write_type, &e->u.write) <= WRITE_MAX;
-}
-
-void mk_pending_expedite(struct mk_member *from, const struct mk_logged *e)
-{
-    struct mk_group *g = from->g;
-    struct mk_waiter *w = mk_waiter_new(MK_WAITER_MEMBER, OVERDUE_ID, false);
-    bool is_signed = e->tag == mk_logged_Write;
-    struct mk_execute x =
-        is_signed ? (struct mk_execute){.sender = e->u.write.sender} : e->u.execute;
-    struct mk_pending *p;
-
-    if (is_signed)
-        mk_write_name(&e->u.write, &x.session, &x.number);
-    w->member = from;
-    mk_list_add_tail(&from->waiters, &w->owner);
-    if ((is_signed ? mk_pending_add_signed(g, &e->u.write, &w, 1)
-                   : mk_pending_add(g, &x.sender, x.session, x.number, x.command, w)) != 0)
-        mk_waiter_free(w);
-    p = pending_find(g, &x.sender, x.session, x.number, is_signed);
-    /* The followers wait to see it in the log once more. */
-    if (p != NULL && p->where == MK_PENDING_HELD && is_signed)
-        pending_enqueue(g, p);
-    mk_group_wake(g);
-    if (p == NULL || p->where != MK_PENDING_QUEUED)
-        return;
-    mk_list_del(&p->queue);
-    mk_list_add_tail(g->pending.queue.next, &p->queue);
-}
-
-void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
-                          const struct mk_outcome *outcome)
-{
-    struct mk_buf b = {0};
-
-    if (m != mk_member_leader(g) && outcome->status != (uint32_t)-MK_ENOTLEADER)
-        return;
-    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
-        if (p->where != MK_PENDING_FORWARDED || p->forward_id != id)
-            continue;
-        if (outcome->status == (uint32_t)-MK_ENOTLEADER) {
-            p->where = MK_PENDING_WAITS;
-            break;
-        }
-        if (p->is_signed || mk_state_tolerates_liars(g->st))
-            break; /* the leader's word is not taken */
-        mk_encode(&b, &mk_outcome_type, outcome);
-        pending_answer(g, p, mk_buf_bytes(&b));
-        break;
-    }
-    mk_buf_done(&b);
-}
-
 void mk_waiters_forget(struct mk_group *g, struct mk_list *owner)
 {
     struct mk_list *at;
@@ -607,32 +482,6 @@ void mk_waiters_forget(struct mk_group *g, struct mk_list *owner)
     }
 }
 
-/* --- for batch.c ------------------------------------------------------------------------------ */
-
-unsigned mk_pending_take(struct mk_group *g, struct mk_blob **ret, unsigned room)
-{
-    struct mk_list *at;
-    unsigned n = 0;
-
-    while (n < room && (at = mk_list_pop(&g->pending.queue)) != NULL) {
-        struct mk_pending *p = mk_container_of(at, struct mk_pending, queue);
-
-        p->where = MK_PENDING_PROPOSED;
-        g->pending.has_proposed = true;
-        ret[n++] = mk_blob_ref(p->entry);
-    }
-    return n;
-}
-
-void mk_pending_put_back(struct mk_group *g)
-{
-    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
-        if (p->where == MK_PENDING_QUEUED ||
-            (p->where == MK_PENDING_PROPOSED && p->entry->refs == 1))
-            pending_enqueue(g, p);
-    }
-}
-
 /* --- time ------------------------------------------------------------------------------------ */
 
 /* Far members, or large commands that still advance on a slow line, explain its wait. */
@@ -640,7 +489,7 @@ static bool pending_in_time(const struct mk_group *g, const struct mk_pending *p
 {
     if (mk_exec_in_time(g, p->since_ns))
         return true;
-    return p->where != MK_PENDING_WAITS && g->pending.bytes >= MK_EXEC_LARGE &&
+    return p->input.where != MK_INPUT_WAITS && g->pending.bytes >= MK_EXEC_LARGE &&
            mk_now(g->env) < p->since_ns + TRANSFER_MAX_NS &&
            mk_exec_in_time(g, mk_members_transfer_ns(g) + TRANSFER_GAP_NS);
 }
@@ -649,7 +498,7 @@ static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned n
 {
     struct mk_fault held;
 
-    if (p->is_signed && p->where == MK_PENDING_WAITS && g->drive.leader != 0 &&
+    if (p->is_signed && p->input.where == MK_INPUT_WAITS && mk_order_is(g, MK_ORDER_AVAILABLE) &&
         !mk_list_empty(&p->waiters) && mk_signed_ready(g, p, &held) == MK_SIGNED_HOLD)
         why = held.text;
     mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
@@ -659,23 +508,17 @@ static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned n
 }
 
 /* Called when the oldest has waited long: it is given up, told why, or sent again. */
-void mk_pending_old(struct mk_group *g)
+void mk_pending_old(struct mk_group *g, const char *why)
 {
     uint64_t now = mk_now(g->env);
     unsigned said = 0;
-    char why[256];
 
-    if (now < mk_pending_deadline(g))
-        return;
-    mk_group_why(g, why);
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
-        if (p->where == MK_PENDING_FORWARDED && now >= p->sent.due_ns && !pending_in_time(g, p))
-            mk_censorship_overdue(g, p->entry);
+        const bool is_lost = !pending_in_time(g, p) && g->ordering->is_lost(g, &p->input);
+
         if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS && !pending_in_time(g, p))
             pending_give_up(g, p, MK_ETIMEDOUT, why);
-        else if (p->where == MK_PENDING_WAITS ||
-                 (p->is_signed && p->where == MK_PENDING_FORWARDED && !pending_in_time(g, p) &&
-                  mk_neglect_due(g, &p->sent, "a command")))
+        else if (p->input.where == MK_INPUT_WAITS || is_lost)
             pending_route(g, p);
     }
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
@@ -718,7 +561,6 @@ void mk_pending_routes_changed(struct mk_group *g)
 void mk_pending_init(struct mk_group *g)
 {
     mk_list_init(&g->pending.all);
-    mk_list_init(&g->pending.queue);
     mk_entropy(g->env, &g->pending.table.seed, sizeof g->pending.table.seed);
 }
 

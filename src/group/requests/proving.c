@@ -8,10 +8,15 @@
  * A signed command always has its receipt to prove. One proof covers all receipts up to the
  * certificate, so the answers that follow it need none of their own. A receipt also vouches for the
  * command's commits, so a surface's certificate is sent once, and without the hashes between. */
+#include "group/certificates/heads.h"
 #include "group/core/clocks.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
 #include "group/requests/exec.h"
+#include "group/requests/pending.h"
+#include "group/requests/requests.h"
 #include "group/signed.h"
-#include "group/roster/carry.h"
+#include "state/carry.h"
 #include "state/retirement.h"
 #include "state/writes.h"
 

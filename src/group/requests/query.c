@@ -1,10 +1,8 @@
-/* Reads. A weak one is answered from what is applied here. A linearizable one goes to
- * the leader, which, after it arrives, has a majority confirm that it still leads
- * (mk_consensus_read: messages, no disk) and has applied all that was committed then.
+/* Reads. A weak one is answered from what is applied here. A linearizable one runs once
+ * this member has applied all that was committed when it came. The ordering finds that index, or
+ * has another member answer (core/order.h).
  *
- * Under a lease (MK_READ_LEASE, where the group has leases) it need not ask while it holds one.
- *
- *   WAITS (no leader) --> FORWARDED --> its answer
+ *   WAITS ------------ --> FORWARDED --> its answer
  *                   \---> CONFIRMING --> APPLYING --> answer
  *
  * A change of role or link sends everything back to WAITS: a read can be repeated. A driver's query
@@ -19,11 +17,15 @@
  * After an expensive run, the state may be shown only once a quorum has the same result. Under a
  * steady flow of such runs that is never true of the newest state. So the query runs at once, and
  * its answer is HELD until the state that it saw is agreed. */
-#include "group/raft/leader_checks.h"
+#include "group/requests/query.h"
+
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
 #include "group/requests/ask.h"
 #include "group/requests/exec.h"
 #include "group/requests/pacing.h"
-#include "group/skips/doubts.h"
 #include "reader/newest.h"
 #include "state/retirement.h"
 #include "state/revision.h"
@@ -37,33 +39,6 @@
 #define QUERY_HELD_NS (3 * MK_S)     /* a client would soon take a begun query for lost (begun.c) */
 #define QUERY_HELD_BYTES (16u << 20) /* of held answers, above which no further query runs */
 #define QUERIES_MAX 65536u
-/* From a member. The answer is the index, as a varint, at which a read is linearizable. */
-#define QUERY_INDEX MK_STR("mosaik.read-index.v1")
-
-enum where { WAITS, FORWARDED, CONFIRMING, APPLYING, ASKED, READY, BEGUN, HELD };
-
-struct query {
-    struct mk_list node;
-    struct mk_exec_conv *x; /* or */
-    struct mk_member *m;    /* or */
-    struct mk_ask *ask;     /* NULL once it is canceled */
-    uint64_t id;
-    enum where where;
-    enum mk_read read;
-    uint64_t ticket, index, forward_id;
-    uint64_t since_ns;
-    struct mk_member *asked; /* to which it was forwarded */
-    bool wants_index;        /* of that one, and not an answer */
-    bool is_paced, is_local; /* the latter: of this member's driver */
-    bool has_sender;
-    struct mk_paced paced;
-    struct mk_list in_lane;          /* while it is READY */
-    struct mk_buf outcome;           /* while it is HELD */
-    uint64_t ran_at, ran_ns, needed; /* see mk_stances_allow() */
-    bool was_slow;
-    size_t n;
-    uint8_t p[];
-};
 
 static void query_answer_member(struct mk_member *m, uint64_t id, struct mk_bytes outcome)
 {
@@ -87,25 +62,25 @@ static void query_answer_to(struct mk_exec_conv *x, struct mk_member *m, uint64_
         query_answer_member(m, id, outcome);
 }
 
-static struct mk_query_lane *query_lane(struct mk_group *g, const struct query *q)
+static struct mk_query_lane *query_lane(struct mk_group *g, const struct mk_query *q)
 {
     if (q->x != NULL)
         return &q->x->lane;
     return q->is_local ? &g->query.driver_lane : &g->query.members_lane;
 }
 
-static void query_leave_lane(struct mk_group *g, struct query *q)
+static void query_leave_lane(struct mk_group *g, struct mk_query *q)
 {
     struct mk_query_lane *lane = query_lane(g, q);
 
     mk_list_del(&q->in_lane);
     if (--lane->n == 0)
         mk_list_del(&lane->node);
-    q->where = WAITS;
+    q->where = MK_QUERY_WAITS;
 }
 
 /* The result is given. */
-static struct mk_buf query_take_outcome(struct mk_group *g, struct query *q)
+static struct mk_buf query_take_outcome(struct mk_group *g, struct mk_query *q)
 {
     const struct mk_buf outcome = q->outcome;
 
@@ -115,17 +90,17 @@ static struct mk_buf query_take_outcome(struct mk_group *g, struct query *q)
     return outcome;
 }
 
-static void query_drop_outcome(struct mk_group *g, struct query *q)
+static void query_drop_outcome(struct mk_group *g, struct mk_query *q)
 {
     struct mk_buf outcome = query_take_outcome(g, q);
 
     mk_buf_done(&outcome);
 }
 
-static void query_free(struct mk_group *g, struct query *q)
+static void query_free(struct mk_group *g, struct mk_query *q)
 {
     query_drop_outcome(g, q);
-    if (q->where == READY)
+    if (q->where == MK_QUERY_READY)
         query_leave_lane(g, q);
     if (g->query.begun == q)
         g->query.begun = NULL;
@@ -138,7 +113,8 @@ static void query_free(struct mk_group *g, struct query *q)
     mk_free(q);
 }
 
-static void query_end_ask(struct mk_group *g, struct query *q, int status, struct mk_bytes answer)
+static void query_end_ask(struct mk_group *g, struct mk_query *q, int status,
+                          struct mk_bytes answer)
 {
     struct mk_ask *x = q->ask;
 
@@ -147,7 +123,7 @@ static void query_end_ask(struct mk_group *g, struct query *q, int status, struc
         x->cb(x, status, answer);
 }
 
-static void query_answer_driver(struct mk_group *g, struct query *q, struct mk_bytes outcome)
+static void query_answer_driver(struct mk_group *g, struct mk_query *q, struct mk_bytes outcome)
 {
     struct mk_arena arena = {0};
     const struct mk_outcome *o = mk_decode_in(&arena, &mk_outcome_type, outcome);
@@ -157,7 +133,7 @@ static void query_answer_driver(struct mk_group *g, struct query *q, struct mk_b
     mk_arena_done(&arena);
 }
 
-static void query_answer(struct mk_group *g, struct query *q, struct mk_bytes outcome)
+static void query_answer(struct mk_group *g, struct mk_query *q, struct mk_bytes outcome)
 {
     struct mk_exec_conv *x = q->x;
     struct mk_member *m = q->m;
@@ -171,11 +147,11 @@ static void query_answer(struct mk_group *g, struct query *q, struct mk_bytes ou
     query_answer_to(x, m, id, outcome);
 }
 
-static void query_fail(struct mk_group *g, struct query *q, int err, const char *text)
+void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *text)
 {
     struct mk_buf b = {0};
 
-    if (q->where == ASKED) {
+    if (q->where == MK_QUERY_ASKED) {
         query_end_ask(g, q, err, MK_BYTES(NULL, 0));
         return;
     }
@@ -231,19 +207,19 @@ static bool query_newest(struct mk_group *g, struct mk_bytes query, struct mk_bu
     return true;
 }
 
-static bool query_asks_index(const struct mk_group *g, const struct query *q)
+static bool query_asks_index(const struct mk_group *g, const struct mk_query *q)
 {
     return q->m != NULL && q->read != MK_READ_WEAK && mk_pacing_hooks(g) != NULL &&
            mk_bytes_eq(MK_BYTES(q->p, q->n), mk_str_bytes(QUERY_INDEX));
 }
 
 /* The follower would otherwise learn of that commit some milliseconds later. */
-static void query_index(struct mk_group *g, const struct query *q, struct mk_buf *outcome)
+static void query_index(struct mk_group *g, const struct mk_query *q, struct mk_buf *outcome)
 {
     uint8_t bytes[16];
     struct mk_buf index = {.p = bytes, .cap = sizeof bytes};
 
-    mk_drive_tell_commit(g, q->m);
+    MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_READS, q->m);
     mk_group_wake(g);
     mk_put_varint(&index, q->index);
     mk_outcome_put(outcome, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&index));
@@ -258,7 +234,7 @@ static bool query_must_wait(const struct mk_group *g)
            (!mk_stances_allow(g, 0) || g->query.held_bytes >= QUERY_HELD_BYTES);
 }
 
-static void query_release(struct mk_group *g, struct query *q)
+static void query_release(struct mk_group *g, struct mk_query *q)
 {
     struct mk_kept_outcome *k = &g->query.kept;
     struct mk_buf b = query_take_outcome(g, q);
@@ -274,9 +250,9 @@ static void query_release(struct mk_group *g, struct query *q)
 }
 
 /* q->outcome was just computed from the present state. */
-static void query_conclude(struct mk_group *g, struct query *q)
+static void query_conclude(struct mk_group *g, struct mk_query *q)
 {
-    q->where = HELD;
+    q->where = MK_QUERY_HELD;
     q->ran_at = mk_state_index(g->st);
     q->ran_ns = mk_now(g->env);
     q->needed = mk_stances_needed(g);
@@ -286,21 +262,21 @@ static void query_conclude(struct mk_group *g, struct query *q)
 }
 
 /* A client that was told of the run asks again itself, so that no query runs twice unannounced. */
-static void query_start_over(struct mk_group *g, struct query *q)
+static void query_start_over(struct mk_group *g, struct mk_query *q)
 {
     query_drop_outcome(g, q);
-    q->where = WAITS;
+    q->where = MK_QUERY_WAITS;
     mk_group_wake(g);
     if (q->is_paced && !q->is_local)
-        query_fail(g, q, MK_ENOTLEADER, "this member cannot show its state at present");
+        mk_query_fail(g, q, MK_ENOTLEADER, "this member cannot show its state at present");
 }
 
 void mk_query_answer_held(struct mk_group *g)
 {
     if (g->query.held_bytes == 0)
         return;
-    mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (q->where != HELD)
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
+        if (q->where != MK_QUERY_HELD)
             continue;
         if (mk_stances_allow(g, q->needed))
             query_release(g, q);
@@ -311,15 +287,16 @@ void mk_query_answer_held(struct mk_group *g)
 
 void mk_query_forget_held(struct mk_group *g)
 {
-    mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (q->where == HELD)
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
+        if (q->where == MK_QUERY_HELD)
             query_start_over(g, q);
     }
 }
 
 /* --- paced queries ---------------------------------------------------------------------------- */
 
-static void query_evaluate_paced(struct mk_group *g, const struct query *q, struct mk_buf *outcome)
+static void query_evaluate_paced(struct mk_group *g, const struct mk_query *q,
+                                 struct mk_buf *outcome)
 {
     const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
     const bool older_client =
@@ -344,12 +321,12 @@ static bool query_is_kept(const struct mk_group *g, uint64_t id, const struct mk
            mk_peer_eq(&k->sender, &q->sender);
 }
 
-static void query_run_begun(struct mk_group *g, struct query *q)
+static void query_run_begun(struct mk_group *g, struct mk_query *q)
 {
     const uint64_t began_ns = mk_clock(g->env);
 
     query_evaluate_paced(g, q, &q->outcome);
-    mk_slow_disk_note_busy(g);
+    MK_ORDER_NOTIFY(g, MK_ORDER_COMPUTED);
     q->was_slow = mk_pacing_end(g, &q->paced, began_ns);
     query_conclude(g, q);
 }
@@ -371,7 +348,7 @@ bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request
     return true;
 }
 
-static void query_say_begun(struct mk_group *g, const struct query *q)
+static void query_say_begun(struct mk_group *g, const struct mk_query *q)
 {
     uint8_t bytes[16];
     struct mk_buf step = {.p = bytes, .cap = sizeof bytes}, b = {0};
@@ -387,7 +364,7 @@ static void query_say_begun(struct mk_group *g, const struct query *q)
 }
 
 /* A client asks again, and soon another member. The driver has no other, so its query waits. */
-static void query_put_off(struct mk_group *g, struct query *q, uint64_t rest_ns)
+static void query_put_off(struct mk_group *g, struct mk_query *q, uint64_t rest_ns)
 {
     struct mk_fault why;
 
@@ -396,15 +373,15 @@ static void query_put_off(struct mk_group *g, struct query *q, uint64_t rest_ns)
     if (q->is_local)
         mk_group_wake(g);
     else
-        query_fail(g, q, MK_EFULL, why.text);
+        mk_query_fail(g, q, MK_EFULL, why.text);
 }
 
 /* The first query of the next lane, which then goes to the back. */
-static struct query *query_take_ready(struct mk_group *g)
+static struct mk_query *query_take_ready(struct mk_group *g)
 {
     struct mk_list *first = mk_list_pop(&g->query.lanes);
     struct mk_query_lane *lane = mk_container_of(first, struct mk_query_lane, node);
-    struct query *q = mk_container_of(lane->queries.next, struct query, in_lane);
+    struct mk_query *q = mk_container_of(lane->queries.next, struct mk_query, in_lane);
 
     mk_list_add_tail(&g->query.lanes, &lane->node);
     query_leave_lane(g, q);
@@ -418,7 +395,7 @@ static void query_begin_next(struct mk_group *g)
     const uint64_t next_ns = query_must_wait(g) ? now + QUERY_WITHHELD_NS : mk_pacing_next_ns(g);
 
     while (next_ns <= now && g->query.begun == NULL && !mk_list_empty(&g->query.lanes)) {
-        struct query *q = query_take_ready(g);
+        struct mk_query *q = query_take_ready(g);
         const uint64_t rest_ns = mk_pacing_rest_ns(g, &q->paced);
 
         if (rest_ns > 0) {
@@ -427,7 +404,7 @@ static void query_begin_next(struct mk_group *g)
         }
         if (query_is_kept(g, q->id, &q->paced)) /* a new client counts its ids from 1 again */
             mk_buf_clear(&g->query.kept.outcome);
-        q->where = BEGUN;
+        q->where = MK_QUERY_BEGUN;
         g->query.begun = q;
         mk_pacing_begin(g);
         query_say_begun(g, q);
@@ -437,7 +414,7 @@ static void query_begin_next(struct mk_group *g)
 }
 
 /* The state may have changed since the query was announced. */
-static bool query_may_run(struct mk_group *g, const struct query *q)
+static bool query_may_run(struct mk_group *g, const struct mk_query *q)
 {
     return !query_must_wait(g) && q->index <= mk_state_index(g->st) &&
            (q->is_local || g->life.state != MK_GROUP_DAMAGED);
@@ -446,7 +423,7 @@ static bool query_may_run(struct mk_group *g, const struct query *q)
 static void query_timer_cb(struct mk_timer *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, query.timer);
-    struct query *q = g->query.begun;
+    struct mk_query *q = g->query.begun;
 
     if (g->life.state == MK_GROUP_FAILED)
         return;
@@ -458,7 +435,7 @@ static void query_timer_cb(struct mk_timer *t)
     query_begin_next(g);
 }
 
-static void query_make_ready(struct mk_group *g, struct query *q)
+static void query_make_ready(struct mk_group *g, struct mk_query *q)
 {
     struct mk_query_lane *lane = query_lane(g, q);
     /* The first query after a pause may be slow again. */
@@ -470,7 +447,7 @@ static void query_make_ready(struct mk_group *g, struct query *q)
         mk_list_add_tail(goes_first ? g->query.lanes.next : &g->query.lanes, &lane->node);
     }
     mk_list_add_tail(&lane->queries, &q->in_lane);
-    q->where = READY;
+    q->where = MK_QUERY_READY;
     /* Nothing may be answered here, since the caller may be going through the list of all. */
     if (!g->query.timer.armed)
         mk_timer_start(g->env, &g->query.timer, mk_now(g->env));
@@ -478,7 +455,7 @@ static void query_make_ready(struct mk_group *g, struct query *q)
 
 /* --- running ---------------------------------------------------------------------------------- */
 
-static void query_run(struct mk_group *g, struct query *q)
+static void query_run(struct mk_group *g, struct mk_query *q)
 {
     struct mk_buf b = {0};
 
@@ -497,61 +474,21 @@ static void query_run(struct mk_group *g, struct query *q)
 
 /* --- finding its way -------------------------------------------------------------------- */
 
-static void query_forward(struct mk_group *g, struct query *q, struct mk_member *leader)
+static void query_route(struct mk_group *g, struct mk_query *q)
 {
-    struct mk_member_message msg = {.tag = mk_member_message_Forward};
-    struct mk_forward *f = &msg.u.forward;
-
-    f->id = q->forward_id = mk_members_forward_id(g);
-    f->query = (uint8_t)q->read;
-    f->execute.sender = *mk_net_self(g->net);
-    q->asked = leader;
-    q->wants_index = q->is_paced && mk_link_speaks(leader->conv->link, MK_PROTOCOL_QUERIES);
-    f->execute.command = q->wants_index ? mk_str_bytes(QUERY_INDEX) : MK_BYTES(q->p, q->n);
-    q->where = mk_member_send(leader, &msg) ? FORWARDED : WAITS;
-}
-
-/* This member leads: it confirms that with a round, or with the lease that it holds. */
-static void query_confirm(struct mk_group *g, struct query *q)
-{
-    uint64_t now_ms = mk_drive_now_ms(g);
-    int rv = q->read == MK_READ_LEASE ? mk_consensus_read_leased(g->drive.raft, &q->ticket, now_ms)
-                                      : mk_consensus_read(g->drive.raft, &q->ticket, now_ms);
-
-    mk_group_wake(g);
-    if (rv != 0)
+    if (q->where == MK_QUERY_ASKED || q->where == MK_QUERY_READY || q->where == MK_QUERY_BEGUN ||
+        q->where == MK_QUERY_HELD)
         return;
-    q->where = CONFIRMING;
-    if (q->ticket != 0)
-        return;
-    g->query.n_leased++;
-    q->where = APPLYING;
-    q->index = mk_consensus_commit(g->drive.raft);
-    if (q->index <= mk_state_index(g->st))
+    q->where = MK_QUERY_WAITS;
+    if (q->read == MK_READ_WEAK)
         query_run(g, q);
+    else
+        g->ordering->read(g, q);
 }
 
-static void query_route(struct mk_group *g, struct query *q)
+static struct mk_query *query_new(struct mk_group *g, enum mk_read read, struct mk_bytes query)
 {
-    struct mk_member *leader = mk_member_leader(g);
-
-    if (q->where == ASKED || q->where == READY || q->where == BEGUN || q->where == HELD)
-        return;
-    q->where = WAITS;
-    if (q->read == MK_READ_WEAK) {
-        query_run(g, q);
-    } else if (mk_group_leads(g)) {
-        query_confirm(g, q);
-    } else if (q->m != NULL) {
-        query_fail(g, q, MK_ENOTLEADER, "not the leader");
-    } else if (leader != NULL && leader->up) {
-        query_forward(g, q, leader);
-    }
-}
-
-static struct query *query_new(struct mk_group *g, enum mk_read read, struct mk_bytes query)
-{
-    struct query *q = mk_alloc(sizeof *q + query.n);
+    struct mk_query *q = mk_alloc(sizeof *q + query.n);
 
     q->read = read;
     q->since_ns = mk_now(g->env);
@@ -564,7 +501,7 @@ static struct query *query_new(struct mk_group *g, enum mk_read read, struct mk_
 }
 
 /* sender is the peer of the link. A member that forwards a query does not speak for its client. */
-static void query_pace(struct mk_group *g, struct query *q, const struct mk_peer *sender)
+static void query_pace(struct mk_group *g, struct mk_query *q, const struct mk_peer *sender)
 {
     const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
     const struct mk_bytes query = MK_BYTES(q->p, q->n);
@@ -583,7 +520,7 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
                     enum mk_read read, struct mk_bytes query)
 {
     struct mk_buf b = {0};
-    struct query *q;
+    struct mk_query *q;
     bool at_once;
 
     if (read == MK_READ_WEAK && x != NULL && g->restored.listens)
@@ -592,7 +529,7 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
         read == MK_READ_WEAK && (mk_pacing_hooks(g) == NULL || g->life.state == MK_GROUP_DAMAGED);
     if (at_once || g->query.n >= QUERIES_MAX) {
         if (g->life.state == MK_GROUP_DAMAGED)
-            mk_outcome_plain(&b, MK_ENOTLEADER, g->mend.damage);
+            mk_outcome_plain(&b, MK_ENOTLEADER, g->notices.damage);
         else if (!at_once)
             mk_outcome_plain(&b, MK_EFULL, "too many reads in flight here");
         else
@@ -612,7 +549,7 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
 
 int mk_group_query(struct mk_group *g, struct mk_ask *x, struct mk_bytes query)
 {
-    struct query *q;
+    struct mk_query *q;
 
     MK_ASSERT(mk_pacing_hooks(g) != NULL);
     if (g->life.state == MK_GROUP_FAILED)
@@ -629,7 +566,7 @@ int mk_group_ask(struct mk_group *g, struct mk_ask *x, const struct mk_peer *mem
 {
     struct mk_member_message msg = {.tag = mk_member_message_Forward};
     struct mk_member *m = mk_member_of_peer(g, member);
-    struct query *q;
+    struct mk_query *q;
 
     if (query.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
@@ -641,7 +578,7 @@ int mk_group_ask(struct mk_group *g, struct mk_ask *x, const struct mk_peer *mem
     x->impl = q = mk_alloc(sizeof *q);
     q->ask = x;
     q->asked = m;
-    q->where = ASKED;
+    q->where = MK_QUERY_ASKED;
     q->forward_id = msg.u.forward.id;
     q->since_ns = mk_now(g->env);
     mk_list_add_tail(&g->query.all, &q->node);
@@ -652,7 +589,7 @@ int mk_group_ask(struct mk_group *g, struct mk_ask *x, const struct mk_peer *mem
 
 void mk_ask_cancel(struct mk_ask *x)
 {
-    struct query *q = x->impl;
+    struct mk_query *q = x->impl;
 
     if (q != NULL)
         q->ask = NULL;
@@ -661,37 +598,31 @@ void mk_ask_cancel(struct mk_ask *x)
 
 /* --- events -------------------------------------------------------------------------------- */
 
-void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
-{
-    bool any = false;
-
-    mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (q->where != CONFIRMING || q->ticket > ticket)
-            continue;
-        q->where = APPLYING;
-        q->index = index;
-        any = true;
-    }
-    if (any)
-        mk_query_applied(g);
-}
-
 void mk_query_applied(struct mk_group *g)
 {
-    mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (q->where == APPLYING && q->index <= mk_state_index(g->st))
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
+        if (q->where == MK_QUERY_APPLYING && q->index <= mk_state_index(g->st))
             query_run(g, q);
     }
 }
 
-static void query_await_index(struct mk_group *g, struct query *q, struct mk_bytes answer)
+void mk_query_readable(struct mk_group *g, struct mk_query *q, uint64_t index)
+{
+    q->where = MK_QUERY_APPLYING;
+    q->index = index;
+    if (index <= mk_state_index(g->st))
+        query_run(g, q);
+}
+
+static void query_await_index(struct mk_group *g, struct mk_query *q, struct mk_bytes answer)
 {
     struct mk_reader in = {answer.p, answer.n};
+    const uint64_t index = mk_read_varint(&in);
 
-    q->index = mk_read_varint(&in);
-    q->where = in.failed ? WAITS : APPLYING;
-    if (q->where == APPLYING && q->index <= mk_state_index(g->st))
-        query_run(g, q);
+    if (in.failed)
+        q->where = MK_QUERY_WAITS;
+    else
+        mk_query_readable(g, q, index);
 }
 
 void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_outcome *outcome)
@@ -699,15 +630,16 @@ void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_out
     struct mk_group *g = from->g;
     struct mk_buf b = {0};
 
-    mk_list_each_of (struct query, q, &g->query.all, node) {
-        if ((q->where != FORWARDED && q->where != ASKED) || q->forward_id != id || q->asked != from)
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
+        if ((q->where != MK_QUERY_FORWARDED && q->where != MK_QUERY_ASKED) || q->forward_id != id ||
+            q->asked != from)
             continue;
-        if (q->where == ASKED) {
+        if (q->where == MK_QUERY_ASKED) {
             query_end_ask(g, q, (int)(0u - outcome->status), outcome->answer);
             break;
         }
         if (outcome->status == (uint32_t)-MK_ENOTLEADER) {
-            q->where = WAITS;
+            q->where = MK_QUERY_WAITS;
             break;
         }
         if (q->wants_index && outcome->status == 0) {
@@ -723,36 +655,34 @@ void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_out
 
 void mk_query_role_changed(struct mk_group *g)
 {
-    mk_list_each_of (struct query, q, &g->query.all, node)
+    mk_list_each_of (struct mk_query, q, &g->query.all, node)
         query_route(g, q);
 }
 
-static const char *query_why(const struct mk_group *g, const struct query *q, const char *otherwise)
+static const char *query_why(const struct mk_group *g, const struct mk_query *q,
+                             const char *otherwise)
 {
     if (mk_group_withholds(g))
         return "the members have not yet agreed on the result of a slow or failed rule";
-    return q->where == READY || q->where == BEGUN ? "busy: it waits behind slow queries"
-                                                  : otherwise;
+    return q->where == MK_QUERY_READY || q->where == MK_QUERY_BEGUN
+               ? "busy: it waits behind slow queries"
+               : otherwise;
 }
 
-void mk_query_turn(struct mk_group *g)
+void mk_query_turn(struct mk_group *g, const char *why)
 {
     uint64_t now = mk_now(g->env);
     unsigned said = 0;
-    char why[256];
 
-    if (mk_list_empty(&g->query.all) || now < mk_query_deadline(g))
-        return;
     g->query.due_ns = now + QUERY_RETRY_NS;
-    mk_group_why(g, why);
-    mk_list_each_of (struct query, q, &g->query.all, node) {
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (now >= q->since_ns + QUERY_LIFE_NS && !mk_exec_in_time(g, q->since_ns) &&
-            !q->is_local && q->where != BEGUN)
-            query_fail(g, q, MK_ETIMEDOUT, query_why(g, q, why));
-        else if (q->where == WAITS)
+            !q->is_local && q->where != MK_QUERY_BEGUN)
+            mk_query_fail(g, q, MK_ETIMEDOUT, query_why(g, q, why));
+        else if (q->where == MK_QUERY_WAITS)
             query_route(g, q);
     }
-    mk_list_each_of (struct query, q, &g->query.all, node) {
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (now < q->since_ns + QUERY_RETRY_NS)
             break;
         if (q->x != NULL)
@@ -769,8 +699,8 @@ void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, struct mk
 {
     if (m != NULL)
         mk_pacing_member_down(m);
-    mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (q->where != ASKED && q->x == x && q->m == m)
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
+        if (q->where != MK_QUERY_ASKED && q->x == x && q->m == m)
             query_free(g, q);
     }
 }
@@ -784,9 +714,9 @@ void mk_query_init(struct mk_group *g)
 
 void mk_query_close(struct mk_group *g)
 {
-    mk_list_each_of (struct query, q, &g->query.all, node) {
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (q->is_local)
-            query_fail(g, q, MK_ECANCELED, "the member is stopping or starting over");
+            mk_query_fail(g, q, MK_ECANCELED, "the member is stopping or starting over");
         else
             query_free(g, q);
     }

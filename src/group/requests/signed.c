@@ -3,10 +3,10 @@
  * The log turns a Write away if its writer has no admission there, or if its end lies too far ahead
  * of machine time, which stands still while a group rests. So the member that was given the Write
  * holds it, and asks for both. It verifies no signature: all members do when they apply it. */
-#include "group/signed.h"
-
-#include "group/requests/barriers.h"
 #include "group/core/clocks.h"
+#include "group/requests/barriers.h"
+#include "group/requests/pending.h"
+#include "group/signed.h"
 #include "state/retirement.h"
 
 /* Writing keeps machine time so close, so that ends pass and sessions can be forgotten. */

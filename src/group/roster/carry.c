@@ -13,15 +13,24 @@
  * disk, which a lost disk loses too, and the old group records in the same frame that it is used.
  *
  * The leader logs the certificate, so that readers and later members get it from the state. */
-#include "group/roster/carry_int.h"
+#include "group/roster/carry.h"
 
 #include "collections/signatures.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/seals.h"
-#include "group/core/written.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
+#include "group/readers/serve.h"
+#include "group/roster/carry_int.h"
 #include "group/roster/reserved.h"
-#include "group/skips/doubts.h"
+#include "group/roster/roster.h"
+#include "group/snapshots/snap_carry.h"
+#include "group/snapshots/snapshots.h"
 #include "state/image.h"
 #include "state/retirement.h"
+#include "state/runs.h"
 #include "tickets/gate.h"
 
 #include <string.h>
@@ -54,16 +63,6 @@ bool mk_carry_waits(const struct mk_group *g)
 bool mk_group_carries_to(const struct mk_group *g, struct mk_id *ret)
 {
     return mk_state_carries(g->st, ret);
-}
-
-void mk_group_note_continued(struct mk_group *g)
-{
-    carry_of(g)->is_continued = true;
-}
-
-bool mk_carry_has_successor(const struct mk_group *g)
-{
-    return mk_state_carries(g->st, NULL) || (g->carry != NULL && g->carry->is_continued);
 }
 
 struct mk_carry_steps mk_group_ancestry(const struct mk_group *g)
@@ -202,7 +201,7 @@ static bool carry_has_marker(const struct mk_carrying *x)
 /* Where a minority may lie, the leader's claim that the marker is committed is not enough. */
 static bool carry_marker_is_final(const struct mk_carrying *x)
 {
-    return carry_has_marker(x) && !mk_doubts_possible(x->old) &&
+    return carry_has_marker(x) && mk_group_may(x->old, MK_RELY) &&
            (!mk_state_tolerates_liars(x->old->st) ||
             mk_seals_cover(x->old, mk_carry_index(x->old->st)));
 }
@@ -336,23 +335,10 @@ static void carry_vote(struct mk_carrying *x)
 
 /* --- starting --------------------------------------------------------------------------------- */
 
-static struct mk_snapshot_meta carry_snapshot_meta(const struct mk_carry_progress *p)
-{
-    const struct mk_raft_ids *ids = &p->own.founding.raft_ids;
-    struct mk_snapshot_meta meta = {p->copy->index, .term = 1, .configuration_index = 1};
-
-    meta.configuration.n = (unsigned)ids->n;
-    for (size_t i = 0; i < ids->n; i++)
-        meta.configuration.servers[i] = (struct mk_server){ids->v[i], MK_SERVER_VOTER};
-    MK_ASSERT(mk_configuration_check(&meta.configuration) == 0);
-    mk_snap_name(&meta, &p->copy->info);
-    return meta;
-}
-
 static void carry_installed(struct mk_store_wait *w, int status)
 {
     struct mk_carrying *x = mk_container_of(w, struct mk_carrying, p.wait);
-    const struct mk_snapshot_meta meta = carry_snapshot_meta(&x->p);
+    struct mk_order_snapshot first = {x->p.copy->index, x->p.copy->info};
     struct mk_filling *filling = x->p.copy->filling;
     struct mk_fault why = {"the carried state could not be stored"};
     struct mk_group *g = x->g;
@@ -360,16 +346,13 @@ static void carry_installed(struct mk_store_wait *w, int status)
 
     if (rv == 0) {
         x->p.copy->filling = NULL;
-        rv = mk_snap_replace_state(g, filling, &meta, &why);
+        rv = mk_snap_replace_state(g, filling, &first, &why);
         mk_heads_replaced(g);
         mk_serve_replaced(g->serve);
     }
     carry_drop_copy(&x->p);
     if (rv == 0)
-        rv = mk_drive_open(g,
-                           &(struct mk_consensus_start){
-                               .term = 1, .snapshot = &meta, .first_index = meta.index + 1},
-                           &why);
+        rv = g->ordering->open(g, MK_ORDER_FROM_BEGINNING, &first, &why);
     if (rv == 0)
         mk_found_tell(g);
     else
@@ -394,28 +377,21 @@ static void carry_store_certificate(struct mk_carrying *x)
 /* One turn's records are one frame, so a crash leaves all of these or none. */
 static void carry_install(struct mk_carrying *x)
 {
-    const struct mk_snapshot_meta meta = carry_snapshot_meta(&x->p);
+    struct mk_order_snapshot first = {x->p.copy->index, x->p.copy->info};
     struct mk_group *g = x->g;
-    struct mk_buf description = {0};
-    uint64_t lsn = 0;
     int rv;
 
     MK_ASSERT(mk_carry_id_is_unused(x->old));
     carry_note_used(x->old);
     carry_store_certificate(x);
     mk_found_inherit(g, &x->p.own.founding, x->old->found.raft_id);
-    mk_store_set_term(g->disk, NULL, meta.term, 0);
-    mk_trusted_store(g);
-    mk_snapshot_meta_encode(&meta, &description);
-    rv = mk_store_set_snapshot(g->disk, &lsn, meta.index, mk_buf_bytes(&description),
-                               meta.index + 1, true);
-    mk_buf_done(&description);
+    rv = g->ordering->begin(g, &first);
     if (rv != 0) {
         mk_group_fail(g, rv, "the carried state could not be stored");
         return;
     }
     x->p.wait.cb = carry_installed;
-    mk_store_wait(g->store, &x->p.wait, lsn);
+    mk_store_wait(g->store, &x->p.wait, first.lsn);
 }
 
 static void carry_join(struct mk_carrying *x)
@@ -486,7 +462,7 @@ static bool carry_must_log(const struct mk_group *g)
 {
     const struct mk_carry_steps steps = mk_state_ancestry(g->st);
 
-    return g->carry->p.certified && mk_group_leads(g) && steps.n > 0 &&
+    return g->carry->p.certified && mk_order_is(g, MK_ORDER_TAKES_DUE) && steps.n > 0 &&
            !steps.v[steps.n - 1].carried.some;
 }
 
@@ -504,7 +480,8 @@ static void carry_founded_turn(struct mk_carrying *x)
     if (!carry_must_log(g) || mk_now(g->env) < x->p.propose_ns)
         return;
     x->p.propose_ns = mk_now(g->env) + CARRY_PROPOSE_NS;
-    mk_level_propose(g, &(struct mk_logged){mk_logged_Carried, .u.carried = x->p.certificate});
+    (void)mk_order_submit(g, &(struct mk_logged){mk_logged_Carried, .u.carried = x->p.certificate},
+                          NULL);
 }
 
 void mk_carry_turn(struct mk_group *g)
@@ -514,7 +491,7 @@ void mk_carry_turn(struct mk_group *g)
         mk_found_decline_reserved(g);
     if (mk_carry_waits(g) && g->found.named)
         carry_blank_turn(g->carry);
-    else if (g->carry != NULL && g->carry->p.certified && g->drive.raft != NULL)
+    else if (g->carry != NULL && g->carry->p.certified && g->order.is_open)
         carry_founded_turn(g->carry);
 }
 

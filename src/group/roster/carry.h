@@ -4,6 +4,7 @@
 #define GROUP_CARRY_H
 
 #include "group/group.h"
+#include "group/parts/parts.h"
 #include "state/carry.h"
 
 struct mk_member;
@@ -16,8 +17,6 @@ struct mk_member;
 void mk_group_carry_from(struct mk_group *g, const struct mk_id *from, struct mk_group *old);
 /** Has g applied a marker that carries its state? Then *ret is the successor. */
 bool mk_group_carries_to(const struct mk_group *g, struct mk_id *ret);
-/** Another group of this process has g among its predecessors. */
-void mk_group_note_continued(struct mk_group *g);
 /** Lent until the loop is entered again. */
 struct mk_carry_steps mk_group_ancestry(const struct mk_group *g);
 
@@ -37,9 +36,6 @@ void mk_carry_stop(struct mk_group *g);  /* the member opens again, or closes */
 void mk_carry_close(struct mk_group *g); /* after that, if it closes */
 void mk_carry_turn(struct mk_group *g);
 uint64_t mk_carry_deadline(const struct mk_group *g);
-/** Should clients ask for a successor? The marker alone does not tell: a member that restarts
- * applies it only under a leader, and only the successor replaces lost hosts. */
-bool mk_carry_has_successor(const struct mk_group *g);
 /** Is g blank, and waiting for its predecessor's state? Then it takes part in no other founding. */
 bool mk_carry_waits(const struct mk_group *g);
 /** Sends a blank member the certificate, if there is one. */

@@ -39,7 +39,6 @@ struct mk_carry_progress {
 struct mk_carrying {
     struct mk_group *g;
     struct mk_list successors; /* blank groups that wait for this one's state */
-    bool is_continued;         /* a deployment in this process has begun with this one's state */
 
     bool continues;
     struct mk_id from;

@@ -1,8 +1,8 @@
 /* carry_status.c - whether a blank member could take over its predecessor's state, and what it
  * waits for. The marker cannot be undone, so `coalition rotate` asks for this before it. */
+#include "group/core/core.h"
+#include "group/roster/carry.h"
 #include "group/roster/carry_int.h"
-
-#include "group/certificates/seals.h"
 #include "state/retirement.h"
 
 #include <inttypes.h>

@@ -7,13 +7,14 @@
  * members. After a crash before that frame, the stored reason makes it begin again. */
 #include "group/roster/diverged.h"
 
+#include "group/core/core.h"
+#include "group/core/wake.h"
 #include "group/core/written.h"
 #include "group/roster/ended.h"
 #include "state/image.h"
 
-#include <mosaik/files.h>
-
 #include <inttypes.h>
+#include <mosaik/files.h>
 #include <stdio.h>
 
 #define FACT_DIVERGED "diverged"   /* text: why the log is to be set aside */
@@ -99,7 +100,7 @@ static void diverged_set_aside(struct mk_group *g)
     int rv;
 
     g->diverged.epoch = mk_reseat_epoch(g);
-    mk_group_reopen(g, "its log is being set aside");
+    MK_GROUP_REPORT(g, MK_EVENT_REOPEN, .halt = "its log is being set aside");
     rv = diverged_copy(g, folder);
     if (rv == 0)
         rv = diverged_remove(g);
@@ -111,7 +112,7 @@ static void diverged_set_aside(struct mk_group *g)
     }
     diverged_tell(g, folder);
     if (mk_state_restore(g->st, mk_buf_bytes(&g->diverged.empty_state), NULL) == 0)
-        mk_group_reopen(g, NULL);
+        MK_GROUP_REPORT(g, MK_EVENT_REOPEN, .halt = NULL);
     else
         mk_life_give_up(g, MK_ENOTSUP,
                         "its epoch has ended, and its log was set aside: restart this node");

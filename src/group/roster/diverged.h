@@ -3,7 +3,7 @@
 #ifndef GROUP_DIVERGED_H
 #define GROUP_DIVERGED_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 /** Before the log is recovered. */
 void mk_diverged_open(struct mk_group *g);

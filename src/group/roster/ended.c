@@ -16,16 +16,15 @@
 #include "group/roster/ended.h"
 
 #include "collections/certificate.h"
-#include "group/certificates/seals.h"
 #include "group/certificates/conflicts.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
 #include "group/roster/diverged.h"
-#include "group/recovery/restored.h"
-#include "group/skips/doubts.h"
 
 #define CHANGES_MAX                                                               \
     16u /* so many fit into one fact; of more, the oldest and the newest are kept \
          */
-#define VOTED_ALONE "it was the only voter, and has forgotten the change"
 
 /* --- the changes ------------------------------------------------------------------------------ */
 
@@ -61,63 +60,25 @@ void mk_ended_close(struct mk_group *g)
     mk_arena_done(&g->ended.mem);
 }
 
-const struct mk_roster_change *mk_ended_change(const struct mk_group *g, uint64_t epoch)
-{
-    for (size_t i = 0; i < g->ended.changes.n; i++)
-        if (g->ended.changes.v[i].roster.epoch == epoch)
-            return &g->ended.changes.v[i];
-    return NULL;
-}
-
 /* --- comparing them with state and log -------------------------------------------------------- */
-
-static bool ended_same_roster(const struct mk_roster *a, const struct mk_roster *b)
-{
-    const struct mk_id x = mk_roster_id(a), y = mk_roster_id(b);
-
-    return mk_id_eq(&x, &y);
-}
-
-static bool ended_has_head(const struct mk_roster_change *c, const struct mk_head *h)
-{
-    for (size_t i = 0; i < c->heads.n; i++)
-        if (mk_head_eq(&c->heads.v[i], h))
-            return true;
-    return false;
-}
-
-/* A change of release 0.3.0 may have more heads than the draft. */
-static bool ended_is_applied(const struct mk_group *g, const struct mk_roster_change *c)
-{
-    const struct mk_roster_change *draft = mk_state_draft(g->st);
-    const struct mk_roster *roster = mk_state_roster(g->st);
-
-    if (roster->epoch != c->roster.epoch)
-        return roster->epoch > c->roster.epoch;
-    for (size_t i = 0; draft != NULL && i < draft->heads.n; i++)
-        if (!ended_has_head(c, &draft->heads.v[i]))
-            return false;
-    return ended_same_roster(roster, &c->roster);
-}
 
 /* A proposal that contradicts a known change does not count. */
 uint64_t mk_ended_logged_epoch(const struct mk_group *g)
 {
     uint64_t epoch = mk_state_roster(g->st)->epoch;
     struct mk_arena arena = {0};
-    const struct mk_entry *e;
+    struct mk_order_entry e;
 
-    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_consensus_entry(g->drive.raft, i)) != NULL;
-         i++) {
+    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_order_entry(g, i)).exists; i++) {
         const struct mk_roster_change *known;
         struct mk_logged logged;
 
-        if (e->type != MK_ENTRY_COMMAND || e->blob->n < 2 || e->blob->p[1] != mk_logged_Propose ||
-            mk_decode(&logged, &mk_logged_type, MK_BYTES(e->blob->p + 1, e->blob->n - 1), &arena,
+        if (!mk_order_entry_is(e, mk_logged_Propose) ||
+            mk_decode(&logged, &mk_logged_type, MK_BYTES(e.bytes.p + 1, e.bytes.n - 1), &arena,
                       NULL) != 0)
             continue;
         known = mk_ended_change(g, logged.u.propose.roster.epoch);
-        if (known == NULL || ended_same_roster(&known->roster, &logged.u.propose.roster))
+        if (known == NULL || mk_rosters_are_equal(&known->roster, &logged.u.propose.roster))
             epoch = mk_max(epoch, logged.u.propose.roster.epoch);
     }
     mk_arena_done(&arena);
@@ -132,7 +93,7 @@ static const struct mk_roster_change *ended_first_missing(const struct mk_group 
     for (size_t i = 0; i < g->ended.changes.n; i++) {
         const struct mk_roster_change *c = &g->ended.changes.v[i];
 
-        if (c->roster.epoch > logged || (c->roster.epoch == applied && !ended_is_applied(g, c)))
+        if (c->roster.epoch > logged || (c->roster.epoch == applied && !mk_ended_is_applied(g, c)))
             return c;
     }
     return NULL;
@@ -179,19 +140,6 @@ static bool ended_certificate_exceeds(struct mk_group *g, const struct mk_roster
     return found;
 }
 
-static bool ended_votes_alone(const struct mk_group *g)
-{
-    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
-    const struct mk_server *self = mk_configuration_find(c, g->found.raft_id);
-
-    return self != NULL && self->role == MK_SERVER_VOTER && mk_configuration_voters(c) == 1;
-}
-
-static bool ended_leads(const struct mk_group *g)
-{
-    return g->drive.raft != NULL && mk_consensus_role(g->drive.raft) == MK_ROLE_LEADER;
-}
-
 /* Where a minority may lie, a leader can give a member any log and any configuration, so neither
  * proves anything. */
 static bool ended_believes_leaders(const struct mk_group *g)
@@ -206,9 +154,9 @@ static const char *ended_divergence(struct mk_group *g, const struct mk_roster_c
         return "it was restored from an earlier backup";
     if (!ended_believes_leaders(g))
         return NULL;
-    if (ended_votes_alone(g))
+    if (mk_order_is(g, MK_ORDER_ALONE))
         return VOTED_ALONE;
-    return !mk_doubts_any(g) && ended_state_exceeds(g, c)
+    return !mk_group_is(g, MK_RESTRAINT_IN_DOUBT) && ended_state_exceeds(g, c)
                ? "it has applied entries that the committee never had"
                : NULL;
 }
@@ -218,17 +166,14 @@ static void ended_compare(struct mk_group *g)
     const struct mk_roster_change *c;
     const char *why;
 
-    if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED)
+    if (!g->order.is_open || g->life.state == MK_GROUP_FAILED)
         return;
     c = g->ended.changes.n > 0 ? ended_first_missing(g) : NULL;
     g->ended.missing = c != NULL ? c->roster.epoch : 0;
     why = c != NULL ? ended_divergence(g, c) : NULL;
     if (why != NULL)
         mk_diverged_note(g, why);
-    if (g->ended.muted != mk_ended_forbids_leading(g)) {
-        g->ended.muted = !g->ended.muted;
-        mk_drive_relink(g); /* without followers it steps down */
-    }
+    MK_ORDER_NOTIFY(g, MK_ORDER_EPOCH_MISSING);
 }
 
 void mk_ended_learn(struct mk_group *g, const struct mk_roster *old,
@@ -247,13 +192,6 @@ void mk_ended_learn(struct mk_group *g, const struct mk_roster *old,
         mk_diverged_note(g, "it has certified entries that the committee never had");
 }
 
-/* Releases up to 0.4.0 stored only the later roster, and nobody shows a change twice. */
-static bool ended_was_ignored(const struct mk_group *g)
-{
-    return mk_reseat_epoch(g) > mk_state_roster(g->st)->epoch && g->ended.changes.n == 0 &&
-           ended_leads(g) && ended_votes_alone(g) && mk_reseat_epoch(g) > mk_ended_logged_epoch(g);
-}
-
 void mk_ended_turn(struct mk_group *g)
 {
     const struct mk_roster_changes all = g->ended.changes;
@@ -265,20 +203,6 @@ void mk_ended_turn(struct mk_group *g)
         ended_keep(g, all.v + applied, all.n - applied);
     if (all.n > 0)
         ended_compare(g);
-    else if (ended_was_ignored(g))
-        mk_diverged_note(g, VOTED_ALONE);
-}
-
-bool mk_ended_forbids_signing(const struct mk_group *g)
-{
-    const struct mk_roster_changes *all = &g->ended.changes;
-
-    return all->n > 0 && !ended_is_applied(g, &all->v[all->n - 1]);
-}
-
-bool mk_ended_forbids_leading(const struct mk_group *g)
-{
-    return g->ended.missing != 0 && ended_leads(g);
 }
 
 bool mk_ended_contradicted(struct mk_group *g, const char *how)

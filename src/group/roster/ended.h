@@ -3,7 +3,9 @@
 #ifndef GROUP_ENDED_H
 #define GROUP_ENDED_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
+
+#define VOTED_ALONE "it was the only voter, and has forgotten the change"
 
 #define FACT_CHANGES "changes" /* pc(Seq(RosterChange)): verified, and not applied yet */
 
@@ -14,12 +16,6 @@ void mk_ended_learn(struct mk_group *g, const struct mk_roster *old,
                     const struct mk_roster_change *c);
 /** The first step of a turn. */
 void mk_ended_turn(struct mk_group *g);
-/** The change to that epoch, lent until the loop is entered again; NULL: it is not kept here. */
-const struct mk_roster_change *mk_ended_change(const struct mk_group *g, uint64_t epoch);
-/** The applied state is of an epoch that has ended, so nothing may be signed. */
-bool mk_ended_forbids_signing(const struct mk_group *g);
-/** This member leads with a log that lacks a certified change, so it must commit nothing. */
-bool mk_ended_forbids_leading(const struct mk_group *g);
 /** A leader says that this member's log is not the committee's. true: the log will be set aside,
  * and the caller has nothing more to do. */
 bool mk_ended_contradicted(struct mk_group *g, const char *how);

@@ -8,11 +8,12 @@
  * again after a restart is harmless. Certificates of the new epoch wait for the Changed entry:
  * before it, no reader could verify them. */
 #include "group/certificates/results.h"
-#include "group/roster/ended.h"
-#include "group/group_int.h"
-#include "group/raft/prepare.h"
-#include "group/raft/removal/removal.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/roster/roster.h"
 
 #include <string.h>
 
@@ -84,17 +85,6 @@ static size_t epoch_gather(struct mk_group *g, const struct mk_roster_change *dr
     return n;
 }
 
-static void epoch_propose(struct mk_group *g, const struct mk_roster_change *c)
-{
-    struct mk_logged e = {.tag = mk_logged_Changed, .u.changed = *c};
-    struct mk_buf b = {0};
-
-    mk_buf_put_u8(&b, MK_ENTRY_MARK);
-    mk_encode(&b, &mk_logged_type, &e);
-    mk_batch_add(g, mk_blob_new(b.p, b.n));
-    mk_buf_done(&b);
-}
-
 /* Under a trust a new peer signs only once it has the old roster's seals on its Seat, and those are
  * forgotten when the change is certified. It would then need a quorum of the others, which one more
  * failure takes away. So a new peer that answers is given a moment. */
@@ -136,19 +126,20 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
     if (known == NULL && epoch_awaits_newcomers(g, draft))
         return;
     g->epoch.change_ns = mk_now(g->env) + mk_members_patience_ns(g, EPOCH_AGAIN_MS, 2);
-    epoch_propose(g, &c);
+    (void)mk_order_submit(g, &(struct mk_logged){mk_logged_Changed, .u.changed = c}, NULL);
 }
 
 void mk_epoch_turn(struct mk_group *g)
 {
     const struct mk_roster_change *draft = mk_state_draft(g->st);
 
-    if (draft == NULL || mk_ended_forbids_signing(g))
+    if (draft == NULL || mk_group_is(g, MK_RESTRAINT_EPOCH_ENDED))
         return;
     if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)) &&
-        mk_results_may_sign_change(g) && mk_rejoin_may_vouch(g, draft))
+        mk_group_may(g, MK_SIGN_CHANGE) && mk_results_may_sign_change(g) &&
+        mk_rejoin_may_vouch(g, draft))
         epoch_vouch(g, draft);
-    if (mk_group_leads(g))
+    if (mk_order_is(g, MK_ORDER_TAKES_DUE))
         epoch_assemble(g, draft);
 }
 
@@ -165,5 +156,5 @@ void mk_epoch_received(struct mk_group *g, struct mk_member *m, const struct mk_
     m->vouch_epoch = s->epoch;
     m->vouch = s->signature;
     m->vouch_checked = false;
-    mk_reseat_look(g);
+    MK_ORDER_NOTIFY(g, MK_ORDER_SEATS);
 }

@@ -19,18 +19,19 @@
  * some have it: they found the group with a majority of it, and give it to the rest.
  * A member draws another id between its hello and the Founding: it has lost its disk. */
 #include "base/planted.h"
-#include "group/group_int.h"
+#include "group/certificates/certificates.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
 #include "group/core/written.h"
-#include "group/roster/reserved.h"
 #include "group/roster/carry.h"
+#include "group/roster/reserved.h"
+#include "group/roster/roster.h"
 
 #include <mosaik/wallet.h>
-
 #include <stdio.h>
 #include <string.h>
-
-#define FACT_JOINED "joined" /* u8 1: with an empty disk, and nothing was signed since */
 
 static bool found_read_raft_id(struct mk_group *g)
 {
@@ -97,7 +98,7 @@ void mk_found_open(struct mk_group *g)
         found_draw_raft_id(g);
     if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && found_keep_founding(g, pc) == 0)
         g->found.known = true;
-    g->found.sign_wait = mk_store_get(g->disk, &pc, FACT_JOINED) == 0 && pc.n == 1 && pc.p[0] == 1;
+    mk_rejoin_open(g);
 }
 
 void mk_found_withdraw(struct mk_group *g)
@@ -127,45 +128,6 @@ void mk_found_close(struct mk_group *g)
 
 /* --- storing ------------------------------------------------------------------------------ */
 
-static void found_entry_configuration(const struct mk_founding *f, struct mk_buf *out)
-{
-    struct mk_configuration c = {.n = (unsigned)f->raft_ids.n};
-
-    for (unsigned i = 0; i < c.n; i++)
-        c.servers[i] = (struct mk_server){f->raft_ids.v[i], MK_SERVER_VOTER};
-    MK_ASSERT(mk_configuration_check(&c) == 0);
-    mk_configuration_encode(&c, out);
-}
-
-static void found_entry_genesis(const struct mk_founding *f, struct mk_buf *out)
-{
-    struct mk_logged e = {.tag = mk_logged_Genesis, .u.genesis = *f};
-
-    mk_buf_put_u8(out, 0);
-    mk_encode(out, &mk_logged_type, &e);
-}
-
-/* The log as it was just stored: configuration and genesis, both of term 1. */
-static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
-{
-    struct mk_consensus_start start = {.term = 1, .first_index = 1, .n_entries = 2};
-    struct mk_buf one = {0}, two = {0};
-    struct mk_entry entries[2];
-    int rv;
-
-    found_entry_configuration(&g->found.founding, &one);
-    found_entry_genesis(&g->found.founding, &two);
-    entries[0] = (struct mk_entry){1, MK_ENTRY_CHANGE, mk_blob_new(one.p, one.n)};
-    entries[1] = (struct mk_entry){1, MK_ENTRY_COMMAND, mk_blob_new(two.p, two.n)};
-    start.entries = entries;
-    rv = mk_drive_open(g, &start, reterr);
-    mk_blob_unref(entries[0].blob);
-    mk_blob_unref(entries[1].blob);
-    mk_buf_done(&one);
-    mk_buf_done(&two);
-    return rv;
-}
-
 /* Updates the peers that still know us as blank. */
 void mk_found_tell(struct mk_group *g)
 {
@@ -193,7 +155,7 @@ static void found_founding_stored(struct mk_store_wait *w, int status)
     struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
     struct mk_fault f = {{0}};
 
-    if (status != 0 || found_start_founded(g, &f) != 0) {
+    if (status != 0 || g->ordering->open(g, MK_ORDER_FROM_BEGINNING, NULL, &f) != 0) {
         mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
         return;
     }
@@ -203,27 +165,19 @@ static void found_founding_stored(struct mk_store_wait *w, int status)
 
 static void found_store_founding(struct mk_group *g, const struct mk_founding *f)
 {
-    struct mk_buf pc = {0}, one = {0}, two = {0};
+    struct mk_buf pc = {0};
     uint64_t lsn = 0;
 
     mk_encode(&pc, &mk_founding_type, f);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
     g->found.known = g->found.is_new = true;
-    found_entry_configuration(&g->found.founding, &one);
-    found_entry_genesis(&g->found.founding, &two);
-    mk_store_append(g->disk, NULL,
-                    &(struct mk_store_entry){1, 1, MK_ENTRY_CHANGE, mk_buf_bytes(&one)});
-    mk_store_append(g->disk, NULL,
-                    &(struct mk_store_entry){2, 1, MK_ENTRY_COMMAND, mk_buf_bytes(&two)});
-    mk_store_set_term(g->disk, NULL, 1, 0);
+    (void)g->ordering->begin(g, NULL); /* the wait below reports a failed disk */
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_trusted_store(g);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
     g->found.wait.cb = found_founding_stored;
     mk_store_wait(g->store, &g->found.wait, lsn);
     mk_buf_done(&pc);
-    mk_buf_done(&one);
-    mk_buf_done(&two);
 }
 
 bool mk_group_began_log(const struct mk_group *g)
@@ -352,7 +306,7 @@ void mk_found_turn(struct mk_group *g)
         found_committee(g);
     if (found_offer_is_backed(g))
         found_store_founding(g, &g->found.founding);
-    if (g->drive.raft == NULL)
+    if (!g->order.is_open)
         return;
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
@@ -384,10 +338,9 @@ bool mk_found_as_planned(const struct mk_group *g, const struct mk_founding *f)
 static void found_join_stored(struct mk_store_wait *w, int status)
 {
     struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
-    struct mk_consensus_start blank = {0};
     struct mk_fault f = {{0}};
 
-    if (status != 0 || mk_drive_open(g, &blank, &f) != 0) {
+    if (status != 0 || g->ordering->open(g, MK_ORDER_FROM_NOTHING, NULL, &f) != 0) {
         mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
         return;
     }
@@ -398,15 +351,14 @@ static void found_join_stored(struct mk_store_wait *w, int status)
 void mk_found_join(struct mk_group *g, const struct mk_founding *f)
 {
     struct mk_buf pc = {0};
-    uint8_t yes = 1;
     uint64_t lsn = 0;
 
     mk_encode(&pc, &mk_founding_type, f);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
-    g->found.known = g->found.sign_wait = true;
+    g->found.known = true;
     mk_life_move(g,
                  g->members.v[g->members.self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE);
-    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
+    mk_rejoin_begin(g);
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_trusted_store(g);
     mk_rejoin_announce(g);
@@ -432,24 +384,6 @@ void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t 
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_store_put(g->disk, NULL, FACT_FOUNDING, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
-}
-
-void mk_found_joined(struct mk_group *g)
-{
-    uint8_t no = 0;
-
-    g->found.sign_wait = false;
-    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
-    mk_rejoin_announce(g);
-    mk_group_changed(g);
-}
-
-bool mk_found_is_stored(const struct mk_group *g, struct mk_bytes founding)
-{
-    struct mk_bytes stored;
-
-    return MK_PLANTED(OTHER_FOUNDING) ||
-           (mk_store_get(g->disk, &stored, FACT_FOUNDING) == 0 && mk_bytes_eq(stored, founding));
 }
 
 void mk_found_compare(struct mk_group *g)

@@ -28,10 +28,10 @@
  * MK_SHOWINGS_MAX at once the oldest that showed nothing for SHOW_WAIT_NS makes room, else the next
  * is told to come again. A peer of a build that does not serve the protocol refuses it: nothing is
  * lost, it is asked again seldom. */
-#include "group/roster/ended.h"
 #include "group/certificates/conflicts.h"
-#include "group/group_int.h"
-#include "group/raft/prepare.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
+#include "group/roster/roster.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -40,7 +40,6 @@
 #define SHOW_WAIT_NS MK_S   /* ... and so long where others wait */
 #define SHOW_AFTER_MS 300u  /* a linked peer that is not up after it is shown what we know */
 #define SHOW_AGAIN_MS 2000u /* and again, doubling up to */
-#define FORMER_EPOCHS 256u  /* so many newest rosters are searched for a former peer */
 #define OWN_MAX (2 * MK_MEMBERS_MAX) /* conversations that we open at once */
 
 struct mk_showing {
@@ -62,54 +61,7 @@ static uint64_t lineage_epoch_of(const struct mk_group *g)
     return mk_reseat_epoch(g);
 }
 
-/* A member that restarts without a majority applies nothing, and may be the only one that has the
- * chain. A change proves itself, so it can be given from the log. */
-bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, uint64_t epoch,
-                       struct mk_arena *arena)
-{
-    const struct mk_roster_change *known = mk_state_change(g->st, epoch);
-    const struct mk_entry *e;
-    struct mk_logged logged;
-
-    if (known == NULL)
-        known = mk_ended_change(g, epoch);
-    if (known != NULL) {
-        *ret = *known;
-        return true;
-    }
-    if (g->drive.raft == NULL || epoch < g->reseat.roster.epoch || epoch > lineage_epoch_of(g))
-        return false;
-    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_consensus_entry(g->drive.raft, i)) != NULL;
-         i++) {
-        if (e->type != MK_ENTRY_COMMAND || e->blob->n < 2 || e->blob->p[1] != mk_logged_Changed)
-            continue;
-        if (mk_decode(&logged, &mk_logged_type, MK_BYTES(e->blob->p + 1, e->blob->n - 1), arena,
-                      NULL) == 0 &&
-            logged.u.changed.roster.epoch == epoch) {
-            *ret = logged.u.changed;
-            return true;
-        }
-    }
-    return false;
-}
-
 /* --- who it is ------------------------------------------------------------------------ */
-
-bool mk_lineage_was_member(const struct mk_group *g, const struct mk_peer *peer)
-{
-    const struct mk_roster_change *c;
-    uint64_t last = mk_state_roster(g->st)->epoch;
-
-    if (mk_roster_has(&g->plan.roster, peer) || mk_roster_has(&g->reseat.roster, peer) ||
-        mk_roster_has(mk_reseat_newest(g), peer))
-        return true;
-    for (uint64_t e = last; e > 0 && last - e < FORMER_EPOCHS; e--) {
-        c = mk_state_change(g->st, e);
-        if (c != NULL && mk_roster_has(&c->roster, peer))
-            return true;
-    }
-    return false;
-}
 
 /* A new peer needs the chain before it accepts the leader that is to fill it. */
 static bool lineage_may_know(const struct mk_group *g, const struct mk_peer *peer)

@@ -16,10 +16,10 @@
  * so it cannot found while anybody may still take a reserved seat. */
 #include "group/roster/reserved.h"
 
-#include "group/certificates/seals.h"
-#include "group/group_int.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/wake.h"
 #include "group/core/written.h"
-#include "group/raft/prepare.h"
 #include "state/carry.h"
 
 #include <stdio.h>
@@ -176,7 +176,7 @@ static bool reserved_agrees(const struct mk_member *m)
     const struct mk_group *g = m->g;
 
     return reserved_is_first_epoch(g) &&
-           (g->found.undecided || (!g->found.sign_wait && reserved_is_unused(m)));
+           (g->found.undecided || (!g->rejoin.sign_wait && reserved_is_unused(m)));
 }
 
 static void reserved_answer(struct mk_member *m)

@@ -5,8 +5,9 @@
  * that a quorum has signed each change. */
 #include "group/roster/unlisted.h"
 
-#include "group/raft/prepare.h"
 #include "collections/certificate.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
 #include "tickets/gate.h"
 
 /* The first peer that `next` adds and the ACL does not list; NULL: none. */
@@ -78,7 +79,8 @@ int mk_unlisted_check_proposal(const struct mk_group *g, const struct mk_proposa
                         "and the operator's key does not count; collect their signatures with "
                         "--message",
                         MK_HEX(peer), mk_group_quorum(g), g->reseat.roster.peers.n);
-    return mk_group_leads(g) ? unlisted_check_level(g, &p->roster, peer, reterr) : 0;
+    return mk_order_is(g, MK_ORDER_TAKES_DUE) ? unlisted_check_level(g, &p->roster, peer, reterr)
+                                              : 0;
 }
 
 int mk_unlisted_check_order(const struct mk_group *g, const struct mk_roster *present,
@@ -95,17 +97,9 @@ int mk_unlisted_check_order(const struct mk_group *g, const struct mk_roster *pr
         MK_HEX(peer), MK_PROTOCOL_UNLISTED, mk_state_level(g->st));
 }
 
-bool mk_unlisted_is_proposed(const struct mk_group *g, const struct mk_peer *peer)
-{
-    const struct mk_roster *next = mk_prepare_roster(g);
-
-    return next != NULL && mk_roster_has(next, peer) &&
-           mk_state_level(g->st) >= MK_PROTOCOL_UNLISTED;
-}
-
 bool mk_unlisted_replaces(const struct mk_member *m)
 {
-    const struct mk_roster *next = mk_prepare_roster(m->g);
+    const struct mk_roster *next = m->g->order.next_roster;
 
     /* The level would also admit an m that the operator alone has put on the roster. */
     if (mk_acl_omits(&m->g->acl, &m->peer) && !mk_roster_has(&m->g->plan.roster, &m->peer))

@@ -2,7 +2,7 @@
 #ifndef GROUP_UNLISTED_H
 #define GROUP_UNLISTED_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 #define MK_PROTOCOL_UNLISTED 6u
 
@@ -13,8 +13,6 @@ int mk_unlisted_check_proposal(const struct mk_group *g, const struct mk_proposa
 /** For a change without a leader, which cannot raise the level. MK_EREFUSED. */
 int mk_unlisted_check_order(const struct mk_group *g, const struct mk_roster *present,
                             const struct mk_roster *next, struct mk_fault *reterr);
-/** Does the change that this leader prepares admit the peer? */
-bool mk_unlisted_is_proposed(const struct mk_group *g, const struct mk_peer *peer);
 /** Is m away, and does the change that this leader prepares replace it by an unlisted peer? Then
  * the level must rise without m, or a host that died before an upgrade could never be replaced. */
 bool mk_unlisted_replaces(const struct mk_member *m);

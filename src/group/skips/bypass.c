@@ -8,9 +8,12 @@
  *   member's stored snapshot --> rewind
  *
  * A member that has none that is new enough takes one, but only once a minute for this reason. */
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/roster/roster.h"
 #include "group/skips/doubts.h"
-
-#include "group/certificates/seals.h"
+#include "group/snapshots/snapshots.h"
 
 #define BYPASS_ASK_NS MK_S
 #define BYPASS_TAKE_NS (60 * MK_S)
@@ -20,16 +23,12 @@
 void mk_bypass_wanted(struct mk_member *m, uint64_t least)
 {
     struct mk_group *g = m->g;
-    struct mk_snapshot_meta meta;
-    struct mk_store_state stored;
-    struct mk_snap_info info;
+    struct mk_order_snapshot s = {0};
 
-    mk_store_state(g->disk, &stored);
-    if (stored.snapshot_index >= least && mk_snapshot_meta_decode(&meta, stored.snapshot) == 0 &&
-        mk_snap_handle_get(&meta, &info)) {
+    if (g->ordering->snapshot(g, MK_SNAPSHOT_WANTED, &s) == 0 && s.index >= least) {
         mk_member_send(m, &(struct mk_member_message){
                               mk_member_message_SnapOffer,
-                              .u.snap_offer = {meta.index, meta.term, info.size, info.hash}});
+                              .u.snap_offer = {s.index, s.branch, s.info.size, s.info.hash}});
     } else if (least <= mk_state_index(g->st) && mk_now(g->env) >= g->bypass.take_ns) {
         g->bypass.take_ns = mk_now(g->env) + BYPASS_TAKE_NS;
         mk_snap_again(g);
@@ -43,7 +42,7 @@ static uint64_t bypass_least(const struct mk_group *g)
 {
     const struct mk_skips skips = mk_state_skips(g->st);
 
-    return mk_max(mk_max(mk_state_doubt_index(g->st), mk_consensus_snapshot(g->drive.raft) + 1),
+    return mk_max(mk_max(mk_state_doubt_index(g->st), mk_order_index(g, MK_ORDER_SNAPSHOT) + 1),
                   skips.n > 0 ? skips.v[skips.n - 1].decided_at : 0);
 }
 
@@ -54,8 +53,8 @@ void mk_bypass_ask(struct mk_group *g)
 
     if (mk_now(g->env) < b->ask_ns || g->snap_fetch.running != NULL)
         return;
-    if (b->fetched <= mk_consensus_snapshot(g->drive.raft))
-        mk_snap_take_stop(g); /* an earlier one of its own would wait for ever */
+    if (b->fetched <= mk_order_index(g, MK_ORDER_SNAPSHOT))
+        mk_snap_forget_state(g); /* an earlier one of its own would wait for ever */
     b->ask_ns = mk_now(g->env) + BYPASS_ASK_NS;
     for (unsigned i = 0; i < g->members.n; i++) {
         b->asked = (b->asked + 1) % g->members.n;
@@ -69,14 +68,12 @@ void mk_bypass_ask(struct mk_group *g)
 void mk_bypass_offered(struct mk_member *m, const struct mk_snap_offer *offer)
 {
     struct mk_group *g = m->g;
-    struct mk_snapshot_meta meta;
+    const struct mk_order_snapshot s = {offer->index, {.size = offer->bytes, .hash = offer->hash}};
 
     if (g->bypass.ask_ns == 0 || m->i != g->bypass.asked || !mk_state_in_doubt(g->st) ||
-        mk_snap_is_busy(g) || offer->index < bypass_least(g) ||
-        mk_consensus_describe(g->drive.raft, &meta, offer->index) != 0)
+        mk_snap_is_busy(g) || offer->index < bypass_least(g) || !mk_order_can_cut(g, offer->index))
         return;
-    mk_snap_name(&meta, &(struct mk_snap_info){.size = offer->bytes, .hash = offer->hash});
-    mk_snap_fetch_beside(g, &meta, m->raft_id);
+    mk_snap_fetch_beside(g, &s, m->raft_id, mk_bypass_fetched);
 }
 
 /* The log stays, so the snapshot must be of this log. Two sealed points are always of one. */
@@ -89,13 +86,12 @@ static bool bypass_is_of_our_log(const struct mk_group *g, const struct mk_log_p
     if (p->index < mk_state_index(g->st))
         return mk_doubts_is_final(g, p->index);
     for (uint64_t i = mk_state_index(g->st) + 1; i <= p->index; i++) {
-        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
-        struct mk_id hash = MK_ZERO_ID;
+        const struct mk_order_entry e = mk_order_entry(g, i);
+        struct mk_id hash;
 
-        if (e == NULL)
+        if (!e.exists)
             return false;
-        if (e->type == MK_ENTRY_COMMAND)
-            hash = mk_hash(MK_BYTES(e->blob->p, e->blob->n));
+        hash = mk_order_entry_hash(e);
         log = mk_log_hash(&log, i, &hash);
     }
     return mk_id_eq(&log, &p->log);
@@ -113,6 +109,6 @@ void mk_bypass_fetched(struct mk_group *g, uint64_t index, const struct mk_snap_
 bool mk_bypass_is_ready(const struct mk_group *g)
 {
     return g->bypass.fetched >= mk_state_doubt_index(g->st) &&
-           g->bypass.fetched == mk_consensus_snapshot(g->drive.raft) && !mk_snap_is_busy(g) &&
+           g->bypass.fetched == mk_order_index(g, MK_ORDER_SNAPSHOT) && !mk_snap_is_busy(g) &&
            g->bypass.fetched > g->rewind.from;
 }

@@ -12,14 +12,19 @@
 #include "group/skips/doubts.h"
 
 #include "base/planted.h"
-#include "group/certificates/seals.h"
-#include "group/certificates/results.h"
-#include "group/raft/leader_checks.h"
-#include "group/skips/record.h"
 #include "group/admin/code_in_force.h"
+#include "group/certificates/certificates.h"
+#include "group/core/code.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/skip_record.h"
+#include "group/core/wake.h"
+#include "group/readers/serve.h"
+#include "group/requests/exec.h"
 
 #include <internal/code_hooks.h>
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -103,15 +108,14 @@ void mk_doubts_close(struct mk_group *g)
 
 void mk_doubts_look_ahead(struct mk_group *g)
 {
-    const struct mk_entry *e;
+    struct mk_order_entry e;
 
     if (!g->options.skips)
         return;
     g->doubts.seen = mk_max(g->doubts.seen, mk_state_index(g->st));
-    while (g->doubts.seen < g->drive.commit &&
-           (e = mk_consensus_entry(g->drive.raft, g->doubts.seen + 1)) != NULL &&
-           (e->type != MK_ENTRY_COMMAND ||
-            mk_state_foresee(g->st, g->doubts.seen + 1, MK_BYTES(e->blob->p, e->blob->n))))
+    while (g->doubts.seen < g->order.committed &&
+           (e = mk_order_entry(g, g->doubts.seen + 1)).exists &&
+           (!e.is_input || mk_state_foresee(g->st, g->doubts.seen + 1, e.bytes)))
         g->doubts.seen++;
 }
 
@@ -181,35 +185,6 @@ void mk_doubts_replaced(struct mk_group *g)
 
 /* --- what is final ---------------------------------------------------------------------------- */
 
-/* The entry before a blocked Propose holds seals on the whole log. */
-bool mk_doubts_is_final(const struct mk_group *g, uint64_t index)
-{
-    return !mk_state_tolerates_liars(g->st) || g->doubts.blocked || MK_PLANTED(UNSEALED_BALLOT) ||
-           (index <= g->seals.durable && g->seals.durable <= mk_state_index(g->st));
-}
-
-static bool doubts_skips_are_final(const struct mk_group *g)
-{
-    const struct mk_skips skips = mk_state_skips(g->st);
-    const uint64_t last = skips.n > 0 ? skips.v[skips.n - 1].decided_at : 0;
-
-    return last <= g->doubts.final_at || mk_doubts_is_final(g, last) ||
-           (g->drive.raft != NULL && last <= mk_consensus_snapshot(g->drive.raft));
-}
-
-bool mk_doubts_any(const struct mk_group *g)
-{
-    if (!g->options.skips || MK_PLANTED(UNDOUBTED_RESULT))
-        return false;
-    return mk_state_in_doubt(g->st) || !doubts_skips_are_final(g) ||
-           (g->doubts.open && g->doubts.ballot.place.index <= mk_state_index(g->st));
-}
-
-bool mk_doubts_possible(const struct mk_group *g)
-{
-    return mk_doubts_any(g) || mk_state_ran_at(g->st) > g->results.agreed;
-}
-
 static void doubts_note_final(struct mk_group *g)
 {
     struct mk_doubts_part *d = &g->doubts;
@@ -221,7 +196,7 @@ static void doubts_note_final(struct mk_group *g)
         doubts_store(g);
         mk_group_changed(g);
     }
-    if (skips.n == 0 || !doubts_skips_are_final(g))
+    if (skips.n == 0 || !mk_doubts_skips_are_final(g))
         return;
     mk_completed_void(g);
     if (d->final_at < skips.v[skips.n - 1].decided_at) {
@@ -231,30 +206,6 @@ static void doubts_note_final(struct mk_group *g)
 }
 
 /* --- ballots ---------------------------------------------------------------------------------- */
-
-static struct mk_blob *doubts_entry_of(const struct mk_skip_ballot *b)
-{
-    struct mk_buf bytes = {0};
-    struct mk_blob *blob;
-
-    mk_buf_put_u8(&bytes, 0);
-    mk_encode(&bytes, &mk_logged_type, &(struct mk_logged){mk_logged_Ballot, .u.ballot = *b});
-    blob = mk_blob_new(bytes.p, bytes.n);
-    mk_buf_done(&bytes);
-    return blob;
-}
-
-/* Even one that cannot count is logged, since the followers cannot tell that from censorship. */
-void mk_doubts_ballot_received(struct mk_member *m, const struct mk_skip_ballot *b)
-{
-    struct mk_group *g = m->g;
-
-    if (!mk_group_leads(g) || !m->in_roster || !mk_state_takes_ballots(g->st) ||
-        mk_now(g->env) < m->ballot_ns || (!b->withdrawn && mk_stances_forbid(g, &b->place)))
-        return;
-    m->ballot_ns = mk_now(g->env) + DOUBTS_TICK_NS / 8;
-    mk_batch_add(g, doubts_entry_of(b));
-}
 
 static void doubts_stored(struct mk_store_wait *w, int status)
 {
@@ -296,7 +247,7 @@ static void doubts_send(struct mk_group *g)
 {
     struct mk_doubts_part *d = &g->doubts;
     const struct mk_skip_ballot *logged = mk_state_ballot(g->st, mk_net_self(g->net));
-    struct mk_member *leader = mk_member_leader(g);
+    const struct mk_logged e = {mk_logged_Ballot, .u.ballot = d->ballot};
     const uint64_t now = mk_now(g->env);
 
     if (!d->open || d->ended_at != 0 || d->lsn > mk_store_durable(g->store) || now < d->send_ns ||
@@ -305,19 +256,10 @@ static void doubts_send(struct mk_group *g)
     /* A ping that has waited for a rule makes the round trip seem as long as the time limit. */
     d->send_ns =
         now + mk_min(mk_members_patience_ns(g, DOUBTS_TICK_NS / MK_MS, 2), DOUBTS_RESEND_MAX_NS);
-    if (leader == NULL) {
-        mk_doubts_ballot_received(g->members.v[g->members.self], &d->ballot);
-        return;
-    }
-    mk_member_send(leader,
-                   &(struct mk_member_message){mk_member_message_Ballot, .u.ballot = d->ballot});
+    (void)mk_order_submit(g, &e, NULL);
     if (mk_state_tolerates_liars(g->st) &&
-        now >= d->signed_ns + mk_members_patience_ns(g, DOUBTS_OVERDUE_MS, 4)) {
-        struct mk_blob *entry = doubts_entry_of(&d->ballot);
-
-        mk_censorship_overdue(g, entry);
-        mk_blob_unref(entry);
-    }
+        now >= d->signed_ns + mk_members_patience_ns(g, DOUBTS_OVERDUE_MS, 4))
+        (void)g->ordering->is_lost(g, &(struct mk_order_input){mk_logged_Ballot, &e});
 }
 
 /* --- the first doubt -------------------------------------------------------------------------- */
@@ -356,7 +298,7 @@ static bool doubts_may_vote(const struct mk_group *g, const struct mk_doubt *x,
                             const struct mk_stance_count *others)
 {
     if (g->doubts.open || doubts_has_voted(g, x) || mk_doubts_abstains(g) ||
-        !doubts_skips_are_final(g))
+        !mk_doubts_skips_are_final(g))
         return false;
     return mk_state_tolerates_liars(g->st) ? mk_doubts_is_final(g, x->place.index)
                                            : !others->awaited;
@@ -396,8 +338,8 @@ static void doubts_step_aside(struct mk_group *g, const struct mk_member *finish
 {
     char why[MK_REASON_MAX];
 
-    if (mk_group_leads(g) && finisher != NULL)
-        (void)mk_group_transfer(g, &finisher->peer);
+    if (finisher != NULL)
+        MK_ORDER_NOTIFY(g, MK_ORDER_STEP_ASIDE, .n = UINT64_C(1) << finisher->i);
     mk_bypass_ask(g);
     if (g->doubts.lags)
         return;
@@ -406,37 +348,6 @@ static void doubts_step_aside(struct mk_group *g, const struct mk_member *finish
     mk_exec_dismiss(g, why);
     mk_serve_dismiss(g->serve, why);
     mk_group_changed(g);
-}
-
-bool mk_doubts_lags(const struct mk_group *g, char ret[MK_REASON_MAX])
-{
-    char rule[MK_RULE_NAME_MAX];
-
-    if (mk_rewind_runs(g)) {
-        (void)snprintf(ret, MK_REASON_MAX,
-                       "this member applies its log again, after a vote on an input");
-        return true;
-    }
-    if (!g->doubts.lags)
-        return false;
-    if (mk_state_doubt(g->st, 0) == NULL) {
-        (void)snprintf(ret, MK_REASON_MAX,
-                       "this member's snapshot holds the input at entry %" PRIu64
-                       ", which the others have skipped; it fetches theirs",
-                       mk_state_doubt_index(g->st));
-        return true;
-    }
-    mk_run_place_rule(&g->doubts.place, rule);
-    (void)snprintf(
-        ret, MK_REASON_MAX,
-        "the rule %s does not finish here at entry %" PRIu64 ", but %s; this member tries "
-        "again later: %s",
-        rule, g->doubts.place.index,
-        g->doubts.place.index <= g->completed.index ? "it did before" : "the others do not skip it",
-        g->doubts.place.index <= g->completed.index
-            ? "start the program that ran then, with as much memory"
-            : "give it their program and limits, and as much memory");
-    return true;
 }
 
 void mk_doubts_next_attempt(struct mk_group *g, const struct mk_doubt *x)
@@ -450,7 +361,7 @@ static void doubts_retry(struct mk_group *g, const struct mk_doubt *x)
 {
     if (doubts_has_voted(g, x))
         doubts_withdraw(g);
-    if ((g->doubts.open && doubts_has_voted(g, x)) || !doubts_skips_are_final(g))
+    if ((g->doubts.open && doubts_has_voted(g, x)) || !mk_doubts_skips_are_final(g))
         return;
     mk_doubts_next_attempt(g, x);
     mk_rewind(g);
@@ -502,13 +413,13 @@ static bool doubts_vote_is_stray(const struct mk_group *g)
 /* Nothing is decided on a part of the log, since the rest may hold the decision. */
 static bool doubts_is_current(const struct mk_group *g)
 {
-    return g->doubts.blocked || mk_state_index(g->st) >= g->drive.commit ||
-           (g->doubts.since_ns != 0 && !mk_rewind_runs(g));
+    return g->doubts.blocked || mk_state_index(g->st) >= g->order.committed ||
+           (g->doubts.since_ns != 0 && !mk_group_is(g, MK_RESTRAINT_REWINDING));
 }
 
 static void doubts_leave_wrong_state(struct mk_group *g)
 {
-    if (!doubts_skips_are_final(g))
+    if (!mk_doubts_skips_are_final(g))
         return;
     if (mk_rewind_is_possible(g))
         mk_rewind(g);
@@ -534,7 +445,7 @@ void mk_doubts_turn(struct mk_group *g)
         doubts_leave_wrong_state(g);
         return;
     }
-    if (!mk_doubts_any(g) && x == NULL)
+    if (!mk_group_is(g, MK_RESTRAINT_IN_DOUBT) && x == NULL)
         return;
     if (doubts_is_current(g)) {
         if (doubts_vote_is_stray(g))
@@ -542,7 +453,7 @@ void mk_doubts_turn(struct mk_group *g)
         if (x != NULL && (x->foreseen == 0 || g->doubts.blocked))
             doubts_pursue(g, x);
     }
-    if (g->life.state != MK_GROUP_FAILED && !mk_rewind_runs(g))
+    if (g->life.state != MK_GROUP_FAILED && mk_group_may(g, MK_SUBMIT))
         doubts_send(g);
 }
 
@@ -550,7 +461,7 @@ uint64_t mk_doubts_deadline(const struct mk_group *g)
 {
     const uint64_t now = mk_now(g->env);
 
-    if (!mk_doubts_any(g) && !mk_state_in_doubt(g->st))
+    if (!mk_group_is(g, MK_RESTRAINT_IN_DOUBT) && !mk_state_in_doubt(g->st))
         return UINT64_MAX;
     return g->doubts.ask_ns > now ? g->doubts.ask_ns : now + DOUBTS_TICK_NS;
 }

@@ -10,7 +10,7 @@
 #ifndef GROUP_DOUBTS_H
 #define GROUP_DOUBTS_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 #include "state/runs.h"
 
 #define FACT_ORDER_SKIPS "order-skips" /* id: the runs that this member skips in a removal */
@@ -33,31 +33,9 @@ void mk_doubts_next_attempt(struct mk_group *g, const struct mk_doubt *x);
 void mk_doubts_replaced(struct mk_group *g); /* the state was rewound, or a snapshot installed */
 void mk_doubts_turn(struct mk_group *g);
 uint64_t mk_doubts_deadline(const struct mk_group *g);
-/** A ballot for the log, from that member or from one whose ballot it says is overdue. */
-void mk_doubts_ballot_received(struct mk_member *m, const struct mk_skip_ballot *b);
 
-/** Can that applied entry never be replaced? */
-bool mk_doubts_is_final(const struct mk_group *g, uint64_t index);
-/** Is the state in doubt, or is a decision or this member's own vote not final yet? */
-bool mk_doubts_any(const struct mk_group *g);
-/** Also true while a completed run has no quorum of results, since it could still be skipped. */
-bool mk_doubts_possible(const struct mk_group *g);
 /** Would this member never vote for its first doubt? */
 bool mk_doubts_abstains(const struct mk_group *g);
-/** Does it lag behind, since it cannot run an input that the others will not skip? */
-bool mk_doubts_lags(const struct mk_group *g, char ret[MK_REASON_MAX]);
-
-/* --- completed.c ------------------------------------------------------------------------------ */
-
-void mk_completed_open(struct mk_group *g); /* after the recorded results */
-void mk_completed_erase(struct mk_group *g);
-void mk_completed_applied(struct mk_group *g);
-/** Stores it without a sync of its own: other records are about to be written. */
-void mk_completed_store(struct mk_group *g);
-/** The lsn that must be durable before the present results are reported. */
-uint64_t mk_completed_before_report(struct mk_group *g);
-/** The skips in the state are final: what was completed on the way to them does not count. */
-void mk_completed_void(struct mk_group *g);
 
 /* --- stances.c -------------------------------------------------------------------------------- */
 
@@ -76,12 +54,6 @@ bool mk_stances_forbid(const struct mk_group *g, const struct mk_run_place *p);
 /** Asks the others for their newest results and seals again. */
 void mk_stances_rewound(struct mk_group *g);
 void mk_stances_open(struct mk_group *g); /* consensus has opened */
-/** The results up to this entry must have a quorum before the present state is shown. */
-uint64_t mk_stances_needed(const struct mk_group *g);
-/** May the state be shown that had that need? */
-bool mk_stances_allow(const struct mk_group *g, uint64_t needed);
-/** The state after that entry may have been shown to somebody. */
-void mk_stances_shown(struct mk_group *g, uint64_t index);
 /** Releases what has waited; after the results' turn. */
 void mk_stances_turn(struct mk_group *g);
 
@@ -91,8 +63,6 @@ void mk_stances_turn(struct mk_group *g);
 bool mk_rewind_is_possible(const struct mk_group *g);
 /** Restores the stored snapshot, after which the entries are applied again. The member may fail. */
 void mk_rewind(struct mk_group *g);
-/** Is the state still behind where it was? */
-bool mk_rewind_runs(const struct mk_group *g);
 
 /* --- bypass.c --------------------------------------------------------------------------------- */
 
@@ -105,15 +75,5 @@ void mk_bypass_fetched(struct mk_group *g, uint64_t index, const struct mk_snap_
                        const struct mk_sealed_copy *sealed);
 /** Is it the stored snapshot now, and not loaded yet? */
 bool mk_bypass_is_ready(const struct mk_group *g);
-
-/* --- settle.c --------------------------------------------------------------------------------- */
-
-/** As the leader: may a Propose be queued now? If not, the log is brought to rest, and the caller
- * asks again. */
-bool mk_settle_for_change(struct mk_group *g);
-/** Are commands kept out of the log for that? */
-bool mk_settle_holds(const struct mk_group *g);
-/** May that entry of the group's own be the nth of the next batch? If not, it is dropped. */
-bool mk_settle_permits(const struct mk_group *g, const struct mk_blob *entry, unsigned nth);
 
 #endif

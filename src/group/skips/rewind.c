@@ -4,11 +4,20 @@
  * never see an earlier roster, so the entries up to the last change of membership are applied at
  * once. Those after it come in slices as usual. Clients and readers go to the other members until
  * the state is where it was, and the leader takes no steps that rest on it. */
-#include "group/skips/doubts.h"
-
-#include "group/certificates/seals.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
-#include "group/roster/handover.h"
+#include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/handover.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
+#include "group/readers/serve.h"
+#include "group/requests/exec.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
+#include "group/roster/roster.h"
+#include "group/skips/doubts.h"
+#include "group/snapshots/snapshots.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 
@@ -24,11 +33,6 @@ bool mk_rewind_is_possible(const struct mk_group *g)
 {
     return (rewind_snapshot_index(g) < mk_state_doubt_index(g->st) || mk_bypass_is_ready(g)) &&
            g->snap_fetch.installing == NULL;
-}
-
-bool mk_rewind_runs(const struct mk_group *g)
-{
-    return mk_state_index(g->st) < g->rewind.until && !g->doubts.blocked;
 }
 
 static int rewind_restore(struct mk_group *g, struct mk_fault *reterr)
@@ -53,15 +57,14 @@ static int rewind_restore(struct mk_group *g, struct mk_fault *reterr)
 static bool rewind_apply_up_to(struct mk_group *g, uint64_t last)
 {
     for (uint64_t i = mk_state_index(g->st) + 1; i <= last; i++) {
-        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
+        const struct mk_order_entry e = mk_order_entry(g, i);
         struct mk_applied a = {0};
 
         mk_doubts_look_ahead(g);
-        if (e == NULL ||
-            (e->type == MK_ENTRY_COMMAND && !mk_doubts_allow(g, MK_BYTES(e->blob->p, e->blob->n))))
+        if (!e.exists || (e.is_input && !mk_doubts_allow(g, e.bytes)))
             return false;
-        if (e->type == MK_ENTRY_COMMAND)
-            mk_state_apply(g->st, i, MK_BYTES(e->blob->p, e->blob->n), &a);
+        if (e.is_input)
+            mk_state_apply(g->st, i, e.bytes, &a);
         else
             mk_state_skip(g->st, i);
         if (a.beyond != NULL || !mk_recorded_verify(g, &(struct mk_activity){i}))
@@ -85,7 +88,7 @@ void mk_rewind(struct mk_group *g)
     mk_serve_dismiss(g->serve, why);
     mk_pending_forget_held(g);
     mk_query_forget_held(g);
-    mk_snap_take_stop(g);
+    mk_snap_forget_state(g);
     mk_snap_fetch_stop_beside(g);
     mk_results_rewind(g);
     mk_state_recall(g->st, g->completed.index, g->recorded.own.index);

@@ -7,12 +7,16 @@
  * Under the default trust a member answers clients before any result is agreed. A skip would undo
  * such an answer, so the reply also says whether it may have given one. If it has not, it promises
  * to wait for a quorum of results. A member that is silent for STANCES_SILENT_MS is passed over. */
-#include "group/skips/doubts.h"
-
 #include "base/planted.h"
-#include "group/certificates/seals.h"
 #include "group/certificates/results.h"
-#include "group/member/undecided.h"
+#include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/distance.h"
+#include "group/core/order.h"
+#include "group/core/wake.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
+#include "group/skips/doubts.h"
 
 #define STANCES_SILENT_MS 3000u
 #define STANCES_SILENT_ASKS 10u /* also, since this member may have spent that time in a rule */
@@ -21,39 +25,7 @@
 
 void mk_stances_open(struct mk_group *g)
 {
-    g->stances.started_with = mk_consensus_last(g->drive.raft);
-}
-
-uint64_t mk_stances_needed(const struct mk_group *g)
-{
-    return mk_max(MK_PLANTED(EARLY_ANSWER) ? 0 : mk_state_expensive_at(g->st), g->stances.promised);
-}
-
-bool mk_stances_allow(const struct mk_group *g, uint64_t needed)
-{
-    return !mk_doubts_any(g) && !mk_rewind_runs(g) &&
-           mk_max(needed, g->stances.promised) <= g->results.agreed;
-}
-
-bool mk_group_withholds(const struct mk_group *g)
-{
-    return g->options.skips && !mk_stances_allow(g, mk_stances_needed(g));
-}
-
-void mk_stances_shown(struct mk_group *g, uint64_t index)
-{
-    const struct mk_skips skips = mk_state_skips(g->st);
-
-    for (size_t i = skips.n; i > 0 && skips.v[i - 1].place.skips >= g->stances.shown_skips; i--)
-        if (skips.v[i - 1].place.index <= g->stances.shown)
-            g->stances.undone = skips.v[i - 1].place.index;
-    g->stances.shown = mk_max(g->stances.shown, index);
-    g->stances.shown_skips = mk_max(g->stances.shown_skips, mk_state_n_skips(g->st));
-}
-
-uint64_t mk_group_undone(const struct mk_group *g)
-{
-    return mk_state_tolerates_liars(g->st) ? 0 : g->stances.undone;
+    g->stances.started_with = mk_order_index(g, MK_ORDER_LAST);
 }
 
 void mk_stances_turn(struct mk_group *g)
@@ -65,7 +37,7 @@ void mk_stances_turn(struct mk_group *g)
     mk_pending_answer_held(g);
     mk_query_answer_held(g);
     withholds = mk_group_withholds(g);
-    if (!withholds && g->stances.shown < mk_state_index(g->st))
+    if (!withholds && g->shown.index < mk_state_index(g->st))
         g->stances.withheld = true;
     if (!withholds && g->stances.withheld) {
         mk_stances_shown(g, mk_state_index(g->st));
@@ -87,9 +59,9 @@ static enum mk_stance_kind stances_own(const struct mk_group *g, uint64_t skips,
         return MK_STANCE_WAITS; /* the log will tell the asker */
     if (skips > mk_state_n_skips(g->st) || mk_state_must_rewind(g->st) ||
         (x != NULL && x->foreseen != 0) || index > mk_state_index(g->st))
-        return index <= mk_max(g->stances.started_with, g->stances.shown) ? MK_STANCE_UNKNOWN
-                                                                          : MK_STANCE_WAITS;
-    if (index <= g->stances.shown)
+        return index <= mk_max(g->stances.started_with, g->shown.index) ? MK_STANCE_UNKNOWN
+                                                                        : MK_STANCE_WAITS;
+    if (index <= g->shown.index)
         return MK_STANCE_ANSWERED;
     if (same && !mk_doubts_abstains(g))
         return MK_STANCE_WAITS;
@@ -101,19 +73,11 @@ static enum mk_stance_kind stances_own(const struct mk_group *g, uint64_t skips,
     return index <= g->stances.started_with ? MK_STANCE_ANSWERED : MK_STANCE_COMPLETED;
 }
 
-/* A member votes only on a sealed entry, and in doubt it cannot seal a Check. */
-static void stances_help_to_seal(struct mk_group *g, uint64_t index)
-{
-    if (mk_group_leads(g) && mk_state_tolerates_liars(g->st) &&
-        index > g->seals.sealed.point.index && !mk_settle_holds(g))
-        mk_marks_plain_from(g, index);
-}
-
 static void stances_reply(struct mk_member *m, struct mk_run_stance s)
 {
     struct mk_group *g = m->g;
 
-    stances_help_to_seal(g, s.index);
+    MK_ORDER_NOTIFY(g, MK_ORDER_MARK_WANTED, .n = s.index);
     s.kind = (uint8_t)stances_own(g, s.skips, s.index, s.number);
     if (!mk_trusted_doubts(g) && s.kind != MK_STANCE_ANSWERED)
         g->stances.promised = mk_max(g->stances.promised, s.index);
@@ -125,7 +89,7 @@ void mk_stances_received(struct mk_member *m, const struct mk_run_stance *s)
     struct mk_group *g = m->g;
     const struct mk_run_stance *asked = &g->stances.asked;
 
-    if (!g->options.skips || g->drive.raft == NULL)
+    if (!g->options.skips || !g->order.is_open)
         return;
     if (s->kind == MK_STANCE_ASKS) {
         stances_reply(m, *s);
@@ -149,7 +113,7 @@ void mk_stances_ask(struct mk_group *g, const struct mk_run_place *p)
     const struct mk_run_stance s = {p->skips, p->index, p->number, MK_STANCE_ASKS};
     struct mk_stances_part *x = &g->stances;
 
-    stances_help_to_seal(g, p->index);
+    MK_ORDER_NOTIFY(g, MK_ORDER_MARK_WANTED, .n = p->index);
     if (x->asked_ns != g->doubts.since_ns || x->asked.skips != s.skips ||
         x->asked.index != s.index || x->asked.number != s.number) {
         x->asked = s;

@@ -4,6 +4,7 @@
  * nothing is read back at the end, and the other groups of the process keep running. */
 #include "group/snapshots/snap_carry.h"
 
+#include "group/core/wake.h"
 #include "state/image.h"
 
 #define COPY_CHUNKS 4u              /* of one turn */

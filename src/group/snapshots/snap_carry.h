@@ -3,7 +3,7 @@
 #ifndef GROUP_SNAP_CARRY_H
 #define GROUP_SNAP_CARRY_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 struct mk_image;
 

@@ -12,7 +12,10 @@
  * another. Nothing can be sealed while our entries hold the oldest part of the process's log: they
  * are written again at its end. */
 #include "group/certificates/seals.h"
-#include "group/skips/doubts.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
+#include "group/snapshots/snapshots.h"
 #include "state/image.h"
 
 #include <string.h>
@@ -76,17 +79,18 @@ static void check_ask(struct mk_group *g)
     uint64_t now = mk_now(g->env);
 
     if (g->snap_check.ask_ns == 0)
-        g->snap_check.ask_ns = mk_group_leads(g) ? now : now + ASK_NS;
+        g->snap_check.ask_ns = mk_order_is(g, MK_ORDER_TAKES_DUE) ? now : now + ASK_NS;
     if (now < g->snap_check.ask_ns)
         return;
     g->snap_check.ask_ns = now + ASK_NS;
-    (void)mk_group_check(g, 0, NULL); /* without a leader it is asked again */
+    (void)mk_order_submit(g, &(struct mk_logged){mk_logged_Check}, NULL);
 }
 
 bool mk_snap_check_can_seal(const struct mk_group *g)
 {
-    return g->drive.leader != 0 && mk_state_draft(g->st) == NULL && !mk_seals_stalled(g) &&
-           !g->seals.paused && !mk_doubts_any(g) && g->life.state != MK_GROUP_OUTSIDE;
+    return mk_order_is(g, MK_ORDER_AVAILABLE) && mk_state_draft(g->st) == NULL &&
+           !mk_seals_stalled(g) && mk_group_may(g, MK_CHECKPOINT) &&
+           g->life.state != MK_GROUP_OUTSIDE;
 }
 
 void mk_snap_check_turn(struct mk_group *g)

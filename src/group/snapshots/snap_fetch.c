@@ -20,18 +20,16 @@
  *
  * If the disk has no room for it, the file is deleted, and offers are declined for a while. */
 #include "base/assert.h"
-#include "group/group_int.h"
-#include "group/upkeep/full_disk.h"
-#include "group/raft/leader_checks.h"
-#include "group/certificates/seals.h"
-#include "state/image.h"
-#include "group/readers/serve.h"
-#include "group/skips/doubts.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/room.h"
+#include "group/core/wake.h"
+#include "group/snapshots/snapshots.h"
 #include "net/bulk.h"
-#include "group/admin/code_in_force.h"
+#include "state/image.h"
+#include "state/runs.h"
 
 #include <internal/code_hooks.h>
-
 #include <string.h>
 
 #define STALL_MS 5000u
@@ -74,6 +72,11 @@ struct mk_installing {
 
 /* --- the end of a fetch -------------------------------------------------------------------- */
 
+static int fetch_tell(struct mk_group *g, enum mk_snapshot_step step, uint64_t index)
+{
+    return g->ordering->snapshot(g, step, &(struct mk_order_snapshot){index});
+}
+
 static void fetch_free(struct mk_fetching *f)
 {
     mk_buf_done(&f->table);
@@ -96,7 +99,7 @@ static void fetch_forget(struct mk_group *g)
     if (f == NULL)
         return;
     g->snap_fetch.running = NULL;
-    g->snap_fetch.beside = false;
+    g->snap_fetch.beside = NULL;
     fetch_close(f);
     if (f->working)
         mk_work_cancel(&f->work);
@@ -113,7 +116,7 @@ static void fetch_pause(struct mk_group *g)
     f->paused = true;
     f->again_ns = mk_now(g->env) + AGAIN_NS;
     f->asked = f->have;
-    mk_consensus_fetch_failed(g->drive.raft, f->index);
+    (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, f->index);
     mk_group_wake(g);
 }
 
@@ -134,7 +137,7 @@ static void fetch_disk_refuses(struct mk_group *g, int status)
     mk_full_disk_back_off(g, &g->full_disk.fetch, f != NULL ? f->have * MK_SNAP_CHUNK : 0);
     g->snap_fetch.owes_request = true;
     if (f != NULL)
-        mk_consensus_fetch_failed(g->drive.raft, f->index);
+        (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, f->index);
     fetch_forget(g);
 }
 
@@ -146,7 +149,7 @@ static void fetch_reject(struct mk_group *g, int rv, const char *why)
     if (rv != 0 && rv != MK_ESTALE)
         mk_warning_doubt(g, mk_member_of_raft(g, f->from),
                          "sent a snapshot that is refused: %.160s", why);
-    mk_consensus_fetch_failed(g->drive.raft, f->index);
+    (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, f->index);
     fetch_forget(g);
     mk_group_wake(g);
 }
@@ -168,15 +171,17 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
         fetch_disk_refuses(g, status);
     } else if (status != 0) {
         fetch_forget(g);
-        mk_consensus_fetch_failed(g->drive.raft, index);
+        (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, index);
         fetch_disk_refuses(g, status);
     } else if ((rv = mk_snap_judge_whole(g, index, &f->sealed, f->filling, &why)) != 0 ||
-               mk_rollback_refuses_snapshot(g, f->from, index, f->filling)) {
+               g->ordering->snapshot(g, MK_SNAPSHOT_RECEIVED,
+                                     &(struct mk_order_snapshot){index, .from = f->from,
+                                                                 .content = f->filling}) != 0) {
         fetch_reject(g, rv, why.text);
     } else if (g->snap_fetch.beside) {
-        mk_bypass_fetched(g, index, &f->info, &f->sealed);
+        g->snap_fetch.beside(g, index, &f->info, &f->sealed);
         fetch_forget(g);
-    } else if (mk_consensus_fetched(g->drive.raft, index, mk_drive_now_ms(g)) != 0) {
+    } else if (fetch_tell(g, MK_SNAPSHOT_VERIFIED, index) != 0) {
         mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
     }
     mk_group_wake(g);
@@ -388,13 +393,16 @@ static void fetch_kept_done(struct mk_work *w)
 
 /* --- fetching ------------------------------------------------------------------------------ */
 
-static int fetch_new(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from)
+static int fetch_new(struct mk_group *g, const struct mk_order_snapshot *meta, uint64_t from)
 {
     struct mk_fetching *f = mk_alloc(sizeof *f);
     int rv = MK_EMALFORMED;
 
-    if (mk_snap_handle_get(meta, &f->info) &&
-        mk_intake_allows_snapshot(mk_member_of_raft(g, from), f->info.size))
+    f->info = meta->info;
+    if (f->info.size <= MK_SNAP_MAX &&
+        g->ordering->snapshot(g, MK_SNAPSHOT_OFFERED,
+                              &(struct mk_order_snapshot){meta->index, meta->info, .from = from}) ==
+            0)
         rv = mk_snap_resume(g->disk, &f->writer, &f->there, meta->index, f->info.size);
     if (rv != 0) {
         mk_free(f);
@@ -411,21 +419,19 @@ static int fetch_new(struct mk_group *g, const struct mk_snapshot_meta *meta, ui
     return 0;
 }
 
-static bool fetch_is_same(const struct mk_fetching *f, const struct mk_snapshot_meta *meta)
+static bool fetch_is_same(const struct mk_fetching *f, const struct mk_order_snapshot *meta)
 {
-    struct mk_snap_info info;
-
     return f != NULL && f->stage != FETCH_FINISHING && f->index == meta->index &&
-           mk_snap_handle_get(meta, &info) && info.size == f->info.size &&
-           mk_id_eq(&info.hash, &f->info.hash);
+           meta->info.size == f->info.size && mk_id_eq(&meta->info.hash, &f->info.hash);
 }
 
-void mk_snap_fetch_beside(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from)
+void mk_snap_fetch_beside(struct mk_group *g, const struct mk_order_snapshot *meta, uint64_t from,
+                          mk_fetched_fn *done)
 {
     MK_ASSERT(g->snap_fetch.running == NULL);
     if (mk_now(g->env) < g->full_disk.fetch.until_ns || fetch_new(g, meta, from) != 0)
         return;
-    g->snap_fetch.beside = true;
+    g->snap_fetch.beside = done;
     g->snap_fetch.running->heard_ns = mk_now(g->env);
     fetch_more(g);
 }
@@ -436,7 +442,7 @@ void mk_snap_fetch_stop_beside(struct mk_group *g)
         fetch_forget(g);
 }
 
-void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from)
+void mk_snap_fetch(struct mk_group *g, const struct mk_order_snapshot *meta, uint64_t from)
 {
     int rv = 0;
 
@@ -446,7 +452,7 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
         rv = mk_now(g->env) < g->full_disk.fetch.until_ns ? MK_EFULL : fetch_new(g, meta, from);
     }
     if (rv != 0) {
-        mk_consensus_fetch_failed(g->drive.raft, meta->index);
+        (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, meta->index);
         fetch_disk_refuses(g, rv);
         return;
     }
@@ -458,7 +464,7 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
     g->snap_fetch.running->paused = false;
     g->snap_fetch.running->heard_ns = mk_now(g->env);
     if (g->snap_fetch.running->stage == FETCH_WHOLE) {
-        if (mk_consensus_fetched(g->drive.raft, meta->index, mk_drive_now_ms(g)) != 0)
+        if (fetch_tell(g, MK_SNAPSHOT_VERIFIED, meta->index) != 0)
             mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
         mk_group_wake(g);
         return;
@@ -568,7 +574,7 @@ static uint64_t fetch_stall_ns(const struct mk_fetching *f)
 /* The leader is waiting for us to install its offer, which we will not do. */
 static void fetch_ask_again(struct mk_group *g)
 {
-    if (mk_consensus_ask_again(g->drive.raft, mk_drive_now_ms(g)) != 0)
+    if (fetch_tell(g, MK_SNAPSHOT_AWAITED, 0) != 0)
         mk_group_fail(g, MK_ECORRUPT, "the log and consensus contradict each other");
 }
 
@@ -587,7 +593,7 @@ void mk_snap_stalled(struct mk_group *g)
     } else if (!g->snap_fetch.beside && mk_state_index(g->st) >= f->index &&
                f->stage != FETCH_FINISHING) {
         /* the log was faster; consensus takes the next offer only when it knows that */
-        mk_consensus_fetch_failed(g->drive.raft, f->index);
+        (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, f->index);
         fetch_forget(g);
     } else if (fetch_is_running(f) && mk_now(g->env) >= fetch_stall_ns(f)) {
         fetch_pause(g);
@@ -617,77 +623,38 @@ static void fetch_installed(struct mk_store_wait *w, int status)
     g->snap_fetch.installing = NULL;
     mk_free(i);
     g->snap_fetch.n_installed++;
-    if (status != 0 || mk_consensus_installed(g->drive.raft, index, mk_drive_now_ms(g)) != 0)
+    if (status != 0 || fetch_tell(g, MK_SNAPSHOT_INSTALLED, index) != 0)
         mk_group_fail(g, status != 0 ? status : MK_ECORRUPT, "a snapshot could not be installed");
     mk_group_wake(g);
 }
 
-static bool fetch_has_whole(const struct mk_group *g, const struct mk_snapshot_meta *meta)
+bool mk_snap_fetch_is_whole(const struct mk_group *g, const struct mk_order_snapshot *meta)
 {
     return fetch_is_same(g->snap_fetch.running, meta) &&
            g->snap_fetch.running->stage == FETCH_WHOLE;
 }
 
-static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta *meta,
-                               struct mk_fault *reterr)
+struct mk_filling *mk_snap_fetch_take(struct mk_group *g, struct mk_sealed_copy *ret_seals,
+                                      const struct mk_order_snapshot *meta)
 {
     struct mk_fetching *f = g->snap_fetch.running;
     struct mk_filling *filling = NULL;
-    struct mk_sealed_copy seals = {0};
-    int rv = 0;
 
-    if (fetch_has_whole(g, meta)) {
-        seals = f->sealed;
+    if (mk_snap_fetch_is_whole(g, meta)) {
+        *ret_seals = f->sealed;
         filling = f->filling;
         f->filling = NULL;
     }
     fetch_forget(g);
-    if (meta->index <= mk_state_index(g->st)) {
-        mk_filling_free(filling);
-        return 0;
-    }
-    if (filling == NULL)
-        rv = mk_snap_fill(g, meta->index, &filling, reterr);
-    if (rv == 0)
-        rv = mk_snap_replace_state(g, filling, meta, reterr);
-    mk_heads_replaced(g);
-    mk_doubts_replaced(g);
-    mk_pending_forget_held(g);
-    mk_query_forget_held(g);
-    if (rv == 0 && seals.point.index != 0) {
-        struct mk_sealed sealed = mk_sealed_of(&seals);
-
-        mk_seals_installed(g, &sealed);
-    }
-    mk_serve_replaced(g->serve);
-    return rv;
+    return filling;
 }
 
-void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta)
+void mk_snap_fetch_await(struct mk_group *g, uint64_t index, uint64_t lsn)
 {
-    struct mk_buf description = {0};
-    struct mk_fault f = {{0}};
-    struct mk_installing *i;
-    uint64_t lsn = 0;
-    int rv;
+    struct mk_installing *i = mk_alloc(sizeof *i);
 
-    if (mk_trusted_doubts(g) && !fetch_has_whole(g, meta)) {
-        mk_group_fail(g, MK_ECORRUPT, "a snapshot was to be installed that was not verified");
-        return;
-    }
-    mk_snapshot_meta_encode(meta, &description);
-    rv = mk_store_set_snapshot(g->disk, &lsn, meta->index, mk_buf_bytes(&description),
-                               meta->index + 1, true);
-    mk_buf_done(&description);
-    if (rv == 0)
-        rv = fetch_install_state(g, meta, &f);
-    if (rv != 0) {
-        mk_group_fail(g, rv, f.text[0] != 0 ? f.text : "a snapshot could not be installed");
-        return;
-    }
-    i = mk_alloc(sizeof *i);
     i->g = g;
-    i->index = meta->index;
+    i->index = index;
     i->wait.cb = fetch_installed;
     g->snap_fetch.installing = i;
     mk_store_wait(g->store, &i->wait, lsn);

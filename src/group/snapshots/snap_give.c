@@ -20,8 +20,10 @@
  * another. A chunk is not what its hash says: our disk has flipped a bit; the chunk is not given,
  * and a new snapshot is taken of the state in memory, which is whole. The disk cannot be read: this
  * member stops, and another leads. */
-#include "group/group_int.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/snapshots/snapshots.h"
 
 #include <stdio.h>
 
@@ -118,10 +120,10 @@ static bool give_is_over(const struct mk_group *g, const struct mk_member *m)
 
     if (!m->giving->given || m->giving->n > 0 || m->giving->working)
         return false;
-    if (!mk_group_leads(g))
+    if (!mk_order_is_hub(m->g))
         return true;
-    match = mk_consensus_match(g->drive.raft, m->raft_id);
-    return match >= m->giving->index && match + g->options.trailing / 2 >= g->drive.commit;
+    match = g->ordering->stored_by(m);
+    return match >= m->giving->index && match + g->options.trailing / 2 >= g->order.committed;
 }
 
 void mk_snap_give_old(struct mk_group *g)
@@ -180,9 +182,9 @@ static void give_tell_consensus(const struct mk_giving *x)
     uint64_t ms = (mk_now(m->g->env) - x->opened_ns) / MK_MS;
     uint64_t buffered = 2 * MK_NET_WINDOW; /* given, but perhaps not sent yet */
 
-    if (m->up && m->g->drive.raft != NULL && x->bytes > buffered)
-        mk_consensus_carries(m->g->drive.raft, m->raft_id,
-                             (x->bytes - buffered) / (ms + 1) * mk_link_rtt(m->conv->link).srtt_ms);
+    if (m->up && m->g->order.is_open && x->bytes > buffered)
+        MK_ORDER_NOTIFY(m->g, MK_ORDER_MEMBER_PATH, m,
+                        (x->bytes - buffered) / (ms + 1) * mk_link_rtt(m->conv->link).srtt_ms);
 }
 
 static void give_read_done(struct mk_work *w)
@@ -283,7 +285,7 @@ void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_sna
 {
     struct mk_fault f = {{0}};
     struct mk_giving *x;
-    int rv = g->drive.raft == NULL ? MK_ENOTFOUND : give_open(g, m, w->index, &f);
+    int rv = !g->order.is_open ? MK_ENOTFOUND : give_open(g, m, w->index, &f);
 
     if (rv != 0) {
         give_send_chunk(m, w->index, w->offset, MK_BYTES(NULL, 0));

@@ -8,9 +8,10 @@
  *
  * In every committee it must have the Founding that this member has stored. */
 #include "base/planted.h"
-#include "group/core/written.h"
-#include "group/raft/removal/removal.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/written.h"
+#include "group/snapshots/snapshots.h"
 #include "state/image.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* Taking snapshots: the log's beginning, replaced by the state it led to.
  *
  *   describe -> freeze -> slices (read and hashed on a thread, written and synced on
- *   another) -> the reference is made durable -> consensus drops the entries
+ *   another) -> the reference is made durable -> the ordering drops the entries
  *
  * The writer of the group is not stopped: what is frozen is a fork of each trie and a few
  * numbers (image.h), and commits go on copying what they change. In memory there are two
@@ -23,12 +23,13 @@
  * Where a minority may lie, snap_check.c says when the state is frozen and written.
  *
  * A snapshot for which the disk has no room is deleted, and taken again after a pause. */
-#include "group/certificates/results.h"
-#include "group/roster/carry.h"
-#include "group/group_int.h"
-#include "group/upkeep/full_disk.h"
-#include "group/upkeep/headroom.h"
 #include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/restraints.h"
+#include "group/core/room.h"
+#include "group/core/wake.h"
+#include "group/snapshots/snapshots.h"
 #include "state/image.h"
 
 #include <string.h>
@@ -48,8 +49,7 @@
 
 struct mk_snapping {
     struct mk_group *g; /* NULL: it has not begun */
-    struct mk_snapshot_meta meta;
-    unsigned trailing;             /* entries below it that are kept */
+    struct mk_order_snapshot cut;
     uint64_t bytes;                /* given to the writer so far */
     struct mk_sealed_copy sealed;  /* where a minority may lie */
     struct mk_image *image;        /* until it was read */
@@ -59,10 +59,9 @@ struct mk_snapping {
     /* work's own while it works */
     struct mk_buf slice; /* from a chunk's beginning on */
     bool more;
-    struct mk_buf hashes;     /* of the slice's chunks */
-    uint64_t n_entries;       /* in which rules had run when it was frozen (results.c) */
-    struct mk_snap_info info; /* once the file is whole */
-    bool held;                /* it is, and waits for a quorum for its results */
+    struct mk_buf hashes; /* of the slice's chunks */
+    uint64_t n_entries;   /* in which rules had run when it was frozen (results.c) */
+    bool held;            /* the file is whole, and waits for a quorum for its results */
     struct mk_store_wait wait;
     bool waiting;
 };
@@ -72,6 +71,7 @@ static void take_end(struct mk_snapping *s)
     if (s->g != NULL)
         s->g->snap_take.running = NULL;
     mk_image_free(s->image);
+    mk_buf_done(&s->cut.position);
     mk_buf_done(&s->slice);
     mk_buf_done(&s->hashes);
     mk_free(s);
@@ -84,7 +84,7 @@ static void take_failed(struct mk_group *g, const struct mk_snapping *s, int sta
         return;
     }
     g->snap_take.again = true;
-    g->snap_take.vacates |= s->trailing == 0;
+    g->snap_take.vacates |= s->cut.trailing == 0;
     /* Where a minority may lie, each attempt makes all members write theirs. */
     mk_full_disk_back_off(g, &g->full_disk.take,
                           mk_max(s->bytes, s->sealed.point.index != 0 ? g->snap_take.bytes : 0));
@@ -98,8 +98,7 @@ static void take_referenced(struct mk_store_wait *w, int status)
     s->waiting = false;
     if (status != 0) {
         mk_group_fail(g, status, "the disk failed");
-    } else if (mk_consensus_compact(g->drive.raft, &s->meta, s->trailing, mk_drive_now_ms(g)) ==
-               0) {
+    } else if (g->ordering->snapshot(g, MK_SNAPSHOT_DURABLE, &s->cut) == 0) {
         g->snap_take.n_taken++;
         if (mk_state_surfaces(g->st)->lean)
             mk_env_return_memory(g->env);
@@ -108,65 +107,32 @@ static void take_referenced(struct mk_store_wait *w, int status)
     take_end(s);
 }
 
-void mk_snap_name(struct mk_snapshot_meta *meta, const struct mk_snap_info *info)
-{
-    for (unsigned i = 0; i < 8; i++)
-        meta->handle[i] = (uint8_t)(info->size >> (8 * i));
-    memcpy(meta->handle + 8, info->hash.b, sizeof info->hash.b);
-    meta->handle_n = MK_SNAP_HANDLE;
-}
-
-static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info, uint64_t *ret_lsn)
-{
-    struct mk_group *g = s->g;
-    struct mk_buf description = {0};
-    uint64_t keep;
-    int rv;
-
-    mk_snap_name(&s->meta, info);
-    mk_snapshot_meta_encode(&s->meta, &description);
-    keep = s->meta.index > s->trailing ? s->meta.index - s->trailing + 1 : 1;
-    if (keep < mk_consensus_first(g->drive.raft))
-        keep = mk_consensus_first(g->drive.raft);
-    rv = mk_store_set_snapshot(g->disk, ret_lsn, s->meta.index, mk_buf_bytes(&description), keep,
-                               false);
-    mk_buf_done(&description);
-    if (rv == 0 && s->sealed.point.index != 0) {
-        struct mk_sealed sealed = mk_sealed_of(&s->sealed);
-
-        *ret_lsn = mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &sealed);
-    }
-    return rv;
-}
-
 /* The entries are the only way back from wrong code, so they stay until a quorum has the results
  * that the snapshot holds. Seals show that already. */
 void mk_snap_release(struct mk_group *g)
 {
     struct mk_snapping *s = g->snap_take.running;
-    uint64_t lsn = 0;
     int rv;
 
     if (s == NULL || !s->held || (s->sealed.point.index == 0 && s->n_entries > g->results.n_agreed))
         return;
     s->held = false;
-    /* A snapshot that was installed meanwhile is newer; one that was taken again for its file alone
-     * is the same. */
-    if (mk_consensus_installing(g->drive.raft) ||
-        mk_consensus_snapshot(g->drive.raft) + (s->trailing != 0) > s->meta.index) {
-        take_end(s);
-        return;
-    }
-    rv = take_reference(s, &s->info, &lsn);
+    rv = g->ordering->snapshot(g, MK_SNAPSHOT_WRITTEN, &s->cut);
     if (rv != 0) {
-        mk_group_fail(g, rv, "a snapshot could not be referenced");
+        if (rv != MK_ESTALE)
+            mk_group_fail(g, rv, "a snapshot could not be referenced");
         take_end(s);
         return;
     }
-    g->snap_take.bytes = s->info.size;
+    if (s->sealed.point.index != 0) {
+        struct mk_sealed sealed = mk_sealed_of(&s->sealed);
+
+        s->cut.lsn = mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &sealed);
+    }
+    g->snap_take.bytes = s->cut.info.size;
     s->waiting = true;
     s->wait.cb = take_referenced;
-    mk_store_wait(g->store, &s->wait, lsn);
+    mk_store_wait(g->store, &s->wait, s->cut.lsn);
 }
 
 static void take_written(void *arg, int status, const struct mk_snap_info *info)
@@ -182,7 +148,7 @@ static void take_written(void *arg, int status, const struct mk_snap_info *info)
         return;
     }
     mk_full_disk_reset(g, &g->full_disk.take);
-    s->info = *info;
+    s->cut.info = *info;
     s->held = true;
     mk_snap_release(g);
 }
@@ -289,7 +255,6 @@ void mk_snap_applied(struct mk_group *g, size_t bytes)
     if (g->snap_take.log_bytes == 0)
         g->snap_take.log_began_ns = mk_now(g->env);
     g->snap_take.log_bytes += bytes;
-    mk_headroom_applied(g, bytes);
 }
 
 void mk_snap_spent(struct mk_group *g, uint64_t ns)
@@ -327,12 +292,12 @@ bool mk_snap_behind(void *group, bool pressed)
     struct mk_group *g = group;
     bool takes_own;
 
-    if (g->drive.raft == NULL)
+    if (!g->order.is_open)
         return false;
     takes_own = (!mk_trusted_doubts(g) || mk_snap_check_can_seal(g)) &&
-                mk_consensus_last(g->drive.raft) - mk_consensus_first(g->drive.raft) >
+                mk_order_index(g, MK_ORDER_LAST) - mk_order_index(g, MK_ORDER_FIRST) >
                     2 * (uint64_t)g->options.trailing;
-    if (!g->quiet.resting && (!pressed || g->snap_take.running != NULL || takes_own))
+    if (!mk_order_is(g, MK_ORDER_IDLE) && (!pressed || g->snap_take.running != NULL || takes_own))
         return false;
     g->snap_take.behind = true;
     mk_group_wake(g);
@@ -347,7 +312,7 @@ static unsigned take_trailing(const struct mk_group *g)
     uint64_t most =
         g->snap_take.behind ? BEHIND_TRAILING : bytes / (g->snap_take.log_bytes / (since + 1) + 1);
 
-    if (g->snap_take.vacates || (g->snap_take.behind && g->quiet.resting))
+    if (g->snap_take.vacates || (g->snap_take.behind && mk_order_is(g, MK_ORDER_IDLE)))
         return 0;
     return most < g->options.trailing ? (unsigned)most : g->options.trailing;
 }
@@ -369,42 +334,20 @@ static void take_drop_entries(struct mk_group *g, uint64_t index)
         mk_group_fail(g, rv, "a snapshot could not be referenced");
 }
 
-/* One turn's records are one frame, so a crash leaves the old entries or all of the new ones. */
-static void take_copy_entries(struct mk_group *g)
-{
-    struct mk_store_state st;
-    int rv = 0;
-
-    mk_store_state(g->disk, &st);
-    if (st.first_index < mk_consensus_first(g->drive.raft) ||
-        st.last_index != mk_consensus_last(g->drive.raft))
-        return;
-    mk_store_rewriting(g->disk);
-    for (uint64_t i = st.first_index; i <= st.last_index && rv == 0; i++) {
-        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
-
-        rv = mk_store_append(g->disk, NULL,
-                             &(struct mk_store_entry){i, e->term, (uint8_t)e->type,
-                                                      MK_BYTES(e->blob->p, e->blob->n)});
-    }
-    if (rv != 0)
-        mk_group_fail(g, rv, "the log could not be written");
-}
-
 void mk_snap_unpin(struct mk_group *g, bool can_take)
 {
     uint64_t index = mk_state_index(g->st);
-    bool has_one = mk_consensus_snapshot(g->drive.raft) == index;
+    bool has_one = mk_order_index(g, MK_ORDER_SNAPSHOT) == index;
 
     if (can_take && !has_one) {
-        g->snap_take.vacates |= g->quiet.resting; /* a Check would wake it first */
+        g->snap_take.vacates |= mk_order_is(g, MK_ORDER_IDLE); /* a Check would wake it first */
         return;
     }
     g->snap_take.behind = false;
     if (has_one)
         take_drop_entries(g, index);
     if (!can_take)
-        take_copy_entries(g);
+        MK_ORDER_NOTIFY(g, MK_ORDER_LOG_PINNED);
 }
 
 unsigned mk_snap_begin(struct mk_group *g)
@@ -420,14 +363,13 @@ unsigned mk_snap_begin(struct mk_group *g)
 void mk_snap_turn(struct mk_group *g)
 {
     uint64_t index = mk_state_index(g->st);
-    struct mk_snapshot_meta meta;
 
     if (mk_state_tolerates_liars(g->st) || mk_snap_is_busy(g) || !mk_snap_is_due(g) ||
-        mk_results_in_doubt(g))
+        !mk_group_may(g, MK_SNAPSHOT))
         return;
-    if (g->snap_take.behind && mk_consensus_snapshot(g->drive.raft) == index)
+    if (g->snap_take.behind && mk_order_index(g, MK_ORDER_SNAPSHOT) == index)
         mk_snap_unpin(g, /* can_take= */ true);
-    else if (mk_consensus_describe(g->drive.raft, &meta, index) == 0)
+    else if (mk_order_can_cut(g, index))
         mk_snap_write(g, mk_state_freeze(g->st), index, mk_snap_begin(g), NULL);
 }
 
@@ -435,12 +377,15 @@ void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, u
                    const struct mk_sealed_copy *sealed)
 {
     struct mk_snapping *s = mk_alloc(sizeof *s);
-    int rv = mk_consensus_describe(g->drive.raft, &s->meta, index);
+    int rv;
 
+    MK_ASSERT(g->snap_take.running == NULL && index <= mk_state_index(g->st));
+    s->cut.index = index;
+    rv = g->ordering->snapshot(g, MK_SNAPSHOT_BEGUN, &s->cut);
     s->image = image;
     if (sealed != NULL)
         s->sealed = *sealed;
-    s->trailing = trailing;
+    s->cut.trailing = trailing;
     if (rv == 0 && (rv = mk_snap_create(g->disk, &s->writer, index)) != 0)
         take_failed(g, s, rv);
     if (rv != 0) {
@@ -458,14 +403,13 @@ void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, u
 void mk_snap_adopt(struct mk_group *g, uint64_t index, const struct mk_snap_info *info,
                    const struct mk_sealed_copy *sealed)
 {
-    struct mk_snapshot_meta meta;
+    struct mk_order_snapshot cut = {index, *info, .trailing = g->options.trailing};
     struct mk_snapping *s;
 
-    if (g->snap_take.running != NULL || mk_consensus_describe(g->drive.raft, &meta, index) != 0)
+    if (g->snap_take.running != NULL || g->ordering->snapshot(g, MK_SNAPSHOT_BEGUN, &cut) != 0)
         return;
     g->snap_take.running = s = mk_alloc(sizeof *s);
-    *s = (struct mk_snapping){
-        g, meta, g->options.trailing, .sealed = *sealed, .info = *info, .held = true};
+    *s = (struct mk_snapping){g, cut, .sealed = *sealed, .held = true};
     mk_snap_release(g);
 }
 
@@ -474,7 +418,6 @@ void mk_snap_take_stop(struct mk_group *g)
     struct mk_snapping *s = g->snap_take.running;
 
     mk_snap_check_stop(g);
-    mk_carry_release(g);
     if (s == NULL)
         return;
     if (s->working)

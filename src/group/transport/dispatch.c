@@ -1,20 +1,25 @@
 /* dispatch.c - see dispatch.h. */
 #include "group/transport/dispatch.h"
 
-#include "group/certificates/seals.h"
+#include "group/admin/admin.h"
+#include "group/admin/code_in_force.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
-#include "group/raft/leader_checks.h"
+#include "group/certificates/seals.h"
+#include "group/core/admission.h"
+#include "group/recovery/mend.h"
 #include "group/requests/ask.h"
 #include "group/requests/pacing.h"
-#include "group/signed.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
 #include "group/roster/carry.h"
-#include "group/roster/handover.h"
 #include "group/roster/reserved.h"
+#include "group/roster/roster.h"
+#include "group/signed.h"
 #include "group/skips/doubts.h"
-#include "group/core/admission.h"
+#include "group/snapshots/snapshots.h"
 #include "state/retirement.h"
-#include "group/admin/code_in_force.h"
 
 static void dispatch_forwarded_in(struct mk_member *m, const struct mk_forward *f)
 {
@@ -37,13 +42,6 @@ static void dispatch_forwarded_in(struct mk_member *m, const struct mk_forward *
         mk_waiter_free(w); /* the sender tries again: its own clock tells it to */
 }
 
-static void dispatch_answer_in(struct mk_member *m, const struct mk_forwarded *f)
-{
-    mk_pending_forwarded(m->g, m, f->id, &f->outcome);
-    mk_query_forwarded(m, f->id, &f->outcome);
-    mk_mend_answered(m->g, f->id, &f->outcome);
-}
-
 void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg)
 {
     struct mk_group *g = m->g;
@@ -61,9 +59,6 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_AskSeat:
         if (msg->u.ask_seat == g->found.raft_id)
             mk_rejoin_sign_seat(g, m);
-        break;
-    case mk_member_message_SeatSignature:
-        mk_reseat_signed(g, m, &msg->u.seat_signature);
         break;
     case mk_member_message_AskHeld:
         mk_rejoin_asked(m, &msg->u.ask_held);
@@ -86,9 +81,6 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_Querying:
         mk_pacing_received(m, msg->u.querying);
         break;
-    case mk_member_message_Raft:
-        mk_drive_received(g, m, msg->u.raft);
-        break;
     case mk_member_message_Testimony:
         mk_conflicts_received(m, &msg->u.testimony);
         break;
@@ -97,9 +89,6 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Result:
         mk_results_received(m, &msg->u.result);
-        break;
-    case mk_member_message_Ballot:
-        mk_doubts_ballot_received(m, &msg->u.ballot);
         break;
     case mk_member_message_Stance:
         mk_stances_received(m, &msg->u.stance);
@@ -128,14 +117,10 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_Judged:
         mk_admit_judged_in(m, &msg->u.judged);
         break;
-    case mk_member_message_Admit:
-        mk_admit_received(g, &msg->u.admit);
-        break;
     case mk_member_message_Forwarded:
-        dispatch_answer_in(m, &msg->u.forwarded);
-        break;
-    case mk_member_message_Advance:
-        mk_time_received(g, m, &msg->u.advance);
+        g->ordering->receive(m, msg);
+        mk_query_forwarded(m, msg->u.forwarded.id, &msg->u.forwarded.outcome);
+        mk_mend_answered(g, msg->u.forwarded.id, &msg->u.forwarded.outcome);
         break;
     case mk_member_message_Applied:
         mk_reseat_received(g, m, msg->u.applied.index);
@@ -146,42 +131,27 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_Changed:
         mk_reseat_learn(g, &msg->u.changed, NULL); /* or known already, or not the next one */
         break;
-    case mk_member_message_Propose:
-        mk_group_propose(g, &msg->u.propose, NULL); /* the requester watches the result */
-        break;
-    case mk_member_message_Check:
-        if (mk_group_leads(g))
-            mk_group_check(g, msg->u.check.nonce, NULL); /* the requester watches the result */
-        break;
-    case mk_member_message_Retire:
-        if (mk_group_leads(g))
-            mk_group_retire(g, &msg->u.retire, NULL); /* the requester watches the result */
-        break;
-    case mk_member_message_Handover:
-        if (mk_group_leads(g))
-            mk_group_hand_over(g, &msg->u.handover, NULL); /* the requester watches the result */
-        break;
     case mk_member_message_Revisions:
         mk_revise_received(g, m, &msg->u.revisions);
         break;
     case mk_member_message_InForce:
         mk_code_in_force_received(m, msg->u.in_force);
         break;
+    case mk_member_message_Advance:
+    case mk_member_message_Admit:
+    case mk_member_message_Ballot:
+    case mk_member_message_Propose:
+    case mk_member_message_Check:
+    case mk_member_message_Retire:
+    case mk_member_message_Handover:
+    case mk_member_message_SeatSignature:
+    case mk_member_message_Raft:
     case mk_member_message_Placement:
-        mk_placement_received(g, m, &msg->u.placement);
-        break;
     case mk_member_message_DiskReport:
-        mk_reports_received(m, &msg->u.disk_report);
-        break;
     case mk_member_message_Overdue:
-        mk_censorship_overdue_received(m, msg->u.overdue);
-        break;
     case mk_member_message_Complaint:
-        mk_censorship_complaint_received(m, &msg->u.complaint);
-        break;
     case mk_member_message_Transfer:
-        if (mk_group_leads(g) && !mk_censorship_bars(m))
-            mk_group_transfer(g, msg->u.transfer.some ? &msg->u.transfer.v : NULL);
+        g->ordering->receive(m, msg);
         break;
     }
 }

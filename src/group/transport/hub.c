@@ -1,41 +1,24 @@
 /* The protocols of groups are served once per net; accept finds the group by the deployment in the
  * first message. A first message that is malformed, or names a deployment that is not here, is
  * refused by name, so that a misconfigured peer sees what differs. */
-#include "group/upkeep/full_disk.h"
-#include "group/roster/diverged.h"
-#include "group/raft/beat.h"
-#include "group/group_int.h"
-#include "group/transport/hub_int.h"
-#include "group/raft/removal/removal.h"
+#include "group/transport/hub.h"
+
+#include "group/core/core.h"
+#include "group/core/hub_int.h"
+#include "group/core/room.h"
+#include "group/raft/raft.h"
 #include "group/readers/serve.h"
+#include "group/requests/exec.h"
+#include "group/roster/diverged.h"
+#include "group/roster/roster.h"
+#include "group/snapshots/snapshots.h"
+#include "group/transport/transport.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* Roster changes in one answer; a client that needs more asks again. */
 #define HUB_CHANGES_MAX 32u
-
-/* The table holds only our deployments, so requests for others cannot fill it. */
-static uint64_t hub_id_hash(const struct mk_id *id)
-{
-    uint64_t h;
-
-    memcpy(&h, id->b, sizeof h);
-    return h;
-}
-
-struct mk_group *mk_hub_find(struct mk_hub *h, const struct mk_id *deployment)
-{
-    struct mk_table_node *n = mk_table_first(&h->by_deployment, hub_id_hash(deployment));
-
-    for (; n != NULL; n = mk_table_next(n)) {
-        struct mk_group *g = mk_container_of(n, struct mk_group, hub.by_deployment);
-
-        if (mk_id_eq(&g->deployment, deployment))
-            return g;
-    }
-    return NULL;
-}
 
 static struct mk_hub_reader *hub_find_reader(struct mk_hub *h, const struct mk_id *deployment)
 {
@@ -330,7 +313,7 @@ int mk_hub_join(struct mk_group *g)
         return MK_EEXISTS;
     g->hub.joined = h;
     mk_list_add_tail(&h->groups, &g->hub.node);
-    mk_table_add(&h->by_deployment, &g->hub.by_deployment, hub_id_hash(&g->deployment));
+    mk_table_add(&h->by_deployment, &g->hub.by_deployment, mk_hub_hash(&g->deployment));
     return g->outer == g->net ? 0 : hub_open_door(g);
 }
 

@@ -11,28 +11,34 @@
  * with its text for the status, and tried again every 2 s at most while the link lives. A
  * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
  * commands are routed again. */
+#include "group/admin/admin.h"
+#include "group/admin/code_in_force.h"
 #include "group/certificates/conflicts.h"
-#include "group/roster/carry.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
-#include "group/raft/leader_checks.h"
-#include "group/raft/beat.h"
-#include "group/transport/dispatch.h"
-#include "group/group_int.h"
-#include "group/upkeep/full_disk.h"
 #include "group/certificates/seals.h"
+#include "group/core/admission.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "group/core/room.h"
+#include "group/core/wake.h"
 #include "group/core/written.h"
+#include "group/readers/serve.h"
+#include "group/recovery/mend.h"
+#include "group/requests/exec.h"
+#include "group/requests/pending.h"
+#include "group/roster/carry.h"
 #include "group/roster/reserved.h"
+#include "group/roster/roster.h"
+#include "group/snapshots/snapshots.h"
+#include "group/transport/dispatch.h"
+#include "group/transport/transport.h"
 #include "net/bulk.h"
 #include "tickets/copy.h"
-#include "group/admin/code_in_force.h"
 
 #include <mosaik/wallet.h>
-
 #include <stdio.h>
 #include <string.h>
-
-#define LATE_NS (2 * MK_MS)  /* what may wait for another message waits so long at most */
-#define LATE_MAX (64u << 10) /* and is no more than that */
 
 /* --- judging ----------------------------------------------------------------------- */
 
@@ -114,8 +120,7 @@ static void peers_take_hello(struct mk_member *m, const struct mk_member_hello *
     struct mk_group *g = m->g;
 
     if (m->raft_id != h->raft_id) { /* another disk than before */
-        if (m->raft_id != 0 && g->drive.raft != NULL)
-            mk_consensus_link(g->drive.raft, m->raft_id, false, mk_drive_now_ms(g));
+        MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_WIPED, m);
         m->applied = 0;
     }
     m->newest = mk_link_protocols(m->conv->link).newest;
@@ -139,10 +144,7 @@ static void peers_member_up(struct mk_member *m)
     m->estranged = 0;
     m->detail[0] = 0;
     mk_link_monitor(m->conv->link);
-    mk_conv_widen(m->conv, MK_CONSENSUS_WINDOW_MAX + MK_CONSENSUS_WINDOW_MAX / 4);
-    if (g->hub.joined != NULL)
-        mk_beats_meet(g->hub.joined, &m->peer);
-    mk_drive_link(g, m, true);
+    MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_UP, m);
     mk_conflicts_greet(m);
     mk_results_greet(m);
     mk_revise_greet(g, m); /* after the code that knows these revisions */
@@ -156,59 +158,6 @@ static void peers_member_up(struct mk_member *m)
     mk_pending_routes_changed(g);
     mk_group_changed(g);
     mk_group_wake(g);
-}
-
-/* 50 ms, doubling: a member that only starts is there soon, one that refuses is not asked
- * all the time. */
-static void peers_retry_later(struct mk_member *m)
-{
-    m->retry_ms = m->retry_ms == 0 ? 50 : m->retry_ms * 2;
-    if (m->retry_ms > MK_REFUSED_RETRY_MS)
-        m->retry_ms = MK_REFUSED_RETRY_MS;
-    m->retry_ns = mk_now(m->g->env) + m->retry_ms * MK_MS;
-}
-
-static void peers_member_down(struct mk_member *m)
-{
-    struct mk_group *g = m->g;
-    bool was_up = m->up;
-
-    m->up = false;
-    m->conv = NULL;
-    mk_outbox_done(&m->out);
-    mk_buf_done(&m->late);
-    m->late_ns = 0;
-    peers_retry_later(m);
-    if (was_up) {
-        mk_reseat_look(g);
-        mk_drive_link(g, m, false);
-        mk_snap_link_lost(g, m);
-        mk_snap_give_close(m);
-        mk_query_forget(g, NULL, m);
-        mk_waiters_forget(g, &m->waiters);
-        mk_pending_routes_changed(g);
-        mk_group_changed(g);
-    }
-    mk_group_wake(g);
-}
-
-void mk_member_drop(struct mk_member *m, unsigned close, const char *detail)
-{
-    struct mk_conv *c = m->conv;
-
-    if (c == NULL)
-        return;
-    if (detail != m->detail)
-        snprintf(m->detail, sizeof m->detail, "%.255s", detail);
-    peers_member_down(m);
-    mk_conv_close(c, close, detail);
-}
-
-void mk_member_estranged(struct mk_member *m, unsigned close, const char *detail)
-{
-    snprintf(m->detail, sizeof m->detail, "%s: %.200s", mk_close_text(close), detail);
-    m->estranged = close;
-    mk_group_changed(m->g);
 }
 
 /* --- messages ------------------------------------------------------------------------- */
@@ -232,8 +181,7 @@ static void peers_greet_again(struct mk_member *m, const struct mk_trust_hello *
 
     if (m->up) { /* news of a member that is up: it was founded since */
         peers_take_hello(m, h);
-        mk_reseat_look(m->g);
-        mk_drive_link(m->g, m, true);
+        MK_ORDER_NOTIFY(m->g, MK_ORDER_MEMBER_FOUNDED, m);
         mk_group_wake(m->g);
         return;
     }
@@ -291,7 +239,7 @@ static void peers_on_closed(struct mk_conv *c, unsigned close, const char *detai
         mk_member_estranged(m, close, detail);
     if (close == MK_CLOSE_FORGOT && detail != NULL)
         mk_mend_forgot(m, detail);
-    peers_member_down(m);
+    mk_member_down(m);
     if (close == MK_CLOSE_KEY_IN_USE && detail != NULL)
         mk_warning_copied_key(m, detail);
 }
@@ -321,7 +269,7 @@ static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
         .level = mk_state_level(g->st),
         /* Or a leader would take a member that is still copying its state for a lost disk. */
         .raft_id = mk_carry_waits(g) ? 0 : g->found.raft_id,
-        .founded = g->drive.raft != NULL,
+        .founded = g->order.is_open,
         .epoch = mk_reseat_epoch(g),
         .highest_signed = g->heads.highest_signed > g->heads.caught_up ? g->heads.highest_signed
                                                                        : g->heads.caught_up,
@@ -384,82 +332,11 @@ static void peers_member_open(struct mk_member *m, struct mk_link *l)
     struct mk_bytes shown[MK_TICKETS_MAX];
 
     peers_fill_hello(g, l, &msg, shown);
-    peers_retry_later(m);
+    mk_member_retry_later(m);
     if (mk_conv_open_datum(l, &m->conv, "group", &mk_member_message_type, &msg, &peers_conv_cbs,
                            m) != 0)
         m->conv = NULL;
     m->out.conv = m->conv;
-}
-
-/* --- sending --------------------------------------------------------------------------- */
-
-static void peers_put_now(struct mk_member *m, const struct mk_bytes *parts, size_t n)
-{
-    if (mk_outbox_put(&m->out, parts, n))
-        return;
-    m->slow = true;
-    mk_group_wake(m->g);
-}
-
-static void peers_put_late(struct mk_member *m)
-{
-    struct mk_reader r = {m->late.p, m->late.n, false};
-
-    while (r.n > 0) {
-        uint32_t n = mk_read_u32le(&r);
-        struct mk_bytes whole = mk_read_bytes(&r, n);
-
-        peers_put_now(m, &whole, 1);
-    }
-    mk_buf_clear(&m->late);
-    m->late_ns = 0;
-}
-
-void mk_member_put(struct mk_member *m, const struct mk_bytes *parts, size_t n)
-{
-    if (!m->up)
-        return;
-    peers_put_now(m, parts, n);
-    peers_put_late(m);
-}
-
-void mk_member_send_late(struct mk_member *m, const struct mk_member_message *msg)
-{
-    struct mk_buf b = {0};
-
-    if (!m->up)
-        return;
-    mk_encode(&b, &mk_member_message_type, msg);
-    mk_buf_put_u32le(&m->late, (uint32_t)b.n);
-    mk_buf_put(&m->late, b.p, b.n);
-    mk_buf_done(&b);
-    if (m->late_ns == 0)
-        m->late_ns = mk_now(m->g->env) + LATE_NS;
-    if (m->late.n > LATE_MAX)
-        peers_put_late(m);
-    else
-        mk_group_wake(m->g); /* for its deadline */
-}
-
-bool mk_member_send(struct mk_member *m, const struct mk_member_message *msg)
-{
-    struct mk_buf b = {0};
-    struct mk_bytes whole;
-
-    if (!m->up)
-        return false;
-    mk_encode(&b, &mk_member_message_type, msg);
-    whole = mk_buf_bytes(&b);
-    mk_member_put(m, &whole, 1);
-    mk_buf_done(&b);
-    return true;
-}
-
-void mk_member_send_all(struct mk_group *g, const struct mk_member_message *msg)
-{
-    for (unsigned i = 0; i < g->members.n; i++)
-        if (i != g->members.self)
-            mk_member_send(g->members.v[i], msg);
 }
 
 /* --- the turn ------------------------------------------------------------------------------- */
@@ -484,7 +361,7 @@ static void peers_member_turn(struct mk_group *g, struct mk_member *m)
         return;
     }
     if (m->late_ns != 0 && m->late_ns <= mk_now(g->env))
-        peers_put_late(m);
+        mk_member_flush_late(m);
     if (m->up && (m->rejudge || peers_has_expired(m)) && peers_judge(m) != 0) {
         mk_member_drop(m, MK_CLOSE_EXPIRED, m->detail);
         return;
@@ -507,12 +384,6 @@ void mk_peers_turn(struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++)
         if (i != g->members.self)
             peers_member_turn(g, g->members.v[i]);
-}
-
-void mk_peers_rejudge(struct mk_group *g)
-{
-    for (unsigned i = 0; i < g->members.n; i++)
-        g->members.v[i]->rejudge = true;
 }
 
 void mk_peers_retake(struct mk_group *g, const struct mk_peer *peer,
@@ -570,7 +441,6 @@ uint64_t mk_peers_deadline(const struct mk_group *g)
 
 void mk_peers_close(struct mk_group *g)
 {
-    mk_censorship_close(g);
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
         struct mk_conv *c = m->conv;
@@ -585,4 +455,26 @@ void mk_peers_close(struct mk_group *g)
         mk_snap_give_stop(m);
         mk_arena_done(&m->tickets_mem);
     }
+}
+
+void mk_group_retake(struct mk_group *g, const struct mk_peer *peer,
+                     const struct mk_wire_tickets *tickets)
+{
+    mk_peers_retake(g, peer, tickets);
+    mk_exec_retake(g, peer, tickets);
+    mk_serve_retake(g->serve, peer, tickets);
+    mk_group_wake(g);
+}
+
+uint64_t mk_group_expires_ms(const struct mk_group *g)
+{
+    uint64_t at = mk_serve_expires_ms(g->serve);
+
+    if (g->exec.expires_ms < at)
+        at = g->exec.expires_ms;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        if (i != g->members.self && g->members.v[i]->up && g->members.v[i]->expires_ms < at)
+            at = g->members.v[i]->expires_ms;
+    }
+    return at;
 }

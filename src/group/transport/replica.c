@@ -14,8 +14,9 @@
 
 #include "base/assert.h"
 #include "collections/history.h"
-#include "group/transport/hub.h"
 #include "group/readers/serve.h"
+#include "group/readers/serve_int.h"
+#include "group/transport/hub.h"
 
 #include <stdio.h>
 #include <string.h>

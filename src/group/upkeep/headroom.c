@@ -2,8 +2,12 @@
 #include "group/upkeep/headroom.h"
 
 #include "base/protocol.h"
-#include "state/retirement.h"
+#include "group/core/order.h"
+#include "group/core/room.h"
+#include "group/core/wake.h"
+#include "group/snapshots/snapshots.h"
 #include "state/headroom.h"
+#include "state/retirement.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,9 +15,6 @@
 #define MEASURE_NS MK_S
 #define MEASURE_BYTES (256u << 10) /* of applied entries */
 #define VOTE_PAUSE_NS (100 * MK_MS)
-#define LOG_BYTES_MIN (4u << 20)
-#define LOG_SHARE 8u            /* the log takes an eighth of what is left */
-#define DISK_MARGIN (64u << 20) /* for the log; an eighth of a smaller disk */
 
 /* Percentages of the memory that the process can have. The rest takes the writes that are under
  * way, and the copies that a snapshot causes. */
@@ -26,17 +27,6 @@ static bool headroom_memory_is_over(const struct mk_headroom *r, unsigned percen
     return r->memory_free < r->memory_used / percent * (100 - percent);
 }
 
-static uint64_t headroom_snapshot_bytes(const struct mk_group *g)
-{
-    return mk_max(g->snap_take.bytes, mk_surfaces_bytes(mk_state_surfaces(g->st)));
-}
-
-/* The old snapshot is deleted only after the next one is written. */
-uint64_t mk_headroom_disk_needed(const struct mk_group *g)
-{
-    return headroom_snapshot_bytes(g) + mk_min(DISK_MARGIN, g->headroom.measured.disk_size / 8);
-}
-
 static bool headroom_disk_is_short(const struct mk_group *g)
 {
     const uint64_t needed = mk_headroom_disk_needed(g);
@@ -44,7 +34,7 @@ static bool headroom_disk_is_short(const struct mk_group *g)
     /* A snapshot that is being written already uses a part of what is needed. */
     if (mk_snap_is_busy(g))
         return g->headroom.lacks_disk ||
-               g->headroom.measured.disk_free < needed - headroom_snapshot_bytes(g);
+               g->headroom.measured.disk_free < needed - mk_headroom_snapshot_bytes(g);
     return g->headroom.measured.disk_free < needed + (g->headroom.lacks_disk ? needed / 16 : 0);
 }
 
@@ -85,15 +75,6 @@ void mk_headroom_measure_soon(struct mk_group *g)
 void mk_headroom_applied(struct mk_group *g, size_t bytes)
 {
     g->headroom.applied_bytes += bytes;
-}
-
-uint64_t mk_headroom_log_max(const struct mk_group *g)
-{
-    const struct mk_headroom *m = &g->headroom.measured;
-
-    if (g->headroom.due_ns == 0)
-        return UINT64_MAX;
-    return mk_max(LOG_BYTES_MIN, mk_min(m->memory_free, m->disk_free) / LOG_SHARE);
 }
 
 /* --- voting ----------------------------------------------------------------------------------- */
@@ -150,8 +131,9 @@ static bool headroom_owes_vote(const struct mk_group *g)
 {
     return headroom_wanted_vote(g) != headroom_own_vote(g) && g->headroom.submit.impl == NULL &&
            mk_state_level(g->st) >= MK_PROTOCOL_ROOM && !mk_state_retired(g->st) &&
-           mk_roster_has(mk_state_roster(g->st), mk_net_self(g->net)) && g->drive.leader != 0 &&
-           !mk_store_is_blocked(g->store) && !g->headroom.has_left;
+           mk_roster_has(mk_state_roster(g->st), mk_net_self(g->net)) &&
+           mk_order_is(g, MK_ORDER_AVAILABLE) && !mk_store_is_blocked(g->store) &&
+           !g->headroom.has_left;
 }
 
 /* Whatever became of the vote, the next turn compares the state with what is wanted. */
@@ -211,25 +193,4 @@ uint64_t mk_headroom_deadline(const struct mk_group *g)
     if (headroom_owes_vote(g))
         return g->headroom.vote_ns;
     return g->headroom.lacks_memory || g->headroom.lacks_disk ? g->headroom.due_ns : UINT64_MAX;
-}
-
-/* --- telling the owner ------------------------------------------------------------------------ */
-
-bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
-{
-    const struct mk_headroom *m = &g->headroom.measured;
-    const char *self = MK_HEX(mk_net_self(g->net));
-
-    if (g->headroom.lacks_memory)
-        snprintf(out, MK_REASON_MAX,
-                 "member %.16s is short of memory (%" PRIu64 " MiB used, %" PRIu64 " left)%s", self,
-                 m->memory_used >> 20, m->memory_free >> 20,
-                 g->headroom.has_left ? " and has stopped following the others: give it more"
-                                      : ": give it more, or delete data");
-    else if (g->headroom.lacks_disk)
-        snprintf(out, MK_REASON_MAX,
-                 "member %.16s is short of disk space (%" PRIu64 " MiB free, %" PRIu64
-                 " needed for its next snapshot and its log): free some, or delete data",
-                 self, m->disk_free >> 20, mk_headroom_disk_needed(g) >> 20);
-    return g->headroom.lacks_memory || g->headroom.lacks_disk;
 }

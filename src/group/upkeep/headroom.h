@@ -7,7 +7,7 @@
 #ifndef GROUP_HEADROOM_H
 #define GROUP_HEADROOM_H
 
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 
 void mk_headroom_turn(struct mk_group *g);
 uint64_t mk_headroom_deadline(const struct mk_group *g);
@@ -15,12 +15,5 @@ uint64_t mk_headroom_deadline(const struct mk_group *g);
 void mk_headroom_measure_soon(struct mk_group *g);
 /** An entry of so many bytes was applied. */
 void mk_headroom_applied(struct mk_group *g, size_t bytes);
-
-/** The most bytes of entries that should wait for a snapshot. */
-uint64_t mk_headroom_log_max(const struct mk_group *g);
-/** The free disk space below which this member counts as short of it. */
-uint64_t mk_headroom_disk_needed(const struct mk_group *g);
-/** False: this member has enough room. Otherwise out says what it lacks, and what to do. */
-bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX]);
 
 #endif

@@ -8,8 +8,9 @@
  * the same results, so nothing is purged for an input that may still be skipped. */
 #include "group/upkeep/purge.h"
 
+#include "group/core/wake.h"
 #include "group/files/files.h"
-#include "group/group_int.h"
+#include "group/snapshots/snapshots.h"
 
 #include <mosaik/files.h>
 

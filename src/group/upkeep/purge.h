@@ -3,6 +3,7 @@
 #define GROUP_MEMBER_PURGE_H
 
 #include "group/group.h"
+#include "group/parts/parts.h"
 
 struct mk_purge_status {
     uint64_t entry; /* the last that this member applied and that erased something; 0: none */

@@ -3,7 +3,8 @@
  * Each piece is a request of its own, so access is checked for each, and a caller holds nothing
  * here. Reading a file blocks the loop. So the last few are kept, and callers that only the ACL
  * admits share a limit on how much is read for them. */
-#include "group/roster/handover.h"
+#include "group/group.h"
+#include "group/core/handover.h"
 #include "group/core/admission.h"
 #include "node/code/wire.h"
 #include "node/node.h"

@@ -1,6 +1,7 @@
 /* carry.c - see carry.h. */
 #include "node/host/carry.h"
 
+#include "group/core/core.h"
 #include "group/roster/carry.h"
 #include "reader/carried.h"
 

@@ -2,6 +2,7 @@
  *
  * /TYPE is the first component of that type. Where a node runs several, /TYPE@LABEL and
  * /TYPE@<16 digits of the deployment> name one, and the driver is given what follows that. */
+#include "group/group.h"
 #include "group/readers/serve.h"
 #include "node/node.h"
 

@@ -6,8 +6,10 @@
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
 #include "node/code.h"
+#include "group/core/core.h"
+#include "group/transport/replica.h"
 #include "group/files/files.h"
-#include "group/roster/handover.h"
+#include "group/core/handover.h"
 #include "group/raft/standby.h"
 #include "group/certificates/conflicts.h"
 #include "node/host/carry.h"

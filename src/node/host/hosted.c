@@ -1,9 +1,12 @@
 /* hosted.c - see internal/hosted.h. */
 #include <internal/hosted.h>
 
+#include "group/core/core.h"
+#include "group/files/parts.h"
+#include "group/transport/replica.h"
 #include "group/files/files.h"
 #include "group/member/replaying.h"
-#include "group/group_int.h"
+#include "group/parts/parts.h"
 #include "group/raft/standby.h"
 #include "node/node.h"
 

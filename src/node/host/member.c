@@ -1,6 +1,7 @@
 /* member.c - see mosaik/member.h, mosaik/ask.h and mosaik/redeploy.h. */
 #include "collections/certificate.h"
-#include "group/roster/handover.h"
+#include "group/group.h"
+#include "group/core/handover.h"
 #include "group/requests/ask.h"
 #include "node/node.h"
 

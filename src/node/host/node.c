@@ -6,6 +6,7 @@
  * departure is announced; the log last. */
 #include "node/node.h"
 #include "node/proposals/parts.h"
+#include "group/core/room.h"
 #include "group/roster/carry.h"
 #include "node/host/carry.h"
 #include "node/status.h"

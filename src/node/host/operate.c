@@ -4,8 +4,9 @@
  * carries its own authority (the signatures in the proposal); another leader, or a check, is
  * granted only to the present operator, and its members, as the link proves
  * them. */
+#include "group/group.h"
 #include "group/certificates/conflicts.h"
-#include "group/roster/handover.h"
+#include "group/core/handover.h"
 #include "state/state.h"
 #include "state/retirement.h"
 #include "node/node.h"

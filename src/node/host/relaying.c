@@ -3,6 +3,7 @@
  * By default the components decide. Whoever may read one can make this node send any amount
  * already, so carrying a bounded rate for the same peers gives nothing new away. And a fellow
  * member is linked with anybody, as it would be if both had public addresses. */
+#include "group/group.h"
 #include "group/core/wire.h"
 #include "net/relay.h"
 #include "node/node.h"

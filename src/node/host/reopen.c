@@ -1,7 +1,8 @@
 /* reopen.c - see internal/reopen.h. */
 #include <internal/reopen.h>
 
-#include "group/group_int.h"
+#include "group/transport/replica.h"
+#include "group/parts/parts.h"
 #include "node/node.h"
 #include "state/runs.h"
 #include "store/reload.h"

@@ -3,7 +3,7 @@
 
 #include "consensus/consensus.h"
 #include "group/certificates/record.h"
-#include "group/skips/record.h"
+#include "group/core/skip_record.h"
 
 #include <stdio.h>
 

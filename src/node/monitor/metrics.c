@@ -5,6 +5,8 @@
  * number is which metric. So a metric's samples come together, as the format wants them, and a name
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
+#include "group/core/room.h"
+#include "group/upkeep/warning.h"
 #include "group/files/files.h"
 #include "group/core/clocks.h"
 #include "group/upkeep/headroom.h"

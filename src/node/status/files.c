@@ -1,4 +1,5 @@
 /* files.c - a member's file store in its status, and what that means for an operator. */
+#include "group/files/parts.h"
 #include "group/files/files.h"
 #include "node/node.h"
 #include "node/status.h"

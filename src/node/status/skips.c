@@ -1,7 +1,8 @@
 /* skips.c - see node/skips.h. */
 #include "node/skips.h"
 
-#include "group/member/undecided.h"
+#include "group/core/core.h"
+#include "group/upkeep/undecided.h"
 
 #include <string.h>
 

@@ -3,6 +3,8 @@
  * A verdict takes only numbers and peer ids from the reports, so no member chooses the command that
  * an owner is told to run. */
 #include "node/status/stall.h"
+#include "group/certificates/stall.h"
+#include "group/upkeep/warning.h"
 #include "group/core/clocks.h"
 #include "node/node.h"
 

@@ -1,5 +1,8 @@
 /* faces.c - see faces.h. */
 #include "faces.h"
+#include "group/certificates/certificates.h"
+#include "group/core/core.h"
+#include "group/raft/raft_int.h"
 #include "group/signed.h"
 #include "ledger.h"
 #include "state/image.h"
@@ -75,7 +78,7 @@ static bool leads(void *arg)
     const struct mk_group *g = face_group(x->l, x->f);
 
     return g != NULL && mk_group_leads(g) && mk_consensus_ready(g->drive.raft) &&
-           mk_state_index(g->st) == g->drive.commit;
+           mk_state_index(g->st) == g->order.committed;
 }
 
 struct mk_group *face_lead(struct liars *l, struct face *f)
@@ -152,7 +155,7 @@ static void tick(struct world *w, void *arg)
 
         if (g == NULL)
             continue;
-        if (g->found.sign_wait)
+        if (g->rejoin.sign_wait)
             mk_found_joined(g);
         if (f->usurps)
             keep_leading(l, f, g);

@@ -1,5 +1,6 @@
 /* lies.c - what the liars try, one function a lie. Each runs the world for as long as it needs. */
 #include "faces.h"
+#include "group/group_int.h"
 #include "collections/history.h"
 #include "ledger.h"
 #include "state/state_int.h"

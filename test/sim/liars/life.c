@@ -1,5 +1,6 @@
 /* life.c - see life.h. */
 #include "life.h"
+#include "group/snapshots/snapshots.h"
 #include "group/raft/removal/removal_int.h"
 #include "ledger.h"
 #include "writers.h"
@@ -180,7 +181,7 @@ static unsigned owners_of(struct life *x)
 
     for (unsigned i = 0; i < x->c->n; i++)
         if (has(honest(x), i) && cluster_group(x->c, i) != NULL &&
-            !cluster_group(x->c, i)->found.sign_wait &&
+            !cluster_group(x->c, i)->rejoin.sign_wait &&
             cluster_group(x->c, i)->seals.sealed.point.index > 0)
             owners |= 1u << i;
     return owners;

@@ -1,5 +1,7 @@
 /* liar.c - see liar.h. */
 #include "liar.h"
+#include "group/core/core.h"
+#include "group/raft/raft_int.h"
 #include "group/certificates/results.h"
 #include "jobs.h"
 #include "liars/usurp.h"

@@ -371,7 +371,7 @@ static bool is_settled(const struct life *x)
 
         if (has(honest(x), i) &&
             (g == NULL || mk_clock(g->env) > mk_now(g->env) || mk_state_in_doubt(g->st) ||
-             g->found.sign_wait || jobs_has_timers(mk_state_machine(g->st)) ||
+             g->rejoin.sign_wait || jobs_has_timers(mk_state_machine(g->st)) ||
              mk_state_index(g->st) != mk_consensus_last(l->drive.raft) ||
              (g->life.state != MK_GROUP_FOLLOWING && g->life.state != MK_GROUP_LEADING)))
             return false;

@@ -1,7 +1,7 @@
 /* Skipping an input, in the cases that a seeded life seldom or never reaches. */
 #include "base/protocol.h"
 #include "group/group_int.h"
-#include "group/member/undecided.h"
+#include "group/upkeep/undecided.h"
 #include "group/requests/ask.h"
 #include "jobs.h"
 #include "outcomes.h"

@@ -7,16 +7,42 @@
  * A liar can stop members, so none of this depends on the rest of the group: it has a conversation
  * and a task of its own, and goes on in a member that has failed. Only a damaged member takes no
  * part. This file keeps the one fact that all promises are in, and pauses sealing by it. */
+#include "group/raft/removal/removal.h"
+
 #include "base/planted.h"
+#include "group/certificates/seals.h"
+#include "group/raft/removal/ballot.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
 #include "group/core/written.h"
-#include "group/raft/prepare.h"
 #include "group/raft/removal/removal_int.h"
+#include "group/snapshots/snapshots.h"
 
 /* --- the record ------------------------------------------------------------------------------- */
 
+/* The newest epoch in which this member has promised to seal no more; 0: none. */
+static uint64_t removal_ended(const struct mk_removal *r)
+{
+    const struct mk_opt_ballot *v[] = {&r->record.confirmed, &r->record.lock, &r->record.decision};
+    uint64_t epoch = mk_sub_sat(r->record.generation, 1);
+
+    for (size_t i = 0; i < MK_COUNT(v); i++)
+        if (v[i]->some)
+            epoch = mk_max(epoch, mk_removal_order_epoch(&v[i]->v.order));
+    return epoch;
+}
+
+/* After each change of the record. */
+static void removal_publish(const struct mk_removal *r)
+{
+    mk_removals_set(r->g, &(struct mk_removals_part){
+                              true, removal_ended(r), r->record.generation,
+                              r->record.change.some ? &r->record.change.v : NULL, &r->holds});
+}
+
 const struct mk_roster *mk_removal_roster(const struct mk_removal *r)
 {
-    return r->record.change.some ? &r->record.change.v.roster : &r->g->plan.roster;
+    return mk_removals_roster(r->g);
 }
 
 const struct mk_trust *mk_removal_trust(const struct mk_removal *r)
@@ -43,35 +69,13 @@ const struct mk_removal_order *mk_removal_pending(const struct mk_removal *r)
     return d->some && d->v.order.next.epoch > r->record.generation ? &d->v.order : NULL;
 }
 
-/* The newest epoch in which this member has promised to seal no more; 0: none. */
-static uint64_t removal_ended(const struct mk_removal *r)
-{
-    const struct mk_opt_ballot *v[] = {&r->record.confirmed, &r->record.lock, &r->record.decision};
-    uint64_t epoch = mk_sub_sat(r->record.generation, 1);
-
-    for (size_t i = 0; i < MK_COUNT(v); i++)
-        if (v[i]->some)
-            epoch = mk_max(epoch, mk_removal_order_epoch(&v[i]->v.order));
-    return epoch;
-}
-
-bool mk_removal_has_ended(const struct mk_group *g, uint64_t epoch)
-{
-    return g->removal != NULL && removal_ended(g->removal) >= epoch;
-}
-
-static bool removal_is_paused(const struct mk_removal *r)
-{
-    return r->holds || removal_ended(r) >= mk_removal_roster(r)->epoch;
-}
-
 /* The pause ends only when the log has reached a later epoch: until then it may be a dropped one.
  */
 static void removal_pause(struct mk_removal *r)
 {
     const struct mk_roster *before = mk_state_roster_before(r->g->st);
     uint64_t epoch = (before != NULL ? before : mk_state_roster(r->g->st))->epoch;
-    bool paused = r->holds || removal_ended(r) >= epoch;
+    bool paused = r->holds || r->g->removals.ended >= epoch;
 
     if (paused ? !r->g->seals.paused : r->pauses)
         mk_seals_pause(r->g, paused);
@@ -87,6 +91,7 @@ void mk_removal_store(struct mk_removal *r, const struct mk_removal_record *next
     mk_arena_done(&r->mem);
     r->mem = mem;
     r->record = copy;
+    removal_publish(r);
     r->lsn = mk_seals_put(r->g, FACT_REMOVAL, &mk_removal_record_type, &r->record);
     mk_removal_refresh(r);
     mk_group_changed(r->g);
@@ -134,7 +139,7 @@ static void removal_fill_stance(const struct mk_removal *r, struct mk_stance *s,
 
     *s = (struct mk_stance){.record = r->record,
                             .raft_id = g->found.known ? g->found.raft_id : 0,
-                            .paused = removal_is_paused(r),
+                            .paused = mk_removals_pause(r->g),
                             .vouch = {r->restart.vouched, r->restart.vouch}};
     if (r->wish_ns != 0)
         s->record.wish = r->wish;
@@ -236,6 +241,7 @@ static struct mk_removal *removal_of(struct mk_group *g)
     if (mk_state_index(g->st) == 0)
         mk_state_snapshot(g->st, &r->pristine);
     g->removal = r; /* tidy: ok, this file's part */
+    removal_publish(r);
     return r;
 }
 
@@ -255,6 +261,7 @@ void mk_removal_open(struct mk_group *g)
         r->record = (struct mk_removal_record){0};
     if (MK_PLANTED(FORGOTTEN_ROUND))
         r->record.confirmed.some = r->record.lock.some = false;
+    removal_publish(r);
     removal_pause(r);
     mk_removal_wake(g);
 }
@@ -272,6 +279,7 @@ void mk_removal_close(struct mk_group *g)
     if (r == NULL)
         return;
     g->removal = NULL; /* tidy: ok, this file's part */
+    mk_removals_set(g, &(struct mk_removals_part){0});
     mk_later_cancel(&r->task);
     mk_timer_stop(&r->timer);
     mk_store_wait_cancel(&r->wait);
@@ -338,7 +346,7 @@ void mk_removal_turn(struct mk_group *g)
     if (r == NULL)
         return;
     removal_pause(r);
-    seen = 4 * mk_reseat_epoch(g) + (g->found.known ? 2 : 0) + (g->found.sign_wait ? 1 : 0);
+    seen = 4 * mk_reseat_epoch(g) + (g->found.known ? 2 : 0) + (g->rejoin.sign_wait ? 1 : 0);
     if (seen == r->seen)
         return;
     r->seen = seen;
@@ -349,11 +357,6 @@ void mk_removal_turn(struct mk_group *g)
 
 /* --- what it means for the rest --------------------------------------------------------------- */
 
-uint64_t mk_removal_generation(const struct mk_group *g)
-{
-    return g->removal != NULL ? g->removal->record.generation : 0;
-}
-
 /* A member of generation 0 need not ask: one of a later generation neither answers it nor calls. */
 bool mk_removal_shares_raft(const struct mk_group *g, const struct mk_member *m)
 {
@@ -363,34 +366,4 @@ bool mk_removal_shares_raft(const struct mk_group *g, const struct mk_member *m)
         return true;
     p = mk_talk_party(g->removal, &m->peer);
     return p != NULL && p->stance.record.generation == mk_removal_generation(g);
-}
-
-bool mk_removal_bars(const struct mk_group *g, const struct mk_peer *peer)
-{
-    const struct mk_roster *roster, *newest = mk_reseat_newest(g);
-
-    if (mk_removal_generation(g) == 0 || mk_prepare_names(g, peer))
-        return false;
-    roster = mk_removal_roster(g->removal);
-    return roster->epoch == mk_removal_generation(g) && !mk_roster_has(roster, peer) &&
-           !(newest->epoch > roster->epoch && mk_roster_has(newest, peer));
-}
-
-bool mk_removal_refuses(const struct mk_group *g, const struct mk_log_point *p)
-{
-    const struct mk_removal *r = g->removal;
-    struct mk_log_point end;
-
-    if (r == NULL || !g->seals.paused)
-        return g->seals.paused;
-    if (p->epoch >= mk_removal_roster(r)->epoch)
-        return removal_is_paused(r);
-    return !mk_change_end(&r->record.change.v, &end) || !mk_log_point_eq(&end, p);
-}
-
-const struct mk_roster_change *mk_removal_change(const struct mk_group *g, uint64_t epoch)
-{
-    if (mk_removal_generation(g) != epoch || mk_removal_roster(g->removal)->epoch != epoch)
-        return NULL;
-    return &g->removal->record.change.v;
 }

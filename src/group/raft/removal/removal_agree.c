@@ -12,6 +12,9 @@
  * Every member computes the proposal from the same stances, so owners are mostly shown one order.
  * Where they are not, all move to the first confirmed one in the next round. */
 #include "base/planted.h"
+#include "group/certificates/seals.h"
+#include "group/raft/removal/ballot.h"
+#include "group/core/core.h"
 #include "group/raft/removal/removal_int.h"
 
 #define ROUND_STEP_MAX 1024u /* a liar could otherwise use up all rounds */
@@ -58,7 +61,7 @@ static bool agree_may_vote(const struct mk_removal *r)
 {
     const struct mk_group *g = r->g;
 
-    return g->found.known && !g->found.sign_wait && mk_removal_pending(r) == NULL &&
+    return g->found.known && !g->rejoin.sign_wait && mk_removal_pending(r) == NULL &&
            mk_roster_has(mk_removal_roster(r), mk_net_self(g->net));
 }
 

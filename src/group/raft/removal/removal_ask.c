@@ -4,13 +4,14 @@
  * earlier change had to be completed first. It is repeated until it is done, and each answer is
  * computed afresh: a crash of the member or of the command loses nothing. */
 #include "group/certificates/stall.h"
-#include "group/core/clocks.h"
-#include "group/raft/prepare.h"
-#include "group/roster/unlisted.h"
+#include "group/raft/removal/ballot.h"
+#include "group/core/core.h"
+#include "group/raft/removal/removal.h"
 #include "group/raft/removal/removal_int.h"
+#include "group/roster/unlisted.h"
+#include "group/upkeep/warning.h"
 
 #include <internal/libc.h>
-
 #include <stdlib.h>
 
 struct asking {
@@ -205,7 +206,7 @@ static int ask_change(const struct asking *a, struct mk_fault *reterr)
                         "this member is not on the roster of epoch %llu: the owners of that "
                         "roster must run the command",
                         (unsigned long long)mk_removal_roster(a->r)->epoch);
-    if (!g->found.known || g->found.sign_wait)
+    if (!g->found.known || g->rejoin.sign_wait)
         return mk_fault(reterr, MK_EREFUSED,
                         "this member came with an empty disk and counts as down: a quorum of the "
                         "other owners must run the command");

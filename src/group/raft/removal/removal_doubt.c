@@ -7,10 +7,11 @@
  *
  * If another member has signed without naming any, it has completed the runs. This member then
  * tries larger limits, as it does for a run that it has completed before. */
+#include "base/planted.h"
+#include "group/raft/removal/ballot.h"
+#include "group/core/core.h"
 #include "group/raft/removal/removal_int.h"
 #include "group/skips/doubts.h"
-
-#include "base/planted.h"
 
 #define RDOUBT_TELL_NS (250 * MK_MS)
 
@@ -41,7 +42,7 @@ static bool rdoubt_may_choose(const struct mk_removal *r)
     const struct mk_doubt *x = mk_state_doubt(g->st, 0);
 
     return x != NULL && !mk_state_must_rewind(g->st) && !g->doubts.blocked &&
-           mk_id_is_zero(&r->rebuild.target.state) && !g->found.sign_wait &&
+           mk_id_is_zero(&r->rebuild.target.state) && !g->rejoin.sign_wait &&
            x->place.index > g->doubts.unseated_at &&
            (x->place.index > g->completed.index || MK_PLANTED(FORGOTTEN_RUN));
 }

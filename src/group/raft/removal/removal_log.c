@@ -8,8 +8,13 @@
  *
  * Nothing on disk changes meanwhile, so the others can fetch from this member, and after a crash it
  * begins again. */
-#include "group/raft/removal/removal_int.h"
+#include "group/certificates/certificates.h"
 #include "group/certificates/results.h"
+#include "group/certificates/seals.h"
+#include "group/core/admission.h"
+#include "group/raft/removal/ballot.h"
+#include "group/core/core.h"
+#include "group/raft/removal/removal_int.h"
 #include "group/skips/doubts.h"
 #include "state/image.h"
 #include "store/snap_source.h"

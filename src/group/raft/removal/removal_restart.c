@@ -11,12 +11,20 @@
  * A member that learns of the certified change and cannot reach the point by its own log holds
  * nothing that the others need. It begins the generation with an empty log, and is given a snapshot
  * by the leader. So does one that was away for longer, on the word of enough members. */
-#include "group/raft/removal/removal_int.h"
 #include "collections/certificate.h"
+#include "group/certificates/certificates.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
-#include "group/upkeep/full_disk.h"
-#include "group/raft/prepare.h"
+#include "group/certificates/seals.h"
+#include "group/raft/removal/ballot.h"
+#include "group/core/core.h"
+#include "group/core/room.h"
+#include "group/core/wake.h"
+#include "group/raft/raft_int.h"
+#include "group/raft/removal/removal.h"
+#include "group/raft/removal/removal_int.h"
+#include "group/roster/roster.h"
+#include "group/skips/doubts.h"
 #include "state/image.h"
 
 #define PENDING_MAX (6u << 20) /* bytes on their way to the disk above which reading waits */
@@ -78,6 +86,7 @@ static void restart_store(struct mk_removal *r, uint64_t generation,
     mk_seals_erase(g);
     mk_rollback_erase(g);
     mk_recorded_erase(g);
+    mk_doubts_erase(g);
     mk_rejoin_ordered(g, generation);
     mk_reseat_reset(g, mk_removal_roster(r));
     if (rv == 0 && info != NULL)
@@ -86,7 +95,7 @@ static void restart_store(struct mk_removal *r, uint64_t generation,
         mk_life_give_up(g, rv, "the new log could not be stored");
         return;
     }
-    if (g->found.sign_wait && restart_is_freed(g, mk_removal_pending(r)))
+    if (g->rejoin.sign_wait && restart_is_freed(g, mk_removal_pending(r)))
         mk_found_joined(g);
     next.generation = generation;
     r->restart.step = MK_RESTART_STORED;
@@ -145,7 +154,9 @@ static void restart_follow_others(struct mk_removal *r)
         mk_removal_store(r, &next);
         return;
     }
-    mk_group_reopen(g, "the others have removed a member without it: it fetches the state again");
+    MK_GROUP_REPORT(g, MK_EVENT_REOPEN,
+                    .halt =
+                        "the others have removed a member without it: it fetches the state again");
     restart_empty(r, next.generation);
 }
 
@@ -327,7 +338,7 @@ uint64_t mk_restart_turn(struct mk_removal *r)
             return UINT64_MAX;
         }
         mk_rebuild_keep_log(r);
-        mk_group_reopen(r->g, NULL);
+        MK_GROUP_REPORT(r->g, MK_EVENT_REOPEN, .halt = NULL);
         r->restart.step = MK_RESTART_HALTED;
         mk_rebuild_begin(r, &mk_removal_pending(r)->point);
         return mk_now(r->g->env);
@@ -348,7 +359,7 @@ uint64_t mk_restart_turn(struct mk_removal *r)
             return UINT64_MAX;
         r->restart.step = MK_RESTART_NONE;
         mk_rebuild_close(r);
-        mk_group_reopen(r->g, NULL);
+        MK_GROUP_REPORT(r->g, MK_EVENT_REOPEN, .halt = NULL);
         mk_talk_close(r, /* barred_only= */ true);
         return mk_now(r->g->env);
     }

@@ -1,29 +1,26 @@
 /* warning.c - what an operator must put right although the member goes on working: a key that two
  * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, a member that
  * is not believed, and an observer that must be upgraded. */
-#include "group/core/clocks.h"
+#include "group/upkeep/warning.h"
+
+#include "group/admin/code_in_force.h"
 #include "group/certificates/results.h"
 #include "group/certificates/stall.h"
-#include "group/group_int.h"
-#include "group/admin/code_in_force.h"
-#include "group/upkeep/full_disk.h"
-#include "group/upkeep/headroom.h"
-#include "group/member/undecided.h"
-#include "group/raft/leader_checks.h"
-#include "group/certificates/seals.h"
+#include "group/core/clocks.h"
+#include "group/core/order.h"
+#include "group/core/room.h"
+#include "group/core/wake.h"
+#include "group/upkeep/undecided.h"
 #include "state/retirement.h"
 
 #include <internal/growth.h>
-
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#define COPY_SHOWN_NS (30 * MK_S)  /* a copy that still runs dials again well within this */
 #define OLDER_SHOWN_NS (30 * MK_S) /* a composite that still waits asks again well within this */
 #define REPEAT_NS (600 * MK_S)
 #define MS_PER_S 1000u
-#define FAILED_TERMS_TOLD 3u
 
 enum warning_kind {
     WARNING_NONE,
@@ -38,32 +35,6 @@ enum warning_kind {
     WARNING_TERMS,
     WARNING_OLDER
 };
-
-void mk_warning_copied_key(struct mk_member *m, const char *detail)
-{
-    struct mk_group *g = m->g;
-    bool news = mk_now(g->env) >= g->warning.key_until_ns;
-
-    g->warning.key_until_ns = mk_now(g->env) + COPY_SHOWN_NS;
-    snprintf(g->warning.key, sizeof g->warning.key, "%s", detail);
-    if (news) /* the process that keeps its link learns of the copy this way, and greets again */
-        mk_member_drop(m, MK_CLOSE_KEY_IN_USE, detail);
-    mk_group_changed(g);
-}
-
-void mk_warning_doubt(struct mk_group *g, const struct mk_member *m, const char *fmt, ...)
-{
-    char *out = g->warning.doubt;
-    int n = m != NULL ? snprintf(out, MK_REASON_MAX, "member %.16s ", MK_HEX(&m->peer))
-                      : snprintf(out, MK_REASON_MAX, "a member ");
-    va_list ap;
-
-    va_start(ap, fmt);
-    vsnprintf(out + n, MK_REASON_MAX - (size_t)n, fmt, ap);
-    va_end(ap);
-    g->warning.doubt_until_ns = mk_now(g->env) + REPEAT_NS;
-    mk_group_changed(g);
-}
 
 void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface)
 {
@@ -118,30 +89,12 @@ static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_R
     return false;
 }
 
-static bool warning_terms(const struct mk_group *g, char out[MK_REASON_MAX])
-{
-    unsigned terms = g->drive.raft != NULL ? mk_consensus_failed_terms(g->drive.raft) : 0;
-    struct mk_group_path path;
-    uint32_t rtt_us = 0;
-
-    if (terms < FAILED_TERMS_TOLD)
-        return false;
-    for (unsigned i = 0; i < g->members.n; i++)
-        if (mk_group_path(g, i, &path) && path.rtt_us > rtt_us)
-            rtt_us = path.rtt_us;
-    snprintf(out, MK_REASON_MAX,
-             "%u terms in a row ended without a commit; the longest round trip is %u ms and the "
-             "election timeout %u ms: check the members' links and disks",
-             terms, rtt_us / 1000, mk_consensus_timeout_ms(g->drive.raft));
-    return true;
-}
-
 static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REASON_MAX])
 {
     uint64_t wall = mk_wall_ms(g->env);
 
-    if (mk_now(g->env) < g->warning.key_until_ns) {
-        snprintf(out, MK_REASON_MAX, "%s", g->warning.key);
+    if (mk_now(g->env) < g->notices.key_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->notices.key);
         return WARNING_KEY;
     }
     if (mk_full_disk_explain(g, out))
@@ -152,13 +105,13 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->diverged.warning);
         return WARNING_DIVERGED;
     }
-    if (mk_slow_disk_warning(g, out))
+    if (g->ordering->warn(g, /* of_disk= */ true, out))
         return WARNING_DISK;
-    if (mk_now(g->env) < g->warning.doubt_until_ns) {
-        snprintf(out, MK_REASON_MAX, "%s", g->warning.doubt);
+    if (mk_now(g->env) < g->notices.doubt_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->notices.doubt);
         return WARNING_DOUBT;
     }
-    if (warning_terms(g, out))
+    if (g->ordering->warn(g, /* of_disk= */ false, out))
         return WARNING_TERMS;
     if (warning_step(g, wall, out))
         return WARNING_STEP;
@@ -199,9 +152,10 @@ bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX])
         return false;
     if (mk_undecided_why(g, ret, /* only_blocking= */ true) || mk_results_block(g, ret))
         return true;
-    if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) || g->drive.leader == 0)
+    if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) ||
+        !mk_order_is(g, MK_ORDER_AVAILABLE))
         return false;
-    if (mk_group_leads(g) && linked < quorum)
+    if (mk_order_is_hub(g) && linked < quorum)
         snprintf(ret, MK_REASON_MAX, "%u members are linked and the quorum is %u: start the others",
                  linked, quorum);
     else if (mk_time_blocks_writes(g))

@@ -1,4 +1,4 @@
-/* record.h - the stored form of a member's doubts (doubts.c). */
+/* skip_record.h - the stored form of a member's doubts (doubts.c). */
 #ifndef GROUP_SKIPS_RECORD_H
 #define GROUP_SKIPS_RECORD_H
 

@@ -1,8 +1,8 @@
 /* undecided.c - see undecided.h. */
-#include "group/member/undecided.h"
+#include "group/upkeep/undecided.h"
 
 #include "group/admin/code_in_force.h"
-#include "group/skips/doubts.h"
+#include "group/core/restraints.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,6 +3,7 @@
 #define GROUP_UNDECIDED_H
 
 #include "group/group.h"
+#include "group/parts/parts.h"
 #include "state/runs.h"
 
 struct mk_undecided {
@@ -17,8 +18,6 @@ bool mk_group_undecided(const struct mk_group *g, struct mk_undecided *ret);
 /** Says why this member answers no writes, if such a run is the cause. Callers see this text, so it
  * leaves out how the run ended. only_blocking: not if the others can do without this member. */
 bool mk_undecided_why(const struct mk_group *g, char ret[MK_REASON_MAX], bool only_blocking);
-/** The last entry that was skipped after this process may have answered from it; 0: none. */
-uint64_t mk_group_undone(const struct mk_group *g);
 const struct mk_state *mk_group_state(const struct mk_group *g);
 
 #endif

@@ -3,7 +3,8 @@
 #define GROUP_HUB_INT_H
 
 #include "env/env.h"
-#include "group/transport/hub.h"
+#include "group/parts/parts.h"
+#include "net/net.h"
 #include "state/table.h"
 
 struct mk_hub {

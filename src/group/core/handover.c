@@ -1,7 +1,7 @@
 /* handover.c - see handover.h. */
-#include "group/roster/handover.h"
+#include "group/core/handover.h"
 
-#include "group/group_int.h"
+#include "group/core/order.h"
 
 #include <string.h>
 
@@ -10,8 +10,6 @@
 
 int mk_group_hand_over(struct mk_group *g, const struct mk_handover *h, struct mk_fault *reterr)
 {
-    struct mk_member_message msg = {.tag = mk_member_message_Handover, .u.handover = *h};
-    struct mk_member *leader = mk_member_leader(g);
     int rv = mk_state_founding(g->st) != NULL
                  ? mk_handover_check(g->st, h, reterr)
                  : mk_fault(reterr, MK_ENOTLEADER, "this member has not applied the founding yet");
@@ -20,11 +18,7 @@ int mk_group_hand_over(struct mk_group *g, const struct mk_handover *h, struct m
         return rv;
     if (g->operate.ignores_operator)
         return mk_fault(reterr, MK_EREFUSED, "handover: the committee has no operator any more");
-    if (mk_group_leads(g))
-        mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Handover, .u.handover = *h});
-    else if (leader == NULL || !mk_member_send(leader, &msg))
-        return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");
-    return 0;
+    return mk_order_submit(g, &(struct mk_logged){mk_logged_Handover, .u.handover = *h}, reterr);
 }
 
 struct mk_handovers mk_group_handovers(const struct mk_group *g)
@@ -66,4 +60,11 @@ void mk_group_note_operator(struct mk_group *g)
     peer = mk_state_operator(g->st);
     memcpy(fact + 1, peer.v.b, sizeof peer.v.b);
     mk_store_put(g->disk, &lsn, FACT_OPERATOR, MK_BYTES(fact, sizeof fact));
+}
+
+bool mk_group_is_operator(const struct mk_group *g, const struct mk_peer *peer)
+{
+    const struct mk_opt_peer present = mk_group_operator(g);
+
+    return present.some && mk_peer_eq(&present.v, peer) && !g->operate.ignores_operator;
 }

@@ -1,0 +1,37 @@
+/* admin.h - protocol levels, revisions and roster proposals. */
+#ifndef GROUP_ADMIN_ADMIN_H
+#define GROUP_ADMIN_ADMIN_H
+
+#include "group/parts/parts.h"
+
+/* --- level.c ---------------------------------------------------------------------------------- */
+
+void mk_level_turn(struct mk_group *g); /* as leader: the next protocol, when all know it */
+uint64_t mk_level_deadline(const struct mk_group *g);
+/** A hello: its group's level as it knows it, the newest protocol of its link. 0, or the close
+ * code that refuses it, with both numbers. */
+unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t newest,
+                        char detail[MK_REASON_MAX]);
+/** Is it of the roster, or still of the configuration? Then it is given the log. */
+bool mk_level_takes_part(const struct mk_member *m);
+void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce);
+
+/* --- revise.c --------------------------------------------------------------------------------- */
+
+void mk_revise_greet(struct mk_group *g, struct mk_member *m);
+void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk_revises *known);
+/** Do all members know a revision that is not in force? */
+bool mk_revise_due(const struct mk_group *g);
+/** Must this member's first clock reading wait for a revision? And mk_time_deadline() with that. */
+bool mk_revise_holds_time(struct mk_group *g);
+uint64_t mk_revise_time_deadline(const struct mk_group *g);
+void mk_revise_propose(struct mk_group *g);
+/** A Revise entry was applied or refused. */
+void mk_revise_applied(struct mk_group *g);
+
+/* --- operate.c -------------------------------------------------------------------------------- */
+
+/** Is this an authorised proposal to keep the present members, while a change is being prepared? */
+bool mk_prepare_is_cancel(const struct mk_group *g, const struct mk_proposal *p);
+
+#endif

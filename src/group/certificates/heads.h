@@ -1,0 +1,62 @@
+/* heads.h - signing each surface's head, and joining a quorum of signatures into a certificate.
+ * A head comes here only once results.h allows it. */
+#ifndef GROUP_CERTIFICATES_HEADS_H
+#define GROUP_CERTIFICATES_HEADS_H
+
+#include "group/parts/parts.h"
+
+struct mk_kept_signature {
+    bool have, verified;
+    struct mk_head head;
+    struct mk_signature signature;
+};
+
+/** What is known of one surface's heads. */
+struct mk_surface_heads {
+    struct mk_head own[MK_SIGNATURES_KEPT]; /* ring, computed at marks */
+    unsigned n_own;                         /* ever */
+    unsigned signed_n;                      /* own heads signed, as n_own counts */
+    struct mk_kept_signature *kept;         /* NULL, or [member][MK_SIGNATURES_KEPT] by kept_n */
+    unsigned *kept_n;
+    bool has_certificate;
+    struct mk_certificate certificate;
+    struct mk_peer_signature signatures[MK_ROSTER_MAX];
+    unsigned interest; /* who waits for certificates of this surface */
+    bool ask;          /* try to assemble one in this turn */
+};
+
+/** The number of a surface whose heads are signed, the receipts included; -1: there is none. */
+int mk_heads_surface(const struct mk_group *g, const struct mk_id *id);
+void mk_heads_open(struct mk_group *g);
+void mk_heads_close(struct mk_group *g);
+/** The surfaces of the bits are due; called right after the marked entry was applied. */
+void mk_heads_marked(struct mk_group *g, uint64_t surfaces);
+/** Signs what is due now, if it was put off. */
+void mk_heads_hurry(struct mk_group *g);
+/** Computes the heads that are due; called before the next entry is applied. */
+void mk_heads_settle(struct mk_group *g);
+/** A head of the mark at that index was withheld, and may be signed now. */
+void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head *h,
+                      uint64_t index);
+void mk_heads_received(struct mk_group *g, struct mk_member *m,
+                       const struct mk_head_signatures *signatures);
+/** A member came up: it gets our newest. */
+void mk_heads_greet(struct mk_group *g, struct mk_member *m);
+/** Tries to assemble a newer certificate of the surface. */
+void mk_heads_assemble(struct mk_group *g, unsigned surface);
+/** Somebody waits for certificates of a surface (+1), or does not any more (-1). */
+void mk_heads_interest(struct mk_group *g, unsigned surface, int more);
+void mk_heads_turn(struct mk_group *g);
+void mk_heads_replaced(struct mk_group *g); /* a snapshot was installed */
+void mk_heads_epoch(struct mk_group *g);    /* a new epoch began: the heads of the old one go */
+/** The state was taken back from that index. */
+void mk_heads_rewound(struct mk_group *g, uint64_t index);
+/** Entries up to index come from an earlier life or from a snapshot. */
+void mk_heads_start_after(struct mk_group *g, uint64_t index);
+/** There are more slots than before. */
+void mk_heads_members(struct mk_group *g, unsigned before);
+void mk_heads_slot_free(struct mk_group *g, unsigned member);
+/** The change of the present epoch is certified: so may be its heads. */
+void mk_heads_ask_all(struct mk_group *g);
+
+#endif

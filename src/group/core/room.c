@@ -1,0 +1,112 @@
+/* room.c - what follows from a member's free memory and disk space, which upkeep/ measures. */
+#include "group/core/room.h"
+
+#include "group/core/wake.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define LOG_BYTES_MIN (4u << 20)
+#define LOG_SHARE 8u            /* the log takes an eighth of what is left */
+#define DISK_MARGIN (64u << 20) /* for the log; an eighth of a smaller disk */
+#define PAUSE_NS MK_S
+#define PAUSE_NS_PER_BYTE 100u /* so that attempts write at most 10 MB/s on average */
+#define DOUBLINGS_MAX 4u
+#define NEXT_OFFER_NS (60 * MK_S) /* without one, the member no longer needs that snapshot */
+
+uint64_t mk_headroom_snapshot_bytes(const struct mk_group *g)
+{
+    return mk_max(g->snap_take.bytes, mk_surfaces_bytes(mk_state_surfaces(g->st)));
+}
+
+/* The old snapshot is deleted only after the next one is written. */
+uint64_t mk_headroom_disk_needed(const struct mk_group *g)
+{
+    return mk_headroom_snapshot_bytes(g) + mk_min(DISK_MARGIN, g->headroom.measured.disk_size / 8);
+}
+
+uint64_t mk_headroom_log_max(const struct mk_group *g)
+{
+    const struct mk_headroom *m = &g->headroom.measured;
+
+    if (g->headroom.due_ns == 0)
+        return UINT64_MAX;
+    return mk_max(LOG_BYTES_MIN, mk_min(m->memory_free, m->disk_free) / LOG_SHARE);
+}
+
+bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    const struct mk_headroom *m = &g->headroom.measured;
+    const char *self = MK_HEX(mk_net_self(g->net));
+
+    if (g->headroom.lacks_memory)
+        snprintf(out, MK_REASON_MAX,
+                 "member %.16s is short of memory (%" PRIu64 " MiB used, %" PRIu64 " left)%s", self,
+                 m->memory_used >> 20, m->memory_free >> 20,
+                 g->headroom.has_left ? " and has stopped following the others: give it more"
+                                      : ": give it more, or delete data");
+    else if (g->headroom.lacks_disk)
+        snprintf(out, MK_REASON_MAX,
+                 "member %.16s is short of disk space (%" PRIu64 " MiB free, %" PRIu64
+                 " needed for its next snapshot and its log): free some, or delete data",
+                 self, m->disk_free >> 20, mk_headroom_disk_needed(g) >> 20);
+    return g->headroom.lacks_memory || g->headroom.lacks_disk;
+}
+
+static bool full_disk_lacks_fetched(const struct mk_group *g)
+{
+    const struct mk_backoff *b = &g->full_disk.fetch;
+
+    return b->failures > 0 &&
+           (g->snap_fetch.running != NULL || mk_now(g->env) < b->until_ns + NEXT_OFFER_NS);
+}
+
+enum mk_disk_room mk_full_disk_room(const struct mk_group *g)
+{
+    if (mk_store_is_blocked(g->store))
+        return MK_DISK_BLOCKED;
+    return mk_store_is_full(g->store) || g->full_disk.take.failures > 0 ||
+                   full_disk_lacks_fetched(g)
+               ? MK_DISK_FULL
+               : MK_DISK_HAS_ROOM;
+}
+
+bool mk_full_disk_explain(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    const enum mk_disk_room room = mk_full_disk_room(g);
+
+    if (room == MK_DISK_HAS_ROOM)
+        return false;
+    snprintf(out, MK_REASON_MAX,
+             "the disk of member %.16s is full (no space left for %s): free some space on it, and "
+             "the member recovers by itself",
+             MK_HEX(mk_net_self(g->net)), mk_store_is_full(g->store) ? "its log" : "a snapshot");
+    return true;
+}
+
+bool mk_group_has_withdrawn(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    return (mk_store_is_blocked(g->store) && mk_full_disk_explain(g, out)) ||
+           (g->headroom.has_left && mk_headroom_explain(g, out));
+}
+
+bool mk_group_refuses_readers(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    return g->reseat.roster.peers.n > 1 && mk_group_has_withdrawn(g, out);
+}
+
+void mk_full_disk_back_off(struct mk_group *g, struct mk_backoff *b, uint64_t bytes)
+{
+    const uint64_t pause_ns = PAUSE_NS << mk_min(b->failures, DOUBLINGS_MAX);
+
+    b->failures++;
+    b->until_ns = mk_now(g->env) + mk_max(pause_ns, bytes * PAUSE_NS_PER_BYTE);
+    mk_group_changed(g);
+}
+
+void mk_full_disk_reset(struct mk_group *g, struct mk_backoff *b)
+{
+    if (b->failures > 0)
+        mk_group_changed(g);
+    *b = (struct mk_backoff){0};
+}

@@ -1,0 +1,27 @@
+/* member.h - what opening, the turn and the status share. */
+#ifndef GROUP_MEMBER_MEMBER_H
+#define GROUP_MEMBER_MEMBER_H
+
+#include "group/core/wake.h"
+#include "group/parts/parts.h"
+
+/* --- turn.c ----------------------------------------------------------------------------------- */
+
+void mk_turn_init(struct mk_group *g);
+void mk_turn_close(struct mk_group *g);
+
+/* --- group.c ---------------------------------------------------------------------------------- */
+
+/** Closes the member and opens it from its store, but for its watches and its removal. With a
+ * reason, it stays halted. Inside its turn only as the first step, which then ends the turn. */
+void mk_group_reopen(struct mk_group *g, const char *halt);
+
+/* --- status.c --------------------------------------------------------------------------------- */
+
+void mk_group_why(const struct mk_group *g, char out[256]);
+
+/* --- events.c --------------------------------------------------------------------------------- */
+
+void mk_events_pass_on(struct mk_group *g, const struct mk_group_event *e);
+
+#endif

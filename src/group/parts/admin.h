@@ -1,0 +1,42 @@
+/* admin.h - the data of ../admin. parts.h says who may use it. */
+#ifndef GROUP_PARTS_ADMIN_H
+#define GROUP_PARTS_ADMIN_H
+
+#include "group/parts/limits.h"
+
+struct mk_described {
+    bool seen, settled;
+    uint16_t revision; /* that was last seen in force */
+    uint64_t result;   /* the index of the newest result at that time */
+    struct mk_buf warnings;
+};
+
+/** The group's protocol, and the last check of its state. */
+struct mk_level_part {
+    uint64_t propose_ns; /* no Level is proposed before */
+    struct mk_group_check check;
+};
+
+/** What the host has decided about the operator and a retirement.
+ * Also used by core, requests. */
+struct mk_operate_part {
+    bool ignores_operator; /* mk_hosted_ignore_operator() */
+    bool tick_reached;     /* that of a retirement at a tick; not replicated */
+};
+
+/** The others run code that this member lacks (code_in_force.h).
+ * Also used by core. */
+struct mk_code_in_force_part {
+    struct mk_fault lacked; /* empty: they do not */
+    uint64_t lead_until_ns; /* while it hands over the lead before it stops; or 0 */
+};
+
+/** A pending revision: its failed upgrade, and the delay of this member's first clock reading. */
+struct mk_revise_part {
+    uint16_t failed; /* the revision whose upgrade this process has abandoned; 0: none */
+    bool holds_time;
+    uint16_t awaited;       /* the revision for which it does */
+    uint64_t held_since_ns; /* when it could first have proposed a reading */
+};
+
+#endif

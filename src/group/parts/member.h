@@ -1,0 +1,14 @@
+/* member.h - the data of ../member. parts.h says who may use it. */
+#ifndef GROUP_PARTS_MEMBER_H
+#define GROUP_PARTS_MEMBER_H
+
+#include "group/parts/limits.h"
+
+/** When the member next works unasked. */
+struct mk_turn_part {
+    struct mk_timer timer;
+    uint64_t timer_ns; /* what it is set to */
+    bool stopped;      /* after a failure: the conversations are closed */
+};
+
+#endif

@@ -1,0 +1,52 @@
+/* upkeep.h - the data of ../upkeep. parts.h says who may use it. */
+#ifndef GROUP_PARTS_UPKEEP_H
+#define GROUP_PARTS_UPKEEP_H
+
+#include "group/parts/limits.h"
+
+struct mk_backoff {
+    uint64_t failures; /* in a row */
+    uint64_t until_ns; /* no attempt before */
+};
+
+/** What a full disk has refused.
+ * Also used by core, snapshots, raft. */
+struct mk_full_disk_part {
+    struct mk_backoff take, fetch; /* snapshots */
+    unsigned seen;                 /* enum mk_disk_room, in the last turn */
+};
+
+/** The memory and disk space that are left.
+ * Also used by core, transport. */
+struct mk_headroom_part {
+    struct mk_headroom measured;
+    uint64_t due_ns;        /* of the next measurement; 0: there was none */
+    uint64_t applied_bytes; /* since the last one */
+    uint64_t most_bytes;    /* of the surfaces, since deletes last caused a snapshot */
+    bool lacks_memory, lacks_disk;
+    bool has_left; /* the other members, since its memory is nearly used up */
+    struct mk_submit submit;
+    uint64_t vote_ns; /* no vote before */
+};
+
+/** Removing erased data from the disk. */
+struct mk_purge_part {
+    enum { MK_PURGING_NOTHING, MK_PURGING_SNAPSHOT, MK_PURGING_LOG, MK_PURGING_FILES } stage;
+    uint64_t target;   /* the entry whose erasure this round completes */
+    uint64_t snapshot; /* the index of the first one without the erased data */
+    uint64_t began_ns; /* 0: the round has not begun yet */
+    uint64_t files_ns; /* it waits for the files that had lost their names by then */
+    uint64_t due_ns, pause_ns;
+    int error;
+    struct mk_store_wait wait;
+};
+
+/** What the operator is warned of. */
+struct mk_warning_part {
+    char older[MK_REASON_MAX]; /* which node of an older release was last refused a surface */
+    uint64_t older_until_ns;
+    unsigned told; /* the kind that was last given out as news */
+    uint64_t told_ns;
+};
+
+#endif

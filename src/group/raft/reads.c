@@ -1,0 +1,65 @@
+/* reads.c - linearizable reads. One goes to the leader, which has a majority confirm that it
+ * still leads (messages, no disk). While it holds a lease it need not ask, if the read allows that.
+ */
+#include "group/core/core.h"
+#include "group/core/wake.h"
+#include "group/raft/raft_int.h"
+#include "group/requests/query.h"
+
+static void reads_forward(struct mk_group *g, struct mk_query *q, struct mk_member *leader)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_Forward};
+    struct mk_forward *f = &msg.u.forward;
+
+    f->id = q->forward_id = mk_members_forward_id(g);
+    f->query = (uint8_t)q->read;
+    f->execute.sender = *mk_net_self(g->net);
+    q->asked = leader;
+    q->wants_index = q->is_paced && mk_link_speaks(leader->conv->link, MK_PROTOCOL_QUERIES);
+    f->execute.command = q->wants_index ? mk_str_bytes(QUERY_INDEX) : MK_BYTES(q->p, q->n);
+    q->where = mk_member_send(leader, &msg) ? MK_QUERY_FORWARDED : MK_QUERY_WAITS;
+}
+
+/* This member leads: it confirms that with a round, or with the lease that it holds. */
+static void reads_confirm(struct mk_group *g, struct mk_query *q)
+{
+    uint64_t now_ms = mk_drive_now_ms(g);
+    int rv = q->read == MK_READ_LEASE ? mk_consensus_read_leased(g->drive.raft, &q->ticket, now_ms)
+                                      : mk_consensus_read(g->drive.raft, &q->ticket, now_ms);
+
+    mk_group_wake(g);
+    if (rv != 0)
+        return;
+    q->where = MK_QUERY_CONFIRMING;
+    if (q->ticket != 0)
+        return;
+    g->reads.n_leased++;
+    mk_query_readable(g, q, mk_consensus_commit(g->drive.raft));
+}
+
+void mk_reads_begin(struct mk_group *g, struct mk_query *q)
+{
+    struct mk_member *leader = mk_member_leader(g);
+
+    if (mk_group_leads(g))
+        reads_confirm(g, q);
+    else if (q->m != NULL)
+        mk_query_fail(g, q, MK_ENOTLEADER, "not the leader");
+    else if (leader != NULL && leader->up)
+        reads_forward(g, q, leader);
+}
+
+void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
+{
+    bool any = false;
+
+    mk_list_each_of (struct mk_query, q, &g->query.all, node) {
+        if (q->where != MK_QUERY_CONFIRMING || q->ticket > ticket)
+            continue;
+        q->where = MK_QUERY_APPLYING;
+        q->index = index;
+        any = true;
+    }
+    if (any)
+        mk_query_applied(g);
+}

@@ -1,0 +1,17 @@
+/* requests.h - clients' conversations, and proving their answers. */
+#ifndef GROUP_REQUESTS_REQUESTS_H
+#define GROUP_REQUESTS_REQUESTS_H
+
+#include "group/parts/parts.h"
+#include "group/requests/pending.h"
+
+/** Takes w, whose outcome is o, and answers step two once that is certified. */
+void mk_proving_start(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o,
+                      struct mk_bytes outcome);
+void mk_proving_stop(struct mk_group *g, struct mk_waiter *w);   /* it waits no more */
+void mk_proving_certified(struct mk_group *g, unsigned surface); /* a newer certificate is there */
+void mk_proving_say(struct mk_group *g); /* tells clients that they wait; part of the turn */
+uint64_t mk_proving_deadline(const struct mk_group *g);
+void mk_proving_init(struct mk_group *g);
+
+#endif

@@ -1,0 +1,43 @@
+/* replace.c - what must follow when a snapshot takes the place of a member's state. */
+#include "group/core/handover.h"
+#include "group/core/order.h"
+#include "group/roster/carry.h"
+#include "group/roster/roster.h"
+#include "group/snapshots/snapshots.h"
+#include "state/image.h"
+#include "store/snap_source.h"
+
+void mk_snap_forget_state(struct mk_group *g)
+{
+    mk_carry_release(g);
+    mk_snap_take_stop(g);
+}
+
+int mk_snap_replace_state(struct mk_group *g, struct mk_filling *filling,
+                          const struct mk_order_snapshot *meta, struct mk_fault *reterr)
+{
+    struct mk_snap_source file = mk_snap_source_of(g->disk, meta->index);
+    int rv;
+
+    mk_snap_forget_state(g); /* it shares the present state */
+    rv = mk_filling_take(filling, g->st, &file.source, reterr);
+    mk_snap_source_done(&file);
+    if (rv == 0 && mk_state_index(g->st) != meta->index)
+        rv = mk_fault(reterr, MK_ECORRUPT, "the snapshot is of another index");
+    if (rv != 0)
+        return rv;
+    mk_snap_loaded(g, meta->index, meta->info.size <= MK_SNAP_MAX ? meta->info.size : 0);
+    mk_reseat_applied(g);
+    mk_found_compare(g);
+    mk_group_note_operator(g);
+    return 0;
+}
+
+int mk_snap_recover(struct mk_group *g, const struct mk_order_snapshot *meta,
+                    struct mk_fault *reterr)
+{
+    struct mk_filling *filling;
+    int rv = mk_snap_fill(g, meta->index, &filling, reterr);
+
+    return rv != 0 ? rv : mk_snap_replace_state(g, filling, meta, reterr);
+}

@@ -1,0 +1,15 @@
+/* warning.h - why writes cannot succeed, and what else the operator is warned of. */
+#ifndef GROUP_UPKEEP_WARNING_H
+#define GROUP_UPKEEP_WARNING_H
+
+#include "group/group.h"
+#include "group/parts/parts.h"
+
+/** That node is refused a surface, whose commits its release would lose. */
+void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface);
+/** True if writes cannot succeed although there is a leader; ret then names the cause. */
+bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX]);
+/** The same, or they wait too long for certificates (certificates/stall.h). */
+bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX]);
+
+#endif
