@@ -8,7 +8,7 @@
 #include "board/words.h"
 #include "internal.h"
 #include "kit/forking.h"
-#include "old_tasks.h"
+#include "legacy/legacy.h"
 
 #include <internal/fork.h>
 #include <mosaik/loop.h>

@@ -42,12 +42,4 @@ int society_send_bytes(struct society_node *s, enum society_role role, struct mk
 /** Only the founder has it. */
 int society_operator_key(const struct society_node *s, struct mk_key *ret, struct mk_fault *reterr);
 
-/** The versions at which the map `names` last matched the member list. */
-struct society_names {
-    uint64_t map, list;
-    uint64_t due_ns; /* when a follower corrects it; 0: it matches */
-};
-/** Corrects the map `names` (names.c). It blocks. */
-int society_names_work(struct society_node *s, struct mk_fault *reterr);
-
 #endif

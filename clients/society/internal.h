@@ -10,6 +10,7 @@
 #include "hosts.h"
 #include "invitation.h"
 #include "keep.h"
+#include "legacy/legacy.h"
 #include "renewals.h"
 #include "society.h"
 #include "view.h"
@@ -107,15 +108,13 @@ int society_confirm_removal(struct coa_tool *t, const struct membership *m,
                             const struct membership_record *x, const struct membership_hosts *hosts,
                             enum society_outcome outcome);
 
-/* --- hosts (members.c, votes.c, consent.c) ---------------------------------------------------- */
+/* --- hosts (members.c, votes.c) --------------------------------------------------------------- */
 
 json_t *society_host_row(const struct membership_host *h);
 /** The error for a name that the list lacks. */
 int society_not_found(struct coa_tool *t, const struct membership_list *l, struct mk_str name);
 /** Agrees that a host gets, or loses, its seat. */
 int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
-/** The same while only the founder has the member list. */
-int society_consent(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
 
 /* --- the running node (node.c, registrar.c, evict.c, seats.c) --------------------------------- */
 
@@ -174,7 +173,5 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr);
 void society_rosters_configure(struct society_node *s);
 /** Updates the public files. */
 int society_seats_work(struct society_node *s, struct mk_fault *reterr);
-/** consent.c: signs those of the proposals to which its owner has agreed. */
-void society_seats_sign(struct society_node *s, const struct membership_proposals *proposals);
 
 #endif

@@ -11,7 +11,7 @@
 
 #include "keep_erasures.h"
 #include "keep_tasks.h"
-#include "old_files.h"
+#include "legacy/legacy.h"
 #include "old_notes.h"
 #include "erased_posts.h"
 

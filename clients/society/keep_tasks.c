@@ -3,7 +3,7 @@
 
 #include "board/archiving.h"
 #include "internal.h"
-#include "old_tasks.h"
+#include "legacy/legacy.h"
 
 #define TASKS_RETRY_NS MK_S
 /* A report is counted again, since the roster may have changed so that it makes a quorum. */

@@ -11,7 +11,7 @@
 
 struct society_node;
 
-/** The host's pass through the files archive/tasks/ID.json (old_tasks.c). */
+/** The host's pass through the files archive/tasks/ID.json (legacy/old_tasks.c). */
 struct society_adoption {
     struct mk_arena arena;
     const char **paths; /* NULL: the pass is not under way */

@@ -1,8 +1,8 @@
 organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'leave.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
-organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'quorum.c', 'rosters.c', 'votes.c')
+organisms_src += files('duty.c', 'hosts.c', 'quorum.c', 'rosters.c', 'votes.c')
 organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'old_notes.c')
-organisms_src += files('archive_streams.c', 'missing_files.c', 'old_files.c', 'keep_workspace.c')
+organisms_src += files('archive_streams.c', 'keep_workspace.c')
 organisms_heavy += {'society_files': files('test/live_files.py')}
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py'),
                     'society_quorum': files('test/live_quorum.py')}
@@ -12,7 +12,7 @@ organisms_heavy += {'society_former_founder': files('test/live_former_founder.py
 organisms_src += files('host_files.c')
 organisms_heavy += {'society_missing_files': files('test/live_missing_files.py')}
 organisms_src += files('approve.c')
-organisms_src += files('archive_segments.c', 'keep_erasures.c', 'keep_tasks.c', 'missing_tasks.c', 'old_task_file.c', 'old_tasks.c')
+organisms_src += files('archive_segments.c', 'keep_erasures.c', 'keep_tasks.c')
 organisms_heavy += {'society_archive': files('test/live_archive.py')}
 organisms_heavy += {'society_names': files('test/live_names.py')}
 organisms_src += files('background.c')
@@ -43,3 +43,5 @@ organisms_src += files('roles.c')
 organisms_tests += {'member_roles': files('test/test_roles.c')}
 organisms_heavy += {'society_roles': files('test/live_roles.py')}
 organisms_src += files('erased_posts.c')
+organisms_src += files('legacy/consent.c', 'legacy/names.c', 'legacy/old_files.c', 'legacy/old_task_file.c',
+  'legacy/old_tasks.c', 'legacy/missing_files.c', 'legacy/missing_tasks.c')

@@ -69,7 +69,7 @@ static int registrar_renew(struct deciding *d, const struct membership_renew *ha
     if (!mk_id_eq(&has->files, &c->digest))
         answer->files = c->files;
     if (x->host) {
-        /* Hosts up to release 0.4.0, and consent.c, send roster signatures this way. */
+        /* Hosts up to release 0.4.0, and legacy/consent.c, send roster signatures this way. */
         for (size_t i = 0; i < has->consents.n; i++)
             mk_gather_hear(s->o.node, &has->consents.v[i].roster,
                            &(struct mk_peer_signature){x->peer.v, has->consents.v[i].signature});

@@ -18,7 +18,7 @@
 
 /* --- planning --------------------------------------------------------------------------------- */
 
-/* While the list is in the founder's files, the other hosts approve by consent.c. */
+/* While the list is in the founder's files, the other hosts approve by legacy/consent.c. */
 static bool rosters_wants(const struct society_node *s, const struct membership_record *x)
 {
     return x != NULL && x->host && x->peer.some && x->ended == membership_standing_Member &&

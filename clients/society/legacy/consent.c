@@ -3,7 +3,7 @@
  * The member list is then still the founder's, who can only propose. Each other host signs a roster
  * if its owner has agreed to that host's coming or going, and sends the signature with its renewal.
  */
-#include "internal.h"
+#include "society/internal.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
-/* missing_files.c - lists the attachments that tasks name and no host has (old_files.h).
+/* missing_files.c - lists the attachments that tasks name and no host has (legacy.h).
  *
  * Only releases up to 0.4.0 could lose one, so the tasks are searched once, after the upgrade. */
-#include "internal.h"
+#include "society/internal.h"
 
 #include <mosaik/loop.h>
 

@@ -1,7 +1,7 @@
-/* missing_tasks.c - finds the tasks that left the board and that no host has sent (old_tasks.h).
+/* missing_tasks.c - finds the tasks that left the board and that no host has sent (legacy.h).
  *
  * The board kept no list of them. But its traces name tasks, and so do the cards of other tasks. */
-#include "old_tasks.h"
+#include "legacy.h"
 
 #include "board/archiving.h"
 #include "gateway/data/text.h"

@@ -3,7 +3,7 @@
  * Any host can write the map, so every host checks it. Followers wait a moment, since their list
  * may only be behind. */
 #include "gateway/calls/names.h"
-#include "internal.h"
+#include "society/internal.h"
 #include "membership/names.h"
 
 #include <mosaik/collection.h>

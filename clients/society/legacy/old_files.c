@@ -1,5 +1,5 @@
-/* old_files.c - gives archived attachments back to the workspace (old_files.h). */
-#include "internal.h"
+/* old_files.c - gives archived attachments back to the workspace (legacy.h). */
+#include "society/internal.h"
 
 #include <mosaik/loop.h>
 

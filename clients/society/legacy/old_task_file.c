@@ -1,5 +1,5 @@
-/* old_task_file.c - reads a file that society_archive_task() wrote (old_tasks.h). */
-#include "old_tasks.h"
+/* old_task_file.c - reads a file that society_archive_task() wrote (legacy.h). */
+#include "legacy.h"
 
 #include "gateway/data/text.h"
 

@@ -1,12 +1,12 @@
-/* old_tasks.c - offers the host's old files of tasks to the board (old_tasks.h).
+/* old_tasks.c - offers the host's old files of tasks to the board (legacy.h).
  *
  * The board's index shows what is left to do, so a pass may be interrupted or repeated. A marker
  * only spares later starts the reading. */
-#include "old_tasks.h"
+#include "legacy.h"
 
 #include "board/archiving.h"
 #include "board/erasing.h"
-#include "internal.h"
+#include "society/internal.h"
 
 #include <mosaik/loop.h>
 
