@@ -6,10 +6,9 @@
 #include "web/json.h"
 
 #include <internal/code_key.h>
+#include <internal/levels.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
-
-#define CARRY_PROTOCOL 6u
 
 /* --- the plan --------------------------------------------------------------------------------- */
 
@@ -139,7 +138,7 @@ static bool carry_is_roster(const json_t *status, const struct mk_peers *peers)
 
 static const char *carry_old_lacks(const json_t *old, const struct mk_reference *new)
 {
-    if (web_get_number(old, "protocol") < CARRY_PROTOCOL)
+    if (web_get_number(old, "protocol") < MK_PROTOCOL_CARRY)
         return "every member must first run this release, and all must be up together once";
     if (!carry_is_roster(old, &new->roster.peers))
         return "the new `committee` must be the present members, as `coalition committee` lists "

@@ -4,14 +4,14 @@
 #include "web/json.h"
 
 #include <internal/carry.h>
+#include <internal/levels.h>
 #include <internal/pause.h>
 #include <mosaik/handover.h>
 
 #include <mosaik/clock.h>
 #include <mosaik/evidence.h>
 
-#define COMMITTEES_ASK_MS 2000u /* for members to answer */
-#define COMMITTEES_QUORUM_PROTOCOL 6u
+#define COMMITTEES_ASK_MS 2000u   /* for members to answer */
 #define COMMITTEES_GLANCE_MS 250u /* while only those are missing that were absent before */
 #define COMMITTEES_AGAIN_MIN_MS 100u
 #define COMMITTEES_AGAIN_MAX_MS 800u
@@ -70,7 +70,7 @@ static void committees_hear(struct rotation_view *v, const struct mk_status_answ
 static bool committees_is_recent(const struct mk_status_answer *a)
 {
     json_t *node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
-    const bool recent = web_get_number(node, "newest_protocol") >= COMMITTEES_QUORUM_PROTOCOL;
+    const bool recent = web_get_number(node, "newest_protocol") >= MK_PROTOCOL_ROTATION_QUORUM;
 
     json_decref(node);
     return recent;

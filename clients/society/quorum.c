@@ -6,12 +6,12 @@
 #include "internal.h"
 #include "prompt.h"
 
+#include <internal/levels.h>
 #include <internal/output.h>
 
 #include <string.h>
 
 #define QUORUM_CONSENT "consent/two-thirds"
-#define QUORUM_PROTOCOL 7
 
 static const char *quorum_path(struct mk_arena *a, const char *folder)
 {
@@ -65,7 +65,7 @@ static bool quorum_host_is_older(const json_t *components, const struct mk_peer 
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         if (web_is(json_array_get(members, i), "peer", MK_HEX(peer)))
-            return web_get_number(json_array_get(members, i), "protocol") < QUORUM_PROTOCOL;
+            return web_get_number(json_array_get(members, i), "protocol") < MK_PROTOCOL_RAISE;
     }
     return false;
 }

@@ -7,6 +7,7 @@
 
 #include "state/entry.h"
 
+#include <internal/levels.h>
 #include <mosaik/range.h>
 
 #define MK_WIRE_TICKETS_MAX 8u
@@ -104,7 +105,6 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 /* From protocol 6 on, just before a query of an author's runs. The answer is the query's deadline
  * in ms as a varint, and a byte that is 1 if such a query has been quick here (reader/begun.c). */
 #define MK_EXEC_STEP_BEGUN 10u
-#define MK_PROTOCOL_QUERIES 6u
 /* Flags in a query's `read`, for the member that has begun it. That gives the outcome if it has
  * kept it. Otherwise it runs the query again, or with both flags refuses it. */
 #define MK_READ_AGAIN 0x80u

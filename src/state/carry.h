@@ -14,8 +14,8 @@
 #include "state/state.h"
 
 #include <internal/carry.h>
+#include <internal/levels.h>
 
-#define MK_PROTOCOL_CARRY 6u
 #define MK_CARRY_STEPS_MAX 1024u /* predecessors that a state remembers; older ones are dropped */
 #define MK_CARRY_EARLIER_MAX 32u /* predecessors that one certificate names besides the last */
 /** In an MK_ERETIRED, or after a clause's refusal: the request may go to the successor unchanged.

@@ -58,7 +58,8 @@ static void image_put_magic(const struct mk_state *s, struct mk_buf *out)
     if (s->surfaces.versioned)
         mk_buf_put_str(out, IMAGE_MAGIC_VERSIONED);
     else
-        mk_buf_put_str(out, s->level > 1 ? IMAGE_MAGIC_LEVEL : IMAGE_MAGIC);
+        mk_buf_put_str(out,
+                       s->level >= MK_PROTOCOL_SNAPSHOT_LEVEL ? IMAGE_MAGIC_LEVEL : IMAGE_MAGIC);
 }
 
 static void image_put_erasures(const struct mk_state *s, struct mk_buf *out)
@@ -74,7 +75,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
 {
     bool sealed = mk_state_tolerates_liars(s);
 
-    if (s->level > 1)
+    if (s->level >= MK_PROTOCOL_SNAPSHOT_LEVEL)
         mk_buf_put_u64le(out, s->level | (sealed ? IMAGE_SEALED : 0) |
                                   (s->corrections.n > 0 ? IMAGE_CORRECTED : 0) |
                                   (s->n_handovers > 0 ? IMAGE_HANDED : 0) |
@@ -352,7 +353,7 @@ static uint64_t image_peek_level(const struct mk_filling *f, struct mk_reader *i
 {
     *in = (struct mk_reader){f->first.p, f->first.n, false};
     (void)mk_read_bytes(in, IMAGE_HEAD);
-    return !in->failed && image_is_leveled(f->first.p) ? mk_read_u64le(in) : 1;
+    return !in->failed && image_is_leveled(f->first.p) ? mk_read_u64le(in) : MK_PROTOCOL_FIRST;
 }
 
 static bool image_may_be_sealed(const struct mk_filling *f)
@@ -530,11 +531,11 @@ struct heads {
 static int image_get_level(struct mk_state *s, struct mk_reader *in, bool leveled,
                            uint64_t *ret_flags, struct mk_fault *reterr)
 {
-    uint64_t word = leveled ? mk_read_u64le(in) : 1, level = word & ~IMAGE_FLAGS;
+    uint64_t word = leveled ? mk_read_u64le(in) : MK_PROTOCOL_FIRST, level = word & ~IMAGE_FLAGS;
 
     *ret_flags = word & IMAGE_FLAGS;
-    if (in->failed || level < (leveled ? 2 : 1) || level > UINT16_MAX ||
-        (*ret_flags != 0 && level < MK_PROTOCOL_TRUST))
+    if (in->failed || level < (leveled ? MK_PROTOCOL_SNAPSHOT_LEVEL : MK_PROTOCOL_FIRST) ||
+        level > UINT16_MAX || (*ret_flags != 0 && level < MK_PROTOCOL_TRUST))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: no protocol");
     if (level > s->newest)
         return mk_fault(reterr, MK_ENOTSUP,

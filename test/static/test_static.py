@@ -419,6 +419,15 @@ def citations_resolve():
         'src/a.c:2: a.md has no section "Lost keys"', 'no section "Feed"', 'no section "3."')
 
 
+def levels_are_in_one_header():
+    """Only levels.h defines a protocol level. The name of a conversation is not one."""
+    level = '#define MK_PROTOCOL_X 6u\n'
+    good = {'include/internal/levels.h': level, 'src/a.c': '#define A_PROTOCOL "a"\n'}
+    return expect('check-spec', good) or expect(
+        'check-spec', {'src/a.h': level, 'clients/b.c': '\n#define B_PROTOCOL 7\n'},
+        'src/a.h:1: MK_PROTOCOL_X is a protocol level', 'clients/b.c:2: B_PROTOCOL', '2 offences')
+
+
 def spec_is_explained():
     """The specification's index links each page, and the files that it names are there."""
     spec = os.path.join(ROOT, 'docs', 'spec')
@@ -452,7 +461,8 @@ CASES = [layers_portable, layers_output, layers_upward, layers_member_order, lay
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,
          symbols_have_a_prefix, native_packages_need_no_node,
-         python_has_no_import_cycle, glossary_names_exist, where_to_look_exists, citations_resolve, spec_is_explained]
+         python_has_no_import_cycle, glossary_names_exist, where_to_look_exists, citations_resolve, spec_is_explained,
+         levels_are_in_one_header]
 
 
 def main(cases):

@@ -2,7 +2,7 @@
  * (group/readers/serve_older.c). test/released has the same with the released program. */
 #include "reader_bed.h"
 
-#define OLD_PROTOCOL 5u
+#define OLD_PROTOCOL MK_PROTOCOL_LIVENESS
 #define MEMBER_STATUS "{\"components\":[{\"component\":\"audit\"}],\"replicas\":[]}"
 #define REPLICA_STATUS "{\"components\":[],\"replicas\":[{\"component\":\"bank\"}]}"
 #define UNLISTENING "a member that does not listen, and so serves no status"

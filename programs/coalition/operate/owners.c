@@ -2,14 +2,12 @@
 #include "owners.h"
 #include "prompt.h"
 
+#include <internal/levels.h>
 #include <internal/output.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
-
-#define OWNERS_PROTOCOL 4 /* the first with a trust */
-#define OWNERS_RAISE_PROTOCOL 7
 
 /* As files state it, which a raise of the quorum does not change. */
 static struct mk_trust owners_stated_trust(const json_t *component)
@@ -88,7 +86,7 @@ const char *owners_raise_blocker(const json_t *component)
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *m = json_array_get(members, i);
 
-        if (flag_at(m, "linked") && number_of(m, "protocol") < OWNERS_RAISE_PROTOCOL)
+        if (flag_at(m, "linked") && number_of(m, "protocol") < MK_PROTOCOL_RAISE)
             return text_at(m, "peer");
     }
     return NULL;
@@ -153,11 +151,11 @@ int owners_can_take(const json_t *component, enum mk_trust_rule rule)
                         "it has taken the trust with the quorum \"%s\" in epoch %llu, and that is "
                         "final",
                         mk_trust_name(&has), (unsigned long long)has.since);
-    if (number_of(component, "protocol") < OWNERS_PROTOCOL)
+    if (number_of(component, "protocol") < MK_PROTOCOL_TRUST)
         return complain(STATUS_CHECK,
-                        "the committee works at protocol %lld, and a trust needs %d; upgrade and "
+                        "the committee works at protocol %lld, and a trust needs %u; upgrade and "
                         "start every member first",
-                        number_of(component, "protocol"), OWNERS_PROTOCOL);
+                        number_of(component, "protocol"), MK_PROTOCOL_TRUST);
     return 0;
 }
 

@@ -3,13 +3,13 @@
 
 #include "agent.h"
 
+#include <internal/levels.h>
 #include <internal/libc.h>
 
 #include <stdlib.h>
 #include <string.h>
 
 #define SAME_ROSTER "roster: it is the present one" /* as a member says it */
-#define UNLISTED_PROTOCOL 6
 
 static int change_cmp_peers(const void *a, const void *b)
 {
@@ -65,7 +65,7 @@ static const json_t *change_older_member(const json_t *component, const struct m
     for (size_t i = 0; i < present->peers.n; i++) {
         const json_t *m = change_member(component, &present->peers.v[i]);
 
-        if (flag_at(m, "linked") && number_of(m, "protocol") < UNLISTED_PROTOCOL)
+        if (flag_at(m, "linked") && number_of(m, "protocol") < MK_PROTOCOL_UNLISTED)
             return m;
     }
     return NULL;
@@ -80,9 +80,9 @@ int roster_change_check_unlisted(const struct roster_change *x, const struct com
         if (agent_excludes(c, &x->add.v[i]) &&
             !mk_peer_among(&x->add.v[i], present->peers.v, present->peers.n))
             return complain(STATUS_CHECK,
-                            "the ACL does not list %.16s, so the committee needs protocol %d to "
+                            "the ACL does not list %.16s, so the committee needs protocol %u to "
                             "add it; member %.16s runs an older release: upgrade it first",
-                            MK_HEX(&x->add.v[i]), UNLISTED_PROTOCOL, text_at(older, "peer"));
+                            MK_HEX(&x->add.v[i]), MK_PROTOCOL_UNLISTED, text_at(older, "peer"));
     return 0;
 }
 

@@ -6,6 +6,7 @@
 
 #include "node/network.h"
 
+#include <internal/levels.h>
 #include <mosaik/clock.h>
 
 #include <string.h>
@@ -19,7 +20,8 @@ int mk_request_status(int status, struct mk_fault *fault)
         return status;
     return mk_fault(fault, MK_ENOTSUP,
                     "this committee takes transactions and leases once all its members are up and "
-                    "run a build with protocol 3; `coalition status` shows which does not");
+                    "run a build with protocol %u; `coalition status` shows which does not",
+                    MK_PROTOCOL_TRANSACTIONS);
 }
 
 uint32_t mk_request_left(struct mk_env *e, uint64_t deadline_ns)

@@ -1,0 +1,54 @@
+/* levels.h - the protocol level at which each feature begins. It is not installed.
+ *
+ * src/base/protocol.h explains how links and groups choose a level. tools/check-spec refuses a
+ * level that is defined in another file.
+ *
+ *   1  the first
+ *   2  Check: a state hash that all members take at one entry; sessions that were used while
+ *      machine time stood still age from when it goes on, and the peer with most sessions loses
+ *      them
+ *   3  the machine of collections takes transactions and leases, and keeps a version for each key;
+ *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps
+ *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress;
+ *      credit grows, and snapshots have a conversation of their own; Handover
+ *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
+ *   6  results are compared before they are signed; unlisted members; reserved seats;
+ *      Ballot: a quorum skips an input whose rule does not finish; erased commits
+ *   7  a Propose raises the quorum; an observed commit whose run is skipped becomes a gap. A group
+ *      enters this level only for such a change, or if its author's machine observes. So all others
+ *      can still admit a member of release 0.5.0, or go back to it */
+#ifndef INTERNAL_LEVELS_H
+#define INTERNAL_LEVELS_H
+
+#define MK_PROTOCOL_OLDEST 1u
+#define MK_PROTOCOL_NEWEST 7u
+#define MK_PROTOCOL_FIRST 1u
+#define MK_PROTOCOL_SNAPSHOT_LEVEL 2u /* a snapshot states its level */
+#define MK_PROTOCOL_CHECK 2u
+#define MK_PROTOCOL_SESSIONS 2u
+#define MK_PROTOCOL_TRANSACTIONS 3u
+#define MK_PROTOCOL_RETIRE 3u
+#define MK_PROTOCOL_CATCHING_UP 3u
+#define MK_PROTOCOL_REVISIONS 4u
+#define MK_PROTOCOL_PROGRESS 4u
+#define MK_PROTOCOL_TRUST 4u
+#define MK_PROTOCOL_HANDOVER 4u
+#define MK_PROTOCOL_BULK 4u
+#define MK_PROTOCOL_RELAY 4u /* and call backs */
+#define MK_PROTOCOL_PLACEMENT 4u
+#define MK_PROTOCOL_LIVENESS 5u
+#define MK_PROTOCOL_RESULTS 6u
+#define MK_PROTOCOL_SKIPS 6u
+#define MK_PROTOCOL_ROOM 6u
+#define MK_PROTOCOL_ERASURE 6u
+#define MK_PROTOCOL_CARRY 6u
+#define MK_PROTOCOL_FILES 6u
+#define MK_PROTOCOL_QUERIES 6u
+#define MK_PROTOCOL_RESERVED 6u
+#define MK_PROTOCOL_UNLISTED 6u
+#define MK_PROTOCOL_GROWTH 6u /* a composite loses no commit that has added fields or variants */
+#define MK_PROTOCOL_ROTATION_QUORUM 6u /* a rotation can found the successor with a quorum */
+#define MK_PROTOCOL_RAISE 7u
+#define MK_PROTOCOL_LOSSES 7u
+
+#endif
