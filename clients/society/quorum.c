@@ -113,31 +113,9 @@ static int quorum_agree(struct coa_tool *t, const struct membership *m,
     return coa_tool_fail(t, rv, &fault);
 }
 
-static void quorum_warn(struct coa_tool *t, const struct mk_tolerance *now,
-                        const struct mk_tolerance *next)
+static void quorum_print_warning(void *tool, struct mk_str line)
 {
-    struct mk_buf text = {0};
-
-    mk_tolerance_describe(&text, MK_TOLERANCE_WARNINGS, next, now);
-    for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;) {
-        const struct mk_str line = mk_str_cut(&rest, '\n');
-
-        coa_tool_note(t, "%.*s", SOCIETY_STR(line));
-    }
-    mk_buf_done(&text);
-}
-
-static bool quorum_offer(struct coa_tool *t, const struct mk_tolerance *next)
-{
-    struct mk_buf question = {0};
-    bool agrees;
-
-    if (t->json || !mk_os_is_interactive())
-        return false;
-    mk_tolerance_describe(&question, MK_TOLERANCE_OFFER, next, NULL);
-    agrees = coa_prompt_offer(stdin, mk_buf_text(&question));
-    mk_buf_done(&question);
-    return agrees;
+    coa_tool_note(tool, "%.*s", SOCIETY_STR(line));
 }
 
 int society_quorum_review(struct coa_tool *t, const struct membership *m,
@@ -154,10 +132,11 @@ int society_quorum_review(struct coa_tool *t, const struct membership *m,
     if (mk_tolerance_gains_by_raise(&s.now) || mk_tolerance_gains_by_raise(&next))
         s = quorum_ask(t, m, &hosts);
     next = mk_tolerance_of(s.now.rule, then);
-    quorum_warn(t, &s.now, &next);
+    coa_prompt_warn(&s.now, &next, quorum_print_warning, t);
     if (!mk_tolerance_wants_raise(&s.now, &next) || society_quorum_is_wanted(m->folder))
         return 0;
-    if (s.older == NULL && society_is_host(t, m->folder) && quorum_offer(t, &next))
+    if (s.older == NULL && society_is_host(t, m->folder) && !t->json && mk_os_is_interactive() &&
+        coa_prompt_offer_raise(&next))
         return quorum_agree(t, m, &s.now);
     coa_tool_note(t, "warning: this change lets fewer hosts show two histories; their owners can "
                      "make up for it with `coalition society quorum DIR two-thirds`");

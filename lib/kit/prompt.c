@@ -2,6 +2,7 @@
 #include "prompt.h"
 
 #include <internal/output.h>
+#include <mosaik/text.h>
 
 #include <strings.h>
 
@@ -47,4 +48,26 @@ bool coa_prompt_ask(FILE *answers, const char *question)
 bool coa_prompt_offer(FILE *answers, const char *question)
 {
     return prompt_ask(answers, question, /* by_default= */ true);
+}
+
+void coa_prompt_warn(const struct mk_tolerance *now, const struct mk_tolerance *next,
+                     void (*print)(void *arg, struct mk_str line), void *arg)
+{
+    struct mk_buf text = {0};
+
+    mk_tolerance_describe(&text, MK_TOLERANCE_WARNINGS, next, now);
+    for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;)
+        print(arg, mk_str_cut(&rest, '\n'));
+    mk_buf_done(&text);
+}
+
+bool coa_prompt_offer_raise(const struct mk_tolerance *next)
+{
+    struct mk_buf question = {0};
+    bool agrees;
+
+    mk_tolerance_describe(&question, MK_TOLERANCE_OFFER, next, NULL);
+    agrees = coa_prompt_offer(stdin, mk_buf_text(&question));
+    mk_buf_done(&question);
+    return agrees;
 }

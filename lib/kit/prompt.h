@@ -1,6 +1,8 @@
-/* prompt.h - the functions that ask a person a yes-or-no question. */
+/* prompt.h - the functions that ask a person a yes-or-no question, or warn before one. */
 #ifndef KIT_PROMPT_H
 #define KIT_PROMPT_H
+
+#include <internal/tolerance.h>
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -10,5 +12,12 @@
 bool coa_prompt_ask(FILE *answers, const char *question);
 /** The same, but an empty line also means yes. The end of the input does not. */
 bool coa_prompt_offer(FILE *answers, const char *question);
+
+/** Calls `print` with each warning about the change from `now` to `next`. The line has no line
+ * break, and is lent until `print` returns. */
+void coa_prompt_warn(const struct mk_tolerance *now, const struct mk_tolerance *next,
+                     void (*print)(void *arg, struct mk_str line), void *arg);
+/** Offers to raise the quorum of `next`, and reads the answer from standard input. */
+bool coa_prompt_offer_raise(const struct mk_tolerance *next);
 
 #endif

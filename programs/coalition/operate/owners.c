@@ -52,31 +52,23 @@ void owners_print_trust(const char *indent, const json_t *component)
     mk_buf_done(&text);
 }
 
+static void owners_print_warning(void *unused, struct mk_str line)
+{
+    (void)unused;
+    complain(STATUS_DONE, "%.*s", (int)line.n, line.p);
+}
+
 void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next)
 {
-    struct mk_buf text = {0};
-
-    mk_tolerance_describe(&text, MK_TOLERANCE_WARNINGS, next, now);
-    for (struct mk_str rest = mk_buf_str(&text); rest.n > 0;) {
-        const struct mk_str line = mk_str_cut(&rest, '\n');
-
-        complain(STATUS_DONE, "%.*s", (int)line.n, line.p);
-    }
-    mk_buf_done(&text);
+    coa_prompt_warn(now, next, owners_print_warning, NULL);
 }
 
 bool owners_offer_raise(const struct mk_tolerance *next)
 {
-    struct mk_buf question = {0};
-    bool agrees;
-
     if (!mk_os_is_interactive())
         return false;
-    mk_tolerance_describe(&question, MK_TOLERANCE_OFFER, next, NULL);
     flush_output();
-    agrees = coa_prompt_offer(stdin, mk_buf_text(&question));
-    mk_buf_done(&question);
-    return agrees;
+    return coa_prompt_offer_raise(next);
 }
 
 const char *owners_raise_blocker(const json_t *component)
