@@ -41,7 +41,7 @@ organisms_tests += {'gateway_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c',
   'commands/trial_record.c', 'commands/interruption.c')
-organisms_src += files('directory/served.c', 'calls/scope.c')
+organisms_src += files('directory/behaviour.c', 'directory/served.c', 'calls/scope.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/worktrees.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
 organisms_src += files('data/git_urls.c', 'directory/checkout.c', 'directory/git.c', 'directory/repository.c')
 organisms_src += files('calls/connection.c', 'calls/moves.c', 'calls/site.c', 'directory/repositories.c', 'protocols/mcp_roots.c',

@@ -239,7 +239,7 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
         json_object_set_new(c->record, "as", json_string(acts_kind(c)));
     if (verdict.counts_as != NULL)
         json_object_set_new(c->record, "as", json_string(verdict.counts_as));
-    if (!c->as_0_2 || web_has(c->arguments, "caller"))
+    if (!c->rules->shares_once_keys || web_has(c->arguments, "caller"))
         json_object_set_new(c->record, "caller", json_string(web_get_text(c->arguments, "caller")));
     json_object_set_new(c->record, "worker", json_string(door_worker(c)));
     door_site_record(c);

@@ -433,6 +433,7 @@ struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
     struct door_call *c = mk_alloc(sizeof *c);
 
     *c = (struct door_call){.door = d,
+                            .rules = door_rules_default.calls,
                             .tool = tool,
                             .timeout_ms = d->timeout_ms,
                             .limit_ms = d->timeout_ms,
@@ -478,8 +479,7 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
 
     c->request = r;
     c->raw = r->raw;
-    c->as_0_2 = d->compatibility == DOOR_AS_0_2 ||
-                (d->compatibility == DOOR_AS_0_2_INFERRED && !r->from_shell);
+    c->rules = r->from_shell ? d->rules->shell_calls : d->rules->calls;
     r->call = c;
     if (r->timeout_ms != NULL)
         c->limit_ms = c->timeout_ms = *r->timeout_ms;

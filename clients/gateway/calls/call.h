@@ -50,7 +50,7 @@ struct door_call {
     bool offline;          /* it is the scratch call of door_read_copies() */
     bool hosts_away;       /* so it need not wait for what it can do without */
     bool answered_locally; /* its result says nothing about the hosts, and is not kept as a copy */
-    bool as_0_2;           /* it behaves as in 0.2.0 where the releases disagree */
+    const struct door_call_rules *rules;
 
     uint64_t began_ns, elapsed_ms, told_ms, every_ms;
     uint32_t timeout_ms;

@@ -85,7 +85,7 @@ void door_connection_share_news(struct door_connection *k, const char *worker)
 {
     const struct door *d = k->door;
 
-    if (k->has_called && d->workers.rules != DOOR_WORKERS_0_3 && worker[0] != '\0' &&
+    if (k->has_called && d->worker_rules->separates_worktrees && worker[0] != '\0' &&
         !door_cursors_exist(d->loop, d->home.path, worker))
         door_cursors_catch_up(d->loop, d->home.path, worker, k->worker);
 }
@@ -179,7 +179,7 @@ static void connection_move(struct door_connection *k, const struct door_checkou
         strcmp(worker, k->worker) == 0)
         return;
     door_connection_share_news(k, worker);
-    if (d->workers.rules != DOOR_WORKERS_0_3)
+    if (d->worker_rules->separates_worktrees)
         door_moves_follow(d, k->id, worker,
                           from->common[0] == '\0' ||
                               strcmp(from->common, connection_checkout(d, place, a).common) == 0);

@@ -184,8 +184,7 @@ static void once_scope_by_worker(struct door_call *c)
 
     if (record == NULL || (web_has(record, "worker") && !web_is(record, "worker", door_worker(c))))
         once_narrow_to_worker(c, door_worker(c));
-    if (((door_scope_rules(c) == DOOR_WORKERS_MIXED && !c->word_given) ||
-         (k != NULL && k->roots != NULL)) &&
+    if (((door_scope_rules(c)->shares_work && !c->word_given) || (k != NULL && k->roots != NULL)) &&
         once_record(c) == NULL)
         once_find_first_attempt(c, unscoped);
     json_decref(unscoped);
@@ -206,7 +205,8 @@ void door_once_scope(struct door_call *c)
     if (r->caller != NULL)
         once_narrow(c, mk_id_of_text(mk_str_of(r->caller)));
     once_scope_by_worker(c);
-    if (c->as_0_2 && once_record(c) == NULL) /* a record made by later rules still counts */
+    if (c->rules->shares_once_keys &&
+        once_record(c) == NULL) /* a record made by later rules still counts */
         json_object_del(c->arguments, "caller");
 }
 

@@ -15,9 +15,9 @@ static struct label scope_label(struct mk_str label)
     return copy;
 }
 
-enum door_worker_rules door_scope_rules(const struct door_call *c)
+const struct door_worker_rules *door_scope_rules(const struct door_call *c)
 {
-    return c->worker_named ? DOOR_WORKERS_0_4 : c->door->workers.rules;
+    return c->worker_named ? &door_workers_named : c->door->worker_rules;
 }
 
 static bool scope_is_shell(const struct door_call *c)
@@ -33,7 +33,7 @@ static bool scope_is_script(const struct door *d, const char *label)
 bool door_scope_includes(const struct door_call *c, struct mk_str label)
 {
     return mk_str_is(label, door_worker(c)) ||
-           (door_scope_rules(c) == DOOR_WORKERS_MIXED && scope_is_shell(c) &&
+           (door_scope_rules(c)->shares_work && scope_is_shell(c) &&
             scope_is_script(c->door, door_worker(c)) &&
             scope_is_script(c->door, scope_label(label).text));
 }
@@ -51,7 +51,7 @@ bool door_scope_may_end(const struct door_call *c, struct mk_str label)
 
     if (label.n == 0 || door_worker(c)[0] == '\0' || mk_str_is(label, door_worker(c)))
         return true;
-    if (door_scope_rules(c) != DOOR_WORKERS_MIXED || place == DOOR_PLACE_NONE)
+    if (!door_scope_rules(c)->shares_work || place == DOOR_PLACE_NONE)
         return false;
     return (scope_is_shell(c) && door_worker_place(c->door, door_worker(c)) != DOOR_PLACE_LINKED) ||
            (door_place_is_clone(place) && !door_worker_is_connected(c->door, other.text));
@@ -59,7 +59,7 @@ bool door_scope_may_end(const struct door_call *c, struct mk_str label)
 
 bool door_scope_may_repeat(const struct door_call *c, const char *label)
 {
-    if (door_scope_rules(c) != DOOR_WORKERS_MIXED)
+    if (!door_scope_rules(c)->shares_work)
         return false;
     if (c->tool->acquires)
         return door_scope_includes(c, mk_str_of(label));

@@ -9,7 +9,7 @@
 #include "gateway/calls/call.h"
 
 /** The rules that apply to the call's worker. */
-enum door_worker_rules door_scope_rules(const struct door_call *c);
+const struct door_worker_rules *door_scope_rules(const struct door_call *c);
 /** Does the work of the worker with this label count as the call's own, in lists and news? */
 bool door_scope_includes(const struct door_call *c, struct mk_str label);
 /** The same for a claim. A call that acquires something shares none, since the other checkout may

@@ -85,7 +85,7 @@ struct mk_str door_site_tag(const struct door_call *c)
 static void site_set_worker(struct door_call *c, const char *label, bool named)
 {
     c->worker_named = named;
-    if (door_scope_rules(c) != DOOR_WORKERS_0_3)
+    if (door_scope_rules(c)->separates_worktrees)
         memcpy(c->worker, label, sizeof c->worker);
 }
 
@@ -104,7 +104,7 @@ static bool site_pin(struct door_call *c, struct door_connection *k, struct mk_s
                          "worktree: that is no folder in a git worktree; pass the output of `git "
                          "rev-parse --show-toplevel`");
     mk_buf_put_str(&s->folder, folder);
-    if (d->workers.rules == DOOR_WORKERS_0_3 ||
+    if (!d->worker_rules->separates_worktrees ||
         door_worker_resolve(d, label, NULL, folder, NULL) != 0 || strcmp(label, k->worker) == 0)
         return true;
     s->pinned = true;

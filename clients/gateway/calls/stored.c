@@ -8,8 +8,8 @@ json_t *door_call_store(const struct door_call *c)
 {
     return json_pack("{s:s,s:o,s:s,s:o*,s:b,s:b}", "tool", c->tool->name, "arguments",
                      json_deep_copy(c->arguments), "worker", door_worker(c), "worker_named",
-                     c->worker_named ? json_true() : NULL, "as_0_2", c->as_0_2, "from_shell",
-                     c->request->from_shell);
+                     c->worker_named ? json_true() : NULL, "as_0_2", c->rules->stored_flag,
+                     "from_shell", c->request->from_shell);
 }
 
 struct door_call *door_call_start_stored(struct door *d, struct door_request *r,
@@ -26,7 +26,7 @@ struct door_call *door_call_start_stored(struct door *d, struct door_request *r,
     c->worker_named = web_has(stored, "worker_named");
     c->request = r;
     c->arguments = json_deep_copy(json_object_get(stored, "arguments"));
-    c->as_0_2 = json_is_true(json_object_get(stored, "as_0_2"));
+    c->rules = door_call_rules_stored(json_is_true(json_object_get(stored, "as_0_2")));
     return c;
 }
 

@@ -188,6 +188,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
 
     mk_list_init(&d->calls);
     d->tools = door_tools;
+    d->rules = &door_rules_default;
+    d->worker_rules = &door_workers_mixed;
     d->program_tools = door_life_tools;
     d->answer_offline = door_offline_answer;
     d->before_step = door_queue_before_step;

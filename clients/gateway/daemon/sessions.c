@@ -57,8 +57,6 @@ static void sessions_status(struct door_session *s, json_t *unused)
     static const char *const owners[] = {[DOOR_OWNER_PROGRAM] = "program",
                                          [DOOR_OWNER_USER] = "user",
                                          [DOOR_OWNER_CLIENTS] = "clients"};
-    static const char *const rules[] = {
-        [DOOR_WORKERS_MIXED] = "mixed", [DOOR_WORKERS_0_3] = "0.3", [DOOR_WORKERS_0_4] = "0.4"};
     struct door *d = s->share->door;
     json_t *troubles = json_array(), *why;
     const char *path;
@@ -76,8 +74,8 @@ static void sessions_status(struct door_session *s, json_t *unused)
                   (json_int_t)((mk_now(d->loop) - d->opened_ns) / MK_S), "file",
                   json_string(d->file), "fingerprint", MK_HEX(&d->catalog.fingerprint), "clients",
                   door_share_clients(s->share), "duties", door_share_duties(s->share), "troubles",
-                  troubles, "compatibility", d->compatibility == DOOR_AS_0_3 ? "0.3" : "0.2",
-                  "worker_rules", rules[d->workers.rules]));
+                  troubles, "compatibility", d->rules->name, "worker_rules",
+                  d->worker_rules->name));
 }
 
 static void sessions_end_door(struct door_session *s, bool may, const char *farewell,

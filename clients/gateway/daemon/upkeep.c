@@ -68,7 +68,7 @@ static void upkeep_list_tools(struct door *d)
 {
     struct door_upkeep *u = &d->upkeep;
     struct mk_id mandate = upkeep_hash(d, d->home.mandate_path);
-    const enum door_compatibility before = d->compatibility;
+    const struct door_rules *before = d->rules;
     unsigned surfaces = 0;
     struct mk_fault fault;
     json_t *tools, *read;
@@ -83,7 +83,7 @@ static void upkeep_list_tools(struct door *d)
         door_served_apply(d, read);
     json_decref(read);
     tools = door_offered(d);
-    if (!json_equal(tools, u->tools) || d->compatibility != before) {
+    if (!json_equal(tools, u->tools) || d->rules != before) {
         u->tools_version++;
         door_sessions_tell(d, MCP_TOOLS_CHANGED);
     }

@@ -101,7 +101,8 @@ struct door {
     struct door_copy_reading *copy_reading; /* NULL outside door_read_copies() */
     uint64_t copies_wanted_ns;              /* until when the owner's page needs whole copies */
     unsigned answers_kept;
-    enum door_compatibility compatibility; /* by the last valid mandate */
+    const struct door_rules *rules; /* both by the last valid mandate */
+    const struct door_worker_rules *worker_rules;
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
     uint64_t answered, busy_ms;

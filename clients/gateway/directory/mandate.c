@@ -273,7 +273,7 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
     return mandate;
 }
 
-enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool since_0_3)
+const struct door_rules *door_mandate_compatibility(const json_t *mandate, bool since_0_3)
 {
     static const char *const tools_0_2[] = {
         "say", "forecast", "label", "post_task", "take_task", "finish_task", "bid", "ask", "renew"};
@@ -281,10 +281,11 @@ enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool s
     size_t named = 0;
 
     if (web_has(mandate, "compatibility"))
-        return web_is(mandate, "compatibility", "0.2") ? DOOR_AS_0_2 : DOOR_AS_0_3;
+        return web_is(mandate, "compatibility", "0.2") ? &door_rules_0_2 : &door_rules_default;
     for (size_t i = 0; i < MK_COUNT(tools_0_2); i++)
         named += web_has(may, tools_0_2[i]);
-    return !since_0_3 && named == json_object_size(may) ? DOOR_AS_0_2_INFERRED : DOOR_AS_0_3;
+    return !since_0_3 && named == json_object_size(may) ? &door_rules_0_2_inferred
+                                                        : &door_rules_default;
 }
 
 static struct rate mandate_rate_of(const json_t *mandate, const char *tool)

@@ -2,6 +2,7 @@
 #ifndef DOOR_MANDATE_H
 #define DOOR_MANDATE_H
 
+#include "gateway/directory/behaviour.h"
 #include "gateway/directory/deeds.h"
 #include "gateway/data/text.h"
 
@@ -17,14 +18,9 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
 bool door_mandate_is_rate(struct mk_str text);
 bool door_mandate_offers(const json_t *mandate, const char *tool);
 
-/** Which release the gateway follows where they disagree (docs/reference/compatibility.md). */
-enum door_compatibility {
-    DOOR_AS_0_3,
-    DOOR_AS_0_2_INFERRED, /* its clients may be of either release, so what 0.3.0 added stays */
-    DOOR_AS_0_2,          /* the mandate asks for it */
-};
-/** since_0_3: the agent is known to have programs of 0.3.0 or later. */
-enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool since_0_3);
+/** The rules that the gateway follows where releases disagree (docs/reference/compatibility.md).
+ * since_0_3: the agent is known to have programs of 0.3.0 or later. */
+const struct door_rules *door_mandate_compatibility(const json_t *mandate, bool since_0_3);
 
 struct door_verdict {
     const char *refused;   /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */

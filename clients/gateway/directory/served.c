@@ -107,17 +107,18 @@ void door_served_save(struct door *d)
     mk_arena_done(&arena);
 }
 
-static enum door_worker_rules served_worker_rules(const json_t *record, const json_t *mandate)
+static const struct door_worker_rules *served_worker_rules(const json_t *record,
+                                                           const json_t *mandate)
 {
     const bool before_workers = web_has(record, "0.2") || web_has(record, "0.3");
 
     if (web_is(mandate, "compatibility", "0.4"))
-        return DOOR_WORKERS_0_4;
+        return &door_workers_named;
     if (web_is(mandate, "compatibility", "0.3") && !web_has(record, OLD_SETTING))
-        return DOOR_WORKERS_0_3;
+        return &door_workers_0_3;
     if (before_workers == web_has(record, "0.4"))
-        return DOOR_WORKERS_MIXED;
-    return before_workers ? DOOR_WORKERS_0_3 : DOOR_WORKERS_0_4;
+        return &door_workers_mixed;
+    return before_workers ? &door_workers_0_3 : &door_workers_named;
 }
 
 void door_served_apply(struct door *d, const json_t *mandate)
@@ -127,6 +128,6 @@ void door_served_apply(struct door *d, const json_t *mandate)
 
     if (!web_is(mandate, "compatibility", "0.3") && json_object_del(record, OLD_SETTING) == 0)
         d->home.served_unsaved = true;
-    d->compatibility = door_mandate_compatibility(mandate, d->member != NULL || last_by_0_3);
-    d->workers.rules = served_worker_rules(record, mandate);
+    d->rules = door_mandate_compatibility(mandate, d->member != NULL || last_by_0_3);
+    d->worker_rules = served_worker_rules(record, mandate);
 }

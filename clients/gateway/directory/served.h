@@ -11,7 +11,7 @@
 
 /** Call it before the gateway writes to the directory. */
 void door_served_open(struct door *d);
-/** Sets d->compatibility and d->workers.rules for a valid mandate. */
+/** Sets d->rules and d->worker_rules for a valid mandate. */
 void door_served_apply(struct door *d, const json_t *mandate);
 /** Writes the record if it is new or has changed. After a failure the next call tries again. */
 void door_served_save(struct door *d);

@@ -93,7 +93,7 @@ static void workers_catch_up(struct door *d, const char *label)
     const char *other;
     json_t *entry;
 
-    if (d->workers.rules != DOOR_WORKERS_MIXED || !door_place_is_clone(door_worker_place(d, label)))
+    if (!d->worker_rules->shares_work || !door_place_is_clone(door_worker_place(d, label)))
         return;
     door_cursors_catch_up(d->loop, d->home.path, label, NULL);
     json_object_foreach(d->workers.presence, other, entry)
@@ -113,7 +113,7 @@ json_t *door_worker_load_cursors(struct door *d, const char *label)
 
 void door_worker_cursors_moved(struct door *d, const char *label)
 {
-    if (d->workers.rules == DOOR_WORKERS_MIXED && web_has(d->workers.worktrees, label) &&
+    if (d->worker_rules->shares_work && web_has(d->workers.worktrees, label) &&
         !door_worker_is_connected(d, label))
         door_cursors_publish(d->loop, d->home.path, label);
 }

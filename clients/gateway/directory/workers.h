@@ -13,13 +13,6 @@
 
 struct door;
 
-/** How callers are treated that name no worker (docs/reference/compatibility.md). */
-enum door_worker_rules {
-    DOOR_WORKERS_MIXED, /* each worktree is a worker, with the exceptions of calls/scope.h */
-    DOOR_WORKERS_0_3,   /* they are all one, whose claims and reservations last as long as asked */
-    DOOR_WORKERS_0_4,   /* each worktree is treated like a named worker */
-};
-
 /** The checkout after which a worker is named. */
 enum door_place {
     DOOR_PLACE_NONE,
@@ -36,7 +29,6 @@ static inline bool door_place_is_clone(enum door_place place)
 
 /** All zero at first. */
 struct door_workers {
-    enum door_worker_rules rules;
     json_t *worktrees;            /* workers.json */
     json_t *presence;             /* by label: {connections, seen_ms} */
     json_t *reservations;         /* the index of tools/reservations.c */

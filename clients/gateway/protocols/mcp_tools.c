@@ -275,16 +275,16 @@ static json_t *tools_listed(const struct door *d, const char *name, const json_t
 {
     json_t *old = door_schema_of_0_2(d->schema, name), *listed;
 
-    if (d->compatibility == DOOR_AS_0_2 && old != NULL)
+    if (d->rules->lists_first_schemas && old != NULL)
         return json_incref(old);
     listed = door_schema_listed(d->schema, name);
-    if (d->compatibility == DOOR_AS_0_3 && d->home.component != NULL)
+    if (!d->rules->lists_titles && d->home.component != NULL)
         return listed;
     json_object_set_new(listed, "title",
                         json_string(old != NULL ? web_get_text(old, "title") : name));
     json_object_update_missing(json_object_get(listed, "annotations"),
                                json_object_get(tool, "annotations"));
-    if (d->compatibility == DOOR_AS_0_2) /* this form has no anyOf */
+    if (d->rules->lists_first_schemas) /* this form has no anyOf */
         json_object_set(listed, "inputSchema", json_object_get(tool, "inputSchema"));
     return listed;
 }

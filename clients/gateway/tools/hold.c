@@ -319,10 +319,10 @@ static void hold_release(struct door_call *c, struct door_surface *s, struct wor
  * may one for a stated time, such as for the merge after the task. */
 static bool hold_ends_with_task(struct door_call *c)
 {
-    const enum door_worker_rules rules = door_scope_rules(c);
+    const struct door_worker_rules *rules = door_scope_rules(c);
 
     return !c->raw && door_worker_has_claim(c) &&
-           (rules == DOOR_WORKERS_0_4 || (rules == DOOR_WORKERS_MIXED && hold_state(c)->untimed));
+           (rules->ends_all_holds || (rules->ends_untimed_holds && hold_state(c)->untimed));
 }
 
 static json_t *hold_note(struct door_call *c, struct workspace_take take)

@@ -112,7 +112,7 @@ static json_t *read_word(struct door_legend *l, const char *hex,
 
     if (mk_str_skip(&task, DOOR_LEGEND_TASK))
         return read_task(n, task);
-    if (n->call->as_0_2) /* ids and pointers stay */
+    if (n->call->rules->shows_ids) /* ids and pointers stay */
         return NULL;
     if (s == NULL)
         return p == NULL ? read_name(n, hex) : NULL;

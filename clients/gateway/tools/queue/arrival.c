@@ -171,7 +171,8 @@ static bool arrival_search(struct door_board *v)
     const uint64_t from = sent != NULL ? web_get_number(sent, "from") : UINT64_MAX;
     bool absent;
 
-    if (!v->has_details || c->as_0_2) { /* without nonces, the tool searches the traces */
+    if (!v->has_details ||
+        c->rules->retries_by_traces) { /* without nonces, the tool searches the traces */
         arrival_resume(c);
         return true;
     }

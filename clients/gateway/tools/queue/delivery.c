@@ -270,7 +270,7 @@ static void delivery_start(struct door_queue *q, json_t *entry, const struct doo
         json_decref(c->arguments);
         c->arguments =
             json_pack("{s:O?,s:o}", "task", task, "note", delivery_note(entry, &(bool){false}));
-        c->as_0_2 = false;
+        c->rules = door_rules_default.calls;
     }
 }
 

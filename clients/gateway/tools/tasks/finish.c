@@ -40,8 +40,8 @@ static struct board_command tasks_ending(const struct door_board *v, const struc
 
     /* Programs of 0.2.0 give a task back on any exception. GiveBack counts that, and so ends the
      * loop. */
-    if (v->has_details &&
-        (!v->call->as_0_2 || tasks_hands_in(arguments) || tasks_explains(v->call, s) || cites))
+    if (v->has_details && (!v->call->rules->finishes_plainly || tasks_hands_in(arguments) ||
+                           tasks_explains(v->call, s) || cites))
         return (struct board_command){
             board_command_Conclude,
             .u.conclude = {
@@ -183,7 +183,7 @@ static void tasks_keep_empty_result(struct door_call *c, const json_t *given)
 {
     json_t *result = json_object_get(given, "result");
 
-    if (c->as_0_2 && !web_has(c->arguments, "outcome") && json_is_string(result))
+    if (c->rules->keeps_empty_result && !web_has(c->arguments, "outcome") && json_is_string(result))
         json_object_set(c->arguments, "result", result);
 }
 

@@ -61,7 +61,7 @@ uint64_t door_take_claim_ms(const struct door_call *c)
 /* As in 0.2.0: the claim lasts one lease, and is renewed while its client is connected. */
 static bool tasks_is_tied(const struct door_call *c)
 {
-    return c->as_0_2 && !c->request->from_shell;
+    return c->rules->ties_claims && !c->request->from_shell;
 }
 
 /* Is the claim extended while its worker is there? A caller that is no worker relies on its claim
@@ -69,14 +69,14 @@ static bool tasks_is_tied(const struct door_call *c)
 static bool tasks_is_kept(const struct door_call *c)
 {
     return door_take_claim_ms(c) == DEFAULT_CLAIM_MS &&
-           (door_worker(c)[0] != '\0' || door_scope_rules(c) == DOOR_WORKERS_0_4);
+           (door_worker(c)[0] != '\0' || door_scope_rules(c)->keeps_unlabelled_claims);
 }
 
 /* Does taking one's own task ask for more time? In 0.2.0 it is refused, so that only one of an
  * agent's workers gets the task. */
 static bool tasks_may_extend(const struct door_call *c)
 {
-    return !c->as_0_2 || door_extra(c, "extend") != NULL;
+    return !c->rules->refuses_own_task || door_extra(c, "extend") != NULL;
 }
 
 /* May a claim of this call be on its way, or be committed? Not after it was lost. */
@@ -269,7 +269,7 @@ static void tasks_plan_renewals(const struct door_board *v, const struct board_c
     if (tasks_is_tied(c) || !v->revised) {
         web_set_number(c->record, "due", due);
         web_set_number(c->record, "fence", card->fence);
-    } else if (!c->as_0_2) {
+    } else if (!c->rules->ties_claims) {
         door_claim_watch(v, card, v->has_details && tasks_is_kept(c) ? DEFAULT_CLAIM_MS : 0);
     }
 }

@@ -368,7 +368,8 @@ bool door_take_next(struct door_call *c)
         return true;
     /* A person confirms the claim of a certain task, and ClaimNext gives no postponed one. */
     if (c->record == NULL && !s->began)
-        s->declined = c->as_0_2 || door_follow_part(c->door, v.traces, DOOR_HEAD) == NULL ||
+        s->declined = c->rules->chooses_task_locally ||
+                      door_follow_part(c->door, v.traces, DOOR_HEAD) == NULL ||
                       door_act_needs_consent(c) || door_withheld_are_asked_for(c);
     if (c->record == NULL && !s->began && !s->declined && !next_has_revision(&v))
         return true;

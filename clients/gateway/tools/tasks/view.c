@@ -63,7 +63,8 @@ bool door_board_recall(const struct door_board *v, uint64_t seq)
 {
     if (!door_board_has(v, v->traces, DOOR_HEAD))
         return false;
-    if (!v->call->as_0_2 && mk_archive_extension_bytes(v->traces->archive, seq) > NEAR_BYTES)
+    if (!v->call->rules->recalls_all_traces &&
+        mk_archive_extension_bytes(v->traces->archive, seq) > NEAR_BYTES)
         return true;
     return door_board_has(v, v->traces, seq);
 }
