@@ -92,6 +92,26 @@ bool hunt(const struct planted *bug, unsigned number, uint64_t hint, void (*play
     return false;
 }
 
+bool hunt_once(const struct planted *bug, unsigned number, uint64_t seed,
+               void (*play)(uint64_t seed))
+{
+    char said[8192];
+    bool died, caught;
+
+    if (!mk_plant((enum mk_planted)bug->code)) {
+        printf("ok %u - %s # SKIP this build has no planted bugs\n", number, bug->name);
+        return true;
+    }
+    mk_plant(MK_PLANTED_NONE);
+    fflush(stdout);
+    died = child_dies(bug, play, seed, said, sizeof said);
+    caught =
+        died && (strstr(said, "violation: ") != NULL || strstr(said, "assertion failed") != NULL);
+    printf("%s %u - %s: %s\n", caught ? "ok" : "not ok", number, bug->name,
+           died ? word_of(said) : "no checker notices");
+    return caught;
+}
+
 /* --- swarms with a table of rules ------------------------------------------------------------- */
 
 static const struct hunt_swarm *hunted; /* for hunt_play() */

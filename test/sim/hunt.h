@@ -9,6 +9,10 @@ uint64_t hunt_env(const char *name, uint64_t otherwise);
 /** Plays `hint`, then seeds 1 to HUNT_SEEDS (1000), each in a process of its own with the bug,
  * until one aborts. Prints the TAP line of that number. */
 bool hunt(const struct planted *bug, unsigned number, uint64_t hint, void (*play)(uint64_t seed));
+/** The same with one seed only, for a directed scenario. A crash that is neither a violation nor a
+ * failed assertion does not count. A build without planted bugs skips it. */
+bool hunt_once(const struct planted *bug, unsigned number, uint64_t seed,
+               void (*play)(uint64_t seed));
 
 /** A rule that can be switched off. */
 struct hunt_rule {

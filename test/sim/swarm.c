@@ -349,10 +349,19 @@ static uint64_t hunt_hint(const struct planted *b)
         const char *name;
         uint64_t seed;
     } hints[] = {
-        {"skipped-vote-sync", 7}, {"double-vote", 25}, {"early-ack", 112},
-        {"lost-truncation", 41},  {"stale-read", 15},  {"quiet-behind", 30},
-        {"unbounded-queue", 4},   {"long-lease", 15},  {"transferred-lease", 16},
+        {"skipped-vote-sync", 47},
+        {"double-vote", 25},
+        {"early-ack", 112},
+        {"lost-truncation", 33},
+        {"stale-read", 15},
+        {"quiet-behind", 16},
+        {"unbounded-queue", 4},
+        {"long-lease", 15},
+        {"transferred-lease", 16},
         {"broken-promise", 15},
+        {"skipped-snapshot-sync", 13},
+        {"wrong-quorum", 6},
+        {"time-back", 1},
     };
 
     for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++)

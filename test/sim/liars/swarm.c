@@ -91,7 +91,7 @@ static const struct hunt_rule rules[] = {
     {{"unsealed-heads", "heads are signed without a sealed point", MK_PLANTED_UNSEALED_HEADS}, 15},
     {{"forgotten-seal", "a restart forgets the last seal", MK_PLANTED_FORGOTTEN_SEAL}, 3},
     {{"unsealed-snapshot", "a snapshot needs no seals", MK_PLANTED_UNSEALED_SNAPSHOT}, 5},
-    {{"unhashed-versions", "seals do not cover all state", MK_PLANTED_UNHASHED_VERSIONS}, 25},
+    {{"unhashed-versions", "seals do not cover all state", MK_PLANTED_UNHASHED_VERSIONS}, 50},
     {{"unsigned-seat", "a Seat needs no signature", MK_PLANTED_UNSIGNED_SEAT}, 8},
     {{"eager-rejoin", "a member that lost its data signs at once", MK_PLANTED_EAGER_REJOIN}, 92},
     {{"leader-erases", "a leader's word erases a log", MK_PLANTED_LEADER_ERASES}, 4},

@@ -23,3 +23,7 @@ endforeach
 test('scenario_skips', executable('scenario_skips', 'jobs.c', 'outcomes.c', 'scenarios.c', 'senders.c', include_directories: inc,
                                   dependencies: [mosaik_dep, sim_dep, cmocka_dep]),
      protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 600)
+test('skips_rules', executable('skips_rules', 'jobs.c', 'outcomes.c', 'rules.c', 'senders.c',
+                               '../liars/signatures.c', '../liars/usurp.c', include_directories: inc,
+                               dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures),
+     protocol: 'tap', suite: 'sim', timeout: 600)

@@ -96,12 +96,11 @@ static int many(const struct hunt_swarm *s)
 
 static const struct hunt_rule rules[] = {
     {{"few-votes", "one vote fewer than a quorum decides", MK_PLANTED_FEW_VOTES}, 5},
-    {{"unsigned-ballot", "a ballot needs no signature", MK_PLANTED_UNSIGNED_BALLOT}, 10},
-    {{"replayed-ballot", "a withdrawn vote counts again", MK_PLANTED_REPLAYED_BALLOT}, 10},
+    {{"unsigned-ballot", "a ballot needs no signature", MK_PLANTED_UNSIGNED_BALLOT}, 17},
+    {{"replayed-ballot", "a withdrawn vote counts again", MK_PLANTED_REPLAYED_BALLOT}, 32},
     {{"undoubted-result", "a member in doubt reports and answers", MK_PLANTED_UNDOUBTED_RESULT}, 1},
-    {{"forgotten-vote", "a restart forgets a vote", MK_PLANTED_FORGOTTEN_VOTE}, 93},
-    {{"unsealed-ballot", "a ballot is final before it is sealed", MK_PLANTED_UNSEALED_BALLOT}, 311},
-    {{"early-answer", "an expensive run is answered at once", MK_PLANTED_EARLY_ANSWER}, 13},
+    {{"forgotten-vote", "a restart forgets a vote", MK_PLANTED_FORGOTTEN_VOTE}, 41},
+    {{"early-answer", "an expensive run is answered at once", MK_PLANTED_EARLY_ANSWER}, 85},
     {{"ignored-answer", "an answer does not prevent a skip", MK_PLANTED_IGNORED_ANSWER}, 3},
 };
 
