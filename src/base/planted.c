@@ -1,9 +1,15 @@
-/* The one variable; see planted.h. */
+/* The variables; see planted.h. */
 #include "base/planted.h"
 
 #ifdef MK_PLANTED_BUGS
 
 enum mk_planted mk_planted_now;
+bool mk_planted_asserts;
+
+void mk_plant_asserts(void)
+{
+    mk_planted_asserts = true;
+}
 
 bool mk_plant(enum mk_planted bug)
 {
@@ -12,6 +18,8 @@ bool mk_plant(enum mk_planted bug)
 }
 
 #else
+
+void mk_plant_asserts(void) {}
 
 bool mk_plant(enum mk_planted bug)
 {

@@ -8,6 +8,7 @@
 #ifndef BASE_PLANTED_H
 #define BASE_PLANTED_H
 
+#include <internal/assert.h>
 #include <stdbool.h>
 
 enum mk_planted {
@@ -62,11 +63,20 @@ enum mk_planted {
 
 #ifdef MK_PLANTED_BUGS
 extern enum mk_planted mk_planted_now;
+extern bool mk_planted_asserts;
 #define MK_PLANTED(bug) (mk_planted_now == MK_PLANTED_##bug)
+#define MK_PLANTED_RUNS_FREE (mk_planted_now != MK_PLANTED_NONE && !mk_planted_asserts)
 #else
+#define MK_PLANTED_RUNS_FREE false
 #define MK_PLANTED(bug) false
 #endif
 
+/** MK_ASSERT() of a rule that a planted bug may break. Such a bug passes it, so that a test can
+ * show the harm that follows, unless mk_plant_asserts() was called. */
+#define MK_ASSERT_RULE(cond) \
+    ((cond) || MK_PLANTED_RUNS_FREE ? (void)0 : mk_assert_failed(#cond, __FILE__, __LINE__))
+
+void mk_plant_asserts(void);
 /** Plants it in this process. false: this build has none of them. */
 bool mk_plant(enum mk_planted bug);
 

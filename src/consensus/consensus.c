@@ -284,6 +284,11 @@ uint64_t mk_consensus_leader(const struct mk_consensus *c)
     return c->leader;
 }
 
+uint64_t mk_consensus_final(const struct mk_consensus *c)
+{
+    return mk_max(c->commit, c->committed_before);
+}
+
 uint64_t mk_consensus_commit(const struct mk_consensus *c)
 {
     return c->commit;

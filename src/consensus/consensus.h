@@ -325,6 +325,8 @@ unsigned mk_consensus_timeout_ms(const struct mk_consensus *c); /* the election 
 unsigned mk_consensus_failed_terms(const struct mk_consensus *c);
 uint64_t mk_consensus_leader(const struct mk_consensus *c); /* 0: not known */
 uint64_t mk_consensus_commit(const struct mk_consensus *c);
+/** No entry up to it is ever replaced. It includes what was committed before the start. */
+uint64_t mk_consensus_final(const struct mk_consensus *c);
 uint64_t mk_consensus_stored(const struct mk_consensus *c); /* durable here up to it */
 uint64_t mk_consensus_first(const struct mk_consensus *c);  /* in memory; last + 1 when empty */
 uint64_t mk_consensus_last(const struct mk_consensus *c);

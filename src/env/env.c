@@ -63,6 +63,11 @@ uint64_t mk_env_resumed_ns(struct mk_env *e)
     return mk_env_is_overdue(e, now) ? now : e->resumed_ns;
 }
 
+bool mk_env_checks_invariants(const struct mk_env *e)
+{
+    return e->checks_invariants;
+}
+
 unsigned mk_env_forks(const struct mk_env *e)
 {
     return e->forks;

@@ -17,6 +17,8 @@ struct mk_id mk_env_folder_id(const struct mk_env *e, struct mk_str file);
 /** When the loop last came back from a pause of over a second, in which it missed a timer. That is
  * the present if it has not come back yet, and 0 if it never paused. */
 uint64_t mk_env_resumed_ns(struct mk_env *e);
+/** Are costly invariants checked after every step? Only the simulator asks for that. */
+bool mk_env_checks_invariants(const struct mk_env *e);
 /** How often the child of a fork() has taken the loop over. */
 unsigned mk_env_forks(const struct mk_env *e);
 

@@ -15,7 +15,7 @@
 #include "group/raft/raft_int.h"
 #include "group/replication/replication.h"
 #include "group/requests/pending.h"
-#include "group/requests/requests.h"
+#include "group/requests/proving.h"
 #include "group/roster/roster.h"
 #include "group/snapshots/snapshots.h"
 #include "group/transport/hub.h"

@@ -10,7 +10,8 @@ mosaik_src += files('core/admission.c', 'core/code.c', 'core/course.c', 'core/fa
 mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fetch.c', 'files/index.c',
   'files/offline.c', 'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c',
   'files/upkeep.c', 'files/wire.c', 'files/writer.c')
-mosaik_src += files('member/events.c', 'member/group.c', 'member/status.c', 'member/stored.c', 'member/turn.c')
+mosaik_src += files('member/events.c', 'member/group.c', 'member/invariants.c', 'member/status.c', 'member/stored.c',
+  'member/turn.c')
 mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/catch_up.c', 'raft/censorship.c',
   'raft/commands.c', 'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/inputs.c', 'raft/intake.c', 'raft/marks.c',
   'raft/neglect.c', 'raft/placement.c', 'raft/prepare.c', 'raft/quiet.c', 'raft/raft.c', 'raft/reads.c',

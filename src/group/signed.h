@@ -1,7 +1,6 @@
 /* signed.h - a member's part in signed commands, where a minority may lie (spec/trust.md).
  *
- * signed.c   when a Write may go to the log        admit.c   admissions, by enough members
- * neglect.c  a leader that passes this member over */
+ * signed.c   when a Write may go to the log        admit.c   admissions, by enough members */
 #ifndef GROUP_SIGNED_H
 #define GROUP_SIGNED_H
 

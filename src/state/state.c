@@ -179,6 +179,7 @@ static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
         now = a->unix_ms;
     if (now <= s->time_ms && !MK_PLANTED(TIME_BACK))
         return;
+    MK_ASSERT_RULE(now >= s->time_ms);
     state_age(s, now, a->unix_ms);
     s->time_ms = now;
     ret->advanced = true;

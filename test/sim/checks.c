@@ -3,6 +3,7 @@
 #include "checks.h"
 #include "collections/certificate.h"
 #include "collections/surface.h"
+#include "group/group_int.h"
 #include "group/core/core.h"
 #include "group/raft/removal/removal.h"
 

@@ -137,7 +137,7 @@ size_t epochs_check_history(struct epochs *t)
 
 static bool epochs_is_informed(struct epochs *t, unsigned i)
 {
-    return mk_reseat_epoch(cluster_group(t->c, i)) == t->epoch;
+    return mk_rosters_epoch(cluster_group(t->c, i)) == t->epoch;
 }
 
 static bool epochs_has_recovered(struct epochs *t, unsigned i)

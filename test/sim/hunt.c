@@ -21,7 +21,7 @@ uint64_t hunt_env(const char *name, uint64_t otherwise)
 
 /* In a child of its own: the violation that is hoped for aborts. Its word is in said. */
 static bool child_dies(const struct planted *bug, void (*play)(uint64_t seed), uint64_t seed,
-                       char *said, size_t n)
+                       bool asserts, char *said, size_t n)
 {
     int ends[2], status = 0;
     size_t got = 0;
@@ -35,6 +35,8 @@ static bool child_dies(const struct planted *bug, void (*play)(uint64_t seed), u
         close(ends[0]);
         if (bug->code != 0 && !planted_begin(bug))
             _exit(0);
+        if (asserts)
+            mk_plant_asserts();
         play(seed);
         _exit(0);
     }
@@ -71,6 +73,17 @@ static double cpu_s(void)
            (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
 }
 
+/* Plays a seed again on which a checker has seen the bug, now with the member's own assertions. */
+static void tell_if_asserted(const struct planted *bug, void (*play)(uint64_t seed), uint64_t seed)
+{
+    char said[8192];
+
+    (void)fflush(stdout);
+    if (child_dies(bug, play, seed, /* asserts= */ true, said, sizeof said) &&
+        strstr(said, "assertion failed") != NULL)
+        printf("# %s is caught first by: %s\n", bug->name, word_of(said));
+}
+
 bool hunt(const struct planted *bug, unsigned number, uint64_t hint, void (*play)(uint64_t seed))
 {
     uint64_t seeds = hunt_env("HUNT_SEEDS", 1000);
@@ -81,10 +94,11 @@ bool hunt(const struct planted *bug, unsigned number, uint64_t hint, void (*play
     for (uint64_t i = 0; i <= seeds; i++) {
         uint64_t seed = i == 0 ? hint : i;
 
-        if (!child_dies(bug, play, seed, said, sizeof said))
+        if (!child_dies(bug, play, seed, /* asserts= */ false, said, sizeof said))
             continue;
         printf("ok %u - %s: caught by seed %llu after %.1f s: %s\n", number, bug->name,
                (unsigned long long)seed, cpu_s() - from, word_of(said));
+        tell_if_asserted(bug, play, seed);
         return true;
     }
     printf("not ok %u - %s: %s, and %llu seeds do not notice\n", number, bug->name, bug->what,
@@ -104,11 +118,12 @@ bool hunt_once(const struct planted *bug, unsigned number, uint64_t seed,
     }
     mk_plant(MK_PLANTED_NONE);
     fflush(stdout);
-    died = child_dies(bug, play, seed, said, sizeof said);
+    died = child_dies(bug, play, seed, /* asserts= */ false, said, sizeof said);
     caught =
         died && (strstr(said, "violation: ") != NULL || strstr(said, "assertion failed") != NULL);
     printf("%s %u - %s: %s\n", caught ? "ok" : "not ok", number, bug->name,
            died ? word_of(said) : "no checker notices");
+    tell_if_asserted(bug, play, seed);
     return caught;
 }
 

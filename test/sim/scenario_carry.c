@@ -1,6 +1,7 @@
 /* A deployment hands its state to the next one: through crashes at each step, with absent and lying
  * members, and while a client with the first file writes and follows a feed. */
 #include "carry_bed.h"
+#include "group/group_int.h"
 
 #include "collections/signatures.h"
 #include "group/core/core.h"

@@ -227,7 +227,7 @@ static void test_the_leader_checks_a_forwarded_barrier(void **state)
         mk_write_sign(&f.write, &b.r->key, &b.c->deployment);
         /* An Overdue message is the other way by which a follower's write reaches the log. */
         assert_int_equal(
-            mk_pending_is_write(leader, &(struct mk_logged){mk_logged_Write, .u.write = f.write}),
+            mk_commands_is_write(leader, &(struct mk_logged){mk_logged_Write, .u.write = f.write}),
             valid);
         mk_signed_forwarded_in(mk_member_of_peer(leader, &b.c->peers[b.follower]), &f);
         world_run(b.c->w, 1000);

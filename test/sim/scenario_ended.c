@@ -355,7 +355,7 @@ static void test_a_member_signs_nothing_on_its_way_to_the_change(void **state)
         world_link(t.c->w, WORLD_ALL, 0, (struct world_link){100, 400, 0, 1000000});
         world_restart(t.c->w, 0);
         g = cluster_group(t.c, 0);
-        while (mk_reseat_epoch(g) == 1)
+        while (mk_rosters_epoch(g) == 1)
             assert_true(world_step(t.c->w));
         sealed = g->seals.own.index;
         signed_before = signatures(&t, 0);

@@ -270,7 +270,7 @@ static void assert_refused(struct cluster *c, unsigned close, const char *text, 
 
     if (script.close != close || strstr(script.detail, text) == NULL)
         fail_msg("ended with %s: %s", mk_close_name(script.close), script.detail);
-    assert_int_equal(mk_reseat_epoch(g), epoch);
+    assert_int_equal(mk_rosters_epoch(g), epoch);
     assert_null(mk_member_of_peer(g, &c->peers[GUEST]));
     if (close == MK_CLOSE_CONFLICT)
         assert_non_null(strstr(g->lineage.disowned, text));
@@ -486,7 +486,7 @@ static void test_a_forked_roster(void **state)
     lie_of(c, &x, &c->roster, 0x17, 0x7, 0x17);
     add_known(&c->deployment, 2, mk_roster_id(&x.c.roster));
     play(c, 2);
-    id = mk_roster_id(mk_reseat_newest(cluster_group(c, 0)));
+    id = mk_roster_id(mk_rosters_newest(cluster_group(c, 0)));
     mk_id_hex(&id, ours);
     id = mk_roster_id(&x.c.roster);
     mk_id_hex(&id, theirs);

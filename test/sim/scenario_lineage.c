@@ -118,7 +118,7 @@ static bool has_learned(void *arg)
 {
     struct learning *l = arg;
 
-    return mk_reseat_epoch(cluster_group(l->c, 3)) >= l->epoch;
+    return mk_rosters_epoch(cluster_group(l->c, 3)) >= l->epoch;
 }
 
 /* One change a message, however many there are; it loses power in the midst of them, thrice. */
@@ -139,12 +139,12 @@ static void test_a_long_chain(void **state)
     cluster_lose_disk(c, 3);
     for (l.epoch = 5; l.epoch < 33; l.epoch += 10) {
         assert_true(world_run_until(c->w, has_learned, &l, 10000));
-        assert_true(mk_reseat_epoch(cluster_group(c, 3)) < 33);
+        assert_true(mk_rosters_epoch(cluster_group(c, 3)) < 33);
         world_crash(c->w, 3);
         world_restart(c->w, 3);
     }
     assert_true(cluster_until_state(c, 3, MK_GROUP_FOLLOWING, 10000));
-    assert_int_equal(mk_reseat_epoch(cluster_group(c, 3)), 33);
+    assert_int_equal(mk_rosters_epoch(cluster_group(c, 3)), 33);
     assert_int_equal(cluster_set(c, "after", "1", 3000), 0);
     end(c);
 }

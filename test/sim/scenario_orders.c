@@ -130,7 +130,7 @@ static unsigned chunks_before_the_change(bool liar_leaves)
     world_crash(c->w, behind);
     assert_true(cluster_write_many(c, 40));
     world_run(c->w, 500);
-    assert_true(mk_seals_stored(cluster_group(c, liar), &snapshot, FACT_SNAPSHOT_SEALS));
+    assert_true(mk_fact_get_sealed(cluster_group(c, liar), &snapshot, FACT_SNAPSHOT_SEALS));
     sealed = mk_sealed_of(&snapshot);
     world_on_step(c->w, NULL, NULL);
     for (unsigned i = 0; i < 3; i++) {

@@ -363,7 +363,7 @@ static void the_state_hash_covers_all_that_a_machine_reads(void **state)
 
 static bool knows_epoch_2(void *arg)
 {
-    return mk_reseat_epoch(arg) == 2;
+    return mk_rosters_epoch(arg) == 2;
 }
 
 static int judge_sealed_by_first_roster(struct cluster *c, struct mk_group *g,

@@ -342,6 +342,7 @@ struct sim_life *sim_life_new(struct sim_node *n)
     struct sim_life *l = mk_alloc(sizeof(*l));
 
     mk_env_base_init(&l->base, &sim_ops);
+    l->base.checks_invariants = true;
     l->w = n->w;
     l->node = n;
     l->since_ns = n->w->now_ns;

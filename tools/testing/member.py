@@ -12,7 +12,7 @@ from pathlib import Path
 TOP = 'src/group'
 NOT_CODE = re.compile(r'/\*.*?\*/|(?<!#include )"(?:\\.|[^"\\\n])*"', re.S)
 DEFINITION = re.compile(r'^(?!static)\w[^;{}()=#]*?\b(mk_\w+)\([^;{}]*\)\n\{', re.M)
-PART = re.compile(r'(?:Also used by ([\w\s,*]+)\. )?\*/\nstruct mk_(\w+)_part \{')
+PART = re.compile(r'(?:Also used by([\w\s,*]+)\. )?\*/\nstruct mk_(\w+)_part \{')
 USE = re.compile(r'#include "(?P<header>[^"]+)"|(?<!struct )(?<!enum )\b(?P<name>mk_\w+)|\b(?:g|group|old)->(?P<part>\w+)')
 BEHIND_THE_INTERFACE = 'is private to raft/; use core/order.h'
 

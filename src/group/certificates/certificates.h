@@ -1,4 +1,4 @@
-/* certificates.h - commits that wait for certificates, and joining with an empty disk. */
+/* certificates.h - commits that wait for certificates, and the runs that are completed. */
 #ifndef GROUP_CERTIFICATES_CERTIFICATES_H
 #define GROUP_CERTIFICATES_CERTIFICATES_H
 
@@ -15,15 +15,6 @@ void mk_overdue_applied(struct mk_group *g);
 /** For how long somebody has waited here for the certificate of a commit, which is *ret_commit. It
  * counts as waiting itself. 0: every commit of the surface has one. */
 uint64_t mk_overdue_awaited_ms(struct mk_group *g, uint64_t *ret_commit, unsigned surface);
-
-/* --- rejoin.c --------------------------------------------------------------------------------- */
-
-/** It has caught up with what it may have signed before its disk was lost. */
-void mk_found_joined(struct mk_group *g);
-/** Reads whether this member still waits. */
-void mk_rejoin_open(struct mk_group *g);
-/** It came with an empty disk, so it waits. */
-void mk_rejoin_begin(struct mk_group *g);
 
 /* --- completed.c ------------------------------------------------------------------------------ */
 

@@ -42,7 +42,7 @@ static void completed_put(struct mk_group *g)
     if (mk_min(mk_state_ran_at(g->st), c->index) <= c->stored)
         return;
     c->stored = c->index;
-    c->lsn = mk_seals_put(g, FACT_COMPLETED, &mk_u64_type, &c->stored);
+    c->lsn = mk_fact_put(g, FACT_COMPLETED, &mk_u64_type, &c->stored);
 }
 
 /* Where a minority may lie, a restart may bring other entries above this member's last seal. */

@@ -232,8 +232,8 @@ static void conflicts_judge(const struct mk_group *g, const struct mk_dossier *d
     mk_buf_put(&rosters, &g->plan.roster, sizeof g->plan.roster);
     for (uint64_t e = g->plan.roster.epoch + 1; (c = mk_state_change(g->st, e)) != NULL; e++)
         mk_buf_put(&rosters, &c->roster, sizeof c->roster);
-    if (mk_reseat_epoch(g) > g->reseat.roster.epoch)
-        mk_buf_put(&rosters, mk_reseat_newest(g), sizeof g->plan.roster);
+    if (mk_rosters_epoch(g) > g->reseat.roster.epoch)
+        mk_buf_put(&rosters, mk_rosters_newest(g), sizeof g->plan.roster);
     mk_dossier_judge(d, ret, (const struct mk_roster *)(const void *)rosters.p,
                      rosters.n / sizeof g->plan.roster, mk_trusted_at(g, 0));
     mk_buf_done(&rosters);

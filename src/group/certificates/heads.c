@@ -23,12 +23,14 @@
 #include "group/certificates/certificates.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
+#include "group/certificates/seals.h"
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "group/readers/serve.h"
+#include "state/runs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -205,6 +207,7 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
         if (k != NULL && k->verified && heads_counts(g, m))
             mk_signatures_insert(known->signatures, &n, &g->members.v[m]->peer, &k->signature);
     }
+    MK_ASSERT_RULE(n >= mk_group_quorum(g));
     known->certificate = (struct mk_certificate){*h, {known->signatures, n}};
     known->has_certificate = true;
     g->heads.n_certificates++;
@@ -318,6 +321,7 @@ static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk
         const struct mk_head *h = &known->own[known->signed_n % MK_SIGNATURES_KEPT];
         struct mk_signature s;
 
+        MK_ASSERT_RULE(!g->seals.paused);
         mk_head_sign(g->key, h, &s);
         g->heads.n_signed++;
         heads_keep(g, surface, g->members.self, h, &s, true);
@@ -398,7 +402,7 @@ static void heads_try_end_wait(struct mk_group *g)
     if (heads_counts(g, g->members.self))
         others--;
     if (reports >= mk_min(need, others) && mk_state_index(g->st) > highest)
-        mk_found_joined(g);
+        mk_rejoin_end(g);
 }
 
 static bool heads_may_sign(const struct mk_group *g)
@@ -441,6 +445,9 @@ static void heads_add_own(struct mk_group *g, unsigned surface, const struct mk_
 
 void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head *h, uint64_t index)
 {
+    MK_ASSERT_RULE(index <= g->results.durable && !mk_state_in_doubt(g->st));
+    MK_ASSERT_RULE(!mk_state_tolerates_liars(g->st) ||
+                   (index <= g->seals.durable && !g->rejoin.sign_wait));
     heads_add_own(g, surface, h, index <= g->heads.caught_up);
     mk_timer_start(g->env, &g->heads.sign_timer, mk_now(g->env));
 }

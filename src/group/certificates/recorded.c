@@ -78,7 +78,7 @@ static uint64_t recorded_store(struct mk_group *g, const char *fact, const struc
     const struct mk_recorded_result r = {x->index, x->result, x->with_receipts,
                                          mk_code_to_wire(&x->code), tips};
 
-    return mk_seals_put(g, fact, &mk_recorded_result_type, &r);
+    return mk_fact_put(g, fact, &mk_recorded_result_type, &r);
 }
 
 static bool recorded_read(const struct mk_group *g, struct mk_recorded_result *ret,
@@ -152,7 +152,7 @@ void mk_recorded_open(struct mk_group *g)
     (void)recorded_load(g, &r->outvoted, FACT_OUTVOTED);
     recorded_load_trail(g);
     if (!recorded_load(g, &r->own, FACT_SIGNED))
-        recorded_adopt(g, mk_rollback_released_tips(g));
+        recorded_adopt(g, mk_recorded_released_tips(g));
     mk_recorded_rewind(g);
 }
 
@@ -179,7 +179,7 @@ static void recorded_sample(struct mk_group *g, uint64_t index, const struct mk_
         return;
     mk_buf_put(&g->recorded.trail, &sample, sizeof sample);
     v = recorded_trail(g, &n);
-    mk_seals_put(g, FACT_TRAIL, &mk_result_trail_type, &(struct mk_result_trail){v, n});
+    mk_fact_put(g, FACT_TRAIL, &mk_result_trail_type, &(struct mk_result_trail){v, n});
 }
 
 uint64_t mk_recorded_put(struct mk_group *g, uint64_t index, const struct mk_id *result,
@@ -307,7 +307,7 @@ void mk_recorded_outvoted(struct mk_group *g, const struct mk_expected *theirs, 
                   binds ? recorded_store(g, FACT_OUTVOTED, theirs, MK_BYTES(NULL, 0)) : 0);
 }
 
-void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
+void mk_recorded_put_tips(const struct mk_group *g, struct mk_buf *out)
 {
     const struct mk_surfaces *s = mk_state_surfaces(g->st);
 
@@ -318,7 +318,7 @@ void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out)
     }
 }
 
-struct mk_bytes mk_rollback_released_tips(const struct mk_group *g)
+struct mk_bytes mk_recorded_released_tips(const struct mk_group *g)
 {
     struct mk_bytes v = {0}, tips;
     struct mk_reader r;

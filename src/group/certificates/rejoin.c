@@ -13,7 +13,6 @@
  *
  * Failure modes: a new peer stays away. If the others that answer make a quorum, the change goes on
  * after a while, and that peer joins like a member that lost its disk. */
-#include "group/certificates/certificates.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
@@ -119,7 +118,7 @@ static void rejoin_ask(struct mk_group *g)
             m->asked_held = at;
     }
     if (agreed >= mk_trust_quorum(mk_state_trust(g->st), roster))
-        mk_found_joined(g);
+        mk_rejoin_end(g);
 }
 
 static void rejoin_answer(struct mk_group *g, struct mk_member *m)
@@ -193,7 +192,7 @@ bool mk_rejoin_has_vouched(const struct mk_group *g, uint64_t epoch)
 
 void mk_rejoin_ordered(struct mk_group *g, uint64_t epoch)
 {
-    mk_seals_put(g, FACT_VOUCHED, &mk_position_type, &(struct mk_position){epoch, 0});
+    mk_fact_put(g, FACT_VOUCHED, &mk_position_type, &(struct mk_position){epoch, 0});
 }
 
 static bool rejoin_awaits_newcomers(struct mk_group *g, const struct mk_roster *next)
@@ -246,7 +245,7 @@ bool mk_rejoin_may_vouch(struct mk_group *g, const struct mk_roster_change *draf
     if (rejoin_vouched(g).epoch < vouched.epoch) {
         if (rejoin_awaits_newcomers(g, &draft->roster))
             return false;
-        g->rejoin.lsn = mk_seals_put(g, FACT_VOUCHED, &mk_position_type, &vouched);
+        g->rejoin.lsn = mk_fact_put(g, FACT_VOUCHED, &mk_position_type, &vouched);
         g->rejoin.wait.cb = rejoin_durable;
         mk_store_wait_cancel(&g->rejoin.wait);
         mk_store_wait(g->store, &g->rejoin.wait, g->rejoin.lsn);
@@ -294,7 +293,7 @@ void mk_rejoin_begin(struct mk_group *g)
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
 }
 
-void mk_found_joined(struct mk_group *g)
+void mk_rejoin_end(struct mk_group *g)
 {
     uint8_t no = 0;
 

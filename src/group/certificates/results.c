@@ -50,7 +50,7 @@ static struct results_point *results_points(const struct mk_group *g, size_t *re
     return (struct results_point *)(void *)g->results.points.p;
 }
 
-/* Each point has its tips (rollback.c) at the same place of another buffer. */
+/* Each point has its tips (recorded.c) at the same place of another buffer. */
 static struct mk_bytes results_tips(const struct mk_group *g, size_t i)
 {
     size_t n, each;
@@ -278,7 +278,7 @@ static struct results_point *results_add_point(struct mk_group *g, const struct 
         n > 0 && v[n - 1].at.n_entries == p.at.n_entries && mk_id_eq(&v[n - 1].result, &p.result);
     if (n == POINTS_MAX)
         results_drop_points(g, POINTS_MAX / 2);
-    mk_rollback_put_tips(g, &g->results.tips);
+    mk_recorded_put_tips(g, &g->results.tips);
     mk_buf_put(&g->results.points, &p, sizeof p);
     v = results_points(g, &n);
     return &v[n - 1];
@@ -493,6 +493,7 @@ void mk_results_turn(struct mk_group *g)
 
     if (g->results.points.n == 0 || !mk_group_may(g, MK_REPORT))
         return;
+    MK_ASSERT_RULE(!mk_state_in_doubt(g->st));
     results_note_new_points(g);
     v = results_ready_points(g, &n);
     if (n == 0)
@@ -562,6 +563,8 @@ static void results_await(struct mk_group *g)
             mk_store_wait(g->store, &g->results.wait, v[i].lsn);
             break;
         }
+        MK_ASSERT_RULE(v[i].lsn <= mk_store_durable(g->store) &&
+                       v[i].at.index <= g->results.stored);
         g->results.durable = v[i].at.index;
         v[i].storing = false;
     }

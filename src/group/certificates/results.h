@@ -83,8 +83,8 @@ void mk_recorded_close(struct mk_group *g);
 /* --- rollback.c ------------------------------------------------------------------------------- */
 
 /** Appends the tips: the applied index, then index and hash of each surface's last commit. */
-void mk_rollback_put_tips(const struct mk_group *g, struct mk_buf *out);
+void mk_recorded_put_tips(const struct mk_group *g, struct mk_buf *out);
 /** Those that a release before 0.5 has stored, lent; empty: none that a replay is sure to reach. */
-struct mk_bytes mk_rollback_released_tips(const struct mk_group *g);
+struct mk_bytes mk_recorded_released_tips(const struct mk_group *g);
 
 #endif

@@ -17,7 +17,6 @@
 
 #include "base/planted.h"
 #include "collections/signatures.h"
-#include "group/certificates/certificates.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/core/core.h"
@@ -83,7 +82,7 @@ void mk_seals_open(struct mk_group *g)
 
     if (mk_store_get(g->disk, &pc, FACT_SEAL) == 0)
         (void)mk_decode(&g->seals.own, &mk_log_point_type, pc, &none, NULL);
-    if (mk_seals_stored(g, &g->seals.sealed, FACT_SEALED))
+    if (mk_fact_get_sealed(g, &g->seals.sealed, FACT_SEALED))
         seals_note_durable(g, &g->seals.sealed.point);
 }
 
@@ -230,12 +229,12 @@ static void seals_reached(struct mk_group *g, struct mk_open_point *p)
 
     p->sealed = true;
     if (p->frees)
-        mk_found_joined(g);
+        mk_rejoin_end(g);
     if (!p->first_seat && p->got.point.index > g->seals.sealed.point.index) {
         g->seals.sealed = p->got;
         g->seals.sealed_bytes = p->bytes;
         g->seals.waits_ns = g->seals.marked > p->got.point.index ? mk_now(g->env) : 0;
-        p->sealed_lsn = mk_seals_put(g, FACT_SEALED, &mk_sealed_type, &msg.u.sealed);
+        p->sealed_lsn = mk_fact_put(g, FACT_SEALED, &mk_sealed_type, &msg.u.sealed);
     }
     if (seals_has_state(&p->got.point)) {
         MK_GROUP_REPORT(g, MK_EVENT_SEALED, .sealed = &msg.u.sealed);
@@ -380,7 +379,7 @@ void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)
     struct mk_open_point *p;
 
     seals_drop_all(g);
-    mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, s);
+    mk_fact_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, s);
     mk_testimony_crosses(g, s->signatures.n > 0 ? MK_CROSSING_SNAPSHOT : MK_CROSSING_ORDER, s);
     p = seals_open_point(g, &s->point);
     p->own = OWN_SKIPPED;
@@ -420,7 +419,7 @@ static void seals_store_own(struct mk_group *g)
         }
         if (p->got.point.index > g->seals.own.index) {
             g->seals.own = p->got.point;
-            g->seals.own_lsn = mk_seals_put(g, FACT_SEAL, &mk_log_point_type, &g->seals.own);
+            g->seals.own_lsn = mk_fact_put(g, FACT_SEAL, &mk_log_point_type, &g->seals.own);
         }
         p->own = OWN_STORING;
         p->own_lsn = g->seals.own_lsn;
@@ -465,6 +464,8 @@ static void seals_sign(struct mk_group *g)
             p->own = OWN_SKIPPED;
             continue;
         }
+        MK_ASSERT_RULE(!g->rejoin.sign_wait && !g->seals.paused);
+        MK_ASSERT_RULE(p->got.point.index <= g->seals.own.index);
         p->own = OWN_SENT;
         mk_log_point_sign(g->key, &p->got.point, &p->signature);
         seals_count(p, mk_net_self(g->net), &p->signature, true);
@@ -553,7 +554,7 @@ void mk_seals_repeat(struct mk_member *m)
 
     if (!g->order.is_open)
         return;
-    if (mk_seals_stored(g, &snapshot, FACT_SNAPSHOT_SEALS))
+    if (mk_fact_get_sealed(g, &snapshot, FACT_SNAPSHOT_SEALS))
         seals_offer(m, &snapshot);
     seals_offer(m, &g->seals.sealed);
     for (unsigned i = 0; i < g->seals.n; i++)

@@ -49,6 +49,12 @@ void mk_sightings_void(struct mk_group *g);
 
 /* --- rejoin.c ------------------------------------------------------------------------------- */
 
+/** It has caught up with what it may have signed before its disk was lost. */
+void mk_rejoin_end(struct mk_group *g);
+/** Reads whether this member still waits. */
+void mk_rejoin_open(struct mk_group *g);
+/** It came with an empty disk, so it waits. */
+void mk_rejoin_begin(struct mk_group *g);
 void mk_rejoin_turn(struct mk_group *g);
 uint64_t mk_rejoin_deadline(const struct mk_group *g);
 /** May this member have signed a change to that epoch? */

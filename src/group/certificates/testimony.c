@@ -75,7 +75,7 @@ static size_t testimony_certificates(struct mk_group *g, struct mk_statement *v,
 struct mk_statements mk_testimony_statements(struct mk_group *g, struct mk_arena *arena)
 {
     struct mk_statement *v = mk_arena_take(arena, MK_DOSSIER_STATEMENTS_MAX * sizeof *v);
-    uint64_t epoch = mk_reseat_epoch(g);
+    uint64_t epoch = mk_rosters_epoch(g);
     size_t n = testimony_certificates(g, v, arena);
 
     if (g->seals.sealed.point.index != 0)
@@ -83,7 +83,7 @@ struct mk_statements mk_testimony_statements(struct mk_group *g, struct mk_arena
                                        .u.sealed = mk_sealed_of(&g->seals.sealed)};
     for (unsigned i = 0; i < CHANGES_SHOWN && i + 1 < epoch; i++) {
         v[n].tag = mk_statement_Change;
-        n += mk_lineage_change(g, &v[n].u.change, epoch - i, arena);
+        n += mk_rosters_change(g, &v[n].u.change, epoch - i, arena);
     }
     return (struct mk_statements){v, n};
 }
@@ -122,7 +122,7 @@ static bool testimony_log_hash(const struct mk_group *g, uint64_t index, struct 
     struct mk_id entry;
 
     if (!g->order.is_open || index > mk_state_index(g->st) ||
-        (!mk_seals_stored(g, &start, FACT_SNAPSHOT_SEALS) && mk_seals_trust(g)->since != 1) ||
+        (!mk_fact_get_sealed(g, &start, FACT_SNAPSHOT_SEALS) && mk_seals_trust(g)->since != 1) ||
         index < start.point.index)
         return false;
     *ret = start.point.log;
@@ -198,6 +198,6 @@ void mk_testimony_crosses(struct mk_group *g, enum mk_crossing_kind kind,
         v[0].kind = MK_CROSSING_EARLIER;
     v[n++] = (struct mk_crossing){*mk_net_self(g->net), (uint8_t)kind,
                                   mk_sealed_of(&g->seals.sealed), *to};
-    mk_seals_put(g, FACT_CROSSINGS, &mk_crossings_type, &(struct mk_crossings){v, n});
+    mk_fact_put(g, FACT_CROSSINGS, &mk_crossings_type, &(struct mk_crossings){v, n});
     mk_arena_done(&arena);
 }

@@ -7,7 +7,6 @@
 #include "group/core/admission.h"
 
 #include "group/core/core.h"
-#include "group/roster/unlisted.h"
 #include "state/carry.h"
 #include "tickets/gate.h"
 
@@ -45,7 +44,7 @@ void mk_admission_close(struct mk_group *g)
 
 static bool admission_is_behind(const struct mk_group *g)
 {
-    return mk_reseat_epoch(g) > g->reseat.roster.epoch;
+    return mk_rosters_epoch(g) > g->reseat.roster.epoch;
 }
 
 /* Below the level, a leader of an older release may have put an unlisted peer on the roster by the
@@ -66,13 +65,13 @@ static bool admission_takes_part(const struct mk_group *g, const struct mk_peer 
     if (mk_unlisted_is_proposed(g, peer))
         return true;
     return m != NULL && admission_roster_counts(g, peer) &&
-           (mk_lineage_was_member(g, peer) || (m->remembered && admission_is_behind(g)));
+           (mk_rosters_ever_had(g, peer) || (m->remembered && admission_is_behind(g)));
 }
 
 static bool admission_is_member(const struct mk_group *g, const struct mk_peer *peer,
                                 enum mk_scope scope)
 {
-    if (mk_roster_has(mk_reseat_newest(g), peer))
+    if (mk_roster_has(mk_rosters_newest(g), peer))
         return admission_roster_counts(g, peer);
     return scope == MK_SCOPE_COMMITTEE && admission_takes_part(g, peer);
 }
@@ -98,7 +97,7 @@ void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
 
 bool mk_admission_has_lapsed(const struct mk_member *m)
 {
-    return !mk_roster_has(mk_reseat_newest(m->g), &m->peer) && mk_acl_omits(&m->g->acl, &m->peer);
+    return !mk_roster_has(mk_rosters_newest(m->g), &m->peer) && mk_acl_omits(&m->g->acl, &m->peer);
 }
 
 void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,

@@ -1,8 +1,7 @@
-/* core.h - what every folder needs: states, members, sending, rosters, trust and time. */
+/* core.h - what every folder needs: states, members, sending, rosters and trust. */
 #ifndef GROUP_CORE_CORE_H
 #define GROUP_CORE_CORE_H
 
-#include "group/raft/removal/ballot.h"
 #include "group/parts/parts.h"
 
 /* --- outbox.c --------------------------------------------------------------------------------- */
@@ -44,9 +43,9 @@ struct mk_member *mk_member_of_peer(struct mk_group *g, const struct mk_peer *pe
 uint64_t mk_members_transfer_ns(const struct mk_group *g);
 /** The link of the member that completes our nearest majority; NULL: none is needed or up. */
 const struct mk_link *mk_members_majority_link(const struct mk_group *g);
-/** members.c: is it this member, or linked and answering pings? m may be NULL. */
+/** Is it this member, or linked and answering pings? m may be NULL. */
 bool mk_member_is_live(const struct mk_member *m);
-/** members.c: as mk_member_of_peer(), but finds this member too. */
+/** As mk_member_of_peer(), but finds this member too. */
 struct mk_member *mk_members_find(const struct mk_group *g, const struct mk_peer *peer);
 /** One more slot, unused; NULL: there is no room. */
 struct mk_member *mk_members_grow(struct mk_group *g);
@@ -61,11 +60,11 @@ bool mk_member_is_heard(const struct mk_member *m);
 /* --- rosters.c -------------------------------------------------------------------------------- */
 
 /** The newest roster that is known here, applied or not; lent until another one is. */
-const struct mk_roster *mk_reseat_newest(const struct mk_group *g);
-uint64_t mk_reseat_epoch(const struct mk_group *g); /* the newest that is known here */
+const struct mk_roster *mk_rosters_newest(const struct mk_group *g);
+uint64_t mk_rosters_epoch(const struct mk_group *g); /* the newest that is known here */
 /** The certified change that led to an epoch, applied or still in the log; lent from arena, until
  * the loop is entered again. false: it is not here. */
-bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, uint64_t epoch,
+bool mk_rosters_change(const struct mk_group *g, struct mk_roster_change *ret, uint64_t epoch,
                        struct mk_arena *arena);
 /** Another group of this process has g among its predecessors. */
 void mk_group_note_continued(struct mk_group *g);
@@ -77,9 +76,9 @@ const struct mk_roster_change *mk_ended_change(const struct mk_group *g, uint64_
 /** Does the change that this leader prepares admit the peer? */
 bool mk_unlisted_is_proposed(const struct mk_group *g, const struct mk_peer *peer);
 /** Is the peer on the roster that is being prepared, or on standby for one? */
-bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer);
-/** lineage.c: is the peer on the first roster, or on one of the recent ones? */
-bool mk_lineage_was_member(const struct mk_group *g, const struct mk_peer *peer);
+bool mk_rosters_expect(const struct mk_group *g, const struct mk_peer *peer);
+/** Is the peer on the first roster, or on one of the recent ones? */
+bool mk_rosters_ever_had(const struct mk_group *g, const struct mk_peer *peer);
 bool mk_standby_names(const struct mk_group *g, const struct mk_peer *peer);
 bool mk_rosters_are_equal(const struct mk_roster *a, const struct mk_roster *b);
 /** Has the state reached that change, or passed it? */
@@ -89,13 +88,13 @@ bool mk_rosters_have_same_peers(const struct mk_roster *a, const struct mk_roste
 /* --- facts.c ---------------------------------------------------------------------------------- */
 
 /** Is that pc(Founding) the stored one? */
-bool mk_found_is_stored(const struct mk_group *g, struct mk_bytes founding);
+bool mk_fact_is_founding(const struct mk_group *g, struct mk_bytes founding);
 /** Puts a fact, and returns its lsn. If the store refuses, the member fails and the lsn never
  * comes. */
-uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type *type,
-                      const void *value);
-/** Reads one of the facts above. false: there is none. */
-bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact);
+uint64_t mk_fact_put(struct mk_group *g, const char *fact, const struct mk_type *type,
+                     const void *value);
+/** Reads a fact that is a pc(Sealed). false: there is none. */
+bool mk_fact_get_sealed(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact);
 
 /* --- notices.c -------------------------------------------------------------------------------- */
 
@@ -175,6 +174,6 @@ bool mk_removals_pause(const struct mk_group *g);
 /** The last entry that was skipped after this process may have answered from it; 0: none. */
 uint64_t mk_group_undone(const struct mk_group *g);
 /** The state after that entry may have been shown to somebody. */
-void mk_stances_shown(struct mk_group *g, uint64_t index);
+void mk_shown_up_to(struct mk_group *g, uint64_t index);
 
 #endif

@@ -3,8 +3,8 @@
 #include "group/core/core.h"
 #include "group/core/written.h"
 
-uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type *type,
-                      const void *value)
+uint64_t mk_fact_put(struct mk_group *g, const char *fact, const struct mk_type *type,
+                     const void *value)
 {
     struct mk_buf pc = {0};
     uint64_t lsn = UINT64_MAX;
@@ -18,7 +18,7 @@ uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type
     return lsn;
 }
 
-bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact)
+bool mk_fact_get_sealed(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact)
 {
     struct mk_arena arena = {0};
     struct mk_sealed s;
@@ -32,7 +32,7 @@ bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const
     return there;
 }
 
-bool mk_found_is_stored(const struct mk_group *g, struct mk_bytes founding)
+bool mk_fact_is_founding(const struct mk_group *g, struct mk_bytes founding)
 {
     struct mk_bytes stored;
 

@@ -1,4 +1,4 @@
-/* notices.c - what any folder may have to tell the operator. member/warning.c shows it. */
+/* notices.c - what any folder may have to tell the operator. upkeep/warning.c shows it. */
 #include "group/core/core.h"
 #include "group/core/wake.h"
 

@@ -81,6 +81,7 @@ enum mk_order_index {
     MK_ORDER_FIRST,     /* the oldest entry that is here */
     MK_ORDER_SNAPSHOT,  /* of the stored snapshot; 0: none */
     MK_ORDER_COMMITTED, /* may be ahead of g->order.committed until the next turn */
+    MK_ORDER_FINAL,     /* no entry up to it can be replaced; it may be ahead of COMMITTED */
     MK_ORDER_DURABLE,
     MK_ORDER_LAST,
     MK_ORDER_VOTERS_SET, /* the last entry that changed who takes part */

@@ -24,9 +24,9 @@ uint64_t mk_removal_generation(const struct mk_group *g)
 
 bool mk_removal_bars(const struct mk_group *g, const struct mk_peer *peer)
 {
-    const struct mk_roster *roster, *newest = mk_reseat_newest(g);
+    const struct mk_roster *roster, *newest = mk_rosters_newest(g);
 
-    if (mk_removal_generation(g) == 0 || mk_prepare_names(g, peer))
+    if (mk_removal_generation(g) == 0 || mk_rosters_expect(g, peer))
         return false;
     roster = mk_removals_roster(g);
     return roster->epoch == mk_removal_generation(g) && !mk_roster_has(roster, peer) &&

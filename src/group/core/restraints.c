@@ -1,6 +1,7 @@
 /* restraints.c - see restraints.h. */
 #include "group/core/restraints.h"
 
+#include "base/planted.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "state/runs.h"
@@ -36,7 +37,7 @@ const struct mk_member *mk_results_disputer(const struct mk_group *g)
     return NULL;
 }
 
-uint64_t mk_stances_needed(const struct mk_group *g)
+uint64_t mk_group_show_needs(const struct mk_group *g)
 {
     return mk_max(MK_PLANTED(EARLY_ANSWER) ? 0 : mk_state_expensive_at(g->st), g->stances.promised);
 }
@@ -68,7 +69,7 @@ static bool restraints_unagreed(const struct mk_group *g)
 
 static bool restraints_at_risk(const struct mk_group *g)
 {
-    return mk_stances_needed(g) > g->results.agreed;
+    return mk_group_show_needs(g) > g->results.agreed;
 }
 
 static bool restraints_disputed(const struct mk_group *g)
@@ -132,7 +133,7 @@ bool mk_group_is(const struct mk_group *g, enum mk_restraint reason)
     return restraints_table[reason].holds(g);
 }
 
-bool mk_stances_allow(const struct mk_group *g, uint64_t needed)
+bool mk_group_may_show(const struct mk_group *g, uint64_t needed)
 {
     return mk_group_may(g, MK_ANSWER_HELD) &&
            mk_max(needed, g->stances.promised) <= g->results.agreed;

@@ -68,14 +68,16 @@ bool mk_group_may(const struct mk_group *g, enum mk_action action);
 /** For the code that ends or explains one reason. Others ask mk_group_may(). */
 bool mk_group_is(const struct mk_group *g, enum mk_restraint reason);
 
+/* --- what the reasons rest on ----------------------------------------------------------------- */
+
 /** Can that applied entry never be replaced? */
 bool mk_doubts_is_final(const struct mk_group *g, uint64_t index);
 /** Does it lag behind, since it cannot run an input that the others will not skip? */
 bool mk_doubts_lags(const struct mk_group *g, char ret[MK_REASON_MAX]);
 /** The results up to this entry must have a quorum before the present state is shown. */
-uint64_t mk_stances_needed(const struct mk_group *g);
+uint64_t mk_group_show_needs(const struct mk_group *g);
 /** May the state be shown that had that need? */
-bool mk_stances_allow(const struct mk_group *g, uint64_t needed);
+bool mk_group_may_show(const struct mk_group *g, uint64_t needed);
 /** Can no skip in the state be taken back? */
 bool mk_doubts_skips_are_final(const struct mk_group *g);
 /** A member whose results differ from ours at an entry on which we have no quorum; or NULL. */

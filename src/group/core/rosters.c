@@ -1,21 +1,20 @@
 /* rosters.c - what a member knows of past, present and coming rosters. roster/ changes that. */
 #include "group/core/core.h"
 #include "group/core/order.h"
-#include "group/roster/unlisted.h"
 #include "state/carry.h"
 
 #include <string.h>
 
 #define FORMER_EPOCHS 256u /* so many newest rosters are searched for a former peer */
 
-const struct mk_roster *mk_reseat_newest(const struct mk_group *g)
+const struct mk_roster *mk_rosters_newest(const struct mk_group *g)
 {
     return g->reseat.ahead.epoch > g->reseat.roster.epoch ? &g->reseat.ahead : &g->reseat.roster;
 }
 
-uint64_t mk_reseat_epoch(const struct mk_group *g)
+uint64_t mk_rosters_epoch(const struct mk_group *g)
 {
-    return mk_reseat_newest(g)->epoch;
+    return mk_rosters_newest(g)->epoch;
 }
 
 size_t mk_group_quorum(const struct mk_group *g)
@@ -67,7 +66,7 @@ bool mk_ended_is_applied(const struct mk_group *g, const struct mk_roster_change
 
 /* A member that restarts without a majority applies nothing, and may be the only one that has the
  * chain. A change proves itself, so it can be given from the log. */
-bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, uint64_t epoch,
+bool mk_rosters_change(const struct mk_group *g, struct mk_roster_change *ret, uint64_t epoch,
                        struct mk_arena *arena)
 {
     const struct mk_roster_change *known = mk_state_change(g->st, epoch);
@@ -80,7 +79,7 @@ bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, u
         *ret = *known;
         return true;
     }
-    if (!g->order.is_open || epoch < g->reseat.roster.epoch || epoch > mk_reseat_epoch(g))
+    if (!g->order.is_open || epoch < g->reseat.roster.epoch || epoch > mk_rosters_epoch(g))
         return false;
     for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_order_entry(g, i)).exists; i++) {
         if (!mk_order_entry_is(e, mk_logged_Changed))
@@ -95,13 +94,13 @@ bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, u
     return false;
 }
 
-bool mk_lineage_was_member(const struct mk_group *g, const struct mk_peer *peer)
+bool mk_rosters_ever_had(const struct mk_group *g, const struct mk_peer *peer)
 {
     const struct mk_roster_change *c;
     uint64_t last = mk_state_roster(g->st)->epoch;
 
     if (mk_roster_has(&g->plan.roster, peer) || mk_roster_has(&g->reseat.roster, peer) ||
-        mk_roster_has(mk_reseat_newest(g), peer))
+        mk_roster_has(mk_rosters_newest(g), peer))
         return true;
     for (uint64_t e = last; e > 0 && last - e < FORMER_EPOCHS; e--) {
         c = mk_state_change(g->st, e);
@@ -116,7 +115,7 @@ bool mk_standby_names(const struct mk_group *g, const struct mk_peer *peer)
     return mk_peer_among(peer, g->order.standby, g->order.n_standby);
 }
 
-bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer)
+bool mk_rosters_expect(const struct mk_group *g, const struct mk_peer *peer)
 {
     return mk_standby_names(g, peer) ||
            (g->order.next_roster != NULL && mk_roster_has(g->order.next_roster, peer));

@@ -2,7 +2,7 @@
 #include "group/core/core.h"
 #include "state/skips.h"
 
-void mk_stances_shown(struct mk_group *g, uint64_t index)
+void mk_shown_up_to(struct mk_group *g, uint64_t index)
 {
     const struct mk_skips skips = mk_state_skips(g->st);
 

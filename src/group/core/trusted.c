@@ -91,7 +91,7 @@ static void trusted_note_raise(struct mk_group *g, uint64_t epoch)
     if (epoch == g->trusted.raised)
         return;
     trusted_set_raised(g, mk_seals_trust(g)->since, epoch);
-    mk_seals_put(g, FACT_RAISED, &mk_trust_type, &(struct mk_trust){MK_TRUST_TWO_THIRDS, epoch});
+    mk_fact_put(g, FACT_RAISED, &mk_trust_type, &(struct mk_trust){MK_TRUST_TWO_THIRDS, epoch});
 }
 
 int mk_trusted_open(struct mk_group *g, struct mk_fault *reterr)
@@ -127,7 +127,7 @@ static void trusted_put(struct mk_group *g, const struct mk_trust *t)
     struct mk_trust stored = trusted_stored(g, FACT_TRUST);
 
     if (!trusted_is_same(&stored, t))
-        mk_seals_put(g, FACT_TRUST, &mk_trust_type, t);
+        mk_fact_put(g, FACT_TRUST, &mk_trust_type, t);
 }
 
 void mk_trusted_store(struct mk_group *g)

@@ -90,7 +90,6 @@ MK_STRUCT_DECLARE(mk_forwarded, MK_FORWARDED_TABLE)
 
 /* The sender's round trip to a majority (UINT32_MAX: it reaches none), and for how long the lead is
  * to stay where it is. One that asks is answered with the receiver's. */
-#define MK_PROTOCOL_PLACEMENT 4u
 #define MK_PLACEMENT_TABLE(F, S) \
     F(S, mk_bool, asks)          \
     F(S, mk_u32, majority_ms)    \
@@ -185,7 +184,7 @@ MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
  * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat.
- * InForce: which WebAssembly module is (member/code_in_force.h). */
+ * InForce: which WebAssembly module is (admin/code_in_force.h). */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
     F(S, Hello, 0, mk_member_hello, hello)                \
     F(S, Founding, 1, mk_founding, founding)              \

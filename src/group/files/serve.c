@@ -57,7 +57,7 @@ static unsigned serve_check(struct mk_filestore *s, const struct mk_bearer *b,
         return close;
     if (f != NULL && f->present &&
         (f->n_names > 0 || mk_file_is_member(s, &b->peer) ||
-         mk_roster_has(mk_reseat_newest(s->g), &b->peer)))
+         mk_roster_has(mk_rosters_newest(s->g), &b->peer)))
         return 0;
     snprintf(detail, MK_REASON_MAX, "this member does not have the file");
     return MK_CLOSE_NOT_FOUND;

@@ -7,7 +7,6 @@
 
 #include <internal/filestore.h>
 
-#define MK_PROTOCOL_FILES 6u
 /* Bytes of each message with content but the last. A sender cannot show progress with less. */
 #define MK_FILE_MESSAGE (64u << 10)
 

@@ -4,7 +4,7 @@
 #include "group/member/member.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
-#include "group/requests/requests.h"
+#include "group/requests/proving.h"
 #include "group/snapshots/snapshots.h"
 
 static void events_member_down(struct mk_member *m)

@@ -21,7 +21,7 @@
 #include "group/requests/exec.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
-#include "group/requests/requests.h"
+#include "group/requests/proving.h"
 #include "group/roster/carry.h"
 #include "group/roster/diverged.h"
 #include "group/roster/ended.h"

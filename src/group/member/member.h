@@ -24,4 +24,9 @@ void mk_group_why(const struct mk_group *g, char out[256]);
 
 void mk_events_pass_on(struct mk_group *g, const struct mk_group_event *e);
 
+/* --- invariants.c ----------------------------------------------------------------------------- */
+
+/** Aborts if the parts contradict each other. Only between turns. */
+void mk_group_check_invariants(const struct mk_group *g);
+
 #endif

@@ -144,8 +144,8 @@ static bool status_is_before_own_roster(const struct mk_group *g)
 {
     if (g->life.state != MK_GROUP_OUTSIDE)
         return false;
-    if (mk_reseat_epoch(g) > g->reseat.roster.epoch)
-        return mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net));
+    if (mk_rosters_epoch(g) > g->reseat.roster.epoch)
+        return mk_roster_has(mk_rosters_newest(g), mk_net_self(g->net));
     return !mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_HAS_LOG) &&
            mk_state_index(g->st) < mk_order_index(g, MK_ORDER_COMMITTED);
 }
@@ -189,9 +189,9 @@ static void status_why_not(const struct mk_group *g, char out[256])
         return;
     }
     if (g->life.state == MK_GROUP_OUTSIDE &&
-        mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net))) {
+        mk_roster_has(mk_rosters_newest(g), mk_net_self(g->net))) {
         snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for a leader",
-                 (unsigned long long)mk_reseat_epoch(g));
+                 (unsigned long long)mk_rosters_epoch(g));
         return;
     }
     if (g->life.state == MK_GROUP_OUTSIDE && mk_standby_names(g, mk_net_self(g->net))) {
@@ -201,7 +201,7 @@ static void status_why_not(const struct mk_group *g, char out[256])
     if ((g->life.state == MK_GROUP_OUTSIDE && !status_is_before_own_roster(g)) ||
         status_is_blank_outside(g)) {
         snprintf(out, 256, "this member is not on the roster of epoch %llu; it has no vote",
-                 (unsigned long long)mk_reseat_epoch(g));
+                 (unsigned long long)mk_rosters_epoch(g));
         return;
     }
     if (g->life.state == MK_GROUP_JOINING && g->rejoin.sign_wait &&
@@ -251,7 +251,7 @@ void mk_group_why(const struct mk_group *g, char out[256])
     if (g->ended.missing != 0 &&
         (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING)) {
         snprintf(out + n, 256 - n, "%sits epoch has ended, and it waits for the log of epoch %llu",
-                 n > 0 ? "; " : "", (unsigned long long)mk_reseat_epoch(g));
+                 n > 0 ? "; " : "", (unsigned long long)mk_rosters_epoch(g));
         n = strlen(out);
     }
     if (n > 0 && g->lineage.disowned[0] != 0 && g->life.state != MK_GROUP_FAILED)

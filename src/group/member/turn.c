@@ -6,6 +6,7 @@
  * what consensus says, what was committed, certificates, reads, and then watchers are notified. So
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
+#include "env/shared.h"
 #include "group/admin/admin.h"
 #include "group/admin/described.h"
 #include "group/certificates/heads.h"
@@ -180,6 +181,8 @@ static void turn_run(struct mk_task *t)
     }
     if (g->trace.active != NULL)
         mk_trace_turn(g);
+    if (mk_env_checks_invariants(g->env))
+        mk_group_check_invariants(g);
     mk_wake_watches(g);
 }
 

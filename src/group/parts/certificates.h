@@ -36,7 +36,7 @@ struct mk_activity {
 };
 
 /** Comparing results with the other members.
- * Also used by core, snapshots, admin, upkeep. */
+ * Also used by core, snapshots, admin, upkeep, member. */
 struct mk_results_part {
     struct mk_buf points, tips;
     struct mk_activity now;
@@ -71,7 +71,7 @@ struct mk_expected {
 };
 
 /** The results on this member's disk.
- * Also used by core, skips, replication, raft. */
+ * Also used by core, skips, replication, raft, member. */
 struct mk_recorded_part {
     struct mk_expected own, outvoted;
     struct mk_buf trail;
@@ -83,14 +83,14 @@ struct mk_recorded_part {
 };
 
 /** The entry up to which this member has completed every run that was not skipped.
- * Also used by core, skips, raft. */
+ * Also used by core, skips, raft, member. */
 struct mk_completed_part {
     uint64_t index, stored;
     uint64_t lsn;
 };
 
 /** Seals, where a minority may lie.
- * Also used by core, snapshots, raft. */
+ * Also used by core, snapshots, skips, raft, member. */
 struct mk_seals_part {
     struct mk_open_point **v; /* by index */
     unsigned n, room;

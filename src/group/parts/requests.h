@@ -34,7 +34,7 @@ struct mk_exec_part {
 };
 
 /** Clients' commands that wait for certificates.
- * Also used by raft. */
+ * Also used by raft, member. */
 struct mk_proving_part {
     struct mk_list waiters;
     unsigned n;
@@ -61,7 +61,7 @@ struct mk_pacing_part {
 };
 
 /** Reads that are not answered yet.
- * Also used by replication, raft. */
+ * Also used by replication, raft, member. */
 struct mk_query_part {
     struct mk_list all;
     unsigned n;

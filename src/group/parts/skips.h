@@ -5,7 +5,7 @@
 #include "group/parts/limits.h"
 
 /** This member's vote to skip an input.
- * Also used by core, replication, raft. */
+ * Also used by core, replication, raft, member. */
 struct mk_doubts_part {
     struct mk_skip_ballot ballot; /* the last that it has signed; all zero: none */
     bool open;                    /* that may still count */

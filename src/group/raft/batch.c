@@ -4,6 +4,7 @@
  * While a batch of ours is on its way to the disk the next one gathers: the disk takes one write at
  * a time anyway, and fewer batches mean fewer messages and signatures. It may gather longer
  * where certificates are costly (gather.c). */
+#include "base/planted.h"
 #include "group/certificates/seals.h"
 #include "group/core/order.h"
 #include "group/core/wake.h"
@@ -70,7 +71,7 @@ static void batch_put_back(struct mk_group *g, struct mk_blob **blobs, unsigned 
 {
     for (unsigned i = 0; i < n; i++)
         mk_blob_unref(blobs[i]);
-    mk_pending_put_back(g);
+    mk_commands_put_back(g);
 }
 
 static void batch_propose(struct mk_group *g)
@@ -87,6 +88,7 @@ static void batch_propose(struct mk_group *g)
         mk_marks_refused(g, unmarked);
         return;
     }
+    MK_ASSERT_RULE(first > g->order.committed);
     g->batch.last = first + n - 1;
     mk_gather_proposed(g, n);
 }

@@ -183,7 +183,7 @@ static bool censorship_may_track(const struct mk_group *g, const struct mk_logge
 {
     if (e->tag == mk_logged_Ballot)
         return mk_state_takes_ballots(g->st) && mk_state_tolerates_liars(g->st);
-    return mk_pending_is_write(g, e);
+    return mk_commands_is_write(g, e);
 }
 
 void mk_censorship_overdue_received(struct mk_member *m, struct mk_bytes logged)
@@ -197,7 +197,7 @@ void mk_censorship_overdue_received(struct mk_member *m, struct mk_bytes logged)
         if (mk_group_leads(g) && e.tag == mk_logged_Ballot)
             mk_inputs_take(m, &e);
         else if (mk_group_leads(g))
-            mk_pending_expedite(m, &e);
+            mk_commands_expedite(m, &e);
         else if (m->tracked == NULL && censorship_leader(g) != NULL)
             censorship_track(m, logged);
     }

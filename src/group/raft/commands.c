@@ -103,7 +103,7 @@ bool mk_commands_is_lost(struct mk_group *g, struct mk_order_input *in)
     return in->kind == mk_logged_Write && mk_neglect_due(g, &in->sent, "a command");
 }
 
-bool mk_pending_is_write(const struct mk_group *g, const struct mk_logged *e)
+bool mk_commands_is_write(const struct mk_group *g, const struct mk_logged *e)
 {
     if (!mk_state_tolerates_liars(g->st))
         return e->tag == mk_logged_Execute && e->u.execute.command.n <= MK_COMMAND_MAX;
@@ -112,7 +112,7 @@ bool mk_pending_is_write(const struct mk_group *g, const struct mk_logged *e)
            mk_encoded_len(&mk_signed_write_type, &e->u.write) <= WRITE_MAX;
 }
 
-void mk_pending_expedite(struct mk_member *from, const struct mk_logged *e)
+void mk_commands_expedite(struct mk_member *from, const struct mk_logged *e)
 {
     struct mk_group *g = from->g;
     struct mk_waiter *w = mk_waiter_new(MK_WAITER_MEMBER, OVERDUE_ID, false);
@@ -139,7 +139,7 @@ void mk_pending_expedite(struct mk_member *from, const struct mk_logged *e)
     mk_list_add_tail(g->commands.queue.next, &p->input.queue);
 }
 
-void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
+void mk_commands_answered(struct mk_group *g, struct mk_member *m, uint64_t id,
                           const struct mk_outcome *outcome)
 {
     struct mk_buf b = {0};
@@ -177,7 +177,7 @@ unsigned mk_pending_take(struct mk_group *g, struct mk_blob **ret, unsigned room
     return n;
 }
 
-void mk_pending_put_back(struct mk_group *g)
+void mk_commands_put_back(struct mk_group *g)
 {
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (p->input.where == MK_INPUT_QUEUED ||

@@ -54,7 +54,7 @@ struct persist {
     struct mk_store_wait wait;
     struct mk_list node;
     struct mk_group *g;
-    uint64_t index, term;
+    uint64_t index, term, lsn;
 };
 
 /* Anything but 0 from consensus that is not the message's fault ends this member. */
@@ -226,6 +226,8 @@ static void drive_persist_done(struct mk_store_wait *w, int status)
     struct mk_group *g = p->g;
     uint64_t index = p->index, term = p->term;
 
+    MK_ASSERT_RULE(status != 0 || p->lsn <= mk_store_durable(g->store));
+
     mk_list_del(&p->node);
     mk_free(p);
     if (status != 0) {
@@ -274,6 +276,7 @@ static void drive_persist_entries(struct mk_group *g, uint64_t from, uint64_t la
         p->term = e->term;
     }
     p->g = g;
+    p->lsn = lsn;
     p->wait.cb = drive_persist_done;
     mk_list_add_tail(&g->drive.persists, &p->node);
     mk_store_wait(g->store, &p->wait, MK_PLANTED(EARLY_ACK) ? 0 : lsn);
@@ -365,7 +368,7 @@ static void drive_role_changed(struct mk_group *g)
     }
     mk_pending_routes_changed(g);
     mk_query_role_changed(g);
-    mk_reseat_look(g);
+    mk_voters_look(g);
     mk_group_changed(g);
     mk_group_wake(g);
 }
@@ -533,7 +536,7 @@ void mk_drive_turn(struct mk_group *g)
             if (mk_group_leads(g))
                 g->drive.nudge_ns = mk_now(g->env) + NUDGE_NS;
         }
-        mk_query_confirmed(g, fx.reads_done, fx.read_index);
+        mk_reads_confirmed(g, fx.reads_done, fx.read_index);
     } while (!drive_no_effects(&fx));
     mk_candidacy_turn(g);
     if (g->drive.busy)

@@ -34,10 +34,10 @@ void mk_censorship_turn(struct mk_group *g);
 uint64_t mk_censorship_deadline(const struct mk_group *g);
 void mk_censorship_close(struct mk_group *g);
 
-/** pending.c: would a correct leader log this, if a member forwarded it? */
-bool mk_pending_is_write(const struct mk_group *g, const struct mk_logged *e);
-/** pending.c: as leader, puts such a write at the front of the queue, even of a full one. */
-void mk_pending_expedite(struct mk_member *from, const struct mk_logged *e);
+/** commands.c: would a correct leader log this, if a member forwarded it? */
+bool mk_commands_is_write(const struct mk_group *g, const struct mk_logged *e);
+/** commands.c: as leader, puts such a write at the front of the queue, even of a full one. */
+void mk_commands_expedite(struct mk_member *from, const struct mk_logged *e);
 
 /* A correct leader stops at 64 MiB applied and unsealed, with at most 64 MiB more uncommitted. */
 #define MK_INTAKE_LOG_BYTES (UINT64_C(160) << 20)

@@ -55,7 +55,7 @@ static void prepare_drop(struct mk_group *g)
 {
     mk_prepare_close(g);
     mk_members_roster(g);
-    mk_reseat_look(g);
+    mk_voters_look(g);
     mk_group_changed(g);
 }
 
@@ -155,7 +155,7 @@ int mk_prepare_begin(struct mk_group *g, const struct mk_proposal *p, struct mk_
     x->present_ns = mk_now(g->env);
     g->prepare.change = x;
     g->order.next_roster = &x->proposal.roster;
-    mk_reseat_look(g);
+    mk_voters_look(g);
     mk_group_changed(g);
     return 0;
 }
@@ -197,7 +197,7 @@ static bool prepare_are_filled(const struct mk_group *g, const struct newcomers 
 
         if (mk_configuration_find(mk_consensus_configuration(g->drive.raft), m->raft_id) == NULL ||
             m->applied < mk_consensus_changed_at(g->drive.raft) ||
-            mk_consensus_match(g->drive.raft, m->raft_id) < index || !mk_reseat_can_seat(m))
+            mk_consensus_match(g->drive.raft, m->raft_id) < index || !mk_voters_can_seat(m))
             return false;
     }
     return true;
@@ -221,7 +221,7 @@ static void prepare_log(struct mk_group *g, struct mk_prepared *x, const struct 
     MK_ASSERT(mk_group_leads(g) && mk_state_draft(g->st) == NULL);
     mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = x->proposal});
     for (size_t i = 0; i < all->n; i++)
-        mk_reseat_seat(all->v[i]);
+        mk_voters_seat(all->v[i]);
     x->logged = true;
     x->probe = 0;
     x->again_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 4);

@@ -20,9 +20,9 @@ static void raft_receive(struct mk_member *m, const struct mk_member_message *ms
     if (msg->tag == mk_member_message_Raft)
         mk_drive_received(g, m, msg->u.raft);
     else if (msg->tag == mk_member_message_Forwarded)
-        mk_pending_forwarded(g, m, msg->u.forwarded.id, &msg->u.forwarded.outcome);
+        mk_commands_answered(g, m, msg->u.forwarded.id, &msg->u.forwarded.outcome);
     else if (msg->tag == mk_member_message_SeatSignature)
-        mk_reseat_signed(g, m, &msg->u.seat_signature);
+        mk_voters_signed(g, m, &msg->u.seat_signature);
     else if (msg->tag == mk_member_message_Placement)
         mk_placement_received(g, m, &msg->u.placement);
     else if (msg->tag == mk_member_message_DiskReport)
@@ -93,7 +93,7 @@ static void raft_notify(struct mk_group *g, const struct mk_order_event *e)
         break;
     case MK_ORDER_MEMBER_FOUNDED:
     case MK_ORDER_MEMBER_DOWN:
-        mk_reseat_look(g);
+        mk_voters_look(g);
         mk_drive_link(g, m, m->up);
         break;
     case MK_ORDER_MEMBER_WIPED:
@@ -107,10 +107,10 @@ static void raft_notify(struct mk_group *g, const struct mk_order_event *e)
         mk_consensus_carries(g->drive.raft, m->raft_id, e->n);
         break;
     case MK_ORDER_SEATS:
-        mk_reseat_look(g);
+        mk_voters_look(g);
         break;
     case MK_ORDER_EPOCH:
-        mk_removal_learn(g, mk_reseat_newest(g), e->change);
+        mk_removal_learn(g, mk_rosters_newest(g), e->change);
         break;
     case MK_ORDER_EPOCH_MISSING:
         mk_drive_mute_if_ended(g);
@@ -162,7 +162,7 @@ static void raft_after_applying(struct mk_group *g)
     mk_placement_turn(g);
     mk_voter_news_turn(g);
     if (mk_group_may(g, MK_SUBMIT))
-        mk_reseat_turn(g);
+        mk_voters_turn(g);
     mk_removal_turn(g);
 }
 
@@ -218,7 +218,7 @@ static uint64_t raft_deadline(const struct mk_group *g)
     at = mk_min(at, mk_gather_deadline(g));
     at = mk_min(at, mk_marks_deadline(g));
     if (mk_group_may(g, MK_SUBMIT))
-        at = mk_min(at, mk_reseat_deadline(g));
+        at = mk_min(at, mk_voters_deadline(g));
     at = mk_min(at, mk_placement_deadline(g));
     return mk_min(at, mk_censorship_deadline(g));
 }

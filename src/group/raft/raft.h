@@ -9,6 +9,7 @@ extern const struct mk_order_ops mk_raft_ordering;
 
 /* --- beat.c ----------------------------------------------------------------------------------- */
 
+/** The heartbeats that all groups of a process share. */
 void mk_beats_open(struct mk_hub *h);
 void mk_beats_close(struct mk_hub *h);
 

@@ -24,6 +24,7 @@ void mk_batch_turn(struct mk_group *g);
 void mk_batch_persisted(struct mk_group *g, uint64_t index);
 void mk_batch_init(struct mk_group *g);
 void mk_batch_close(struct mk_group *g);
+/** The same for any input, which is copied. Only the leader may call it. */
 void mk_level_propose(struct mk_group *g, const struct mk_logged *e);
 
 /* --- neglect.c -------------------------------------------------------------------------------- */
@@ -47,12 +48,12 @@ void mk_role_notice_ignored_change(struct mk_group *g);
 /* --- commands.c ------------------------------------------------------------------------------- */
 
 /** The leader answered a forwarded one. */
-void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
+void mk_commands_answered(struct mk_group *g, struct mk_member *m, uint64_t id,
                           const struct mk_outcome *outcome);
 /** The entries of the first queued commands, given; these count as proposed. How many. */
 unsigned mk_pending_take(struct mk_group *g, struct mk_blob **ret, unsigned room);
 /** Queues again, in order of arrival, those whose entries neither a batch nor the log holds. */
-void mk_pending_put_back(struct mk_group *g);
+void mk_commands_put_back(struct mk_group *g);
 int mk_commands_submit(struct mk_group *g, struct mk_pending *p, struct mk_fault *reterr);
 bool mk_commands_is_lost(struct mk_group *g, struct mk_order_input *in);
 
@@ -64,19 +65,19 @@ uint64_t mk_gather_deadline(const struct mk_group *g);
 
 /* --- reads.c ---------------------------------------------------------------------------------- */
 
-void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index);
+void mk_reads_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index);
 void mk_reads_begin(struct mk_group *g, struct mk_query *q);
 
 /* --- voters.c --------------------------------------------------------------------------------- */
 
-void mk_reseat_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s);
+void mk_voters_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s);
 /** What we are (voter, joining, outside); as leader, the next step. Part of the turn. */
-void mk_reseat_turn(struct mk_group *g);
+void mk_voters_turn(struct mk_group *g);
 /** Something that steps depend on is another: links, ids, the role. */
-void mk_reseat_look(struct mk_group *g);
-uint64_t mk_reseat_deadline(const struct mk_group *g);
+void mk_voters_look(struct mk_group *g);
+uint64_t mk_voters_deadline(const struct mk_group *g);
 /** Up, but not with the Raft id of its seat. */
-bool mk_reseat_lost_disk(const struct mk_group *g, const struct mk_member *m);
+bool mk_voters_lost_disk(const struct mk_group *g, const struct mk_member *m);
 /** May the configuration have an id of that peer, which has no seat? */
 bool mk_voters_need(const struct mk_member *m);
 

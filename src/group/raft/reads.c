@@ -49,7 +49,7 @@ void mk_reads_begin(struct mk_group *g, struct mk_query *q)
         reads_forward(g, q, leader);
 }
 
-void mk_query_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
+void mk_reads_confirmed(struct mk_group *g, uint64_t ticket, uint64_t index)
 {
     bool any = false;
 

@@ -14,8 +14,8 @@
  * stay silent until a quorum of others has sealed their return (rejoin.c), which too few are left
  * to do. So each of them verifies the signatures itself, and is freed by them. A damaged member
  * discards its data on the same signatures, which name the Raft id that it takes afterwards. */
-#include "group/certificates/certificates.h"
 #include "group/certificates/heads.h"
+#include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/raft/raft_int.h"
@@ -37,7 +37,7 @@ bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
 /* A peer of the newest roster that has no conversation with us; NULL: none. */
 static const struct mk_peer *recover_absent(struct mk_group *g)
 {
-    const struct mk_peers *peers = &mk_reseat_newest(g)->peers;
+    const struct mk_peers *peers = &mk_rosters_newest(g)->peers;
 
     for (size_t i = 0; i < peers->n; i++) {
         const struct mk_member *m = mk_member_of_peer(g, &peers->v[i]);
@@ -65,7 +65,7 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
     uint64_t term;
     int rv;
 
-    if (!mk_group_has_log(g, &term) || !mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net)))
+    if (!mk_group_has_log(g, &term) || !mk_roster_has(mk_rosters_newest(g), mk_net_self(g->net)))
         return mk_fault(reterr, MK_EREFUSED, "recovery: this member has no log to go on from");
     if (g->ended.missing != 0)
         return mk_fault(reterr, MK_EREFUSED,
@@ -104,7 +104,7 @@ static int recover_check_signed(const struct mk_group *g, const struct mk_recove
                                 const struct mk_peer_signatures *signatures,
                                 struct mk_fault *reterr)
 {
-    const struct mk_roster *roster = mk_reseat_newest(g);
+    const struct mk_roster *roster = mk_rosters_newest(g);
     const size_t quorum = mk_trust_quorum(mk_seals_trust(g), roster);
     struct mk_buf message = {0};
     size_t members = 0; /* distinct: the type says so */
@@ -136,7 +136,7 @@ static int recover_check_signed(const struct mk_group *g, const struct mk_recove
 static int recover_check_others(struct mk_group *g, const struct mk_recovery *r,
                                 struct mk_fault *reterr)
 {
-    const struct mk_peers *peers = &mk_reseat_newest(g)->peers;
+    const struct mk_peers *peers = &mk_rosters_newest(g)->peers;
     const struct mk_peer *self = mk_net_self(g->net);
 
     MK_ASSERT(r->raft_ids.n == peers->n);
@@ -205,8 +205,8 @@ int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
         (!mk_group_has_log(g, &term) || !mk_candidacy_can_win(g)))
         rv = mk_group_recover(g, reterr);
     if (rv == 0 && g->rejoin.sign_wait) {
-        mk_found_joined(g);
-        mk_reseat_look(g);
+        mk_rejoin_end(g);
+        mk_voters_look(g);
         mk_group_wake(g);
     }
     return rv;

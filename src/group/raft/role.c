@@ -42,7 +42,7 @@ bool mk_ended_forbids_leading(const struct mk_group *g)
 /* Releases up to 0.4.0 stored only the later roster, and nobody shows a change twice. */
 void mk_role_notice_ignored_change(struct mk_group *g)
 {
-    if (mk_reseat_epoch(g) > mk_state_roster(g->st)->epoch && g->ended.changes.n == 0 &&
-        role_has_won(g) && mk_role_votes_alone(g) && mk_reseat_epoch(g) > mk_ended_logged_epoch(g))
+    if (mk_rosters_epoch(g) > mk_state_roster(g->st)->epoch && g->ended.changes.n == 0 &&
+        role_has_won(g) && mk_role_votes_alone(g) && mk_rosters_epoch(g) > mk_ended_logged_epoch(g))
         mk_diverged_note(g, VOTED_ALONE);
 }

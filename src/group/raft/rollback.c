@@ -81,7 +81,7 @@ uint64_t mk_group_store_commit(struct mk_group *g)
         g->rollback.stored_ns = mk_now(g->env);
         mk_buf_put_u64le(&b, index);
         if (mk_group_may(g, MK_RELY)) /* a snapshot need not continue what may be skipped */
-            mk_rollback_put_tips(g, &b);
+            mk_recorded_put_tips(g, &b);
         mk_buf_put_u8(&b, 1);
         mk_testimony_store(g);
         mk_store_put(g->disk, &g->rollback.lsn, FACT_COMMITTED, mk_buf_bytes(&b));
@@ -182,7 +182,7 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
     if (rollback_goes_on(g))
         return rollback_lacks_signed(g, from, f, index);
     if (mk_group_may(g, MK_RELY))
-        mk_rollback_put_tips(g, &tips);
+        mk_recorded_put_tips(g, &tips);
     entry = rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, f, index);
     mk_buf_done(&tips);
     if (entry == 0 && mk_store_get(g->disk, &fact, FACT_COMMITTED) == 0) {

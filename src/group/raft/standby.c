@@ -22,7 +22,7 @@ void mk_standby_set(struct mk_group *g, const struct mk_peer *peers, size_t n)
     }
     g->order.n_standby = n;
     mk_members_roster(g);
-    mk_reseat_look(g);
+    mk_voters_look(g);
     mk_group_changed(g);
 }
 

@@ -52,6 +52,8 @@ uint64_t mk_raft_index(const struct mk_group *g, enum mk_order_index which)
         return mk_consensus_snapshot(g->drive.raft);
     case MK_ORDER_COMMITTED:
         return mk_consensus_commit(g->drive.raft);
+    case MK_ORDER_FINAL:
+        return mk_consensus_final(g->drive.raft);
     case MK_ORDER_DURABLE:
         return mk_consensus_stored(g->drive.raft);
     case MK_ORDER_LAST:
@@ -105,7 +107,7 @@ bool mk_raft_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_
     case MK_ORDER_NEEDS_SLOT:
         return mk_voters_need(m);
     case MK_ORDER_LOST_DISK:
-        return g->order.is_open && mk_reseat_lost_disk(g, m);
+        return g->order.is_open && mk_voters_lost_disk(g, m);
     case MK_ORDER_SENDS_SOON:
         return mk_drive_sends_soon(g, m);
     }
@@ -158,7 +160,7 @@ const char *mk_group_place(const struct mk_group *g, unsigned i)
         s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
                                   mk_state_seat(g->st, &m->peer));
     if (s == NULL)
-        return m->in_roster || mk_prepare_names(g, &m->peer) ? "joining" : "none";
+        return m->in_roster || mk_rosters_expect(g, &m->peer) ? "joining" : "none";
     if (!m->in_roster && s->role == MK_SERVER_VOTER)
         return "leaving";
     return s->role == MK_SERVER_VOTER ? "voter" : "learner";

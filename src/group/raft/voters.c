@@ -62,7 +62,7 @@ static bool voters_is_voter(const struct mk_configuration *c, uint64_t id)
     return s != NULL && s->role == MK_SERVER_VOTER;
 }
 
-bool mk_reseat_lost_disk(const struct mk_group *g, const struct mk_member *m)
+bool mk_voters_lost_disk(const struct mk_group *g, const struct mk_member *m)
 {
     uint64_t seat = mk_state_seat(g->st, &m->peer);
 
@@ -175,7 +175,7 @@ static bool voters_is_stray(struct mk_group *g, uint64_t id)
     /* A voter that goes on standby is removed first, and returns as a learner. */
     if (mk_standby_names(g, &m->peer))
         return voters_is_voter(mk_consensus_configuration(g->drive.raft), id);
-    return !mk_prepare_names(g, &m->peer);
+    return !mk_rosters_expect(g, &m->peer);
 }
 
 static bool voters_all_vote(const struct mk_group *g)
@@ -226,7 +226,7 @@ static bool voters_advance(struct mk_group *g, bool *ret_waits)
         uint64_t id = m->raft_id;
 
         if (!m->up || id == 0 || voters_is_voter(c, id) ||
-            !(m->in_roster ? mk_state_seat(g->st, &m->peer) == id : mk_prepare_names(g, &m->peer)))
+            !(m->in_roster ? mk_state_seat(g->st, &m->peer) == id : mk_rosters_expect(g, &m->peer)))
             continue;
         *ret_waits |= m->in_roster || mk_configuration_find(c, id) == NULL;
         if (mk_configuration_find(c, id) == NULL
@@ -237,7 +237,7 @@ static bool voters_advance(struct mk_group *g, bool *ret_waits)
     return false;
 }
 
-bool mk_reseat_can_seat(struct mk_member *m)
+bool mk_voters_can_seat(struct mk_member *m)
 {
     struct mk_member_message ask = {.tag = mk_member_message_AskSeat, .u.ask_seat = m->raft_id};
     struct mk_group *g = m->g;
@@ -251,13 +251,13 @@ bool mk_reseat_can_seat(struct mk_member *m)
     return false;
 }
 
-void mk_reseat_seat(struct mk_member *m)
+void mk_voters_seat(struct mk_member *m)
 {
     struct mk_group *g = m->g;
     struct mk_seat seat = {m->peer, mk_state_seat(g->st, &m->peer), m->raft_id};
     struct mk_logged e = {.tag = mk_logged_Seat, .u.seat = seat};
 
-    if (!mk_reseat_can_seat(m))
+    if (!mk_voters_can_seat(m))
         return;
     if (mk_state_tolerates_liars(g->st))
         e = (struct mk_logged){.tag = mk_logged_SignedSeat,
@@ -265,7 +265,7 @@ void mk_reseat_seat(struct mk_member *m)
     mk_level_propose(g, &e);
 }
 
-void mk_reseat_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s)
+void mk_voters_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s)
 {
     struct mk_buf b = {0};
 
@@ -274,7 +274,7 @@ void mk_reseat_signed(struct mk_group *g, struct mk_member *m, const struct mk_s
         m->seat_signed = m->raft_id;
         m->seat_signature = *s;
         g->voters.seat_ns = 0;
-        mk_reseat_look(g);
+        mk_voters_look(g);
     }
     mk_buf_done(&b);
 }
@@ -297,7 +297,7 @@ static bool voters_seat_all(struct mk_group *g)
         any = true;
         if (due) {
             g->voters.seat_ns = now;
-            mk_reseat_seat(m);
+            mk_voters_seat(m);
         }
     }
     return any;
@@ -344,7 +344,7 @@ static bool voters_step(struct mk_group *g)
            (voters_all_vote(g) && voters_remove_stray(g, /* helpful= */ true, &waits)) || waits;
 }
 
-void mk_reseat_turn(struct mk_group *g)
+void mk_voters_turn(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env);
     bool prepares, more;
@@ -362,13 +362,13 @@ void mk_reseat_turn(struct mk_group *g)
     g->voters.step_ns = prepares || more ? now + STEP_NS : UINT64_MAX;
 }
 
-void mk_reseat_look(struct mk_group *g)
+void mk_voters_look(struct mk_group *g)
 {
     g->voters.step_ns = 0;
     mk_group_wake(g);
 }
 
-uint64_t mk_reseat_deadline(const struct mk_group *g)
+uint64_t mk_voters_deadline(const struct mk_group *g)
 {
     return g->voters.step_ns;
 }

@@ -45,9 +45,6 @@ struct mk_asked {
     size_t n_key;
 };
 
-/* From this protocol on, a composite loses no commit that has added fields or variants. */
-#define MK_PROTOCOL_GROWTH 6u
-
 /* What is known of a reader below that protocol (serve_older.c). */
 struct mk_older_reader {
     enum mk_older_role { MK_OLDER_UNKNOWN, MK_OLDER_CLIENT, MK_OLDER_MEMBER } role;

@@ -147,7 +147,7 @@ static bool mend_is_confirmed(const struct mk_outcome *o)
 
 static bool mend_others_suffice(const struct mk_group *g)
 {
-    const struct mk_roster *roster = mk_reseat_newest(g);
+    const struct mk_roster *roster = mk_rosters_newest(g);
     size_t n = 0;
 
     if (!mk_trust_tolerates_liars(mk_seals_trust(g), roster->epoch) || MK_PLANTED(LEADER_ERASES))

@@ -64,7 +64,7 @@ void mk_restored_open(struct mk_group *g)
     g->restored.listens = true;
     mk_carry_restored(g);
     g->restored.epoch = mk_ended_logged_epoch(g);
-    g->restored.lsn = mk_seals_put(g, FACT_RESTORED, &mk_u64_type, &g->restored.epoch);
+    g->restored.lsn = mk_fact_put(g, FACT_RESTORED, &mk_u64_type, &g->restored.epoch);
     mk_group_changed(g);
 }
 

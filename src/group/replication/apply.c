@@ -63,6 +63,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
 {
     struct mk_applied a;
 
+    MK_ASSERT_RULE(index == mk_state_index(g->st) + 1 && index <= g->order.committed);
     mk_heads_settle(g);
     mk_snap_applied(g, e->bytes.n);
     mk_headroom_applied(g, e->bytes.n);

@@ -19,7 +19,7 @@
 #include "group/requests/barriers.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
-#include "group/requests/requests.h"
+#include "group/requests/proving.h"
 #include "reader/behind.h"
 #include "state/carry.h"
 #include "state/writes.h"
@@ -108,9 +108,9 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
         return MK_CLOSE_NOT_READY;
     }
     /* Queries and uncertified answers name no epoch, so the client could not tell by itself. */
-    if (h->epoch > mk_reseat_epoch(g)) {
+    if (h->epoch > mk_rosters_epoch(g)) {
         snprintf(detail, MK_REASON_MAX, MK_PHRASE_EARLIER_EPOCH "%llu",
-                 (unsigned long long)mk_reseat_epoch(g));
+                 (unsigned long long)mk_rosters_epoch(g));
         return MK_CLOSE_NOT_READY;
     }
     if (mk_group_has_withdrawn(g, detail))

@@ -16,7 +16,7 @@
 #include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/requests/exec.h"
-#include "group/requests/requests.h"
+#include "group/requests/proving.h"
 #include "group/signed.h"
 #include "state/sessions.h"
 
@@ -128,7 +128,7 @@ struct mk_pending *mk_pending_find(const struct mk_group *g, const struct mk_pee
 
 /* The outcomes of an entry, until they may be given. */
 struct mk_held_answer {
-    uint64_t index, needed; /* see mk_stances_allow() */
+    uint64_t index, needed; /* see mk_group_may_show() */
     struct mk_applied *commands;
     struct mk_arena mem;
 };
@@ -221,7 +221,7 @@ static void pending_hold_answer(struct mk_group *g, struct mk_pending *p,
 {
     struct mk_held_answer *h = mk_alloc(sizeof *h);
 
-    *h = (struct mk_held_answer){mk_state_index(g->st), mk_stances_needed(g)};
+    *h = (struct mk_held_answer){mk_state_index(g->st), mk_group_show_needs(g)};
     h->commands = mk_arena_take(&h->mem, n * sizeof *commands);
     for (size_t i = 0; i < n; i++)
         h->commands[i] =
@@ -261,15 +261,15 @@ void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
 
 void mk_pending_answer_held(struct mk_group *g)
 {
-    if (g->pending.n_held == 0 || !mk_stances_allow(g, 0))
+    if (g->pending.n_held == 0 || !mk_group_may_show(g, 0))
         return;
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         struct mk_held_answer *h;
 
-        if (p->held == NULL || !mk_stances_allow(g, p->held->needed))
+        if (p->held == NULL || !mk_group_may_show(g, p->held->needed))
             continue;
         h = pending_take_held(g, p);
-        mk_stances_shown(g, h->index);
+        mk_shown_up_to(g, h->index);
         if (p->is_signed)
             pending_answer_write(g, p, h->commands);
         else

@@ -14,7 +14,7 @@
 #include "group/core/wake.h"
 #include "group/requests/exec.h"
 #include "group/requests/pending.h"
-#include "group/requests/requests.h"
+#include "group/requests/proving.h"
 #include "group/signed.h"
 #include "state/carry.h"
 #include "state/retirement.h"

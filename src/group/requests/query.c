@@ -231,7 +231,7 @@ static void query_index(struct mk_group *g, const struct mk_query *q, struct mk_
 static bool query_must_wait(const struct mk_group *g)
 {
     return mk_group_withholds(g) &&
-           (!mk_stances_allow(g, 0) || g->query.held_bytes >= QUERY_HELD_BYTES);
+           (!mk_group_may_show(g, 0) || g->query.held_bytes >= QUERY_HELD_BYTES);
 }
 
 static void query_release(struct mk_group *g, struct mk_query *q)
@@ -239,7 +239,7 @@ static void query_release(struct mk_group *g, struct mk_query *q)
     struct mk_kept_outcome *k = &g->query.kept;
     struct mk_buf b = query_take_outcome(g, q);
 
-    mk_stances_shown(g, q->ran_at);
+    mk_shown_up_to(g, q->ran_at);
     if (q->was_slow && q->x != NULL) {
         *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};
         mk_buf_clear(&k->outcome);
@@ -255,7 +255,7 @@ static void query_conclude(struct mk_group *g, struct mk_query *q)
     q->where = MK_QUERY_HELD;
     q->ran_at = mk_state_index(g->st);
     q->ran_ns = mk_now(g->env);
-    q->needed = mk_stances_needed(g);
+    q->needed = mk_group_show_needs(g);
     g->query.held_bytes += q->outcome.n;
     if (!mk_group_withholds(g))
         query_release(g, q);
@@ -278,7 +278,7 @@ void mk_query_answer_held(struct mk_group *g)
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (q->where != MK_QUERY_HELD)
             continue;
-        if (mk_stances_allow(g, q->needed))
+        if (mk_group_may_show(g, q->needed))
             query_release(g, q);
         else if (q->is_paced && q->x != NULL && mk_now(g->env) >= q->ran_ns + QUERY_HELD_NS)
             query_start_over(g, q);

@@ -36,7 +36,7 @@ struct mk_query {
     struct mk_paced paced;
     struct mk_list in_lane;          /* while it is READY */
     struct mk_buf outcome;           /* while it is HELD */
-    uint64_t ran_at, ran_ns, needed; /* see mk_stances_allow() */
+    uint64_t ran_at, ran_ns, needed; /* see mk_group_may_show() */
     bool was_slow;
     size_t n;
     uint8_t p[];

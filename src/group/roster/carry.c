@@ -363,7 +363,7 @@ static void carry_store_certificate(struct mk_carrying *x)
 {
     struct mk_group *g = x->g;
 
-    mk_seals_put(g, FACT_CARRIED, &mk_carried_type, &x->p.certificate);
+    mk_fact_put(g, FACT_CARRIED, &mk_carried_type, &x->p.certificate);
     mk_store_wait_cancel(&x->p.wait);
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
@@ -409,7 +409,7 @@ static bool carry_is_seated(const struct mk_carrying *x)
     const struct mk_group *g = x->g, *old = x->old;
 
     if (old == NULL || !old->found.known || !mk_carry_id_is_unused(old) ||
-        mk_reseat_epoch(g) > g->plan.roster.epoch)
+        mk_rosters_epoch(g) > g->plan.roster.epoch)
         return false;
     for (size_t i = 0; i < f->roster.peers.n; i++) {
         if (mk_peer_eq(&f->roster.peers.v[i], &g->key->peer))
@@ -474,7 +474,7 @@ static void carry_founded_turn(struct mk_carrying *x)
     /* Where a minority may lie, only a sealed snapshot is accepted, and the first has no seals. */
     if (!x->p.asked_snapshot && mk_state_founding(g->st) != NULL) {
         x->p.asked_snapshot = true;
-        if (mk_state_tolerates_liars(g->st) && !mk_seals_stored(g, &seals, FACT_SNAPSHOT_SEALS))
+        if (mk_state_tolerates_liars(g->st) && !mk_fact_get_sealed(g, &seals, FACT_SNAPSHOT_SEALS))
             mk_snap_again(g);
     }
     if (!carry_must_log(g) || mk_now(g->env) < x->p.propose_ns)

@@ -49,7 +49,7 @@ void mk_diverged_note(struct mk_group *g, const char *why)
     if (g->diverged.why[0] != '\0')
         return;
     snprintf(g->diverged.why, sizeof g->diverged.why, "%s", why);
-    if (g->diverged.epoch != mk_reseat_epoch(g))
+    if (g->diverged.epoch != mk_rosters_epoch(g))
         mk_store_put(g->disk, NULL, FACT_DIVERGED, MK_BYTES(text.p, text.n));
     mk_group_wake(g);
 }
@@ -99,7 +99,7 @@ static void diverged_set_aside(struct mk_group *g)
     char folder[FOLDER_MAX];
     int rv;
 
-    g->diverged.epoch = mk_reseat_epoch(g);
+    g->diverged.epoch = mk_rosters_epoch(g);
     MK_GROUP_REPORT(g, MK_EVENT_REOPEN, .halt = "its log is being set aside");
     rv = diverged_copy(g, folder);
     if (rv == 0)
@@ -123,7 +123,7 @@ bool mk_diverged_turn(struct mk_group *g)
     if (g->diverged.why[0] == '\0')
         return false;
     /* It was refilled since, so a third log would fare no better. */
-    if (g->diverged.epoch == mk_reseat_epoch(g))
+    if (g->diverged.epoch == mk_rosters_epoch(g))
         mk_life_give_up(g, MK_ECONFLICT,
                         "the log that it was refilled with contradicts a certified roster change: "
                         "compare its code and settings with the other members'");
@@ -135,5 +135,5 @@ bool mk_diverged_turn(struct mk_group *g)
 
 bool mk_diverged_is_outside(const struct mk_group *g)
 {
-    return g->diverged.epoch != 0 && !mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net));
+    return g->diverged.epoch != 0 && !mk_roster_has(mk_rosters_newest(g), mk_net_self(g->net));
 }

@@ -39,7 +39,7 @@ static void ended_keep(struct mk_group *g, const struct mk_roster_change *v, siz
     g->ended.mem = mem;
     g->ended.changes = copy;
     if (n > 0)
-        mk_seals_put(g, FACT_CHANGES, &mk_roster_changes_type, &copy);
+        mk_fact_put(g, FACT_CHANGES, &mk_roster_changes_type, &copy);
     else
         mk_store_put(g->disk, NULL, FACT_CHANGES, MK_BYTES(NULL, 0));
 }

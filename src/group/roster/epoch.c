@@ -7,6 +7,7 @@
  * The bytes that are signed follow from the committed log and the recorded results, so signing
  * again after a restart is harmless. Certificates of the new epoch wait for the Changed entry:
  * before it, no reader could verify them. */
+#include "base/planted.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
@@ -43,6 +44,7 @@ static void epoch_vouch(struct mk_group *g, const struct mk_roster_change *draft
     struct mk_member *self = g->members.v[g->members.self];
     struct mk_buf m = {0};
 
+    MK_ASSERT_RULE(g->epoch.vouched != draft->roster.epoch && mk_group_may(g, MK_SIGN_CHANGE));
     mk_roster_change_message(&m, draft);
     mk_sign(g->key, mk_buf_bytes(&m), &self->vouch);
     mk_buf_done(&m);

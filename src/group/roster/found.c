@@ -19,7 +19,6 @@
  * some have it: they found the group with a majority of it, and give it to the rest.
  * A member draws another id between its hello and the Founding: it has lost its disk. */
 #include "base/planted.h"
-#include "group/certificates/certificates.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
@@ -139,7 +138,7 @@ void mk_found_tell(struct mk_group *g)
                         .machine = g->machine_id,
                         .raft_id = g->found.raft_id,
                         .founded = true,
-                        .epoch = mk_reseat_epoch(g),
+                        .epoch = mk_rosters_epoch(g),
                         .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n,
                                                              &g->stable_id)}},
         };
@@ -393,7 +392,7 @@ void mk_found_compare(struct mk_group *g)
     if (mk_state_founding(g->st) == NULL)
         return;
     mk_encode(&pc, &mk_founding_type, mk_state_founding(g->st));
-    if (!mk_found_is_stored(g, mk_buf_bytes(&pc)))
+    if (!mk_fact_is_founding(g, mk_buf_bytes(&pc)))
         mk_group_fail(g, MK_ECONFLICT,
                       "its log has another Founding than it was shown: a member has lied; start "
                       "it with an empty directory");

@@ -58,7 +58,7 @@ static uint64_t lineage_until_ns(const struct mk_showing *s)
 
 static uint64_t lineage_epoch_of(const struct mk_group *g)
 {
-    return mk_reseat_epoch(g);
+    return mk_rosters_epoch(g);
 }
 
 /* --- who it is ------------------------------------------------------------------------ */
@@ -66,7 +66,7 @@ static uint64_t lineage_epoch_of(const struct mk_group *g)
 /* A new peer needs the chain before it accepts the leader that is to fill it. */
 static bool lineage_may_know(const struct mk_group *g, const struct mk_peer *peer)
 {
-    return mk_lineage_was_member(g, peer) || mk_prepare_names(g, peer);
+    return mk_rosters_ever_had(g, peer) || mk_rosters_expect(g, peer);
 }
 
 /* --- ends ----------------------------------------------------------------------------- */
@@ -124,7 +124,7 @@ static bool lineage_send(struct mk_showing *s, const struct mk_roster_message *m
 
 static void lineage_known_here(const struct mk_group *g, struct mk_roster_message *ret)
 {
-    const struct mk_roster *r = mk_reseat_newest(g);
+    const struct mk_roster *r = mk_rosters_newest(g);
 
     ret->tag = mk_roster_message_Known;
     ret->u.known = (struct mk_roster_known){g->deployment, r->epoch, mk_roster_id(r)};
@@ -166,7 +166,7 @@ static bool lineage_give(struct mk_showing *s, const struct mk_roster_known *k)
         return lineage_finish(s, MK_CLOSE_REFUSED, text);
     }
     s->asked = false;
-    if (!mk_lineage_change(g, &m.u.change, k->epoch + 1, &arena))
+    if (!mk_rosters_change(g, &m.u.change, k->epoch + 1, &arena))
         goes_on =
             lineage_finish(s, MK_CLOSE_NOT_READY, "the next roster is not certified here yet");
     else if (!mk_id_eq(&m.u.change.roster.previous, &k->roster))
@@ -189,7 +189,7 @@ static bool lineage_on_known(struct mk_showing *s, const struct mk_roster_known 
     if (k->epoch < lineage_epoch_of(g))
         return lineage_give(s, k);
     if (k->epoch == lineage_epoch_of(g)) {
-        ours = mk_roster_id(mk_reseat_newest(g));
+        ours = mk_roster_id(mk_rosters_newest(g));
         if (!mk_id_eq(&ours, &k->roster))
             return lineage_forked(s, k->epoch, &ours, &k->roster);
         return first ? lineage_send_known(s) : lineage_finish(s, MK_CLOSE_NONE, NULL);

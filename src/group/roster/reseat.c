@@ -106,16 +106,16 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
 {
     struct mk_buf pc = {0};
     const void *copy;
-    struct mk_trust trust = *mk_trusted_at(g, mk_reseat_epoch(g));
-    int rv = mk_trust_check_change(&trust, c, mk_reseat_newest(g), reterr);
+    struct mk_trust trust = *mk_trusted_at(g, mk_rosters_epoch(g));
+    int rv = mk_trust_check_change(&trust, c, mk_rosters_newest(g), reterr);
 
     if (rv != 0)
         return rv;
     if (c->roster.epoch - g->plan.roster.epoch >= MK_READER_EPOCHS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u epochs", MK_READER_EPOCHS_MAX);
-    mk_ended_learn(g, mk_reseat_newest(g), c);
+    mk_ended_learn(g, mk_rosters_newest(g), c);
     MK_ORDER_NOTIFY(g, MK_ORDER_EPOCH, .change = c);
-    mk_snap_judge_learn(g, mk_reseat_newest(g), c);
+    mk_snap_judge_learn(g, mk_rosters_newest(g), c);
     mk_trusted_learn(g, c);
     mk_encode(&pc, &mk_roster_type, &c->roster);
     mk_arena_done(&g->reseat.ahead_mem); /* of the one before */

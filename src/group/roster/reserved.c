@@ -167,7 +167,7 @@ void mk_reserved_received(struct mk_member *m, bool agrees)
 
 static bool reserved_is_first_epoch(const struct mk_group *g)
 {
-    return mk_reseat_epoch(g) == g->plan.roster.epoch;
+    return mk_rosters_epoch(g) == g->plan.roster.epoch;
 }
 
 /* A member that has just come with an empty disk cannot know who has been here. */

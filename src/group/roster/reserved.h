@@ -4,8 +4,6 @@
 
 #include <mosaik/id.h>
 
-#define MK_PROTOCOL_RESERVED 6u
-
 struct mk_env;
 struct mk_group;
 struct mk_member;

@@ -87,7 +87,7 @@ void mk_members_roster(struct mk_group *g)
         if (m->used && !m->in_roster && i != g->members.self && mk_removal_bars(g, &m->peer))
             slots_free(m);
         if (m->used && !m->in_roster && i != g->members.self && !needed[i] &&
-            !slots_is_ahead(g, m) && !slots_is_leaving(g, m) && !mk_prepare_names(g, &m->peer))
+            !slots_is_ahead(g, m) && !slots_is_leaving(g, m) && !mk_rosters_expect(g, &m->peer))
             slots_free(m);
     }
     for (size_t i = 0;

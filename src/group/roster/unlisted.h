@@ -4,8 +4,6 @@
 
 #include "group/parts/parts.h"
 
-#define MK_PROTOCOL_UNLISTED 6u
-
 /** p is valid. MK_EREFUSED: it adds such a peer, and no quorum of the members has signed it, or
  * (as leader) a member keeps the group below MK_PROTOCOL_UNLISTED. */
 int mk_unlisted_check_proposal(const struct mk_group *g, const struct mk_proposal *p,

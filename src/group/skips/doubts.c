@@ -54,7 +54,7 @@ static void doubts_store(struct mk_group *g)
         v[all.runs.n++] = (struct mk_stored_run){x->id.index,       x->id.skips, x->id.number,
                                                  x->id.attempt,     x->id.log,   x->abandoned,
                                                  (uint8_t)x->cause, x->limit_ms, mk_str_of(x->why)};
-    g->doubts.lsn = mk_seals_put(g, FACT_DOUBTS, &mk_stored_doubts_type, &all);
+    g->doubts.lsn = mk_fact_put(g, FACT_DOUBTS, &mk_stored_doubts_type, &all);
 }
 
 static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x)
@@ -171,7 +171,7 @@ bool mk_doubts_applied(struct mk_group *g)
     doubts_follow_own_ballot(g);
     mk_completed_applied(g);
     if (!mk_group_withholds(g))
-        mk_stances_shown(g, mk_state_index(g->st));
+        mk_shown_up_to(g, mk_state_index(g->st));
     return mk_doubts_note_abandoned(g);
 }
 
@@ -221,6 +221,10 @@ static void doubts_sign(struct mk_group *g, struct mk_skip_ballot b)
     struct mk_doubts_part *d = &g->doubts;
 
     MK_ASSERT(mk_skip_ballot_cmp(&b, &d->ballot) > 0 && (b.withdrawn || !d->open));
+    /* A quorum of results and a quorum of votes exclude each other only if nobody is in both. */
+    MK_ASSERT_RULE(b.withdrawn || b.place.index > mk_max(g->completed.index, d->unseated_at));
+    MK_ASSERT_RULE(b.withdrawn || !mk_state_tolerates_liars(g->st) ||
+                   b.place.index <= g->seals.durable);
     mk_skip_ballot_sign(&b, g->key, &g->deployment);
     d->ballot = b;
     d->open = true;

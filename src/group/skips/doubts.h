@@ -2,11 +2,12 @@
  * internal/apply.h has the rules. For a machine without `skips_inputs` all of it does nothing.
  *
  *   doubts.c     votes, withdraws, and decides when to try a run again
- *   completed.c  how far this member has completed runs, which it then never votes to skip
- *   stances.c    asks the others how a run has ended there; says when answers must wait
+ *   stances.c    asks the others how a run has ended there; releases answers that have waited
  *   rewind.c     takes the state back to a snapshot
  *   bypass.c     fetches a snapshot from after a run that this member cannot get past
- *   settle.c     the leader's steps before a roster change */
+ *
+ * core/restraints.h says what a member in doubt may do. certificates/completed.c records the runs
+ * that it never votes to skip, and raft/settle.c ends all voting before a roster change. */
 #ifndef GROUP_DOUBTS_H
 #define GROUP_DOUBTS_H
 

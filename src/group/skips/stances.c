@@ -40,7 +40,7 @@ void mk_stances_turn(struct mk_group *g)
     if (!withholds && g->shown.index < mk_state_index(g->st))
         g->stances.withheld = true;
     if (!withholds && g->stances.withheld) {
-        mk_stances_shown(g, mk_state_index(g->st));
+        mk_shown_up_to(g, mk_state_index(g->st));
         mk_query_applied(g);
         mk_group_changed(g);
     }

@@ -273,7 +273,7 @@ static int give_open(struct mk_group *g, struct mk_member *m, uint64_t index,
     }
     x->m = m;
     x->index = index;
-    (void)mk_seals_stored(g, &x->sealed, FACT_SNAPSHOT_SEALS);
+    (void)mk_fact_get_sealed(g, &x->sealed, FACT_SNAPSHOT_SEALS);
     x->opened_ns = mk_now(g->env);
     x->work = (struct mk_work){.run = give_read_run, .done = give_read_done};
     x->pause.cb = give_pause_over;

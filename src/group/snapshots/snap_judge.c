@@ -23,8 +23,8 @@ void mk_snap_judge_learn(struct mk_group *g, const struct mk_roster *old,
 
     if (!mk_change_end(c, &end))
         return;
-    mk_seals_put(g, FACT_ENDED, &mk_log_point_type, &end);
-    mk_seals_put(g, FACT_ENDED_ROSTER, &mk_roster_type, old);
+    mk_fact_put(g, FACT_ENDED, &mk_log_point_type, &end);
+    mk_fact_put(g, FACT_ENDED_ROSTER, &mk_roster_type, old);
 }
 
 static bool judge_read(const struct mk_group *g, void *ret, const char *fact,
@@ -42,7 +42,7 @@ static int judge_ended(const struct mk_group *g, const struct mk_sealed *s, stru
     struct mk_log_point end;
     int rv;
 
-    if (s->point.epoch + 1 == mk_reseat_epoch(g) &&
+    if (s->point.epoch + 1 == mk_rosters_epoch(g) &&
         judge_read(g, &end, FACT_ENDED, &mk_log_point_type, &arena) &&
         judge_read(g, &roster, FACT_ENDED_ROSTER, &mk_roster_type, &arena) &&
         (mk_log_point_eq(&end, &s->point) || MK_PLANTED(ENDED_SNAPSHOT)))
@@ -52,7 +52,7 @@ static int judge_ended(const struct mk_group *g, const struct mk_sealed *s, stru
     else
         rv =
             mk_fault(reterr, MK_ESTALE, "it is of epoch %" PRIu64 ", and %" PRIu64 " is the newest",
-                     s->point.epoch, mk_reseat_epoch(g));
+                     s->point.epoch, mk_rosters_epoch(g));
     mk_arena_done(&arena);
     return rv;
 }
@@ -72,9 +72,9 @@ int mk_snap_judge_seals(const struct mk_group *g, uint64_t index, const struct m
         return mk_fault(reterr, MK_ESIGNATURE, "it has no seals");
     if ((index <= mk_seals_floor(g) && !g->snap_fetch.beside) || mk_removal_refuses(g, &s->point))
         return mk_fault(reterr, MK_ESTALE, "this member has sealed a later entry, or is paused");
-    if (s->point.epoch != mk_reseat_epoch(g))
+    if (s->point.epoch != mk_rosters_epoch(g))
         return judge_ended(g, &sealed, reterr);
-    return mk_sealed_check(&sealed, mk_reseat_newest(g), mk_trusted_at(g, sealed.point.epoch),
+    return mk_sealed_check(&sealed, mk_rosters_newest(g), mk_trusted_at(g, sealed.point.epoch),
                            reterr);
 }
 
@@ -92,7 +92,7 @@ int mk_snap_judge_whole(const struct mk_group *g, uint64_t index, const struct m
     (void)mk_filling_hash(f, &hash); /* ZERO on both sides under the default trust */
     if (!mk_id_eq(&hash, &s->point.state) && !MK_PLANTED(UNSEALED_SNAPSHOT))
         return mk_fault(reterr, MK_ESIGNATURE, "its state is not the one that is sealed");
-    if (mk_filling_founding(f, &founding) && !mk_found_is_stored(g, founding))
+    if (mk_filling_founding(f, &founding) && !mk_fact_is_founding(g, founding))
         return mk_fault(reterr, MK_ECONFLICT, "it has another Founding than this member");
     return 0;
 }

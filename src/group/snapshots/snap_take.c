@@ -127,7 +127,7 @@ void mk_snap_release(struct mk_group *g)
     if (s->sealed.point.index != 0) {
         struct mk_sealed sealed = mk_sealed_of(&s->sealed);
 
-        s->cut.lsn = mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &sealed);
+        s->cut.lsn = mk_fact_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &sealed);
     }
     g->snap_take.bytes = s->cut.info.size;
     s->waiting = true;

@@ -88,7 +88,7 @@ static bool hub_is_outside(const struct mk_group *g, char detail[MK_REASON_MAX])
     if (g->life.state != MK_GROUP_OUTSIDE && !mk_diverged_is_outside(g))
         return false;
     snprintf(detail, MK_REASON_MAX, "this member is not on the roster of epoch %llu",
-             (unsigned long long)mk_reseat_epoch(g));
+             (unsigned long long)mk_rosters_epoch(g));
     return true;
 }
 
@@ -198,7 +198,7 @@ static unsigned hub_accept_rosters(struct mk_service *s, struct mk_conv *c, stru
     for (unsigned i = 1; i <= HUB_CHANGES_MAX && rv == 0; i++) {
         struct mk_roster_change change;
 
-        if (!mk_lineage_change(g, &change, known.epoch + i, &arena))
+        if (!mk_rosters_change(g, &change, known.epoch + i, &arena))
             break;
         rv = mk_conv_send_datum(c, &mk_roster_change_type, &change);
     }

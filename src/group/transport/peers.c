@@ -270,7 +270,7 @@ static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
         /* Or a leader would take a member that is still copying its state for a lost disk. */
         .raft_id = mk_carry_waits(g) ? 0 : g->found.raft_id,
         .founded = g->order.is_open,
-        .epoch = mk_reseat_epoch(g),
+        .epoch = mk_rosters_epoch(g),
         .highest_signed = g->heads.highest_signed > g->heads.caught_up ? g->heads.highest_signed
                                                                        : g->heads.caught_up,
         .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n, &g->stable_id)},
@@ -301,7 +301,7 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
 
     if (m == NULL) {
         snprintf(detail, MK_REASON_MAX, "not a peer of the roster of epoch %llu",
-                 (unsigned long long)mk_reseat_epoch(g));
+                 (unsigned long long)mk_rosters_epoch(g));
         return MK_CLOSE_REFUSED;
     }
     if (mk_group_has_withdrawn(g, detail))

@@ -57,7 +57,7 @@ bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
 
-    return h != NULL && mk_lineage_change(h->group, ret, epoch, a);
+    return h != NULL && mk_rosters_change(h->group, ret, epoch, a);
 }
 
 int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *deployment,

@@ -156,7 +156,7 @@ static void tick(struct world *w, void *arg)
         if (g == NULL)
             continue;
         if (g->rejoin.sign_wait)
-            mk_found_joined(g);
+            mk_rejoin_end(g);
         if (f->usurps)
             keep_leading(l, f, g);
         if (f->answers)

@@ -295,6 +295,20 @@ static void rules_withdraw_in_a_fork(uint64_t seed)
     rules_close();
 }
 
+/* --- the member's own check ------------------------------------------------------------------- */
+
+/* Nothing but the check after each turn looks at this relation. */
+static void rules_break_an_invariant(uint64_t seed)
+{
+    struct mk_group *g;
+
+    rules_open(seed, 0);
+    g = cluster_group(c, 0);
+    g->completed.stored = UINT64_MAX;
+    rules_expect(rules_send(JOB_GOOD), OUTCOME_RAN);
+    rules_close();
+}
+
 int main(void)
 {
     static const struct {
@@ -314,11 +328,14 @@ int main(void)
     unsigned number = 0;
     bool all = true;
 
-    printf("1..%zu\n", 2 * MK_COUNT(cases));
+    printf("1..%zu\n", 2 * MK_COUNT(cases) + 1);
     for (size_t i = 0; i < MK_COUNT(cases); i++) {
         cases[i].play(seed);
         printf("ok %u - the scenario passes without %s\n", ++number, cases[i].bug.name);
         all = hunt_once(&cases[i].bug, ++number, seed, cases[i].play) && all;
     }
+    all = hunt_once(&(struct planted){"a broken invariant"}, ++number, seed,
+                    rules_break_an_invariant) &&
+          all;
     return all ? 0 : 1;
 }

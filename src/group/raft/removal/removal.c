@@ -92,7 +92,7 @@ void mk_removal_store(struct mk_removal *r, const struct mk_removal_record *next
     r->mem = mem;
     r->record = copy;
     removal_publish(r);
-    r->lsn = mk_seals_put(r->g, FACT_REMOVAL, &mk_removal_record_type, &r->record);
+    r->lsn = mk_fact_put(r->g, FACT_REMOVAL, &mk_removal_record_type, &r->record);
     mk_removal_refresh(r);
     mk_group_changed(r->g);
     mk_removal_wake(r->g);
@@ -346,7 +346,7 @@ void mk_removal_turn(struct mk_group *g)
     if (r == NULL)
         return;
     removal_pause(r);
-    seen = 4 * mk_reseat_epoch(g) + (g->found.known ? 2 : 0) + (g->rejoin.sign_wait ? 1 : 0);
+    seen = 4 * mk_rosters_epoch(g) + (g->found.known ? 2 : 0) + (g->rejoin.sign_wait ? 1 : 0);
     if (seen == r->seen)
         return;
     r->seen = seen;

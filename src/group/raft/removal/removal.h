@@ -1,4 +1,4 @@
-/* removal.h - what the rest of a member asks of removal (spec/trust.md, "Removal"). Under the
+/* removal.h - what Raft's driver asks of removal (spec/trust.md, "Removal"). Under the
  * default trust all of it does nothing. */
 #ifndef GROUP_REMOVAL_H
 #define GROUP_REMOVAL_H

@@ -89,7 +89,7 @@ static int ask_check_leaving(const struct asking *a, struct mk_fault *reterr)
         const struct mk_peer *p = &a->request->leaving.v[i];
 
         if (!mk_roster_has(mk_removal_roster(a->r), p) &&
-            !(before->some && mk_roster_has(&before->v, p)) && !mk_lineage_was_member(a->r->g, p))
+            !(before->some && mk_roster_has(&before->v, p)) && !mk_rosters_ever_had(a->r->g, p))
             return mk_fault(reterr, MK_EREFUSED,
                             "%.16s is not a member; `coalition status -v` prints the members' ids",
                             MK_HEX(p));

@@ -119,6 +119,7 @@ uint64_t mk_rebuild_doubt_turn(struct mk_removal *r)
     const size_t same = rdoubt_count(r, &hash, &completed);
     const uint64_t now = mk_now(g->env);
 
+    MK_ASSERT_RULE(!may || mk_state_doubt(g->st, 0)->place.index > g->completed.index);
     r->rebuild.tells = may;
     r->rebuild.abandoned = may ? hash : MK_ZERO_ID;
     if (may && (rdoubt_has_chosen(r, &hash) || same >= mk_group_quorum(g)))

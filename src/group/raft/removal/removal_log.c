@@ -358,7 +358,7 @@ static bool log_give_chunk(struct mk_party *p, uint64_t chunk)
     struct mk_sealed_copy sealed;
     struct mk_snap_info info;
     struct mk_buf bytes = {0};
-    bool there = mk_seals_stored(g, &sealed, FACT_SNAPSHOT_SEALS) &&
+    bool there = mk_fact_get_sealed(g, &sealed, FACT_SNAPSHOT_SEALS) &&
                  mk_snap_open(g->disk, &reader, &info, sealed.point.index, NULL) == 0 &&
                  chunk < mk_snap_chunks(info.size) && mk_snap_chunk(reader, &bytes, chunk) == 0;
 

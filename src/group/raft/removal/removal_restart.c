@@ -12,15 +12,14 @@
  * nothing that the others need. It begins the generation with an empty log, and is given a snapshot
  * by the leader. So does one that was away for longer, on the word of enough members. */
 #include "collections/certificate.h"
-#include "group/certificates/certificates.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
-#include "group/raft/removal/ballot.h"
 #include "group/core/core.h"
 #include "group/core/room.h"
 #include "group/core/wake.h"
 #include "group/raft/raft_int.h"
+#include "group/raft/removal/ballot.h"
 #include "group/raft/removal/removal.h"
 #include "group/raft/removal/removal_int.h"
 #include "group/roster/roster.h"
@@ -66,7 +65,7 @@ static int restart_put_snapshot(struct mk_removal *r, const struct mk_snap_info 
         rv = mk_store_set_term(g->disk, NULL, 1, 0);
     mk_buf_done(&description);
     (void)mk_change_end(mk_state_draft(g->st), &end.point);
-    mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &end);
+    mk_fact_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &end);
     return rv;
 }
 
@@ -96,7 +95,7 @@ static void restart_store(struct mk_removal *r, uint64_t generation,
         return;
     }
     if (g->rejoin.sign_wait && restart_is_freed(g, mk_removal_pending(r)))
-        mk_found_joined(g);
+        mk_rejoin_end(g);
     next.generation = generation;
     r->restart.step = MK_RESTART_STORED;
     mk_removal_store(r, &next);
@@ -115,7 +114,7 @@ static void restart_empty(struct mk_removal *r, uint64_t generation)
  * It has no vote and no signature to lose, so a false generation can only keep it from joining. */
 static bool restart_is_newcomer(const struct mk_group *g)
 {
-    return mk_state_index(g->st) == 0 && !mk_lineage_was_member(g, mk_net_self(g->net)) &&
+    return mk_state_index(g->st) == 0 && !mk_rosters_ever_had(g, mk_net_self(g->net)) &&
            (g->drive.raft == NULL || mk_consensus_last(g->drive.raft) == 0);
 }
 

@@ -1,6 +1,6 @@
-/* requests.h - clients' conversations, and proving their answers. */
-#ifndef GROUP_REQUESTS_REQUESTS_H
-#define GROUP_REQUESTS_REQUESTS_H
+/* proving.h - answers that wait for their certificates. */
+#ifndef GROUP_REQUESTS_PROVING_H
+#define GROUP_REQUESTS_PROVING_H
 
 #include "group/parts/parts.h"
 #include "group/requests/pending.h"
