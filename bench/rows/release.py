@@ -1,5 +1,9 @@
-"""The main rows against the last release. Each side runs its own members and its own client."""
+"""The main rows against the last release, or against the release or commit in BENCH_RELEASE.
+
+Each side runs its own members and its own client.
+"""
 import dataclasses
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -8,7 +12,8 @@ from harness import ROOT, Bench, Figures, Skip
 from rows.clients import CERTIFIED, KEYS, MANY, WATCHED_KEYS, WATCHERS, Load, filled
 from servers import Committee
 
-COMMIT, VERSION = '12b695db', '0.4.0'
+VERSION = os.environ.get('BENCH_RELEASE', '0.5.0')
+COMMIT = {'0.4.0': '12b695db', '0.5.0': '40b40474'}.get(VERSION, VERSION)
 NEEDED = '>= 0.95'  # what is closer to 1 is noise
 WARM_S = 0.3
 
