@@ -12,6 +12,8 @@
 #include "group/core/order.h"
 #include "group/parts/parts.h"
 
+/* u64le: the stored log is committed at least up to here. The tips follow, unless an earlier build
+ * wrote it. A build that records its results (recorded.c) adds one byte after them. */
 #define FACT_COMMITTED "committed" /* raft/rollback.c */
 #define TIP_BYTES (8u + sizeof(struct mk_id))
 
@@ -79,8 +81,6 @@ void mk_recorded_outvoted(struct mk_group *g, const struct mk_expected *theirs, 
                           bool binds);
 void mk_recorded_erase(struct mk_group *g); /* from the store: the log is dropped */
 void mk_recorded_close(struct mk_group *g);
-
-/* --- rollback.c ------------------------------------------------------------------------------- */
 
 /** Appends the tips: the applied index, then index and hash of each surface's last commit. */
 void mk_recorded_put_tips(const struct mk_group *g, struct mk_buf *out);

@@ -57,7 +57,7 @@ static bool admission_roster_counts(const struct mk_group *g, const struct mk_pe
 }
 
 /* Raft may need a former member's vote until its id is removed, so it counts as long as it has a
- * slot (members.c). */
+ * slot (roster/slots.c). */
 static bool admission_takes_part(const struct mk_group *g, const struct mk_peer *peer)
 {
     const struct mk_member *m = mk_members_find(g, peer);

@@ -4,7 +4,7 @@
  *
  * This is all that the rest of a member knows of the protocol that orders the log. raft/ implements
  * it. An ordering may lose an input, or log it twice. So whoever submits one repeats it until the
- * state shows its effect, and the state refuses repeats.
+ * state shows its effect, and the state refuses any repeat that would have an effect.
  *
  * The ordering publishes a few values in g->order (parts/order.h), such as whether it is open and
  * the committed index. It is a higher layer than most of a member, so it answers by plain calls. */

@@ -2,7 +2,7 @@
  *
  * The part `g->NAME` is written only by NAME.c, and is declared in the header of that file's
  * folder. Another folder may read it only if its comment says so. tools/tidy and tools/check-layers
- * enforce both rules. */
+ * enforce both rules. The one exception is `g->order`, which the files of the ordering write. */
 #ifndef GROUP_PARTS_PARTS_H
 #define GROUP_PARTS_PARTS_H
 
@@ -94,7 +94,7 @@ struct mk_member {
     struct mk_heard *heard;   /* seals.c; NULL: it has sent no seal */
     struct mk_position asks_held, asked_held, held; /* rejoin.c: its question, ours, its answer */
     bool sign_wait;       /* rejoin.c: it says that it signs nothing yet */
-    uint64_t seat_signed; /* reseat.c: the Raft id that it has signed */
+    uint64_t seat_signed; /* raft/voters.c: the Raft id that it has signed */
     uint64_t ask_seat_ns; /* when it may be asked for that again */
     struct mk_signature seat_signature;
     enum mk_seat_answer seat_told, seat_heard; /* reserved.c: on this conversation */

@@ -1,5 +1,5 @@
 /* A leader's proposals. All that is queued becomes one batch: first the group's own entries, then
- * commands (pending.c). marks.c says which of its entries are points to sign.
+ * commands (commands.c). marks.c says which of its entries are points to sign.
  *
  * While a batch of ours is on its way to the disk the next one gathers: the disk takes one write at
  * a time anyway, and fewer batches mean fewer messages and signatures. It may gather longer

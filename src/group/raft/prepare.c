@@ -4,7 +4,7 @@
  * The Propose entry ends the epoch and cannot be taken back, and nothing is certified from then on
  * until a quorum of each roster has signed. So whatever is slow or may fail comes before it:
  *
- *   accepted --> each new peer becomes a learner (reseat.c), and applies the log
+ *   accepted --> each new peer becomes a learner (voters.c), and applies the log
  *            --> a probe entry, which all new peers and a quorum of each roster must store
  *            --> the next roster has the files of those that leave (files/peers.c)
  *            --> Propose and the new peers' Seats, in one batch
@@ -13,7 +13,7 @@
  * It needs no new entry or message, so it works while an absent member holds the protocol back.
  *
  * Failure modes: the leader changes, or a new peer or a quorum stays away for ABSENT_MS. The change
- * is then dropped, and reseat.c removes its learners. A requester that still waits asks again. */
+ * is then dropped, and voters.c removes its learners. A requester that still waits asks again. */
 #include "group/raft/prepare.h"
 
 #include "group/certificates/seals.h"

@@ -14,9 +14,9 @@ int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr);
 bool mk_prepare_step(struct mk_group *g);
 void mk_prepare_close(struct mk_group *g);
 
-/** reseat.c: can its Seat be logged? If that needs its signature, it is asked for one. */
+/** voters.c: can its Seat be logged? If that needs its signature, it is asked for one. */
 bool mk_voters_can_seat(struct mk_member *m);
-/** reseat.c: logs the Seat of the Raft id that it names, once it can be. */
+/** voters.c: logs the Seat of the Raft id that it names, once it can be. */
 void mk_voters_seat(struct mk_member *m);
 
 /** As the leader: mk_prepare_begin(), unless a new peer is absent or too old. */

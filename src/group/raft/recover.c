@@ -3,7 +3,7 @@
  * By itself such a group stops for ever (spec/committees.md, "Lost disks"), because acknowledged
  * entries may be gone. An operator who accepts that loss names a survivor. It appends a Raft
  * configuration in which it is the only voter, leads, and seats the others again as it would after
- * any lost disk (reseat.c). Roster, epoch and keys stay, so certificates still need a majority of
+ * any lost disk (voters.c). Roster, epoch and keys stay, so certificates still need a majority of
  * the members, and clients need no new file.
  *
  * Two majorities must never exist. So the survivor does not take the operator's word that the

@@ -28,9 +28,6 @@
 
 #include <stdio.h>
 
-/* u64le: the stored log is committed at least up to here. The tips follow, unless an earlier build
- * wrote it. A build that records its results (recorded.c) adds one byte after them. */
-
 #define CONTRADICTED "the leader contradicts entries that it committed"
 
 /* The applied index of the tips, if the snapshot of entry `at` lacks one of them; otherwise 0. */

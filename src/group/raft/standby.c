@@ -1,4 +1,4 @@
-/* standby.c - see standby.h. reseat.c adds and removes the learners. */
+/* standby.c - see standby.h. voters.c adds and removes the learners. */
 #include "group/raft/standby.h"
 
 #include "group/core/core.h"

@@ -7,8 +7,8 @@
  * confirmed after the question, and this member was not part of it: so the others have all that was
  * ever acknowledged, and need nothing that is left here. Then the group's part of the store is
  * removed and the member starts afresh as one that lost its disk: with another Raft id, which
- * nothing was promised by, seated again by the leader (reseat.c), filled from its snapshot and log,
- * promoted when it holds everything.
+ * nothing was promised by, seated again by the leader (raft/voters.c), filled from its snapshot and
+ * log, promoted when it holds everything.
  *
  * Without such an answer nothing is removed and nobody is misled: with a majority damaged the
  * group halts, and each of them names file and place. A restart changes none of that: the
@@ -106,7 +106,7 @@ static void mend_ask(struct mk_group *g, struct mk_member *m)
 }
 
 /** Of the newest roster that we know: what is left here may be of an older one, and only a leader
- * answers; others show us the chain of rosters as soon as we are linked (reseat.c). */
+ * answers; others show us the chain of rosters as soon as we are linked (raft/voters.c). */
 static bool mend_may_lead(const struct mk_group *g, const struct mk_member *m)
 {
     return m->in_roster || (g->reseat.ahead.epoch > g->reseat.roster.epoch &&

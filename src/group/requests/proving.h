@@ -1,4 +1,7 @@
-/* proving.h - answers that wait for their certificates. */
+/* proving.h - answers that wait for their certificates.
+ *
+ * A client's command is answered in two steps: step one once it is applied, and step two once its
+ * result is certified. */
 #ifndef GROUP_REQUESTS_PROVING_H
 #define GROUP_REQUESTS_PROVING_H
 

@@ -3,7 +3,7 @@
  *   blank --(founder, --found, all linked and blank)--> draws up the Founding, stores it
  *   blank --(shown a Founding with its present id)----> stores it
  *   blank --(shown one with another id for it, or none)--> it keeps the Founding and starts
- *            with an empty log; it waits until it is given a seat (reseat.c)
+ *            with an empty log; it waits until it is given a seat (raft/voters.c)
  *
  * The member of a release may first be undecided, and found with a quorum instead (reserved.c).
  *
