@@ -2,8 +2,8 @@
  * this member has applied all that was committed when it came. The ordering finds that index, or
  * has another member answer (core/order.h).
  *
- *   WAITS ------------ --> FORWARDED --> its answer
- *                   \---> CONFIRMING --> APPLYING --> answer
+ *   WAITS --> FORWARDED --> its answer
+ *       \---> CONFIRMING --> APPLYING --> answer
  *
  * A change of role or link sends everything back to WAITS: a read can be repeated. A driver's query
  * to one member (ask.h) stays ASKED until that member answers or its time is up.
