@@ -13,6 +13,7 @@
 struct runs_foreseen {
     uint64_t index;
     struct mk_skip_ballot ballot;
+    bool unseats; /* it is no ballot: that member and Raft id lose their seat */
 };
 
 /* --- notes ------------------------------------------------------------------------------------ */
@@ -130,18 +131,33 @@ static const struct runs_foreseen *runs_foreseen(const struct mk_state *s, size_
     return (const struct runs_foreseen *)(const void *)s->runs.foreseen.p;
 }
 
+bool mk_state_foresees(struct mk_bytes entry)
+{
+    return entry.n >= 2 && (entry.p[1] == mk_logged_Ballot || entry.p[1] == mk_logged_Seat ||
+                            entry.p[1] == mk_logged_SignedSeat);
+}
+
 bool mk_state_foresee(struct mk_state *s, uint64_t index, struct mk_bytes entry)
 {
     struct runs_foreseen next = {index};
     struct mk_arena none = {0};
+    struct mk_logged e;
 
-    if (entry.n < 2 || entry.p[1] != mk_logged_Ballot || index <= s->index)
+    if (!mk_state_foresees(entry) || index <= s->index)
         return true;
     if (s->runs.foreseen.n == RUNS_FORESEEN_MAX * sizeof next)
         return false;
-    if (mk_decode(&next.ballot, &mk_skip_ballot_type, MK_BYTES(entry.p + 2, entry.n - 2), &none,
-                  NULL) == 0 &&
-        mk_skip_ballot_is_signed(&next.ballot, &s->deployment))
+    if (mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &none, NULL) != 0)
+        return true;
+    next.unseats = e.tag != mk_logged_Ballot;
+    if (next.unseats) {
+        const struct mk_seat *seat = e.tag == mk_logged_Seat ? &e.u.seat : &e.u.signed_seat.seat;
+
+        next.ballot = (struct mk_skip_ballot){seat->peer, seat->before};
+    } else {
+        next.ballot = e.u.ballot;
+    }
+    if (next.unseats || mk_skip_ballot_is_signed(&next.ballot, &s->deployment))
         mk_buf_put(&s->runs.foreseen, &next, sizeof next);
     return true;
 }
@@ -149,6 +165,20 @@ bool mk_state_foresee(struct mk_state *s, uint64_t index, struct mk_bytes entry)
 void mk_state_forget_foreseen(struct mk_state *s)
 {
     mk_buf_done(&s->runs.foreseen);
+}
+
+/* Counts one foreseen entry. A vote ends with its disk's seat, which the state does not know yet.
+ */
+static const struct mk_skip *runs_count_ahead(struct mk_tally *t, const struct mk_state *s,
+                                              const struct runs_foreseen *x)
+{
+    if (!x->unseats)
+        return mk_tally_count(t, s, x->index, &x->ballot) ? mk_tally_decided(t, x->index) : NULL;
+    for (size_t i = 0; i < t->n_ballots; i++)
+        if (t->ballots[i].raft_id == x->ballot.raft_id &&
+            mk_peer_eq(&t->ballots[i].member, &x->ballot.member))
+            t->ballots[i].withdrawn = true;
+    return NULL;
 }
 
 /* The index at which the foreseen ballots skip the present run; 0: they do not. */
@@ -165,9 +195,7 @@ static uint64_t runs_look_ahead(const struct mk_state *s, const struct mk_run_id
         return 0;
     tally = mk_tally_copy(&s->tally);
     for (size_t i = 0; i < n; i++) {
-        const struct mk_skip *skip = mk_tally_count(&tally, s, v[i].index, &v[i].ballot)
-                                         ? mk_tally_decided(&tally, v[i].index)
-                                         : NULL;
+        const struct mk_skip *skip = runs_count_ahead(&tally, s, &v[i]);
 
         if (skip != NULL && skip->place.skips == id->skips) {
             const struct mk_run_id skipped = runs_id_of(&skip->place);

@@ -39,6 +39,8 @@ void mk_state_stand_alone(struct mk_state *s);
 /** Shows an entry of the log that is not applied yet. Call it in the order of the log, for the
  * entries that mk_state_apply() will get. false: too many are known; show it again later. */
 bool mk_state_foresee(struct mk_state *s, uint64_t index, struct mk_bytes entry);
+/** Is it of a kind that mk_state_foresee() looks at? */
+bool mk_state_foresees(struct mk_bytes entry);
 /** Forgets those entries, so that the log can be shown again. */
 void mk_state_forget_foreseen(struct mk_state *s);
 

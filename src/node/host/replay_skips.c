@@ -13,14 +13,15 @@ static int replay_skips_collect(void *arg, const struct mk_store_entry *e)
     struct mk_arena none = {0};
     struct mk_skip_ballot b;
 
-    if (e->type != MK_ENTRY_COMMAND || e->bytes.n < 2 || e->bytes.p[1] != mk_logged_Ballot ||
-        mk_decode(&b, &mk_skip_ballot_type, MK_BYTES(e->bytes.p + 2, e->bytes.n - 2), &none,
-                  NULL) != 0)
+    if (e->type != MK_ENTRY_COMMAND || !mk_state_foresees(e->bytes))
         return 0;
     mk_buf_put_u64le(&k->ballots, e->index);
     mk_buf_put_u64le(&k->ballots, e->bytes.n);
     mk_buf_put(&k->ballots, e->bytes.p, e->bytes.n);
-    if (e->index > k->completed) /* a skip would change how the runs after it end */
+    /* A skip would change how the runs after it end. */
+    if (e->index > k->completed && e->bytes.p[1] == mk_logged_Ballot &&
+        mk_decode(&b, &mk_skip_ballot_type, MK_BYTES(e->bytes.p + 2, e->bytes.n - 2), &none,
+                  NULL) == 0)
         k->certain = mk_min(k->certain, mk_sub_sat(b.place.index, 1));
     return 0;
 }

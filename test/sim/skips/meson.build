@@ -13,6 +13,8 @@ test('skips_void_completion', swarm_skips, args: ['--seed', '520', '--liar'], su
 test('skips_later_term', swarm_skips, args: ['--seed', '571', '--liar'], suite: 'sim')
 # A rewind abandoned a snapshot that was nearly written, and the member took another at the same index.
 test('skips_second_snapshot', swarm_skips, args: ['--seed', '1590', '--liar'], suite: 'sim')
+# A replay foresaw a skip by the vote of a disk that was then replaced.
+test('skips_unseated_vote', swarm_skips, args: ['--seed', '982'], suite: 'sim')
 test('skips_200', swarm_skips, protocol: 'tap', env: ['SKIPS_FROM=25', 'SKIPS_SEEDS=200'], suite: ['sim', 'heavy'],
      timeout: 900)
 test('skips_planted', swarm_skips, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 1800)
