@@ -17,8 +17,10 @@
  * are peers that we knew before it came.
  *
  * One contact and one dial per peer, however many reasons there are. Its addresses are the hints'
- * and those of its newest entry. Only a wanted peer is worth a relay or a call back. */
+ * and those of its newest entry, or else the recalled ones. Only a wanted peer is worth a relay or
+ * a call back. */
 #include "discovery/discovery_int.h"
+#include "discovery/recall.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -73,6 +75,7 @@ static void contact_free(struct mk_discovery *d, struct mk_contact *c)
     d->n_called -= c->is_called;
     mk_list_del(&c->node);
     mk_buf_done(&c->hint);
+    mk_buf_done(&c->last);
     mk_free(c);
 }
 
@@ -105,6 +108,8 @@ void mk_discovery_locate(struct mk_discovery *d, const struct mk_peer *peer, str
 
     if (c != NULL)
         mk_buf_put(out, c->hint.p, c->hint.n);
+    if (c != NULL && (r == NULL || r->head.departed))
+        mk_buf_put(out, c->last.p, c->last.n);
     if (r != NULL &&
         mk_decode(&e, &mk_peer_entry_type, mk_buf_bytes(&r->bytes), &arena, NULL) == 0) {
         for (size_t i = 0; i < e.addresses.n; i++) {
@@ -444,6 +449,18 @@ void mk_discovery_want(struct mk_discovery *d, const struct mk_peer *peer, const
         contact_add_hint(c, hint);
     mk_contacts_entry(d, peer);
     mk_discovery_poke(d);
+}
+
+void mk_discovery_recall(struct mk_discovery *d, const struct mk_peer *peer,
+                         struct mk_bytes addresses)
+{
+    struct mk_contact *c = mk_contacts_find(d, peer);
+
+    if (c == NULL || c->wants == 0)
+        return;
+    mk_buf_clear(&c->last);
+    mk_buf_put(&c->last, addresses.p, addresses.n);
+    mk_contacts_entry(d, peer);
 }
 
 void mk_discovery_unwant(struct mk_discovery *d, const struct mk_peer *peer)

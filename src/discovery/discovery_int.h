@@ -148,6 +148,7 @@ struct mk_contact {
     struct mk_list node;
     struct mk_peer peer;
     struct mk_buf hint; /* "host:port" and a 0, or empty */
+    struct mk_buf last; /* see mk_discovery_recall() */
     unsigned wants;
     bool is_hint, is_neighbour, is_anchor, is_lan;
     bool is_called;         /* it asked for a call back, and is dialed only where that allows */

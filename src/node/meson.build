@@ -1,4 +1,5 @@
-mosaik_src += files('client/bond.c', 'client/bond_status.c', 'client/call.c', 'client/carried.c', 'client/clock.c',
+mosaik_src += files('client/addresses.c',
+  'client/bond.c', 'client/bond_status.c', 'client/call.c', 'client/carried.c', 'client/clock.c',
   'client/collection.c', 'client/consistency.c', 'client/exec.c', 'client/feed.c', 'client/file_fetch.c',
   'client/file_transfer.c', 'client/file_upload.c', 'client/lease.c', 'client/map.c', 'client/memory.c',
   'client/network.c', 'client/peers.c', 'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c',

@@ -34,9 +34,10 @@ struct mk_network {
     struct mk_wallet wallet;              /* our tickets */
     struct mk_arena arena;                /* of the tickets */
     struct mk_list bonds;
-    struct mk_fault roster_warning;  /* mk_network_roster_warning() */
-    struct mk_deployment_acks *acks; /* consistency.c */
-    struct mk_list capped;           /* of struct mk_capped (caps.h) */
+    struct mk_address_book *addresses; /* client/addresses.c; NULL until it is needed */
+    struct mk_fault roster_warning;    /* mk_network_roster_warning() */
+    struct mk_deployment_acks *acks;   /* consistency.c */
+    struct mk_list capped;             /* of struct mk_capped (caps.h) */
     struct mk_streams streams;
     struct mk_id *surfaces, *deployments; /* what the node's hosts offer */
     size_t n_surfaces, n_deployments;

@@ -17,6 +17,7 @@
 #include "collections/hosts.h"
 #include "env/shared.h"
 #include "net/redial.h"
+#include "node/client/addresses.h"
 #include "node/client/carried.h"
 #include "node/network.h"
 #include "node/request.h"
@@ -168,8 +169,15 @@ void mk_bond_follow_roster(struct mk_bond *b)
         memcmp(b->members, r->peers.v, r->peers.n * sizeof *b->members) == 0)
         return;
     b->epoch = r->epoch;
-    for (size_t i = 0; i < r->peers.n; i++)
-        mk_discovery_want(b->network->discovery, &r->peers.v[i], NULL);
+    for (size_t i = 0; i < r->peers.n; i++) {
+        const struct mk_peer *peer = &r->peers.v[i];
+        char address[MK_HOST_PORT_MAX];
+
+        mk_discovery_want(b->network->discovery, peer, NULL);
+        mk_addresses_track(
+            b->network, &b->origin, peer,
+            bond_address_for(b->reference.addresses, b->reference.n_addresses, peer, address));
+    }
     bond_release_members(b);
     memcpy(b->members, r->peers.v, r->peers.n * sizeof *b->members);
     b->n_members = r->peers.n;

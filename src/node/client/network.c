@@ -7,6 +7,7 @@
 
 #include "env/address.h"
 #include "net/relay.h"
+#include "node/client/addresses.h"
 #include "reader/wire.h"
 #include <internal/reach.h>
 #include <mosaik/address.h>
@@ -44,6 +45,7 @@ static void network_records_changed(struct mk_discovery_watch *w)
     struct mk_network *n = mk_container_of(w, struct mk_network, records);
 
     mk_network_lists_changed(n);
+    mk_addresses_update(n);
     if (n->tags_seen != mk_discovery_tags_seq(n->discovery)) {
         n->tags_seen = mk_discovery_tags_seq(n->discovery);
         mk_streams_rejudge(&n->streams);
@@ -315,6 +317,7 @@ void mk_network_close(struct mk_network *n)
     mk_network_renewals_end(n);
     mk_standings_free(n->standings);
     mk_bond_end_all(n);
+    mk_addresses_close(n);
     mk_network_acks_end(n);
     n->streams.changed = NULL; /* the departure says it all */
     mk_network_lists_end(n);

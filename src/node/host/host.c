@@ -5,6 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
+#include "node/client/addresses.h"
 #include "node/code.h"
 #include "group/core/core.h"
 #include "group/transport/replica.h"
@@ -422,6 +423,7 @@ static void host_want(struct mk_host *h, const struct mk_peer *peer, const char 
     h->wanted = mk_realloc(h->wanted, (h->n_wanted + 1) * sizeof *h->wanted);
     h->wanted[h->n_wanted++] = *peer;
     mk_discovery_want(h->of->network->discovery, peer, hint);
+    mk_addresses_track(h->of->network, &MK_ZERO_ID, peer, hint);
     host_dial_inner(h, h->n_wanted - 1);
 }
 
