@@ -15,6 +15,7 @@
  * While a link is relayed, the addresses are still tried, with a back-off that begins anew. */
 #include "net/dial.h"
 #include "net/redial.h"
+#include "net/strangers.h"
 #include "http/ws_sock.h"
 
 #include <internal/reach.h>
@@ -278,6 +279,7 @@ bool mk_dial_authenticated(struct mk_link *l)
         if (dial_is_for(d, &l->peer) && d->winner != NULL)
             return false;
     }
+    l->route->met_stranger = false;
     l->route->dialer->winner = l->route;
     mk_dial_plan(l->route->dialer);
     return true;
@@ -365,6 +367,9 @@ static void dial_again(struct net_dialer *d, const struct mk_link *l)
 void mk_dial_link_down(struct mk_net *net, struct mk_link *l)
 {
     if (l->route != NULL) {
+        l->route->met_stranger =
+            l->close == MK_CLOSE_WRONG_PEER && !mk_peer_eq(&l->peer, &l->expected);
+        l->route->stranger = l->peer;
         dial_failed(l->route, l->close, l->detail);
         return;
     }
@@ -468,6 +473,20 @@ bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer)
             return true;
     }
     return false;
+}
+
+void mk_net_strangers(struct mk_net *net, const struct mk_peer *dialed,
+                      void (*cb)(void *arg, const struct mk_peer *stranger, const char *address),
+                      void *arg)
+{
+    mk_list_each_of (const struct net_dialer, d, &net->dialers, node) {
+        if (!dial_is_for(d, dialed) || dial_good_link(d) != NULL)
+            continue;
+        mk_list_each_of (const struct net_route, r, &d->addresses, node) {
+            if (r->met_stranger && !mk_peer_eq(&r->stranger, &net->key->peer))
+                cb(arg, &r->stranger, r->address);
+        }
+    }
 }
 
 bool mk_dial_waits(const struct mk_dial *pub, char ret[MK_REASON_MAX])

@@ -18,6 +18,8 @@ struct net_route {
     struct mk_connect connect;
     bool connecting;
     unsigned backoff_ms;
+    bool met_stranger; /* the last handshake showed another key: */
+    struct mk_peer stranger;
 
     struct mk_peer relay;
     struct mk_conv *ask; /* until the link has it */

@@ -1,6 +1,7 @@
 /* net.c - a peer's presence: listeners, services, watchers, and the one timer that
  * everything in a net waits on (handshakes, silence, lingering, dialing). */
 #include "net/net_int.h"
+#include "net/strangers.h"
 
 #include <internal/reach.h>
 #include <stdio.h>
@@ -361,6 +362,14 @@ int mk_net_open_beside(struct mk_net *shared, struct mk_net **ret, const struct 
     (*ret)->shared = shared;
     mk_list_add_tail(&shared->besides, &(*ret)->beside);
     return 0;
+}
+
+int mk_net_open_apart(const struct mk_net *net, struct mk_net **ret, const struct mk_key *key)
+{
+    const struct mk_net_options options = {
+        .key = net->vouched ? net->key : key, .network = net->network, .vouched = net->vouched};
+
+    return mk_net_open(net->env, ret, &options);
 }
 
 struct mk_net *mk_net_named(struct mk_net *net, const struct mk_id *network)

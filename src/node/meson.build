@@ -4,7 +4,7 @@ mosaik_src += files('client/addresses.c',
   'client/file_transfer.c', 'client/file_upload.c', 'client/lease.c', 'client/map.c', 'client/memory.c',
   'client/network.c', 'client/peers.c', 'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c',
   'client/revocations.c', 'client/rosters.c', 'client/standing.c', 'client/stream.c', 'client/succession.c',
-  'client/transaction.c')
+  'client/strangers.c', 'client/transaction.c')
 mosaik_src += files('code/download.c', 'code/report.c', 'code/server.c', 'code/wire.c')
 mosaik_src += files('host/carry.c', 'host/certified.c', 'host/collections_machine.c', 'host/countdown.c',
   'host/driver.c', 'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c',

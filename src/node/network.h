@@ -25,6 +25,7 @@ struct mk_network {
     struct mk_key key;
     struct mk_id universe;
     struct mk_net *net;
+    struct mk_strangers_net *strangers; /* client/strangers.c; NULL until it is needed */
     struct mk_discovery *discovery;
     struct mk_issuer_book *issuers;
     uint64_t lists_seen; /* of the book's changes: kept, and the streams were judged by them */
@@ -134,6 +135,7 @@ struct mk_bond {
     struct mk_bond_probe probe;
     struct mk_succession *succession; /* while it is bound */
     struct mk_bond_carried *carried;  /* client/carried.c; NULL until it is needed */
+    struct mk_stranger *strangers;    /* client/strangers.c; likewise */
 
     struct mk_list parts;
     struct mk_bond_watch *watches;

@@ -28,6 +28,7 @@ faulty_member = executable('coalition-faulty', 'faulty_member.c', objects: coali
 # Real processes, sockets, TLS and kill -9: live_NAME.py, with the program and these others. Each has a
 # network of its own (harness/apart.py), so they run side by side.
 live_tests = {
+  'addresses': [],
   'damage': [],
   'disks': [kv_node, history_clients, fault_disk, clock_shift, kv_load],
   'distance': [wire],
@@ -62,7 +63,7 @@ live_tests = {
   'wire': [kv_node, history_clients, wire],
 }
 # These search schedules under constant load, or judge memory. The longest start first.
-heavy_live = ['damage', 'disks', 'distance', 'forks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
+heavy_live = ['addresses', 'damage', 'disks', 'distance', 'forks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
               'newcomer', 'replicas', 'stalls', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire']
 long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests

@@ -148,6 +148,20 @@ static void move(unsigned i)
     settle();
 }
 
+/* Takes the message. */
+static struct mk_peer_signatures signed_by(const struct mk_key *keys, size_t n, struct mk_buf *m)
+{
+    struct mk_peer_signature *v = mk_arena_take(&t.arena, n * sizeof *v);
+
+    for (size_t i = 0; i < n; i++) {
+        v[i].peer = keys[i].peer;
+        mk_sign(&keys[i], mk_buf_bytes(m), &v[i].signature);
+    }
+    mk_buf_done(m);
+    qsort(v, n, sizeof *v, by_peer);
+    return (struct mk_peer_signatures){v, n};
+}
+
 /* --- the client ------------------------------------------------------------------------------- */
 
 static void client_start(void)
@@ -246,6 +260,23 @@ static void test_a_failed_write_of_an_address_is_repeated(void **state)
     assert_true(world_disk_used(t.w, 0, "addresses/") > 0);
 }
 
+static void test_a_restless_member_cannot_keep_a_disk_busy(void **state)
+{
+    uint64_t size = 0;
+    unsigned writes = 0;
+
+    (void)state;
+    for (int i = 1; i <= 40; i++) { /* each address is longer, so each write shows */
+        const struct mk_str address = mk_str_of(mk_arena_printf(&t.arena, "n1:%0*d", i, 1));
+
+        assert_int_equal(mk_discovery_advertise(t.nodes[1]->network->discovery, &address.p, 1), 0);
+        world_run(t.w, 1500);
+        writes += world_disk_used(t.w, 0, "addresses/") != size;
+        size = world_disk_used(t.w, 0, "addresses/");
+    }
+    assert_in_range(writes, 10, 14);
+}
+
 static void test_a_client_remembers_hosts_that_all_moved(void **state)
 {
     (void)state;
@@ -268,6 +299,167 @@ static void test_a_file_with_other_addresses_does_not_lead_to_the_original(void 
     assert_false(client_writes(3000));
 }
 
+/* --- hosts that are replaced ------------------------------------------------------------------ */
+
+static void replace_all(void)
+{
+    for (unsigned i = 0; i < HOSTS; i++) {
+        struct mk_group *g = group_of((i + 1) % HOSTS, t.newest);
+        const struct mk_roster *now = mk_group_roster(g);
+        struct mk_proposal p = {{now->deployment, now->epoch + 1, mk_roster_id(now)}};
+        struct mk_buf m = {0};
+
+        world_crash(t.w, i);
+        world_lose_disk(t.w, i);
+        new_key(i);
+        world_restart(t.w, i);
+        world_run(t.w, 8000);
+        p.roster.peers = present_file().roster.peers;
+        mk_proposal_message(&m, &p.roster);
+        p.signatures = signed_by(&t.operator_, 1, &m);
+        assert_int_equal(mk_group_propose(g, &p, NULL), 0);
+        settle();
+    }
+}
+
+static void rotate(void)
+{
+    struct mk_buf m = {0};
+    struct mk_retire r;
+
+    t.newest = 1;
+    t.files[1] = present_file();
+    for (unsigned i = 0; i < HOSTS; i++)
+        host_add(i);
+    world_run(t.w, 8000);
+    r.marker = mk_carry_marker(&t.files[1]);
+    mk_retire_message(&m, &t.files[0].deployment, &r.marker);
+    r.signatures = signed_by(t.keys, HOSTS, &m);
+    assert_int_equal(mk_group_retire(group_of(0, 0), &r, NULL), 0);
+    settle();
+}
+
+static void test_the_first_file_needs_one_served_address(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 12; i++) /* more changes than one answer holds */
+        replace_all();
+    move(0);
+    move(1);
+    client_start();
+    assert_true(client_writes(3000));
+}
+
+static void test_the_first_file_leads_to_hosts_that_joined_a_successor(void **state)
+{
+    (void)state;
+    replace_all();
+    rotate();
+    replace_all();
+    client_start();
+    assert_true(client_writes(3000));
+}
+
+/* It has a first member's address, and claims to be the next roster. */
+static struct {
+    struct mk_net *net;
+    struct mk_service services[7];
+    unsigned asked, shown;
+    bool silent;
+} squatter;
+
+static void squatter_ignore(struct mk_conv *c, struct mk_bytes m)
+{
+    mk_conv_consumed(c, m.n);
+}
+
+static unsigned squatter_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                char detail[MK_REASON_MAX])
+{
+    static const struct mk_conv_cbs cbs = {.message = squatter_ignore};
+    const struct mk_roster *r = &t.files[0].roster;
+    struct mk_roster_change change = {
+        .roster = {r->deployment, 2, mk_roster_id(r), {&t.keys[0].peer, 1}}};
+    struct mk_buf m = {0};
+
+    (void)first;
+    detail[0] = '\0';
+    c->cbs = &cbs;
+    squatter.shown += s > &squatter.services[1];
+    squatter.asked += s == &squatter.services[0];
+    if (s != &squatter.services[0] || squatter.silent)
+        return 0;
+    mk_roster_change_message(&m, &change);
+    change.old = change.new = signed_by(t.keys, 1, &m);
+    assert_int_equal(mk_conv_send_datum(c, &mk_roster_change_type, &change), 0);
+    return 0;
+}
+
+static void *squatter_boot(struct mk_env *e, unsigned i, void *arg)
+{
+    static const char *const protos[] = {"rosters", "carried", "exec",     "surface",
+                                         "relay",   "tickets", "discovery"};
+    const struct mk_net_options o = {.key = &t.keys[i], .network = MK_UNIVERSE, .vouched = true};
+
+    (void)arg;
+    new_key(i);
+    mk_env_vouch(e, &o.key->peer);
+    assert_int_equal(mk_net_open(e, &squatter.net, &o), 0);
+    assert_int_equal(mk_net_listen(squatter.net, address_of(i), NULL), 0);
+    for (size_t k = 0; k < MK_COUNT(protos); k++) {
+        squatter.services[k] = (struct mk_service){protos[k], squatter_accept};
+        assert_int_equal(mk_net_serve(squatter.net, &squatter.services[k]), 0);
+    }
+    return squatter.net;
+}
+
+static void squatter_destroy(void *net)
+{
+    mk_net_close(net);
+}
+
+static void squat(bool silent)
+{
+    static const struct world_program program = {squatter_boot, squatter_destroy};
+
+    memset(&squatter, 0, sizeof squatter);
+    squatter.silent = silent;
+    world_crash(t.w, 0);
+    world_boot(t.w, 0, &program, NULL);
+}
+
+static void test_a_squatter_is_not_believed_and_sees_no_ticket_or_command(void **state)
+{
+    (void)state;
+    world_crash(t.w, 1);
+    world_crash(t.w, 2);
+    squat(/* silent= */ false);
+    client_start();
+    assert_false(client_writes(10000));
+    assert_int_equal(mk_network_renew(t.client, NULL, 0, NULL), 0);
+    world_restart(t.w, 1);
+    world_restart(t.w, 2);
+    settle();
+    assert_true(squatter.asked > 0);
+    assert_int_equal(squatter.shown, 0);
+    assert_int_equal(t.bond->epoch, 1);
+    assert_true(client_writes(10000));
+    settle();
+    assert_null(mk_net_next_link(squatter.net, NULL));
+}
+
+static void test_a_silent_squatter_delays_nobody(void **state)
+{
+    (void)state;
+    replace_all();
+    squat(/* silent= */ true);
+    settle();
+    client_start();
+    assert_true(client_writes(1000));
+    assert_true(squatter.asked > 0);
+    assert_int_equal(squatter.shown, 0);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -275,8 +467,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(test_moved_hosts_meet_after_a_power_cut),
         CASE(test_a_failed_write_of_an_address_is_repeated),
+        CASE(test_a_restless_member_cannot_keep_a_disk_busy),
         CASE(test_a_client_remembers_hosts_that_all_moved),
         CASE(test_a_file_with_other_addresses_does_not_lead_to_the_original),
+        CASE(test_the_first_file_needs_one_served_address),
+        CASE(test_the_first_file_leads_to_hosts_that_joined_a_successor),
+        CASE(test_a_squatter_is_not_believed_and_sees_no_ticket_or_command),
+        CASE(test_a_silent_squatter_delays_nobody),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

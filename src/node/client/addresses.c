@@ -1,6 +1,7 @@
 /* addresses.c - see addresses.h.
  *
- *     addresses/<id>      pc of the addresses in the member's last entry
+ *     addresses/<id>         pc of the addresses in the member's last entry
+ *     addresses/later-<id>   the peer ids of a later deployment's members
  *
  * The folder is in the loop's directory, or else in the user's state. Only the member can sign its
  * entry, and a dial insists on its key, so a wrong or damaged file costs only a failed attempt.
@@ -19,6 +20,7 @@
 
 /* A write blocks for a sync, and a member can sign new addresses as often as it likes. */
 #define ADDRESSES_PAUSE_NS (10 * MK_S)
+#define ADDRESSES_FREE_WRITES 8u /* of one member, before the pauses begin */
 
 struct last_address {
     struct mk_list node;
@@ -27,6 +29,7 @@ struct last_address {
     struct mk_buf last; /* pc of its addresses; at first the stored ones, or else the hint */
     bool learned;       /* they are not just the hint */
     bool unsaved;
+    uint64_t n_writes;
     uint64_t pause_ns; /* it is not written before then */
 };
 
@@ -82,7 +85,8 @@ static void addresses_save_cb(struct mk_timer *t)
     mk_list_each_of (struct last_address, m, &all->members, node) {
         if (m->unsaved && mk_now(e) >= m->pause_ns) {
             m->unsaved = !addresses_store(e, m);
-            m->pause_ns = mk_now(e) + ADDRESSES_PAUSE_NS;
+            if (m->unsaved || ++m->n_writes >= ADDRESSES_FREE_WRITES)
+                m->pause_ns = mk_now(e) + ADDRESSES_PAUSE_NS;
         }
         if (m->unsaved)
             next_ns = mk_min(next_ns, m->pause_ns);
@@ -91,14 +95,24 @@ static void addresses_save_cb(struct mk_timer *t)
         mk_timer_start(e, t, next_ns);
 }
 
-static void addresses_dial(struct mk_network *n, const struct last_address *m)
+/* None if the file was damaged. Lent from m and a. */
+static struct mk_entry_addresses addresses_decode(const struct last_address *m, struct mk_arena *a)
 {
     struct mk_entry_addresses last;
+    bool valid = mk_decode(&last, &mk_entry_addresses_type, mk_buf_bytes(&m->last), a, NULL) == 0;
+
+    for (size_t i = 0; valid && i < last.n; i++)
+        valid = mk_record_address_valid(last.v[i]);
+    return valid ? last : (struct mk_entry_addresses){0};
+}
+
+static void addresses_dial(struct mk_network *n, const struct last_address *m)
+{
     struct mk_buf texts = {0};
     struct mk_arena a = {0};
-    const int rv = mk_decode(&last, &mk_entry_addresses_type, mk_buf_bytes(&m->last), &a, NULL);
+    const struct mk_entry_addresses last = addresses_decode(m, &a);
 
-    for (size_t i = 0; rv == 0 && i < last.n && mk_record_address_valid(last.v[i]); i++) {
+    for (size_t i = 0; i < last.n; i++) {
         mk_buf_put(&texts, last.v[i].p, last.v[i].n);
         mk_buf_put_u8(&texts, 0);
     }
@@ -137,16 +151,14 @@ static struct last_address *addresses_find(struct mk_network *n, const struct mk
     return NULL;
 }
 
-void mk_addresses_track(struct mk_network *n, const struct mk_id *origin,
-                        const struct mk_peer *member, const char *hint)
+static struct last_address *addresses_get(struct mk_network *n, const struct mk_id *origin,
+                                          const struct mk_peer *member, const char *hint)
 {
     const struct mk_str given = mk_str_of(hint != NULL ? hint : "");
     const struct mk_bytes parts[] = {MK_ID_BYTES(origin), MK_ID_BYTES(member), mk_str_bytes(given)};
     const struct mk_id id = mk_hash_many(parts, MK_COUNT(parts));
     struct last_address *m;
 
-    if (mk_peer_eq(member, &n->key.peer))
-        return;
     if (n->addresses == NULL) {
         n->addresses = mk_alloc(sizeof *n->addresses);
         *n->addresses = (struct mk_address_book){n, .save.cb = addresses_save_cb};
@@ -159,6 +171,17 @@ void mk_addresses_track(struct mk_network *n, const struct mk_id *origin,
         mk_list_add_tail(&n->addresses->members, &m->node);
         addresses_load(n->env, m, given);
     }
+    return m;
+}
+
+void mk_addresses_track(struct mk_network *n, const struct mk_id *origin,
+                        const struct mk_peer *member, const char *hint)
+{
+    struct last_address *m;
+
+    if (mk_peer_eq(member, &n->key.peer))
+        return;
+    m = addresses_get(n, origin, member, hint);
     addresses_refresh(n, m);
     if (m->learned)
         addresses_dial(n, m);
@@ -187,4 +210,59 @@ void mk_addresses_close(struct mk_network *n)
     }
     mk_free(n->addresses);
     n->addresses = NULL;
+}
+
+/* --- the members of a later deployment -------------------------------------------------------- */
+
+/* Returns the path of the file, which may be missing; NULL: this loop has no user state. */
+static const char *addresses_read_later(const struct mk_bond *b, struct mk_buf *ret,
+                                        struct mk_arena *a)
+{
+    const char *state = mk_env_user_state(b->network->env), *path;
+    struct mk_id id = mk_hash_many(
+        (struct mk_bytes[]){MK_ID_BYTES(&b->origin), MK_ID_BYTES(&b->reference.deployment)}, 2);
+
+    if (state == NULL || !b->reference.has_version0)
+        return NULL;
+    for (size_t i = 0; i < b->reference.n_addresses; i++)
+        id = mk_hash_many(
+            (struct mk_bytes[]){MK_ID_BYTES(&id), mk_str_bytes(b->reference.addresses[i])}, 2);
+    path = mk_arena_printf(a, "%s/addresses/later-%s", state, MK_HEX(&id));
+    (void)mk_files_read(b->network->env, ret, path, 0, sizeof b->members, NULL);
+    return path;
+}
+
+void mk_addresses_store_later(const struct mk_bond *b)
+{
+    const struct mk_bytes members = MK_BYTES(b->members, b->n_members * sizeof *b->members);
+    struct mk_buf stored = {0};
+    struct mk_arena a = {0};
+    const char *path;
+
+    if (mk_bond_linked(b) == 0 || mk_id_eq(&b->component.deployment, &b->reference.deployment))
+        return;
+    path = addresses_read_later(b, &stored, &a);
+    if (path != NULL && !mk_bytes_eq(members, mk_buf_bytes(&stored)))
+        (void)mk_files_write(b->network->env, path, 0, members, NULL);
+    mk_buf_done(&stored);
+    mk_arena_done(&a);
+}
+
+void mk_addresses_recall_later(struct mk_bond *b, void (*cb)(void *bond, const struct mk_peer *peer,
+                                                             const char *address))
+{
+    struct mk_buf stored = {0};
+    struct mk_arena a = {0};
+
+    addresses_read_later(b, &stored, &a);
+    for (size_t i = 0; i < stored.n / sizeof(struct mk_peer); i++) {
+        const struct mk_peer *peer = (const struct mk_peer *)stored.p + i;
+        const struct mk_entry_addresses last =
+            addresses_decode(addresses_get(b->network, &b->origin, peer, NULL), &a);
+
+        for (size_t k = 0; k < last.n; k++)
+            cb(b, peer, mk_arena_str(&a, last.v[k]).p);
+    }
+    mk_buf_done(&stored);
+    mk_arena_done(&a);
 }

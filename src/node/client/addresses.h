@@ -13,4 +13,11 @@ void mk_addresses_track(struct mk_network *n, const struct mk_id *origin,
 void mk_addresses_update(struct mk_network *n);
 void mk_addresses_close(struct mk_network *n);
 
+/** A program without a directory starts at its file's deployment each time. So a bond that has
+ * reached a later one stores who its members are, and the next run asks them as strangers. */
+void mk_addresses_store_later(const struct mk_bond *b);
+/** Calls cb for each stored address of those members; its arguments are lent for the call. */
+void mk_addresses_recall_later(struct mk_bond *b, void (*cb)(void *bond, const struct mk_peer *peer,
+                                                             const char *address));
+
 #endif

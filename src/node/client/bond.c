@@ -19,6 +19,7 @@
 #include "net/redial.h"
 #include "node/client/addresses.h"
 #include "node/client/carried.h"
+#include "node/client/strangers.h"
 #include "node/network.h"
 #include "node/request.h"
 #include "reader/behind.h"
@@ -181,6 +182,7 @@ void mk_bond_follow_roster(struct mk_bond *b)
     bond_release_members(b);
     memcpy(b->members, r->peers.v, r->peers.n * sizeof *b->members);
     b->n_members = r->peers.n;
+    mk_strangers_promote(b);
 }
 
 /** Replicas that the reference names, and links to them. */
@@ -610,8 +612,10 @@ void mk_bond_close(struct mk_bond *b)
         return;
     mk_signal_close(&b->signal);
     bond_end_parts(b);
+    mk_addresses_store_later(b);
     bond_leave(b);
     mk_carried_close(b);
+    mk_strangers_close(b);
     mk_later_cancel(&b->tell);
     mk_list_del(&b->node);
     mk_arena_done(&b->arena);

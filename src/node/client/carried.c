@@ -4,15 +4,17 @@
  * quorum of the newest roster that it knows has signed the successor's first roster and state. That
  * is as good as a roster change, so it also moves a bond whose file names a committee and a trust.
  *
- * A round asks every linked member and replica, and ends when all have answered or time is up. */
+ * A round asks every linked member, replica and stranger (strangers.h), and ends when all have
+ * answered or time is up. */
 #include "node/client/carried.h"
 
+#include "node/client/strangers.h"
 #include "node/evidence.h"
 #include "reader/carried.h"
 
 #include <mosaik/distance.h>
 
-#define CARRIED_ASKED_MAX (2 * MK_ROSTER_MAX)
+#define CARRIED_ASKED_MAX (2 * MK_ROSTER_MAX + MK_STRANGERS_MAX)
 #define CARRIED_ROUND_MS 2000u
 #define CARRIED_TRIPS 4u
 #define CARRIED_PAUSE_MIN_MS 20u /* between rounds; it doubles */
@@ -183,21 +185,29 @@ static void carried_on_answer(struct mk_conv *c, struct mk_bytes m)
 
 /* --- rounds ----------------------------------------------------------------------------------- */
 
-static void carried_ask(struct mk_bond_carried *x, const struct mk_peer *peers, size_t n)
+static void carried_ask_on(struct mk_bond_carried *x, struct mk_link *link)
 {
     static const struct mk_conv_cbs cbs = {.message = carried_on_answer,
                                            .closed = carried_on_closed};
     const struct mk_bond *b = x->bond;
     const struct mk_carried_question q = {b->component.deployment, mk_reader_epoch(b->memory)};
 
+    if (link != NULL && x->n_open < CARRIED_ASKED_MAX &&
+        mk_conv_open_datum(link, &x->asked[x->n_open], MK_CARRIED_PROTO, &mk_carried_question_type,
+                           &q, &cbs, x) == 0)
+        x->n_open++;
+}
+
+static void carried_ask(struct mk_bond_carried *x, const struct mk_peer *peers, size_t n)
+{
+    const struct mk_bond *b = x->bond;
+
     for (size_t i = 0; i < n && x->n_open < CARRIED_ASKED_MAX; i++) {
         struct mk_link *link = mk_net_link(b->network->net, &peers[i]);
 
         if (link == NULL)
             x->complete &= !mk_net_first_dial(b->network->net, &peers[i]);
-        else if (mk_conv_open_datum(link, &x->asked[x->n_open], MK_CARRIED_PROTO,
-                                    &mk_carried_question_type, &q, &cbs, x) == 0)
-            x->n_open++;
+        carried_ask_on(x, link);
     }
 }
 
@@ -214,6 +224,11 @@ static void carried_begin_round(struct mk_bond_carried *x)
     carried_ask(x, b->component.through, b->component.n_through);
     /* A member that takes long to dial must not hold up a reader whom a majority can answer. */
     x->complete = x->n_open > 0 && (x->complete || x->n_open > b->n_members / 2);
+    /* A stranger that knows of no successor proves nothing, so it completes no round. */
+    for (unsigned i = 0; i < MK_STRANGERS_MAX; i++) {
+        if (mk_stranger_peer(b, i) != NULL && carried_may_move(b))
+            carried_ask_on(x, mk_stranger_link(b, mk_stranger_peer(b, i)));
+    }
     carried_wake(x, x->n_open > 0 ? mk_bond_patience_ms(b, CARRIED_ROUND_MS, CARRIED_TRIPS) : 0);
 }
 

@@ -8,6 +8,7 @@
 #include "env/address.h"
 #include "net/relay.h"
 #include "node/client/addresses.h"
+#include "node/client/strangers.h"
 #include "reader/wire.h"
 #include <internal/reach.h>
 #include <mosaik/address.h>
@@ -317,6 +318,7 @@ void mk_network_close(struct mk_network *n)
     mk_network_renewals_end(n);
     mk_standings_free(n->standings);
     mk_bond_end_all(n);
+    mk_strangers_close_net(n);
     mk_addresses_close(n);
     mk_network_acks_end(n);
     n->streams.changed = NULL; /* the departure says it all */

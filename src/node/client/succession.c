@@ -6,12 +6,15 @@
  * It need not trust them: majorities of the old and the new roster signed each change.
  *
  * Three scouts go round three sets of peers, so that dead or false entries in discovery cannot
- * keep the bond from the peers that it is linked to already.
+ * keep the bond from the peers that it is linked to already. Each stranger at a member's address
+ * (strangers.h) has a scout of its own, so a silent one holds up no other.
  *
  * While later hosts have yet to confirm the chain (collections/hosts.h), each scout collects its
  * peer's changes apart. A false chain would never be confirmed, but would keep the true one out. */
 #include "collections/hosts.h"
 #include "group/core/wire.h"
+#include "node/client/carried.h"
+#include "node/client/strangers.h"
 #include "node/network.h"
 
 #include <internal/bond_hosts.h>
@@ -31,10 +34,12 @@ enum scout_set {
     SCOUT_HOST,        /* peers whose entries name it, and that have to be dialed */
     SCOUT_SETS
 };
+#define SCOUTS (SCOUT_SETS + MK_STRANGERS_MAX)
 
 struct scout {
     struct mk_bond *bond;
     struct mk_peer peer; /* the present one, or the last */
+    bool asks_stranger;
     struct mk_conv *conv;
     uint64_t until_ns;              /* 0: idle */
     struct mk_reader_memory *trial; /* the peer's chain until it is confirmed; else NULL */
@@ -42,7 +47,7 @@ struct scout {
 
 struct mk_succession {
     struct mk_bond *bond;
-    struct scout scouts[SCOUT_SETS];
+    struct scout scouts[SCOUTS];
     struct mk_timer round;
     uint32_t pause_ms;
     unsigned doubts;        /* rounds to make even though a majority is linked */
@@ -61,7 +66,7 @@ static void succession_scout_end(struct scout *s)
 {
     if (s->conv != NULL)
         mk_conv_close(s->conv, MK_CLOSE_NONE, NULL);
-    if (s->until_ns != 0)
+    if (s->until_ns != 0 && !s->asks_stranger)
         mk_discovery_unwant(s->bond->network->discovery, &s->peer);
     mk_reader_memory_free(s->trial);
     s->trial = NULL;
@@ -117,6 +122,8 @@ static void succession_scout_closed(struct mk_conv *c, unsigned close, const cha
     (void)detail;
     s->conv = NULL;
     succession_scout_end(s);
+    if (s->asks_stranger) /* it may have joined only a successor */
+        mk_carried_doubt(s->bond);
 }
 
 static void succession_scout_ask(struct scout *s)
@@ -124,9 +131,10 @@ static void succession_scout_ask(struct scout *s)
     static const struct mk_conv_cbs cbs = {.message = succession_scout_message,
                                            .closed = succession_scout_closed};
     const struct mk_roster *r = mk_bond_newest_roster(s->bond);
-    struct mk_link *link = mk_net_link(s->bond->network->net, &s->peer);
+    struct mk_link *link = s->asks_stranger ? mk_stranger_link(s->bond, &s->peer)
+                                            : mk_net_link(s->bond->network->net, &s->peer);
 
-    if (s->until_ns == 0 || s->conv != NULL || link == NULL)
+    if (s->conv != NULL || link == NULL)
         return;
     if (!mk_reader_is_confirmed(s->bond->memory)) {
         succession_scout_begin_trial(s);
@@ -194,6 +202,16 @@ static void succession_scout_begin(struct scout *s, enum scout_set set)
     mk_discovery_want(n->discovery, &s->peer, NULL);
 }
 
+static void succession_scout_begin_stranger(struct scout *s, const struct mk_peer *peer)
+{
+    struct mk_network *n = s->bond->network;
+
+    if (peer == NULL)
+        return;
+    s->peer = *peer;
+    s->until_ns = mk_now(n->env) + succession_scout_life_ns(n->net);
+}
+
 /* --- rounds ----------------------------------------------------------------------------------- */
 
 static bool succession_needed(const struct mk_bond *b)
@@ -209,11 +227,16 @@ static void succession_round(struct mk_timer *t)
     uint64_t now = mk_now(x->bond->network->env);
     bool needed = succession_needed(x->bond);
 
-    for (unsigned i = 0; i < SCOUT_SETS; i++) {
+    if (needed)
+        mk_strangers_dial(x->bond);
+    for (unsigned i = 0; i < SCOUTS; i++) {
         if (now < x->scouts[i].until_ns)
             continue;
         succession_scout_end(&x->scouts[i]);
-        if (needed)
+        if (needed && x->scouts[i].asks_stranger)
+            succession_scout_begin_stranger(&x->scouts[i],
+                                            mk_stranger_peer(x->bond, i - SCOUT_SETS));
+        else if (needed)
             succession_scout_begin(&x->scouts[i], (enum scout_set)i);
     }
     mk_bond_drop_deleted_rosters(x->bond);
@@ -227,10 +250,13 @@ void mk_succession_advance(struct mk_bond *b)
     struct mk_succession *x = b->succession;
     bool busy = succession_needed(b) || (b->recalled && !mk_reader_has_present_head(b->memory));
 
-    for (unsigned i = 0; i < SCOUT_SETS; i++) {
-        succession_scout_ask(&x->scouts[i]);
+    for (unsigned i = 0; i < SCOUTS; i++) {
+        if (x->scouts[i].until_ns != 0)
+            succession_scout_ask(&x->scouts[i]);
         busy = busy || x->scouts[i].until_ns != 0;
     }
+    if (b->strangers != NULL && !succession_needed(b))
+        mk_strangers_undial(b);
     if (!busy)
         x->pause_ms = PAUSE_MIN_MS;
     else if (!x->round.armed)
@@ -269,7 +295,7 @@ static void succession_apply_hosts(struct mk_bond *b)
 
     if (succession_same_hosts(&b->hosts, mk_reader_required_hosts(b->memory)))
         return;
-    for (unsigned i = 0; i < SCOUT_SETS; i++)
+    for (unsigned i = 0; i < SCOUTS; i++)
         succession_scout_end(&b->succession->scouts[i]);
     mk_reader_require_hosts(b->memory, &b->hosts);
     mk_reader_drop_unconfirmed(b->memory, &b->reference.trust);
@@ -338,8 +364,8 @@ void mk_succession_open(struct mk_bond *b)
     x->moved.cb = succession_moved;
     x->epochs.cb = succession_learned;
     mk_reader_watch(b->memory, &x->epochs);
-    for (unsigned i = 0; i < SCOUT_SETS; i++)
-        x->scouts[i].bond = b;
+    for (unsigned i = 0; i < SCOUTS; i++)
+        x->scouts[i] = (struct scout){b, .asks_stranger = i >= SCOUT_SETS};
     b->succession = x;
 }
 
@@ -347,7 +373,7 @@ void mk_succession_close(struct mk_bond *b)
 {
     struct mk_succession *x = b->succession;
 
-    for (unsigned i = 0; i < SCOUT_SETS; i++)
+    for (unsigned i = 0; i < SCOUTS; i++)
         succession_scout_end(&x->scouts[i]);
     mk_watch_stop(&x->epochs);
     mk_timer_stop(&x->round);
