@@ -4,6 +4,7 @@
 #include "known_services.h"
 
 #include "atlas/earlier.h"
+#include "organism/former.h"
 #include "organism/provenance.h"
 
 #include <coalition/members.h>
@@ -271,6 +272,9 @@ int mkf_proof_check(const uint8_t *proof, size_t n, const char *path, const char
     if (rv == 0)
         rv = coa_proof_check(&proven, MK_BYTES(proof, n), &f, component, &rules, &arena,
                              mkf_fault(err));
+    if (rv == 0)
+        rv =
+            organism_refuse_former(NULL, MK_BYTES(proof, n), &f, &proven.stable_id, mkf_fault(err));
     if (rv == 0)
         *ret = files_proven(&proven);
     coa_coalition_file_done(&f);

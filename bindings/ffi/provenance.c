@@ -1,5 +1,6 @@
 /* provenance.c - which WebAssembly module runs an organism, and which wrote a result (ffi.h). */
 #include "ffi/private.h"
+#include "organism/former.h"
 #include "organism/provenance.h"
 
 #include <inttypes.h>
@@ -106,6 +107,9 @@ int mkf_code_proof_check(const uint8_t *proof, size_t n, const char *path, const
     if (rv == 0)
         rv = organism_code_proof_check(&origin, MK_BYTES(proof, n), &f, component, &rules, &arena,
                                        mkf_fault(err));
+    if (rv == 0)
+        rv =
+            organism_refuse_former(NULL, MK_BYTES(proof, n), &f, &origin.stable_id, mkf_fault(err));
     if (rv == 0)
         *ret = provenance_checked(&origin, &f, &arena);
     coa_coalition_file_done(&f);

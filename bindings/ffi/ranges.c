@@ -1,6 +1,7 @@
 /* ranges.c - pages of ordered maps, and their proofs (ffi.h). */
 #include "ffi/private.h"
 #include "organism/encoded.h"
+#include "organism/former.h"
 
 #include <coalition/bind.h>
 #include <mosaik/range_read.h>
@@ -106,6 +107,9 @@ int mkf_file_check_range(const struct mkf_file *f, const uint8_t *proof, size_t 
     int rv = coa_page_proof_check(&p, MK_BYTES(proof, n), mkf_parsed(f), component, &rules, &arena,
                                   mkf_fault(err));
 
+    if (rv == 0)
+        rv = organism_refuse_former(NULL, MK_BYTES(proof, n), mkf_parsed(f), &p.stable_id,
+                                    mkf_fault(err));
     if (rv == 0 && query != NULL)
         rv = organism_range_parse(&range, &p.surface, MK_BYTES(query, n_query), &arena,
                                   mkf_fault(err));

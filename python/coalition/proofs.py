@@ -84,6 +84,7 @@ def check_proof(proof: Union[bytes, str], trust: Path, *, component: Optional[st
 
     component, surface, key: what the proof must be about; None: anything, so look at the result.
     max_age: seconds before `now` (unix seconds; the clock), 0: any age.
+    Like `coalition check proof`, it refuses a proof that contradicts the roster changes which this user has stored.
     Raises Malformed, BadSignature, Refused (it is about something else) or Stale.
     """
     if isinstance(proof, str):

@@ -124,6 +124,17 @@ def proofs(o):
     assert (ran := check_proof(o, 'early.proof', 'trial')).status == 0 and not ran.err, ran
 
 
+def library_proofs(o):
+    """Python's check of a proof remembers the same rosters"""
+    early, false = ((o.folder / name).read_bytes() for name in ('early.proof', 'false.proof'))
+    become(o, 'uninformed')
+    assert coalition.check_proof(false, o.file).value == 'false'
+    become(o, 'informed')
+    assert coalition.check_proof(early, o.file).value == 'old'
+    with contextlib.suppress(coalition.BadSignature):
+        raise AssertionError(coalition.check_proof(false, o.file))
+
+
 def exported(o):
     """`trust export` keeps its fingerprint and warns; with --newest it accepts only the present members"""
     def check(proof, *options):
@@ -227,6 +238,6 @@ def own_founding(o):
     assert len(set(store.glob('*/*'))) == 1
 
 
-CASES = [grows, absent, copy_alone, commands, other_folder, python, proofs, exported, damaged_store, running_readers, repaired_store,
-         founded_anew, own_founding]
+CASES = [grows, absent, copy_alone, commands, other_folder, python, proofs, library_proofs, exported, damaged_store, running_readers,
+         repaired_store, founded_anew, own_founding]
 sys.exit(play_on_owners(CASES, 'a'))

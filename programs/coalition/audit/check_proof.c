@@ -4,9 +4,9 @@
 #include "code_origin.h"
 #include "collection.h"
 #include "key_range.h"
+#include "organism/former.h"
 
 #include <coalition/bind.h>
-#include <internal/bond_hosts.h>
 #include <mosaik/range_read.h>
 #include <mosaik/text.h>
 
@@ -123,26 +123,6 @@ static json_t *proof_item(const struct mk_proven *p, bool json)
                      json_id(&p->deployment));
 }
 
-/* Former members can still sign for their epoch, and only the change that ended it shows that. */
-static int proof_check_epoch(const struct mk_id *stable_id, struct mk_bytes proof,
-                             const struct coa_coalition_file *trusted, struct mk_arena *arena,
-                             struct mk_fault *reterr)
-{
-    struct mk_env *loop = NULL;
-    struct mk_fault warning = {{0}};
-    struct coa_component c;
-    int rv = coa_file_component(&c, trusted, MK_HEX(stable_id), arena, reterr);
-
-    if (rv == 0)
-        rv = mk_loop_open(&loop, NULL, reterr);
-    if (rv == 0)
-        rv = mk_proof_check_stored(loop, &warning, proof, &c.reference, reterr);
-    if (warning.text[0] != '\0')
-        complain(STATUS_DONE, "warning: %s", warning.text);
-    mk_loop_free(loop);
-    return rv;
-}
-
 /* --- a page of a range ------------------------------------------------------------------------ */
 
 /** As proof_is_wanted(). */
@@ -197,34 +177,6 @@ static void proof_print_page(const struct mk_proven_page *p, bool json)
 /* --- which module wrote a result ---------------------------------------------------------------
  */
 
-/* Each of its certificates is compared with the stored roster changes. */
-static int proof_check_code_epochs(const struct mk_id *stable_id, struct mk_bytes bytes,
-                                   const struct coa_coalition_file *trusted, struct mk_arena *arena,
-                                   struct mk_fault *reterr)
-{
-    const struct mk_excerpt_proof *commit;
-    struct mk_buf encoded = {0};
-    struct mk_proof origin;
-    struct coa_code_proof p;
-    int rv = organism_code_proof_decode(&p, bytes, arena, reterr);
-
-    if (rv == 0)
-        rv = proof_check_epoch(stable_id, p.period, trusted, arena, reterr);
-    if (rv == 0 && p.value.some)
-        rv = proof_check_epoch(stable_id, p.value.v, trusted, arena, reterr);
-    if (rv == 0)
-        rv = mk_proof_decode(&origin, p.period, arena, reterr);
-    if (rv != 0 || !p.commit.some)
-        return rv;
-    commit = mk_decode_in(arena, &mk_excerpt_proof_type, p.commit.v.proof);
-    origin.record = commit->record;
-    origin.chain = commit->chain;
-    origin.certificate = commit->certificate;
-    mk_proof_encode(&encoded, &origin);
-    return proof_check_epoch(stable_id, mk_arena_keep_bytes(arena, &encoded), trusted, arena,
-                             reterr);
-}
-
 /** Gives the result in the form of a look-up's, so that the options select it alike. */
 static int proof_check_code(struct mk_proven *ret, struct code_origin *ret_origin,
                             struct mk_bytes bytes, const struct proof_input *in,
@@ -240,7 +192,7 @@ static int proof_check_code(struct mk_proven *ret, struct code_origin *ret_origi
     *ret = (struct mk_proven){o->stable_id,          o->deployment,        o->surface,
                               .key = o->key,         .present = true,      .value = o->value,
                               .version = o->version, .time_ms = o->time_ms};
-    return proof_check_code_epochs(&o->stable_id, bytes, trusted, arena, reterr);
+    return 0;
 }
 
 static void proof_print_code(const struct mk_proven *p, const struct code_origin *origin, bool json)
@@ -259,7 +211,7 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
 {
     const struct mk_page_rules page_rules = {.max_age_ms = in->rules.max_age_ms,
                                              .now_ms = in->rules.now_ms};
-    struct mk_fault fault = {{0}};
+    struct mk_fault fault = {{0}}, warning = {{0}};
     struct mk_proven_page page;
     struct mk_proven proven;
     struct mk_bytes bytes;
@@ -284,9 +236,11 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
                         in->trust, fault.text);
     if (rv == MK_ENOTFOUND)
         return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
-    if (rv == 0 && !is_code)
-        rv = proof_check_epoch(is_page ? &page.stable_id : &proven.stable_id, bytes, trusted, arena,
-                               &fault);
+    if (rv == 0)
+        rv = organism_refuse_former(&warning, bytes, trusted,
+                                    is_page ? &page.stable_id : &proven.stable_id, &fault);
+    if (warning.text[0] != '\0')
+        complain(STATUS_DONE, "warning: %s", warning.text);
     if (rv == 0)
         rv = is_page ? proof_page_is_wanted(in, &page, arena, &fault)
                      : proof_is_wanted(in, &proven, arena, &fault);

@@ -256,6 +256,7 @@ impl File {
     }
 
     /// Verifies a proof of [`Map::prove`](crate::Map::prove) by this file's keys. It needs no network.
+    /// It refuses a proof that contradicts the roster changes which this user has stored.
     pub fn check_entry<K: Datum, V: Datum>(&self, proof: &[u8]) -> Result<ProvenEntry<K, V>> {
         let mut proven = sys::Bytes::NONE;
         // SAFETY: the file is open, and the proof outlives the call.
