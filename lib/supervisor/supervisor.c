@@ -140,8 +140,10 @@ static bool supervisor_read(struct supervisor *s, int output)
 static _Noreturn void supervisor_exec(const struct supervisor *s, int output)
 {
     const struct supervised *h = s->host;
-    const char *argv[] = {h->program, h->kind->run[0], h->kind->run[1], h->dir, NULL};
+    const char *const *run = h->kind->run;
+    const char *argv[] = {h->program, run[0], run[1], run[2], NULL, NULL};
 
+    argv[run[2] != NULL ? 4 : 3] = h->dir;
     if (supervisor_stopping)
         _exit(0);
     dup2(output, STDOUT_FILENO);

@@ -37,7 +37,7 @@ bool supervisor_command(struct mk_buf *out, const char *const *argv);
 struct supervisor_kind {
     const char *command;     /* "society", as in `coalition society start`; it names the unit */
     const char *description; /* of the unit */
-    const char *run[2];      /* the arguments that run the host; DIR follows them */
+    const char *run[3];      /* two or three arguments that run the host; DIR follows them */
     const char *ready_text;  /* in the host's output; its first byte does not recur in it */
 };
 

@@ -79,7 +79,7 @@ class Owner:
         found = []
         for path in Path('/proc').glob('[0-9]*/cmdline'):
             with contextlib.suppress(OSError):
-                if path.read_bytes().endswith(b'\0node\0--join\0' + bytes(self.node) + b'\0'):
+                if path.read_bytes().endswith(b'\0node\0--join\0--renew-tickets\0' + bytes(self.node) + b'\0'):
                     found.append(int(path.parent.name))
         return found
 

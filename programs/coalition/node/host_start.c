@@ -20,7 +20,7 @@
 /* --join only permits what a roster lacks; `host start` reports such a node as waiting. */
 static const struct supervisor_kind start_kind = {.command = "host",
                                                   .description = "Coalition node",
-                                                  .run = {"node", "--join"},
+                                                  .run = {"node", "--join", "--renew-tickets"},
                                                   .ready_text = "listens on "};
 
 struct start {
