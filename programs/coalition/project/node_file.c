@@ -55,15 +55,19 @@ const char *project_missing(struct mk_arena *a, const char *config)
         !coa_node_program_read(&program, text, a) || program.words[0] == NULL)
         return NULL;
     file = mk_files_beside(a, config, mk_str_of(program.words[0]));
-    if (!node_is_gone(file) && program.words[1] != NULL && project_is_script(program.words[1]))
-        file = program.words[1];
+    for (const char **word = program.words + 1;
+         !node_is_gone(file) && *word != NULL && project_is_script(*word); word++)
+        file = *word;
     if (!node_is_gone(file))
         return NULL;
     return mk_arena_printf(
         a,
         "cannot run %s, the node's program: it was moved or deleted; put it "
-        "back, or name its new path with `coalition host start %s --program NEW`",
-        file, target_fill("@", target_directory(config)));
+        "back, or name its new path with `coalition host start %s --program NEW`%s",
+        file, target_fill("@", target_directory(config)),
+        words_count(program.words) > 2 && project_is_script(program.words[2])
+            ? ", and repeat --program for its other scripts"
+            : "");
 }
 
 /** out, which is taken, has what comes before the remaining lines. */

@@ -29,7 +29,9 @@
     "`coalition handshake FILE -o DIR --program PROGRAM`"
 
 static const char *const *arguments;
-static const char *option_value;
+static const char *option_value; /* the last --program */
+/* Its distinct values, if all are scripts. In a node file, the interpreter takes one more word. */
+static const char *scripts[COA_PROGRAM_WORDS_MAX];
 static const char *running = ""; /* the command's name */
 static bool chosen;
 static const char *chooser, *trusted_engine;
@@ -81,12 +83,35 @@ static bool switch_needs_code(const char *command)
     return mk_str_starts(mk_str_of(command), "host ") && strcmp(command, "host stop") != 0;
 }
 
+static void switch_take_program(const struct cli_option *o, const char *value)
+{
+    const char *path = host_absolute(&arena, value);
+    size_t i = 0;
+
+    (void)o;
+    if (option_value != NULL && !(project_is_script(option_value) && project_is_script(value))) {
+        if (!chosen && strcmp(option_value, value) != 0)
+            complain(STATUS_DONE,
+                     "warning: only Python scripts can be combined, so --program %s replaces the "
+                     "earlier ones",
+                     value);
+        memset(scripts, 0, sizeof scripts);
+    }
+    option_value = value;
+    while (scripts[i] != NULL && strcmp(scripts[i], path) != 0)
+        i++;
+    if (i == MK_COUNT(scripts) - 1)
+        wrong_usage("--program may be given at most %zu times", i);
+    scripts[i] = project_is_script(value) ? path : NULL;
+}
+
 const struct cli_option *project_option(const char *command)
 {
     static const struct cli_option option = {
         "program", 0, "FILE",
-        "The executable, Python script or WebAssembly module of an organism that is not built in",
-        .text = &option_value};
+        "The executable, Python script or WebAssembly module of an organism that is not built in; "
+        "repeat it for several scripts",
+        .take = switch_take_program};
     const bool is_client = strcmp(command, "call") == 0 || strcmp(command, "committee") == 0 ||
                            strcmp(command, "status") == 0;
 
@@ -200,7 +225,7 @@ static void switch_execute_named(const char *file)
         switch_check_organism(file);
     if (project_is_script(file) && path_exists(file) && switch_needs_code(running))
         switch_check_package(file);
-    switch_execute(file, (const char *const[]){NULL});
+    switch_execute(file, scripts + 1); /* the first script loads the others */
 }
 
 /** Why a node file is not this user's own settings; NULL if it is. */
@@ -449,7 +474,7 @@ void project_switch(const char *command, const struct words *w)
     if (chosen)
         return;
     if (option_value != NULL)
-        switch_execute_named(option_value);
+        switch_execute_named(scripts[1] != NULL ? scripts[0] : option_value);
     if (strcmp(command, "compose") == 0 && w->n > 2 && strcmp(w->v[0], "organism") == 0 &&
         project_is_script(w->v[2]))
         switch_execute_named(w->v[2]);

@@ -32,10 +32,14 @@ def _is_in_project(file: Path, folder: Path) -> bool:
     return not installed and not standard
 
 
-def source(organisms: Iterable[type]) -> bytes:
-    """The modules that define these classes, and the loaded ones in their folders. Paths and line endings do not count."""
+def folders_of(organisms: Iterable[type]) -> set[Path]:
+    """The folders of the modules that define these classes."""
     own = set(_files(sys.modules.get(base.__module__) for organism in organisms for base in organism.__mro__))
-    folders = {file.parent for file in own if file.parent != _STANDARD_LIBRARY}
+    return {file.parent for file in own if file.parent != _STANDARD_LIBRARY}
+
+
+def source(folders: set[Path]) -> bytes:
+    """The loaded modules in these folders. Paths and line endings do not count."""
     texts = []
     for file in set(_files(list(sys.modules.values()))):
         if any(_is_in_project(file, folder) for folder in folders):

@@ -7,10 +7,11 @@ import io
 import os
 import signal
 import sys
-from typing import TYPE_CHECKING, Any, NoReturn
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 
 from .._library import library
-from . import _code, _marks, _versions
+from . import _code, _marks, _scripts, _versions
 from ._definition import Definition
 from ._native import native
 from ._service import Service
@@ -20,6 +21,18 @@ if TYPE_CHECKING:
 
 _CHOSEN = 'COALITION_PROGRAM_CHOSEN'  # set if `coalition` started this script to run a command
 _SWITCH_INTERVAL_S = 0.0002  # how long each rule may wait for the GIL while the driver computes
+
+
+class _Script(NamedTuple):
+    """What one call of main() adds to the program."""
+    path: str
+    command: list[str]
+    organisms: tuple[type[Organism], ...]
+    services: list[Service]
+    folders: set[Path]
+
+
+_loaded: list[_Script] = []
 
 
 def _report_missing_main(advice: str) -> None:
@@ -68,15 +81,26 @@ def main(*organisms: type[Organism]) -> NoReturn:
         os.putenv(_CHOSEN, os.environ.pop(_CHOSEN))
     if sys.flags.optimize:
         sys.exit('run an organism without -O and PYTHONOPTIMIZE: members that skip assert statements would diverge')
-    services = [Service(organism._definition, in_node=True) for organism in organisms]
+    _loaded.append(_Script(os.path.abspath(getattr(sys.modules['__main__'], '__file__', '')), _own_command(), organisms,
+                           [Service(organism._definition, in_node=True) for organism in organisms], _code.folders_of(organisms)))
+    paths = [script.path for script in _loaded]
+    if _scripts.is_next():
+        _scripts.run_next(paths)
+    _scripts.check_imports(paths)
+    _run_command([*_loaded[0].command, *paths[1:]])
+
+
+def _run_command(own_command: list[str]) -> NoReturn:
+    organisms = [organism for script in _loaded for organism in script.organisms]
+    services = [service for script in _loaded for service in script.services]
     handles = (ctypes.c_void_p * (len(services) + 1))(*[service.handle for service in services])
-    argv, command = _argv(sys.argv), _argv(_own_command())
+    argv, command = _argv(sys.argv), _argv(own_command)
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # KeyboardInterrupt would wait for a rule, and then hit it
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)  # the library may exit without returning
-    source = _code.source(organisms)
+    source = _code.source({folder for script in _loaded for folder in script.folders})
     native.set_code(_code.runtime().encode(), source, len(source))
     if 'check' in sys.argv:
         _versions.announce(library._c._name)
