@@ -19,6 +19,7 @@ struct explaining {
     const struct rotation_owner *owner;
     struct rotation *r;
     struct mk_buf *out;
+    bool founds; /* of any move; the owner may then be naming another program */
 };
 
 static const char *explain_peer(struct explaining *x, const struct mk_peer *peer)
@@ -263,7 +264,7 @@ static void explain_all_contacts(struct explaining *x)
     explain_contacts(x, &said, coa_file_contacts(&r->after.file, &r->arena));
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         const struct coa_organism_file *own =
-            m->starts ? m->change.after->component.organism : NULL;
+            m->starts || m->founds ? m->change.after->component.organism : NULL;
 
         if (own != NULL)
             explain_contacts(x, &said,
@@ -403,7 +404,7 @@ static void explain_move(struct explaining *x, const struct rotation_move *m,
 static bool explain_is_started(const struct rotation *r, const struct mk_reference *new)
 {
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (m->starts && mk_id_eq(&m->change.after->ref.stable_id, &new->stable_id))
+        if ((m->starts || m->founds) && mk_id_eq(&m->change.after->ref.stable_id, &new->stable_id))
             return true;
     }
     return false;
@@ -448,6 +449,30 @@ static int explain_code(struct explaining *x, const struct rotation_move *m)
     return new != NULL ? x->owner->explain_code(x->owner->arg, x->out, new, x->r->fault) : 0;
 }
 
+static int explain_addition(struct explaining *x, struct rotation_move *m)
+{
+    const struct rotation_owner *owner = x->owner;
+    const struct coa_organism_file *f = rotation_addition(x->r, m, owner->self);
+    const struct coa_part *new = m->change.after;
+    int rv;
+
+    if (f == NULL)
+        return 0;
+    rv = owner->offer_founding(owner->arg, &new->component, x->r->fault);
+    if (rv != 0)
+        return rv == MK_EEXISTS ? 0 : rv;
+    x->founds = m->founds = true;
+    mk_buf_printf(x->out, "%s will RUN on your node, once the rotation is complete\n",
+                  explain_name(x, new->ref.role));
+    explain_successor(x, NULL, new, NULL);
+    if (!explain_same_peer(&new->ref.operator, & f->notes.operator))
+        mk_buf_printf(x->out, "  its own file names ANOTHER operator: %s\n",
+                      f->notes.operator.some ? explain_peer(x, &f->notes.operator.v) : "nobody");
+    return coa_code_of(NULL, f->config.content)
+               ? owner->explain_code(owner->arg, x->out, f, x->r->fault)
+               : 0;
+}
+
 static int explain_moves(struct explaining *x)
 {
     struct rotation *r = x->r;
@@ -464,9 +489,11 @@ static int explain_moves(struct explaining *x)
                               &r->arena, r->fault);
     if (rv == 0)
         rv = rotation_find_objection(r, x->owner, present);
-    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+    for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         explain_move(x, m, m->ends ? present++ : NULL);
         rv = explain_code(x, m);
+        if (rv == 0)
+            rv = explain_addition(x, m);
     }
     return rv;
 }
@@ -502,11 +529,11 @@ static int explain_all(struct explaining *x, const struct mk_proposal_header *h,
         explain_new_files(x);
     mk_buf_printf(x->out,
                   "The window is %s. After it, your node signs the retirement of the old "
-                  "deployments%s.\nThe grace for their readers is %s. Your node keeps its own "
-                  "program and settings.\n",
+                  "deployments%s.\nThe grace for their readers is %s.%s\n",
                   rotation_duration(&r->arena, t->window_ms),
                   r->starts ? ", but only if their successors run or are ready to" : "",
-                  rotation_duration(&r->arena, t->grace_ms));
+                  rotation_duration(&r->arena, t->grace_ms),
+                  x->founds ? "" : " Your node keeps its own program and settings.");
     return rv;
 }
 

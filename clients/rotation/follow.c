@@ -7,6 +7,7 @@
 #include "rotation/internal.h"
 #include "web/json.h"
 
+#include <internal/code_key.h>
 #include <internal/gather.h>
 #include <internal/hosted.h>
 #include <mosaik/deployment.h>
@@ -265,6 +266,22 @@ static int follow_allow_code(struct following *x)
     return rv;
 }
 
+/* Only for a complete rotation, so that a withdrawal never abandons an added organism's data. */
+static int follow_take_additions(struct following *x)
+{
+    struct rotation *r = &x->p.r;
+    int rv = 0;
+
+    for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        const struct coa_organism_file *f = rotation_addition(r, m, x->self);
+
+        m->founds = f != NULL && x->f->may_found(x->f->arg, follow_new(m));
+        if (m->founds && coa_code_of(NULL, f->config.content))
+            rv = x->f->allow_code(x->f->arg, f, r->fault);
+    }
+    return rv;
+}
+
 static int follow_write_release(struct following *x)
 {
     const struct rotation_update *u = &x->update;
@@ -289,6 +306,8 @@ static int follow_write_release(struct following *x)
         rv = follow_take_ticket(x, u->tickets.v[i]);
     if (rv == 0)
         rv = follow_allow_code(x);
+    if (rv == 0 && stage == rotation_stage_Complete)
+        rv = follow_take_additions(x);
     if (rv == 0 && r->starts)
         rv = rotation_deliver(r, stage);
     x->progress.update = x->hash;

@@ -38,6 +38,7 @@ struct rotation_move {
     bool starts;  /* `after` is deployed */
     bool ends;    /* `before` is retired */
     bool carries; /* and `after` starts from its state */
+    bool founds;  /* `after` is only listed, but this node's owner has agreed to run it */
 };
 
 #define ROTATION_JOURNAL_TABLE(F, S)                                        \
@@ -113,6 +114,11 @@ const struct mk_key *rotation_key(const struct rotation *r, const struct mk_opt_
 const struct mk_key *rotation_authority(const struct rotation *r, const struct coa_part *p);
 /** Do the files name the caller as the part's operator? */
 bool rotation_operates(const struct rotation *r, const struct coa_part *p);
+/** The file of an organism that the move adds to the list without deploying it, if its first roster
+ * has that host; otherwise NULL. Whether the host founds it is not part of the plan. */
+const struct coa_organism_file *rotation_addition(const struct rotation *r,
+                                                  const struct rotation_move *m,
+                                                  const struct mk_peer *host);
 bool rotation_ships(const struct rotation_side *side, enum coa_module_kind kind);
 /** Does that coalition's issuer admit to the component? */
 bool rotation_gates(const struct rotation_side *side, const struct mk_reference *component);

@@ -190,6 +190,15 @@ static int package_predecessor(struct package *p, const struct coa_change *c)
     return rotation_write(r, name, id);
 }
 
+static int package_addition(struct package *p, const struct coa_component *c)
+{
+    const char *name = rotation_addition_name(&p->r->arena, &c->reference.deployment);
+
+    package_component(p, &c->reference, c->organism, NULL);
+    package_list(p, name, MK_BYTES("", 0));
+    return rotation_write(p->r, name, MK_BYTES("", 0));
+}
+
 static int package_manifest(struct package *p, enum rotation_stage_tag stage)
 {
     struct rotation *r = p->r;
@@ -199,7 +208,9 @@ static int package_manifest(struct package *p, enum rotation_stage_tag stage)
         package_component(p, &r->after.issuer, NULL, NULL);
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         const struct coa_change *c = &m->change;
-        const int rv = m->carries ? package_predecessor(p, c) : 0;
+        const int rv = m->carries  ? package_predecessor(p, c)
+                       : m->founds ? package_addition(p, &c->after->component)
+                                   : 0;
 
         if (rv != 0)
             return rv;

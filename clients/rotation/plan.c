@@ -86,6 +86,23 @@ static struct rotation_move plan_move(const struct rotation *r, const struct coa
     return m;
 }
 
+const struct coa_organism_file *rotation_addition(const struct rotation *r,
+                                                  const struct rotation_move *m,
+                                                  const struct mk_peer *host)
+{
+    const struct coa_component *c;
+
+    /* A rotation that starts nothing has no release. */
+    if (!r->starts || m->starts || m->change.after == NULL || coa_change_stays(&m->change))
+        return NULL;
+    c = &m->change.after->component;
+    if (c->organism == NULL || !c->reference.has_version0 ||
+        !mk_roster_has(&c->reference.roster, host))
+        return NULL;
+    return c->organism->service != NULL && c->organism->service->succeeds_itself ? NULL
+                                                                                 : c->organism;
+}
+
 static int plan_retire(struct rotation *r, const char *name)
 {
     unsigned found = 0;

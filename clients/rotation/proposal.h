@@ -9,6 +9,7 @@
 #include "rotation/release.h"
 #include "rotation/texts.h"
 
+#include <coalition/bind.h>
 #include <coalition/modules.h>
 #include <internal/contacts.h>
 #include <internal/proposals.h>
@@ -61,6 +62,9 @@ struct rotation_owner {
      * organism. After an error the owner cannot agree. */
     int (*explain_code)(void *arg, struct mk_buf *out, const struct coa_organism_file *f,
                         struct mk_fault *reterr);
+    /** Would the node found this added organism, which names it as a host? 0: yes, and the owner is
+     * told so. MK_EEXISTS: it runs it or has run it. After another error the owner cannot agree. */
+    int (*offer_founding)(void *arg, const struct coa_component *added, struct mk_fault *reterr);
     void *arg;
 };
 /** Appends what agreeing does, from the owner's own files and the proposed ones. It asks the old
@@ -77,6 +81,8 @@ struct rotation_follower {
     const char *folder; /* the release to write */
     /** Records the owner's consent to the module that explain_code() has described. */
     int (*allow_code)(void *arg, const struct coa_organism_file *f, struct mk_fault *reterr);
+    /** Has the owner agreed to a description in which offer_founding() accepted that organism? */
+    bool (*may_found)(void *arg, const struct mk_reference *added);
     void *arg;
 };
 /** Writes the release as far as the stage is valid, and signs a marker that is due. It may run the

@@ -93,6 +93,11 @@ int rotation_release_predecessor(struct mk_env *e, struct mk_opt_id *ret,
     return rv;
 }
 
+const char *rotation_addition_name(struct mk_arena *a, const struct mk_id *deployment)
+{
+    return mk_arena_printf(a, "%.16s.added", MK_HEX(deployment));
+}
+
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id)
 {

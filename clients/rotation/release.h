@@ -61,6 +61,8 @@ const char *rotation_predecessor_name(struct mk_arena *a, const struct mk_id *de
 int rotation_release_predecessor(struct mk_env *e, struct mk_opt_id *ret,
                                  const struct rotation_release *r, const char *folder,
                                  const struct mk_id *deployment, struct mk_fault *reterr);
+/** The empty file that permits founding an added organism at any stage; lent from a. */
+const char *rotation_addition_name(struct mk_arena *a, const struct mk_id *deployment);
 /** Where a bearer's ticket for a component is, if it has one; lent from a. */
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id);

@@ -30,6 +30,7 @@ coalition_src += files('files/compose_hosts.c', 'files/digests.c')
 subdir('build')
 coalition_src += files('code/code_allowed.c', 'code/code_files.c', 'code/code_service.c', 'code/code_view.c')
 subdir('determinism')
+coalition_src += files('node/host_additions.c')
 coalition_src += files('node/host_agree.c', 'node/host_change.c', 'node/host_owner.c', 'node/host_remove.c',
   'node/host_join.c', 'node/join_survey.c', 'node/node_proposals.c', 'node/proposal_kinds.c',
   'node/host_quorum.c', 'node/quorum_kind.c')

@@ -7,6 +7,7 @@
 
 #include <internal/proposals.h>
 
+struct host_additions;
 struct upgrade_members;
 
 /** The node's files, as they were last read. All zero is valid. */
@@ -25,6 +26,7 @@ struct proposal_site {
     struct proposal_files *files;
     struct upgrade_members *upgrades; /* NULL in `host agree` */
     json_t *status;                   /* the node's, in `host agree`; otherwise NULL */
+    struct host_additions *additions; /* likewise; describe() fills it */
 };
 /** That committee in s->status, unless it is retired; lent, or NULL. */
 const json_t *proposal_site_component(const struct proposal_site *s,

@@ -41,6 +41,8 @@ int host_become_owner(const char *dir);
 bool host_is_service(const char *dir);
 /** The command that starts the node in dir, for a message. */
 const char *host_start_command(const char *dir);
+/** Restarts the node in dir if `host start` runs it, and otherwise asks the user to. */
+int host_restart(const char *dir);
 /** Creates a folder of mode 0700, unless it exists. */
 int host_make_folder(const char *path);
 /** The peer of the key at path. With `create`, a missing key is made. */

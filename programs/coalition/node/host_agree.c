@@ -6,6 +6,7 @@
 #include "agent.h"
 #include "confirm.h"
 #include "host.h"
+#include "host_additions.h"
 #include "host_change.h"
 #include "host_code.h"
 #include "host_owner.h"
@@ -38,6 +39,8 @@ struct agreeing {
     struct mk_proposal_view *v; /* those that the command is about */
     size_t n;
     struct upgrade_missed missed;
+    struct host_additions additions; /* of the proposal that was described last */
+    bool restarts;
     struct mk_arena arena;
 };
 
@@ -58,6 +61,8 @@ static int agree_describe(struct agreeing *a, struct mk_str *ret, const struct m
     struct mk_buf content = {0}, text = {0};
     int rv;
 
+    mk_buf_clear(&a->additions.deployments);
+    a->additions.adopts_program = false;
     if (kind == NULL)
         return mk_fault(reterr, MK_ENOTSUP, "this program does not know its kind; upgrade it");
     rv = v->ended ? 0
@@ -370,6 +375,10 @@ static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool co
     }
     if (!a->refuse) /* first, so that the raise tends to come before the change that needs it */
         status = quorum_offer(&a->owner, &io->record.header, !a->yes && !a->words.json);
+    if (status == 0 && !a->refuse) {
+        status = host_additions_accept(&a->owner.site, &io->hash);
+        a->restarts |= status == 0 && a->additions.adopts_program;
+    }
     return status != 0 ? status : agree_store(a, io);
 }
 
@@ -509,6 +518,7 @@ int cmd_host_agree(int argc, char **argv)
 
     agree_parse(&a, argc, argv);
     status = host_owner_open(&a.owner, a.words.v[0]);
+    a.owner.site.additions = &a.additions;
     if (status == 0)
         status = agree_to_waiting_code(&a, &done);
     if (status == 0 && !done)
@@ -521,6 +531,9 @@ int cmd_host_agree(int argc, char **argv)
         status = agree_run(&a);
     if (status == 0 && a.words.json)
         agree_print_json(&a);
+    if (status == 0 && a.restarts)
+        status = host_restart(target_directory(a.owner.site.config));
+    mk_buf_done(&a.additions.deployments);
     json_decref(a.missed.json);
     host_owner_close(&a.owner);
     mk_arena_done(&a.arena);

@@ -288,9 +288,8 @@ static int start_prepare(struct start *s)
     return status;
 }
 
-static int start_launch(struct start *s)
+static int start_supervisor(struct start *s, bool running)
 {
-    const bool running = supervisor_has_flag(&s->host, SUPERVISOR_RUNS);
     struct mk_fault fault;
     int rv = 0;
 
@@ -303,7 +302,39 @@ static int start_launch(struct start *s)
         rv = supervisor_detach(&s->host, &fault);
     if (rv != 0 && !running)
         start_stop(s);
-    return rv != 0 ? complain_of(rv, &fault) : start_report(s, !running);
+    return complain_of(rv, &fault);
+}
+
+static int start_launch(struct start *s)
+{
+    const bool running = supervisor_has_flag(&s->host, SUPERVISOR_RUNS);
+    const int status = start_supervisor(s, running);
+
+    return status != 0 ? status : start_report(s, !running);
+}
+
+int host_restart(const char *dir)
+{
+    struct start s = {0};
+    int status = start_open(&s, dir);
+
+    if (status != 0)
+        return start_close(&s, status);
+    if (supervisor_holder(s.host.dir, SUPERVISOR_RUNS) <= 0 || project_origin() == NULL)
+        return start_close(
+            &s, complain(STATUS_DONE,
+                         "warning: restart the node in %s, so that it reads its changed node file",
+                         s.host.shown));
+    s.no_unit = !supervisor_has_unit(&s.host);
+    status = start_find_program(&s);
+    if (status == 0)
+        status = start_stop(&s);
+    if (status == 0)
+        status = start_supervisor(&s, /* running= */ false);
+    if (status == 0 && !supervisor_wait(&s.host, SUPERVISOR_TIMEOUT_S * SECOND_MS,
+                                        /* is_new= */ true, "waiting for the node to restart"))
+        status = start_report_failure(&s, /* is_new= */ false);
+    return start_close(&s, status);
 }
 
 static void start_parse(struct start *s, int argc, char **argv)

@@ -471,7 +471,9 @@ static int releases_start_one(struct releases *r, struct release *x,
         x->waits = true;
         return 0;
     }
-    if (x->manifest.stage.tag == rotation_stage_Founding && !from.some)
+    if ((x->manifest.stage.tag == rotation_stage_Founding && !from.some) ||
+        rotation_release_has(&x->manifest,
+                             mk_str_of(rotation_addition_name(&r->arena, &c->deployment))))
         new.mark = releases_mark_path(r, &c->deployment);
     if (new.mark != NULL && path_exists(new.mark))
         new.mark = NULL;

@@ -1,5 +1,6 @@
 /* rotation_kind.c - see rotation_kind.h. It connects clients/rotation to a node's directory. */
 #include "rotation_kind.h"
+#include "host_additions.h"
 #include "host_code.h"
 #include "program.h"
 #include "target.h"
@@ -91,10 +92,33 @@ static int rotation_kind_explain_code(void *arg, struct mk_buf *text,
     return rv;
 }
 
+static int rotation_kind_offer_founding(void *arg, const struct coa_component *added,
+                                        struct mk_fault *reterr)
+{
+    const struct rotation_kind_code *x = arg;
+
+    return host_additions_offer(x->site, added, reterr);
+}
+
+struct rotation_kind_release {
+    const struct proposal_site *site;
+    const struct mk_id *proposal;
+    const char *folder;
+};
+
+static bool rotation_kind_may_found(void *arg, const struct mk_reference *added)
+{
+    const struct rotation_kind_release *x = arg;
+
+    return host_additions_allow(x->site, x->proposal, x->folder, added);
+}
+
 /* A longer chain stays, since the old deployment runs it until it has retired. */
-static int rotation_kind_allow_code(void *config, const struct coa_organism_file *f,
+static int rotation_kind_allow_code(void *arg, const struct coa_organism_file *f,
                                     struct mk_fault *reterr)
 {
+    const struct rotation_kind_release *x = arg;
+    const char *config = x->site->config;
     struct code_subject subject;
     struct mk_arena arena = {0};
     struct mk_ids chain = {0};
@@ -141,10 +165,14 @@ static int rotation_kind_describe(const struct proposal_site *s, struct mk_buf *
     owner.hosts = p.hosts;
     owner.self = s->self;
     owner.explain_code = rotation_kind_explain_code;
+    owner.offer_founding = rotation_kind_offer_founding;
     owner.arg = &code;
     rv = p.generations.node.releases.p == NULL
              ? mk_fault(reterr, MK_EINVALID, ROTATION_KIND_NO_RELEASES)
              : rotation_explain(&owner, text, h, content, reterr);
+    if (rv == 0 && s->additions->adopts_program)
+        mk_buf_put_str(text, "What you have named with --program becomes your node's own program, "
+                             "which needs a restart. It runs with all the rights of the node.\n");
     present_done(&p);
     mk_arena_done(&arena);
     return rv;
@@ -162,7 +190,9 @@ static int rotation_kind_read(const struct proposal_site *s, struct mk_buf *text
 static void rotation_kind_follow(const struct proposal_site *s, const struct mk_proposal_view *v)
 {
     const struct mk_str releases = proposal_site_present(s)->generations.node.releases;
-    struct rotation_follower f = {s->loop, s->node, .allow_code = rotation_kind_allow_code};
+    struct rotation_kind_release release = {s, &v->hash};
+    struct rotation_follower f = {s->loop, s->node, .allow_code = rotation_kind_allow_code,
+                                  .may_found = rotation_kind_may_found, .arg = &release};
     struct mk_buf terms = {0}, update = {0};
     struct mk_arena arena = {0};
     struct mk_fault said = {ROTATION_KIND_NO_RELEASES};
@@ -173,9 +203,9 @@ static void rotation_kind_follow(const struct proposal_site *s, const struct mk_
     if (rv == 0)
         rv = rotation_kind_read(s, &update, v, &v->record.update.v.content, &said);
     if (rv == 0) {
-        f.arg = mk_arena_printf(&arena, "%s", s->config);
         f.folder = mk_arena_printf(&arena, "%s/proposal-%.16s",
                                    mk_files_beside(&arena, s->config, releases), MK_HEX(&v->hash));
+        release.folder = f.folder;
         rv = rotation_follow(&f, &v->record.header, mk_buf_bytes(&terms), mk_buf_bytes(&update),
                              &said);
     }

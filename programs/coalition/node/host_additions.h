@@ -1,0 +1,28 @@
+/* host_additions.h - an owner's consent to run the organisms that a rotation adds.
+ *
+ * The signed decision is not enough: earlier releases describe the same proposal as only listing
+ * them. So `host agree` leaves a file in `releases` for each organism that it said would run. */
+#ifndef PROGRAMS_HOST_ADDITIONS_H
+#define PROGRAMS_HOST_ADDITIONS_H
+
+#include "proposal_kinds.h"
+
+#include <coalition/bind.h>
+
+/** What one description has said would run. All zero is valid. */
+struct host_additions {
+    struct mk_buf deployments; /* struct mk_id */
+    bool adopts_program;       /* the node must be restarted with this command's program */
+};
+
+/** Adds an organism to s->additions. MK_EEXISTS: the node runs it, or has run it. MK_ENOTSUP: this
+ * program cannot run it, or may not become the node's. */
+int host_additions_offer(const struct proposal_site *s, const struct coa_component *added,
+                         struct mk_fault *reterr);
+/** Stores the consent to s->additions, and the program that they need. A status. */
+int host_additions_accept(const struct proposal_site *s, const struct mk_id *proposal);
+/** In the node: does that organism belong into the proposal's release, which is in that folder? */
+bool host_additions_allow(const struct proposal_site *s, const struct mk_id *proposal,
+                          const char *folder, const struct mk_reference *added);
+
+#endif
