@@ -1,9 +1,11 @@
 """One host under `host start`, with an issuer and an Atlas that requires its tickets. The cases build on each other."""
 import json
+import tomllib
 from pathlib import Path
 
 from live_bed import ask, checked
-from started_bed import init, main, start
+from rotation_bed import WAIT, key
+from started_bed import agree, init, main, start
 from tap import until
 
 
@@ -23,4 +25,35 @@ def renewal() -> None:
     until(renewed_twice, 'two renewals')
 
 
-main([renewal])
+def settings(name: str) -> dict[str, str]:
+    return tomllib.loads(Path(name, 'node.toml').read_text(encoding='utf-8'))
+
+
+def supervisor(name: str) -> int:
+    return int(json.loads(start(name, '--json'))['pid'])
+
+
+def configured_again() -> None:
+    """`host configure --force` keeps the HTTP port, and `host start` then restarts the node once"""
+    before, first = settings('north'), supervisor('north')
+    checked('host', 'configure', 'harbour.toml', '--dir', 'north', '--listen', before['listen'], '--force')
+    assert settings('north')['http'] == before['http']
+    second = supervisor('north')
+    assert second != first and supervisor('north') == second
+
+
+def joined_while_running() -> None:
+    """after `host join --force` on a running node, `host start` makes it propose itself"""
+    init('south')
+    key('south')
+    Path('map.toml').write_text('schema_version = 1\nkind = "organism"\nname = "berths"\n'
+                                'surface = [{ kind = "map", name = "ships", layout = "str>str" }]\n', encoding='utf-8')
+    checked('compose', 'organism', 'berths', 'map.toml', '--key', 'south.key', '--hosts', 'south.host', '-o', 'berths.toml')
+    start('berths.toml', '--dir', 'south', '--wait')
+    joining = ask('host', 'join', 'berths.toml', '--at', settings('north')['listen'], '--name', 'north', '--dir', 'north', '--force', *WAIT)
+    assert 'berths' in start('north')
+    agree('south', joining['hash'])
+    start('north', '--wait')
+
+
+main([renewal, configured_again, joined_while_running])

@@ -41,6 +41,9 @@ int host_become_owner(const char *dir);
 bool host_is_service(const char *dir);
 /** The command that starts the node in dir, for a message. */
 const char *host_start_command(const char *dir);
+/** Writes the node file in dir. If that changes it under a node of `host start`, the next `host
+ * start` restarts the node. */
+int host_save_config(const char *dir, struct mk_bytes text);
 /** Restarts the node in dir if `host start` runs it, and otherwise asks the user to. */
 int host_restart(const char *dir);
 /** Creates a folder of mode 0700, unless it exists. */
@@ -73,6 +76,9 @@ bool host_is_loopback(const char *address);
 /** HOST:PORT for the web page of the node in dir: that of its node file, or a free one on loopback.
  */
 const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen);
+
+/** The `http` of the node file in dir; NULL: there is none. */
+const char *host_stated_http(struct mk_arena *arena, const char *dir);
 
 /** The public files that a file or a handshake consists of, and where their copies go. */
 struct host_public {

@@ -53,6 +53,10 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
 
     for (unsigned i = 0; i < in->words.n; i++)
         in->words.v[i] = host_absolute(&in->arena, target_file(in->words.v[i]));
+    if (in->plan.http == NULL)
+        in->plan.http = host_stated_http(&in->arena, in->plan.dir);
+    if (in->plan.http == NULL)
+        in->plan.http = "127.0.0.1:" HTTP_PORT;
     in->plan.files = in->words.v;
     in->plan.n_files = in->words.n;
     in->plan.code_files = &code_files;
@@ -63,7 +67,7 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     if (status == 0)
         status = host_consent_to_files(&in->consent, mk_buf_bytes(&code_files));
     if (status == 0)
-        status = save_file(in->config, mk_buf_bytes(&text), 0644);
+        status = host_save_config(in->plan.dir, mk_buf_bytes(&text));
     if (status == 0)
         status = host_make_folder(mk_arena_printf(&in->arena, "%s/" HOST_RELEASES, in->plan.dir));
     if (status == 0 && in->found)
@@ -105,7 +109,7 @@ static void host_parse(struct input *in, int argc, char **argv)
         {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the contact's port)",
          .text = &p->listen},
         {"http", 0, "[HOST:]PORT",
-         "Serve the web page and metrics here (default: " HTTP_PORT " on loopback)",
+         "Serve the web page and metrics here (default: as before, or " HTTP_PORT " on loopback)",
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&in->consent, "Run"),
         {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
@@ -125,7 +129,7 @@ static void host_parse(struct input *in, int argc, char **argv)
 
 int cmd_host_configure(int argc, char **argv)
 {
-    struct input in = {.plan = {.dir = HOST_DIR, .http = "127.0.0.1:" HTTP_PORT}};
+    struct input in = {.plan = {.dir = HOST_DIR}};
     struct mk_peer peer;
     int status;
 

@@ -183,8 +183,7 @@ static int join_write(struct joining *j)
         status = host_make_folder(join_path(j, HOST_RELEASES));
     if (status == 0)
         status = join_write_proposal(j);
-    return status != 0 ? status
-                       : save_file(join_path(j, HOST_CONFIG), mk_buf_bytes(&j->text), 0644);
+    return status != 0 ? status : host_save_config(j->plan.dir, mk_buf_bytes(&j->text));
 }
 
 static void join_print_effects(const struct joining *j)

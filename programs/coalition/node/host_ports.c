@@ -69,8 +69,7 @@ static const char *ports_free_http(struct mk_arena *arena, const char *listen)
     return mk_arena_printf(arena, "%s:%u", inet_ntop(AF_INET, &ip, text, sizeof text), port);
 }
 
-/* A node that runs occupies its own port, which would otherwise look taken. */
-const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen)
+const char *host_stated_http(struct mk_arena *arena, const char *dir)
 {
     struct coa_node_file old = {0};
     const char *http = NULL;
@@ -78,5 +77,13 @@ const char *host_choose_http(struct mk_arena *arena, const char *dir, const char
     if (load_node(&old, host_path(arena, dir, HOST_CONFIG), NULL) == 0 && old.http.p != NULL)
         http = mk_arena_str(arena, old.http).p;
     coa_node_file_done(&old);
+    return http;
+}
+
+/* A node that runs occupies its own port, which would otherwise look taken. */
+const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen)
+{
+    const char *http = host_stated_http(arena, dir);
+
     return http != NULL ? http : ports_free_http(arena, listen);
 }

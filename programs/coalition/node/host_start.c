@@ -17,6 +17,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define START_STALE ".restart" /* exists if the node file was replaced while the node ran */
+
 /* --join only permits what a roster lacks; `host start` reports such a node as waiting. */
 static const struct supervisor_kind start_kind = {.command = "host",
                                                   .description = "Coalition node",
@@ -271,20 +273,39 @@ static int start_configure(struct start *s)
     return status == 0 && project_was_named() ? project_update_node_file(s->config) : status;
 }
 
+int host_save_config(const char *dir, struct mk_bytes text)
+{
+    struct mk_arena a = {0};
+    const char *config = host_path(&a, dir, HOST_CONFIG);
+    struct mk_bytes old = {0};
+    int status = 0;
+
+    (void)load_kept(&a, config, &old, NULL);
+    if (!mk_bytes_eq(old, text) && supervisor_holder(dir, SUPERVISOR_RUNS) > 0)
+        status = save_file(host_path(&a, dir, START_STALE), MK_BYTES("", 0), 0644);
+    if (status == 0)
+        status = save_file(config, text, 0644);
+    mk_arena_done(&a);
+    return status;
+}
+
 /* A node reads its file and its permission to found only when it starts. */
 static int start_prepare(struct start *s)
 {
+    const char *stale = host_path(&s->arena, s->host.dir, START_STALE);
     struct mk_bytes before = {0}, after = {0};
     int status;
 
     (void)load_kept(&s->arena, s->config, &before, NULL);
     status = start_configure(s);
     (void)load_kept(&s->arena, s->config, &after, NULL);
-    if (status == 0 && (s->setup.found || !mk_bytes_eq(before, after)) &&
+    if (status == 0 && (s->setup.found || path_exists(stale) || !mk_bytes_eq(before, after)) &&
         supervisor_has_flag(&s->host, SUPERVISOR_RUNS)) {
         s->no_unit = s->no_unit || !supervisor_has_unit(&s->host);
         status = start_stop(s);
     }
+    if (status == 0)
+        (void)unlink(stale); /* if it stays, the next start only restarts the node again */
     return status;
 }
 
