@@ -454,13 +454,21 @@ static int explain_addition(struct explaining *x, struct rotation_move *m)
     const struct rotation_owner *owner = x->owner;
     const struct coa_organism_file *f = rotation_addition(x->r, m, owner->self);
     const struct coa_part *new = m->change.after;
+    struct mk_buf code = {0};
+    struct mk_bytes about_code;
+    struct mk_fault why;
     int rv;
 
     if (f == NULL)
         return 0;
-    rv = owner->offer_founding(owner->arg, &new->component, x->r->fault);
+    rv = owner->offer_founding(owner->arg, &code, &new->component, &why);
+    about_code = mk_arena_keep_bytes(&x->r->arena, &code);
+    if (rv == MK_ENOTFOUND)
+        mk_buf_printf(x->out, "%s will NOT run on your node: %s\n", explain_name(x, new->ref.role),
+                      why.text);
     if (rv != 0)
-        return rv == MK_EEXISTS ? 0 : rv;
+        return rv == MK_EEXISTS || rv == MK_ENOTFOUND ? 0
+                                                      : mk_fault(x->r->fault, rv, "%s", why.text);
     x->founds = m->founds = true;
     mk_buf_printf(x->out, "%s will RUN on your node, once the rotation is complete\n",
                   explain_name(x, new->ref.role));
@@ -468,9 +476,8 @@ static int explain_addition(struct explaining *x, struct rotation_move *m)
     if (!explain_same_peer(&new->ref.operator, & f->notes.operator))
         mk_buf_printf(x->out, "  its own file names ANOTHER operator: %s\n",
                       f->notes.operator.some ? explain_peer(x, &f->notes.operator.v) : "nobody");
-    return coa_code_of(NULL, f->config.content)
-               ? owner->explain_code(owner->arg, x->out, f, x->r->fault)
-               : 0;
+    mk_buf_put(x->out, about_code.p, about_code.n);
+    return 0;
 }
 
 static int explain_moves(struct explaining *x)

@@ -99,6 +99,9 @@ const struct coa_organism_file *rotation_addition(const struct rotation *r,
     if (c->organism == NULL || !c->reference.has_version0 ||
         !mk_roster_has(&c->reference.roster, host))
         return NULL;
+    /* A file with later hosts is of a committee that has run, and must not get a second history. */
+    if (c->organism->peers.n > 0)
+        return NULL;
     return c->organism->service != NULL && c->organism->service->succeeds_itself ? NULL
                                                                                  : c->organism;
 }

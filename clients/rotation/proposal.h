@@ -63,8 +63,11 @@ struct rotation_owner {
     int (*explain_code)(void *arg, struct mk_buf *out, const struct coa_organism_file *f,
                         struct mk_fault *reterr);
     /** Would the node found this added organism, which names it as a host? 0: yes, and the owner is
-     * told so. MK_EEXISTS: it runs it or has run it. After another error the owner cannot agree. */
-    int (*offer_founding)(void *arg, const struct coa_component *added, struct mk_fault *reterr);
+     * told so; `code` gets the description of its module. MK_EEXISTS: it runs it or has run it.
+     * MK_ENOTFOUND: it lacks the code, and only lists it. After another error the owner cannot
+     * agree. */
+    int (*offer_founding)(void *arg, struct mk_buf *code, const struct coa_component *added,
+                          struct mk_fault *reterr);
     void *arg;
 };
 /** Appends what agreeing does, from the owner's own files and the proposed ones. It asks the old

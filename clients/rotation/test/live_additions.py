@@ -66,11 +66,11 @@ def native() -> None:
     """each owner must name all scripts, and one who agrees after the rotation gets a seat too"""
     words = change('july', '--add', 'tides=tides.toml', '--remove', 'berths')
     proposal, before = propose(words), Path('north/node.toml').read_bytes()
-    fails(1, 'lacks its program', 'host', 'agree', 'north', proposal)
+    assert 'tides will NOT run' in checked('host', 'agree', 'north', proposal)
     fails(1, 'also runs pledges', 'host', 'agree', 'north', proposal, *TIDES)
     Path('north/node.toml').write_bytes(before.replace(b'program =', b'# program ='))
     with contextlib.chdir('tides'):  # this project's program then runs the command, although nobody has named it
-        fails(1, 'lacks its program', 'host', 'agree', '../north', proposal)
+        assert 'tides will NOT run' in checked('host', 'agree', '../north', proposal)
     Path('north/node.toml').write_bytes(before)
     if os.geteuid() == 0:
         os.chown('north/node.toml', 1, -1)
@@ -98,12 +98,25 @@ def namesake() -> None:
     assert released('north', proposal) == 0
 
 
+def moved() -> None:
+    """an organism whose file names later hosts has run already, so its first hosts do not found it again"""
+    checked('compose', 'organism', 'quays', './berths', '--key', 'east.key', *HOSTS, '-o', 'quays.toml')
+    edit('quays.toml', 'moved.toml', ('kind = "organism"', f'kind = "organism"\npeers = ["{key("later")}@127.0.0.1:1"]'))
+    words = change('moved', '--add', 'quays=moved.toml')
+    proposal = propose(words)
+    for owner in 'north', 'south':
+        assert 'will RUN' not in agree(owner, proposal)
+    checked('rotate', *words, *WAIT)
+    assert released('north', proposal) == 0
+
+
 def module() -> None:
     """the owners see an added WebAssembly module, which then runs"""
     Path('poll.wasm').write_bytes(wasm_bed.counter(step=3))
     checked('compose', 'organism', 'poll', 'poll.wasm', '--key', 'east.key', *HOSTS, '-o', 'poll.toml')
     words = change('october', '--add', 'poll=poll.toml')
     proposal = propose(words)
+    assert 'poll will NOT run' in agree('north', proposal)
     for owner in 'north', 'south':
         assert 'would run this WebAssembly module' in checked('host', 'agree', owner, proposal, '--program', 'poll.wasm')
     checked('rotate', *words, *WAIT)
@@ -135,4 +148,4 @@ def window() -> None:
 
 
 need_python_library()
-main([founding, built_in, native, namesake, later, *([module] if wasm_bed.ENGINE else []), window])
+main([founding, built_in, native, namesake, moved, later, *([module] if wasm_bed.ENGINE else []), window])

@@ -87,14 +87,12 @@ int host_additions_offer(const struct proposal_site *s, const struct coa_compone
     if (additions_lacks_program(f) ||
         (is_native && !adopts && !additions_is_nodes_program(s->config)))
         return mk_fault(
-            reterr, MK_ENOTSUP,
-            "your node would run %s, but lacks its program; get that from its author, and if you "
-            "trust it, add --program for it and for each script that the node runs now",
-            added->reference.label.p);
+            reterr, MK_ENOTFOUND,
+            "the node lacks its program; get that from its author, and if you trust it, agree with "
+            "--program for it and for each script that the node runs now");
     if (adopts && additions_check_present(s->config, reterr) != 0)
         return MK_ENOTSUP;
     s->additions->adopts_program |= adopts;
-    mk_buf_put(&s->additions->deployments, &added->reference.deployment, sizeof(struct mk_id));
     return 0;
 }
 

@@ -15,8 +15,8 @@ struct host_additions {
     bool adopts_program;       /* the node must be restarted with this command's program */
 };
 
-/** Adds an organism to s->additions. MK_EEXISTS: the node runs it, or has run it. MK_ENOTSUP: this
- * program cannot run it, or may not become the node's. */
+/** Could the node found that organism? MK_EEXISTS: the node runs it, or has run it. MK_ENOTFOUND:
+ * it lacks the program. MK_ENOTSUP: this program may not become the node's. */
 int host_additions_offer(const struct proposal_site *s, const struct coa_component *added,
                          struct mk_fault *reterr);
 /** Stores the consent to s->additions, and the program that they need. A status. */

@@ -92,12 +92,20 @@ static int rotation_kind_explain_code(void *arg, struct mk_buf *text,
     return rv;
 }
 
-static int rotation_kind_offer_founding(void *arg, const struct coa_component *added,
-                                        struct mk_fault *reterr)
+static int rotation_kind_offer_founding(void *arg, struct mk_buf *code,
+                                        const struct coa_component *added, struct mk_fault *reterr)
 {
     const struct rotation_kind_code *x = arg;
+    const int rv = host_additions_offer(x->site, added, reterr);
 
-    return host_additions_offer(x->site, added, reterr);
+    if (rv != 0)
+        return rv;
+    if (coa_code_of(NULL, added->organism->config.content) &&
+        rotation_kind_explain_code(arg, code, added->organism, reterr) != 0)
+        return MK_ENOTFOUND;
+    mk_buf_put(&x->site->additions->deployments, &added->reference.deployment,
+               sizeof(struct mk_id));
+    return 0;
 }
 
 struct rotation_kind_release {
