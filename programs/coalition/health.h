@@ -29,7 +29,10 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
                  const struct mk_reference *r, bool any_deployment);
 void health_done(struct health *h);
 
-/** Has the committee a retirement marker? It may still answer lookups. */
+/** Is a component of a node's status retired? After a restart it applies its marker only under a
+ * leader, so the node's releases and a successor that has its state count too. */
+bool health_has_ended(const json_t *component);
+/** Does a member of the committee say so? It may still answer lookups. */
 bool health_is_retired(const struct health *h);
 /** Why a component of a node's status cannot work, by that node's own account; NULL if it can, or
  * if it is retired. Lent from it. */

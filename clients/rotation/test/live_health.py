@@ -78,6 +78,21 @@ def retired_alone(h):
     until(lambda: run('doctor', NODE, *WAIT)[0] == 0, 'the elections')
 
 
+def marker_lost(h):
+    """nor is it after a crash, when it has no leader to apply its marker again"""
+    h.hosts[0].process.kill()
+    h.hosts[0].process.wait()
+    h.hosts[0].start()
+
+    def lacks_marker():
+        nodes = json.loads(run('status', '--node', h.hosts[0].address, '--json', *WAIT).out)['nodes']
+        return any(c.get('ended') and not c.get('retired') and 'no majority' in c['why'] for c in nodes[0].get('components', []))
+
+    until(lacks_marker, 'the retired copy to miss its majority')
+    for command in 'status', 'doctor':
+        until(lambda command=command: run(command, NODE, *WAIT).status == 0, command + ' to find nothing')
+
+
 def successor_down(h):
     """a retired committee does not stand in for a successor that has no majority"""
     without(h.hosts[1], 'to-2')
@@ -104,4 +119,4 @@ def only_predecessor(h):
     assert run('status', 'log-3.toml', *WAIT)[0] == 1
 
 
-main([rotated, newcomer, retired_alone, successor_down, unlisted, only_predecessor], size=2, bed=Configured)
+main([rotated, newcomer, retired_alone, marker_lost, successor_down, unlisted, only_predecessor], size=2, bed=Configured)

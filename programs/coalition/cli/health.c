@@ -49,10 +49,15 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
     ret->best = ret->verdict.best >= 0 ? &ret->members[ret->verdict.best] : NULL;
 }
 
+bool health_has_ended(const json_t *component)
+{
+    return json_is_object(json_object_get(component, "retired")) || flag_at(component, "ended");
+}
+
 bool health_is_retired(const struct health *h)
 {
     for (unsigned i = 0; i < h->n; i++) {
-        if (json_is_object(json_object_get(h->members[i].component, "retired")))
+        if (health_has_ended(h->members[i].component))
             return true;
     }
     return false;
@@ -65,7 +70,7 @@ const char *health_own_problem(const json_t *component)
                          strcmp(text_at(component, "disk"), "blocked") == 0 ||
                          strstr(why, MK_PHRASE_NO_MAJORITY) != NULL;
 
-    return stopped && !json_is_object(json_object_get(component, "retired")) ? why : NULL;
+    return stopped && !health_has_ended(component) ? why : NULL;
 }
 
 void health_done(struct health *h)

@@ -341,7 +341,7 @@ static void network_check_files(struct doctor *d, const json_t *node, const json
 {
     struct mk_files_problem problem;
 
-    if (mk_files_problem_of(&problem, component))
+    if (!health_has_ended(component) && mk_files_problem_of(&problem, component))
         doctor_note(d, DOCTOR_DISK, problem.lasts ? DOCTOR_PROBLEM : DOCTOR_WARNING, problem.advice,
                     "%s: the node at %s %s", text_at(component, "component"), network_host(d, node),
                     problem.text);
@@ -359,7 +359,7 @@ static void network_check_unlisted(struct doctor *d, const struct round *r, cons
         const char *why = health_own_problem(c);
 
         if (json_object_get(r->deployments, text_at(c, "deployment")) != NULL ||
-            json_is_object(json_object_get(c, "retired")))
+            health_has_ended(c))
             continue;
         if (!network_check_results(d, text_at(c, "component"), status_results_at(node, c)) &&
             why != NULL)

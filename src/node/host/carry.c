@@ -68,6 +68,11 @@ void mk_node_note_ended(struct mk_node *n,
         h->ended = has_ended(arg, &h->stable_id, &h->deployment);
 }
 
+bool mk_host_has_ended(const struct mk_host *h)
+{
+    return h->ended || h->group->rosters.is_continued;
+}
+
 bool mk_host_awaits_marker(const struct mk_host *h)
 {
     struct mk_carry_status s;
@@ -85,7 +90,7 @@ void mk_host_put_carry(json_t *o, const struct mk_host *h)
         json_object_set_new(o, "carry",
                             json_pack("{s:o, s:b, s:b}", "from", json_id(&s.from), "before_marker",
                                       s.before_marker, "ready", s.ready));
-    if (h->ended)
+    if (mk_host_has_ended(h))
         json_object_set_new(o, "ended", json_true());
     if (steps.n == 0)
         return;

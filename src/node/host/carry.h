@@ -12,6 +12,8 @@ void mk_host_find_successor(struct mk_host *h);
 void mk_host_find_predecessors(struct mk_host *h);
 /** The same in both directions, for a member that has just opened. */
 void mk_host_find_relatives(struct mk_host *h);
+/** Do the node's releases, or a successor with h's state, show that h is retired? */
+bool mk_host_has_ended(const struct mk_host *h);
 /** Is h a blank successor whose predecessor still does the work? */
 bool mk_host_awaits_marker(const struct mk_host *h);
 /** Adds `carry`, `carried_from` and `ended` to a component's status, where they apply. */

@@ -166,7 +166,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
         struct mk_group_status st;
         bool runs;
 
-        if (mk_host_marker(h).n > 0 || h->ended)
+        if (mk_host_marker(h).n > 0 || mk_host_has_ended(h))
             continue; /* the other members of a retired component may leave */
         if (mk_filestore_is_catching_up(mk_group_filestore(h->group))) {
             mk_host_put_name(h, out);
