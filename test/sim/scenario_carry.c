@@ -383,6 +383,42 @@ static void test_a_member_without_room_is_not_ready(void **state)
     bed_free(b);
 }
 
+static bool is_ready_with(struct bed *b, uint64_t used, uint64_t unused)
+{
+    struct mk_carry_status s;
+
+    world_headroom(b->w, 2, (struct mk_headroom){used, unused, UINT64_MAX, UINT64_MAX});
+    assert_true(mk_group_carry_status(bed_group(b, 2, 1), &s));
+    assert_true(s.ready || strstr(s.why, "give it more memory") != NULL);
+    return s.ready;
+}
+
+static void test_a_member_without_memory_is_not_ready_and_makes_no_copy(void **state)
+{
+    struct bed *b = bed_new(1, 3, /* majority= */ false);
+    char command[32];
+
+    (void)state;
+    b->client.writes = false;
+    for (unsigned i = 0; i < 200; i++) { /* about 50 kB */
+        snprintf(command, sizeof command, "set k%u v", i);
+        execute(b, command);
+    }
+    bed_prepare(b, THREE);
+    assert_true(is_ready_with(b, 60000, 140000));
+    assert_false(is_ready_with(b, 120000, 80000));   /* it would fit, and then refuse writes */
+    assert_true(is_ready_with(b, 8000000, 2000000)); /* the copy makes no difference */
+    assert_false(is_ready_with(b, 20000, 20000));
+    bed_carry(b, 0);
+    bed_await_client(b, 1);
+    b->client.writes = false;
+    world_run(b->w, 20000);
+    assert_false(is_ready_with(b, 20000, 20000));
+    world_headroom(b->w, 2, (struct mk_headroom){0, UINT64_MAX, UINT64_MAX, UINT64_MAX});
+    bed_check(b, 1);
+    bed_free(b);
+}
+
 /* --- false states ----------------------------------------------------------------------------- */
 
 static void test_a_member_with_a_false_state_is_outvoted_and_refilled(void **state)
@@ -884,6 +920,7 @@ int main(void)
         cmocka_unit_test(test_no_raft_id_begins_twice),
         cmocka_unit_test(test_a_log_from_a_backup_does_not_vote_with_its_id_again),
         cmocka_unit_test(test_a_member_without_room_is_not_ready),
+        cmocka_unit_test(test_a_member_without_memory_is_not_ready_and_makes_no_copy),
         cmocka_unit_test(test_a_member_with_a_false_state_is_outvoted_and_refilled),
         cmocka_unit_test(test_a_liar_and_the_operator_convince_no_member_and_no_reader),
         cmocka_unit_test(test_only_a_quorum_of_the_newest_roster_moves_a_reader),

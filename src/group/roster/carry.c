@@ -254,6 +254,9 @@ static void carry_end_copy(struct mk_carrying *x)
     p->has_room = true;
     p->derived = !p->trial;
     p->own.state = p->copy->hash;
+    if (p->trial && x->old != NULL)
+        p->other_bytes =
+            mk_sub_sat(p->copy->bytes, mk_surfaces_bytes(mk_state_surfaces(x->old->st)));
     if (p->trial)
         carry_drop_copy(p);
 }
@@ -264,6 +267,7 @@ static void carry_derive(struct mk_carrying *x)
     /* With a certificate, an equal hash shows that the marker was the final one. */
     const bool due = p->certified ? carry_has_marker(x) && !mk_state_in_doubt(x->old->st)
                                   : carry_marker_is_final(x);
+    struct mk_fault why;
 
     if (p->copy != NULL && p->trial && due)
         carry_drop_copy(p);
@@ -272,7 +276,9 @@ static void carry_derive(struct mk_carrying *x)
     if (p->copy != NULL || mk_now(x->g->env) < p->retry_ns)
         return;
     p->retry_ns = 0;
-    if (due) {
+    if (due && !mk_carry_fits(x, /* spare= */ false, &why)) {
+        carry_fail(x, &why); /* a quorum was ready without this member */
+    } else if (due) {
         carry_begin_copy(x);
     } else if (!p->has_room && x->old != NULL && mk_state_founding(x->old->st) != NULL &&
                x->old->life.state != MK_GROUP_FAILED && !mk_state_retired(x->old->st)) {

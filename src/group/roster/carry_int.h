@@ -16,6 +16,7 @@ struct mk_carry_progress {
     struct mk_snap_copy *copy; /* NULL: none was begun */
     bool trial;                /* it is only a trial */
     bool has_room;             /* a trial has succeeded */
+    uint64_t other_bytes;      /* of that trial, besides those of the surfaces */
     uint64_t retry_ns;         /* after a failure */
     struct mk_fault failure;   /* the last; empty after a success */
 
@@ -49,5 +50,8 @@ struct mk_carrying {
 
 /** May the successor vote with the Raft id that this member has in the old group? */
 bool mk_carry_id_is_unused(const struct mk_group *old);
+/** Has the process memory for a second copy of x->old's state? With `spare`, it must then still
+ * accept new data. If not, reterr says what to do. */
+bool mk_carry_fits(const struct mk_carrying *x, bool spare, struct mk_fault *reterr);
 
 #endif

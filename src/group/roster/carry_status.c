@@ -9,6 +9,44 @@
 #include <stdio.h>
 #include <string.h>
 
+/* The memory that an entry needs besides its key and value (docs/how-to/sizing.md). */
+#define CARRY_ENTRY_BYTES 200U
+#define CARRY_ORDER_BYTES 96U
+
+/* A member is short of memory from 75 % on (upkeep/headroom.c), and the size is an estimate. */
+#define CARRY_USED_PERCENT 70U
+/* A copy below this share of the free memory is not what makes a member short. */
+#define CARRY_SMALL_SHARE 16U
+
+static uint64_t carry_status_copy_bytes(const struct mk_carrying *x)
+{
+    const struct mk_surfaces *all = mk_state_surfaces(x->old->st);
+    uint64_t bytes = mk_surfaces_bytes(all) + x->p.other_bytes;
+
+    for (const struct mk_surface *s = all->v; s < all->v + all->n; s++)
+        bytes +=
+            (uint64_t)s->map.count *
+            (CARRY_ENTRY_BYTES + (s->spec->kind == MK_SURFACE_ORDERED ? CARRY_ORDER_BYTES : 0));
+    return bytes;
+}
+
+bool mk_carry_fits(const struct mk_carrying *x, bool spare, struct mk_fault *reterr)
+{
+    const struct mk_headroom room = mk_env_headroom(x->g->env);
+    const uint64_t copy = carry_status_copy_bytes(x);
+    const uint64_t reserve =
+        (room.memory_used + copy) / CARRY_USED_PERCENT * (100 - CARRY_USED_PERCENT);
+    const uint64_t needed = spare ? mk_min(copy + reserve, copy * CARRY_SMALL_SHARE) : copy;
+
+    if (room.memory_free >= needed)
+        return true;
+    mk_fault(reterr, 0,
+             "a second copy of the state needs %" PRIu64 " MiB of free memory, and it has %" PRIu64
+             ": give it more memory%s",
+             (needed >> 20) + 1, room.memory_free >> 20, spare ? ", or delete data" : "");
+    return false;
+}
+
 static const char *carry_status_mismatch(const struct mk_group *g, const struct mk_group *old)
 {
     const struct mk_peers *ours = &g->plan.roster.peers, *theirs = &mk_state_roster(old->st)->peers;
@@ -52,6 +90,7 @@ static bool carry_status_is_ready(const struct mk_carrying *x, char why[256])
 {
     const struct mk_group *g = x->g, *old = x->old;
     const char *lack = NULL;
+    struct mk_fault memory;
 
     if (old->life.state != MK_GROUP_FOLLOWING && old->life.state != MK_GROUP_LEADING)
         lack = "this member has no vote in the old deployment";
@@ -64,13 +103,15 @@ static bool carry_status_is_ready(const struct mk_carrying *x, char why[256])
     }
     if (lack == NULL && mk_state_level(old->st) < MK_PROTOCOL_CARRY)
         lack = "the old committee works at an earlier protocol: upgrade and start every member";
+    if (lack == NULL && !mk_carry_fits(x, /* spare= */ true, &memory))
+        lack = memory.text;
     if (lack == NULL && !x->p.has_room)
         lack = "it is checking that its disk has room for a copy of the state";
     if (lack == NULL && mk_store_is_full(g->store))
         lack = "its disk is full";
     if (lack == NULL)
         return carry_status_is_linked(g, why);
-    snprintf(why, 256, "%s", lack);
+    snprintf(why, 256, "%.255s", lack);
     return false;
 }
 
