@@ -2,13 +2,17 @@
  * report before and after the marker. The members do the carrying (spec/committees.md).
  *
  * The marker cannot be undone, so everything that could stop the successor is checked before it. */
+#include "organism/definition.h"
 #include "rotation/internal.h"
 #include "web/json.h"
 
 #include <internal/code_key.h>
 #include <internal/levels.h>
+#include <internal/toml.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
+
+#define CARRY_UNFIT "its content or its surfaces change, so the old state would not fit"
 
 /* --- the plan --------------------------------------------------------------------------------- */
 
@@ -42,7 +46,55 @@ const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
                : NULL;
 }
 
-const char *rotation_carry_obstacle(const struct coa_change *c)
+json_t *rotation_content_of(struct rotation *r, const struct rotation_side *side,
+                            const struct coa_part *p)
+{
+    struct coa_loader *loader = rotation_loader(r);
+    const char *path = side->file.alone != NULL
+                           ? side->path
+                           : mk_files_beside(&r->arena, side->path, p->notes->config);
+    struct mk_buf text = {0};
+    struct mk_fault unused; /* the same text has been read before */
+    json_t *file = loader->load(loader, path, &text, &unused) == 0
+                       ? coa_toml_to_json("", mk_buf_bytes(&text), &unused)
+                       : NULL;
+    json_t *table = json_incref(json_object_get(file, "content"));
+
+    json_decref(file);
+    mk_buf_done(&text);
+    return table;
+}
+
+/* The snapshot of an author's organism does not depend on its content, unless that names sources.
+ * Whoever lacks the program cannot tell it from another service, but the nodes have the program,
+ * and each makes the plan of a proposal again. */
+static bool carry_ignores_content(const struct coa_organism_file *f, const json_t *content)
+{
+    return (f->published != NULL || organism_of(f->service) != NULL) &&
+           f->config.organisms.n + f->config.lattices.n == 0 && !web_has(content, "members") &&
+           !web_has(content, "enrol");
+}
+
+static const char *carry_content_obstacle(struct rotation *r, const struct coa_change *c)
+{
+    const struct coa_organism_file *old = c->before->component.organism;
+    const struct coa_organism_file *new = c->after->component.organism;
+    json_t *was = rotation_content_of(r, &r->before, c->before);
+    json_t *is = rotation_content_of(r, &r->after, c->after);
+    const bool fits =
+        carry_ignores_content(old, was) && carry_ignores_content(new, is) &&
+        json_equal(json_object_get(was, "type"), json_object_get(is, "type")) &&
+        coa_code_of(NULL, old->config.content) == coa_code_of(NULL, new->config.content);
+
+    json_decref(was);
+    json_decref(is);
+    if (!fits)
+        return CARRY_UNFIT;
+    return r->keeps_changed ? NULL
+                            : "its content changes, which needs both --propose and --keep-state";
+}
+
+const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change *c)
 {
     const struct coa_organism_file *old = c->before->component.organism,
                                    *new = c->after->component.organism;
@@ -53,12 +105,18 @@ const char *rotation_carry_obstacle(const struct coa_change *c)
         return "both of its own files must be at hand (`config`)";
     if (carry_changes_module(old, new))
         return "its WebAssembly module changes; `coalition upgrade` does that and keeps the data";
-    if (!mk_bytes_eq(old->config.content, new->config.content) ||
-        !carry_same_surfaces(&old->surfaces, &new->surfaces))
-        return "its content or its surfaces change, so the old state would not fit";
+    if (!carry_same_surfaces(&old->surfaces, &new->surfaces))
+        return CARRY_UNFIT;
     if (new->service != NULL && (new->service->signs != NULL || new->service->succeeds_itself))
         return "its members hold keys or sign records that are bound to the deployment";
-    return NULL;
+    return mk_bytes_eq(old->config.content, new->config.content) ? NULL
+                                                                 : carry_content_obstacle(r, c);
+}
+
+int rotation_plan_keeping_changed(struct rotation *r)
+{
+    r->keeps = r->keeps_changed = true;
+    return rotation_plan(r);
 }
 
 static int carry_check_trust(struct rotation *r, const struct coa_change *c)
@@ -81,7 +139,7 @@ int rotation_plan_carry(struct rotation *r, struct rotation_move *m)
 
     if (!r->keeps || !m->starts || c->before == NULL || c->after->component.is_module)
         return 0;
-    obstacle = rotation_carry_obstacle(c);
+    obstacle = rotation_carry_obstacle(r, c);
     m->carries = obstacle == NULL && m->ends;
     if (obstacle != NULL && r->o->state == ROTATION_STATE_KEEP)
         return mk_fault(r->fault, MK_EREFUSED,

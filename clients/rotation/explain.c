@@ -8,7 +8,6 @@
 
 #include <coalition/report.h>
 #include <internal/code_key.h>
-#include <internal/toml.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
@@ -296,16 +295,7 @@ static const char *explain_fate(const struct rotation_move *m)
 static void explain_content(struct explaining *x, const struct coa_part *new, bool changes)
 {
     struct rotation *r = x->r;
-    struct coa_loader *loader = rotation_loader(r);
-    const char *path = r->after.file.alone != NULL
-                           ? r->after.path
-                           : mk_files_beside(&r->arena, r->after.path, new->notes->config);
-    struct mk_buf text = {0};
-    struct mk_fault unused; /* the plan has read the same text */
-    json_t *file = loader->load(loader, path, &text, &unused) == 0
-                       ? coa_toml_to_json("", mk_buf_bytes(&text), &unused)
-                       : NULL;
-    const json_t *table = json_object_get(file, "content");
+    json_t *table = rotation_content_of(r, &r->after, new);
     const size_t flags = JSON_ENCODE_ANY | JSON_ENSURE_ASCII, n = json_dumpb(table, NULL, 0, flags);
     char *content = mk_arena_take(&r->arena, n + 1);
 
@@ -313,8 +303,7 @@ static void explain_content(struct explaining *x, const struct coa_part *new, bo
     mk_buf_printf(x->out, "  its [content]%s: %.*s%s\n", changes ? " CHANGES to" : "",
                   (int)EXPLAIN_CONTENT_MAX, table != NULL ? content : "none",
                   n > EXPLAIN_CONTENT_MAX ? " (and more)" : "");
-    json_decref(file);
-    mk_buf_done(&text);
+    json_decref(table);
 }
 
 static struct mk_str explain_retention_of(const struct coa_part *p)

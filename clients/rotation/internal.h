@@ -63,6 +63,7 @@ struct rotation {
     /* The plan. */
     struct rotation_move *moves, *moves_end;
     bool keeps;                    /* states are carried where they can be */
+    bool keeps_changed;            /* also where the [content] changes */
     bool republishes;              /* the coalition's fingerprint changes, or the coalition ends */
     bool renames;                  /* its name is spent */
     bool starts, ends, newsworthy; /* of any move */
@@ -184,7 +185,12 @@ int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
 /* --- carry.c ---------------------------------------------------------------------------------- */
 
 /** Why the state of an organism that is deployed again cannot be kept; NULL: it can. Static. */
-const char *rotation_carry_obstacle(const struct coa_change *c);
+const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change *c);
+/** The table [content] of an organism of that side; given. NULL: it has none. */
+struct json_t *rotation_content_of(struct rotation *r, const struct rotation_side *side,
+                                   const struct coa_part *p);
+/** Plans again, and keeps the state also where the [content] changes. */
+int rotation_plan_keeping_changed(struct rotation *r);
 /** The file of an organism that the move starts on that host without data, if its rules are a
  * WebAssembly module; otherwise NULL. Kept data also keeps its code, so that needs no consent. */
 const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
@@ -222,6 +228,8 @@ int rotation_check_committee(struct rotation *r, const struct rotation_view *old
 
 /** A hash of what starts and ends, which stays the same when the seal completes the new file. */
 struct mk_id rotation_outcome(struct rotation *r);
+/** rotation_plan(), with the states kept that the terms keep. The caller compares the outcome. */
+int rotation_plan_by_terms(struct rotation *r, const struct rotation_terms *t);
 bool rotation_is_same_but_for_committees(struct rotation *a, struct rotation *b);
 struct mk_proposal_committees rotation_ending(struct rotation *r);
 

@@ -42,7 +42,7 @@ static void losses_count(struct rotation_loss *io, const json_t *component)
     }
 }
 
-static struct rotation_loss losses_describe(const struct rotation_move *m,
+static struct rotation_loss losses_describe(struct rotation *r, const struct rotation_move *m,
                                             const struct mk_survey *survey, size_t committee)
 {
     const struct coa_part *p = m->change.before;
@@ -54,7 +54,7 @@ static struct rotation_loss losses_describe(const struct rotation_move *m,
     json_t *node;
 
     if (m->starts && !p->component.is_module) {
-        loss.obstacle = rotation_carry_obstacle(&m->change);
+        loss.obstacle = rotation_carry_obstacle(r, &m->change);
         loss.can_be_kept = loss.obstacle == NULL;
     }
     mk_survey_health(survey, &health, committee, &p->component.reference,
@@ -90,7 +90,7 @@ int rotation_measure_losses(struct rotation *r, rotation_loss_cb *cb)
     mk_survey_ask(survey, (uint32_t)mk_min(r->o->timeout_ms, LOSSES_ASK_MS));
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         if (rotation_loses(m)) {
-            const struct rotation_loss loss = losses_describe(m, survey, n++);
+            const struct rotation_loss loss = losses_describe(r, m, survey, n++);
 
             cb(r->o->arg, &loss);
         }

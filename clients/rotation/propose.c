@@ -28,10 +28,9 @@ int rotation_plan_as_proposed(struct rotation *r, const struct rotation_terms *t
 {
     int rv;
 
-    if (r->keeps == terms->keeps_state || r->o->state != ROTATION_STATE_PREFERRED)
+    if (r->o->state != ROTATION_STATE_PREFERRED)
         return 0;
-    r->keeps = terms->keeps_state;
-    rv = rotation_plan(r);
+    rv = rotation_plan_by_terms(r, terms);
     r->journal.plan = r->plan;
     return rv;
 }

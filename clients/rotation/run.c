@@ -40,6 +40,7 @@ int rotation_open(struct rotation *r, const struct rotation_options *o)
     *r = (struct rotation){o, .before.path = o->before, .after.path = o->after,
                            .coalition.path = o->coalition};
     r->keeps = o->state == ROTATION_STATE_KEEP || o->state == ROTATION_STATE_PREFERRED;
+    r->keeps_changed = o->state == ROTATION_STATE_KEEP && o->propose;
     r->fault = mk_arena_take(&r->arena, sizeof *r->fault);
     if (o->keys.n == 0)
         return mk_fault(r->fault, MK_EINVALID, "it needs an operator's key");
@@ -80,11 +81,16 @@ static uint64_t run_default_window_ms(const struct rotation *r)
 /* Without --keep-state or --empty, a rotation goes on as it began. */
 static int run_plan_as_begun(struct rotation *r)
 {
+    int rv;
+
     if (mk_id_eq(&r->journal.plan, &r->plan) || r->o->state == ROTATION_STATE_KEEP ||
         r->o->state == ROTATION_STATE_EMPTY)
         return 0;
     r->keeps = !r->keeps;
-    return rotation_plan(r);
+    rv = rotation_plan(r);
+    if (rv == 0 && r->o->propose && !mk_id_eq(&r->journal.plan, &r->plan))
+        rv = rotation_plan_keeping_changed(r);
+    return rv;
 }
 
 static int run_read_journal(struct rotation *r)

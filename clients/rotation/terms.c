@@ -50,6 +50,22 @@ struct mk_id rotation_outcome(struct rotation *r)
     return terms_hash_plan(r, /* committees= */ true);
 }
 
+/* The terms have no field for `keeps_changed`, but their outcome covers what is carried. So nodes
+ * of 0.5.0 still read all other proposals, and cannot agree to such a one. */
+int rotation_plan_by_terms(struct rotation *r, const struct rotation_terms *t)
+{
+    struct mk_id outcome;
+    int rv;
+
+    r->keeps = t->keeps_state;
+    r->keeps_changed = false;
+    rv = rotation_plan(r);
+    if (rv != 0 || !t->keeps_state)
+        return rv;
+    outcome = rotation_outcome(r);
+    return mk_id_eq(&outcome, &t->outcome) ? 0 : rotation_plan_keeping_changed(r);
+}
+
 bool rotation_is_same_but_for_committees(struct rotation *a, struct rotation *b)
 {
     const struct mk_id first = terms_hash_plan(a, /* committees= */ false),
@@ -153,7 +169,7 @@ int rotation_proposed_open(struct rotation_proposed *p, const struct mk_proposal
     p->r.journal =
         (struct rotation_journal){.started_ms = t->started_ms, .window_ms = t->window_ms};
     if (rv == 0)
-        rv = rotation_plan(&p->r);
+        rv = rotation_plan_by_terms(&p->r, t);
     if (rv == 0)
         rv = terms_check_plan(p, h);
     return rv != 0 ? mk_fault(reterr, rv, "%s", p->r.fault->text) : 0;
