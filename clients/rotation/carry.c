@@ -184,6 +184,11 @@ static bool carry_lists(const json_t *list, const char *hex)
     return false;
 }
 
+bool rotation_is_carried_from(const json_t *component, const struct mk_id *deployment)
+{
+    return carry_lists(json_object_get(component, "carried_from"), MK_HEX(deployment));
+}
+
 static bool carry_is_roster(const json_t *status, const struct mk_peers *peers)
 {
     const json_t *present = json_object_get(status, "roster");
@@ -203,7 +208,7 @@ static const char *carry_old_lacks(const json_t *old, const struct mk_reference 
                "them; change hosts before or after this rotation";
     if (strcmp(rotation_rule_of(old), mk_trust_name(&new->trust)) != 0)
         return "the new file must have the committee's present `trust` and `quorum`";
-    if (carry_lists(json_object_get(old, "carried_from"), MK_HEX(&new->deployment)))
+    if (rotation_is_carried_from(old, &new->deployment))
         return "the new file must differ from all earlier ones, which are retired for good; list "
                "one more key in its `acl`, even an unused one from `coalition key new`";
     return NULL;
@@ -251,7 +256,7 @@ static void carry_count_member(struct carry_count *io, const struct rotation_vie
     if (json_is_true(json_object_get(carry, "ready")) &&
         strcmp(web_get_text(carry, "from"), MK_HEX(from)) == 0)
         io->ready++;
-    else if (carry_lists(json_object_get(status, "carried_from"), MK_HEX(from)) && why[0] == '\0')
+    else if (rotation_is_carried_from(status, from) && why[0] == '\0')
         io->running++;
     else if (status != NULL)
         mk_fault(&io->lack, 0, "%.16s says: %.250s", a->address.p,

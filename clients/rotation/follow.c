@@ -203,6 +203,21 @@ static int follow_take_ticket(struct following *x, struct mk_bytes ticket)
 
 /* --- the release ------------------------------------------------------------------------------ */
 
+/* The successor may have been carried on in its turn. */
+static bool follow_was_carried(const struct following *x, const struct rotation_move *m)
+{
+    const json_t *all = json_object_get(x->status, "components");
+
+    for (size_t i = 0; m->carries && i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+
+        if (rotation_is_carried_from(c, &follow_old(m)->deployment) &&
+            strcmp(web_get_text(c, "stable_id"), MK_HEX(&follow_old(m)->stable_id)) == 0)
+            return true;
+    }
+    return false;
+}
+
 /** How many of the old deployments this node has seen retire, and how many it has yet to. */
 static int follow_count_markers(struct following *x, size_t *ret_seen, size_t *ret_awaited)
 {
@@ -218,8 +233,9 @@ static int follow_count_markers(struct following *x, size_t *ret_seen, size_t *r
         if (id == NULL || follow_component(x, id) == NULL)
             continue;
         if (!mk_hosted_marker(x->f->node, &marker, id)) {
-            *ret_awaited +=
-                !mk_hosted_state(x->f->node, &old, id) || mk_roster_has(old.roster, x->self);
+            /* The others may have freed their copies, so a successor with the state counts too. */
+            *ret_awaited += !follow_was_carried(x, m) && (!mk_hosted_state(x->f->node, &old, id) ||
+                                                          mk_roster_has(old.roster, x->self));
             continue;
         }
         if (m->starts && marker.replacement.some && next->some &&

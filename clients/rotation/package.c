@@ -199,6 +199,21 @@ static int package_addition(struct package *p, const struct coa_component *c)
     return rotation_write(p->r, name, MK_BYTES("", 0));
 }
 
+static int package_grace(struct package *p)
+{
+    struct rotation *r = p->r;
+    const struct mk_bytes ms = mk_str_bytes(
+        mk_str_of(mk_arena_printf(&r->arena, "%llu\n", (unsigned long long)r->o->grace_ms)));
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->carries) {
+            package_list(p, ROTATION_GRACE, ms);
+            return rotation_write(r, ROTATION_GRACE, ms);
+        }
+    }
+    return 0;
+}
+
 static int package_manifest(struct package *p, enum rotation_stage_tag stage)
 {
     struct rotation *r = p->r;
@@ -233,6 +248,8 @@ int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage)
     struct package p = {r};
     int rv = package_files(&p);
 
+    if (rv == 0)
+        rv = package_grace(&p);
     if (rv == 0)
         rv = package_manifest(&p, stage);
     mk_buf_done(&p.files);

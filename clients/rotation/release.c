@@ -98,6 +98,17 @@ const char *rotation_addition_name(struct mk_arena *a, const struct mk_id *deplo
     return mk_arena_printf(a, "%.16s.added", MK_HEX(deployment));
 }
 
+int rotation_release_grace(struct mk_env *e, uint64_t *ret_ms, const char *folder)
+{
+    struct mk_arena arena = {0};
+    struct mk_fault unused;
+    const char *path = mk_files_join(&arena, folder, MK_STR(ROTATION_GRACE));
+    const int rv = rotation_read_json(e, ret_ms, &mk_u64_type, path, &arena, &unused);
+
+    mk_arena_done(&arena);
+    return rv;
+}
+
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id)
 {

@@ -8,6 +8,7 @@
 
 #include <mosaik/records.h>
 
+#define ROTATION_GRACE "grace" /* in milliseconds; only a release that keeps a state has it */
 #define ROTATION_MANIFEST "release.json"
 #define ROTATION_COALITION "coalition.toml"
 
@@ -63,8 +64,14 @@ int rotation_release_predecessor(struct mk_env *e, struct mk_opt_id *ret,
                                  const struct mk_id *deployment, struct mk_fault *reterr);
 /** The empty file that permits founding an added organism at any stage; lent from a. */
 const char *rotation_addition_name(struct mk_arena *a, const struct mk_id *deployment);
+/** Reads ROTATION_GRACE. Fails as rotation_release_read() does. */
+int rotation_release_grace(struct mk_env *e, uint64_t *ret_ms, const char *folder);
 /** Where a bearer's ticket for a component is, if it has one; lent from a. */
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id);
+
+struct json_t;
+/** Has a component of a node's status (may be NULL) taken over the state of that deployment? */
+bool rotation_is_carried_from(const struct json_t *component, const struct mk_id *deployment);
 
 #endif

@@ -133,13 +133,27 @@ static int steps_await_successor(struct rotation *r, const struct rotation_move 
     return r->step == ROTATION_CHECK ? rotation_check_carry(r, m) : rotation_await_ready(r, m);
 }
 
+/* The Deployment is signed only once the successor runs. From then on, the nodes may free the old
+ * one, so a command that resumes must not ask it. */
+static bool steps_has_moved(struct rotation *r, const struct rotation_move *m)
+{
+    const struct mk_id *new = m->carries ? &m->change.after->component.reference.deployment : NULL;
+    struct mk_bytes record;
+
+    return new != NULL &&
+           r->step ==
+               ROTATION_RETIRE &&rotation_read(r->o->loop, &record,
+                                               rotation_path(r, rotation_record_name(r, new)),
+                                               &r->arena, NULL) == 0;
+}
+
 static int steps_await_new(struct rotation *r, rotation_judge *judge)
 {
     int rv = 0;
 
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (m->carries)
-            rv = steps_await_successor(r, m);
+            rv = steps_has_moved(r, m) ? rotation_await_carried(r, m) : steps_await_successor(r, m);
         else if (m->starts)
             rv = rotation_await(r, &m->change.after->component.reference, judge, NULL);
     }
@@ -302,7 +316,7 @@ static int steps_retire(struct rotation *r)
     int rv = steps_await_new(r, steps_runs);
 
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
-        if (m->ends && !m->change.before->component.is_module)
+        if (m->ends && !m->change.before->component.is_module && !steps_has_moved(r, m))
             rv = steps_retire_organism(r, m);
     }
     if (rv == 0)

@@ -112,6 +112,7 @@ struct mk_node {
     struct mk_service describe; /* protocol "config" */
     struct mk_service carried;  /* host/carry.c */
     bool has_successors;        /* a member has inherited its state */
+    struct mk_store_wait purge; /* host/freed.c */
     struct mk_relaying *relaying;
     struct mk_signature_pool *signatures;
     struct mk_proposals *proposals; /* NULL unless the program has opened them */

@@ -5,6 +5,7 @@
 #include "state/retirement.h"
 
 #include <internal/carry.h>
+#include <internal/freed.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -68,6 +69,11 @@ static void member_add(struct bed_member *m, unsigned deployment)
         .trust = r.trust,
         .found = true};
 
+    if (mk_node_has_freed(m->node, &r.deployment)) {
+        assert_int_equal(mk_node_add(m->node, &o, NULL), MK_ERETIRED);
+        o.machine->ops->free(o.machine);
+        return;
+    }
     assert_int_equal(mk_node_add(m->node, &o, NULL), 0);
     if (deployment > 0 && !m->founds_empty)
         mk_node_carry(m->node, &r.deployment, &from);

@@ -13,6 +13,7 @@
 #include "state/state_int.h"
 
 #include <internal/carry.h>
+#include <internal/freed.h>
 #include <mosaik/consistency.h>
 #include <mosaik/deployment.h>
 
@@ -910,6 +911,97 @@ static void test_an_evidence_feed_repeats_nothing_or_ends_with_advice(void **sta
     }
 }
 
+/* --- freeing the retired copy ----------------------------------------------------------------- */
+
+/* The first call may only begin the grace. */
+static bool frees(struct bed *b, unsigned member, unsigned deployment, uint64_t grace_ms)
+{
+    const struct mk_id id = bed_reference(b, deployment).deployment;
+
+    (void)mk_node_free_carried(b->members[member].node, &id, grace_ms);
+    return mk_node_free_carried(b->members[member].node, &id, grace_ms);
+}
+
+static void test_a_copy_is_freed_only_after_all_have_moved_and_the_grace(void **state)
+{
+    struct bed *b = bed_new(1, 3, /* majority= */ true);
+
+    (void)state;
+    bed_prepare(b, 3);
+    assert_false(frees(b, 0, 0, 0));
+    bed_carry(b, 0);
+    bed_await_client(b, 1);
+    bed_check(b, 1);
+    assert_false(frees(b, 0, 0, 0));
+    world_run(b->w, 20000);
+    bed_release(b, 2);
+    bed_check(b, 1);
+    world_run(b->w, 1000);
+    assert_false(frees(b, 0, 0, 10000));
+    world_run(b->w, 5000);
+    assert_false(frees(b, 0, 0, 10000));
+    reboot(b, 0);
+    world_run(b->w, 5000);
+    assert_true(frees(b, 0, 0, 10000));
+    assert_false(frees(b, 0, 1, 0));
+    bed_free(b);
+}
+
+static void test_a_copy_is_freed_only_for_a_certified_and_whole_successor(void **state)
+{
+    struct bed *b = bed_new(1, 3, /* majority= */ true);
+    struct mk_opt_carried *held, good;
+    struct mk_host *next;
+
+    (void)state;
+    carry_all(b, 0, THREE);
+    world_run(b->w, 2000);
+    held = (struct mk_opt_carried *)&mk_group_ancestry(bed_group(b, 0, 1)).v[0].carried;
+    good = *held;
+    held->some = false;
+    assert_false(frees(b, 0, 0, 0));
+    *held = good;
+    held->v.signatures.n = 1;
+    assert_false(frees(b, 0, 0, 0));
+    *held = good;
+    next = mk_node_host_of(b->members[0].node, &bed_group(b, 0, 1)->deployment);
+    next->stable_id.b[0] ^= 1;
+    assert_false(frees(b, 0, 0, 0));
+    next->stable_id.b[0] ^= 1;
+    assert_true(frees(b, 0, 0, 0));
+    mk_store_set_damage(bed_group(b, 1, 1)->disk, NULL, "a bit has turned");
+    assert_false(frees(b, 1, 0, 0));
+    bed_free(b);
+}
+
+static void test_copies_are_freed_through_crashes_and_the_first_file_still_works(void **state)
+{
+    (void)state;
+    for (unsigned seed = 0; seed < 8; seed++) {
+        struct bed *b = bed_new(seed, 3, seed % 2);
+
+        for (unsigned d = 0; d < 3; d++) {
+            carry_all(b, d, THREE);
+            for (unsigned i = 0; i < 3; i++) {
+                world_run(b->w, 2000);
+                assert_true(frees(b, i, d, 0));
+                world_run(b->w, (uint64_t)(seed / 2) * i);
+                world_crash(b->w, i);
+                world_restart(b->w, i);
+                world_run(b->w, 3000);
+                assert_true(frees(b, i, d, 0));
+                assert_null(bed_group(b, i, d));
+            }
+        }
+        b->members[1].loses_newest = true;
+        reboot(b, 1);
+        bed_await_client(b, 3);
+        bed_check(b, 3);
+        assert_new_client_reads(b, BED_CLIENT + 1, 0, NULL);
+        bed_free(b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -935,6 +1027,9 @@ int main(void)
         cmocka_unit_test(test_a_member_opens_after_its_node_has_heard_of_another_deployment),
         cmocka_unit_test(test_deployments_neither_cancel_calls_nor_move_a_client_back),
         cmocka_unit_test(test_an_evidence_feed_repeats_nothing_or_ends_with_advice),
+        cmocka_unit_test(test_a_copy_is_freed_only_after_all_have_moved_and_the_grace),
+        cmocka_unit_test(test_a_copy_is_freed_only_for_a_certified_and_whole_successor),
+        cmocka_unit_test(test_copies_are_freed_through_crashes_and_the_first_file_still_works),
         cmocka_unit_test(test_each_member_is_killed_at_each_step),
     };
 

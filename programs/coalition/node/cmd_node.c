@@ -169,6 +169,7 @@ static void node_take_releases(struct running *r)
     if (changed)
         node_outline_note_ended(r->node, r->config);
     releases_carry_cards(r->releases, r->node);
+    releases_free_carried(r->releases, r->node);
 }
 
 static void node_serve_society(struct running *r)

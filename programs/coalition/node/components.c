@@ -17,6 +17,7 @@
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <internal/bond_hosts.h>
+#include <internal/freed.h>
 #include <internal/libc.h>
 #include <internal/calls.h>
 #include <mosaik/describe.h>
@@ -280,6 +281,8 @@ static int components_use(struct adding *a, const struct coa_service *service, s
     struct coa_component *almanac = mk_arena_take(a->arena, sizeof *almanac);
     int rv;
 
+    if (a->use.node != NULL && !a->c->replica && mk_node_has_freed(a->use.node, &s->deployment))
+        return 0;
     if (a->coalition != NULL && a->coalition->config.almanac != NULL &&
         coa_file_component(almanac, a->coalition, "almanac", a->arena, NULL) == 0)
         o->almanac = &almanac->reference;

@@ -8,6 +8,7 @@
 #include <coalition/bind.h>
 #include <coalition/changes.h>
 #include <internal/carry.h>
+#include <internal/freed.h>
 #include <internal/reserved.h>
 #include <mosaik/redeploy.h>
 #include <mosaik/roster.h>
@@ -26,6 +27,7 @@ struct release {
     struct rotation_release manifest;
     bool pending; /* releases_start() has not seen that manifest */
     bool waits;   /* the gate has held one of its deployments back */
+    bool freed;   /* it has left no retired copy that could be freed */
     struct mk_fault reported;
 };
 
@@ -144,6 +146,7 @@ static void releases_read(struct releases *r, struct release *x, struct mk_arena
         mk_datum_copy(&x->manifest, &rotation_release_type, &manifest, &r->arena);
         x->hash = hash;
         x->pending = true;
+        x->freed = false;
     } else if (!r->quiet && strcmp(why.text, x->reported.text) != 0) {
         complain(STATUS_DONE, "warning: a release is not used: %s", why.text);
     }
@@ -218,6 +221,36 @@ void releases_carry_cards(struct releases *r, struct mk_node *node)
                     atlas_carry(&r->carrier, node, &h->deployment, &c->deployment);
             }
         }
+    }
+}
+
+/* Returns whether nothing is left to do. The operator needs the old members until it has signed
+ * the successor's Deployment. A release of 0.5.0 states no grace, and frees nothing. */
+static bool releases_free_predecessor(struct releases *r, const struct release *x,
+                                      const struct rotation_component *c, struct mk_node *node)
+{
+    struct mk_arena arena = {0};
+    const char *folder = mk_files_beside(&arena, r->config, mk_str_of(x->folder));
+    struct mk_opt_id from;
+    uint64_t grace_ms;
+    bool done = !c->record.some || !rotation_release_has(&x->manifest, MK_STR(ROTATION_GRACE));
+
+    if (!done && rotation_release_grace(r->loop, &grace_ms, folder) == 0 &&
+        rotation_release_predecessor(r->loop, &from, &x->manifest, folder, &c->deployment, NULL) ==
+            0)
+        done = !from.some || mk_node_free_carried(node, &from.v, grace_ms);
+    mk_arena_done(&arena);
+    return done;
+}
+
+void releases_free_carried(struct releases *r, struct mk_node *node)
+{
+    for (struct release *x = r->all; x != NULL; x = x->next) {
+        if (x->freed || x->manifest.stage.tag != rotation_stage_Complete)
+            continue;
+        x->freed = true;
+        for (size_t i = 0; i < x->manifest.components.n; i++)
+            x->freed &= releases_free_predecessor(r, x, &x->manifest.components.v[i], node);
     }
 }
 

@@ -133,7 +133,9 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
         {"window", 0, "DURATION",
          "How long old and new run side by side (default: 24h, or 0 if all data is kept)",
          .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
-        {"grace", 0, "DURATION", "How long a retired deployment answers lookups (default: 24h)",
+        {"grace", 0, "DURATION",
+         "How long a retired deployment answers lookups, or stays on the nodes if its data was "
+         "kept (default: 24h)",
          .take = rotate_take_duration, .to = &o->grace_ms},
         {"notes", 0, "TEXT", "Add this to the announcement", .text = &o->notes},
         {"retire", 0, "MEMBER", "Also retire this departing member; may be repeated",

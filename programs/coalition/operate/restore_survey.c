@@ -5,6 +5,8 @@
  * needs the other running without a log, and is itself stopped. */
 #include "backup.h"
 
+#include "rotation/release.h"
+
 #include <mosaik/node.h>
 #include <mosaik/roster.h>
 
@@ -55,6 +57,7 @@ static enum finding survey_member(const json_t *node, const struct mk_roster *ou
 {
     char deployment[MK_ID_HEX];
     bool all_blank = node != NULL;
+    bool carried = false;
     json_t *c;
     size_t i;
 
@@ -62,6 +65,7 @@ static enum finding survey_member(const json_t *node, const struct mk_roster *ou
     json_array_foreach(json_object_get(node, "components"), i, c)
     {
         all_blank &= survey_is_blank(c);
+        carried |= rotation_is_carried_from(c, &ours->deployment);
         if (strcmp(text_at(c, "deployment"), deployment) != 0)
             continue;
         if (flag_at(c, "has_log"))
@@ -71,6 +75,8 @@ static enum finding survey_member(const json_t *node, const struct mk_roster *ou
         *ret_why = "has entries or a newer roster; see its `coalition status`";
         return FOUND_UNKNOWN;
     }
+    if (carried) /* it has freed its copy, and the successor has the state */
+        return FOUND_LOG;
     /* A driver starts some deployments, such as a signer's, only once another log is back. */
     if (all_blank && !named)
         return FOUND_BLANK;

@@ -9,6 +9,7 @@
 #include "group/core/room.h"
 #include "group/roster/carry.h"
 #include "node/host/carry.h"
+#include "node/host/freed.h"
 #include "node/status.h"
 
 #include "collections/certificate.h"
@@ -222,6 +223,7 @@ void mk_node_close(struct mk_node *n)
         return;
     mk_node_http_close(n);
     mk_later_cancel(&n->offer);
+    mk_store_wait_cancel(&n->purge);
     while (!mk_list_empty(&n->mirrors))
         mk_mirror_close(mk_container_of(n->mirrors.prev, struct mk_mirror, node));
     while (!mk_list_empty(&n->hosts))
@@ -386,6 +388,8 @@ int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct 
 
     if (n->labels.n >= MK_COMPONENTS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "a node runs at most %u components", MK_COMPONENTS_MAX);
+    if (!o->replica && mk_node_has_freed(n, &o->deployment))
+        return mk_fault(reterr, MK_ERETIRED, "%.*s: " MK_PHRASE_FREED, (int)o->label.n, o->label.p);
     rv = node_must_have(o, reterr);
     if (rv == 0)
         rv = mk_driver_check(o, reterr);

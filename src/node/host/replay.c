@@ -15,6 +15,7 @@
 #include "base/protocol.h"
 #include "consensus/consensus.h"
 #include "env/env.h"
+#include "node/host/freed.h"
 #include "state/retirement.h"
 #include "state/revision.h"
 #include "store/store.h"
@@ -299,6 +300,8 @@ static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_rep
 
     if (rv != 0)
         return rv;
+    if (mk_store_has_freed(r->store, &o->deployment))
+        return mk_fault(r->reterr, MK_ENOTFOUND, MK_PHRASE_FREED);
     r->group = mk_store_find(r->store, &o->deployment);
     if (r->group != NULL)
         mk_store_state(r->group, &r->stored);

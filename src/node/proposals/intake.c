@@ -3,6 +3,7 @@
  * Each stored proposal counts against one insider, its sponsor, and strangers share a few places in
  * memory. Nothing is ever displaced, so neither can crowd out anybody else's proposal. When
  * strangers fill their places, the owner makes room by naming the hash that it expects. */
+#include "node/host/freed.h"
 #include "node/proposals/parts.h"
 
 #include <mosaik/text.h>
@@ -192,7 +193,7 @@ static int intake_check_header(const struct intake *x, struct mk_fault *reterr)
                         "a proposal lasts at most %u days; check the clocks of both machines",
                         (unsigned)(MK_PROPOSAL_LIFE_MAX_MS / MK_PROPOSAL_DAY_MS));
     for (size_t i = 0; i < h->committees.n; i++) {
-        if (mk_node_host_of(x->p->node, &h->committees.v[i].deployment) != NULL)
+        if (mk_node_host_or_successor(x->p->node, &h->committees.v[i].deployment) != NULL)
             return 0;
     }
     return mk_fault(reterr, MK_ENOTFOUND, "the node runs none of the proposal's committees");

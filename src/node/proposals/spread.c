@@ -3,6 +3,7 @@
  * An offer is repeated when the proposal changes, when a member's link comes up, and after pauses
  * that double. So nothing needs to be remembered about who has what. A node that proposes its own
  * seat knows no present roster; it offers to whoever says that it runs those committees. */
+#include "node/host/freed.h"
 #include "node/proposals/parts.h"
 
 #include <string.h>
@@ -204,7 +205,7 @@ static void spread_find_recipients(struct mk_proposals *p, const struct mk_propo
     const struct mk_proposal_committees *all = &e->is.record.header.committees;
 
     for (size_t i = 0; i < all->n; i++) {
-        const struct mk_host *h = mk_node_host_of(p->node, &all->v[i].deployment);
+        const struct mk_host *h = mk_node_host_or_successor(p->node, &all->v[i].deployment);
         const struct mk_roster *roster = h != NULL ? mk_group_roster(h->group) : NULL;
         struct spread_round r = {p, e};
 

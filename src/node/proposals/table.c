@@ -1,4 +1,5 @@
 /* table.c - the proposals that a node has, and who counts as an insider of each. */
+#include "node/host/freed.h"
 #include "node/proposals/parts.h"
 
 #include <internal/gather.h>
@@ -12,7 +13,8 @@ bool mk_proposals_is_member(const struct mk_proposals *p, const struct mk_propos
                             const struct mk_peer *peer)
 {
     for (size_t i = 0; i < h->committees.n; i++) {
-        const struct mk_host *host = mk_node_host_of(p->node, &h->committees.v[i].deployment);
+        const struct mk_host *host =
+            mk_node_host_or_successor(p->node, &h->committees.v[i].deployment);
 
         if (host != NULL && mk_roster_has(mk_group_roster(host->group), peer))
             return true;
@@ -24,7 +26,8 @@ bool mk_proposals_is_insider(const struct mk_proposals *p, const struct mk_propo
                              const struct mk_peer *peer)
 {
     for (size_t i = 0; i < h->committees.n; i++) {
-        const struct mk_host *host = mk_node_host_of(p->node, &h->committees.v[i].deployment);
+        const struct mk_host *host =
+            mk_node_host_or_successor(p->node, &h->committees.v[i].deployment);
 
         if (host != NULL && mk_group_obeys(host->group, peer))
             return true;

@@ -1,0 +1,15 @@
+/* freed.h - what the rest of a node needs of internal/freed.h. */
+#ifndef NODE_HOST_FREED_H
+#define NODE_HOST_FREED_H
+
+#include "node/node.h"
+
+#include <internal/freed.h>
+
+/** mk_node_has_freed() for a store without a node. */
+bool mk_store_has_freed(struct mk_store *s, const struct mk_id *deployment);
+/** The member of that deployment or, once that is freed, of its newest successor; lent. NULL: there
+ * is neither. */
+struct mk_host *mk_node_host_or_successor(struct mk_node *n, const struct mk_id *deployment);
+
+#endif
